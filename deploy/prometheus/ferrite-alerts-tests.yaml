@@ -218,6 +218,62 @@ tests:
               summary: a uses 95% of its memory limit for keys
               description: At the limit, writes that need more memory fail with OOM.
 
+  - name: with tiering, full memory is normal until no more values can move
+    interval: 30s
+    input_series:
+      - { series: 'ferrite_keyspace_limit_bytes{job="kv", instance="moving"}', values: 100x40 }
+      - { series: 'ferrite_keyspace_used_bytes{job="kv", instance="moving"}', values: 95x40 }
+      - { series: 'ferrite_keyspace_evicts{job="kv", instance="moving"}', values: 0x40 }
+      - { series: 'ferrite_tiering_limit_bytes{job="kv", instance="moving"}', values: 1000x40 }
+      - { series: 'ferrite_tiering_cold_bytes{job="kv", instance="moving"}', values: 500x40 }
+      - { series: 'ferrite_tiering_exhausted{job="kv", instance="moving"}', values: 0x40 }
+      - { series: 'ferrite_keyspace_limit_bytes{job="kv", instance="full"}', values: 100x40 }
+      - { series: 'ferrite_keyspace_used_bytes{job="kv", instance="full"}', values: 95x40 }
+      - { series: 'ferrite_keyspace_evicts{job="kv", instance="full"}', values: 0x40 }
+      - { series: 'ferrite_tiering_limit_bytes{job="kv", instance="full"}', values: 1000x40 }
+      - { series: 'ferrite_tiering_cold_bytes{job="kv", instance="full"}', values: 990x40 }
+      - { series: 'ferrite_tiering_exhausted{job="kv", instance="full"}', values: 1x40 }
+      - { series: 'ferrite_keyspace_limit_bytes{job="kv", instance="cache"}', values: 100x40 }
+      - { series: 'ferrite_keyspace_used_bytes{job="kv", instance="cache"}', values: 95x40 }
+      - { series: 'ferrite_keyspace_evicts{job="kv", instance="cache"}', values: 1x40 }
+      - { series: 'ferrite_tiering_limit_bytes{job="kv", instance="cache"}', values: 1000x40 }
+      - { series: 'ferrite_tiering_cold_bytes{job="kv", instance="cache"}', values: 990x40 }
+      - { series: 'ferrite_tiering_exhausted{job="kv", instance="cache"}', values: 1x40 }
+      - { series: 'ferrite_keyspace_limit_bytes{job="kv", instance="stopped"}', values: 100x40 }
+      - { series: 'ferrite_keyspace_used_bytes{job="kv", instance="stopped"}', values: 95x40 }
+      - { series: 'ferrite_keyspace_evicts{job="kv", instance="stopped"}', values: 0x40 }
+      - { series: 'ferrite_tiering_limit_bytes{job="kv", instance="stopped"}', values: 0x40 }
+      - { series: 'ferrite_tiering_cold_bytes{job="kv", instance="stopped"}', values: 500x40 }
+      - { series: 'ferrite_tiering_exhausted{job="kv", instance="stopped"}', values: 0x40 }
+      - { series: 'ferrite_tiering_missing_segments{job="kv", instance="full"}', values: 2x40 }
+      - { series: 'ferrite_tiering_missing_segments{job="kv", instance="moving"}', values: 0x22 1 1 1 0x10 }
+    alert_rule_test:
+      - eval_time: 12m
+        alertname: FerriteMemoryNearlyFull
+        exp_alerts:
+          - exp_labels: { severity: warning, job: kv, instance: full }
+            exp_annotations:
+              summary: full uses 95% of its memory limit for keys
+              description: At the limit, writes that need more memory fail with OOM.
+          - exp_labels: { severity: warning, job: kv, instance: stopped }
+            exp_annotations:
+              summary: stopped uses 95% of its memory limit for keys
+              description: At the limit, writes that need more memory fail with OOM.
+      - eval_time: 12m
+        alertname: FerriteDiskQuotaNearlyFull
+        exp_alerts:
+          - exp_labels: { severity: warning, job: kv, instance: full }
+            exp_annotations:
+              summary: full uses 99% of maxdisk
+              description: At the quota, no more values move to disk, and writes fail with OOM once the memory is full too.
+      - eval_time: 12m
+        alertname: FerriteSegmentsMissing
+        exp_alerts:
+          - exp_labels: { severity: critical, job: kv, instance: full }
+            exp_annotations:
+              summary: full has 2 corrupt or missing segments of cold values
+              description: The node has not been able to fetch them from the other members. It cannot serve the affected keys.
+
   - name: a certificate that ends, files that are not good, a key that is gone
     interval: 30s
     input_series:

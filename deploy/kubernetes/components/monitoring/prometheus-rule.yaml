@@ -135,13 +135,29 @@ spec:
             summary: "{{ $labels.instance }} is missing log entries after disk corruption"
             description: The node fetches them from the other members automatically. Check that it can reach them.
         - alert: FerriteMemoryNearlyFull
-          expr: ferrite_keyspace_filled_ratio > 0.8 or (ferrite_keyspace_used_bytes + ferrite_search_index_bytes or ferrite_keyspace_used_bytes) / (ferrite_keyspace_limit_bytes > 0) > 0.9 unless ferrite_keyspace_evicts == 1
+          expr: ferrite_keyspace_filled_ratio > 0.8 or (ferrite_keyspace_used_bytes + ferrite_search_index_bytes or ferrite_keyspace_used_bytes) / (ferrite_keyspace_limit_bytes > 0) > 0.9 unless ferrite_keyspace_evicts == 1 unless (ferrite_tiering_limit_bytes > 0 and ferrite_tiering_exhausted == 0)
           for: 5m
           labels:
             severity: warning
           annotations:
             summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory limit for keys"
             description: At the limit, writes that need more memory fail with OOM.
+        - alert: FerriteDiskQuotaNearlyFull
+          expr: ferrite_tiering_cold_bytes / (ferrite_tiering_limit_bytes > 0) > 0.9 unless ferrite_keyspace_evicts == 1
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of maxdisk"
+            description: At the quota, no more values move to disk, and writes fail with OOM once the memory is full too.
+        - alert: FerriteSegmentsMissing
+          expr: ferrite_tiering_missing_segments > 0
+          for: 2m
+          labels:
+            severity: critical
+          annotations:
+            summary: "{{ $labels.instance }} has {{ $value }} corrupt or missing segments of cold values"
+            description: The node has not been able to fetch them from the other members. It cannot serve the affected keys.
         - alert: FerriteConnectionsRefused
           expr: increase(ferrite_http_refused_requests_total{reason="connections"}[5m]) > 0
           for: 5m

@@ -39,6 +39,7 @@ import type { LiveReplicaView } from "./wiring/live-replica-view.ts";
 import { NodeAccess } from "./wiring/node-access.ts";
 import { attachAtRest } from "./wiring/node-at-rest.ts";
 import { CERTIFICATE_FIELDS, type NodeCertificates } from "./wiring/node-certificates.ts";
+import { tieringHitRate } from "../../engine/commands/tiering-hit-rate.ts";
 import { createCheckup } from "./wiring/node-checkup.ts";
 import { createGossip } from "./wiring/node-gossip.ts";
 import { startHttp } from "./wiring/node-http.ts";
@@ -142,6 +143,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     checkup: createCheckup(core, () => ({
       answersRefusal: answers.searchRefusal,
       externalSentinels: server.sentinel.externalMonitors,
+      tiering: { ...view.tiering(), hitRate: tieringHitRate(server) },
     })),
     ending: core.ending,
     readiness,

@@ -4,6 +4,7 @@ import type { CredentialHealth } from "../../platform/tls/live-credentials.ts";
 import type { AtRestView } from "../../engine/commands/views/at-rest-view.ts";
 import type { AuditView } from "../../engine/commands/views/audit-log-view.ts";
 import type { DiskFacts } from "../../engine/commands/views/disk-facts.ts";
+import type { TieringFacts } from "../../engine/commands/views/tiering-facts.ts";
 import { parseHostPort } from "../../config/host-port.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { SETTINGS, type SettingField } from "../../config/schema.ts";
@@ -23,6 +24,9 @@ export interface LiveNode {
   readonly certificates: readonly CredentialHealth[];
   /** Bytes of keys and values. */
   readonly usedBytes: number;
+  /** Whether `maxmemory-policy` allows any key to be evicted. */
+  readonly hasEvictable: boolean;
+  readonly tiering: TieringFacts & { readonly hitRate: number };
   /** The resident memory of the process. */
   readonly residentBytes: number;
   /** The sum of wall clock jumps since startup. */

@@ -1,11 +1,12 @@
 /** Checks the sync latency, free space and corruption of the data directory's disk. */
 import { dirname } from "node:path";
 import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
-import { diskSpace } from "../../platform/os/disk-space.ts";
+import { diskSpace, type DiskSpace } from "../../platform/os/disk-space.ts";
 import { trySync, type SyncTrial } from "../../platform/os/sync-trial.ts";
 import { isThere } from "../../platform/files/index.ts";
 import { shellWord, type CheckedNode } from "./checked-node.ts";
 import { error, good, sizeText, timeText, unknown, warning } from "./results.ts";
+import { tieringChecks } from "./tiering-checks.ts";
 
 /** Every write waits for at least one sync. Suitable disks take a tenth of this time. */
 export const SYNC_MS_MAX = 20;
@@ -15,10 +16,13 @@ const DAMAGE = "disk-damage";
 
 export async function diskChecks(node: CheckedNode): Promise<readonly CheckResult[]> {
   const directory = existingPart(node.config.dataDir);
+  const latency = await latencyCheck(node, directory);
+  const space = await diskSpace(directory);
   return [
-    await latencyCheck(node, directory),
-    await freeSpaceCheck(node, directory),
+    latency,
+    freeSpaceCheck(node, directory, space),
     ...damageChecks(node),
+    ...tieringChecks(node, space),
   ];
 }
 
@@ -90,9 +94,9 @@ async function tryDisk(directory: string): Promise<SyncTrial | string | null> {
   }
 }
 
-async function freeSpaceCheck(node: CheckedNode, directory: string): Promise<CheckResult> {
+function freeSpaceCheck(node: CheckedNode, directory: string, space: DiskSpace): CheckResult {
   const { logSegmentBytes, snapshotLogBytes, dataDir } = node.config;
-  const { freeBytes, sizeBytes, lacksFiles } = await diskSpace(directory);
+  const { freeBytes, sizeBytes, lacksFiles } = space;
   const seen = `${sizeText(freeBytes)} of ${sizeText(sizeBytes)} are free on the disk of ${directory}`;
   const command =
     `du -xh ${shellWord(dataDir)} | sort -h | tail   # then free some space, or move dir to a ` +
@@ -138,6 +142,14 @@ function damageChecks({ live, config }: CheckedNode): readonly CheckResult[] {
     const symptom = `the last start found and repaired ${damages} corrupt regions`;
     const command = `dmesg | grep -i error; ls ${shellWord(config.dataDir)}/*.damaged-*`;
     results.push(warning(DAMAGE, { symptom, cause: "disk corruption often recurs", command }));
+  }
+  if (live.tiering.missingSegments > 0) {
+    const symptom = `${live.tiering.missingSegments} segments of cold values are corrupt or missing`;
+    const cause =
+      "the node fetches them from the other members; if none has a copy, commands on the " +
+      "affected keys fail with IOERR until you delete the keys or restore a backup";
+    const command = "ferrite status; dmesg | grep -i error   # restart the nodes that are down";
+    results.push(error(DAMAGE, { symptom, cause, command }));
   }
   if (stalls > 0 && live.disk.stalledMs === null) {
     const symptom = `the disk has stalled ${stalls} times since the node started`;

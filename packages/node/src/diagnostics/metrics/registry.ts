@@ -53,9 +53,10 @@ import { registerMetrics } from "./metric.ts";
 import { registerProcessMetrics } from "./process-metrics.ts";
 import { raftMetrics, type RaftMetricsSource } from "./raft-metrics.ts";
 import { shardMetrics, type ShardMetricsSource } from "./shard-metrics.ts";
+import { tieringMetrics, type TieringMetricsSource } from "./tiering-metrics.ts";
 
 export interface MetricsSources {
-  readonly replica: RaftMetricsSource;
+  readonly replica: RaftMetricsSource & TieringMetricsSource;
   readonly server: ServerMetricsSource & { readonly pubsub: PubSubMetricsSource };
   readonly keyspace: KeyspaceMetricsSource;
   readonly logins: AuthMetricsSource;
@@ -92,6 +93,7 @@ export function createMetricsRegistry(sources: MetricsSources): Registry {
     ...serverMetrics(sources.server),
     ...pubsubMetrics(sources.server.pubsub),
     ...keyspaceMetrics(sources.keyspace),
+    ...tieringMetrics(sources.replica),
     ...authMetrics(sources.logins),
     ...accessMetrics(sources.access),
     ...auditMetrics(sources.audit),

@@ -23,6 +23,7 @@ const SECTIONS: readonly (readonly [title: string, pattern: RegExp])[] = [
   ["Peer connections", /^peer_/],
   ["Failure detection and gossip", /^(probe|gossip)_/],
   ["Keyspace and memory", /^(keyspace|memory|keys)(_|$)/],
+  ["Tiering", /^tiering_/],
   ["Pub/sub", /^pubsub_/],
   ["Authentication and ACL", /^(auth|acl)_/],
   ["TLS and certificates", /^(tls|certificate)_/],

@@ -9,6 +9,7 @@ import { TlsStatistics } from "../../../src/server/redis/tls/tls-statistics.ts";
 import { AuditOff } from "../../../src/security/audit/audit-off.ts";
 import { SemanticCacheCounts } from "../../../src/server/http/semantic-cache/cache-counts.ts";
 import { Readiness } from "../../../src/cluster/replica/readiness.ts";
+import { NO_TIERING } from "../redis/support/no-tiering.ts";
 import { noRefusals } from "../../../src/server/http/counters.ts";
 import {
   createMetricsRegistry,
@@ -43,6 +44,7 @@ export class FakeNode {
     netInputBytes: 1000,
     netOutputBytes: 2000,
     keyspaceHits: 5,
+    keyspaceHitsBeforeReset: 0,
     keyspaceMisses: 6,
     expiredKeys: 7,
     evictedKeys: 0,
@@ -105,6 +107,7 @@ export class FakeNode {
         membership: { change: () => null, featureLevel: () => 1 },
         snapshotInProgress: () => false,
         snapshotBytesSent: () => 0,
+        tiering: () => NO_TIERING,
         logBytesRead: () => 0,
         disk: () => this.disk,
         checks: { verdict: null, check: () => undefined },

@@ -69,6 +69,7 @@ describe("INFO", () => {
       "Errorstats",
       "Cluster",
       "Raft",
+      "Tiering",
       "Security",
       "Certificates",
       "Keyspace",

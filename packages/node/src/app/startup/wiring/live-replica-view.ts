@@ -20,6 +20,7 @@ import type {
   MemberView,
   ReplicaView,
 } from "../../../engine/commands/views/replica-view.ts";
+import type { TieringFacts } from "../../../engine/commands/views/tiering-facts.ts";
 import type { Replica } from "../../../cluster/replica/replica.ts";
 import { rdbSender, type RdbDownloadPorts } from "../../export/rdb-download.ts";
 import { memoryLimit } from "../../../platform/os/memory-limit.ts";
@@ -165,6 +166,10 @@ export class LiveReplicaView implements ReplicaView {
 
   snapshotBytesSent(): number {
     return this.#replica.snapshots.sentBytes;
+  }
+
+  tiering(): TieringFacts {
+    return this.#replica.tiering.facts();
   }
 
   leases(): LeaseFacts {

@@ -2,6 +2,7 @@
 import { AT_REST_OFF } from "../../../security/encryption-at-rest/at-rest-off.ts";
 import type { LiveNode } from "../../../diagnostics/doctor/checked-node.ts";
 import { NodeCheckup } from "../../../diagnostics/doctor/checkup.ts";
+import { hasEvictable } from "../../../engine/commands/memory-refusals.ts";
 import { ClockSteps } from "../../../platform/os/clock-steps.ts";
 import { systemClock } from "../../../server/redis/clock.ts";
 import type { AtRestService } from "../../../security/encryption-at-rest/at-rest-service.ts";
@@ -20,7 +21,7 @@ export interface ExaminedNode {
 
 export function createCheckup(
   node: ExaminedNode,
-  services: () => Pick<LiveNode, "answersRefusal" | "externalSentinels">,
+  services: () => Pick<LiveNode, "answersRefusal" | "externalSentinels" | "tiering">,
 ): NodeCheckup {
   const { settings, view, atRest, audit, certificates } = node;
   const clockSteps = new ClockSteps();
@@ -33,6 +34,7 @@ export function createCheckup(
       disk: view.disk(),
       certificates: certificates.health(),
       usedBytes: view.keyspace.usedBytes,
+      hasEvictable: hasEvictable(view.settings.current.maxMemoryPolicy, view.keyspace),
       residentBytes: process.memoryUsage.rss(),
       clockStepMs: clockSteps.sumMs(),
       clockOffsetMs: view.clockOffsetMs(),

@@ -32,8 +32,8 @@ function keyInfoCalled(name: string): ReadCommand {
         ["type", isThere ? typeName(keyspace.type(ref)) : "none"],
         ["value_size", String(sizeBytes)],
         ["ttl_ms", String(isThere ? livesMs : -2)],
-        // These fields exist for compatibility: Ferrite keeps all keys in memory.
-        ["hot_cache_status", isThere ? "hot" : "cold"],
+        ["hot_cache_status", isThere && !keyspace.cold.isCold(ref) ? "hot" : "cold"],
+        // This field exists only for compatibility.
         ["last_write_shard", "0"],
       ].flat();
       reply.array(facts.length);

@@ -12,6 +12,7 @@ import type { DiskFacts } from "./disk-facts.ts";
 import type { GossipView } from "./gossip-view.ts";
 import type { LeadershipControl } from "./leadership-control.ts";
 import type { LivenessView } from "./liveness-view.ts";
+import type { TieringFacts } from "./tiering-facts.ts";
 
 export type { StateVerdict } from "./state-checks-view.ts";
 
@@ -110,6 +111,7 @@ export interface ReplicaView {
   readonly sendRdb: SendRdb;
   /** Reports stalls and corruption of the log's disk. */
   disk(): DiskFacts;
+  tiering(): TieringFacts;
   /** Null when the node can take writes now; otherwise the error a write would get. */
   writeRefusal(): string | null;
   /**

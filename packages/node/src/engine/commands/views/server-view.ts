@@ -31,6 +31,8 @@ export interface ServerCounters {
   netInputBytes: number;
   netOutputBytes: number;
   keyspaceHits: number;
+  /** The hits that CONFIG RESETSTAT has removed from `keyspaceHits`. */
+  keyspaceHitsBeforeReset: number;
   keyspaceMisses: number;
   expiredKeys: number;
   evictedKeys: number;

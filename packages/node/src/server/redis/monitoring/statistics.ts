@@ -119,6 +119,7 @@ export class Statistics implements ServerStatistics {
     counters.writes = 0;
     counters.netInputBytes = 0;
     counters.netOutputBytes = 0;
+    counters.keyspaceHitsBeforeReset += counters.keyspaceHits;
     counters.keyspaceHits = 0;
     counters.keyspaceMisses = 0;
     counters.expiredKeys = 0;
@@ -146,6 +147,7 @@ export function newCounters(): ServerCounters {
     netInputBytes: 0,
     netOutputBytes: 0,
     keyspaceHits: 0,
+    keyspaceHitsBeforeReset: 0,
     keyspaceMisses: 0,
     expiredKeys: 0,
     evictedKeys: 0,

@@ -36,6 +36,7 @@ import type { Scripts } from "../../../../src/engine/state-machine/scripts/scrip
 import type { Reply } from "../../../../src/engine/resp/reply.ts";
 import { FakeApply } from "./fake-apply.ts";
 import { FakeLeadership } from "./fake-leadership.ts";
+import { NO_TIERING } from "./no-tiering.ts";
 import { FakeMembership } from "./fake-membership.ts";
 
 interface PendingWrite {
@@ -299,6 +300,8 @@ export class FakeReplica implements WritePath, ReplicaView {
   logBytesRead(): number {
     return 2048;
   }
+
+  readonly tiering = (): typeof NO_TIERING => NO_TIERING;
 
   snapshotBytesSent(): number {
     return 4096;

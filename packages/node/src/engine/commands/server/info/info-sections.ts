@@ -8,6 +8,7 @@ import { persistenceLines } from "./info-persistence.ts";
 import { replicationLines } from "./info-replication.ts";
 import { serverLines } from "./info-server.ts";
 import { statisticsLines } from "./info-statistics.ts";
+import { tieringLines } from "./info-tiering.ts";
 import type { CredentialHealth } from "../../../../platform/tls/live-credentials.ts";
 import { certificateDaysLeft } from "../../certificate-days.ts";
 
@@ -141,6 +142,7 @@ export const INFO_SECTIONS: readonly InfoSection[] = [
   // Without shards, clients must not look for slots and redirections.
   section("Cluster", ({ shards }) => [["cluster_enabled", Number(shards.isSharded)]]),
   section("Raft", raftLines),
+  section("Tiering", tieringLines),
   section("Security", securityLines),
   section("Certificates", certificateLines),
   section("Keyspace", keyspaceLines),

@@ -16,11 +16,15 @@ export function memoryReport(server: ServerView): string {
   const { dataBytes, usedBytes } = server.replica.keyspace;
   const limit = Number(server.settings.get("maxmemory") ?? 0);
   const found: string[] = [];
-  if (limit > 0 && counted > limit * NEARLY_FULL) {
+  // With tiering, the memory is meant to be nearly full.
+  const { maxDiskBytes, isExhausted } = server.replica.tiering();
+  const canMove = maxDiskBytes > 0 && !isExhausted;
+  if (limit > 0 && !canMove && counted > limit * NEARLY_FULL) {
     const users = searchIndexes === 0 ? "Keys" : "Keys and search indexes";
     found.push(
       `${users} use ${humanBytes(counted)} of maxmemory (${humanBytes(limit)}). At the limit, the ` +
-        "node evicts keys or rejects writes, depending on maxmemory-policy.",
+        "node evicts keys or rejects writes, depending on maxmemory-policy." +
+        (maxDiskBytes > 0 ? " No more values can move to disk; see INFO tiering." : ""),
     );
   }
   if (used > SMALL_BYTES && clients > used * CLIENTS_PART) {

@@ -21,7 +21,15 @@ const precise = new Intl.NumberFormat("en", { maximumSignificantDigits: 2 });
  * @property {(step: Step) => number | null} read
  */
 
-/** @type {readonly { title: string, format: (value: number) => string, lines: readonly Line[] }[]} */
+/**
+ * @typedef {object} PlotSpec
+ * @property {string} title
+ * @property {(value: number) => string} format
+ * @property {readonly Line[]} lines
+ * @property {(now: Reading) => boolean} [isShown] without it, the plot is always shown
+ */
+
+/** @type {readonly PlotSpec[]} */
 const PLOTS = [
   {
     title: "Commands per second",
@@ -44,7 +52,31 @@ const PLOTS = [
   {
     title: "Keyspace memory",
     format: bytes,
-    lines: [{ name: "", read: ({ now }) => now.get("ferrite_keyspace_used_bytes") ?? null }],
+    lines: [level("", "ferrite_keyspace_used_bytes")],
+  },
+  {
+    title: "Hot and cold data",
+    format: bytes,
+    lines: [level("hot", "ferrite_tiering_hot_bytes"), level("cold", "ferrite_tiering_cold_bytes")],
+    isShown: isTiered,
+  },
+  {
+    title: "Reads served from memory",
+    format: (value) => `${(value * 100).toFixed(1)}%`,
+    lines: [{ name: "hit rate", read: hitRate }],
+    isShown: isTiered,
+  },
+  {
+    title: "Segment files",
+    format: bytes,
+    lines: [level("", "ferrite_tiering_disk_bytes")],
+    isShown: isTiered,
+  },
+  {
+    title: "Reclaimable disk space",
+    format: bytes,
+    lines: [level("", "ferrite_tiering_reclaimable_bytes")],
+    isShown: isTiered,
   },
 ];
 
@@ -65,6 +97,9 @@ export class PlotsView {
   add(now) {
     const nowMs = performance.now();
     const seconds = (nowMs - this.#beforeMs) / 1000;
+    for (const [at, { figure }] of this.#plots.entries()) {
+      figure.hidden = PLOTS[at]?.isShown?.(now) === false;
+    }
     if (this.#before !== null) {
       for (const plot of this.#plots) plot.add({ before: this.#before, now, seconds });
     }
@@ -82,7 +117,7 @@ class Plot {
   #figures;
   #paths;
 
-  /** @param {typeof PLOTS[number]} plot */
+  /** @param {PlotSpec} plot */
   constructor(plot) {
     this.#plot = plot;
     this.#values = plot.lines.map(() => []);
@@ -113,6 +148,7 @@ class Plot {
       element("p", {}, ...now),
       drawing,
     );
+    this.figure.hidden = plot.isShown !== undefined;
   }
 
   /** @param {Step} step */
@@ -156,6 +192,36 @@ function pathOf(values, highest) {
 }
 
 /**
+ * A line that shows the current value of a gauge.
+ * @param {string} name
+ * @param {string} metric
+ * @returns {Line}
+ */
+function level(name, metric) {
+  return { name, read: ({ now }) => now.get(metric) ?? null };
+}
+
+/**
+ * Cold values remain after `maxdisk` is set to 0.
+ * @param {Reading} now
+ * @returns {boolean}
+ */
+function isTiered(now) {
+  return ["limit_bytes", "cold_keys"].some((name) => (now.get(`ferrite_tiering_${name}`) ?? 0) > 0);
+}
+
+/**
+ * The share of key lookups that needed no disk read; null if there were none.
+ * @param {Step} step
+ * @returns {number | null}
+ */
+function hitRate({ before, now }) {
+  const lookups = growth(before, now, "ferrite_keyspace_hits_total");
+  const misses = growth(before, now, "ferrite_tiering_cache_misses_total");
+  return lookups === 0 ? null : Math.max(0, 1 - misses / lookups);
+}
+
+/**
  * @param {Step} step
  * @param {string} name
  * @returns {number}
@@ -187,7 +253,7 @@ function duration(seconds) {
  * @returns {string}
  */
 function bytes(value) {
-  const units = ["B", "KiB", "MiB", "GiB"];
+  const units = ["B", "KiB", "MiB", "GiB", "TiB"];
   const power = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, value)) / 10));
   const scaled = value / 1024 ** power;
   return `${scaled < 10 ? precise.format(scaled) : whole.format(scaled)} ${units[power]}`;

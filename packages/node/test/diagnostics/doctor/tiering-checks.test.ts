@@ -1,0 +1,77 @@
+/** What the doctor reports about `maxdisk` and the segments of cold values. */
+import { tmpdir } from "node:os";
+import { expect, test } from "vitest";
+import type { CheckedNode, LiveNode } from "../../../src/diagnostics/doctor/checked-node.ts";
+import { diskChecks } from "../../../src/diagnostics/doctor/disk-checks.ts";
+import { tieringChecks } from "../../../src/diagnostics/doctor/tiering-checks.ts";
+import { NO_TIERING } from "../../server/redis/support/no-tiering.ts";
+import { running, stopped } from "./support/checked.ts";
+
+const GIBIBYTE = 1024 ** 3;
+const LARGE = { freeBytes: 100 * GIBIBYTE, sizeBytes: 200 * GIBIBYTE };
+const SETTINGS = { maxmemory: "1gb", dir: tmpdir() };
+
+function tiered(facts: Partial<LiveNode["tiering"]>, hasEvictable = false): CheckedNode {
+  const tiering = { ...NO_TIERING, hitRate: 0.975, maxDiskBytes: 10 * GIBIBYTE, ...facts };
+  return running(SETTINGS, { tiering, hasEvictable });
+}
+
+test("a cluster without maxdisk has no results, whatever this node's configuration says", () => {
+  expect(tieringChecks(running({ maxdisk: "1gb" }), LARGE)).toEqual([]);
+  expect(tieringChecks(stopped(), LARGE)).toEqual([]);
+});
+
+test("hot, cold and reclaimable bytes and the hit rate are shown, also after maxdisk 0", () => {
+  const facts = { hotBytes: 2048, coldBytes: GIBIBYTE, coldKeys: 5, reclaimableBytes: 100 };
+  const figures = "2.0 KiB are hot, 1.0 GiB cold and 100 bytes reclaimable; the hit rate is 97.5%";
+  expect(tieringChecks(tiered(facts), LARGE)).toMatchObject([
+    { state: "good", symptom: `maxdisk is 10 GiB; ${figures}` },
+    { state: "good", check: "tiering-volume" },
+  ]);
+  expect(tieringChecks(tiered({ ...facts, maxDiskBytes: 0 }), LARGE)).toMatchObject([
+    { state: "good", symptom: `maxdisk is 0; ${figures}` },
+  ]);
+});
+
+test("maxdisk without maxmemory is a warning", () => {
+  expect(tieringChecks(stopped({ maxdisk: "1gb" }), LARGE)[0]).toMatchObject({
+    state: "warning",
+    symptom: "maxdisk is 1.0 GiB, but maxmemory is not set",
+  });
+});
+
+test("more than 90% of the quota is a warning, unless keys can be evicted", () => {
+  const coldBytes = 9 * GIBIBYTE + 1;
+  expect(tieringChecks(tiered({ coldBytes }), LARGE)[0]).toMatchObject({
+    state: "warning",
+    command: "redis-cli -p 6379 config set maxdisk 20480mb",
+  });
+  expect(tieringChecks(tiered({ coldBytes: coldBytes - 1 }), LARGE)[0].state).toBe("good");
+  expect(tieringChecks(tiered({ coldBytes }, true), LARGE)[0].state).toBe("good");
+});
+
+test("memory that is full of data that cannot move needs more maxmemory, not more maxdisk", () => {
+  expect(tieringChecks(tiered({ isExhausted: true }), LARGE)[0]).toMatchObject({
+    state: "warning",
+    command: expect.stringContaining("config set maxmemory"),
+  });
+});
+
+test("the volume must hold 1.5 times the quota and twice maxmemory", () => {
+  const node = tiered({ diskBytes: 3 * GIBIBYTE });
+  const withFree = (freeBytes: number): unknown => tieringChecks(node, { ...LARGE, freeBytes })[1];
+  expect(withFree(14 * GIBIBYTE)).toMatchObject({ state: "good" });
+  expect(withFree(14 * GIBIBYTE - 1)).toMatchObject({ state: "warning" });
+  expect(withFree(2 * GIBIBYTE)).toMatchObject({
+    command: "redis-cli -p 6379 config set maxdisk 2048mb",
+  });
+  const notStarted = stopped({ ...SETTINGS, maxdisk: "150gb" });
+  expect(tieringChecks(notStarted, LARGE)[1].state).toBe("warning");
+});
+
+test("missing segments are an error, and the disk is then not called free of corruption", async () => {
+  const results = await diskChecks(tiered({ missingSegments: 2 }));
+  expect(results.filter(({ check }) => check === "disk-damage")).toMatchObject([
+    { state: "error", symptom: expect.stringContaining("2 segments") },
+  ]);
+});
