@@ -22,7 +22,8 @@ export const NEEDED_BYTES_MAX: number = 64 * 1024 * 1024;
 const WITHOUT_VALUES: ReadonlySet<string> = new Set(
   (
     "type exists touch strlen watch setnx msetnx persist ttl pttl expiretime pexpiretime expire pexpire " +
-    "expireat pexpireat object|encoding object|freq object|idletime memory|usage ferricstore.key_info"
+    "expireat pexpireat object|encoding object|freq object|idletime memory|usage " +
+    "ferricstore.key_info keyinfo"
   ).split(" "),
 );
 
