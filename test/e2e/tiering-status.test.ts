@@ -40,7 +40,7 @@ async function coldKeyFrom(first: number): Promise<string> {
 }
 
 async function doctor(): Promise<string> {
-  const words = [FERRITE, "doctor", "--port", String(cluster.nodes[0].port)];
+  const words = [FERRITE, "doctor", "--verbose", "--port", String(cluster.nodes[0].port)];
   return (await runProgram(process.execPath, words)).output.replaceAll(/\s+/g, " ");
 }
 

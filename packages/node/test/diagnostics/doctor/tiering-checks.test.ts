@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import type { CheckedNode, LiveNode } from "../../../src/diagnostics/doctor/checked-node.ts";
 import { diskChecks } from "../../../src/diagnostics/doctor/disk-checks.ts";
 import { tieringChecks } from "../../../src/diagnostics/doctor/tiering-checks.ts";
-import { NO_TIERING } from "../../server/redis/support/no-tiering.ts";
+import { TIERING_OFF } from "../../../src/engine/commands/views/tiering-facts.ts";
 import { running, stopped } from "./support/checked.ts";
 
 const GIBIBYTE = 1024 ** 3;
@@ -12,7 +12,7 @@ const LARGE = { freeBytes: 100 * GIBIBYTE, sizeBytes: 200 * GIBIBYTE };
 const SETTINGS = { maxmemory: "1gb", dir: tmpdir() };
 
 function tiered(facts: Partial<LiveNode["tiering"]>, hasEvictable = false): CheckedNode {
-  const tiering = { ...NO_TIERING, hitRate: 0.975, maxDiskBytes: 10 * GIBIBYTE, ...facts };
+  const tiering = { ...TIERING_OFF, hitRate: 0.975, maxDiskBytes: 10 * GIBIBYTE, ...facts };
   return running(SETTINGS, { tiering, hasEvictable });
 }
 

@@ -9,7 +9,7 @@ import { TlsStatistics } from "../../../src/server/redis/tls/tls-statistics.ts";
 import { AuditOff } from "../../../src/security/audit/audit-off.ts";
 import { SemanticCacheCounts } from "../../../src/server/http/semantic-cache/cache-counts.ts";
 import { Readiness } from "../../../src/cluster/replica/readiness.ts";
-import { NO_TIERING } from "../redis/support/no-tiering.ts";
+import { TIERING_OFF } from "../../../src/engine/commands/views/tiering-facts.ts";
 import { noRefusals } from "../../../src/server/http/counters.ts";
 import {
   createMetricsRegistry,
@@ -107,7 +107,7 @@ export class FakeNode {
         membership: { change: () => null, featureLevel: () => 1 },
         snapshotInProgress: () => false,
         snapshotBytesSent: () => 0,
-        tiering: () => NO_TIERING,
+        tiering: () => TIERING_OFF,
         logBytesRead: () => 0,
         disk: () => this.disk,
         checks: { verdict: null, check: () => undefined },

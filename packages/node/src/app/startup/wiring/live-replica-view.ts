@@ -20,7 +20,7 @@ import type {
   MemberView,
   ReplicaView,
 } from "../../../engine/commands/views/replica-view.ts";
-import type { TieringFacts } from "../../../engine/commands/views/tiering-facts.ts";
+import { TIERING_OFF, type TieringFacts } from "../../../engine/commands/views/tiering-facts.ts";
 import type { Replica } from "../../../cluster/replica/replica.ts";
 import { rdbSender, type RdbDownloadPorts } from "../../export/rdb-download.ts";
 import { memoryLimit } from "../../../platform/os/memory-limit.ts";
@@ -169,7 +169,7 @@ export class LiveReplicaView implements ReplicaView {
   }
 
   tiering(): TieringFacts {
-    return this.#replica.tiering.facts();
+    return this.#replica.tiering?.facts() ?? TIERING_OFF;
   }
 
   leases(): LeaseFacts {

@@ -28,3 +28,22 @@ export interface TieringFacts {
   /** No more values can move, because the quota is reached or none is eligible. */
   readonly isExhausted: boolean;
 }
+
+/** The facts of a replica that has no storage for cold values. */
+export const TIERING_OFF: TieringFacts = {
+  maxDiskBytes: 0,
+  hotBytes: 0,
+  coldBytes: 0,
+  coldKeys: 0,
+  diskBytes: 0,
+  segments: 0,
+  reclaimableBytes: 0,
+  cacheBytes: 0,
+  cacheHits: 0,
+  cacheMisses: 0,
+  blockingReads: 0,
+  writtenBytes: 0,
+  missingSegments: 0,
+  fetchedSegments: 0,
+  isExhausted: false,
+};

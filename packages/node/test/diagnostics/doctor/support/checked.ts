@@ -5,7 +5,7 @@ import { AT_REST_OFF } from "../../../../src/security/encryption-at-rest/at-rest
 import { commandCatalogue } from "../../../../src/engine/commands/registry/catalogue.ts";
 import { createCommandTable } from "../../../../src/engine/commands/all-commands.ts";
 import { parseConfig } from "../../../../src/config/parse-config.ts";
-import { NO_TIERING } from "../../../server/redis/support/no-tiering.ts";
+import { TIERING_OFF } from "../../../../src/engine/commands/views/tiering-facts.ts";
 
 export function stopped(settings: Readonly<Record<string, string>> = {}): CheckedNode {
   const flags = Object.entries(settings).map(([name, value]) => ({
@@ -29,7 +29,7 @@ export function running(
     certificates: [],
     usedBytes: 0,
     hasEvictable: false,
-    tiering: { ...NO_TIERING, hitRate: 1 },
+    tiering: { ...TIERING_OFF, hitRate: 1 },
     residentBytes: 0,
     clockStepMs: 0,
     defaultConsistency: "lease",

@@ -36,7 +36,7 @@ import type { Scripts } from "../../../../src/engine/state-machine/scripts/scrip
 import type { Reply } from "../../../../src/engine/resp/reply.ts";
 import { FakeApply } from "./fake-apply.ts";
 import { FakeLeadership } from "./fake-leadership.ts";
-import { NO_TIERING } from "./no-tiering.ts";
+import { TIERING_OFF } from "../../../../src/engine/commands/views/tiering-facts.ts";
 import { FakeMembership } from "./fake-membership.ts";
 
 interface PendingWrite {
@@ -301,7 +301,7 @@ export class FakeReplica implements WritePath, ReplicaView {
     return 2048;
   }
 
-  readonly tiering = (): typeof NO_TIERING => NO_TIERING;
+  readonly tiering = (): typeof TIERING_OFF => TIERING_OFF;
 
   snapshotBytesSent(): number {
     return 4096;
