@@ -36,7 +36,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
   ci: [
     // These start processes or wait for real timeouts.
     "packages/cli/test/{audit/audit,export/export,import/write-in-parts}",
-    "packages/cli/test/backup/{s3-credentials,s3-faults}",
+    "packages/cli/test/backup/{s3-credentials,s3-faults,cold-backups,cold-recovery}",
     "packages/cli/test/{late-loading,member/change-membership,shard/shard-command}",
     "packages/node/test/{app/startup/node-access,platform/tls/presented-chain}",
     "packages/node/test/cluster/gossip/{libp2p-network,hostile-member}",
@@ -80,7 +80,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/{e2e/safe-mode,promises/releases/crash-loop}",
     "packages/cli/test/dev/{run-cluster,drill-control}",
     "packages/node/test/cluster/gossip/gossip-service",
-    "test/e2e/{archive-cut-off,backup,damage,disk-full,disk-stall,drills,membership}",
+    "test/e2e/{archive-cut-off,backup,cold-backups,damage,disk-full,disk-stall,drills,membership}",
     "test/e2e/{bench-leader,planned-stop,refusals,restarts,state-check,embedding/cluster}",
     "test/e2e/shards/{large-values,operating,local-clusters,backup,semantic-cache}",
     "test/e2e/peers/{discovery,joining-node,peer-rotation}",

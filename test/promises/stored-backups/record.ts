@@ -50,6 +50,7 @@ try {
     await archive();
     await save("archive");
   }
+  if ((await client.config("GET", "maxdisk")).length > 0) await withColdValues();
 } finally {
   client.disconnect();
   await ferrite.end("SIGTERM");
@@ -84,6 +85,28 @@ async function restore(): Promise<void> {
   if (exitCode !== 0) throw new Error(errorOutput);
   const tar = ["--owner=0", "--group=0", "--numeric-owner", "--exclude=lock", "-C", folder];
   execFileSync("tar", [...tar, "-czf", join(target, "restored.tar.gz"), "restored"]);
+}
+
+/** Records a single file with segments, and a folder in which they are separate files. */
+async function withColdValues(): Promise<void> {
+  await client.flushall();
+  await client.call(
+    "CONFIG",
+    "SET",
+    "maxmemory",
+    "1mb",
+    "maxdisk",
+    "1gb",
+    "debug-spill-bytes",
+    "256",
+  );
+  const parts = Array.from({ length: 10 }, (_, at) => String(at).repeat(40));
+  await client.hset("hash", ...parts);
+  await client.rpush("list", ...parts);
+  for (let at = 0; at < 2; at++) await client.set(`cold:${at}`, `${at} `.repeat(200));
+  await save("cold");
+  await backUp("cold.backup", environment);
+  await backUp("cold/", environment);
 }
 
 function countParts(place: string): number {

@@ -22,12 +22,14 @@ const KINDS = [
   { file: "sealed.backup", contents: "contents.json" },
   { file: "archive/", contents: "archive.json" },
   { file: "restored.tar.gz", contents: "contents.json" },
+  { file: "cold.backup", contents: "cold.json" },
+  { file: "cold/", contents: "cold.json" },
 ];
 
 const formats = readdirSync(import.meta.dirname, { withFileTypes: true })
   .filter((entry) => entry.isDirectory())
   .map(({ name }) => name);
-const cases = atDepth(["7575496", "1e3d5e2"], formats)
+const cases = atDepth(["7575496", "1e3d5e2", "level-11"], formats)
   .flatMap((format) => KINDS.map((kind) => ({ ...kind, format })))
   .filter(({ format, file }) => existsSync(join(import.meta.dirname, format, file)));
 

@@ -153,16 +153,16 @@ async function backUp(world: World, target: string, flags: Request): Promise<Tak
   return taken;
 }
 
-function reportJson({ files, isEncrypted, removed }: TakenBackup): string {
+function reportJson({ files, isEncrypted, removed, removedSegments }: TakenBackup): string {
   const [first] = files;
-  const sum = (amountOf: (file: BackupFile) => number): number =>
-    files.reduce((total, file) => total + amountOf(file), 0);
   return JSON.stringify({
     ...fileFields(first),
-    keys: sum(({ facts }) => facts.keys),
-    size_bytes: sum(({ sizeBytes }) => sizeBytes),
+    keys: sum(files, ({ facts }) => facts.keys),
+    size_bytes: sum(files, ({ sizeBytes }) => sizeBytes),
+    ...segmentFields(files),
     encrypted: isEncrypted,
     removed,
+    ...(removedSegments === 0 ? {} : { removed_segments: removedSegments }),
     ...(first.facts.shard === undefined
       ? {}
       : { shards: files.map((file) => ({ shard_id: file.facts.shard?.id, ...fileFields(file) })) }),
@@ -175,14 +175,44 @@ function fileFields({ path, facts, sizeBytes }: BackupFile): Readonly<Record<str
   return { path, cluster_id: clusterId, node, index, time, keys, users, size_bytes: sizeBytes };
 }
 
-function reportLines({ files, isEncrypted, removed }: TakenBackup): readonly string[] {
+/** Empty without cold values. */
+function segmentFields(files: readonly BackupFile[]): Readonly<Record<string, number>> {
+  const segments = sum(files, ({ facts }) => facts.cold?.segments ?? 0);
+  if (segments === 0) return {};
+  return {
+    segments,
+    new_segment_files: sum(files, ({ added }) => added?.count ?? 0),
+    new_segment_bytes: sum(files, ({ added }) => added?.sizeBytes ?? 0),
+  };
+}
+
+function sum(files: readonly BackupFile[], amountOf: (file: BackupFile) => number): number {
+  return files.reduce((total, file) => total + amountOf(file), 0);
+}
+
+function segmentsText({ facts: { cold }, added }: BackupFile): string {
+  if (cold === undefined) return "";
+  const all = `${cold.segments} segments of cold values`;
+  if (added === null) return `; includes ${all}`;
+  return `; needs ${all}, of which ${added.count} (${bytesText(added.sizeBytes)}) are new`;
+}
+
+function reportLines({
+  files,
+  isEncrypted,
+  removed,
+  removedSegments,
+}: TakenBackup): readonly string[] {
   const how = isEncrypted ? "encrypted" : "not encrypted";
   return [
-    ...files.map(
-      ({ path, facts: { keys, users, index, node }, sizeBytes }) =>
-        `${path ?? "standard output"}: ${keys} keys and ${users} users at index ${index}, from ${node}; ` +
-        `${bytesText(sizeBytes)}, ${how}`,
-    ),
+    ...files.map((file) => {
+      const { keys, users, index, node } = file.facts;
+      return (
+        `${file.path ?? "standard output"}: ${keys} keys and ${users} users at index ${index}, from ${node}; ` +
+        `${bytesText(file.sizeBytes)}, ${how}${segmentsText(file)}`
+      );
+    }),
     ...removed.map((name) => `removed ${name}`),
+    ...(removedSegments === 0 ? [] : [`removed ${removedSegments} segments that no backup needs`]),
   ];
 }

@@ -1,4 +1,8 @@
 /** The interface to a backup location: a folder or an S3 prefix. */
+
+/** Files of an unfinished backup of this age are certainly no longer being written. */
+export const ABANDONED_MS: number = 7 * 86_400_000;
+
 export interface StoredFile {
   /** Without the folder or prefix. */
   readonly name: string;
@@ -13,4 +17,6 @@ export interface BackupStore {
   write(name: string, pieces: AsyncIterable<Buffer>, expectedBytes?: number): Promise<number>;
   read(name: string): AsyncIterable<Buffer>;
   remove(name: string): Promise<void>;
+  /** Its files are not in this store's `list`. The first write creates it. */
+  subfolder(name: string): BackupStore;
 }

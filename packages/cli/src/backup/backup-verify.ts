@@ -1,7 +1,9 @@
 /** `ferrite backup verify`: checks that a backup is intact and shows its contents. It needs no node. */
+import { tmpdir } from "node:os";
 import type { BackupHeader } from "@ferrite/node/backup";
 import { Command, Option } from "commander";
 import { CliError } from "../errors.ts";
+import { bytesText } from "../terminal/progress-line.ts";
 import { printable } from "../terminal/table.ts";
 import type { World } from "../world.ts";
 import type { ArchiveSecrets } from "./archive-secrets.ts";
@@ -25,6 +27,7 @@ interface Verified {
 
 const NOTES = `
 The backup is read completely and loaded into memory, as in a restore, so this needs as much memory as a node.
+Every segment of cold values is checked too. To replay an archived log, the segments are copied to TMPDIR, encrypted.
 With --header-only, only the header is read, which needs no key.
 
 For a folder, the newest backup and the archived log after it are verified. For a sharded cluster, the files of all
@@ -87,13 +90,15 @@ async function verify(
   flags: SourceFlags,
   secrets: ArchiveSecrets,
 ): Promise<Verified> {
-  const { loadBackup, shardSetProblem } = await import("@ferrite/node/backup");
-  const { openShardPart } = await import("./shard-parts.ts");
+  const { loadBackup, OfflineSegments, shardSetProblem } = await import("@ferrite/node/backup");
+  const { openShardPart, segmentFolderOf } = await import("./shard-parts.ts");
   const { loadRestored } = await import("./restore-source.ts");
+  const segments = new OfflineSegments(tmpdir());
+  const source = { path, to: null, flags, shardId: null, segments, onlyVerifies: true };
   // Only the summary is kept, so that one shard is in memory at a time.
-  const first = await loadRestored(world, { path, to: null, flags, shardId: null }, secrets).then(
-    (restored) => checked(path, restored),
-  );
+  const first = await loadRestored(world, source, secrets)
+    .then((restored) => checked(path, restored))
+    .finally(() => segments.close());
   const { header, end } = first;
   if (header.shard === undefined) return { header, end };
   const parts = [];
@@ -103,7 +108,8 @@ async function verify(
       continue;
     }
     const part = await openShardPart(first, id);
-    const machine = await loadBackup(part, await secrets.of(part));
+    const folder = segmentFolderOf({ header: part.header, file: first.file });
+    const machine = await loadBackup(part, await secrets.of(part), { folder, segments: null });
     parts.push(
       checked(part.name, { machine, header: part.header, file: null, isOfArchive: false }),
     );
@@ -145,6 +151,11 @@ function headerFields(header: BackupHeader): Readonly<Record<string, unknown>> {
     keys: header.keys,
     users: header.users,
     size_bytes: header.sizeBytes,
+    ...(header.cold && {
+      segments: header.cold.segments,
+      segment_bytes: header.cold.sizeBytes,
+      segments_inline: header.cold.isInline,
+    }),
     compression: header.compression,
     encrypted: header.encryption !== null,
   };
@@ -152,13 +163,19 @@ function headerFields(header: BackupHeader): Readonly<Record<string, unknown>> {
 
 export function headerLines(header: BackupHeader): readonly string[] {
   const { keys, users, clusterId, node, version, index, timeMs, createdMs, encryption } = header;
-  const { shard } = header;
+  const { shard, cold } = header;
   return [
     ...(shard === undefined
       ? []
       : [`shard       ${shard.id}, of the shards ${shard.ids.join(", ")}`]),
     `cluster     ${clusterId}, read from ${printable(node)}, version ${printable(version)}`,
     `contains    ${keys} keys and ${users} users, at index ${index}`,
+    ...(cold === undefined
+      ? []
+      : [
+          `cold values ${bytesText(cold.sizeBytes)} in ${cold.segments} segments, ` +
+            (cold.isInline ? "in this file" : "in separate files"),
+        ]),
     `last write  ${new Date(timeMs).toISOString()}`,
     `taken       ${new Date(createdMs).toISOString()}`,
     `encrypted   ${encryption === null ? "no" : "yes"}`,

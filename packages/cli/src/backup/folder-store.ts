@@ -6,20 +6,22 @@ import { join } from "node:path";
 import { isThere } from "@ferrite/node/text-files";
 import { CliError } from "../errors.ts";
 import { pathProblem } from "../terminal/path-problem.ts";
-import type { BackupStore, StoredFile } from "./backup-store.ts";
+import { ABANDONED_MS, type BackupStore, type StoredFile } from "./backup-store.ts";
 
 const PARTIAL = ".partial";
 /** Matches the temporary files of `write`. */
 const PARTIAL_NAME = /\.[0-9a-f]{8}\.partial$/;
 /** Matches the link target of /dev/stdout, which may resolve to a regular file. */
 const DESCRIPTOR = /(?:^|\/)fd\/\d+$/;
-/** A temporary file of this age is certainly no longer being written. */
-const ABANDONED_MS = 7 * 86_400_000;
+/** The search for abandoned files reads the whole folder, which is too slow for each of many segments. */
+const CLEANUP_INTERVAL_MS = 3_600_000;
 /** Sync in small steps, because a large sync would stall the log of a node on the same disk. */
 const SYNC_BYTES = 4 * 1024 * 1024;
 
 export class FolderStore implements BackupStore {
   readonly #directory: string;
+  /** Unix ms. */
+  #cleanupDueMs = 0;
 
   constructor(directory: string) {
     this.#directory = directory;
@@ -27,6 +29,10 @@ export class FolderStore implements BackupStore {
 
   pathOf(name: string): string {
     return join(this.#directory, name);
+  }
+
+  subfolder(name: string): BackupStore {
+    return new FolderStore(this.pathOf(name));
   }
 
   /** A missing folder counts as empty; the first backup creates it. */
@@ -116,6 +122,8 @@ export class FolderStore implements BackupStore {
 
   /** Removes temporary files that killed processes have left. */
   async #removeAbandoned(): Promise<void> {
+    if (Date.now() < this.#cleanupDueMs) return;
+    this.#cleanupDueMs = Date.now() + CLEANUP_INTERVAL_MS;
     for (const name of await readdir(this.#directory)) {
       if (!PARTIAL_NAME.test(name)) continue;
       const facts = await this.#factsOf(name);

@@ -1,5 +1,5 @@
 /** The client side of `FERRITE.BACKUP`: makes a node hold a snapshot, and reads it in parts. */
-import type { BackupFacts } from "@ferrite/node/backup";
+import { gather, type BackupFacts, type ReadSegment } from "@ferrite/node/backup";
 import { unsupportedReply, type NodeSession } from "../connection/node-session.ts";
 import { CliError } from "../errors.ts";
 import { number, readFields, text } from "../connection/reply-fields.ts";
@@ -46,7 +46,14 @@ export async function reportStored(
 /** The caller releases the snapshot with `releaseBackup`. @throws CliError refused, with the node's message */
 export async function holdBackup(session: NodeSession, isStale: boolean): Promise<HeldBackup> {
   const words = isStale ? ["STALE"] : [];
-  const fields = readFields(await session.askOne("FERRITE.BACKUP", "BEGIN", ...words));
+  const reply = await session
+    .askOne("FERRITE.BACKUP", "BEGIN", ...words, "SEGMENTS")
+    .catch((error: unknown) => {
+      // Releases before 0.3.0 have neither the option nor cold values.
+      if (!(error instanceof CliError) || error.message !== "syntax error") throw error;
+      return session.askOne("FERRITE.BACKUP", "BEGIN", ...words);
+    });
+  const fields = readFields(reply);
   const [name, clusterId, configuration] = ["backup", "cluster_id", "configuration"].map((field) =>
     fields === null ? null : text(fields, field),
   );
@@ -67,10 +74,11 @@ export async function holdBackup(session: NodeSession, isStale: boolean): Promis
 /** Fetches the next part while the caller processes the current one. The session must use latin1. */
 export async function* readHeldBackup(
   session: NodeSession,
-  { name, sizeBytes }: HeldBackup,
+  { name, sizeBytes }: Pick<HeldBackup, "name" | "sizeBytes">,
+  startBytes = 0,
 ): AsyncGenerator<Buffer> {
   const ask = (at: number): Promise<Buffer> | null =>
-    at >= sizeBytes ? null : readPart(session, name, at);
+    at >= sizeBytes ? null : readPart(session, name, startBytes + at);
   let next = ask(0);
   for (let at = 0; next !== null;) {
     const part = await next;
@@ -82,6 +90,13 @@ export async function* readHeldBackup(
     next?.catch(() => undefined);
     yield part;
   }
+}
+
+export function heldSegmentReader(session: NodeSession, held: HeldBackup): ReadSegment {
+  return ({ sizeBytes }, startBytes) => {
+    const pieces = readHeldBackup(session, { ...held, sizeBytes }, held.sizeBytes + startBytes);
+    return gather(pieces, sizeBytes);
+  };
 }
 
 async function readPart(session: NodeSession, name: string, at: number): Promise<Buffer> {

@@ -1,9 +1,12 @@
 /** Holds the snapshots that make up a backup or an export: one of an unsharded cluster, or one of each shard that owns slots. */
 import { setTimeout as sleep } from "node:timers/promises";
 import {
+  readColdFacts,
   readShardFacts,
   readStateFacts,
   shardSetProblem,
+  type ColdFacts,
+  type ReadSegment,
   type ShardFacts,
   type StateFacts,
 } from "@ferrite/node/backup";
@@ -15,7 +18,13 @@ import { readShardList } from "../connection/shard-list.ts";
 import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
 import { BackupSources } from "./backup-source.ts";
-import { holdBackup, releaseBackup, readHeldBackup, type HeldBackup } from "./held-backup.ts";
+import {
+  heldSegmentReader,
+  holdBackup,
+  releaseBackup,
+  readHeldBackup,
+  type HeldBackup,
+} from "./held-backup.ts";
 
 /** The node replies only after it has written a snapshot of all data. */
 const HOLD_TIMEOUT_MS = 3_600_000;
@@ -38,6 +47,9 @@ export interface HeldPart {
   readonly shard: ShardFacts | null;
   /** The whole snapshot. It can be read once. */
   readonly pieces: AsyncIterable<Buffer>;
+  /** Null if the shard has never used tiering. */
+  readonly cold: ColdFacts | null;
+  readonly readSegment: ReadSegment;
 }
 
 /** Runs `work` with the parts in the order of their shards, and releases them afterwards. @throws CliError */
@@ -83,8 +95,10 @@ class Holder {
       state = readStateFacts(head);
     }
     const shard = readShardFacts(head);
-    if (shard !== null) this.#keepAlive(session, held);
-    return { session, held, state, shard, pieces: startingWith(head, rest) };
+    const cold = readColdFacts(head);
+    if (shard !== null || cold !== null) this.#keepAlive(session, held);
+    const readSegment = heldSegmentReader(session, held);
+    return { session, held, state, shard, cold, readSegment, pieces: startingWith(head, rest) };
   }
 
   /** The snapshot of the contacted node has the slot map, so the user needs no permission besides that for backups. */
@@ -165,8 +179,8 @@ class Holder {
   }
 
   /**
-   * The parts are read one after the other, so a waiting part must be kept from expiring. A failure here surfaces when
-   * the part is read.
+   * The parts are read one after the other, and a large segment takes long to store, so a waiting part must be kept
+   * from expiring. A failure here surfaces when the part is read.
    */
   #keepAlive(session: NodeSession, { name }: HeldBackup): void {
     const touch = (): void =>

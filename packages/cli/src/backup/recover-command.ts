@@ -115,7 +115,7 @@ async function recover(world: World, options: RecoverFlags): Promise<void> {
 
 /** The term and index let an operator choose the most up-to-date of several survivors. */
 export function survivorLines(survivor: Survivor): readonly string[] {
-  const { identity, genesis, machine, commitIndex, lacksEntries, leftOut } = survivor;
+  const { identity, genesis, machine, commitIndex, lacksEntries, leftOut, salvaged } = survivor;
   const others = machine.members
     .all()
     .map(({ record }) => record.name)
@@ -139,6 +139,13 @@ export function survivorLines(survivor: Survivor): readonly string[] {
       ? [
           "incomplete    this disk was corrupt and has not been fully repaired: prefer another " +
             "survivor",
+        ]
+      : []),
+    ...salvaged.problems.map((problem) => `corrupt       ${problem}`),
+    ...(salvaged.lostKeys > 0
+      ? [
+          `lost          ${salvaged.lostKeys} keys, whose values on disk are unreadable: prefer ` +
+            "another survivor",
         ]
       : []),
   ];

@@ -60,14 +60,17 @@ async function restore(world: World, path: string, options: RestoreFlags): Promi
     throw new CliError("badArgument", "--to-time and --to-index cannot be used together");
   }
   const to = index === null && timeMs === null ? null : { index, timeMs };
-  const { checkEmpty, createCluster } = await import("@ferrite/node/backup");
+  const { checkEmpty, createCluster, OfflineSegments } = await import("@ferrite/node/backup");
   const { loadRestored } = await import("./restore-source.ts");
   const { toStartupError, offlineLogger } = await import("./backup-problem.ts");
+  // The data directory has the space for the segments, which the directory for temporary files may lack.
+  const segments = new OfflineSegments(config.dataDir);
   try {
     checkEmpty(config.dataDir);
-    const { machine, header } = await loadRestored(world, { path, to, flags: options, shardId });
+    const source = { path, to, flags: options, shardId, segments, onlyVerifies: false };
+    const { machine, header } = await loadRestored(world, source);
     const logger = offlineLogger(world, config);
-    const { clusterId } = await createCluster(machine, { config, logger });
+    const { clusterId } = await createCluster(machine, { config, logger, segments });
     const directory = shortPath(world.workingDirectory, config.dataDir);
     const users = machine.users.record().users.length;
     world.print(
@@ -86,6 +89,8 @@ async function restore(world: World, path: string, options: RestoreFlags): Promi
     );
   } catch (error) {
     throw toStartupError(error, config);
+  } finally {
+    segments.close();
   }
 }
 

@@ -4,6 +4,7 @@ import {
   loadBackup,
   openBackup,
   replayPart,
+  type OfflineSegments,
   type OpenBackup,
   type RestorePoint,
 } from "@ferrite/node/backup";
@@ -14,8 +15,8 @@ import { namedBackups } from "./backup-names.ts";
 import { backupLocation, readPlace } from "./backup-location.ts";
 import type { BackupStore } from "./backup-store.ts";
 import { backupsOfCluster } from "./cluster-choice.ts";
-import { namedParts } from "./log-names.ts";
-import { openShardPart, type KnownPart } from "./shard-parts.ts";
+import { namedParts, type NamedPart } from "./log-names.ts";
+import { openShardPart, segmentFolderOf, type KnownPart } from "./shard-parts.ts";
 import type { SourceFlags } from "./source-options.ts";
 
 type LoadedState = Awaited<ReturnType<typeof loadBackup>>;
@@ -28,6 +29,9 @@ export interface RestoreSource {
   readonly flags: SourceFlags;
   /** The shard to restore. Null accepts the shard of the named file, or the first shard of the folder's newest backup. */
   readonly shardId: number | null;
+  readonly segments: OfflineSegments;
+  /** Segments are then stored only if a log is replayed, which may read them. */
+  readonly onlyVerifies: boolean;
 }
 
 export interface Restored extends KnownPart {
@@ -36,12 +40,17 @@ export interface Restored extends KnownPart {
   readonly isOfArchive: boolean;
 }
 
-/** Loads and verifies the complete state in memory. @throws CliError, BackupError */
+/** Loads and verifies the complete state. Cold values go to `source.segments`. @throws CliError, BackupError */
 export async function loadRestored(
   world: World,
   source: RestoreSource,
   secrets: ArchiveSecrets = new ArchiveSecrets(world, source.flags),
 ): Promise<Restored> {
+  const load = async ({ backup, file }: Chosen, willReplay = false): Promise<LoadedState> =>
+    loadBackup(backup, await secrets.of(backup), {
+      folder: segmentFolderOf({ header: backup.header, file }),
+      segments: source.onlyVerifies && !willReplay ? null : source.segments,
+    });
   const place = await backupLocation(world, source.path);
   const isFolder = place.kind === "store" && place.name === null;
   if (!isFolder && source.flags.fromCluster !== undefined) {
@@ -60,7 +69,7 @@ export async function loadRestored(
     const { name, pieces, file } = await readPlace(world, source.path, source.flags);
     const backup = await openBackup(name, pieces);
     await requireShard(backup, source);
-    const machine = await loadBackup(backup, await secrets.of(backup));
+    const machine = await load({ backup, file });
     return { machine, header: backup.header, file, isOfArchive: false };
   }
   const to = source.to ?? { index: null, timeMs: null };
@@ -83,13 +92,21 @@ export async function loadRestored(
       );
     }
     const part = await openShardPart({ header: backup.header, file }, source.shardId ?? 0);
-    const state = await loadBackup(part, await secrets.of(part));
+    const state = await load({ backup: part, file });
     return { machine: state, header: part.header, file, isOfArchive: false };
   }
   await requireShard(backup, source);
-  const machine = await loadBackup(backup, await secrets.of(backup));
+  const { clusterId, index } = backup.header;
+  const parts = namedParts(await store.list(), clusterId.slice(0, 8)).filter(
+    ({ last }) => last > index,
+  );
+  const machine = await load(chosen, parts.length > 0);
   const warn = (text: string): void => world.complain(`ferrite: ${text}`);
-  await replayArchive(machine, store, secrets, { clusterId: backup.header.clusterId, to, warn });
+  await replayArchive(
+    machine,
+    { store, parts, secrets, segments: source.segments },
+    { clusterId, to, warn },
+  );
   return { machine, header: backup.header, file, isOfArchive: true };
 }
 
@@ -142,14 +159,19 @@ async function openEarlyEnough(
   return null;
 }
 
+interface Archive {
+  readonly store: BackupStore;
+  readonly parts: readonly NamedPart[];
+  readonly secrets: ArchiveSecrets;
+  readonly segments: OfflineSegments;
+}
+
 async function replayArchive(
   machine: LoadedState,
-  store: BackupStore,
-  secrets: ArchiveSecrets,
+  { store, parts, secrets, segments }: Archive,
   how: Omit<Parameters<typeof replayPart>[2], "secret">,
 ): Promise<void> {
-  const { to, clusterId } = how;
-  const parts = namedParts(await store.list(), clusterId.slice(0, 8));
+  const { to } = how;
   let isReached = to.index === null && to.timeMs === null;
   for (const { name, last } of parts) {
     if (machine.appliedIndex === to.index) break;
@@ -159,6 +181,7 @@ async function replayArchive(
       isReached = true;
       break;
     }
+    await segments.discardUnused(machine.keyspace);
   }
   const isThere = isReached || machine.appliedIndex === to.index || machine.timeMs === to.timeMs;
   if (isThere) return;

@@ -1,12 +1,19 @@
-/** Finds the other files of a sharded cluster's backup from one of them. */
+/** Finds the other files of a backup from one of them: those of the other shards, and the segments. */
 import { openBackup, type BackupHeader, type OpenBackup } from "@ferrite/node/backup";
 import { CliError } from "../errors.ts";
 import { siblingName } from "./backup-names.ts";
 import type { FoundBackup } from "./backup-location.ts";
+import type { BackupStore } from "./backup-store.ts";
+import { segmentFolder } from "./segment-store.ts";
 
 export interface KnownPart {
   readonly header: BackupHeader;
   readonly file: FoundBackup["file"];
+}
+
+/** Where the segment files of a backup are. Null for standard input. */
+export function segmentFolderOf({ header, file }: KnownPart): BackupStore | null {
+  return file && segmentFolder(file.store, header.clusterId);
 }
 
 /** @throws CliError, BackupError */

@@ -1,16 +1,26 @@
 /** Reads a backup from a node, or from one node of each shard, and writes it to its destination. */
 import { randomUUID } from "node:crypto";
-import { writeBackup, type BackupFacts } from "@ferrite/node/backup";
+import {
+  BackupError,
+  openBackup,
+  readSegments,
+  totalSegmentBytes,
+  writeBackup,
+  type BackupFacts,
+  type BackupHeader,
+} from "@ferrite/node/backup";
 import { CliError } from "../errors.ts";
 import { ProgressLine } from "../terminal/progress-line.ts";
 import type { World } from "../world.ts";
 import { backupName, namedBackups, siblingName, type NamedBackup } from "./backup-names.ts";
+import { withCliErrors } from "./backup-problem.ts";
 import type { BackupLocation } from "./backup-location.ts";
 import type { BackupSources } from "./backup-source.ts";
 import type { BackupStore } from "./backup-store.ts";
-import { reportStored, type HeldBackup } from "./held-backup.ts";
+import { reportStored } from "./held-backup.ts";
 import { withHeldParts, type HeldPart } from "./held-parts.ts";
 import { namedParts } from "./log-names.ts";
+import { pruneSegments, storeSegments, type AddedSegments } from "./segment-store.ts";
 
 export interface BackupRequest {
   readonly sources: BackupSources;
@@ -27,6 +37,8 @@ export interface BackupFile {
   readonly path: string | null;
   readonly facts: BackupFacts;
   readonly sizeBytes: number;
+  /** Null unless the backup shares segment files with others. */
+  readonly added: AddedSegments | null;
 }
 
 export interface TakenBackup {
@@ -35,21 +47,25 @@ export interface TakenBackup {
   readonly isEncrypted: boolean;
   /** The names of the old files that were removed. */
   readonly removed: readonly string[];
+  /** The number of segment files that were removed with them. */
+  readonly removedSegments: number;
 }
+
+type Removed = Pick<TakenBackup, "removed" | "removedSegments">;
 
 /** @throws CliError, or a system error from the destination */
 export function takeBackup(world: World, request: BackupRequest): Promise<TakenBackup> {
   const { place, secret, retention, stale } = request;
   return withHeldParts(world, request, async (parts) => {
-    const files = await writeParts(world, request, parts);
+    const files = await withCliErrors(() => writeParts(world, request, parts));
     const removed =
       retention === null || place.kind === "stream"
-        ? []
-        : await removeOutdated(place.store, parts[0].held, retention);
+        ? { removed: [], removedSegments: 0 }
+        : await removeOutdated(world, place.store, parts, retention);
     if (place.kind === "store" && !stale) {
       for (const { session, held } of parts) await reportStored(world, session, held.name);
     }
-    return { files, isEncrypted: secret !== null, removed };
+    return { files, isEncrypted: secret !== null, ...removed };
   });
 }
 
@@ -68,28 +84,45 @@ async function writeParts(
   const set = randomUUID();
   const nowMs = Date.now();
   const first = parts[0].held;
-  const totalBytes = parts.reduce((sum, { held }) => sum + held.sizeBytes, 0);
+  const totalBytes = parts.reduce(
+    (sum, { held, cold }) => sum + held.sizeBytes + totalSegmentBytes(cold?.segments ?? []),
+    0,
+  );
   const note = `${parts.reduce((sum, { state }) => sum + state.keys, 0)} keys`;
   const progress = new ProgressLine(world.screens.notices);
   const files: BackupFile[] = [];
   let doneBytes = 0;
+  const onStored = (sizeBytes: number): void => {
+    doneBytes += sizeBytes;
+    progress.show(() => ({ doneBytes, totalBytes, note }));
+  };
   try {
     for (const part of parts.toReversed()) {
       const id = part.shard?.record.id;
       const shard = id === undefined ? {} : { shard: { id, set, ids } };
-      const facts = { ...factsOf(part, world.version), ...shard };
-      const pieces = mapPieces(part.pieces, (piece) => {
-        doneBytes += piece.length;
-        progress.show(() => ({ doneBytes, totalBytes, note }));
-      });
+      const base = { ...factsOf(part, world.version), ...shard };
+      const name = backupName(first.clusterId, first.index, nowMs, id);
+      const { cold, readSegment } = part;
+      const added =
+        cold === null || place.kind === "stream" || place.name !== null
+          ? null
+          : await storeSegments(place.store, {
+              name,
+              facts: base,
+              cold,
+              secret,
+              readSegment,
+              onStored,
+            });
+      const { facts, body, bodyBytes } = contentsOf(part, base, added === null);
+      const pieces = mapPieces(body, (piece) => onStored(piece.length));
       const bytes = writeBackup(facts, { pieces, secret });
       if (place.kind === "stream") {
-        files.unshift({ path: null, facts, sizeBytes: await world.writeBytes(bytes) });
+        files.unshift({ path: null, facts, added, sizeBytes: await world.writeBytes(bytes) });
         continue;
       }
-      const name = place.name ?? backupName(first.clusterId, first.index, nowMs, id);
-      const sizeBytes = await place.store.write(name, bytes, part.held.sizeBytes);
-      files.unshift({ path: place.store.pathOf(name), facts, sizeBytes });
+      const sizeBytes = await place.store.write(place.name ?? name, bytes, bodyBytes);
+      files.unshift({ path: place.store.pathOf(place.name ?? name), facts, added, sizeBytes });
     }
     return files;
   } finally {
@@ -97,14 +130,34 @@ async function writeParts(
   }
 }
 
-/** Call only after a new backup is stored. Also removes the log parts that no remaining backup needs. */
+function contentsOf(
+  { pieces, cold, readSegment }: HeldPart,
+  facts: BackupFacts,
+  isInline: boolean,
+): { facts: BackupFacts; body: AsyncIterable<Buffer>; bodyBytes: number } {
+  const segments = cold?.segments ?? [];
+  if (segments.length === 0) return { facts, body: pieces, bodyBytes: facts.sizeBytes };
+  const sizeBytes = totalSegmentBytes(segments);
+  const withSegments = async function* (): AsyncGenerator<Buffer> {
+    yield* pieces;
+    for await (const { bytes } of readSegments(segments, readSegment)) yield bytes;
+  };
+  return {
+    facts: { ...facts, cold: { segments: segments.length, sizeBytes, isInline } },
+    body: isInline ? withSegments() : pieces,
+    bodyBytes: facts.sizeBytes + (isInline ? sizeBytes : 0),
+  };
+}
+
+/** Call only after a new backup is stored. Also removes the log parts and segments that no remaining backup needs. */
 async function removeOutdated(
+  world: World,
   store: BackupStore,
-  { clusterId }: HeldBackup,
+  heldParts: readonly HeldPart[],
   retention: Retention,
-): Promise<readonly string[]> {
+): Promise<Removed> {
   const files = await store.list();
-  const cluster = clusterId.slice(0, 8);
+  const cluster = heldParts[0].held.clusterId.slice(0, 8);
   const backups = namedBackups(files).filter((backup) => backup.cluster === cluster);
   const outdated = outdatedBackups(backups, retention);
   const kept = backups.filter((backup) => !outdated.includes(backup));
@@ -116,9 +169,48 @@ async function removeOutdated(
     if (set?.cluster !== cluster || set.name === file.name) return false;
     return kept.every(({ name }) => name !== set.name) && kept.some(({ name }) => name > set.name);
   });
-  const names = [...outdated, ...otherShards, ...parts].map(({ name }) => name);
-  for (const name of names) await store.remove(name);
-  return names;
+  const removed = [...outdated, ...otherShards, ...parts].map(({ name }) => name);
+  const openIds = new Map(heldParts.map(({ held, cold }) => [held.clusterId, cold?.openId]));
+  for (const { name } of otherShards) {
+    // A shard may have left the cluster, or been restored with a new ID.
+    const header = await headerOf(store, name);
+    if (header?.cold && !openIds.has(header.clusterId)) openIds.set(header.clusterId, Infinity);
+  }
+  for (const name of removed) await store.remove(name);
+  const remaining = files
+    .map(({ name }) => name)
+    .filter((name) => name.startsWith(`ferrite-${cluster}-`) && name.endsWith(".backup"))
+    .filter((name) => !removed.includes(name));
+  let removedSegments = 0;
+  for (const [clusterId, openId] of openIds) {
+    if (openId === undefined) continue;
+    removedSegments += await pruneSegments(store, {
+      clusterId,
+      openId,
+      removed,
+      kept: remaining,
+      needsSegments: async (name) => {
+        const header = await headerOf(store, name);
+        return header?.clusterId === clusterId && header.cold?.isInline === false;
+      },
+      warn: (text) => world.complain(`ferrite: ${text}`),
+    });
+  }
+  return { removed, removedSegments };
+}
+
+/** Returns null if the file has vanished or is corrupt, because nothing can then be restored from it. */
+async function headerOf(store: BackupStore, name: string): Promise<BackupHeader | null> {
+  try {
+    const backup = await openBackup(store.pathOf(name), store.read(name));
+    await backup.close();
+    return backup.header;
+  } catch (error) {
+    if (error instanceof CliError && error.code === "notFound") return null;
+    if (!(error instanceof BackupError)) throw error;
+    if (error.code === "NEWER") throw new CliError("refused", error.message, { cause: error });
+    return null;
+  }
 }
 
 function factsOf({ held, state }: HeldPart, version: string): BackupFacts {

@@ -1,5 +1,15 @@
 /** Converts a node's snapshot, or a backup, to an RDB file. */
-import { openBackup, readStateKeys, type StateKey, skippedKeysNoun } from "@ferrite/node/backup";
+import {
+  openBackup,
+  openState,
+  readStateKeys,
+  totalSegmentBytes,
+  type BackupState,
+  type OpenBackup,
+  type ReadSegment,
+  type StateKey,
+  skippedKeysNoun,
+} from "@ferrite/node/backup";
 import { rdbPieces, type WrittenKey, OLDEST_REDIS } from "@ferrite/node/rdb";
 import { withCliErrors } from "../backup/backup-problem.ts";
 import { readPlace } from "../backup/backup-location.ts";
@@ -7,7 +17,7 @@ import { ArchiveSecrets } from "../backup/archive-secrets.ts";
 import type { SourceFlags } from "../backup/source-options.ts";
 import { BackupSources } from "../backup/backup-source.ts";
 import { withHeldParts } from "../backup/held-parts.ts";
-import { openShardPart } from "../backup/shard-parts.ts";
+import { openShardPart, segmentFolderOf } from "../backup/shard-parts.ts";
 import type { ConnectionFlags } from "../connection/connection-options.ts";
 import { ProgressLine } from "../terminal/progress-line.ts";
 import type { World } from "../world.ts";
@@ -44,9 +54,16 @@ export function exportCluster(
 ): Promise<Exported> {
   const sources = new BackupSources(world, flags);
   return withHeldParts(world, { sources, stale: false }, (parts) => {
-    const states = parts.map(({ pieces }) => pieces);
-    const totalBytes = parts.reduce((sum, { held }) => sum + held.sizeBytes, 0);
-    return exportState(world, { states, index: parts[0].held.index, totalBytes }, flags, write);
+    const states = parts.map(({ pieces, readSegment }) => () => ({
+      snapshot: pieces,
+      readSegment,
+    }));
+    const totalBytes = parts.reduce(
+      (sum, { held, cold }) => sum + held.sizeBytes + totalSegmentBytes(cold?.segments ?? []),
+      0,
+    );
+    const state = { states, index: parts[0].held.index, totalBytes };
+    return withCliErrors(() => exportState(world, state, flags, write));
   });
 }
 
@@ -63,27 +80,22 @@ export function exportBackup(
     const { header } = backup;
     const secrets = new ArchiveSecrets(world, flags);
     const { index, sizeBytes, shard } = header;
+    const stateOf = async (part: OpenBackup): Promise<BackupState> =>
+      openState(part, await secrets.of(part), segmentFolderOf({ header: part.header, file }));
     if (shard === undefined) {
-      const states = [backup.body(await secrets.of(backup))];
-      return exportState(world, { states, index, totalBytes: sizeBytes }, flags, write);
+      const state = await stateOf(backup);
+      const totalBytes = sizeBytes + (header.cold?.sizeBytes ?? 0);
+      return exportState(world, { states: [() => state], index, totalBytes }, flags, write);
     }
     await backup.close();
-    const stateOf = async function* (id: number): AsyncGenerator<Buffer> {
-      const part = await openShardPart({ header, file }, id);
-      yield* part.body(await secrets.of(part));
-    };
-    return exportState(
-      world,
-      { states: shard.ids.map(stateOf), index, totalBytes: null },
-      flags,
-      write,
-    );
+    const states = shard.ids.map((id) => () => openShardPart({ header, file }, id).then(stateOf));
+    return exportState(world, { states, index, totalBytes: null }, flags, write);
   });
 }
 
 interface State {
-  /** One snapshot, or one of each shard. */
-  readonly states: readonly AsyncIterable<Buffer>[];
+  /** Opens one snapshot, or one of each shard. */
+  readonly states: readonly (() => BackupState | Promise<BackupState>)[];
   readonly index: number;
   readonly totalBytes: number | null;
 }
@@ -113,8 +125,15 @@ async function exportState(
     onProgress: (elements: number, noun: string) => show(`, ${elements} elements of a ${noun}`),
   };
   const choose = async function* (): AsyncGenerator<WrittenKey> {
-    for (const state of states) {
-      for await (const key of readStateKeys(read(state), reading)) if (choice.takes(key)) yield key;
+    for (const open of states) {
+      const state = await open();
+      const readSegment: ReadSegment = (segment, startBytes) => {
+        doneBytes += segment.sizeBytes;
+        show();
+        return state.readSegment(segment, startBytes);
+      };
+      const keys = readStateKeys(read(state.snapshot), { ...reading, readSegment });
+      for await (const key of keys) if (choice.takes(key)) yield key;
     }
   };
   const seconds = Math.floor(Date.now() / 1000);

@@ -204,7 +204,7 @@ describe("what is no whole backup is refused by name", () => {
       backup().toString("latin1").replace('"format":1', '"format":9'),
       "latin1",
     );
-    expect((await verify(newer)).errors).toContain("has format 9, and this version reads up to 1");
+    expect((await verify(newer)).errors).toContain("has format 9, and this version reads up to 2");
     expect((await verify(backup(), "another")).errors).toContain("was encrypted with another key");
     expect((await verify(backup(), "")).errors).toContain("is encrypted: its key is needed");
   });

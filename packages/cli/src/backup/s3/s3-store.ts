@@ -37,6 +37,11 @@ export class S3Store implements BackupStore {
     return `s3://${this.#options.bucket}/${this.#options.prefix}${name}`;
   }
 
+  subfolder(name: string): BackupStore {
+    const prefix = `${this.#options.prefix}${name}/`;
+    return new S3Store(this.#client, { ...this.#options, prefix });
+  }
+
   async list(): Promise<readonly StoredFile[]> {
     const { bucket, prefix } = this.#options;
     const files: StoredFile[] = [];

@@ -25,14 +25,16 @@ export interface BackupBody {
   readonly pieces: AsyncIterable<Buffer>;
   /** The passphrase, or null for an unencrypted backup. */
   readonly secret: string | null;
+  /** The salt for scrypt. Default: a random one for this process. */
+  readonly salt?: Buffer;
 }
 
 export async function* writeBackup(
   facts: BackupFacts,
-  { pieces, secret }: BackupBody,
+  { pieces, secret, salt }: BackupBody,
 ): AsyncGenerator<Buffer> {
   const nonce = randomBytes(NONCE_BYTES);
-  const sealed = secret === null ? null : await newBackupKey(secret, nonce);
+  const sealed = secret === null ? null : await newBackupKey(secret, nonce, salt);
   const compression = COMPRESSION_DEFAULT;
   const header = encodeBackupHeader({
     ...facts,
@@ -81,19 +83,20 @@ async function* readBody(
 ): AsyncGenerator<Buffer> {
   const { header, digest: headerDigest, secret } = from;
   const key = await openBackupKey(header, secret, source.name);
+  const bodyBytes = header.sizeBytes + (header.cold?.isInline === true ? header.cold.sizeBytes : 0);
   let sizeBytes = 0;
   const frames = openFrames(source, { key, headerDigest });
   for await (const bytes of decompressed(frames, header.compression)) {
     sizeBytes += bytes.length;
     // Stop at once, because a small crafted input can decompress to any size.
-    if (sizeBytes > header.sizeBytes) break;
+    if (sizeBytes > bodyBytes) break;
     yield bytes;
   }
-  if (sizeBytes === header.sizeBytes) return;
+  if (sizeBytes === bodyBytes) return;
   throw new BackupError(
     "DAMAGED",
-    `${source.name} is corrupt: it holds ${sizeBytes > header.sizeBytes ? "more" : sizeBytes} ` +
-      `bytes, and its header says ${header.sizeBytes}`,
+    `${source.name} is corrupt: it holds ${sizeBytes > bodyBytes ? "more" : sizeBytes} ` +
+      `bytes, and its header says ${bodyBytes}`,
   );
 }
 

@@ -12,6 +12,8 @@ import { BackupError } from "../export/errors.ts";
 
 export const BACKUP_MAGIC: Buffer = Buffer.from("FERRITEB");
 const FORMAT = 1;
+/** Adds `cold` and the kind "segment". Files without them keep format 1, which earlier versions read. */
+const FORMAT_WITH_SEGMENTS = 2;
 /** Ample for a configuration of a few dozen members. */
 export const HEADER_BYTES_MAX: number = 256 * 1024;
 
@@ -36,9 +38,20 @@ export interface BackupShard {
   readonly ids: readonly number[];
 }
 
+/** The segments of cold values that a backup's snapshot names. */
+export interface BackupSegments {
+  readonly segments: number;
+  readonly sizeBytes: number;
+  /** Whether they follow the snapshot in the body. Otherwise they are separate files (backup-segments.ts). */
+  readonly isInline: boolean;
+}
+
 export interface BackupHeader {
-  /** "state": all keys and users at `index`. "log": the entries from `firstIndex` to `index`. */
-  readonly kind: "state" | "log";
+  /**
+   * "state": all keys and users at `index`. "log": the entries from `firstIndex` to `index`. "segment": the segment of
+   * cold values whose ID is `index`.
+   */
+  readonly kind: "state" | "log" | "segment";
   readonly clusterId: string;
   /** The node that the backup was read from. */
   readonly node: string;
@@ -56,8 +69,10 @@ export interface BackupHeader {
   readonly keys: number;
   readonly users: number;
   readonly featureLevel: number;
-  /** Size of the uncompressed body. */
+  /** Size of the uncompressed body, without inline segments. */
   readonly sizeBytes: number;
+  /** Absent if the snapshot names no segment. */
+  readonly cold?: BackupSegments | undefined;
   readonly configuration: Configuration;
   /** Absent for an unsharded cluster. */
   readonly shard?: BackupShard | undefined;
@@ -80,7 +95,7 @@ const encryptionSchema: z.ZodType<BackupEncryption> = z.object({
 });
 
 const headerSchema: z.ZodType<BackupHeader> = z.object({
-  kind: z.enum(["state", "log"]),
+  kind: z.enum(["state", "log", "segment"]),
   clusterId: z.uuid(),
   node: z.string(),
   version: z.string(),
@@ -94,6 +109,7 @@ const headerSchema: z.ZodType<BackupHeader> = z.object({
   users: count,
   featureLevel: count,
   sizeBytes: count,
+  cold: z.object({ segments: count, sizeBytes: count, isInline: z.boolean() }).optional(),
   configuration: z.object({
     voters: ids,
     votersOutgoing: ids,
@@ -113,7 +129,9 @@ export interface EncodedHeader {
 }
 
 export function encodeBackupHeader(header: BackupHeader): EncodedHeader {
-  const body = Buffer.from(JSON.stringify({ format: FORMAT, ...header }));
+  const hasSegments = header.cold !== undefined || header.kind === "segment";
+  const format = hasSegments ? FORMAT_WITH_SEGMENTS : FORMAT;
+  const body = Buffer.from(JSON.stringify({ format, ...header }));
   const length = Buffer.alloc(4);
   length.writeUInt32LE(body.length);
   const bytes = Buffer.concat([BACKUP_MAGIC, length, body]);
@@ -149,10 +167,10 @@ export function decodeBackupHeader(
     });
   }
   const { format, version } = (value ?? {}) as { format?: unknown; version?: unknown };
-  if (typeof format === "number" && format > FORMAT) {
+  if (typeof format === "number" && format > FORMAT_WITH_SEGMENTS) {
     throw new BackupError(
       "NEWER",
-      `${name} has format ${format}, and this version reads up to ${FORMAT}: use version ${String(version)} or later`,
+      `${name} has format ${format}, and this version reads up to ${FORMAT_WITH_SEGMENTS}: use version ${String(version)} or later`,
     );
   }
   const parsed = headerSchema.safeParse(value);

@@ -21,16 +21,23 @@ const salt = randomBytes(SALT_BYTES);
 export async function newBackupKey(
   secret: string,
   nonce: Buffer,
+  ownSalt: Buffer = salt,
 ): Promise<{ readonly key: Buffer; readonly encryption: BackupEncryption }> {
-  const key = keyOf(await stretch(secret, salt, SCRYPT_COST), nonce);
+  const key = keyOf(await stretch(secret, ownSalt, SCRYPT_COST), nonce);
   const encryption = {
     cipher: "aes-256-gcm",
     kdf: "scrypt-hkdf",
     cost: SCRYPT_COST,
-    salt: salt.toString("base64"),
+    salt: ownSalt.toString("base64"),
     check: checkOf(key).toString("base64"),
   } as const;
   return { key, encryption };
+}
+
+/** A key for something other than encryption. It is the same for equal arguments. */
+export async function derivedKey(secret: string, ownSalt: Buffer, use: string): Promise<Buffer> {
+  const stretched = await stretch(secret, ownSalt, SCRYPT_COST);
+  return Buffer.from(hkdfSync("sha256", stretched, ownSalt, `ferrite ${use}`, KEY_BYTES));
 }
 
 /** Null for a backup that is not encrypted. @throws BackupError KEY_NEEDED, WRONG_KEY */

@@ -2,6 +2,14 @@
 export { openBackup, writeBackup, type BackupFacts, type OpenBackup } from "./backup-file.ts";
 export type { BackupHeader } from "./backup-header.ts";
 export { isEncryptedWith } from "./backup-key.ts";
+export { openState, SegmentFiles, segmentIdOfName, type BackupState } from "./backup-segments.ts";
+export { OfflineSegments } from "./offline-segments.ts";
+export {
+  gather,
+  readSegments,
+  totalSegmentBytes,
+  type ReadSegment,
+} from "../export/segment-reading.ts";
 export { BackupError, type BackupErrorCode } from "../export/errors.ts";
 export { logPartFacts, replayPart, type LogPartFacts, type RestorePoint } from "./restore-point.ts";
 export type { CommandPosition, LogRest } from "./log-rest.ts";
@@ -9,8 +17,10 @@ export { Recovery, type Recovered } from "./recover-survivor.ts";
 export { checkEmpty, createCluster, loadBackup } from "./restore-backup.ts";
 export { shardSetProblem } from "./shard-set.ts";
 export {
+  readColdFacts,
   readShardFacts,
   readStateFacts,
+  type ColdFacts,
   type ShardFacts,
   type StateFacts,
 } from "../export/state-head.ts";

@@ -3,6 +3,7 @@
  * result is the cluster's state at that position.
  */
 import type { Configuration, Entry, Index, Term } from "@ferrite/raft";
+import type { ColdSegment, ColdValues } from "@ferrite/storage";
 import { createCommandTable } from "../../engine/commands/all-commands.ts";
 import type { Member } from "../../engine/membership/member.ts";
 import { accessPorts } from "../startup/boot/access-ports.ts";
@@ -47,6 +48,7 @@ export function emptyState(
   clusterId: string,
   configuration: Configuration,
   founders: readonly Member[] = [],
+  coldValues?: ColdValues,
 ): StateMachine {
   const table = createCommandTable();
   return new StateMachine({
@@ -56,7 +58,13 @@ export function emptyState(
     configuration,
     members: founders,
     access: accessPorts(table),
+    coldValues,
   });
+}
+
+/** The segments that a snapshot of this state would name. */
+export function sealedSegments({ keyspace }: StateMachine): readonly ColdSegment[] {
+  return Array.from(keyspace.cold.segments.sealed.values(), ({ segment }) => segment);
 }
 
 /** Loads a snapshot's body. @throws ReplicaError, KeyspaceError if it is invalid */

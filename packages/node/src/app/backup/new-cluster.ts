@@ -5,7 +5,13 @@
 import { randomUUID } from "node:crypto";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Configuration } from "@ferrite/raft";
-import { FileSnapshotStore, SegmentedLog, type FileSystem } from "@ferrite/storage";
+import {
+  ColdFiles,
+  FileSnapshotStore,
+  SegmentedLog,
+  type FileSystem,
+  type ColdFilesOptions,
+} from "@ferrite/storage";
 import type { Logger } from "pino";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { Settings } from "../../config/settings.ts";
@@ -19,6 +25,9 @@ import { persistIdentity } from "../startup/identity/identity.ts";
 import { prepareNodeAtRest } from "../startup/wiring/node-at-rest.ts";
 import type { StateHeader } from "../../engine/state-machine/state-header.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
+import { BackupError } from "../export/errors.ts";
+import { sealedSegments } from "./loaded-state.ts";
+import type { OfflineSegments } from "./offline-segments.ts";
 
 export interface NewClusterOptions {
   readonly fileSystem: FileSystem;
@@ -27,6 +36,8 @@ export interface NewClusterOptions {
   /** Earlier node IDs of this directory. Files that remain there may refer to them. */
   readonly formerIds: readonly string[];
   readonly logger: Logger;
+  /** The source of the state's segments. Their temporary files are used up. */
+  readonly segments: OfflineSegments | undefined;
 }
 
 export interface NewCluster {
@@ -64,6 +75,7 @@ export async function writeNewCluster(
     log.append({ hardState: { term: machine.appliedTerm, vote: null, commit: 0 }, entries: [] });
     log.sync();
     log.close();
+    await moveSegments(machine, options, places.cold);
     const store = await FileSnapshotStore.open(places.snapshots);
     await takeSnapshot(machine, store, self);
   } finally {
@@ -73,6 +85,28 @@ export async function writeNewCluster(
   persistGenesis(fileSystem, dataDir, genesis, { id: nodeId, name, isRestored: true });
   persistIdentity(fileSystem, dataDir, { id: nodeId, name, formerIds });
   return { clusterId, nodeId };
+}
+
+/** Rewrites each segment, because a file is bound to the IDs and keys of its node. */
+async function moveSegments(
+  machine: StateMachine,
+  { fileSystem, segments }: NewClusterOptions,
+  place: ColdFilesOptions,
+): Promise<void> {
+  const needed = sealedSegments(machine);
+  if (needed.length === 0) return;
+  if (segments === undefined) {
+    throw new BackupError("FOREIGN", "the state has cold values, but not their segments");
+  }
+  const store = ColdFiles.open(fileSystem, place);
+  try {
+    for (const segment of needed) {
+      store.writeSync(segment, segments.readSegment(segment));
+      await segments.discard(segment);
+    }
+  } finally {
+    store.close();
+  }
 }
 
 async function takeSnapshot(

@@ -1,4 +1,5 @@
 /** Disaster recovery after permanent quorum loss: turns one surviving data directory into a new cluster. */
+import { tmpdir } from "node:os";
 import { lockDataDirectory, NodeFileSystem, type DataDirectoryLock } from "@ferrite/storage";
 import type { Logger } from "pino";
 import type { NodeConfig } from "../../config/node-config.ts";
@@ -6,6 +7,7 @@ import { isHalfRecovered, recoveredDirectory } from "../startup/identity/half-re
 import { clearUnfinished, finishSwap } from "./swap-files.ts";
 import type { CommandPosition, LogRest } from "./log-rest.ts";
 import { writeNewCluster } from "./new-cluster.ts";
+import { OfflineSegments } from "./offline-segments.ts";
 import { readSlowRest, readSurvivor, type DiskParts, type Survivor } from "./survivor.ts";
 
 export interface Recovered {
@@ -18,6 +20,8 @@ export interface Recovered {
 /** Locks the data directory, so that no node starts during the recovery. */
 export class Recovery {
   readonly #fileSystem = new NodeFileSystem();
+  /** Its temporary files are elsewhere, so that the data directory stays unchanged until `run`. */
+  readonly #segments = new OfflineSegments(tmpdir());
   readonly #config: NodeConfig;
   readonly #logger: Logger;
   readonly #lock: DataDirectoryLock;
@@ -61,15 +65,22 @@ export class Recovery {
       config: { ...this.#config, nodeName: identity.name, dataDir: recoveredDirectory(dataDir) },
       formerIds: [...identity.formerIds, identity.id],
       logger: this.#logger,
+      segments: this.#segments,
     });
     return { ...this.finish(), clusterId };
   }
 
   close(): void {
+    this.#segments.close();
     this.#lock.release();
   }
 
   #parts(): DiskParts {
-    return { fileSystem: this.#fileSystem, config: this.#config, logger: this.#logger };
+    return {
+      fileSystem: this.#fileSystem,
+      config: this.#config,
+      logger: this.#logger,
+      segments: this.#segments,
+    };
   }
 }

@@ -1,13 +1,17 @@
 /** Restores a backup as the data directory of a new cluster. */
 import { rmSync } from "node:fs";
+import { basename } from "node:path";
 import { lockDataDirectory, NodeFileSystem } from "@ferrite/storage";
 import type { Logger } from "pino";
 import type { NodeConfig } from "../../config/node-config.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import type { OpenBackup } from "./backup-file.ts";
 import { BackupError } from "../export/errors.ts";
-import { emptyState, loadState } from "./loaded-state.ts";
+import { readSegments } from "../export/segment-reading.ts";
+import { openState, type SegmentFolder } from "./backup-segments.ts";
+import { emptyState, loadState, sealedSegments } from "./loaded-state.ts";
 import { writeNewCluster, type NewCluster } from "./new-cluster.ts";
+import type { OfflineSegments } from "./offline-segments.ts";
 
 /** Entries that an empty data directory may contain. */
 const NOT_OURS: ReadonlySet<string> = new Set(["lost+found", "lock"]);
@@ -16,24 +20,41 @@ export interface RestoreTarget {
   /** `dir` must be empty or absent. */
   readonly config: NodeConfig;
   readonly logger: Logger;
+  /** Those that `loadBackup` was given. A state without cold values needs none. */
+  readonly segments?: OfflineSegments;
+}
+
+export interface ColdLoading {
+  /** The backup's segment files. Null for a stream. */
+  readonly folder: SegmentFolder | null;
+  /** Receives the segments. With null they are only verified, and the state's cold values cannot be read. */
+  readonly segments: OfflineSegments | null;
 }
 
 /** Reads and verifies the entire backup. @throws BackupError, ReplicaError, KeyspaceError */
-export async function loadBackup(backup: OpenBackup, secret: string | null): Promise<StateMachine> {
-  const { header, name } = backup;
-  if (header.kind !== "state") {
-    throw new BackupError("FOREIGN", `${name} is a part of an archived log, not a full backup`);
+export async function loadBackup(
+  backup: OpenBackup,
+  secret: string | null,
+  { folder, segments }: ColdLoading = { folder: null, segments: null },
+): Promise<StateMachine> {
+  const { header } = backup;
+  const { snapshot, readSegment } = await openState(backup, secret, folder);
+  const machine = emptyState(header.clusterId, header.configuration, [], segments ?? undefined);
+  await loadState(machine, header, snapshot);
+  for await (const { segment, bytes } of readSegments(sealedSegments(machine), readSegment)) {
+    segments?.sealed(segment, bytes);
   }
-  const machine = emptyState(header.clusterId, header.configuration);
-  await loadState(machine, header, backup.body(secret));
   return machine;
 }
 
 /** @throws BackupError DIRECTORY if it is not empty */
-export function checkEmpty(dataDirectory: string): void {
+export function checkEmpty(dataDirectory: string, segments?: OfflineSegments): void {
   const fileSystem = new NodeFileSystem();
   if (!fileSystem.exists(dataDirectory)) return;
-  const found = fileSystem.list(dataDirectory).filter((name) => !NOT_OURS.has(name));
+  const own = basename(segments?.directory ?? "");
+  const found = fileSystem
+    .list(dataDirectory)
+    .filter((name) => !NOT_OURS.has(name) && name !== own);
   if (found.length === 0) return;
   throw new BackupError(
     "DIRECTORY",
@@ -44,14 +65,14 @@ export function checkEmpty(dataDirectory: string): void {
 /** Writes the data directory, and leaves it empty on failure. @throws BackupError DIRECTORY, StorageError, AtRestError */
 export async function createCluster(
   machine: StateMachine,
-  { config, logger }: RestoreTarget,
+  { config, logger, segments }: RestoreTarget,
 ): Promise<NewCluster> {
   const fileSystem = new NodeFileSystem();
   const { dataDir } = config;
-  checkEmpty(dataDir);
+  checkEmpty(dataDir, segments);
   const lock = lockDataDirectory(dataDir);
   try {
-    return await writeNewCluster(machine, { fileSystem, config, formerIds: [], logger });
+    return await writeNewCluster(machine, { fileSystem, config, formerIds: [], logger, segments });
   } catch (error) {
     for (const name of fileSystem.list(dataDir)) {
       if (!NOT_OURS.has(name)) rmSync(`${dataDir}/${name}`, { recursive: true, force: true });

@@ -1,6 +1,7 @@
 /** Reads the snapshot and log of a stopped node and combines them as startup does. */
 import type { Entry, Index, SnapshotMeta } from "@ferrite/raft";
 import {
+  ColdFiles,
   FileSnapshotStore,
   openRepair,
   SegmentedLog,
@@ -20,6 +21,8 @@ import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import { BackupError } from "../export/errors.ts";
 import { emptyState, loadState, replay } from "./loaded-state.ts";
 import { entriesBefore, restOfLog, type CommandPosition, type LogRest } from "./log-rest.ts";
+import type { OfflineSegments } from "./offline-segments.ts";
+import { salvageSegments, type Salvaged } from "./salvage.ts";
 import { findSlowCommand } from "./slow-command.ts";
 import { withoutSkipped } from "../../cluster/replica/safe-mode/skip-votes.ts";
 import { loadVotes } from "../startup/safe-mode/state-files.ts";
@@ -36,16 +39,18 @@ export interface Survivor {
   readonly commitIndex: Index;
   /** Entries were lost to corruption and have not been fetched again. */
   readonly lacksEntries: boolean;
+  readonly salvaged: Salvaged;
 }
 
 export interface DiskParts {
   readonly fileSystem: FileSystem;
   readonly config: NodeConfig;
   readonly logger: Logger;
+  readonly segments: OfflineSegments;
 }
 
 /** `machine` holds the snapshot, and `entries` follow it. */
-interface Disk extends Omit<Survivor, "leftOut"> {
+interface Disk extends Omit<Survivor, "leftOut" | "salvaged"> {
   readonly entries: readonly Entry[];
 }
 
@@ -64,7 +69,8 @@ export async function readSurvivor(
   if (machine.appliedIndex === 0) {
     throw new BackupError("DIRECTORY", `${parts.config.dataDir} holds a node that has no data yet`);
   }
-  return { ...disk, leftOut: before === null ? null : restOfLog(entries, before, machine.users) };
+  const leftOut = before === null ? null : restOfLog(entries, before, machine.users);
+  return { ...disk, leftOut, salvaged: salvageSegments(machine.keyspace, parts.segments) };
 }
 
 /**
@@ -77,7 +83,7 @@ export async function readSlowRest(parts: DiskParts, timeoutMs: number): Promise
   return place === null ? null : restOfLog(entries, place, machine.users);
 }
 
-async function readDisk({ fileSystem, config, logger }: DiskParts): Promise<Disk> {
+async function readDisk({ fileSystem, config, logger, segments }: DiskParts): Promise<Disk> {
   const { dataDir } = config;
   const identity = storedIdentity(fileSystem, dataDir);
   const genesis = identity === null ? null : loadGenesis(fileSystem, dataDir, identity);
@@ -96,7 +102,8 @@ async function readDisk({ fileSystem, config, logger }: DiskParts): Promise<Disk
     const { log, recovered } = SegmentedLog.open(fileSystem, { ...places.log, after });
     log.close();
     const { members } = genesis;
-    const machine = emptyState(clusterId, initialConfiguration(genesis), members);
+    segments.useNodeFiles(ColdFiles.open(fileSystem, { ...places.cold, keepsUnfinished: true }));
+    const machine = emptyState(clusterId, initialConfiguration(genesis), members, segments);
     if (snapshot !== null) await loadState(machine, snapshot, bodyOf(store, snapshot));
     const votes = loadVotes({ fileSystem, dataDir, clusterId });
     const entries = recovered.entries

@@ -15,6 +15,7 @@ import { recoveredDirectory } from "../startup/identity/half-recovered.ts";
 const PARTS = [
   "log",
   "snapshots",
+  "cold",
   "votes",
   "repair",
   "apply-progress.json",
@@ -36,6 +37,11 @@ export function finishSwap(fileSystem: FileSystem, dataDirectory: string): strin
   const from = recoveredDirectory(dataDirectory);
   const aside = previousFilesDirectory(fileSystem, dataDirectory);
   fileSystem.makeDirectory(aside);
+  // If the old node had no segments, a repeated swap would otherwise take the new ones for old and move them aside.
+  if (fileSystem.exists(`${from}/cold`) && !fileSystem.exists(`${dataDirectory}/cold`)) {
+    fileSystem.makeDirectory(`${aside}/cold`);
+    fileSystem.syncDirectory(aside);
+  }
   for (const name of [...PARTS.slice(0, -1), "acl.conf", ...PARTS.slice(-1)]) {
     const [fresh, current] = [`${from}/${name}`, `${dataDirectory}/${name}`];
     const isOld = fileSystem.exists(current) && !fileSystem.exists(`${aside}/${name}`);

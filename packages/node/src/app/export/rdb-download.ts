@@ -8,12 +8,14 @@ import type {
   SendRdb,
 } from "../../engine/commands/views/backups-view.ts";
 import { rdbPieces } from "../../engine/rdb/file-writer.ts";
+import { gather, type ReadSegment } from "./segment-reading.ts";
 import { readStateKeys, type StateKey } from "./state-keys.ts";
 
 const PIECE_BYTES = 256 * 1024;
 /**
  * Free memory needed, as a multiple of the snapshot's size: collections are copied into a second keyspace until the
- * download ends, and each is copied once more while it is encoded.
+ * download ends, and each is copied once more while it is encoded. Cold values are not part of the snapshot, and only
+ * one segment of them is in memory at a time.
  */
 const MEMORY_FACTOR = 3;
 /** A client that reads nothing for this long is disconnected. */
@@ -52,11 +54,11 @@ async function send(ports: RdbDownloadPorts, download: RdbDownload): Promise<str
   const { client, mark, isWanted } = download;
   const reader = { hasGone: () => !isWanted() };
   const held = await new Promise<SnapshotMeta | string>((resolve) =>
-    ports.backups.begin(mark, { isFresh: true, reader }, resolve),
+    ports.backups.begin(mark, { isFresh: true, withSegments: true, reader }, resolve),
   );
   if (typeof held === "string") return held;
   if (held.sizeBytes * MEMORY_FACTOR > ports.freeMemoryBytes()) {
-    return `OOM an RDB download needs ${MEMORY_FACTOR} times the size of the data as free memory on the node; use \`ferrite export\` instead`;
+    return `OOM an RDB download needs ${MEMORY_FACTOR} times the size of the data in memory as free memory on the node; use \`ferrite export\` instead`;
   }
   client.push(Buffer.from(`$EOF:${mark}\r\n`));
   const facts = new Map([
@@ -89,7 +91,9 @@ async function* exportableKeys(
   sizeBytes: number,
 ): AsyncGenerator<StateKey> {
   let skipped = 0;
-  for await (const key of readStateKeys(snapshotPieces(ports, name, sizeBytes))) {
+  const readSegment: ReadSegment = (segment, startBytes) =>
+    gather(heldPieces(ports, name, sizeBytes + startBytes, segment.sizeBytes), segment.sizeBytes);
+  for await (const key of readStateKeys(heldPieces(ports, name, 0, sizeBytes), { readSegment })) {
     if (key.redisSince === null) skipped++;
     else yield key;
     ports.mayBlock();
@@ -101,13 +105,14 @@ async function* exportableKeys(
     );
 }
 
-async function* snapshotPieces(
+async function* heldPieces(
   { backups, mayBlock }: RdbDownloadPorts,
   name: string,
+  startBytes: number,
   sizeBytes: number,
 ): AsyncGenerator<Buffer> {
-  for (let offsetBytes = 0; offsetBytes < sizeBytes; offsetBytes += PIECE_BYTES) {
-    const range = { offsetBytes, lengthBytes: PIECE_BYTES };
+  for (let at = 0; at < sizeBytes; at += PIECE_BYTES) {
+    const range = { offsetBytes: startBytes + at, lengthBytes: PIECE_BYTES };
     const bytes = await new Promise<Uint8Array | string>((resolve) =>
       backups.read(name, range, resolve),
     );

@@ -2,7 +2,7 @@
  * Reads metadata from the first bytes of a snapshot. The formats are in engine/state-machine/snapshot-format.ts and in
  * the storage package's keyspace/entries/snapshot-format.ts.
  */
-import { decodeMessagePack } from "@ferrite/storage";
+import { decodeMessagePack, segmentsOf, type ColdSegment } from "@ferrite/storage";
 import { SNAPSHOT_HEADER_BYTES_MAX } from "../../engine/state-machine/snapshot-format.ts";
 import type { StateHeader } from "../../engine/state-machine/state-header.ts";
 import type { ShardRecord } from "../../engine/shards/shard-state.ts";
@@ -18,6 +18,12 @@ export interface StateFacts {
 export interface ShardFacts {
   readonly record: ShardRecord;
   readonly aclRevision: number;
+}
+
+export interface ColdFacts {
+  readonly segments: readonly ColdSegment[];
+  /** A lower ID that is not among `segments` is not needed by this or any later snapshot. */
+  readonly openId: number;
 }
 
 /** "FKS", a version byte and the number of entries. */
@@ -46,6 +52,12 @@ export function readStateFacts(bytes: Buffer): StateFacts | null {
     users: header.users.users.length,
     featureLevel: header.members?.level ?? 0,
   };
+}
+
+/** Null if tiering was never used. The bytes must be enough for `readStateFacts`. */
+export function readColdFacts(bytes: Buffer): ColdFacts | null {
+  const { cold } = stateHeader(bytes, keyspaceStart(bytes)!);
+  return cold === undefined ? null : { segments: segmentsOf(cold), openId: cold.openId };
 }
 
 /** Null for an unsharded cluster. The bytes must be enough for `readStateFacts`. */

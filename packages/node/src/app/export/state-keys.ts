@@ -1,6 +1,6 @@
 /** Iterates over the keys of a streamed snapshot. */
 import { setImmediate } from "node:timers/promises";
-import { Keyspace, ValueType, type EntryRef } from "@ferrite/storage";
+import { Keyspace, ValueType, type ColdValues, type EntryRef } from "@ferrite/storage";
 import type { Exporter, ValueTypeSpec } from "../../engine/commands/value-type-spec.ts";
 import { typeName, VALUE_TYPES } from "../../engine/commands/value-types.ts";
 import { OLDEST_REDIS } from "../../engine/rdb/payload.ts";
@@ -8,7 +8,10 @@ import { ValueOutput } from "../../engine/rdb/value-output.ts";
 import { ShardState } from "../../engine/shards/shard-state.ts";
 import type { StateHeader } from "../../engine/state-machine/state-header.ts";
 import { BackupError } from "./errors.ts";
+import { readSegments, withoutSegments, type ReadSegment } from "./segment-reading.ts";
 import { keyspaceStart, stateHeader } from "./state-head.ts";
+
+const KEYS_PER_TICK = 8192;
 
 /** Probabilistic structures have neither `value` nor `encoded`, because Redis could not read them. */
 export interface StateKey {
@@ -33,6 +36,8 @@ export interface KeyReading {
   readonly onProgress?: (elements: number, noun: string) => void;
   /** Called with the number of search indexes, whose definitions are not among the keys. */
   readonly onSearchIndexes?: (count: number) => void;
+  /** Needed if the snapshot has cold values. It is called after the last piece, for every segment in order. */
+  readonly readSegment?: ReadSegment;
 }
 
 /** What to call `count` keys of the type with this name, when an export skips them. */
@@ -42,16 +47,23 @@ export function skippedKeysNoun(name: string, count: number): string {
 }
 
 /**
- * Yields strings as they are read. Collections are buffered until the end, because their parts can be anywhere in the
- * snapshot. For a shard, yields only the keys in its own slots. @throws BackupError, or KeyspaceError if the snapshot
- * is truncated or corrupt
+ * Yields resident strings as they are read. Collections are buffered until the end, because their parts can be anywhere
+ * in the snapshot. Cold values come last, with one segment in memory at a time. For a shard, yields only the keys in its
+ * own slots. @throws BackupError, or KeyspaceError if the snapshot is truncated or corrupt
  */
 export async function* readStateKeys(
   pieces: AsyncIterable<Buffer>,
   reading: KeyReading = {},
 ): AsyncGenerator<StateKey> {
   let strings: StateKey[] = [];
-  const keyspace = new Keyspace({ hashSeed: 0 });
+  let segmentBytes: Buffer = Buffer.alloc(0);
+  const coldValues: ColdValues = {
+    // Nothing is written to this keyspace.
+    sealed: () => undefined,
+    read: ({ offsetBytes, lengthBytes }) =>
+      segmentBytes.subarray(offsetBytes, offsetBytes + lengthBytes),
+  };
+  const keyspace = new Keyspace({ hashSeed: 0, coldValues });
   const slots = new ShardState();
   const reader = keyspace.restore((record) => {
     const { buffer, keyStart, keyEnd, valueEnd, expireAtMs, database } = record;
@@ -67,10 +79,11 @@ export async function* readStateKeys(
       expireAtMs: expireAtMs === 0 ? null : expireAtMs,
     });
   });
-  const onHeader = ({ hashSeed = 0, searchIndexes = [], shard }: StateHeader): void => {
+  const onHeader = ({ hashSeed = 0, searchIndexes = [], shard, cold }: StateHeader): void => {
     slots.restore(shard ?? null);
     reading.onSearchIndexes?.(searchIndexes.length);
     keyspace.hashSeed = hashSeed;
+    keyspace.cold.segments.restore(cold ?? null);
   };
   for await (const piece of withoutHeader(pieces, onHeader)) {
     reader.write(piece);
@@ -78,34 +91,33 @@ export async function* readStateKeys(
     strings = [];
   }
   reader.end();
-  yield* collectionsOf(keyspace, slots, reading);
+  const encoder = new ValueEncoder(keyspace, reading);
+  const { sealed } = keyspace.cold.segments;
+  const refsBySegment = new Map(Array.from(sealed.keys(), (id) => [id, [] as EntryRef[]]));
+  let visited = 0;
+  for (const ref of visibleEntries(keyspace, slots)) {
+    const refs = refsBySegment.get(keyspace.cold.segmentIdOf(ref));
+    if (refs === undefined) yield await encoder.keyOf(ref);
+    else refs.push(ref);
+    // Cold keys produce no output here, so nothing else would let a node's event loop run.
+    if (++visited % KEYS_PER_TICK === 0) await setImmediate();
+  }
+  const segments = Array.from(sealed.values(), ({ segment }) => segment);
+  const { readSegment = withoutSegments } = reading;
+  for await (const { segment, bytes } of readSegments(segments, readSegment)) {
+    segmentBytes = bytes;
+    for (const ref of refsBySegment.get(segment.id)!) yield await encoder.keyOf(ref);
+  }
 }
 
-async function* collectionsOf(
-  keyspace: Keyspace,
-  slots: ShardState,
-  reading: KeyReading,
-): AsyncGenerator<StateKey> {
-  const encoder = new ValueEncoder(keyspace, reading);
+function* visibleEntries(keyspace: Keyspace, slots: ShardState): Generator<EntryRef> {
   let cursor = 0n;
   do {
     const refs: EntryRef[] = [];
     cursor = keyspace.scanAll(cursor, 1, 0, (ref) => refs.push(ref));
     for (const ref of refs) {
       const start = keyspace.keyStart(ref);
-      if (slots.hides(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref))) continue;
-      const expireAtMs = keyspace.expireAtMs(ref);
-      const type = VALUE_TYPES[keyspace.type(ref)];
-      const encoded = await encoder.encode(type, ref);
-      yield {
-        database: keyspace.databaseOf(ref),
-        name: Buffer.from(keyspace.keyBuffer(ref).subarray(start, start + keyspace.keyLength(ref))),
-        type: type.name,
-        value: null,
-        encoded,
-        redisSince: encoded === null ? null : type.rdb!.forms[encoded[0]],
-        expireAtMs: expireAtMs === 0 ? null : expireAtMs,
-      };
+      if (!slots.hides(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref))) yield ref;
     }
   } while (cursor !== 0n);
 }
@@ -120,7 +132,28 @@ class ValueEncoder {
     this.#reading = reading;
   }
 
-  async encode(type: ValueTypeSpec, ref: EntryRef): Promise<Buffer | null> {
+  async keyOf(ref: EntryRef): Promise<StateKey> {
+    const keyspace = this.#keyspace;
+    const start = keyspace.keyStart(ref);
+    const expireAtMs = keyspace.expireAtMs(ref);
+    const type = VALUE_TYPES[keyspace.type(ref)];
+    const key = {
+      database: keyspace.databaseOf(ref),
+      name: Buffer.from(keyspace.keyBuffer(ref).subarray(start, start + keyspace.keyLength(ref))),
+      type: type.name,
+      expireAtMs: expireAtMs === 0 ? null : expireAtMs,
+    };
+    if (keyspace.type(ref) === ValueType.String && keyspace.cold.isCold(ref)) {
+      const at = keyspace.valueStart(ref);
+      const value = keyspace.valueBuffer(ref).subarray(at, at + keyspace.valueLength(ref));
+      return { ...key, value, encoded: null, redisSince: OLDEST_REDIS };
+    }
+    const encoded = await this.#encode(type, ref);
+    const redisSince = encoded === null ? null : type.rdb!.forms[encoded[0]];
+    return { ...key, value: null, encoded, redisSince };
+  }
+
+  async #encode(type: ValueTypeSpec, ref: EntryRef): Promise<Buffer | null> {
     const { rdb, nouns } = type;
     const { redisMax = Infinity, onProgress } = this.#reading;
     if (rdb === null || Object.values(rdb.forms).every((since) => since > redisMax)) return null;
@@ -146,19 +179,23 @@ async function* withoutHeader(
   pieces: AsyncIterable<Buffer>,
   onHeader: (header: StateHeader) => void,
 ): AsyncGenerator<Buffer> {
-  let head: Buffer | null = Buffer.alloc(0);
+  let headPieces: Buffer[] | null = [];
+  let headBytes = 0;
+  let start: number | null = null;
   for await (const piece of pieces) {
-    if (head === null) {
+    if (headPieces === null) {
       yield piece;
       continue;
     }
-    head = Buffer.concat([head, piece]);
-    const start = keyspaceStart(head);
-    if (start === null || head.length < start) continue;
+    headPieces.push(piece);
+    headBytes += piece.length;
+    start ??= keyspaceStart(Buffer.concat(headPieces));
+    if (start === null || headBytes < start) continue;
+    const head = Buffer.concat(headPieces);
     onHeader(stateHeader(head, start));
     yield head.subarray(start);
-    head = null;
+    headPieces = null;
   }
-  if (head !== null)
+  if (headPieces !== null)
     throw new BackupError("DAMAGED", "the snapshot is truncated inside its header");
 }

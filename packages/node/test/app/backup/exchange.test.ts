@@ -52,3 +52,19 @@ it.each(Array.from({ length: RENAMES }, (_, count) => count))(
     expect(filesIn(aside)).toEqual([...PARTS, "repair"].toSorted().map((name) => `${name} old`));
   },
 );
+
+it.each(Array.from({ length: 2 * PARTS.length + 1 }, (_, count) => count))(
+  "segments that only the new node has stay in place when the swap resumes after %i renames",
+  (count) => {
+    const directory = mkdtempSync(join(tmpdir(), "ferrite-exchange-"));
+    onTestFinished(() => rmSync(directory, { recursive: true }));
+    fill(directory, PARTS, "old");
+    fill(join(directory, "recovered"), PARTS, "new");
+    fill(join(directory, "recovered/cold"), ["segment"], "new");
+    const fileSystem = new EndingFileSystem();
+    fileSystem.renamesLeft = count;
+    expect(() => finishSwap(fileSystem, directory)).toThrow("the process ends");
+    finishSwap(fileSystem, directory);
+    expect(filesIn(join(directory, "cold"))).toEqual(["segment new"]);
+  },
+);

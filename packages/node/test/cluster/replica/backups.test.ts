@@ -18,11 +18,17 @@ let nowMs = 0;
 let heldCount = 0;
 let confirmation: string | null = null;
 let backups: Backups;
+/** The contents of the snapshot's segments, whose IDs count from 1. Null is unreadable. */
+let segmentTexts: readonly (string | null)[] = [];
+let coldHolds = 0;
+let segmentReads = 0;
 
 beforeEach(() => {
   nowMs = 0;
   heldCount = 0;
   confirmation = null;
+  segmentTexts = [];
+  coldHolds = segmentReads = 0;
   backups = new Backups({
     store: {
       read: (_meta, _range, onRead) => onRead(null, Buffer.from("abc")),
@@ -32,8 +38,20 @@ beforeEach(() => {
       },
     },
     cold: {
-      holdSnapshot: () => ({ segments: [], release: () => undefined }),
-      readSegment: () => undefined,
+      holdSnapshot: () => {
+        coldHolds++;
+        const segments = segmentTexts.map((text, at) => ({
+          id: at + 1,
+          sizeBytes: text?.length ?? 1,
+          checksum: 0,
+        }));
+        return { segments, release: () => void coldHolds-- };
+      },
+      readSegment: ({ id }, done) => {
+        segmentReads++;
+        const text = segmentTexts[id - 1];
+        done(text === null ? new Error("no copy is left") : null, Buffer.from(text ?? ""));
+      },
     },
     monotonicMs: () => nowMs,
     confirm: (done) => done(confirmation),
@@ -46,17 +64,17 @@ function readerOf(name: string): { hasGone(): boolean } {
   return { hasGone: () => name.startsWith("gone") };
 }
 
-function begin(name: string, isFresh = true): SnapshotMeta | string {
+function begin(name: string, isFresh = true, withSegments = false): SnapshotMeta | string {
   let answer: SnapshotMeta | string = "no answer";
-  backups.begin(name, { isFresh, reader: readerOf(name) }, (given) => {
+  backups.begin(name, { isFresh, withSegments, reader: readerOf(name) }, (given) => {
     answer = given;
   });
   return answer;
 }
 
-function read(name: string): string {
+function read(name: string, offsetBytes = 0): string {
   let answer = "no answer";
-  backups.read(name, { offsetBytes: 0, lengthBytes: 3 }, (given) => {
+  backups.read(name, { offsetBytes, lengthBytes: 3 }, (given) => {
     answer = Buffer.from(given as string).toString();
   });
   return answer;
@@ -69,6 +87,22 @@ it("holds a snapshot until it was read", () => {
   backups.end("a");
   expect(heldCount).toBe(0);
   expect(read("a")).toMatch(/^ERR there is no such backup/);
+});
+
+it("serves the segments after the snapshot, reading each once, and holds them until the end", () => {
+  segmentTexts = ["defgh", "ij", null];
+  expect(begin("a", true, true)).toBe(META);
+  expect([0, 3, 6, 8].map((offset) => read("a", offset))).toEqual(["abc", "def", "gh", "ij"]);
+  expect([segmentReads, coldHolds]).toEqual([2, 1]);
+  expect(read("a", 10)).toBe("ERR segment 3 cannot be read: no copy is left");
+  backups.end("a");
+  expect(coldHolds).toBe(0);
+});
+
+it("refuses a client that would leave the segments out, and holds nothing for it", () => {
+  segmentTexts = ["defgh"];
+  expect(begin("a")).toMatch(/^ERR this node has values on disk/);
+  expect([heldCount, coldHolds]).toEqual([0, 0]);
 });
 
 it("lets one go that nobody reads, and keeps one that is read slowly", () => {

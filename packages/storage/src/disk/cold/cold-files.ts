@@ -69,10 +69,13 @@ export class ColdFiles implements ColdStore {
   #temporaryCount = 0;
   #isDirectoryDurable = false;
 
-  /** Lists the files and removes unfinished ones. It reads none of them. Throws system errors. */
+  /** Lists the files and, unless `keepsUnfinished` is set, removes unfinished ones. It reads none of them. Throws system errors. */
   static open(
     fileSystem: FileSystem,
-    options: ColdFilesOptions & { readonly files?: CallbackFileSystem },
+    options: ColdFilesOptions & {
+      readonly files?: CallbackFileSystem;
+      readonly keepsUnfinished?: boolean;
+    },
   ): ColdFiles {
     checkColdOwner(options);
     if (options.encryption) checkAtRestKeys(options.encryption);
@@ -80,8 +83,8 @@ export class ColdFiles implements ColdStore {
     for (const name of namesIn(fileSystem, options.directory)) {
       const parsed = parseColdFileName(name);
       if (parsed === null) continue;
-      if (parsed.isTemporary) fileSystem.remove(`${options.directory}/${name}`);
-      else store.#segments.set(name, parsed.segment);
+      if (!parsed.isTemporary) store.#segments.set(name, parsed.segment);
+      else if (options.keepsUnfinished !== true) fileSystem.remove(`${options.directory}/${name}`);
     }
     // After a process crash, the newest renames may not be durable yet, and the next snapshot relies on them.
     if (store.#segments.size > 0) fileSystem.syncDirectory(options.directory);

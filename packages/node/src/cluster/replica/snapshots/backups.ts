@@ -4,7 +4,11 @@
  */
 import type { Entry, Index, SnapshotMeta } from "@ferrite/raft";
 import { encodeEntries, type ColdSegment, type SnapshotStore } from "@ferrite/storage";
-import type { BackupReader, BackupsView } from "../../../engine/commands/views/backups-view.ts";
+import type {
+  BackupReader,
+  BackupRequest,
+  BackupsView,
+} from "../../../engine/commands/views/backups-view.ts";
 import type { SnapshotCallback } from "./snapshot-requests.ts";
 
 /** Each backup may pin a separate file as large as the whole data set. */
@@ -19,6 +23,14 @@ export const FOLLOWERS_MAX = 16;
 const GONE =
   "ERR there is no such backup: it has ended, or was not read for 10 minutes, or the node was restarted";
 
+const NEEDS_SEGMENTS =
+  "ERR this node has values on disk (maxdisk), which this client would leave out; use the ferrite command of version 0.3.0 or later";
+
+interface Range {
+  readonly offsetBytes: number;
+  readonly lengthBytes: number;
+}
+
 interface Place {
   readonly reader: BackupReader;
   lastReadMs: number;
@@ -26,15 +38,18 @@ interface Place {
 
 interface Held extends Place {
   readonly meta: SnapshotMeta;
+  readonly segments: readonly ColdSegment[];
   readonly release: () => void;
+  /** The segment that is being read, so that its parts cost one read and one verification. */
+  loaded: { readonly segment: ColdSegment; readonly bytes: Buffer } | null;
 }
 
 export interface BackupsPorts {
   readonly store: Pick<SnapshotStore, "read" | "hold">;
   readonly cold: {
-    /** Protects the segment files of the newest snapshot from deletion. */
+    /** Pins the segment files of the newest snapshot. */
     holdSnapshot(): { readonly segments: readonly ColdSegment[]; release(): void };
-    /** Reads a whole segment, verified and if necessary repaired from a peer. */
+    /** Returns a whole segment, verified and if necessary repaired from a peer. */
     readSegment(segment: ColdSegment, done: (error: Error | null, bytes: Buffer) => void): void;
   };
   monotonicMs(): number;
@@ -58,11 +73,7 @@ export class Backups implements BackupsView {
     this.#ports = ports;
   }
 
-  begin(
-    name: string,
-    { isFresh, reader }: { readonly isFresh: boolean; readonly reader: BackupReader },
-    done: (backup: SnapshotMeta | string) => void,
-  ): void {
+  begin(name: string, request: BackupRequest, done: (backup: SnapshotMeta | string) => void): void {
     this.tick();
     if (this.#held.size + this.#beginning >= BACKUPS_MAX && !this.#displace(this.#held)) {
       return done(
@@ -74,33 +85,69 @@ export class Backups implements BackupsView {
       this.#beginning--;
       done(backup);
     };
-    if (!isFresh) return this.#take(name, reader, end);
+    if (!request.isFresh) return this.#take(name, request, end);
     return this.#ports.confirm((errorText) => {
-      if (errorText === null) this.#take(name, reader, end);
+      if (errorText === null) this.#take(name, request, end);
       else end(errorText);
     });
   }
 
-  #take(name: string, reader: BackupReader, done: (backup: SnapshotMeta | string) => void): void {
+  #take(
+    name: string,
+    { reader, withSegments }: BackupRequest,
+    done: (backup: SnapshotMeta | string) => void,
+  ): void {
     this.#ports.take((answer) => {
       if (!answer.ok) return done(`ERR ${answer.errorText}`);
       const { meta } = answer.snapshot;
-      const release = this.#ports.store.hold(meta);
-      this.#held.set(name, { meta, release, reader, lastReadMs: this.#ports.monotonicMs() });
+      const cold = this.#ports.cold.holdSnapshot();
+      const { segments } = cold;
+      if (segments.length > 0 && !withSegments) {
+        cold.release();
+        return done(NEEDS_SEGMENTS);
+      }
+      const releaseSnapshot = this.#ports.store.hold(meta);
+      const release = (): void => {
+        releaseSnapshot();
+        cold.release();
+      };
+      const lastReadMs = this.#ports.monotonicMs();
+      this.#held.set(name, { meta, segments, release, loaded: null, reader, lastReadMs });
       return done(meta);
     });
   }
 
-  read(
-    name: string,
-    range: { readonly offsetBytes: number; readonly lengthBytes: number },
-    done: (bytes: Uint8Array | string) => void,
-  ): void {
+  read(name: string, range: Range, done: (bytes: Uint8Array | string) => void): void {
     const held = this.#held.get(name);
     if (held === undefined) return done(GONE);
     held.lastReadMs = this.#ports.monotonicMs();
+    let offsetBytes = range.offsetBytes - held.meta.sizeBytes;
+    for (const segment of offsetBytes < 0 ? [] : held.segments) {
+      if (offsetBytes < segment.sizeBytes) {
+        return this.#readSegment(held, segment, { ...range, offsetBytes }, done);
+      }
+      offsetBytes -= segment.sizeBytes;
+    }
     this.#ports.store.read(held.meta, range, (error, bytes) => {
       done(error === null ? bytes : `ERR the snapshot cannot be read: ${error.message}`);
+    });
+  }
+
+  #readSegment(
+    held: Held,
+    segment: ColdSegment,
+    { offsetBytes, lengthBytes }: Range,
+    done: (bytes: Uint8Array | string) => void,
+  ): void {
+    const reply = (bytes: Buffer): void => {
+      const end = offsetBytes + lengthBytes;
+      held.loaded = end < bytes.length ? { segment, bytes } : null;
+      done(bytes.subarray(offsetBytes, end));
+    };
+    if (held.loaded?.segment === segment) return reply(held.loaded.bytes);
+    this.#ports.cold.readSegment(segment, (error, bytes) => {
+      if (error === null) reply(bytes);
+      else done(`ERR segment ${segment.id} cannot be read: ${error.message}`);
     });
   }
 

@@ -10,19 +10,20 @@ export interface BackupReader {
   hasGone(): boolean;
 }
 
+export interface BackupRequest {
+  /** The snapshot must contain every acknowledged write. Otherwise it is this node's local state, which needs no leader. */
+  readonly isFresh: boolean;
+  /** The client will also read the segments of cold values. Without this, a snapshot that names any is refused. */
+  readonly withSegments: boolean;
+  readonly reader: BackupReader;
+}
+
 export interface BackupsView {
+  /** Retains a snapshot under a secret `name`. `done` is called once, with the snapshot or an error text. */
+  begin(name: string, request: BackupRequest, done: (backup: SnapshotMeta | string) => void): void;
   /**
-   * Retains a snapshot under a secret `name`. With `isFresh`, it contains every acknowledged write; otherwise it is
-   * this node's local state, which needs no leader. `done` is called once, with the snapshot or an error text.
-   */
-  begin(
-    name: string,
-    how: { readonly isFresh: boolean; readonly reader: BackupReader },
-    done: (backup: SnapshotMeta | string) => void,
-  ): void;
-  /**
-   * Reads a byte range, which is shorter only at the end. Gives an error text if the snapshot was released or is
-   * unreadable.
+   * Reads a byte range of the snapshot and of its segments, which follow it in the order of their IDs. The result is
+   * shorter only at the end of one of them. Gives an error text if the snapshot was released or is unreadable.
    */
   read(
     name: string,

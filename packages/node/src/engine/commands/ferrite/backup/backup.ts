@@ -29,9 +29,9 @@ function readerOf({ server, client: { id } }: EdgeContext): BackupReader {
 }
 
 /**
- * FERRITE.BACKUP BEGIN [STALE]
+ * FERRITE.BACKUP BEGIN [STALE] [SEGMENTS]
  * Retains a snapshot with every write that any node has acknowledged, or with STALE one of this node's local state.
- * Replies once the snapshot is durable.
+ * Replies once the snapshot is durable. With SEGMENTS, the client declares that it also reads the cold values.
  */
 const backupBegin: EdgeCommand = edge("ferrite.backup|begin", "ferrite", {
   answersLater: true,
@@ -42,16 +42,18 @@ const backupBegin: EdgeCommand = edge("ferrite.backup|begin", "ferrite", {
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
   readsAllKeys: true,
-  arguments: [optional(word("STALE"))],
+  arguments: [optional(word("STALE")), optional(word("SEGMENTS"))],
   tips: ["nondeterministic_output"],
   run(context) {
     const { argv, server, reply } = context;
-    const isStale = argv.count === 3 && argv.isWord(2, "STALE");
-    if (argv.count > 2 && !isStale) return reply.error(SYNTAX_ERROR);
+    const isStale = argv.count > 2 && argv.isWord(2, "STALE");
+    const withSegments = argv.count > 2 && argv.isWord(argv.count - 1, "SEGMENTS");
+    if (argv.count !== 2 + Number(isStale) + Number(withSegments)) return reply.error(SYNTAX_ERROR);
     const answer = answerLater(context);
     const name = newBackupName(server);
     const { clusterId, nodeName, backups } = server.replica;
-    return backups.begin(name, { isFresh: !isStale, reader: readerOf(context) }, (held) => {
+    const request = { isFresh: !isStale, withSegments, reader: readerOf(context) };
+    return backups.begin(name, request, (held) => {
       answer((later) => {
         if (typeof held === "string") later.error(held);
         else writeHeld(later, held, { backup: name, cluster_id: clusterId, node: nodeName });
@@ -78,7 +80,7 @@ function writeHeld(
 /** The limit for one READ reply. */
 const BACKUP_PART_BYTES_MAX: number = 4 * 1024 * 1024;
 
-/** FERRITE.BACKUP READ backup offset length: returns fewer bytes only at the end of the snapshot. */
+/** FERRITE.BACKUP READ backup offset length: returns fewer bytes only at the end of the snapshot or of a segment. */
 const backupRead: EdgeCommand = edge("ferrite.backup|read", "ferrite", {
   answersLater: true,
   summary: "Returns a byte range of a retained snapshot",
@@ -197,11 +199,12 @@ const backupStored: EdgeCommand = edge("ferrite.backup|stored", "ferrite", {
 });
 
 const LINES: readonly string[] = [
-  "BEGIN [STALE]",
+  "BEGIN [STALE] [SEGMENTS]",
   "    Retain a snapshot of all acknowledged writes. Return its name and size.",
   "    STALE: use this node's local state, even if there is no leader.",
+  "    SEGMENTS: also retain the segments of cold values. Required if there are any.",
   "READ <backup> <offset> <length>",
-  "    Return a byte range of the snapshot.",
+  "    Return a byte range of the snapshot. Its segments follow it, in the order of their IDs.",
   "STORED <backup>",
   "    Report that the snapshot was stored. This updates the metric for the last backup.",
   "END <backup>",

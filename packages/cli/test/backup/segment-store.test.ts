@@ -1,0 +1,78 @@
+/** Pruning of segments beside backups that are in progress or were interrupted. */
+import { randomUUID } from "node:crypto";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { crc32 } from "node:zlib";
+import { afterEach, beforeEach, expect, it } from "vitest";
+import { backupName } from "../../src/backup/backup-names.ts";
+import { ABANDONED_MS } from "../../src/backup/backup-store.ts";
+import { FolderStore } from "../../src/backup/folder-store.ts";
+import { pruneSegments, segmentFolder, storeSegments } from "../../src/backup/segment-store.ts";
+
+const clusterId = randomUUID();
+let store: FolderStore;
+
+beforeEach(() => {
+  store = new FolderStore(mkdtempSync(join(tmpdir(), "ferrite-segment-store-")));
+});
+afterEach(() => rmSync(store.pathOf(""), { recursive: true }));
+
+interface Upload {
+  readonly ageMs?: number;
+  readonly text?: string;
+  readonly beforeRead?: (id: number) => Promise<unknown>;
+}
+
+/** Stores the segments of a backup, but not the backup's own file. */
+function upload(index: number, ids: readonly number[], how: Upload = {}) {
+  const { ageMs = 0, text = "value", beforeRead } = how;
+  const bytes = Buffer.from(text);
+  const segments = ids.map((id) => ({ id, sizeBytes: bytes.length, checksum: crc32(bytes) }));
+  return storeSegments(store, {
+    name: backupName(clusterId, index, Date.now() - ageMs),
+    facts: { clusterId, index, node: "n1", version: "0.3.0" },
+    cold: { segments, openId: Math.max(...ids) + 1 },
+    secret: null,
+    readSegment: async ({ id }) => {
+      await beforeRead?.(id);
+      return bytes;
+    },
+    onStored: () => undefined,
+  });
+}
+
+/** Returns the IDs of the segments that remain. */
+async function prune(openId: number): Promise<readonly number[]> {
+  const needsSegments = (): Promise<boolean> => Promise.resolve(false);
+  const warn = (text: string): never => expect.unreachable(text);
+  await pruneSegments(store, { clusterId, openId, removed: [], kept: [], needsSegments, warn });
+  const names = (await segmentFolder(store, clusterId).list()).map(({ name }) => name).toSorted();
+  return names.filter((name) => name.endsWith(".segment")).map((name) => Number.parseInt(name, 10));
+}
+
+it("keeps the segments of a backup in progress, including those that it found in the folder", async () => {
+  await upload(1, [1, 2], { ageMs: ABANDONED_MS + 2000 });
+  const added = await upload(2, [2, 3, 4], { beforeRead: () => prune(10) });
+  expect(added?.count).toBe(2);
+  expect(await prune(10)).toEqual([2, 3, 4]);
+});
+
+it("keeps the segments of an interrupted backup until it counts as abandoned", async () => {
+  await upload(1, [1], { ageMs: ABANDONED_MS + 2000 });
+  await upload(2, [2], { ageMs: ABANDONED_MS - 3_600_000 });
+  expect(await prune(10)).toEqual([2]);
+});
+
+it("keeps unlisted segments that a later snapshot may need", async () => {
+  const beforeRead = (id: number): Promise<void> =>
+    id === 4 ? Promise.reject(new Error("the node has gone")) : Promise.resolve();
+  await expect(upload(1, [1, 2, 3, 4], { beforeRead })).rejects.toThrow("the node has gone");
+  expect(await prune(2)).toEqual([2, 3]);
+});
+
+it("does not take a segment of another history for the one with the same ID", async () => {
+  await upload(1, [1]);
+  expect((await upload(1, [1], { text: "other" }))?.count).toBe(1);
+  expect((await upload(2, [1]))?.count).toBe(0);
+});
