@@ -71,6 +71,12 @@ const fewSeeds = simulator("sim seeds", 30, SEEDS, "--seeds", "3");
 const keptSeeds = simulator("kept seeds", 50, SEEDS, "--kept", "--seeds", "1");
 const manySeeds = simulator("sim seeds", 120, SEEDS, "--seeds", "500", "--jobs", "2");
 const mutations = simulator("mutations", 120, "test/sim/mutations/main.ts", "--jobs", "2");
+/** The tests that compare commands with redis-server, with every eligible value on disk. */
+const spilled: Step = {
+  ...ci("compat"),
+  name: "compat with cold values",
+  env: { TEST_TIER: "ci", SPILL_ALL: "1" },
+};
 const cost = program("cost", 120, "test/bench/cost/main.ts");
 const bench = program("bench smoke", 20, "test/bench/main.ts", "--quick", "--rows", SMOKE_ROWS);
 const SMALL_TIERING = ["--data", "64", "--maxmemory", "8", "--seconds", "0.5"];
@@ -111,7 +117,14 @@ export const tiers: ReadonlyMap<string, Plan> = new Map<Tier, Plan>([
           long("fuzz"),
           long("chaos"),
         ],
-        nice(LOW, [long("unit"), long("compat"), long("upgrade"), long("repository"), cost]),
+        nice(LOW, [
+          long("unit"),
+          long("compat"),
+          long("upgrade"),
+          long("repository"),
+          spilled,
+          cost,
+        ]),
         nice(BACKGROUND, [mutations, manySeeds, long("sim")]),
       ],
       // The benchmarks run alone, because other suites would distort their figures.

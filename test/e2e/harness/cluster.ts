@@ -13,6 +13,9 @@ import { ferriteProgram } from "./ferrite-program.ts";
 import { freePorts } from "./free-ports.ts";
 import { RespClient, RespError, type RespValue } from "./resp-client.ts";
 
+/** Makes every cluster move its values to disk after each write. */
+const SPILLS_ALL = process.env["SPILL_ALL"] === "1";
+
 /** The program, as `npm start` runs it. */
 export const FERRITE: string = await ferriteProgram();
 /** Makes a node exit when the test process dies. Otherwise it would outlive a killed test run. */
@@ -187,6 +190,7 @@ export class TestCluster {
   flags(index: number, more: Readonly<Record<string, string>> = {}): string[] {
     const settings = {
       ...this.#settingsOf(this.nodes[index]),
+      ...(SPILLS_ALL ? { "debug-spill-bytes": "1" } : {}),
       ...this.#options.settings,
       ...more,
     };

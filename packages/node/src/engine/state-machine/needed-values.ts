@@ -22,14 +22,18 @@ export const NEEDED_BYTES_MAX: number = 64 * 1024 * 1024;
 const WITHOUT_VALUES: ReadonlySet<string> = new Set(
   (
     "type exists touch strlen watch setnx msetnx persist ttl pttl expiretime pexpiretime expire pexpire " +
-    "expireat pexpireat object|encoding object|freq object|idletime memory|usage " +
-    "ferricstore.key_info keyinfo"
+    "expireat pexpireat object|freq object|idletime memory|usage ferricstore.key_info keyinfo"
   ).split(" "),
 );
 
-function readsValue({ name }: RunnableCommand, flags: readonly KeyFlag[]): boolean {
-  // RESTORE keeps the old value until it has validated the new one.
-  if (name === "restore") return true;
+const COMPARISONS = ["IFEQ", "IFNE", "IFDEQ", "IFDNE"];
+
+function readsValue({ name }: RunnableCommand, argv: Argv, flags: readonly KeyFlag[]): boolean {
+  // RESTORE keeps the old value until it has validated the new one. The others may compare it.
+  if (name === "restore" || name === "delifeq" || name === "delex") return argv.count > 2;
+  for (let index = 3; name === "set" && index < argv.count; index++) {
+    if (COMPARISONS.some((word) => argv.isWord(index, word))) return true;
+  }
   return flags.includes("access") || !(flags.includes("OW") || flags.includes("RM"));
 }
 
@@ -48,7 +52,7 @@ export function forEachColdKey(
   const only = onlyKeyIndex(command);
   if (only > 0 && (only >= argv.count || coldRef(only) === 0)) return;
   for (const { index, flags } of extractKeys(command, argv) ?? []) {
-    const ref = readsValue(command, flags) ? coldRef(index) : 0;
+    const ref = readsValue(command, argv, flags) ? coldRef(index) : 0;
     if (ref !== 0) visit(ref, index);
   }
 }

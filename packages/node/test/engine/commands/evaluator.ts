@@ -19,6 +19,9 @@ import { Decoder } from "../../../src/engine/resp/decoder.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
 import { KeyChanges } from "../../../src/engine/state-machine/key-changes.ts";
 import type { Scripts } from "../../../src/engine/state-machine/scripts/scripts.ts";
+import { NeededValues } from "../../../src/engine/state-machine/needed-values.ts";
+import { spillChanged } from "../../../src/engine/state-machine/spills.ts";
+import { CheckedSegments, SPILLS_ALL } from "./spill-all.ts";
 import { scriptsOver } from "./own-scripts.ts";
 import { Budget } from "../../../src/engine/state-machine/budget/budget.ts";
 import { OverBudget } from "../../../src/engine/commands/views/budget-view.ts";
@@ -45,7 +48,8 @@ function placeOf(keyspace: () => Keyspace): { readonly database: number } {
 
 export class Evaluator {
   readonly table: CommandTable = createCommandTable();
-  keyspace: Keyspace = new Keyspace({ hashSeed: 0x5eed });
+  readonly #segments = new CheckedSegments();
+  keyspace: Keyspace = new Keyspace({ hashSeed: 0x5eed, coldValues: this.#segments });
   readonly reply = new RespReply();
   readonly computations = new Computations();
   readonly searchIndexes = new SearchIndexes(sha1);
@@ -103,8 +107,22 @@ export class Evaluator {
       command.run({ argv, reply, server } as unknown as LaterContext);
     } else if (command.kind === "transaction")
       throw new Error("transactions belong to connections");
+    else if (SPILLS_ALL) this.#runAndSpill(command, request);
     else this.#runMetered(command);
     return reply.takePending();
+  }
+
+  #runAndSpill(command: ReadCommand | WriteCommand, request: Buffer): void {
+    const { keyspace, changes } = this;
+    const { database } = keyspace;
+    this.#segments.needed = new NeededValues(keyspace, this.table, 0);
+    this.#segments.needed.addCommand(command, this.argv, database);
+    changes.changedKeys = [];
+    this.#runMetered(command);
+    this.#segments.endRequest(request);
+    spillChanged(keyspace, changes.changedKeys, 1);
+    keyspace.cold.segments.seal();
+    keyspace.database = database;
   }
 
   #runMetered(command: ReadCommand | WriteCommand): void {
