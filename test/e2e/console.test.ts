@@ -115,6 +115,19 @@ describe.skipIf(mayBeSkipped)("In a browser", () => {
     expect(await run("GET shut")).toMatch(/^\(error\) NOPERM/);
   });
 
+  it("the plots of tiering appear once maxdisk is set", async () => {
+    await open();
+    await logIn("ops");
+    const plot = page.getByRole("figure", { name: "Hot and cold data" });
+    await page.getByRole("figure", { name: "Keyspace memory" }).waitFor();
+    expect(await plot.count()).toBe(0);
+    await cluster.newestLevel();
+    const client = await cluster.client(0);
+    await client.call("config", "set", "maxdisk", "1gb", "debug-spill-bytes", "4096");
+    await client.call("set", "large", "x".repeat(8192));
+    await plot.getByText("8 KiB cold").waitFor();
+  });
+
   it("a token watches, on a phone and in the dark", async () => {
     await open();
     const ground = (): Promise<unknown> =>

@@ -61,9 +61,9 @@ const PLOTS = [
     isShown: isTiered,
   },
   {
-    title: "Reads served from memory",
+    title: "Hit rate",
     format: (value) => `${(value * 100).toFixed(1)}%`,
-    lines: [{ name: "hit rate", read: hitRate }],
+    lines: [{ name: "from memory", read: hitRate }],
     isShown: isTiered,
   },
   {
