@@ -5,9 +5,16 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { run } from "../../src/program.ts";
 import { askNode } from "./ask-node.ts";
-import { filesBelow, filesWithPlaintext, SOON, TieredNode, writesOf } from "./tiered-node.ts";
+import {
+  filesBelow,
+  filesWithPlaintext,
+  SOON,
+  TieredNode,
+  valueOf,
+  writesOf,
+} from "./tiered-node.ts";
 
-/** These read cold values when they are replayed, and leave segments almost empty, which causes compaction. */
+/** These read cold values when they are replayed, and leave segments almost empty. */
 const CHANGES = [
   ["APPEND", "a:1", "more"],
   ["HSET", "a:hash", "another", "field"],
@@ -18,42 +25,71 @@ const CHANGES = [
   ]),
 ];
 
-async function appliedIndex({ port }: TieredNode): Promise<number> {
-  const [info] = await askNode(port, ["INFO", "raft"]);
-  return Number(/raft_applied_index:(\d+)/.exec(JSON.stringify(info))?.[1]);
+async function infoField({ port }: TieredNode, name: string): Promise<number> {
+  const [info] = await askNode(port, ["INFO", "everything"]);
+  return Number(new RegExp(`^${name}:(\\d+)`, "m").exec(info as string)?.[1]);
 }
 
-it.each([
-  ["with", true],
-  ["without", false],
-])("restores any point after a backup %s cold values", async (_, hasCold) => {
-  const tiered = await new TieredNode().start();
-  onTestFinished(() => tiered.close());
-  if (hasCold) await tiered.write(writesOf("a"));
+/** Archives the log while the steps run, then restores the state after each of them. */
+async function restoredPoints(tiered: TieredNode, steps: readonly (() => Promise<void>)[]) {
   const world = tiered.newWorld();
   const archiving = run(["backup", "kept/", "--archive", "1s", "--port", tiered.port], world);
   await vi.waitFor(() => expect(world.output).toContain("keys and 1 users"), SOON);
-  const points = [];
-  for (const writes of [writesOf(hasCold ? "b" : "a"), CHANGES, writesOf("b", 1)]) {
-    await tiered.write(writes);
-    points.push({ index: await appliedIndex(tiered), contents: await tiered.expected() });
+  const indexes: number[] = [];
+  const expected = [];
+  for (const step of steps) {
+    await step();
+    indexes.push(await infoField(tiered, "raft_applied_index"));
+    expected.push(await tiered.expected());
   }
   const lastArchived = (): number => {
     const parts = filesBelow(join(tiered.folder, "kept")).filter((path) => path.endsWith(".part"));
     return Number(/(\d+)\.part$/.exec(parts.at(-1) ?? "")?.[1]);
   };
-  const end = points.at(-1)!.index;
-  await vi.waitFor(() => expect(lastArchived()).toBeGreaterThanOrEqual(end), SOON);
+  await vi.waitFor(() => expect(lastArchived()).toBeGreaterThanOrEqual(indexes.at(-1)!), SOON);
   world.fakeProcess.emit("SIGTERM");
-  expect(await archiving).toBe(0);
+  // A gap in the log would have caused a warning and another backup.
+  expect([await archiving, world.errors]).toEqual([0, ""]);
 
   expect(await tiered.ferrite(["backup", "verify", "kept/"])).toContain("intact");
-  for (const { index, contents } of points) {
-    const name = `at-${index}`;
-    const place = ["--dir", name, "--node-name", "n1"];
+  const restored = [];
+  for (const index of indexes) {
+    const place = ["--dir", `at-${index}`, "--node-name", "n1"];
     await tiered.ferrite(["restore", "kept/", "--to-index", String(index), ...place]);
-    expect(await tiered.contentsOf(name)).toEqual(contents);
+    restored.push(await tiered.contentsOf(`at-${index}`));
   }
+  return { restored, expected };
+}
+
+it("restores any point of a log whose commands read the backup's cold values", async () => {
+  const tiered = await new TieredNode().start();
+  onTestFinished(() => tiered.close());
+  await tiered.write(writesOf("a"));
+  const steps = [CHANGES, writesOf("a", 1)].map((writes) => () => tiered.write(writes));
+  const { restored, expected } = await restoredPoints(tiered, steps);
+  expect(restored).toEqual(expected);
+});
+
+it("restores across spills and compaction, from a backup without cold values", async () => {
+  const tiered = await new TieredNode().start();
+  onTestFinished(() => tiered.close());
+  await tiered.write([["CONFIG", "SET", "debug-spill-bytes", "0"]]);
+  // These are three times `maxmemory`.
+  const keys = Array.from({ length: 3000 }, (_, at) => `key:${at}`);
+  const fill = (): Promise<void> =>
+    tiered.write(keys.map((key) => ["SET", key, valueOf(key, 4096)]));
+  const compact = async (): Promise<void> => {
+    const writtenBytes = (): Promise<number> => infoField(tiered, "tiering_written_bytes");
+    const before = await writtenBytes();
+    await tiered.write([["DEL", ...keys.filter((_, at) => at % 4 !== 0)]]);
+    // Memory is now far from full, so only compaction writes this much.
+    await vi.waitFor(
+      async () => expect(await writtenBytes()).toBeGreaterThan(before + 2 ** 20),
+      SOON,
+    );
+  };
+  const { restored, expected } = await restoredPoints(tiered, [fill, compact]);
+  expect(restored).toEqual(expected);
 });
 
 describe("ferrite recover", () => {

@@ -18,6 +18,7 @@ const PARTS = [
   "cold",
   "votes",
   "repair",
+  "corrupt-segment",
   "apply-progress.json",
   "skipped-commands.json",
   "at-rest.json",
