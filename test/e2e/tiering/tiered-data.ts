@@ -94,3 +94,30 @@ export function segmentBytes(cluster: TestCluster, node: number): number {
   );
   return sizes.reduce((sum, size) => sum + size, 0);
 }
+
+export async function tieringInfo(
+  cluster: TestCluster,
+  node: number,
+  name: string,
+): Promise<number> {
+  return Number((await cluster.info(node, "tiering")).get(`tiering_${name}`));
+}
+
+/** Of all nodes together. */
+export async function blockingReads(cluster: TestCluster): Promise<number> {
+  const counts = await Promise.all(
+    cluster.nodes.map(({ index }) => tieringInfo(cluster, index, "blocking_reads")),
+  );
+  return counts.reduce((sum, count) => sum + count, 0);
+}
+
+/** With `debug-spill-bytes`, waits until no node has a cold value in memory. */
+export async function onDisk(cluster: TestCluster): Promise<void> {
+  await cluster.caughtUp();
+  for (const { index } of cluster.nodes) {
+    await until(
+      "the segments are written",
+      async () => (await tieringInfo(cluster, index, "cache_bytes")) === 0,
+    );
+  }
+}

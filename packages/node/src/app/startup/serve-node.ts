@@ -187,6 +187,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     state: view,
     shards: server.shards,
     keyEvents: server.keyEvents,
+    cold: running.replica.tiering,
     logger,
   });
   serveAnswerParts(server, answers);

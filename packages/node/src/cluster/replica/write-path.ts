@@ -1,6 +1,7 @@
 /** The interface through which the RESP server submits reads and writes to the replica. */
 import type { ColdPlace } from "@ferrite/storage";
 import type { NeededValues } from "../../engine/state-machine/needed-values.ts";
+import type { ColdLoad } from "../../engine/commands/views/cold-keys.ts";
 import type { Argv } from "../../engine/resp/argv.ts";
 import type { Reply } from "../../engine/resp/reply.ts";
 import type { ReadCommand, ReadRun } from "../../engine/commands/command.ts";
@@ -42,14 +43,6 @@ export interface BlockedWriteRequest extends BlockedRequest {
   withdraw(unanswered: () => void): void;
 }
 
-export interface ColdLoad {
-  readonly isDone: boolean;
-  /** Why a value could not be read. */
-  readonly error: Error | null;
-  /** Unpins the values, or abandons the load. It may be called repeatedly. */
-  release(): void;
-}
-
 /** Brings cold values into memory for the requests of clients. */
 export interface ColdReads {
   /** An empty list of values, for the current state. */
@@ -59,7 +52,7 @@ export interface ColdReads {
   /** Counts needed values that were in memory, and those that were not. */
   count(hits: number, misses: number): void;
   /**
-   * Loads and pins values, of which at least one must be lacking, and then calls `done`. They stay pinned for a second
+   * Loads and pins values, and then calls `done` unless the load is done at once. They stay pinned for a second
    * unless the load is released, or passed to `releaseAfterWrites`.
    */
   load(places: readonly ColdPlace[], done: () => void): ColdLoad;

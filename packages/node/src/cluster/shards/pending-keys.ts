@@ -5,6 +5,7 @@ import { NameMap, NameSet } from "../../engine/commands/registry/name-map.ts";
 import { slotOf } from "../../engine/shards/slots.ts";
 import { CHUNK, movedKey, recordOf } from "../../engine/state-machine/shards/moved-keys.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
+import type { ColdKeys } from "../../engine/commands/views/cold-keys.ts";
 
 /** A batch ends at either limit, so that storing it blocks the target for a few milliseconds. */
 export const BATCH_KEYS_MAX = 1024;
@@ -69,9 +70,22 @@ export class PendingKeys {
     for (const name of this.#exports.keys()) this.#names.add(name);
   }
 
-  /** True if the batch is ready, false if the caller should let other work run and call again, or an error. */
-  fillBatch(batch: Batch): boolean | string {
+  /** The keys that the next batch begins with, for as long as their cold values fit into it. None unless the first is on disk. */
+  nextNames(cold: ColdKeys): string[] {
+    const names: string[] = [];
+    let bytes = 0;
     for (const name of this.#names) {
+      bytes += cold.lackingBytes(name);
+      if (bytes === 0) break;
+      if (names.push(name) >= BATCH_KEYS_MAX || bytes >= BATCH_BYTES_MAX) break;
+    }
+    return names;
+  }
+
+  /** True if the batch is ready, false if the caller should let other work run, load `nextNames` and call again, or an error. */
+  fillBatch(batch: Batch, cold?: ColdKeys): boolean | string {
+    for (const name of this.#names) {
+      if (cold?.lackingBytes(name)) return false;
       const key = Buffer.from(name, "latin1");
       const { keyspace, timeMs } = this.#machine;
       const ref = keyspace.find(key, 0, key.length, timeMs);

@@ -18,6 +18,7 @@ import { errorOf, type ShardNode } from "./shard-node.ts";
 import { Request, type StepReply } from "./shard-requests.ts";
 import type { SlotIndex } from "./slot-index.ts";
 import { wait, type Task } from "./task.ts";
+import type { ColdLoad } from "../../engine/commands/views/cold-keys.ts";
 
 /**
  * The slots are frozen (closed to writes) when fewer changed keys are left than one batch holds, or after this many
@@ -64,6 +65,7 @@ export class SlotCopy {
   #batches = 0;
   #fullBatches = 0;
   #checksum = "";
+  #load: ColdLoad | null = null;
 
   constructor(node: ShardNode, calls: ShardCalls, index: SlotIndex, move: SlotMove) {
     this.#index = index;
@@ -89,6 +91,7 @@ export class SlotCopy {
     const error = (yield* this.#open()) ?? (yield* this.#copy()) ?? (yield* this.#finish());
     shards.onCopiedKeyChanged = null;
     this.#pending.close();
+    this.#load?.release();
     return error;
   }
 
@@ -161,7 +164,10 @@ export class SlotCopy {
   *#sendBatch(): Task<number | string> {
     const batch: Batch = { records: [], costBytes: 0, keyCount: 0 };
     for (;;) {
-      const outcome = this.#interruption() ?? this.#pending.fillBatch(batch);
+      const outcome =
+        (yield* this.#loadNext()) ??
+        this.#interruption() ??
+        this.#pending.fillBatch(batch, this.#node.replica.tiering);
       if (typeof outcome === "string") return outcome;
       if (outcome) break;
       yield* wait<void>((done) => done());
@@ -189,6 +195,20 @@ export class SlotCopy {
     if (!outcome.ok) return outcome.errorText;
     this.keyCount = (outcome.body as StepReply).count;
     return batch.keyCount;
+  }
+
+  /** Loads the cold values of the next keys. They stay pinned until the next load, because a large one takes many batches. */
+  *#loadNext(): Task<string | null> {
+    const cold = this.#node.replica.tiering;
+    if (cold?.isInUse !== true) return null;
+    const earlier = this.#load;
+    let resume: (() => void) | undefined;
+    const load = cold.loadKeys(this.#pending.nextNames(cold), false, () => resume?.());
+    if (load === null) return null;
+    this.#load = load;
+    earlier?.release();
+    yield* wait<void>((done) => (resume = done));
+    return load.error === null ? null : `ERR a value cannot be moved: ${load.error.message}`;
   }
 
   #interruption(): string | null {

@@ -143,3 +143,6 @@ export const flushCost: Cost = (estimate) => {
   const otherKeys = keyspace.size - keyspace.sizeOf(keyspace.database);
   if (isShared) estimate.work(250_000 + otherKeys * WALK_NS);
 };
+
+/** A read of a cold value that may block, which is about one random read from an SSD. */
+export const COLD_READ_NS = 100_000;

@@ -6,6 +6,7 @@ import { EntryKind, type Entry } from "@ferrite/raft";
 import type { ColdPlace, EntryRef, KeyspaceApi } from "@ferrite/storage";
 import { usableDatabase, withDatabase } from "../commands/arguments/database.ts";
 import type { KeyFlag, RunnableCommand } from "../commands/command.ts";
+import { foreseeSortKeys } from "../commands/generic/sort-elements.ts";
 import { extractKeys, onlyKeyIndex } from "../commands/registry/key-extraction.ts";
 import { DATABASES_LEVEL } from "../feature-level.ts";
 import { Argv } from "../resp/argv.ts";
@@ -65,13 +66,21 @@ export class NeededValues {
   readonly places: ColdPlace[] = [];
   /** Other values may be read as well: those that a script has not declared, or those beyond the limit. */
   isIncomplete = false;
+  /** One of the values names further ones, which can be found once it is loaded. */
+  namesMore = false;
   readonly #keyspace: KeyspaceApi;
   readonly #commands: WriteLookup;
   readonly #timeMs: number;
+  readonly #lacks: (place: ColdPlace) => boolean;
   #bytes = 0;
 
   /** `timeMs` is that of the last applied entry. Keys that have expired by then are never read again. */
-  constructor(keyspace: KeyspaceApi, commands: WriteLookup, timeMs: number) {
+  constructor(
+    { keyspace, timeMs }: { readonly keyspace: KeyspaceApi; readonly timeMs: number },
+    commands: WriteLookup,
+    lacks: (place: ColdPlace) => boolean,
+  ) {
+    this.#lacks = lacks;
     this.#keyspace = keyspace;
     this.#commands = commands;
     this.#timeMs = timeMs;
@@ -84,9 +93,11 @@ export class NeededValues {
 
   addCommand(command: RunnableCommand, argv: Argv, database: number): void {
     const keyspace = this.#keyspace;
-    if (command.group === "scripting" || command.unnamedKeysOf?.(argv)) this.isIncomplete = true;
+    const hasPatterns = (command.unnamedKeysOf?.(argv) ?? null) !== null;
+    if (command.group === "scripting" || hasPatterns) this.isIncomplete = true;
     withDatabase(keyspace, database, () => {
       forEachColdKey(keyspace, command, argv, (ref) => this.add(ref));
+      if (hasPatterns && command.name.startsWith("sort")) this.#addSortKeys(argv);
     });
   }
 
@@ -124,6 +135,15 @@ export class NeededValues {
         }
       });
     }
+  }
+
+  #addSortKeys(argv: Argv): void {
+    const keyspace = this.#keyspace;
+    const ref = keyspace.find(argv.buffer, argv.starts[1], argv.ends[1], 0);
+    if (ref === 0) return;
+    const place = keyspace.cold.placeOf(ref);
+    if (place !== null && this.#lacks(place)) this.namesMore = true;
+    else foreseeSortKeys(keyspace, argv, ref, (named) => this.add(named));
   }
 
   #addPlace(ref: EntryRef): void {

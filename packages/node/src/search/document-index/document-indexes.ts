@@ -18,6 +18,9 @@ import { eventLoop, type EventLoop } from "../../platform/os/event-loop.ts";
 import type { KeyEvents } from "../follower/key-follower.ts";
 import { VectorsThread } from "../worker/vectors-thread.ts";
 import type { FieldVectors } from "./field-vectors.ts";
+import { COLD_READ_NS } from "../../engine/commands/costs.ts";
+import { AwaitedValues, type ColdKeys } from "../../engine/commands/views/cold-keys.ts";
+import { ColdDocuments } from "./cold-documents.ts";
 import { FollowedIndex } from "./followed-index.ts";
 import type { IndexContents } from "./index-contents.ts";
 import { DEFAULT_DOCUMENT_INDEX_LIMITS, type DocumentIndexLimits } from "./limits.ts";
@@ -40,6 +43,7 @@ export interface DocumentIndexesOptions {
     mayBlock(): void;
   };
   readonly keyEvents: KeyEvents;
+  readonly cold?: ColdKeys | undefined;
   readonly logger: ServerLogger;
   readonly limits?: Partial<DocumentIndexLimits>;
   /** Tests replace the event loop and the worker thread for vectors. */
@@ -58,6 +62,7 @@ export interface SearchProgress {
   readonly replies: Map<string, ThreadReply>;
   /** Set by a run that has not replied. */
   awaited: Promise<unknown> | null;
+  coldDocuments?: ColdDocuments;
   /** False for a command that does not count in `searchDurations`. */
   isTimed?: boolean;
 }
@@ -148,6 +153,7 @@ export class DocumentIndexes implements DocumentSearchView {
     }
     const awaited = progress.awaited as Promise<unknown> | null;
     if (awaited !== null) return awaited.then(() => progress);
+    progress.coldDocuments?.release();
     if (progress.isTimed === false) return null;
     this.searchDurations.add((this.#loop.nowMs() - progress.sinceMs) / 1000);
     return null;
@@ -180,6 +186,25 @@ export class DocumentIndexes implements DocumentSearchView {
     );
   }
 
+  lacksValue({ budget }: SearchContext, key: string): boolean {
+    const { cold } = this.#options;
+    const progress = this.#offered?.progress;
+    if (cold === undefined) return false;
+    if (progress !== undefined)
+      return (progress.coldDocuments ??= new ColdDocuments(cold)).lacks(key, budget);
+    // A search in a transaction cannot wait.
+    if (cold.lackingBytes(key) > 0) budget?.require(COLD_READ_NS, 0);
+    return false;
+  }
+
+  awaitValues(): void {
+    const progress = this.#offered?.progress;
+    const loaded = progress?.coldDocuments?.load() ?? null;
+    if (loaded === null) return;
+    progress!.awaited = loaded;
+    throw new AwaitedValues();
+  }
+
   awaitsWrites(context: SearchContext, definition: IndexDefinition): boolean {
     if (this.#offered !== null) this.#offered.progress.isTimed = false;
     const index = this.#indexOf(definition);
@@ -204,7 +229,9 @@ export class DocumentIndexes implements DocumentSearchView {
       };
     }
     if (this.#backlog(index) <= this.#limits.inlineKeysMax) {
-      withDatabase(this.#options.state.keyspace, 0, () => index.follower.drain(() => undefined));
+      withDatabase(this.#options.state.keyspace, 0, () =>
+        index.follower.drain(() => undefined, false),
+      );
     }
     const { documentCount, postingCount, failureCount, lastFailure, usedBytes } = index.contents;
     const counts = {
@@ -235,8 +262,11 @@ export class DocumentIndexes implements DocumentSearchView {
     const backlog = this.#backlog(index);
     // A search that has waited reads more keys itself, or constant writes would starve it.
     if (backlog <= (offered?.isFirstRun === true ? inlineKeysMax : inlineBuildKeysMax)) {
-      follower.drain(() => context.budget?.require(CATCH_UP_STEP_NS, 0));
-      return null;
+      follower.drain(
+        () => context.budget?.require(CATCH_UP_STEP_NS, 0),
+        offered?.isFirstRun !== true,
+      );
+      if (!follower.isBehind) return null;
     }
     const leftMs = (offered?.progress.sinceMs ?? 0) + waitMsMax - this.#loop.nowMs();
     if (offered === null || leftMs <= 0) {
@@ -305,6 +335,7 @@ export class DocumentIndexes implements DocumentSearchView {
     const { scannedNumbersMax } = this.#limits;
     const index = new FollowedIndex(definition, {
       router: this.#router,
+      cold: this.#options.cold,
       host: (this.#host ??= new OrderedMaps()),
       loop: this.#loop,
       limits: this.#limits,

@@ -3,6 +3,7 @@ import type { KeyspaceApi, OrderedMaps } from "@ferrite/storage";
 import { byteString } from "../../engine/resp/byte-strings.ts";
 import type { IndexDefinition } from "../../engine/search/index-definition.ts";
 import type { EventLoop } from "../../platform/os/event-loop.ts";
+import type { ColdKeys } from "../../engine/commands/views/cold-keys.ts";
 import { KeyFollower } from "../follower/key-follower.ts";
 import { DocumentReader } from "./document-reader.ts";
 import type { VectorPorts } from "./field-vectors.ts";
@@ -19,6 +20,7 @@ const KEYS_PER_STEP = 16;
 
 export interface FollowedIndexPorts {
   readonly router: PrefixRouter;
+  readonly cold: ColdKeys | undefined;
   readonly loop: EventLoop;
   readonly limits: DocumentIndexLimits;
   readonly vectors: VectorPorts;
@@ -45,6 +47,7 @@ export class FollowedIndex {
     this.follower = new KeyFollower({
       keyEvents: router.eventsOf(definition.prefixes),
       loop,
+      cold: ports.cold,
       sliceMs: limits.sliceMs,
       waitingKeysMax: limits.waitingKeysMax,
       nameOf: (buffer, start, end, _event, database) =>

@@ -5,6 +5,8 @@
 import type { KeyEvent } from "../../engine/commands/key-event.ts";
 import type { EventLoop } from "../../platform/os/event-loop.ts";
 import type { KeyChangeListener } from "../../engine/state-machine/key-changes.ts";
+import type { ColdKeys } from "../../engine/commands/views/cold-keys.ts";
+import { ColdBacklog } from "./cold-backlog.ts";
 
 /** Receives key changes; see `KeyChangeListener`. */
 export type KeyListener = Omit<KeyChangeListener, "listens">;
@@ -18,6 +20,7 @@ export interface KeyEvents {
 export interface FollowerPorts {
   readonly keyEvents: KeyEvents;
   readonly loop: EventLoop;
+  readonly cold?: ColdKeys | undefined;
   /** Time per event loop tick for reading keys. */
   readonly sliceMs: number;
   /** With more changed keys than this, the index is rebuilt instead. */
@@ -56,6 +59,9 @@ export class KeyFollower implements KeyListener {
   changeCount = 0;
   readonly #ports: FollowerPorts;
   readonly #waiting = new WaitingKeys();
+  readonly #backlog: ColdBacklog;
+  /** The number of keys that had been taken from the queue when the backlog was last empty. */
+  #readCount = 0;
   #waiters: Waiter[] = [];
   /** The cursor of the keyspace walk; null if no walk is running. */
   #cursor: bigint | null = null;
@@ -65,10 +71,11 @@ export class KeyFollower implements KeyListener {
 
   constructor(ports: FollowerPorts) {
     this.#ports = ports;
+    this.#backlog = new ColdBacklog(ports.cold, ports.loop, () => this.#plan());
   }
 
   get isBehind(): boolean {
-    return this.#cursor !== null || this.#waiting.count > 0;
+    return this.#cursor !== null || this.waitingCount > 0;
   }
 
   /** The first walk has not finished. */
@@ -77,7 +84,7 @@ export class KeyFollower implements KeyListener {
   }
 
   get waitingCount(): number {
-    return this.#waiting.count;
+    return this.#waiting.count + this.#backlog.keys.size;
   }
 
   /** Starts listening and begins the first walk. Later calls do nothing. */
@@ -100,11 +107,19 @@ export class KeyFollower implements KeyListener {
     if (this.#waiting.count > 0) this.#work();
   }
 
-  /** Catches up synchronously. `beforeEach` may throw to abort. */
-  drain(beforeEach: () => void): void {
+  /** Catches up synchronously, except for cold values unless it `mayBlock` on the disk. `beforeEach` may throw to abort. */
+  drain(beforeEach: () => void, mayBlock = true): void {
+    const { keys } = this.#backlog;
     while (this.isBehind) {
       beforeEach();
-      this.#step();
+      const [cold] = mayBlock ? keys : [];
+      if (cold === undefined) {
+        if (!this.#step() && !(mayBlock && keys.size > 0)) return;
+        continue;
+      }
+      this.#ports.look(cold);
+      keys.delete(cold);
+      if (keys.size === 0) this.#backlog.clear();
     }
   }
 
@@ -121,6 +136,7 @@ export class KeyFollower implements KeyListener {
     this.#isClosed = true;
     this.#ports.keyEvents.leave(this);
     this.#waiting.clear();
+    this.#backlog.clear();
     this.#cursor = null;
     for (const { reject } of this.#waiters.splice(0)) reject(this.#ports.closedError());
   }
@@ -159,6 +175,7 @@ export class KeyFollower implements KeyListener {
 
   #forget(): void {
     this.#waiting.clear();
+    this.#backlog.clear();
     this.#ports.forget();
   }
 
@@ -184,21 +201,29 @@ export class KeyFollower implements KeyListener {
     if (hasMore) this.#plan();
   }
 
-  /** Returns false if there was nothing to do. */
+  /** Returns false if there was nothing to do, or only values that are being loaded. */
   #step(): boolean {
-    const key = this.#waiting.take();
-    if (key !== null) {
-      this.#ports.look(key);
-      return true;
+    const backlog = this.#backlog;
+    if (backlog.keys.size === 0) this.#readCount = this.#cursor === null ? this.#waiting.taken : -1;
+    const hasOthers = this.#cursor !== null || this.#waiting.count > 0;
+    if (backlog.isFull || !hasOthers) {
+      const loaded = backlog.takeLoaded();
+      if (loaded !== null) this.#ports.look(loaded);
+      return loaded !== null || (hasOthers && !backlog.isFull);
     }
-    if (this.#cursor === null) return false;
-    const next = this.#ports.walk(this.#cursor, (found) => this.#ports.look(found));
-    this.#cursor = next === 0n ? null : next;
+    const key = this.#waiting.take();
+    if (key !== null) this.#read(key);
+    else this.#cursor = this.#ports.walk(this.#cursor!, (found) => this.#read(found)) || null;
     return true;
   }
 
+  #read(key: string): void {
+    if (!this.#backlog.add(key)) this.#ports.look(key);
+  }
+
   #hasTaken(heard: number): boolean {
-    return this.#cursor === null && this.#waiting.taken >= heard;
+    const readCount = this.#backlog.keys.size === 0 ? this.#waiting.taken : this.#readCount;
+    return this.#cursor === null && readCount >= heard;
   }
 
   #resolveWaiters(): void {

@@ -13,6 +13,7 @@ import { DurationCounts } from "../../platform/os/duration-counts.ts";
 import { eventLoop, type EventLoop } from "../../platform/os/event-loop.ts";
 import { namespacePrefix, splitCacheEntryKey, type CacheNamespace } from "./cache-namespace.ts";
 import { copyEmbedding, DIMENSIONS_MAX, dimensionsIn } from "./entry-record.ts";
+import { cacheValues, type ColdKeys } from "../../engine/commands/views/cold-keys.ts";
 import { CacheSearch } from "./cache-search.ts";
 import { CacheEntryTable } from "./entry-table.ts";
 import type {
@@ -44,6 +45,7 @@ export interface SemanticCacheIndexOptions {
   /** Searches skip stored keys whose slots belong to another shard. Counts include them. */
   readonly shards?: Pick<ShardsView, "slots">;
   readonly keyEvents: KeyEvents;
+  readonly cold?: ColdKeys | undefined;
   readonly logger: ServerLogger;
   readonly limits?: Partial<SemanticCacheLimits>;
   /** Tests replace the worker and the event loop. */
@@ -71,7 +73,7 @@ export class SemanticCacheIndex implements SemanticCacheView, SemanticCacheFacts
     const loop = options.loop ?? eventLoop;
     this.#limits = limits;
     this.#logger = options.logger;
-    this.#stored = new StoredCacheEntries(options.state, options.shards);
+    this.#stored = new StoredCacheEntries(options.state, options.shards, options.cold);
     this.#thread = new VectorsThread({
       owners: "answers",
       logger: options.logger,
@@ -85,6 +87,7 @@ export class SemanticCacheIndex implements SemanticCacheView, SemanticCacheFacts
     this.#feeder = new VectorFeeder({ ...parts, limits, loop });
     this.#follower = new KeyFollower({
       keyEvents: options.keyEvents,
+      cold: options.cold,
       loop,
       sliceMs: limits.sliceMs,
       waitingKeysMax: limits.answersMax,
@@ -152,6 +155,11 @@ export class SemanticCacheIndex implements SemanticCacheView, SemanticCacheFacts
     return this.others.find(places);
   }
 
+  loadQuestion(place: CacheNamespace, question: string): Promise<void> {
+    const [row] = this.#table.byQuestion(place, plainQuestion(question));
+    return cacheValues(this.#stored.cold, row === undefined ? [] : [this.#table.keyOf(row)]);
+  }
+
   toQuestion(place: CacheNamespace, question: string): string | null {
     this.#follower.look();
     const plain = plainQuestion(question);
@@ -169,7 +177,7 @@ export class SemanticCacheIndex implements SemanticCacheView, SemanticCacheFacts
     this.#follower.look();
     for (const row of this.#table.byId(id)) {
       const key = this.#table.keyOf(row);
-      if (this.#stored.living(key) !== null) return key;
+      if (this.#stored.isLiving(key)) return key;
     }
     return null;
   }

@@ -20,6 +20,7 @@ import type { VectorFeeder } from "./vector-feeder.ts";
 import type { VectorSearch } from "../worker/vector-messages.ts";
 import type { VectorsThread } from "../worker/vectors-thread.ts";
 import { leadsClearly } from "../../engine/vectors/rough-order.ts";
+import { cacheValues } from "../../engine/commands/views/cold-keys.ts";
 
 export interface CacheSearchPorts {
   /** The table is replaced when the index is rebuilt. */
@@ -52,6 +53,8 @@ const CANDIDATES_PER_RESULT = 2;
 const MORE_CANDIDATES = 4;
 /** The maximum error of the thread's similarities. A larger miss cannot become a hit. */
 const ROUGHNESS = 0.03;
+/** The candidates whose cold values are loaded together. */
+const LOADED_CANDIDATES = 32;
 /** The thread computes in float32. */
 const ROUNDING = 1e-6;
 
@@ -211,14 +214,24 @@ export class CacheSearch {
     if (rows === null) return null;
     const found: FoundCacheEntry[] = [];
     let endsAtMs = loop.nowMs() + limits.sliceMs;
-    for (const row of rows) {
+    const { cold } = this.#ports.stored;
+    for (const [at, row] of rows.entries()) {
       if (loop.nowMs() >= endsAtMs) {
         await this.#turns.next();
         goesOn();
         endsAtMs = loop.nowMs() + limits.sliceMs;
       }
       // The row may have been reused for another entry.
-      if (!table.wasThere(row, space, time)) continue;
+      const isThere = (one: number): boolean => table.wasThere(one, space, time);
+      if (isThere(row) && cold?.lackingBytes(table.keyOf(row))) {
+        const next = [...rows.slice(at, at + LOADED_CANDIDATES)].filter(isThere);
+        await cacheValues(
+          cold,
+          next.map((one) => table.keyOf(one)),
+        );
+        goesOn();
+      }
+      if (!isThere(row)) continue;
       const answer = this.#compare(space, table.idOf(row), search.query);
       if (answer !== null && answer.similarity >= similarityMin) found.push(answer);
     }

@@ -58,6 +58,8 @@ export interface SemanticCacheView {
    * UUIDv7 starts with the time.
    */
   toQuestion(place: CacheNamespace, question: string): string | null;
+  /** Brings the entry that `toQuestion` reads into memory, if it is on disk. */
+  loadQuestion?(place: CacheNamespace, question: string): Promise<void>;
   /** The key of the entry with this ID, in any namespace. */
   byId(id: string): string | null;
   /** Null for an empty namespace. */

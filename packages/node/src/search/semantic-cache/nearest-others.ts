@@ -2,6 +2,7 @@
  * Measures how near distinct entries are to each other. A query that is only that near to an entry may well be a
  * different question, so treating it as a hit risks a wrong response.
  */
+import { cacheValues } from "../../engine/commands/views/cold-keys.ts";
 import type { EventLoop } from "../../platform/os/event-loop.ts";
 import type { CacheNamespace } from "./cache-namespace.ts";
 import { readAnswer } from "./entry-record.ts";
@@ -90,6 +91,7 @@ export class NearestOthers {
     for (const [at, place] of places.toReversed().entries()) {
       const keys = await search.some(place, Math.floor(left / (places.length - at)));
       left -= keys.length;
+      await cacheValues(this.#ports.stored.cold, keys);
       const near = await this.#compareEach(keys, (key) => this.#read(key, place), endsAtMs);
       found.push(...near.filter((similarity) => similarity !== null));
       if (near.length < keys.length) break;

@@ -3,6 +3,7 @@ import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
 import type { ShardsView } from "../../engine/commands/views/shards-view.ts";
 import { byteString, writeByteString } from "../../engine/resp/byte-strings.ts";
 import { CACHE_KEY_PREFIX } from "./cache-namespace.ts";
+import type { ColdKeys } from "../../engine/commands/views/cold-keys.ts";
 
 export interface StoredState {
   /** The keyspace of the current state. */
@@ -23,19 +24,30 @@ const KEYS_AT_ONCE = 64;
 const SAMPLED_KEYS = 500;
 
 export class StoredCacheEntries {
+  readonly cold: ColdKeys | undefined;
   readonly #state: StoredState;
   readonly #shards: Pick<ShardsView, "slots"> | undefined;
 
-  constructor(state: StoredState, shards?: Pick<ShardsView, "slots">) {
+  constructor(state: StoredState, shards?: Pick<ShardsView, "slots">, cold?: ColdKeys) {
+    this.cold = cold;
     this.#state = state;
     this.#shards = shards;
   }
 
   /** Returns null if the key is missing, has expired, or is in a slot of another shard. */
   living(key: string): Buffer | null {
+    return this.#value(this.#findLiving(key));
+  }
+
+  /** Like `living`, without reading the value. */
+  isLiving(key: string): boolean {
+    return this.#findLiving(key) !== 0;
+  }
+
+  #findLiving(key: string): EntryRef {
     const slots = this.#shards?.slots;
-    if (slots?.hasHiddenKeys && slots.hides(Buffer.from(key, "latin1"), 0, key.length)) return null;
-    return this.#value(key, this.#state.logicalNowMs());
+    if (slots?.hasHiddenKeys && slots.hides(Buffer.from(key, "latin1"), 0, key.length)) return 0;
+    return this.#find(key, this.#state.logicalNowMs());
   }
 
   /**
@@ -43,7 +55,7 @@ export class StoredCacheEntries {
    * deletion is reported.
    */
   present(key: string): Buffer | null {
-    return this.#value(key, NEVER_MS);
+    return this.#value(this.#find(key, NEVER_MS));
   }
 
   /** Visits some keys with the entry prefix and returns the next cursor, or 0 at the end. */
@@ -65,12 +77,17 @@ export class StoredCacheEntries {
     return false;
   }
 
-  #value(key: string, nowMs: number): Buffer | null {
+  #find(key: string, nowMs: number): EntryRef {
     const { keyspace } = this.#state;
     const name = key.length > NAME.length ? Buffer.from(key, "latin1") : NAME;
     if (name === NAME) writeByteString(key, NAME, 0);
     const ref = keyspace.find(name, 0, key.length, nowMs);
-    if (ref === 0 || keyspace.type(ref) !== ValueType.String) return null;
+    return ref !== 0 && keyspace.type(ref) === ValueType.String ? ref : 0;
+  }
+
+  #value(ref: EntryRef): Buffer | null {
+    if (ref === 0) return null;
+    const { keyspace } = this.#state;
     const bytes = keyspace.valueBuffer(ref);
     const at = bytes.byteOffset + keyspace.valueStart(ref);
     return Buffer.from(bytes.buffer as ArrayBuffer, at, keyspace.valueLength(ref));

@@ -13,6 +13,7 @@ import { NO_ROW } from "./word-rows.ts";
 import { hasDirection } from "./similarity.ts";
 import type { StoredCacheEntries } from "./stored-entries.ts";
 import type { VectorsThread } from "../worker/vectors-thread.ts";
+import { ColdBacklog, GROUP_KEYS_MAX } from "../follower/cold-backlog.ts";
 
 export interface FeederPorts {
   /** The table is replaced when the index is rebuilt. */
@@ -43,9 +44,12 @@ export class VectorFeeder {
   /** The number of the next space to send again after the thread crashed; 0 if none is left. */
   #lostFrom = 0;
   #isPlanned = false;
+  /** The next unsent entries of a space, if they are on disk. */
+  readonly #backlog: ColdBacklog;
 
   constructor(ports: FeederPorts) {
     this.#ports = ports;
+    this.#backlog = new ColdBacklog(ports.stored.cold, ports.loop, () => this.#plan());
   }
 
   get isBehind(): boolean {
@@ -105,6 +109,7 @@ export class VectorFeeder {
 
   /** Call when the table was replaced. Waiting searches resolve and must retry with the new table. */
   forget(): void {
+    this.#backlog.clear();
     this.#thread++;
     this.#lostFrom = 0;
     this.#firstQueued = null;
@@ -128,14 +133,33 @@ export class VectorFeeder {
     const { thread, limits, loop } = this.#ports;
     const endsAtMs = loop.nowMs() + limits.sliceMs * share;
     let space = this.#next();
+    let isLoading = false;
     while (space !== null && thread.hasRoom) {
+      isLoading = this.#awaitsValue(space);
+      if (isLoading) break;
       this.#send(space);
       if (space.unsent === NO_ROW) space = this.#next();
       if (loop.nowMs() >= endsAtMs) break;
     }
     thread.send();
     this.#resolveSearches();
-    if (space !== null && thread.hasRoom) this.#plan();
+    if (space === null) this.#backlog.clear();
+    else if (thread.hasRoom && !isLoading) this.#plan();
+  }
+
+  /** Whether the oldest unsent vector is on disk. If so, it is loaded together with the next ones. */
+  #awaitsValue(space: CacheSpace): boolean {
+    const table = this.#ports.table();
+    if (!this.#ports.stored.cold?.lackingBytes(table.keyOf(space.unsent))) return false;
+    const backlog = this.#backlog;
+    while (backlog.takeLoaded() !== null);
+    let row = space.unsent;
+    for (let left = GROUP_KEYS_MAX; left > 0 && row !== NO_ROW && !backlog.isFull; left--) {
+      backlog.add(table.keyOf(row));
+      row = table.after(row);
+    }
+    backlog.takeLoaded();
+    return true;
   }
 
   /** Sends the oldest unsent vector of the space. */

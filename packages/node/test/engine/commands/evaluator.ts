@@ -115,7 +115,7 @@ export class Evaluator {
   #runAndSpill(command: ReadCommand | WriteCommand, request: Buffer): void {
     const { keyspace, changes } = this;
     const { database } = keyspace;
-    this.#segments.needed = new NeededValues(keyspace, this.table, 0);
+    this.#segments.needed = new NeededValues({ keyspace, timeMs: 0 }, this.table, () => false);
     this.#segments.needed.addCommand(command, this.argv, database);
     changes.changedKeys = [];
     this.#runMetered(command);

@@ -28,6 +28,7 @@ export function startDocumentIndexes(
       mayBlock: () => replica.busy.commandBegins(),
     },
     keyEvents,
+    cold: replica.tiering,
     logger,
   });
   const stopRefreshing = everyInterval(REFRESH_INTERVAL_MS, () => documents.refresh());

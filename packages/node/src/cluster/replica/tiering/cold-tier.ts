@@ -67,12 +67,14 @@ export interface ColdTierOwner {
 /** No intact copy of a segment could be obtained. */
 export class SegmentUnavailable extends Error {
   override readonly name: string = "SegmentUnavailable";
+  readonly segment: ColdSegment;
   readonly failure: FetchFailure;
 
-  constructor({ id }: ColdSegment, failure: FetchFailure) {
+  constructor(segment: ColdSegment, failure: FetchFailure) {
     super(
-      `segment ${id} of the cold values is corrupt or missing, and no other node has supplied it`,
+      `segment ${segment.id} of the cold values is corrupt or missing, and no other node has supplied it`,
     );
+    this.segment = segment;
     this.failure = failure;
   }
 }
@@ -198,7 +200,7 @@ export class ColdTier implements ColdValues {
 
   /** The state is that of the newest snapshot, which was just loaded at startup. See `blockingReadFailed`. */
   restored(corruptId: number | null): void {
-    if (corruptId !== null) this.files.corruptIds.add(corruptId);
+    if (corruptId !== null) this.files.distrust(corruptId, this.#table().openId);
     this.files.snapshotSaved(this.segments());
     this.#fetchMissing();
   }
@@ -242,6 +244,11 @@ export class ColdTier implements ColdValues {
     };
   }
 
+  /** Apply cannot continue without this segment, so the node stops next. */
+  stopsFor(segment: ColdSegment): void {
+    this.#ports.events.blockingReadFailed?.(segment, true);
+  }
+
   /** A peer has read from a snapshot or a segment. */
   holdForPeer(): void {
     this.#heldUntilMs = this.#ports.monotonicMs() + PEER_HOLD_MS;
@@ -255,6 +262,7 @@ export class ColdTier implements ColdValues {
   tick(): void {
     const nowMs = this.#ports.monotonicMs();
     this.#last = null;
+    this.loader.trim();
     this.files.tick(nowMs);
     this.fetcher.tick();
     const table = this.#table();

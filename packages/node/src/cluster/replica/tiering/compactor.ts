@@ -8,7 +8,7 @@ import { spillRecord } from "../../../engine/state-machine/spills.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import { copyKey, keyBatches, type NamedKey } from "../eviction/candidates.ts";
 import type { ColdTier } from "./cold-tier.ts";
-import type { ColdLoad } from "../write-path.ts";
+import type { ColdLoad } from "../../../engine/commands/views/cold-keys.ts";
 
 /** A pass starts when the unused bytes exceed this share of the live ones. The share falls to the minimum at the quota. */
 const UNUSED_PART_MAX = 0.4;

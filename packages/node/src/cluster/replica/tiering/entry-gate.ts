@@ -6,7 +6,7 @@ import { NeededValues } from "../../../engine/state-machine/needed-values.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { WriteLookup } from "../../../engine/state-machine/write-client.ts";
 import { SegmentUnavailable, type ColdTier } from "./cold-tier.ts";
-import type { ColdLoad } from "../write-path.ts";
+import type { ColdLoad } from "../../../engine/commands/views/cold-keys.ts";
 
 const RETRY_MS = 200;
 
@@ -18,6 +18,7 @@ export class EntryGate {
   readonly #monotonicMs: () => number;
   #load: ColdLoad | null = null;
   #isIncomplete = false;
+  #namesMore = false;
   #retryAtMs = 0;
 
   constructor(tier: ColdTier, commands: WriteLookup, monotonicMs: () => number) {
@@ -49,11 +50,11 @@ export class EntryGate {
     if (this.#load === null) {
       if (this.#retryAtMs > 0 && this.#monotonicMs() < this.#retryAtMs) return false;
       this.#retryAtMs = 0;
-      const needed = new NeededValues(machine.keyspace, this.#commands, machine.timeMs);
-      needed.addEntry(entry);
-      this.#isIncomplete = needed.isIncomplete;
-      if (needed.places.length > 0)
-        this.#load = tier.loader.load(needed.places, false, () => tier.owner.wake());
+      this.#namesMore = this.#loadNeeded(entry, machine);
+    }
+    if (this.#namesMore && this.#load?.isDone === true && this.#load.error === null) {
+      this.#namesMore = false;
+      this.#loadNeeded(entry, machine);
     }
     const load = this.#load;
     if (load?.isDone === false) return false;
@@ -74,8 +75,27 @@ export class EntryGate {
     return !(tier.isBacklogged && isSpill(entry.data));
   }
 
+  /** Returns whether the values name further ones. */
+  #loadNeeded(entry: Entry, machine: StateMachine): boolean {
+    const { loader } = this.#tier;
+    const needed = new NeededValues(
+      machine,
+      this.#commands,
+      (place) => loader.find(place) === undefined,
+    );
+    needed.addEntry(entry);
+    this.#isIncomplete = needed.isIncomplete;
+    if (needed.places.length === 0) return false;
+    const earlier = this.#load;
+    this.#load = loader.load(needed.places, false, () => this.#tier.owner.wake());
+    earlier?.release();
+    return needed.namesMore;
+  }
+
   #failIfFinal({ index }: Entry, error: Error): void {
     if (!(error instanceof SegmentUnavailable)) return;
+    if (error.failure !== "dropped" && this.#tier.peers().length > 0) return;
+    this.#tier.stopsFor(error.segment);
     const cause = `entry ${index} cannot be applied: ${error.message}`;
     if (error.failure === "dropped") {
       throw new ReplicaError(
@@ -83,10 +103,10 @@ export class EntryGate {
         `${cause}, because the others have compacted it. Start the node again: it will then fetch their state`,
       );
     }
-    if (this.#tier.peers().length > 0) return;
     throw new ReplicaError(
       "OWN_DISK",
-      `${cause}. Put back its file in the directory "cold", or restore a backup`,
+      `${cause}. Start the node again, which recreates recent segments from the log. If it stops again, ` +
+        'put back the file in the directory "cold" or restore a backup',
     );
   }
 }

@@ -56,6 +56,8 @@ export class SegmentFiles {
   readonly #holds = new Set<{ readonly segments: readonly ColdSegment[] }>();
   /** The IDs of the files that the last sweep found unneeded. */
   #unneeded = new Set<number>();
+  /** The files that are written again if the replay of the log seals their segments. */
+  readonly #doubtedIds = new Set<number>();
   #writing: Unwritten | null = null;
   #shortage: Error | null = null;
   #retryAtMs = 0;
@@ -74,9 +76,16 @@ export class SegmentFiles {
     );
   }
 
+  /** One file has stopped the previous process. Those from `firstReplayedId` on may be corrupt too, and can be recreated. */
+  distrust(corruptId: number, firstReplayedId: number): void {
+    this.corruptIds.add(corruptId);
+    for (const { id } of this.#store.list()) if (id >= firstReplayedId) this.#doubtedIds.add(id);
+  }
+
   /** Queues the segment's file, unless it exists. The replay of the log seals many segments that have one. */
   add(segment: ColdSegment, bytes: Buffer): void {
-    if (this.has(segment) || this.#unwritten.has(segment.id)) return;
+    const isTrusted = !this.#doubtedIds.delete(segment.id) && this.has(segment);
+    if (isTrusted || this.#unwritten.has(segment.id)) return;
     this.#unwritten.set(segment.id, { segment, bytes, waiting: [] });
     this.unwrittenBytes += bytes.length + SEGMENT_OVERHEAD_BYTES;
     if (this.#shortage === null) this.#writeNext();

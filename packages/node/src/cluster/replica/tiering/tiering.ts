@@ -4,7 +4,9 @@ import type { ColdPlace } from "@ferrite/storage";
 import type { TieringFacts } from "../../../engine/commands/views/tiering-facts.ts";
 import { NeededValues } from "../../../engine/state-machine/needed-values.ts";
 import type { WriteLookup } from "../../../engine/state-machine/write-client.ts";
-import type { ColdLoad, ColdReads } from "../write-path.ts";
+import type { ColdKeys, ColdLoad } from "../../../engine/commands/views/cold-keys.ts";
+import { withDatabase } from "../../../engine/commands/arguments/database.ts";
+import type { ColdReads } from "../write-path.ts";
 import type { ColdTier } from "./cold-tier.ts";
 import { Compactor, type CompactorPorts } from "./compactor.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
@@ -61,7 +63,7 @@ export function tieringOf(tier: ColdTier, parts: Parts, commands: WriteLookup): 
   });
 }
 
-export class Tiering implements ColdReads {
+export class Tiering implements ColdReads, ColdKeys {
   readonly tier: ColdTier;
   readonly gate: EntryGate;
   readonly compactor: Compactor;
@@ -93,8 +95,9 @@ export class Tiering implements ColdReads {
   }
 
   needed(): NeededValues {
-    const { keyspace, timeMs } = this.#ports.machine();
-    return new NeededValues(keyspace, this.#ports.commands, timeMs);
+    return new NeededValues(this.#ports.machine(), this.#ports.commands, (place) =>
+      this.lacks(place),
+    );
   }
 
   lacks(place: ColdPlace): boolean {
@@ -112,6 +115,28 @@ export class Tiering implements ColdReads {
       done();
     });
     return load;
+  }
+
+  lackingBytes(key: string): number {
+    const place = this.isInUse ? this.#placeOf(key) : null;
+    return place !== null && this.lacks(place) ? place.lengthBytes : 0;
+  }
+
+  loadKeys(keys: Iterable<string>, isForClient: boolean, done: () => void): ColdLoad | null {
+    if (!this.isInUse) return null;
+    const places = [...keys].flatMap((key) => this.#placeOf(key) ?? []);
+    const lacking = places.filter((place) => this.lacks(place)).length;
+    if (isForClient) this.count(places.length - lacking, lacking);
+    if (lacking === 0) return null;
+    return isForClient ? this.load(places, done) : this.tier.loader.load(places, false, done);
+  }
+
+  #placeOf(key: string): ColdPlace | null {
+    const { keyspace } = this.#ports.machine();
+    const ref = withDatabase(keyspace, 0, () =>
+      keyspace.find(Buffer.from(key, "latin1"), 0, key.length, 0),
+    );
+    return ref === 0 ? null : keyspace.cold.placeOf(ref);
   }
 
   releaseAfterWrites(load: ColdLoad): void {

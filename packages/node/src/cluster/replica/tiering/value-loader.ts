@@ -3,7 +3,7 @@
  * invalidated. A loaded value is pinned until its load is released, however small the cache is.
  */
 import type { ColdPlace } from "@ferrite/storage";
-import type { ColdLoad } from "../write-path.ts";
+import type { ColdLoad } from "../../../engine/commands/views/cold-keys.ts";
 
 /** The reads that one load has in flight, so that a large load does not delay the others in the thread pool. */
 export const READS_PER_LOAD_MAX = 16;
@@ -62,6 +62,14 @@ export class ValueLoader {
     if (old === undefined) return this.#ports.unwritten(place);
     this.remember(place, old);
     return old;
+  }
+
+  /** Empties a cache that exceeds its limit, which has been lowered. */
+  trim(): void {
+    if (this.cacheBytes === 0 || this.cacheBytes <= this.#ports.cacheBytesMax()) return;
+    this.#young = new Map();
+    this.#old = new Map();
+    this.#youngBytes = this.#oldBytes = 0;
   }
 
   remember(place: ColdPlace, bytes: Buffer): void {

@@ -2,7 +2,7 @@
  * A BY or GET pattern. It names a key or hash field, with the element in place of the first `*`. The pattern `#` means
  * the element itself.
  */
-import { ValueType, type ByteRange } from "@ferrite/storage";
+import { ValueType, type ByteRange, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
 import type { KeyContext } from "../command.ts";
 import { findNamedToRead } from "../lookup.ts";
 
@@ -31,13 +31,23 @@ export class SortPattern {
     this.#field = hasField ? Buffer.from(text.slice(arrow + ARROW.length), "latin1") : null;
   }
 
+  /** The entry that the pattern names for this element, or 0. It does not count as an access. */
+  peek(keyspace: KeyspaceApi, element: Found): EntryRef {
+    if (this.#prefix === null) return 0;
+    const key = Buffer.from(this.#keyOf(element), "latin1");
+    return keyspace.find(key, 0, key.length, 0);
+  }
+
+  #keyOf({ buffer, start, end }: Found): string {
+    return this.#prefix + buffer.toString("latin1", start, end) + this.#postfix;
+  }
+
   /** Returns the value for this element, or null. The range is valid until the keyspace changes. */
   find(context: KeyContext, element: Found): Found | null {
     if (this.#isElement) return element;
     if (this.#prefix === null) return null;
     const { keyspace } = context;
-    const text = element.buffer.toString("latin1", element.start, element.end);
-    const ref = findNamedToRead(context, this.#prefix + text + this.#postfix);
+    const ref = findNamedToRead(context, this.#keyOf(element));
     if (ref === 0) return null;
     if (this.#field !== null) {
       const { hashes } = keyspace;

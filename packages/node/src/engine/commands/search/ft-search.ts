@@ -89,6 +89,7 @@ function searchPart(context: KeyContext, given?: unknown): unknown {
   const writer = new ResultWriter(context, index, search);
   return scoredPart(context, index, partRequest(search.request), given, (request) => {
     const result = resultOf(documentsOf(context).search(context, index, request));
+    writer.awaitValues(result?.hits ?? []);
     return result && partOf(context, search.request, result, writer);
   });
 }

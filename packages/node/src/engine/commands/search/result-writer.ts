@@ -62,10 +62,21 @@ export class ResultWriter {
   /** @throws JsonError, before anything is written, if a path cannot be evaluated */
   write(result: SearchResult): void {
     const { hits } = result;
+    this.awaitValues(hits);
     const contents = this.#search.hasContent ? hits.map((hit) => this.#fieldsOf(hit)) : [];
     writeResult(this.#context.reply, this.#search, result, (at) =>
       this.#writeFields(hits[at], contents[at]),
     );
+  }
+
+  /** @throws AwaitedValues if the reply needs documents that are on disk */
+  awaitValues(hits: readonly SearchHit[]): void {
+    const { documents, keyspace } = this.#context;
+    const readsValues =
+      this.#hasWholeHash || this.#columns.some((column) => !("distance" in column));
+    if (!this.#search.hasContent || !readsValues || keyspace.cold.segments.count === 0) return;
+    for (const { key } of hits) documents?.lacksValue?.(this.#context, key);
+    documents?.awaitValues?.();
   }
 
   /** The fields that `write` would send for a hit, copied out of the keyspace. @throws JsonError */

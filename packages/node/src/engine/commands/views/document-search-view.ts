@@ -88,5 +88,9 @@ export interface DocumentSearchView {
    * long build, whose progress `facts` reports.
    */
   awaitsWrites(context: SearchContext, index: IndexDefinition): boolean;
+  /** Whether the document's value is on disk. The command must then skip it, and call `awaitValues` before it replies. */
+  lacksValue?(context: SearchContext, key: string): boolean;
+  /** @throws AwaitedValues if `lacksValue` has returned true */
+  awaitValues?(): void;
   facts(index: IndexDefinition, context?: SearchContext): IndexFacts;
 }

@@ -4,11 +4,11 @@
  */
 import type { KeyspaceApi } from "@ferrite/storage";
 import type { RunnableCommand } from "../../commands/command.ts";
+import { COLD_READ_NS } from "../../commands/costs.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { forEachColdKey } from "../needed-values.ts";
 
-/** About one random read from an SSD, and 500 MB/s. */
-export const COLD_READ_NS = 100_000;
+/** This assumes 500 MB/s. */
 const COLD_BYTE_NS = 2;
 /** The values that were read last stay in any node's cache up to this size, so reading them again is free. */
 const PAID_BYTES_MAX = 256 * 1024;

@@ -381,6 +381,7 @@ export class SemanticCacheService {
     // Waits for the index, or an entry that is still being indexed could be missed in favour of a merely similar one.
     const lateness = isAsked ? await this.#lateness() : null;
     for (let left = isAsked ? CANDIDATES : 0; left > 0; left--) {
+      await this.#view.loadQuestion?.(place, text);
       const key = this.#view.toQuestion(place, text);
       if (key === null) break;
       const same = await this.#take(asker, key);

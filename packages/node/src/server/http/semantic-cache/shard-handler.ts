@@ -82,6 +82,7 @@ export class CacheShardHandler {
       case "look": {
         const { place, text, similarityMin } = query;
         const embedding = embeddingFrom(query.embedding);
+        await index.loadQuestion(place, text);
         const sameText = text.trim() === "" ? null : index.toQuestion(place, text);
         const found =
           sameText === null ? await index.nearest(place, embedding, 1, similarityMin) : [];

@@ -3,7 +3,8 @@
  * is then refused if a value is lost, instead of becoming a log entry that no node can apply.
  */
 import type { ColdPlace } from "@ferrite/storage";
-import type { ColdLoad, ColdReads } from "../../../cluster/replica/write-path.ts";
+import type { ColdLoad } from "../../../engine/commands/views/cold-keys.ts";
+import type { ColdReads } from "../../../cluster/replica/write-path.ts";
 import type { RunnableCommand } from "../../../engine/commands/command.ts";
 import { COLD_UNREADABLE } from "../../../engine/commands/error-texts.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
@@ -11,6 +12,7 @@ import { readCommand } from "../../../engine/state-machine/command-record.ts";
 import type { ClientStream } from "../client/client-stream.ts";
 import type { Transaction } from "../transactions/transaction.ts";
 import { DEFERRED } from "./outcomes.ts";
+import type { Pipeline } from "./pipeline.ts";
 
 /** A held request also loads the values of the pipelined requests behind it, up to these limits. */
 export const READ_AHEAD_REQUESTS_MAX = 64;
@@ -22,6 +24,7 @@ export class ColdRequests {
   /** The bytes that have arrived end here, in the buffer of the request that is dispatched. */
   inputEnd = 0;
   readonly #client: ClientStream;
+  readonly #pipeline: Pipeline;
   readonly #transaction: Transaction;
   /** The load for which the next request has been held. */
   #load: ColdLoad | null = null;
@@ -29,7 +32,8 @@ export class ColdRequests {
   #aheadCount = 0;
   #readsAhead = true;
 
-  constructor(client: ClientStream, transaction: Transaction) {
+  constructor(client: ClientStream, pipeline: Pipeline, transaction: Transaction) {
+    this.#pipeline = pipeline;
     this.#client = client;
     this.#transaction = transaction;
   }
@@ -59,13 +63,18 @@ export class ColdRequests {
       this.#aheadCount -= ahead;
       cold.count(places.length - lacking - ahead, lacking + ahead);
     }
-    if (lacking === 0) return null;
+    // A request that runs later must pin its values until then.
+    const runsNow = command.kind === "read" && this.#pipeline.isEmpty;
+    if (lacking === 0 && (runsNow || held !== null)) return null;
     // The value that has failed may be one that was read ahead.
     if (held?.error && !this.#readsAhead) return COLD_UNREADABLE;
-    const ahead = held?.error ? [] : this.#placesAhead(cold, argv.buffer, end);
+    const ahead = held?.error || lacking === 0 ? [] : this.#placesAhead(cold, argv.buffer, end);
     this.#readsAhead = ahead.length > 0;
-    this.#aheadCount = ahead.length;
-    this.#load = cold.load([...places, ...ahead], this.#client.holdRequest());
+    this.#aheadCount += ahead.length;
+    const load = cold.load([...places, ...ahead], () => resume());
+    if (load.isDone) return (cold.releaseAfterWrites(load), null);
+    const resume = this.#client.holdRequest();
+    this.#load = load;
     return DEFERRED;
   }
 

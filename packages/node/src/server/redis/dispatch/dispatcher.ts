@@ -101,8 +101,11 @@ export class Dispatcher {
     this.#coldReads = this.#client.host.writePath.coldReads();
     if (this.#coldReads === null) this.#coldRequests = null;
     else
-      (this.#coldRequests ??= new ColdRequests(this.#client, this.#transaction)).inputEnd =
-        inputEnd;
+      (this.#coldRequests ??= new ColdRequests(
+        this.#client,
+        this.#pipeline,
+        this.#transaction,
+      )).inputEnd = inputEnd;
     this.#followsRead = false;
     this.#admitted = this.#admittedBefore = null;
     this.#pipeline.requestsArrived();

@@ -153,8 +153,11 @@ function runPart(
   if (typeof user === "string") return failure(user);
   const reply = new PartReply();
   let part: unknown;
-  const run: ReadCommand["run"] = (read) =>
-    void (part = command.acrossShards.part(read, actor.given));
+  const run: ReadCommand["run"] = (read) => {
+    const found = command.acrossShards.part(read, actor.given);
+    read.documents?.awaitValues?.();
+    part = found;
+  };
   try {
     host.writePath.runRead({ cost: command.cost, run }, argv, reply, readerFor(host, user));
   } catch (error) {

@@ -46,10 +46,18 @@ export class DocumentLoader {
 
   /**
    * During a scan, `scanned` is the row's document, and indexed fields are read from it instead of from the keyspace.
+   * Returns false if the document is on disk and must be skipped; see `DocumentSearchView.lacksValue`.
    * @throws JsonError
    */
-  load({ key, values }: Row, scanned?: ScannedDocument): void {
-    if (key === null) return;
+  load({ key, values }: Row, scanned?: ScannedDocument): boolean {
+    if (key === null) return true;
+    const context = this.#context;
+    if (context.keyspace.cold.segments.count > 0) {
+      const readsValue = this.#loads.some(
+        ({ kind, indexedAs }) => kind !== "key" && (scanned === undefined || indexedAs < 0),
+      );
+      if (readsValue && context.documents?.lacksValue?.(context, key) === true) return false;
+    }
     this.#ref = 0;
     this.#json = undefined;
     for (const load of this.#loads) {
@@ -67,6 +75,7 @@ export class DocumentLoader {
       }
       values[load.slot] = value;
     }
+    return true;
   }
 
   #hashField(key: string, name: Buffer): string | undefined {

@@ -44,7 +44,7 @@ export interface PipelineResult {
   readonly rows: readonly Row[];
 }
 
-/** Every method may throw `SearchError`, `JsonError` or `OverBudget`. */
+/** Every method may throw `SearchError`, `JsonError`, `OverBudget` or `AwaitedValues`. */
 export class Pipeline {
   readonly meter: Meter;
   readonly #context: KeyContext;
@@ -87,8 +87,7 @@ export class Pipeline {
   /** Feeds in a matching document. Its row holds only distances and scores so far. */
   add(row: Row, scanned?: ScannedDocument): void {
     this.#total++;
-    this.#early.load(row, scanned);
-    this.#pass(this.#stages[0], row);
+    if (this.#early.load(row, scanned)) this.#pass(this.#stages[0], row);
   }
 
   /** Encodes a match with all its values, for pipelines of which a shard cannot run any step. */
@@ -114,12 +113,14 @@ export class Pipeline {
 
   finish(): PipelineResult {
     let rows: readonly Row[] = [];
+    this.#context.documents?.awaitValues?.();
     for (const stage of this.#stages) {
       for (const row of rows) this.#pass(stage, row);
       rows = stage.collector.rows();
       if (stage.collector instanceof Groups) this.#total = rows.length;
     }
     for (const row of rows) this.#complete(row);
+    this.#context.documents?.awaitValues?.();
     return { total: this.#total, rows };
   }
 

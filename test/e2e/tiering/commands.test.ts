@@ -1,0 +1,140 @@
+/** Requests of every kind on values that are on disk, and whether they block the node to read them. */
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { until, type TestCluster } from "../harness/cluster.ts";
+import type { RespClient, RespError } from "../harness/resp-client.ts";
+import {
+  blockingReads,
+  expectEqualStates,
+  onDisk,
+  range,
+  startTiered,
+  valueOf,
+} from "./tiered-data.ts";
+
+const LONG = valueOf(1).slice(0, 300);
+
+let cluster: TestCluster;
+let client: RespClient;
+beforeAll(async () => {
+  cluster = await startTiered({ maxmemory: "256mb", "debug-spill-bytes": "256" });
+  client = await cluster.client(((await cluster.leader()) + 1) % 3);
+});
+afterAll(async () => {
+  await expectEqualStates(cluster);
+  await cluster.close();
+});
+
+it("loads the keys of reads, writes, transactions and scripts in advance", async () => {
+  for (const key of ["a", "b", "c", "d", "e", "f"]) await client.call("SET", key, LONG);
+  await client.call("RPUSH", "list", ...range(0, 200).map(String));
+  await client.call("HSET", "hash", ...range(0, 50).flatMap((at) => [`f${at}`, "value"]));
+  await client.call("JSON.SET", "json", "$", JSON.stringify({ text: LONG, count: 1 }));
+  await onDisk(cluster);
+  expect(await client.call("MGET", "a", "none", "b")).toEqual([LONG, null, LONG]);
+  expect(await client.call("LPOP", "list")).toBe("0");
+  expect(await client.call("HGET", "hash", "f7")).toBe("value");
+  expect(await client.call("JSON.NUMINCRBY", "json", "$.count", "2")).toBe("[3]");
+  const replies = await Promise.all([
+    client.call("APPEND", "a", "!"),
+    client.call("GET", "b"),
+    client.call("MULTI"),
+    client.call("GETRANGE", "c", "0", "3"),
+    client.call("RENAME", "d", "renamed"),
+    client.call("EXEC"),
+  ]);
+  expect([replies[0], replies[1], replies[5]]).toEqual([301, LONG, [LONG.slice(0, 4), "OK"]]);
+  const script = "return redis.call('APPEND', KEYS[1], redis.call('GET', KEYS[2]))";
+  expect(await client.call("EVAL", script, "2", "e", "f")).toBe(600);
+  expect(await blockingReads(cluster)).toBe(0);
+});
+
+it("loads the keys that SORT names", async () => {
+  const ids = range(0, 100).map((id) => `id${id}`);
+  await client.call("RPUSH", "ids", ...ids);
+  for (const id of ids) await client.call("SET", `text:${id}`, LONG + id);
+  await onDisk(cluster);
+  const sorted = ids.toSorted().map((id) => LONG + id);
+  expect(await client.call("SORT_RO", "ids", "BY", "text:*", "ALPHA", "GET", "text:*")).toEqual(
+    sorted,
+  );
+  expect(
+    await client.call("SORT", "ids", "BY", "text:*", "ALPHA", "GET", "text:*", "STORE", "to"),
+  ).toBe(100);
+  expect(await client.call("LINDEX", "to", "2")).toBe(sorted[2]);
+  expect(await blockingReads(cluster)).toBe(0);
+});
+
+it("indexes, searches and aggregates documents on disk", async () => {
+  await Promise.all(
+    range(0, 1000).map((id) =>
+      client.call("JSON.SET", `doc:${id}`, "$", JSON.stringify({ id, text: LONG })),
+    ),
+  );
+  await onDisk(cluster);
+  await client.call(
+    "FT.CREATE",
+    "docs",
+    "ON",
+    "JSON",
+    "PREFIX",
+    "1",
+    "doc:",
+    "SCHEMA",
+    "$.id",
+    "AS",
+    "id",
+    "NUMERIC",
+  );
+  expect(await client.call("FT.SEARCH", "docs", "@id:[7 7]")).toEqual([
+    1,
+    "doc:7",
+    ["$", JSON.stringify({ id: 7, text: LONG })],
+  ]);
+  const load = ["FT.AGGREGATE", "docs", "*", "LOAD", "3", "$.text", "AS", "text"] as const;
+  expect(
+    await client.call(...load, "GROUPBY", "1", "@text", "REDUCE", "COUNT", "0", "AS", "n"),
+  ).toEqual([1, ["text", LONG, "n", "1000"]]);
+  const page = (await client.call(...load, "SORTBY", "2", "@id", "DESC", "MAX", "1")) as string[][];
+  expect(page[1].toSorted()).toEqual(["999", LONG, "id", "text"].toSorted());
+  expect(await client.call("EXPIRE", "doc:7", "1000")).toBe(1);
+  expect(await client.call("FT.SEARCH", "docs", "@id:[7 7]", "NOCONTENT")).toEqual([1, "doc:7"]);
+  expect(await blockingReads(cluster)).toBe(0);
+});
+
+it("does not count a move to disk as a change of the key", async () => {
+  await client.call("CONFIG", "SET", "debug-spill-bytes", "0");
+  await client.call("SET", "watched", LONG, "EX", "1000");
+  const usage = await client.call("MEMORY", "USAGE", "watched");
+  await client.call("WATCH", "watched");
+  const other = await cluster.client(0);
+  await other.call("CONFIG", "SET", "maxmemory", "4mb");
+  await until("the key is cold", async () => {
+    await Promise.all(
+      range(0, 100).map(() => other.call("SET", `filler:${Math.random()}`, valueOf(0))),
+    );
+    return JSON.stringify(await other.call("FERRICSTORE.KEY_INFO", "watched")).includes('"cold"');
+  });
+  await client.call("MULTI");
+  await client.call("GET", "watched");
+  await client.call("SET", "x", "1");
+  expect(await client.call("EXEC")).toEqual([LONG, "OK"]);
+  expect(await client.call("TTL", "watched")).toBeGreaterThan(900);
+  expect(
+    Math.abs(Number(await client.call("MEMORY", "USAGE", "watched")) - Number(usage)),
+  ).toBeLessThan(16);
+  await other.call("CONFIG", "SET", "maxmemory", "256mb", "debug-spill-bytes", "256");
+});
+
+it("charges a script for the cold keys that it has not declared", async () => {
+  const keys = range(0, 300).map((id) => `s:${id}`);
+  await Promise.all(keys.map((key) => client.call("SET", key, LONG)));
+  await onDisk(cluster);
+  const script = "local n = 0 for i = 0, 299 do n = n + #redis.call('GET', 's:' .. i) end return n";
+  expect(await client.call("EVAL", script, "0")).toBe(90_000);
+  expect(await blockingReads(cluster)).toBeGreaterThanOrEqual(300);
+  await client.call("CONFIG", "SET", "request-work-limit", "20");
+  expect(await client.call("EVAL", script, "300", ...keys)).toBe(90_000);
+  expect(((await client.call("EVAL", script, "0")) as RespError).text).toContain(
+    "request-work-limit",
+  );
+});

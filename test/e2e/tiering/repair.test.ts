@@ -1,0 +1,186 @@
+/** Corrupt, missing and unwritable segments on real nodes. */
+import { readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { afterEach, expect, it } from "vitest";
+import { until, type TestCluster } from "../harness/cluster.ts";
+import { RespError } from "../harness/resp-client.ts";
+import { SmallDisk } from "../harness/small-disk.ts";
+import {
+  expectEqualStates,
+  expectValues,
+  fill,
+  forKeys,
+  MEBIBYTE,
+  onDisk,
+  range,
+  segmentFiles,
+  startTiered,
+  tieringInfo,
+  valueOf,
+} from "./tiered-data.ts";
+
+const AT_ONCE = { maxmemory: "256mb", "debug-spill-bytes": "256" };
+const KEYS = range(0, 200);
+
+let cluster: TestCluster;
+let disk: SmallDisk | null = null;
+afterEach(async () => {
+  await cluster.close();
+  disk?.unmount();
+  disk = null;
+});
+
+/** Flips a bit of a value in the node's file. */
+function corrupt(node: number, key: number): void {
+  for (const path of segmentFiles(cluster, node)) {
+    const bytes = readFileSync(path);
+    const at = bytes.indexOf(valueOf(key));
+    if (at < 0) continue;
+    bytes[at + 100] ^= 1;
+    return writeFileSync(path, bytes);
+  }
+  throw new Error(`no file holds key ${key}`);
+}
+
+it("repairs corrupt, truncated and deleted files for reads and for apply", async () => {
+  cluster = await startTiered(AT_ONCE);
+  await fill(cluster, 0, KEYS);
+  await onDisk(cluster);
+  corrupt(0, 5);
+  corrupt(1, 5);
+  truncateSync(segmentFiles(cluster, 2).at(-1)!, 600);
+  rmSync(segmentFiles(cluster, 0).at(-2)!);
+  for (const node of [0, 1, 2]) await expectValues(cluster, node, KEYS);
+  await onDisk(cluster);
+  corrupt(1, 50);
+  corrupt(2, 50);
+  expect(await cluster.call(0, "APPEND", "k50", "!")).toBe(valueOf(50).length + 1);
+  await expectEqualStates(cluster);
+  for (const node of [0, 1, 2]) {
+    expect(await tieringInfo(cluster, node, "fetched_segments")).toBeGreaterThanOrEqual(2);
+    await until(
+      "none is missing",
+      async () => (await tieringInfo(cluster, node, "missing_segments")) === 0,
+    );
+  }
+});
+
+it("stops a node whose script meets a corrupt value, and repairs it at the restart without safe mode", async () => {
+  cluster = await startTiered(AT_ONCE);
+  await fill(cluster, 0, KEYS);
+  const leader = await cluster.leader();
+  const victim = (leader + 1) % 3;
+  const script = "pcall(function() redis.call('SET', 'copy', redis.call('GET', ARGV[1])) end)";
+  for (const key of [10, 100, 190]) {
+    await onDisk(cluster);
+    await cluster.call(victim, "SAVE");
+    corrupt(victim, key);
+    await cluster.call(leader, "EVAL", script, "0", `k${key}`);
+    expect(await cluster.ended(victim)).not.toBe(0);
+    cluster.spawn(victim);
+    await cluster.ready(victim);
+    expect(await cluster.call(victim, "GET", "copy")).toBe(valueOf(key));
+  }
+  expect(cluster.log(victim)).not.toContain("safe mode");
+  await expectEqualStates(cluster);
+});
+
+it("refuses only the requests for a value that no node has, and lets clients replace it", async () => {
+  cluster = await startTiered(AT_ONCE, { nodes: 1 });
+  await fill(cluster, 0, KEYS);
+  await onDisk(cluster);
+  corrupt(0, 5);
+  corrupt(0, 6);
+  const refusal = async (...words: string[]): Promise<string> =>
+    ((await cluster.call(0, ...words)) as RespError).text;
+  expect(await refusal("GET", "k5")).toMatch(/^IOERR /);
+  expect(await refusal("APPEND", "k5", "!")).toMatch(/^IOERR /);
+  const sha = await cluster.call(0, "SCRIPT", "LOAD", "return pcall(redis.call, 'GET', 'k5')");
+  expect(await refusal("EVALSHA_RO", sha as string, "0")).toMatch(/^IOERR /);
+  const replies = await forKeys(cluster, 0, KEYS, (key) => ["GET", `k${key}`]);
+  expect(KEYS.filter((key) => replies[key] !== valueOf(key))).toEqual([5, 6]);
+  expect(await cluster.call(0, "DEL", "k5")).toBe(1);
+  await fill(cluster, 0, [5, 6]);
+  await expectValues(cluster, 0, KEYS);
+});
+
+it("fetches the whole state if the peers have dropped a segment that a restarted node needs", async () => {
+  cluster = await startTiered(AT_ONCE);
+  await fill(cluster, 0, KEYS);
+  await onDisk(cluster);
+  const leader = await cluster.leader();
+  const victim = (leader + 1) % 3;
+  await cluster.call(victim, "SAVE");
+  await cluster.end(victim, "SIGKILL");
+  corrupt(victim, 5);
+  const [first] = segmentFiles(cluster, leader);
+  await forKeys(cluster, leader, KEYS, (key) => ["APPEND", `k${key}`, "!"]);
+  for (const node of [leader, (leader + 2) % 3]) {
+    const name = first.slice(first.lastIndexOf("/"));
+    await until(
+      "the segment is deleted",
+      async () => !segmentFiles(cluster, node).some((path) => path.endsWith(name)),
+    );
+  }
+  cluster.spawn(victim);
+  expect(await cluster.ended(victim)).not.toBe(0);
+  expect(cluster.log(victim)).toContain("the others have compacted it");
+  cluster.spawn(victim);
+  await cluster.ready(victim);
+  await expectValues(cluster, victim, KEYS, (key) => `${valueOf(key)}!`);
+  await expectEqualStates(cluster);
+});
+
+it("sends a follower that has fallen behind only the segments that it lacks", async () => {
+  cluster = await startTiered({
+    "snapshot-log-bytes": "1mb",
+    "log-segment-bytes": "1mb",
+    "log-cache-bytes": "1mb",
+  });
+  await fill(cluster, 0, range(0, 4000));
+  await cluster.caughtUp();
+  const leader = await cluster.leader();
+  const victim = (leader + 1) % 3;
+  await cluster.end(victim, "SIGTERM");
+  const before = segmentFiles(cluster, victim).length;
+  await fill(cluster, leader, range(4000, 8000));
+  cluster.spawn(victim);
+  await cluster.ready(victim);
+  await cluster.says(victim, "installed a snapshot");
+  await expectValues(cluster, victim, range(0, 8000));
+  const fetched = await tieringInfo(cluster, victim, "fetched_segments");
+  expect(fetched).toBeGreaterThan(100);
+  expect(fetched).toBeLessThanOrEqual(segmentFiles(cluster, victim).length - before);
+});
+
+it.skipIf(!SmallDisk.isPossible())(
+  "replies NOSPACE when segments fill the disk, and loses nothing",
+  async () => {
+    const mounted = (disk = SmallDisk.mount(48 * MEBIBYTE)!);
+    const settings = {
+      "log-segment-bytes": "1mb",
+      "snapshot-log-bytes": "1mb",
+      "proposal-timeout-ms": "2000",
+    };
+    cluster = await startTiered(settings, { nodes: 1, dataDir: () => mounted.directory });
+    writeFileSync(`${mounted.directory}/ballast`, Buffer.alloc(20 * MEBIBYTE));
+    let count = 0;
+    let reply;
+    const client = await cluster.client(0);
+    for (; count < 10_000; count++) {
+      reply = await client.call("SET", `k${count}`, valueOf(count));
+      if (reply instanceof RespError) break;
+    }
+    expect((reply as RespError).text).toMatch(/^NOSPACE /);
+    await expectValues(cluster, 0, range(0, count));
+    await cluster.end(0, "SIGKILL");
+    cluster.spawn(0);
+    rmSync(`${mounted.directory}/ballast`);
+    await cluster.ready(0);
+    await until(
+      "writes are accepted",
+      async () => (await cluster.call(0, "SET", "a", "1")) === "OK",
+    );
+    await fill(cluster, 0, range(count, count + 1000));
+    await expectValues(cluster, 0, range(0, count + 1000));
+  },
+);
