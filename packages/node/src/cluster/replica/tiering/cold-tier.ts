@@ -136,6 +136,7 @@ export class ColdTier implements ColdValues {
     });
     this.fetcher = new SegmentFetcher({
       peers: () => this.peers(),
+      leader: () => this.owner.leader(),
       connected: (peer) => transport.connected(peer),
       send: (to, request) => void transport.send(to, request),
       monotonicMs: () => ports.monotonicMs(),
@@ -362,13 +363,16 @@ export class ColdTier implements ColdValues {
     const range = { segment, offsetBytes, lengthBytes };
     const reply = (state: SegmentBytes["state"], data: Buffer = NO_BYTES): void =>
       void this.#ports.transport.send(from, { kind: "segmentBytes", requestId, state, data });
-    if (!this.files.has(segment)) {
+    const isTrusted = this.files.has(segment);
+    // A file that has failed a read is offered too, because the error may have been transient.
+    if (!isTrusted && !this.store.has(segment)) {
       return reply(id < this.#table().openId && !this.#isLive(segment) ? "dropped" : "missing");
     }
     const isValid = lengthBytes <= FETCH_CHUNK_BYTES && offsetBytes + lengthBytes <= sizeBytes;
     // Without a reply the peer tries again later, whereas "missing" would make it give up.
     if (!isValid || this.#servedReads >= SERVED_READS_MAX) return;
-    this.holdForPeer();
+    // Peers ask for a segment that is corrupt everywhere again and again, which must not stop the deletion of files.
+    if (isTrusted) this.holdForPeer();
     const unwritten = this.files.inMemory(range);
     if (unwritten !== undefined) return reply("here", unwritten);
     this.#servedReads++;

@@ -20,7 +20,7 @@ export const FETCH_RETRY_MS = 1000;
  * Of the failures, the last one that applies is reported.
  *
  *   missing      the peers have no intact copy, or there are none
- *   unanswered   a peer did not reply, or none is connected
+ *   unanswered   a peer did not reply, or could not be asked and neither could the leader
  *   dropped      a peer is ahead of this node, and has deleted the segment
  */
 const FAILURES = ["missing", "unanswered", "dropped"] as const;
@@ -30,6 +30,7 @@ export type FetchDone = (failure: FetchFailure | null) => void;
 export interface SegmentFetcherPorts {
   /** The other members, in the order in which they are asked. */
   peers(): readonly NodeId[];
+  leader(): NodeId | null;
   connected(peer: NodeId): boolean;
   send(to: NodeId, request: SegmentRead): void;
   monotonicMs(): number;
@@ -180,8 +181,11 @@ export class SegmentFetcher {
     if (fetch.asked.size === 0 && peers.length > 0) {
       if (!this.#isIsolated && ports.monotonicMs() < fetch.deadlineMs) return;
       this.#isIsolated = true;
-      fetch.failure = "unanswered";
     }
+    // A follower may lack the segment only because it is behind, so its reply does not show that the segment is lost.
+    const isConclusive =
+      fetch.asked.has(ports.leader() ?? "") || peers.every((id) => fetch.asked.has(id));
+    if (fetch.failure === "missing" && !isConclusive) fetch.failure = "unanswered";
     const { segment, failure } = fetch;
     this.#failures.set(segment.id, { failure, untilMs: ports.monotonicMs() + FETCH_RETRY_MS });
     ports.failed(segment, failure);
