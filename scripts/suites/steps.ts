@@ -70,6 +70,8 @@ const SEEDS = "test/sim/main.ts";
 const fewSeeds = simulator("sim seeds", 30, SEEDS, "--seeds", "3");
 const keptSeeds = simulator("kept seeds", 50, SEEDS, "--kept", "--seeds", "1");
 const manySeeds = simulator("sim seeds", 120, SEEDS, "--seeds", "500", "--jobs", "2");
+const COLD_SEEDS = ["--seeds", "30", "--from", "1000001", "--jobs", "2"];
+const coldSeeds = simulator("sim seeds with tiering", 120, SEEDS, ...COLD_SEEDS);
 const mutations = simulator("mutations", 120, "test/sim/mutations/main.ts", "--jobs", "2");
 /** The tests that compare commands with redis-server, with every eligible value on disk. */
 const spilled: Step = {
@@ -125,7 +127,7 @@ export const tiers: ReadonlyMap<string, Plan> = new Map<Tier, Plan>([
           spilled,
           cost,
         ]),
-        nice(BACKGROUND, [mutations, manySeeds, long("sim")]),
+        nice(BACKGROUND, [mutations, manySeeds, coldSeeds, long("sim")]),
       ],
       // The benchmarks run alone, because other suites would distort their figures.
       [[bench, tiering]],

@@ -78,5 +78,33 @@ export const RARE_FAULTS: readonly string[] = [
   "states compared",
 ];
 
+/** The faults and situations of the seeds with tiering. */
+export const TIERING_FAULTS: readonly string[] = [
+  "values spilled",
+  "values compacted",
+  "segment written",
+  "segment deleted",
+  "start from a snapshot with segments",
+  "segment fetched beside kept ones",
+  "encrypted segments read back",
+  "OOM at the quota",
+  "blocking read",
+  "no space for a segment",
+  "NOSPACE reply",
+  "failed segment write",
+  "failed segment read",
+  "segment file corrupted",
+  "segment file truncated",
+  "segment file lost",
+  "segment repaired",
+  "replay waits for a segment",
+  "node stops with OWN_DISK",
+  "node stops with STATE_INCOMPLETE",
+  "incomplete state dropped",
+];
+
+/** Each of those must occur within this many seeds with tiering. */
+export const TIERING_FAULTS_WITHIN_SEEDS = 25;
+
 /** Every fault kind must occur within this many seeds. */
 export const ALL_FAULTS_WITHIN_SEEDS = 500;

@@ -2,6 +2,7 @@
  * The simulator's command line.
  *
  *   pnpm sim --seeds N [--from S] [--jobs P] [--kept]   run N seeds in P processes; --kept adds those of seeds.txt
+ *   pnpm sim --seeds N --from 1000001                   the seeds above a million move values to disk
  *   pnpm sim --seed X [--trace]                         run one seed twice and check that both runs are identical
  *   pnpm sim --seed X --shrink                          shrink a failing run
  *     with --skip-faults-after N, --safety-ms T         run a prefix of the same run
@@ -9,12 +10,22 @@
  */
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { ALL_FAULTS_WITHIN_SEEDS, COMMON_FAULTS, RARE_FAULTS } from "./fault-kinds.ts";
+import {
+  ALL_FAULTS_WITHIN_SEEDS,
+  COMMON_FAULTS,
+  RARE_FAULTS,
+  TIERING_FAULTS,
+  TIERING_FAULTS_WITHIN_SEEDS,
+} from "./fault-kinds.ts";
 import { keptSeeds } from "./kept-seeds.ts";
 import { shrink } from "./shrink.ts";
 import { newTally, runInProcesses, type Tally } from "./parallel-runs.ts";
 import { CANARIES } from "./world/canary.ts";
-import type { SimulationOptions, SimulationResult } from "./world/simulation.ts";
+import {
+  TIERING_SEEDS_FROM,
+  type SimulationOptions,
+  type SimulationResult,
+} from "./world/simulation.ts";
 import { simulate } from "./world/world.ts";
 
 /** A planted defect must be caught within this many seeds. */
@@ -152,13 +163,14 @@ async function runMany(count: number, from: number): Promise<number> {
   }
   if (values.kept) await runKept(tally);
   notify(tally, performance.now() - startedMs);
-  const missing = count < ALL_FAULTS_WITHIN_SEEDS ? [] : missingFaults(tally);
+  const missing = expectedFaults(count, from).filter((kind) => tally.faults[kind] === undefined);
   for (const kind of missing) print(`no seed had this fault: ${kind}`);
   return tally.failed === 0 && missing.length === 0 ? 0 : 1;
 }
 
-function missingFaults({ faults }: Tally): string[] {
-  return [...COMMON_FAULTS, ...RARE_FAULTS].filter((kind) => faults[kind] === undefined);
+function expectedFaults(count: number, from: number): readonly string[] {
+  if (from > TIERING_SEEDS_FROM) return count < TIERING_FAULTS_WITHIN_SEEDS ? [] : TIERING_FAULTS;
+  return count < ALL_FAULTS_WITHIN_SEEDS ? [] : [...COMMON_FAULTS, ...RARE_FAULTS];
 }
 
 function notify(tally: Tally, wallMs: number): void {

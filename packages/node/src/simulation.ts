@@ -83,7 +83,18 @@ export {
 export { withoutCommand } from "./cluster/replica/safe-mode/logged-command.ts";
 export { SafeMode } from "./cluster/replica/safe-mode/safe-mode.ts";
 export { loadVotes, saveVotes } from "./app/startup/safe-mode/state-files.ts";
-export { BatchReader } from "./engine/state-machine/batch.ts";
+export { BatchKind, BatchReader } from "./engine/state-machine/batch.ts";
+export { ReplicaError } from "./engine/state-machine/errors.ts";
+export { readSpillParameters } from "./engine/state-machine/spills.ts";
+export {
+  distrustState,
+  endDistrust,
+  isStateDistrusted,
+  noteCorruptSegment,
+  takeCorruptSegment,
+} from "./cluster/disk-repair/distrust.ts";
+export { ColdTier, SegmentUnavailable } from "./cluster/replica/tiering/cold-tier.ts";
+export { ReplayGate } from "./cluster/replica/tiering/replay-gate.ts";
 export { replayOlderLog } from "./cluster/replica/backlog/older-log-replay.ts";
 export { restoreSnapshot } from "./cluster/replica/snapshots/snapshot-installer.ts";
 export { StateMachine } from "./engine/state-machine/state-machine.ts";

@@ -10,6 +10,10 @@ const CHECKS: readonly (readonly [RegExp, string])[] = [
     /(?:^|Error: )(buffer reuse|damage is told|nonce used once|stable leader|leaders are voters|members|one cluster|equal configurations|states):/,
     "$1",
   ],
+  [
+    /^(snapshots have their segments|cold reads are right|values read back|space is reclaimed):/,
+    "$1",
+  ],
   [/stands in the clear|in the clear/, "nothing in the clear"],
   [/different states/, "equal states"],
   [/^liveness/, "liveness"],

@@ -12,7 +12,7 @@ export interface Patch {
 export interface Hunt {
   /**
    * "faults" (ordinary random runs), "answers" (random runs that all use the semantic cache), "bootstraps", "moves" or
-   * "revocations" (several shards), or the name of a scripted scenario.
+   * "revocations" (several shards), "segment-steps" (tiering/step-crashes.ts), or the name of a scripted scenario.
    */
   readonly in: string;
   readonly seedsMax: number;

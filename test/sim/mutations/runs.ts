@@ -1,5 +1,6 @@
-/** The kinds of seeded run: random simulations, bootstraps, shard simulations and scripted scenarios. */
+/** The kinds of seeded run: random simulations, bootstraps, shard simulations, crashes at every step of a segment, and scripted scenarios. */
 import { simulateMove, simulateRevocation } from "../shards/move-run.ts";
+import { crashAtEveryStep } from "../tiering/step-crashes.ts";
 import { simulate } from "../world/world.ts";
 import { bootstrapProblems } from "./bootstraps.ts";
 import { SCENARIOS } from "./scenarios/all.ts";
@@ -15,6 +16,7 @@ export function runOf(name: string): Run {
     return async (seed) => (await simulate({ seed, hasAnswers: true })).problems;
   }
   if (name === "bootstraps") return bootstrapProblems;
+  if (name === "segment-steps") return (seed) => crashAtEveryStep(seed).problems;
   if (name === "moves") return simulateMove;
   if (name === "revocations") return simulateRevocation;
   const scenario = SCENARIOS.get(name);

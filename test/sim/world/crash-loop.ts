@@ -100,6 +100,11 @@ export class CrashLoop {
     this.#progress = afterFinishing(this.#progress, this.#progress.running!);
   }
 
+  /** The running command fails because of the node's disk, so it does not count towards safe mode. */
+  commandExcused(): void {
+    this.#progress = { ...this.#progress, running: null };
+  }
+
   /** The checksum by which invariants compare entries. Copies may differ in the poisoned command, and in nothing else. */
   readonly checksum = (entry: Entry): number => {
     const command = this.#poisonIn(entry);

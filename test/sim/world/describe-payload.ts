@@ -20,6 +20,10 @@ export function describePayload(payload: PeerPayload): string {
       return `chunkRead ${payload.index} ${payload.offsetBytes}+${payload.lengthBytes}`;
     case "chunkBytes":
       return `chunkBytes ${payload.data.length}`;
+    case "segmentRead":
+      return `segmentRead ${payload.id}`;
+    case "segmentBytes":
+      return `segmentBytes ${payload.state}`;
     default:
       return payload.kind;
   }

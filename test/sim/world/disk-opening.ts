@@ -2,7 +2,7 @@
  * Opens a simulated node's log and snapshots, and repairs corruption first. This is a synchronous counterpart of
  * packages/node/src/cluster/disk-repair/group-disk.ts.
  */
-import { TrackedSnapshots } from "@ferrite/node/simulation";
+import { endDistrust, isStateDistrusted, TrackedSnapshots } from "@ferrite/node/simulation";
 import type { LogPosition, SnapshotMeta } from "@ferrite/raft";
 import {
   carryOutRepair,
@@ -10,6 +10,7 @@ import {
   FileSystemSnapshotStore,
   isDamage,
   openRepair,
+  planEmptyLog,
   planRepair,
   renewNote,
   SegmentedLog,
@@ -17,6 +18,7 @@ import {
   type RepairPaths,
   type SnapshotStoreOptions,
 } from "@ferrite/storage";
+import { DATA_DIRECTORY } from "./node-home.ts";
 import type { VirtualDisk } from "./virtual-disk.ts";
 
 export interface OpenedDisk {
@@ -46,6 +48,7 @@ export class VoteLostError extends Error {}
 export function openDisk(opening: DiskOpening): OpenedDisk {
   const { disk, places } = opening;
   openRepair(disk, places);
+  dropDistrustedState(opening);
   const opened = openOrRepair(opening);
   const open = openRepair(disk, places);
   if (open === null) return { ...opened, floor: null, isRepairing: false };
@@ -59,6 +62,20 @@ export function openDisk(opening: DiskOpening): OpenedDisk {
 /** Ends the repair, once the log has regained its former end. */
 export function repairIsOver(disk: VirtualDisk, places: RepairPaths): void {
   endRepair(disk, places);
+}
+
+function dropDistrustedState({ disk, places, repaired }: DiskOpening): void {
+  if (!isStateDistrusted(disk, DATA_DIRECTORY)) return;
+  const reason = "the state is distrusted";
+  const plan = planEmptyLog(disk, places, {
+    file: places.snapshots.directory,
+    offsetBytes: 0,
+    reason,
+  });
+  if (plan.kept === null) throw new VoteLostError(reason);
+  carryOutRepair(disk, places, { ...plan, kept: plan.kept });
+  endDistrust(disk, DATA_DIRECTORY);
+  repaired("incomplete state dropped");
 }
 
 function openOrRepair(opening: DiskOpening): Omit<OpenedDisk, "floor" | "isRepairing"> {

@@ -14,6 +14,7 @@ import type { Prng } from "./prng.ts";
 import type { Scheduler } from "./scheduler.ts";
 import type { SimNodeEvents } from "./sim-node-options.ts";
 import { SimNode } from "./sim-node.ts";
+import type { NodeTiering } from "./tiering/node-cold.ts";
 import type { VirtualNetwork } from "./virtual-network.ts";
 
 export interface NodeFactoryOptions {
@@ -25,6 +26,7 @@ export interface NodeFactoryOptions {
   readonly atRestPrng: Prng;
   readonly canary: Canary;
   readonly events: SimNodeEvents;
+  readonly tiering: NodeTiering | undefined;
   /** The feature level of the version that the named node runs. */
   readonly featureLevel: (name: string) => number;
 }

@@ -19,6 +19,8 @@ export function askNode(node: SimNode, words: readonly string[]): SimReply {
   }
   const reply = new RespReply();
   const command = table.lookup(argv) as ReadCommand;
-  command.run({ argv, reply, keyspace, searchIndexes, nowMs: 0, random: () => 0 });
+  node.cold.peek(() =>
+    command.run({ argv, reply, keyspace, searchIndexes, nowMs: 0, random: () => 0 }),
+  );
   return new ReplyReader().push(reply.takePending())[0];
 }

@@ -6,6 +6,7 @@ import {
   Replica,
   replayOlderLog,
   restoreSnapshot,
+  SegmentUnavailable,
   Ticker,
   type ReplicaLimits,
 } from "@ferrite/node/simulation";
@@ -17,7 +18,7 @@ import {
   relaysMessagesAt,
   GRANTS_LEASES_SINCE_LEVEL,
 } from "./known-payloads.ts";
-import type { OpenedDisk } from "./disk-opening.ts";
+import { openDisk, type OpenedDisk } from "./disk-opening.ts";
 import type { MachineClock } from "./life-clock.ts";
 import { isDiskFault, type ObservedMachine } from "./node-life.ts";
 import type { Scheduler } from "./scheduler.ts";
@@ -72,6 +73,32 @@ export function newTicker(
   });
 }
 
+export function openNodeDisk(
+  node: SimNode,
+  options: SimNodeOptions,
+  schedule: Pick<Scheduler, "after">,
+): OpenedDisk {
+  const { genesis, diskSpeed, prng, events } = options;
+  const { log, snapshots, notePath } = node.places;
+  const heldBytes = replicaLimits(options).logCacheBytesMax;
+  const common = { encryption: node.atRest.open(), randomBytes: node.atRest.randomBytes };
+  return openDisk({
+    disk: node.disk,
+    hasPeers: genesis.members.some(({ id }) => id !== node.member.id),
+    repaired: (what) => events.repaired?.(node, what),
+    places: {
+      log: { ...log, ...common, heldBytes, randomSalt: () => prng.nextUint32() },
+      snapshots: {
+        ...snapshots,
+        ...common,
+        schedule: (run: () => void) =>
+          schedule.after(diskSpeed.stepMs * Math.min(node.disk.slowness, 10), run),
+      },
+      notePath,
+    },
+  });
+}
+
 type StartingLife = Pick<ReplicaLife, "node" | "options" | "opened" | "machine" | "schedule">;
 
 function logCursorOf({
@@ -104,8 +131,12 @@ export function loadState(life: StartingLife, done: (error: Error | null) => voi
     commandThrew: (name: string, cause: unknown) =>
       done(new Error(`command ${name} threw`, { cause })),
   };
-  const replay = (error: Error | null): void =>
-    error !== null || left === undefined ? done(error) : replayOlderLog(left, machine, ports, done);
+  const replay = (error: Error | null): void => {
+    if (error !== null) return done(error);
+    const gate = life.node.cold.beginReplay(machine, schedule);
+    if (left === undefined) done(null);
+    else replayOlderLog(left, machine, { ...ports, gate }, done);
+  };
   if (opened.snapshot === null) replay(null);
   else restoreSnapshot(opened.snapshots, opened.snapshot, machine, replay);
 }
@@ -114,7 +145,17 @@ export function newReplica(life: ReplicaLife): Replica {
   const { node, options, opened, clock, schedule, ticker } = life;
   const { id } = node.member;
   const random = options.prng.fork();
-  return new Replica(
+  class ObservedReplica extends Replica {
+    override runRead(...read: Parameters<Replica["runRead"]>): void {
+      node.cold.isInClientRead = true;
+      try {
+        super.runRead(...read);
+      } finally {
+        node.cold.isInClientRead = false;
+      }
+    }
+  }
+  return new (options.tiering === undefined ? Replica : ObservedReplica)(
     {
       nodeId: id,
       genesis: options.genesis,
@@ -139,6 +180,7 @@ export function newReplica(life: ReplicaLife): Replica {
       log: life.writer,
       logCursor: logCursorOf(life),
       snapshots: opened.snapshots,
+      cold: node.cold.tier,
       transport: transport(life),
       featureLevelOf: (peer) => levelOf(options, id, peer),
       commands: options.table,
@@ -177,9 +219,10 @@ function transport({
 function events(life: ReplicaLife): ConstructorParameters<typeof Replica>[1]["events"] {
   const { node, options, failed } = life;
   const trace = (line: string): void => options.events.trace(`${node.label} ${line}`);
-  // As in production, the node survives these storage errors.
+  // As in production, the node survives these storage errors, and a transfer whose segments it cannot fetch.
   const reported = (error: Error): void => {
-    if (isDiskFault(error) || error instanceof StorageError) options.events.diskFailed(node, error);
+    const isSurvived = error instanceof StorageError || error instanceof SegmentUnavailable;
+    if (isDiskFault(error) || isSurvived) options.events.diskFailed(node, error);
     else failed(error);
   };
   return {

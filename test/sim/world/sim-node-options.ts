@@ -19,6 +19,7 @@ import type { SimLinks } from "./membership/sim-links.ts";
 import type { Prng } from "./prng.ts";
 import type { Scheduler } from "./scheduler.ts";
 import type { SimNode } from "./sim-node.ts";
+import type { NodeTiering } from "./tiering/node-cold.ts";
 import type { DiskSpeed } from "./virtual-log-writer.ts";
 import type { VirtualNetwork } from "./virtual-network.ts";
 
@@ -87,6 +88,8 @@ export interface SimNodeOptions {
   readonly hashSeed?: number;
   /** Fills the empty state of a node that starts as a restored cluster. */
   readonly restore?: (machine: StateMachine) => void;
+  /** Absent in runs that move no values to disk. */
+  readonly tiering?: NodeTiering | undefined;
   /** Generates the node id for a replaced disk. */
   readonly newId?: () => string;
 }

@@ -5,11 +5,9 @@
  */
 import {
   FEATURE_LEVEL_MAX,
-  MembershipService,
   initialConfiguration,
   sha1,
   type Member,
-  type MemberRecord,
   type Replica,
   tickingOf,
 } from "@ferrite/node/simulation";
@@ -19,34 +17,35 @@ import type { EntryMark, NodeFacts } from "../invariants/observer.ts";
 import type { NodeSemanticCache } from "./answers/node-answers.ts";
 import type { NodeAtRest } from "./at-rest/node-at-rest.ts";
 import { CrashLoop } from "./crash-loop.ts";
-import { openDisk, VoteLostError, repairIsOver, type OpenedDisk } from "./disk-opening.ts";
+import { VoteLostError, repairIsOver, type OpenedDisk } from "./disk-opening.ts";
 import { NodeEdge } from "./edge/node-edge.ts";
 import type { ClientEvents, VirtualStream } from "./edge/virtual-stream.ts";
 import { isKnownAt } from "./known-payloads.ts";
 import { MachineClock } from "./life-clock.ts";
+import { startMembership } from "./membership/node-membership.ts";
 import { Mirror } from "./mirror.ts";
 import { DATA_DIRECTORY, NodeHome } from "./node-home.ts";
 import { isDamage, isDiskFault, nextIncarnation, ObservedMachine } from "./node-life.ts";
-import { loadState, newReplica, newTicker, replicaLimits } from "./node-replica.ts";
+import { loadState, newReplica, newTicker, openNodeDisk, replicaLimits } from "./node-replica.ts";
 import type { Prng } from "./prng.ts";
 import { every, type Scheduler } from "./scheduler.ts";
 import type { SimNodeOptions } from "./sim-node-options.ts";
+import { NodeCold } from "./tiering/node-cold.ts";
 import type { VirtualDisk } from "./virtual-disk.ts";
 import { VirtualLogWriter } from "./virtual-log-writer.ts";
 
-/** Intervals of client maintenance and of the membership service, as in production. */
+/** The interval of client maintenance, as in production. */
 const HOUSEKEEPING_MS = 250;
-const MEMBERSHIP_TICK_MS = 200;
 /** A graceful stop is aborted after this time. */
 const STOP_WITHIN_MS = 1000;
 const CLOSING_MS_MAX = 100;
-const PRIORITY = 50;
 
 export class SimNode {
   readonly #home: NodeHome;
   readonly crashLoop: CrashLoop = new CrashLoop();
   mirror: Mirror = new Mirror();
   readonly clock: MachineClock;
+  readonly cold: NodeCold;
   /** Incremented at each start and exit. Events of an earlier life are dropped. */
   life = 0;
   replica: Replica | null = null;
@@ -69,6 +68,7 @@ export class SimNode {
     this.#options = options;
     this.clock = new MachineClock(options.scheduler);
     this.#home = new NodeHome(options);
+    this.cold = new NodeCold(this, options);
   }
 
   get member(): Member {
@@ -139,9 +139,8 @@ export class SimNode {
     if (keyspace === undefined || ref === 0) return "";
     const start = keyspace.valueStart(ref);
     const end = start + keyspace.valueLength(ref);
-    return Buffer.from(keyspace.valueBuffer(ref).subarray(start + skipBytes, end)).toString(
-      "latin1",
-    );
+    const value = this.cold.peek(() => keyspace.valueBuffer(ref));
+    return Buffer.from(value.subarray(start + skipBytes, end)).toString("latin1");
   }
 
   /** The semantic cache of this process, or null if the node is not listening. */
@@ -182,15 +181,17 @@ export class SimNode {
     const life = ++this.life;
     this.#featureLevel = this.#options.featureLevel?.() ?? FEATURE_LEVEL_MAX;
     this.disk.makeDirectory(DATA_DIRECTORY);
+    const schedule = this.#lifeScheduler(life);
     let opened: OpenedDisk;
     try {
-      opened = this.#open(life);
+      opened = openNodeDisk(this, this.#options, schedule);
     } catch (error) {
       if (!(error instanceof VoteLostError)) throw error;
       this.#home.renew();
       this.#options.events.identityChanged?.(this);
-      opened = this.#open(life);
+      opened = openNodeDisk(this, this.#options, schedule);
     }
+    this.cold.open(schedule, (error) => this.#failed(error));
     const incarnation = nextIncarnation(this.disk, DATA_DIRECTORY);
     this.#isRepairing = opened.isRepairing;
     const machine = this.#newMachine(life);
@@ -201,36 +202,13 @@ export class SimNode {
       for (const entry of opened.recovered.entries) this.mirror.write(entry);
       this.#run({ life, opened, machine, incarnation });
     };
-    const schedule = this.#lifeScheduler(life);
     const safeMode = this.crashLoop.open(this, this.#options, machine, schedule);
     opened = { ...opened, recovered: safeMode.planReplay(opened.recovered) };
     loadState({ node: this, options: this.#options, opened, machine, schedule }, (error) => {
       if (life !== this.life) return;
-      if (error !== null) this.#options.events.failed(this, error);
-      else finish();
-    });
-  }
-
-  #open(life: number): OpenedDisk {
-    const { genesis, diskSpeed, prng, events } = this.#options;
-    const schedule = this.#lifeScheduler(life);
-    const { log, snapshots, notePath } = this.places;
-    const heldBytes = replicaLimits(this.#options).logCacheBytesMax;
-    const common = { encryption: this.atRest.open(), randomBytes: this.atRest.randomBytes };
-    return openDisk({
-      disk: this.disk,
-      hasPeers: genesis.members.some(({ id }) => id !== this.member.id),
-      repaired: (what) => events.repaired?.(this, what),
-      places: {
-        log: { ...log, ...common, heldBytes, randomSalt: () => prng.nextUint32() },
-        snapshots: {
-          ...snapshots,
-          ...common,
-          schedule: (run: () => void) =>
-            schedule.after(diskSpeed.stepMs * Math.min(this.disk.slowness, 10), run),
-        },
-        notePath,
-      },
+      if (error === null) finish();
+      else if (this.cold.explains(error)) this.#failed(error);
+      else this.#options.events.failed(this, error);
     });
   }
 
@@ -341,12 +319,13 @@ export class SimNode {
       },
     });
     this.#openEdge(replica, schedule);
-    this.#join(replica, schedule);
+    startMembership(this, options, schedule);
     replica.access.onUsersChanged((change, index) => {
       if (change !== null && life === this.life) events.usersChanged(change, index);
     });
     const { snapshots } = opened;
-    this.atRest.attach({ log: writer, snapshots, replica, schedule, onFailed: failed });
+    const cold = this.cold.store;
+    this.atRest.attach({ log: writer, snapshots, cold, replica, schedule, onFailed: failed });
     if (life > 1) events.restarted(this);
     const ticking = tickingOf(replica, (count) => {
       replica.tick(count);
@@ -393,37 +372,8 @@ export class SimNode {
     every(schedule, HOUSEKEEPING_MS, () => opened.server.runMaintenance());
   }
 
-  /** Starts the membership service, which updates the links and stops the node when it is removed. */
-  #join(replica: Replica, schedule: Pick<Scheduler, "after">): void {
-    const { links, events } = this.#options;
-    if (links === undefined) return;
-    const nodeId = this.member.id;
-    const self = (): MemberRecord => this.#record();
-    const isMember = (): boolean => replica.machine.members.get(nodeId) !== undefined;
-    const service = new MembershipService({
-      nodeId,
-      members: replica.members,
-      links: links.attach({ nodeId, schedule, self, isMember }),
-      monotonicMs: this.clock.runningMs,
-      self,
-      joinsAnybody: () => false,
-      leads: () => replica.role() === "leader",
-      isCaughtUp: () => replica.service.isCaughtUp,
-      changeEnded: (change) => events.changeEnded?.(this, change),
-      removed: () => schedule.after(0, () => events.removed?.(this)),
-    });
-    service.start();
-    every(schedule, MEMBERSHIP_TICK_MS, () => service.tick());
-  }
-
   get featureLevel(): number {
     return this.#featureLevel;
-  }
-
-  #record(): MemberRecord {
-    const featureLevel = this.#featureLevel;
-    const version = `1.${featureLevel}.0`;
-    return { ...this.member, tlsAddress: null, priority: PRIORITY, featureLevel, version };
   }
 
   #lookAtRepair(replica: Replica): void {
@@ -438,6 +388,7 @@ export class SimNode {
       commands: this.#options.table,
       sha1,
       observer: this.crashLoop,
+      coldValues: this.cold.values,
       hashSeed: this.#options.hashSeed ?? 7,
       configuration: initialConfiguration(this.#options.genesis),
       members: this.#options.genesis.members,
@@ -446,6 +397,7 @@ export class SimNode {
     });
     machine.onApply = (entry) => {
       if (life !== this.life) return;
+      this.#options.tiering?.watch.applied(this, entry, machine);
       this.#options.events.applied(this, entry.index, {
         term: entry.term,
         sum: this.crashLoop.checksum(entry),
@@ -485,10 +437,11 @@ export class SimNode {
   /** A disk fault ends the process, as in production. Any other error fails the run. */
   #failed(error: Error): void {
     const hasLostSnapshot = this.replica?.service.lacksKeys === true && isDamage(error.cause);
-    if (!isDiskFault(error) && !hasLostSnapshot) {
+    if (!isDiskFault(error) && !hasLostSnapshot && !this.cold.explains(error)) {
       this.#options.events.failed(this, error);
       return;
     }
+    this.cold.stopsAfter(error);
     this.replica?.stop();
     this.atRest.detach();
     this.#options.events.diskFailed(this, error);

@@ -14,9 +14,12 @@ export interface SimulationOptions {
   readonly onTrace?: (line: string) => void;
 }
 
-/** Every third seed has semantic cache clients. */
+/** The seeds above this one move values to disk. */
+export const TIERING_SEEDS_FROM = 1_000_000;
+
+/** Every third seed without tiering has semantic cache clients. */
 export function usesSemanticCache({ seed, hasAnswers }: SimulationOptions): boolean {
-  return hasAnswers ?? seed % 3 === 2;
+  return hasAnswers ?? (seed % 3 === 2 && seed <= TIERING_SEEDS_FROM);
 }
 
 export interface SimulationResult {

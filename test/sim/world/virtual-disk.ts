@@ -45,12 +45,12 @@ class Inode {
   }
 
   /** Power failure: each unsynced sector survives or not, at random. */
-  crash(prng: Prng): void {
-    const keepSize = this.dirty.size === 0 || prng.chance(0.5);
+  crash(survives: () => boolean): void {
+    const keepSize = this.dirty.size === 0 || survives();
     const survivor = Buffer.alloc(keepSize ? this.current.length : this.durable.length);
     this.durable.copy(survivor, 0, 0, survivor.length);
     for (const sector of [...this.dirty].sort((left, right) => left - right)) {
-      if (!prng.chance(0.5)) continue;
+      if (!survives()) continue;
       const start = sector * SECTOR_BYTES;
       if (start < survivor.length) this.current.copy(survivor, start, start, start + SECTOR_BYTES);
     }
@@ -59,7 +59,18 @@ class Inode {
   }
 }
 
-function systemError(code: string, path: string): Error {
+export type DiskOperation =
+  | "create"
+  | "open"
+  | "read"
+  | "write"
+  | "sync"
+  | "close"
+  | "rename"
+  | "remove"
+  | "syncDirectory";
+
+export function systemError(code: string, path: string): Error {
   return Object.assign(new Error(`${code}: virtual disk, ${path}`), { code });
 }
 
@@ -88,6 +99,10 @@ export class VirtualDisk implements FileSystem {
   slowness = 1;
   /** Called for every successful write. */
   onWrite: (path: string, bytes: Uint8Array, position: number) => void = () => {};
+  /** Called before an operation, which fails if this throws. */
+  onOperation: (operation: DiskOperation, path: string) => void = () => {};
+  /** The probability that an unsynced change survives a power failure. */
+  survivalRate = 0.5;
   /** Incremented when the process ends, which invalidates open handles. */
   #epoch = 0;
 
@@ -106,6 +121,7 @@ export class VirtualDisk implements FileSystem {
   }
 
   open(path: string, mode: "create" | "read" | "readWrite"): FileHandle {
+    this.onOperation(mode === "create" ? "create" : "open", path);
     let inode = this.#names.get(path);
     if (mode === "create") {
       if (inode !== undefined) throw systemError("EEXIST", path);
@@ -133,6 +149,7 @@ export class VirtualDisk implements FileSystem {
   }
 
   rename(from: string, to: string): void {
+    this.onOperation("rename", to);
     const inode = this.#names.get(from);
     if (inode === undefined) throw systemError("ENOENT", from);
     this.#freedBytes += this.#names.get(to)?.current.length ?? 0;
@@ -141,6 +158,7 @@ export class VirtualDisk implements FileSystem {
   }
 
   remove(path: string): void {
+    this.onOperation("remove", path);
     const inode = this.#names.get(path);
     if (inode === undefined) throw systemError("ENOENT", path);
     this.#freedBytes += inode.current.length;
@@ -148,6 +166,7 @@ export class VirtualDisk implements FileSystem {
   }
 
   syncDirectory(directory: string): void {
+    this.onOperation("syncDirectory", directory);
     const prefix = `${directory}/`;
     for (const path of this.#durableNames.keys()) {
       if (path.startsWith(prefix) && !this.#names.has(path)) this.#durableNames.delete(path);
@@ -169,15 +188,16 @@ export class VirtualDisk implements FileSystem {
   crash(): void {
     this.processEnded();
     if (this.isLying) this.hasLostSyncedData = true;
+    const survives = (): boolean => this.#prng.chance(this.survivalRate);
     const survivors: Map<string, Inode> = new Map();
     const paths = [...new Set([...this.#names.keys(), ...this.#durableNames.keys()])].sort();
     for (const path of paths) {
       const current = this.#names.get(path);
       const durable = this.#durableNames.get(path);
-      const kept = current === durable || this.#prng.chance(0.5) ? current : durable;
+      const kept = current === durable || survives() ? current : durable;
       if (kept !== undefined) survivors.set(path, kept);
     }
-    for (const inode of new Set(survivors.values())) inode.crash(this.#prng);
+    for (const inode of new Set(survivors.values())) inode.crash(survives);
     this.#names = survivors;
     this.#durableNames = new Map(survivors);
   }
@@ -207,6 +227,19 @@ export class VirtualDisk implements FileSystem {
     if (position + bytes.length <= inode.durable.length) inode.durable.set(bytes, position);
   }
 
+  /** Shortens a file durably. */
+  truncate(path: string, sizeBytes: number): void {
+    const inode = this.#names.get(path)!;
+    inode.resize(sizeBytes);
+    inode.sync();
+  }
+
+  /** Deletes a file durably. */
+  lose(path: string): void {
+    this.#names.delete(path);
+    this.#durableNames.delete(path);
+  }
+
   /** Returns an independent disk on which the visible files are durable. */
   copy(): VirtualDisk {
     const copy = new VirtualDisk(this.#prng);
@@ -229,12 +262,13 @@ export class VirtualDisk implements FileSystem {
 
   #handle(inode: Inode, path: string): FileHandle {
     const epoch = this.#epoch;
-    const alive = (): void => {
+    const begin = (operation: DiskOperation): void => {
       if (epoch !== this.#epoch) throw systemError("EBADF", path);
+      this.onOperation(operation, path);
     };
     return {
       write: (bytes, position) => {
-        alive();
+        begin("write");
         if (this.failNextWriteTo !== null && path.includes(this.failNextWriteTo)) {
           this.failNextWriteTo = null;
           throw systemError("EIO", path);
@@ -244,7 +278,7 @@ export class VirtualDisk implements FileSystem {
         this.onWrite(path, bytes, position);
       },
       read: (into, position) => {
-        alive();
+        begin("read");
         return inode.current.copy(
           into,
           0,
@@ -253,7 +287,7 @@ export class VirtualDisk implements FileSystem {
         );
       },
       sync: () => {
-        alive();
+        begin("sync");
         if (this.failNextSync && this.syncsBeforeFailure-- <= 0) {
           this.failNextSync = false;
           this.syncsBeforeFailure = 0;
@@ -262,20 +296,20 @@ export class VirtualDisk implements FileSystem {
         if (!this.isLying) inode.sync();
       },
       reserve: (sizeBytes) => {
-        alive();
+        begin("write");
         if (inode.current.length < sizeBytes) {
           this.#takeRoom(sizeBytes - inode.current.length, path);
           inode.write(Buffer.alloc(sizeBytes - inode.current.length), inode.current.length);
         }
       },
       truncate: (sizeBytes) => {
-        alive();
+        begin("write");
         this.#freedBytes += Math.max(0, inode.current.length - sizeBytes);
         inode.resize(sizeBytes);
         inode.dirty.add(Math.floor(sizeBytes / SECTOR_BYTES));
       },
       sizeBytes: () => inode.current.length,
-      close: () => {},
+      close: () => this.onOperation("close", path),
     };
   }
 }

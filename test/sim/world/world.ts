@@ -3,9 +3,8 @@
  * hold at every step. In the liveness phase it is healed, every request ends and all nodes converge. Finally, the
  * oracle checks the clients' history.
  */
-import type { Entry } from "@ferrite/raft";
 import { breakCommitRule } from "@ferrite/raft/testing";
-import { Violation, type EntryMark } from "../invariants/observer.ts";
+import { Violation } from "../invariants/observer.ts";
 import { ClientRecord } from "../oracle/client-record.ts";
 import { checkRecord } from "../oracle/check-record.ts";
 import { CacheClients } from "./answers/answer-clients.ts";
@@ -24,13 +23,15 @@ import { usesSemanticCache, type SimulationOptions, type SimulationResult } from
 import { checkDisks } from "./final-disks.ts";
 import { finalValues } from "./final-values.ts";
 import { SimClient } from "./sim-client.ts";
-import type { SimNodeEvents } from "./sim-node-options.ts";
 import type { SimNode } from "./sim-node.ts";
 import { MembershipPart } from "./membership/membership-part.ts";
 import { SimLinks } from "./membership/sim-links.ts";
+import { nodeEvents } from "./node-events.ts";
 import { NodeFactory } from "./node-factory.ts";
 import { Versions } from "./versions.ts";
 import { StateChecker } from "./state-checker.ts";
+import { TieringPart } from "./tiering/tiering-part.ts";
+import { drawTiering, nodeTiering } from "./tiering/tiering-shape.ts";
 import { Tracer } from "./tracer.ts";
 import { Watch } from "./watch.ts";
 import { NO_CANARY, type Canary } from "./canary.ts";
@@ -61,6 +62,7 @@ const BANK_STREAM = 0xba4c;
 const QUEUE_STREAM = 0x90b5;
 const ANSWERS_STREAM = 0xa45e;
 const LEVELS_STREAM = 0x1e7e;
+const TIERING_STREAM = 0xc01d;
 
 /** Only one simulation may run at a time in a process. */
 export function simulate(options: SimulationOptions): Promise<SimulationResult> {
@@ -91,6 +93,7 @@ class World {
   readonly #queue: QueueWorkers;
   readonly #answers: CacheClients;
   readonly #states: StateChecker;
+  readonly #tiering: TieringPart | null;
   /** A separate generator for encryption at rest. */
   readonly #atRestPrng: Prng;
   readonly #shape: ClusterShape;
@@ -104,7 +107,14 @@ class World {
     this.#tracer = new Tracer(this.#scheduler, options.onTrace);
     this.#prng = new Prng(options.seed);
     this.#atRestPrng = new Prng(AT_REST_STREAM * 0x100000000 + (options.seed >>> 0));
-    this.#shape = drawShape(this.#prng, this.#canary.commitOldTerm);
+    const drawn = drawShape(this.#prng, this.#canary.commitOldTerm);
+    const tiering = drawTiering(options.seed, drawn, this.#prng);
+    this.#shape = tiering?.cluster ?? drawn;
+    const reports = {
+      count: (kind: string): void => this.#faults.count(kind),
+      problem: (sentence: string): void => void this.#problems.push(sentence),
+    };
+    const cold = tiering && nodeTiering(tiering, reports);
     const safetyMs = this.#prng.between(SAFETY_MS.low, SAFETY_MS.high);
     this.#safetyMs = options.safetyMs ?? safetyMs;
     this.#network = new VirtualNetwork(this.#scheduler, this.#prng.fork());
@@ -128,7 +138,15 @@ class World {
       prng: this.#prng.fork(),
       atRestPrng: this.#atRestPrng.fork(),
       canary: this.#canary,
-      events: this.#nodeEvents(),
+      tiering: cold,
+      events: nodeEvents(this.#watch, this.#tracer, reports.problem, () => ({
+        faults: this.#faults,
+        users: this.#users,
+        answers: this.#answers,
+        levels: this.#levels,
+        atRest: this.#atRest,
+        membership: this.#membership,
+      })),
       featureLevel: (name) => this.#versions.levelOf(name),
     });
     this.#nodes = factory.founders();
@@ -138,8 +156,7 @@ class World {
       scheduler: this.#scheduler,
       prng: new Prng(stream * 0x100000000 + (options.seed >>> 0)),
       trace: (line: string): void => this.#tracer.line(line),
-      count: (kind: string): void => this.#faults.count(kind),
-      problem: (sentence: string): void => void this.#problems.push(sentence),
+      ...reports,
     });
     const common = apart(LEVELS_STREAM);
     this.#levels = new ReadLevels(common, this.#shape.mixesVersions);
@@ -189,6 +206,8 @@ class World {
       trace: (line) => this.#tracer.line(line),
     });
     this.#evictions = new Evictions(apart(EVICTION_STREAM));
+    this.#tiering =
+      tiering && cold ? new TieringPart(tiering, cold.watch, apart(TIERING_STREAM)) : null;
     this.#bank = new Bank(apart(BANK_STREAM));
     this.#queue = new QueueWorkers(apart(QUEUE_STREAM));
     this.#answers = new CacheClients({ ...apart(ANSWERS_STREAM), levels: this.#levels });
@@ -226,7 +245,8 @@ class World {
       this.#versions.start();
       this.#states.start();
       this.#levels.start();
-      if (!this.#shape.shortLivedLeaders) this.#evictions.start();
+      if (this.#tiering !== null) this.#tiering.start();
+      else if (!this.#shape.shortLivedLeaders) this.#evictions.start();
       // Seeds alternate between the two, because running both would take a third longer.
       if (!this.#shape.shortLivedLeaders)
         (this.#options.seed % 2 === 0 ? this.#bank : this.#queue).start();
@@ -235,7 +255,8 @@ class World {
       await this.#runUntil(this.#safetyMs, () => false);
       this.#atRest.heal();
       this.#versions.stop();
-      this.#evictions.stop();
+      if (this.#tiering === null) this.#evictions.stop();
+      else this.#tiering.heal();
       this.#levels.stop();
       this.#faults.heal(this.#membership.voters());
       this.#membership.heal();
@@ -245,10 +266,12 @@ class World {
       await this.#checkMembership();
       await this.#checkService();
       this.#quieten();
+      await this.#settleTiering();
       await this.#settleDisks();
       this.#workload.stop();
       this.#atRest.stop();
       await this.#runLiveness();
+      await this.#settleTiering();
       await this.#auditAnswers();
       this.#checkHistory();
       this.#checkDisks();
@@ -277,6 +300,7 @@ class World {
     for (const client of this.#clients) client.nodeDied(node);
     this.#users.nodeDied(node);
     this.#bank.nodeDied(node);
+    this.#tiering?.nodeDied(node);
     this.#queue.nodeDied(node);
     this.#answers.nodeDied(node);
   }
@@ -291,52 +315,6 @@ class World {
     if (clockDrift === 0) return;
     this.#faults.count("clock drift");
     for (const node of this.#nodes) node.clock.rate = 1 + clockDrift * (this.#prng.next() * 2 - 1);
-  }
-
-  #nodeEvents(): SimNodeEvents {
-    const watch = this.#watch;
-    return {
-      touched: (node) => {
-        watch.touched(node);
-        this.#answers.touched(node);
-      },
-      logWritten: (node, entries, marks) => this.#logWritten(node, entries, marks),
-      becameLeader: (node) => {
-        watch.each((invariant) => invariant.becameLeader?.(node.facts()!, node.mirror));
-        this.#levels.elected(node);
-        this.#faults.elected(node);
-      },
-      applied: (node, index, mark) => {
-        this.#tracer.applied(node.member, index, mark.sum);
-        const facts = node.facts();
-        if (facts === null) return;
-        watch.each((invariant) => invariant.applied?.(facts, index, mark));
-        this.#users.applied(node, index);
-      },
-      usersChanged: (change, index) => this.#users.changed(change, index),
-      restarted: (node) => watch.each((invariant) => invariant.restarted?.(node.facts()!)),
-      trace: (line) => this.#tracer.line(line),
-      failed: (node, error) => this.#nodeFailed(node, error),
-      diskFailed: (node, error) => this.#tracer.line(`${node.label} disk: ${error.message}`),
-      ended: (node) => this.#faults.ended(node),
-      identityChanged: (node) => {
-        this.#tracer.line(`${node.label} is ${node.member.id}`);
-        this.#atRest.equip(node);
-      },
-      givenUp: (node, error) => {
-        this.#tracer.line(`${node.label} does not start: ${error.message}`);
-        if (!this.#faults.givenUp(node)) this.#nodeFailed(node, error);
-      },
-      evicted: () => this.#faults.count("keys evicted"),
-      leaseSuspended: () => this.#faults.count("lease holder suspended"),
-      readsLog: (purpose) => this.#faults.count(`log read again ${purpose}`),
-      repaired: (node, what) => {
-        this.#tracer.line(`${node.label}: ${what}`);
-        this.#faults.count(what);
-      },
-      changeEnded: (_node, change) => this.#membership.changeEnded(change),
-      removed: (node) => this.#membership.removed(node),
-    };
   }
 
   /** Runs until `endMs`, a problem, or `done`, which is polled every `LOOK_MS`. */
@@ -361,6 +339,7 @@ class World {
     this.#states.stop();
     this.#users.stop();
     this.#bank.stop();
+    this.#tiering?.stop();
     this.#queue.stop();
     this.#answers.stop();
     for (const client of this.#clients) client.stop();
@@ -414,6 +393,15 @@ class World {
   async #settleDisks(): Promise<void> {
     if (this.#problems.length > 0) return;
     await this.#runUntil(this.#scheduler.nowMs + LIVENESS_MS, () => this.#atRest.isSettled);
+  }
+
+  /** Waits until every node has read back its segments, and has deleted the files that it does not need. */
+  async #settleTiering(): Promise<void> {
+    const tiering = this.#tiering;
+    if (tiering === null || this.#problems.length > 0) return;
+    await this.#runUntil(this.#scheduler.nowMs + LIVENESS_MS, () => tiering.unsettled() === null);
+    const flaw = this.#problems.length === 0 ? tiering.unsettled() : null;
+    if (flaw !== null) this.#problems.push(flaw);
   }
 
   #checkAnswers(fromMs: number, when: string): void {
@@ -476,23 +464,12 @@ class World {
     const final = finalValues(this.#nodes[0], this.#scheduler.nowMs);
     this.#problems.push(...checkRecord(this.#record, final), ...this.#users.finish());
     this.#bank.finish();
+    this.#tiering?.finish();
     this.#problems.push(...this.#queue.check(this.#nodes[0]), ...this.#answers.check());
   }
 
   #checkDisks(): void {
     if (this.#problems.length > 0) return;
     this.#problems.push(...checkDisks(this.#nodes, this.#atRestPrng, this.#canary, this.#tracer));
-  }
-
-  #logWritten(node: SimNode, entries: readonly Entry[], marks: readonly EntryMark[]): void {
-    const facts = node.facts();
-    if (facts !== null)
-      this.#watch.each((invariant) => invariant.logWritten?.(facts, node.mirror, entries, marks));
-  }
-
-  #nodeFailed(node: SimNode, error: Error): void {
-    if (error instanceof Violation) throw error;
-    // This also catches a canary whose corruption a node detects in its own files.
-    this.#problems.push(`${node.member.name} stopped: ${error.stack ?? error.message}`);
   }
 }

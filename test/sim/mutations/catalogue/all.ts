@@ -17,6 +17,7 @@ import { replication } from "./replication.ts";
 import { shards } from "./shards.ts";
 import { snapshots } from "./snapshots.ts";
 import { states } from "./states.ts";
+import { tiering } from "./tiering.ts";
 import { transactions } from "./transactions.ts";
 import { waiters } from "./waiters.ts";
 import { writes } from "./writes.ts";
@@ -42,4 +43,5 @@ export const MUTATIONS: readonly Mutation[] = [
   ...waiters,
   ...answers,
   ...shards,
+  ...tiering,
 ].toSorted((left, right) => (left.id < right.id ? -1 : 1));

@@ -20,12 +20,12 @@ export const snapshots: readonly Mutation[] = [
     patches: [
       {
         file: FORMAT,
-        find: "      this.#restore.write(bytes);\n      return;",
-        replace: "      return;",
+        find: "    if (this.#head === null) return this.#restore.write(bytes);",
+        replace: "    if (this.#head === null) return;",
       },
       {
         file: FORMAT,
-        find: "    if (head.length > 4 + length) this.#restore.write(head.subarray(4 + length));\n",
+        find: "    if (read.rest.length > 0) this.#restore.write(read.rest);\n",
         replace: "",
       },
       { file: FORMAT, find: "    this.#restore.end();\n", replace: "" },

@@ -11,6 +11,7 @@ import { messageScenarios } from "./messages.ts";
 import { leadershipScenarios } from "./leadership.ts";
 import { readScenarios } from "./reads.ts";
 import type { Scenario } from "./scenario.ts";
+import { segmentScenarios } from "./segments.ts";
 import { snapshotScenarios } from "./snapshots.ts";
 import { stateScenarios } from "./states.ts";
 import { tailScenarios } from "./tails.ts";
@@ -29,6 +30,7 @@ const ALL: readonly Scenario[] = [
   ...messageScenarios,
   ...leadershipScenarios,
   ...readScenarios,
+  ...segmentScenarios,
   ...snapshotScenarios,
   ...stateScenarios,
   ...tailScenarios,

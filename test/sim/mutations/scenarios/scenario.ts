@@ -16,6 +16,8 @@ export interface Scenario {
   readonly syncMs?: { readonly low: number; readonly high: number };
   /** Duration of one step of writing or reading a snapshot. */
   readonly stepMs?: number;
+  /** Duration of one operation on a file of cold values. If set, the invariants of cold values are checked. */
+  readonly coldStepMs?: number;
   /** The scenario injects disk failures, so a process that exits on one is not a problem. */
   readonly expectsDiskFaults?: boolean;
   /** Clients can connect to the nodes. */

@@ -24,6 +24,8 @@ import { NO_CANARY } from "../../world/canary.ts";
 import { Prng } from "../../world/prng.ts";
 import { Scheduler } from "../../world/scheduler.ts";
 import { SimNode } from "../../world/sim-node.ts";
+import { ColdWatch } from "../../world/tiering/cold-watch.ts";
+import type { NodeTiering } from "../../world/tiering/node-cold.ts";
 import type { Scenario } from "./scenario.ts";
 import { ScriptedNetwork } from "./scripted-network.ts";
 import { STAGE_KEY, StageClient } from "./stage-client.ts";
@@ -51,6 +53,10 @@ export class Stage {
   expectsStop: (node: SimNode, error: Error) => boolean = () => false;
   /** Number of elections won. */
   elections = 0;
+  /** Undefined unless the scenario moves values to disk. */
+  tiering: NodeTiering | undefined;
+  /** What has happened to the cold values so far. */
+  readonly situations: Set<string> = new Set();
   readonly #scheduler: Scheduler = new Scheduler();
   readonly #invariants: readonly Invariant[] = [
     new ElectionSafety(),
@@ -61,6 +67,7 @@ export class Stage {
     new MonotonicReads(),
   ];
   #steps = 0;
+  readonly #afterStep: (() => void)[] = [];
 
   constructor(scenario: Scenario, seed: number) {
     this.prng = new Prng(seed);
@@ -80,6 +87,11 @@ export class Stage {
 
   start(): void {
     for (const node of this.nodes) node.start();
+  }
+
+  /** Runs `run` between the current event and the next one. */
+  afterThisStep(run: () => void): void {
+    this.#afterStep.push(run);
   }
 
   /** Advances virtual time. */
@@ -211,6 +223,7 @@ export class Stage {
   #runWhile(goesOn: () => boolean): void {
     while (this.problems.length === 0 && goesOn()) {
       if (!this.#scheduler.step()) return;
+      while (this.#afterStep.length > 0) this.#afterStep.shift()!();
       if (this.#steps++ > STEPS_MAX) throw new Violation("bounded work", `${STEPS_MAX} steps`);
       for (const node of this.nodes) {
         const facts = node.facts();
@@ -259,6 +272,12 @@ export class Stage {
     const each = (run: (invariant: Invariant) => void): void => {
       for (const invariant of this.#invariants) run(invariant);
     };
+    const watch = new ColdWatch({
+      count: (kind) => this.situations.add(kind),
+      problem: (sentence) => this.problems.push(sentence),
+    });
+    const { coldStepMs } = scenario;
+    this.tiering = coldStepMs === undefined ? undefined : { watch, stepMs: coldStepMs };
     return all.map(
       (member, position) =>
         new SimNode({
@@ -277,6 +296,7 @@ export class Stage {
             stepMs: scenario.stepMs ?? 0.05,
           },
           canary: NO_CANARY,
+          tiering: this.tiering,
           limits: { electionTimeoutMs: 150, heartbeatIntervalMs: 20, ...scenario.limits },
           events: {
             logWritten: (node, entries, marks) => {

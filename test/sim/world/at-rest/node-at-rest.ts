@@ -1,6 +1,6 @@
 /** Encryption at rest for one simulated node: its keys across restarts, and the re-encryption of its files. */
 import type { Replica, TrackedSnapshots } from "@ferrite/node/simulation";
-import type { AtRestKeys, KeyedLogWriter, RandomBytes } from "@ferrite/storage";
+import type { AtRestKeys, ColdFiles, KeyedLogWriter, RandomBytes } from "@ferrite/storage";
 import type { Canary } from "../canary.ts";
 import type { Prng } from "../prng.ts";
 import type { Scheduler } from "../scheduler.ts";
@@ -11,7 +11,7 @@ import { SimRewriting } from "./rewriting.ts";
 export interface NodeAtRestOptions {
   readonly nodeId: string;
   readonly disk: VirtualDisk;
-  /** The node's data directory, which holds the keyring, `log/` and `snapshots/`. */
+  /** The node's data directory, which holds the keyring, `log/`, `snapshots/` and `cold/`. */
   readonly directory: string;
   readonly prng: Prng;
   readonly canary: Canary;
@@ -22,6 +22,7 @@ export interface NodeAtRestOptions {
 export interface AttachedLife {
   readonly log: KeyedLogWriter;
   readonly snapshots: TrackedSnapshots;
+  readonly cold: ColdFiles;
   readonly replica: Replica;
   readonly schedule: Pick<Scheduler, "after">;
   readonly onFailed: (error: Error) => void;
@@ -60,7 +61,7 @@ export class NodeAtRest {
     const home: KeyringHome = { disk, path, nodeId, randomBytes: this.randomBytes };
     this.#keyring = SimKeyring.open(home);
     if (this.#keyring === null && this.isWanted) {
-      const hasPlain = ["log", "snapshots"].some(
+      const hasPlain = ["log", "snapshots", "cold"].some(
         (name) => disk.list(`${directory}/${name}`).length > 0,
       );
       this.#keyring = SimKeyring.create(home, hasPlain);
@@ -86,6 +87,7 @@ export class NodeAtRest {
         keyring.settle();
         life.log.useKeys(keyring.keys());
         life.snapshots.useKeys(keyring.keys());
+        life.cold.useKeys(keyring.keys());
         this.onSettled();
       },
     });

@@ -12,17 +12,21 @@ import {
   rewrapFile,
   type AtRestFile,
   type AtRestKeys,
+  type ColdFiles,
+  type ColdSegment,
   type FileSystem,
   type KeyedLogWriter,
   type RandomBytes,
 } from "@ferrite/storage";
 import type { Scheduler } from "../scheduler.ts";
+import { segmentPath } from "../tiering/segment-paths.ts";
 
 export interface RewritingParts {
   readonly disk: FileSystem;
   readonly directory: string;
   readonly log: KeyedLogWriter;
   readonly snapshots: TrackedSnapshots;
+  readonly cold: ColdFiles;
   readonly replica: Replica;
   readonly randomBytes: RandomBytes;
   /** Schedules work in this process only. */
@@ -93,10 +97,11 @@ export class SimRewriting {
       this.#look();
       return;
     }
-    const { log, snapshots, replica } = this.#parts;
+    const { log, snapshots, cold, replica } = this.#parts;
     const keys = this.#parts.keys();
     log.useKeys(keys);
     snapshots.useKeys(keys);
+    cold.useKeys(keys);
     this.#hasNewKeys = false;
     log.roll(() => {
       this.#guarded(() => {
@@ -108,18 +113,36 @@ export class SimRewriting {
 
   #look(): void {
     const keys = this.#parts.keys();
-    const hadEarlierWork = this.#parts.snapshots.hasEarlier();
+    const { snapshots, cold } = this.#parts;
+    const hadEarlierWork = snapshots.hasEarlier() || cold.hasEarlierChanges();
+    const segments = new Map(cold.list().map((segment) => [segmentPath(segment), segment]));
     const { files } = atRestInventory(this.#parts.disk, {
       logDirectory: `${this.#parts.directory}/log`,
       snapshotDirectory: this.#snapshotDirectory,
+      // `ColdFiles.inventory` reads the same headers, but through promises.
+      sealedFiles: [...segments.keys()],
     });
     const left = files.filter((file) => !isCurrent(file, keys.current.id));
     const encrypted = left.filter((file) => file.encrypted);
     this.#rewrap(encrypted, keys, () => {
       const plain = left.filter((file) => !file.encrypted);
-      if (plain.length > 0) this.#renew(plain);
-      this.#looked(left.length === 0 && !hadEarlierWork);
+      const renewed = plain.filter(({ path }) => !segments.has(path));
+      if (renewed.length > 0) this.#renew(renewed);
+      this.#encryptCold(
+        plain.flatMap(({ path }) => segments.get(path) ?? []),
+        null,
+        () => this.#looked(left.length === 0 && !hadEarlierWork),
+      );
     });
+  }
+
+  /** A failure counts only after the other files have been tried. */
+  #encryptCold(plain: readonly ColdSegment[], failure: Error | null, onDone: () => void): void {
+    const [segment, ...rest] = plain;
+    if (segment === undefined) return failure === null ? onDone() : this.#stepFailed(failure);
+    this.#parts.cold.rewrite(segment, (error) =>
+      this.#guarded(() => this.#encryptCold(rest, failure ?? error, onDone)),
+    );
   }
 
   #looked(isDone: boolean): void {

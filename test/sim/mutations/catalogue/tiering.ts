@@ -1,0 +1,248 @@
+/** Defects in writing, reading, fetching and deleting the segments of cold values. */
+import { inScenario, type Hunt, type Mutation } from "../mutation.ts";
+
+const COLD_FILES = "packages/storage/src/disk/cold/cold-files.ts";
+const COMPACTOR = "packages/node/src/cluster/replica/tiering/compactor.ts";
+const ERRORS = "packages/storage/src/keyspace/entries/errors.ts";
+const FETCHER = "packages/node/src/cluster/replica/tiering/segment-fetcher.ts";
+const FILES = "packages/node/src/cluster/replica/tiering/segment-files.ts";
+const GATE = "packages/node/src/cluster/replica/tiering/entry-gate.ts";
+const INSTALLER = "packages/node/src/cluster/replica/snapshots/snapshot-installer.ts";
+const LIVE = "packages/storage/src/keyspace/entries/live-entries.ts";
+const MANAGER = "packages/node/src/cluster/replica/snapshots/snapshot-manager.ts";
+const TIER = "packages/node/src/cluster/replica/tiering/cold-tier.ts";
+const WIDE = "packages/storage/src/keyspace/entries/wide-entries.ts";
+const WRITING = "packages/storage/src/disk/cold/cold-writing.ts";
+
+/** The indexes in `STEP_CASES` at which all nodes lose their unsynced data. */
+const WRITING_STEPS = 2;
+const COMPACTING_STEPS = 5;
+const DELETING_STEPS = 8;
+const RECEIVING_STEPS = 11;
+
+function inSteps(firstSeed: number): Hunt {
+  return { in: "segment-steps", firstSeed, seedsMax: 1 };
+}
+
+export const tiering: readonly Mutation[] = [
+  {
+    id: "snapshot-before-segments",
+    bugs: [],
+    title: "A snapshot is committed before its segments are durable",
+    source: "A snapshot on disk has durable files for all its segments",
+    patches: [
+      {
+        file: MANAGER,
+        find: "(cold === undefined ? done(null) : cold.files.whenWritten(done))",
+        replace: "done(null)",
+      },
+    ],
+    hunts: [inSteps(WRITING_STEPS)],
+  },
+  {
+    id: "segment-not-synced",
+    bugs: [],
+    title: "A segment's file is renamed without a sync",
+    source: "A snapshot on disk has durable files for all its segments",
+    patches: [
+      {
+        file: WRITING,
+        find: "if (error === null && isSyncDue) file.sync(next);",
+        replace: "if (error === null && isSyncDue) next(null);",
+      },
+    ],
+    hunts: [inSteps(WRITING_STEPS)],
+  },
+  {
+    id: "segment-name-not-synced",
+    bugs: [],
+    title: "The directory is not synced after a segment's file is renamed",
+    source: "A snapshot on disk has durable files for all its segments",
+    patches: [
+      {
+        file: COLD_FILES,
+        find: "      files.syncDirectory(directory, (error) => {",
+        replace: "      files.list(directory, (error) => {",
+      },
+    ],
+    hunts: [inSteps(WRITING_STEPS)],
+  },
+  {
+    id: "sweep-ignores-snapshot",
+    bugs: [],
+    title: "The sweep deletes a file that the newest snapshot names",
+    source: "A snapshot on disk has durable files for all its segments",
+    patches: [{ file: FILES, find: " && !saved.has(id) && ", replace: " && " }],
+    hunts: [inSteps(DELETING_STEPS)],
+  },
+  {
+    id: "received-before-segments",
+    bugs: [],
+    title: "A received snapshot is committed before its segments are durable",
+    source: "A snapshot on disk has durable files for all its segments",
+    patches: [
+      {
+        file: INSTALLER,
+        find: " || !current.isWhole || current.lacksSegments) return;",
+        replace: " || !current.isWhole) return;",
+      },
+    ],
+    hunts: [inSteps(RECEIVING_STEPS)],
+  },
+  {
+    id: "segment-given-up-early",
+    bugs: [],
+    title: "A segment counts as lost although only a follower could be asked for it",
+    source: "A snapshot on disk has durable files for all its segments",
+    patches: [
+      { file: FETCHER, find: 'fetch.failure === "missing" && !isConclusive', replace: "false" },
+    ],
+    hunts: [inScenario("segment-source-gone", 3)],
+  },
+  {
+    id: "doubted-segment-withheld",
+    bugs: [],
+    title: "A node does not serve a segment after one failed read of it",
+    source: "A snapshot on disk has durable files for all its segments",
+    patches: [
+      { file: TIER, find: "!isTrusted && !this.store.has(segment)", replace: "!isTrusted" },
+    ],
+    hunts: [inScenario("segments-after-read-errors", 3)],
+  },
+  {
+    id: "segments-fetched-again",
+    bugs: [],
+    title: "A follower fetches the segments that it has, too",
+    source: "A follower that catches up fetches only the segments that it lacks",
+    patches: [
+      {
+        file: TIER,
+        find: "const lacking = segments.filter((segment) => !this.files.has(segment));",
+        replace: "const lacking = [...segments];",
+      },
+    ],
+    hunts: [inSteps(RECEIVING_STEPS)],
+  },
+  {
+    id: "cold-read-unchecked",
+    bugs: [],
+    title: "A cold value is not compared with its checksum",
+    source: "A corrupt segment never produces a wrong reply or a replica that diverges",
+    patches: [
+      {
+        file: TIER,
+        find: "error === null && isIntact(bytes, range.lengthBytes, checksum)",
+        replace: "error === null",
+      },
+    ],
+    hunts: [inScenario("segments-damaged", 3)],
+  },
+  {
+    id: "blocking-read-unchecked",
+    bugs: [],
+    title: "A cold value that a script reads is not compared with its checksum",
+    source: "A corrupt segment never produces a wrong reply or a replica that diverges",
+    patches: [
+      {
+        file: TIER,
+        find: "if (!isIntact(bytes, place.lengthBytes, place.checksum)) throw mismatch(place);",
+        replace: "",
+      },
+    ],
+    hunts: [inScenario("segment-in-script", 3)],
+  },
+  {
+    id: "fetched-segment-unchecked",
+    bugs: [],
+    title: "A segment from a peer is not compared with its checksum",
+    source: "A corrupt segment never produces a wrong reply or a replica that diverges",
+    patches: [
+      {
+        file: FETCHER,
+        find: "!isIntact(bytes, segment.sizeBytes, segment.checksum)",
+        replace: "false",
+      },
+    ],
+    hunts: [inScenario("segments-damaged", 3)],
+  },
+  {
+    id: "apply-goes-on-unread",
+    bugs: [],
+    title: "Apply continues after a cold value was unreadable",
+    source: "A corrupt segment never produces a wrong reply or a replica that diverges",
+    patches: [{ file: ERRORS, find: ' || this.code === "COLD_UNREADABLE"', replace: "" }],
+    hunts: [inScenario("segment-in-script", 3)],
+  },
+  {
+    id: "apply-reads-blocking",
+    bugs: [],
+    title: "An entry is applied before its cold values are loaded",
+    source: "A cold read does not block other clients",
+    patches: [{ file: GATE, find: "    if (load?.isDone === false) return false;\n", replace: "" }],
+    hunts: [inScenario("cold-values-modified", 3)],
+  },
+  {
+    id: "cold-bytes-kept",
+    bugs: [],
+    title: "Overwriting or deleting a cold value does not release its bytes",
+    source: "Disk use stays below twice the live data",
+    patches: [
+      { file: WIDE, find: "return this.#stubs!.release(this.stubOf(ref));", replace: "return;" },
+    ],
+    hunts: [inScenario("segment-lost", 3)],
+  },
+  {
+    id: "segments-not-compacted",
+    bugs: [],
+    title: "Segments that are mostly unused are never compacted",
+    source: "Disk use stays below twice the live data",
+    patches: [
+      { file: COMPACTOR, find: "if (sealed.size === 0 || ", replace: "if (sealed.size >= 0 || " },
+    ],
+    hunts: [inSteps(COMPACTING_STEPS)],
+  },
+  {
+    id: "spill-unseen-by-snapshot",
+    bugs: [],
+    title: "A value moves to disk without being preserved for a running snapshot",
+    source: "A snapshot holds the state at its index",
+    patches: [
+      {
+        file: LIVE,
+        find: "valueBuffer(ref);\n    this.epochs.preserve(this.store, ref, this.hashOf(ref));",
+        replace: "valueBuffer(ref);",
+      },
+    ],
+    hunts: [inScenario("cold-values-modified", 3)],
+  },
+  {
+    id: "cold-value-modified-in-place",
+    bugs: [],
+    title: "A write of the same length modifies a cold value in place",
+    source: "A segment never changes",
+    patches: [
+      {
+        file: LIVE,
+        find: "if (entries.wide.isCold(ref)) return this.resizeValue(",
+        replace:
+          "if (entries.wide.isCold(ref) && entries.valueLength(ref) === length) return ref;\n    if (entries.wide.isCold(ref)) return this.resizeValue(",
+      },
+    ],
+    hunts: [inScenario("cold-values-modified", 3)],
+  },
+  {
+    id: "unwritten-segment-dropped",
+    bugs: [],
+    title: "A segment that a full disk has refused is dropped",
+    source: "A full disk gives NOSPACE and loses nothing",
+    patches: [
+      {
+        file: FILES,
+        find: "      if (error !== null) return this.#writeFailed(error);",
+        replace:
+          "      if (error !== null) this.#dequeue(next);\n      if (error !== null) return this.#writeFailed(error);",
+      },
+    ],
+    hunts: [inScenario("segments-without-space", 3)],
+  },
+];

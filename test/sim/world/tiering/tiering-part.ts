@@ -1,0 +1,178 @@
+/** The settings, clients, faults and final checks that a random run with tiering adds. */
+import type { SimNode } from "../sim-node.ts";
+import { ColdClients, type ColdClientsOptions } from "./cold-clients.ts";
+import type { ColdWatch } from "./cold-watch.ts";
+import { damageSegment, failSegments, healSegments, SEGMENT_DAMAGES } from "./segment-faults.ts";
+import { SettledFiles } from "./settled-files.ts";
+import { ROOMY_DISK_BYTES, type TieringShape } from "./tiering-shape.ts";
+
+const DEFAULT_USER = 0;
+const SETTINGS_RETRY_MS = 100;
+const CHECK_INTERVAL_MS = 250;
+const FAULT_PAUSE_MS_MAX = 2000;
+/** The quota counts as reached when a value of this length would not fit. */
+const VALUE_BYTES_MAX = 24 * 1024;
+/** OOM is in order when the values that cannot move take this share of `maxmemory`. */
+const IMMOVABLE_PART = 0.7;
+/** This many reads of clients may block, plus this share. See `ColdWatch.blockingClientReads`. */
+const BLOCKING_READS_MIN = 5;
+const BLOCKING_PART_MAX = 0.05;
+
+export class TieringPart {
+  readonly #shape: TieringShape;
+  readonly #watch: ColdWatch;
+  readonly #options: ColdClientsOptions;
+  readonly #clients: ColdClients;
+  readonly #files: SettledFiles;
+  /** Every other node keeps its copies intact. */
+  readonly #victim: SimNode | null;
+  #flaw: string | null = null;
+  #checkAtMs = 0;
+  #hasBegun = false;
+  #isHealed = false;
+  #hadImmovableData = false;
+
+  constructor(shape: TieringShape, watch: ColdWatch, options: ColdClientsOptions) {
+    this.#shape = shape;
+    this.#watch = watch;
+    this.#options = options;
+    this.#clients = new ColdClients(options, shape.hasUndeclaredKeys, (text) =>
+      this.#refused(text),
+    );
+    this.#files = new SettledFiles(watch);
+    this.#victim = shape.hasVictim ? options.prng.pick(options.nodes) : null;
+  }
+
+  start(): void {
+    this.#configure();
+    this.#strikeLater();
+  }
+
+  /** Ends the faults of segments, and lifts the quota so that every write is served again. */
+  heal(): void {
+    this.#isHealed = true;
+    for (const node of this.#options.nodes) healSegments(node);
+  }
+
+  stop(): void {
+    this.#clients.stop();
+  }
+
+  nodeDied(node: SimNode): void {
+    this.#clients.nodeDied(node);
+  }
+
+  /** Returns what does not hold yet, or null. */
+  unsettled(): string | null {
+    if (!this.#clients.isIdle) return "liveness: a request for a cold value did not end";
+    const { nodes, scheduler } = this.#options;
+    if (this.#flaw !== null && scheduler.nowMs < this.#checkAtMs) return this.#flaw;
+    this.#checkAtMs = scheduler.nowMs + CHECK_INTERVAL_MS;
+    this.#flaw = nodes.map((node) => this.#files.flawOf(node)).find(Boolean) ?? null;
+    return this.#flaw;
+  }
+
+  /** Checks every value on every node, after they have converged. */
+  finish(): void {
+    const { clientReads, blockingClientReads } = this.#watch;
+    const hasCache = this.#shape.debugSpillBytes === 0;
+    if (hasCache && blockingClientReads > BLOCKING_READS_MIN + clientReads * BLOCKING_PART_MAX)
+      this.#options.problem(`no blocking read: ${blockingClientReads} of ${clientReads} block`);
+    for (const node of this.#options.nodes) {
+      const { cold } = node.replica!.keyspace;
+      cold.checkInvariants();
+      this.#clients.audit(node);
+      if (node.atRest.isSealed && cold.segments.sealed.size > 0)
+        this.#options.count("encrypted segments read back");
+    }
+  }
+
+  /** Proposes the settings whenever the leader has others, and starts the clients once they are in effect. */
+  #configure(): void {
+    const { nodes, scheduler } = this.#options;
+    scheduler.after(SETTINGS_RETRY_MS, () => this.#configure());
+    const replica = nodes.find(
+      (node) => node.replica?.role() === "leader" && !node.isPaused,
+    )?.replica;
+    if (replica === undefined || replica === null) return;
+    this.#hadImmovableData ||=
+      immovableBytes(replica) > this.#shape.maxMemoryBytes * IMMOVABLE_PART;
+    const { debugSpillBytes } = this.#shape;
+    const maxDiskBytes = this.#isHealed ? ROOMY_DISK_BYTES : this.#shape.maxDiskBytes;
+    if (replica.machine.settings.current.maxDiskBytes < maxDiskBytes) {
+      const settings = [
+        ["maxDiskBytes", `${maxDiskBytes}`],
+        ["debugSpillBytes", `${debugSpillBytes}`],
+      ] as const;
+      replica.settings.propose(settings, DEFAULT_USER, () => undefined);
+    } else if (!this.#hasBegun) {
+      this.#hasBegun = true;
+      this.#clients.start();
+    }
+  }
+
+  #refused(errorText: string): void {
+    const { count, problem } = this.#options;
+    const [code] = errorText.split(" ");
+    if (code === "NOSPACE" || code === "IOERR") count(`${code} reply`);
+    if (code === "IOERR" && this.#victim === null)
+      problem(`no IOERR without a fault: ${errorText}`);
+    if (code === "ERR" || code === "WRONGTYPE")
+      problem(`cold values behave the same: ${errorText}`);
+    if (code !== "OOM") return;
+    if (this.#watch.liveBytesMax + VALUE_BYTES_MAX > this.#shape.maxDiskBytes)
+      count("OOM at the quota");
+    else if (this.#hadImmovableData) count("OOM with data that cannot move");
+    else problem(`no OOM below the quota: ${this.#watch.liveBytesMax} cold bytes at most`);
+  }
+
+  #strikeLater(): void {
+    const { scheduler, prng } = this.#options;
+    scheduler.after(prng.next() * FAULT_PAUSE_MS_MAX, () => {
+      if (this.#isHealed) return;
+      this.#strike();
+      this.#strikeLater();
+    });
+  }
+
+  #strike(): void {
+    const { nodes, prng } = this.#options;
+    const victim = this.#victim;
+    const kind = prng.between(0, 10);
+    if (kind < 2) this.#fail(prng.pick(nodes), "write", "ENOSPC", "no space for a segment");
+    else if (kind === 2) this.#fail(prng.pick(nodes), "write", "EIO", "failed segment write");
+    else if (victim === null) return;
+    else if (kind < 5) this.#fail(victim, "read", "EIO", "failed segment read");
+    else this.#damage(victim);
+  }
+
+  #fail(node: SimNode, operation: "read" | "write", code: "EIO" | "ENOSPC", kind: string): void {
+    const { scheduler, prng, count } = this.#options;
+    failSegments(node, operation, code, () => count(kind));
+    scheduler.after(prng.pick([20, 200, 1500]), () => healSegments(node));
+  }
+
+  #damage(victim: SimNode): void {
+    const { nodes, prng, count } = this.#options;
+    if (nodes.length === 1) return;
+    const damage = prng.pick(SEGMENT_DAMAGES);
+    const share = prng.pick([0.1, 0.3, 1]);
+    for (const segment of victim.cold.store.list()) {
+      const isCopied = nodes.some((node) => node !== victim && node.cold.store.has(segment));
+      if (!isCopied || !prng.chance(share)) continue;
+      count(`segment file ${damage}`);
+      damageSegment(victim, segment, damage, prng);
+    }
+  }
+}
+
+function immovableBytes({ keyspace }: NonNullable<SimNode["replica"]>): number {
+  let bytes = keyspace.dataBytes;
+  let cursor = 0n;
+  do {
+    cursor = keyspace.scanAll(cursor, 1024, 0, (ref) => {
+      if (keyspace.cold.isEligible(ref)) bytes -= keyspace.valueLength(ref);
+    });
+  } while (cursor !== 0n);
+  return bytes;
+}

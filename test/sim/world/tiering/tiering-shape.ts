@@ -1,0 +1,65 @@
+/** The settings and faults of a run that moves values to disk. */
+import type { ClusterShape } from "../cluster-shape.ts";
+import type { Prng } from "../prng.ts";
+import { TIERING_SEEDS_FROM } from "../simulation.ts";
+import { ColdWatch, type ColdReports } from "./cold-watch.ts";
+import type { NodeTiering } from "./node-cold.ts";
+
+const KIB = 1024;
+/** No run reaches this quota. */
+export const ROOMY_DISK_BYTES: number = 64 * KIB * KIB;
+
+export interface TieringShape {
+  readonly cluster: ClusterShape;
+  readonly maxMemoryBytes: number;
+  readonly maxDiskBytes: number;
+  readonly debugSpillBytes: number;
+  readonly hasUndeclaredKeys: boolean;
+  /** Whether the segment files of one node are corrupted, deleted and unreadable. */
+  readonly hasVictim: boolean;
+  readonly stepMs: number;
+}
+
+/** Returns undefined, and draws nothing, for a seed without tiering. */
+export function drawTiering(
+  seed: number,
+  drawn: ClusterShape,
+  prng: Prng,
+): TieringShape | undefined {
+  if (seed <= TIERING_SEEDS_FROM) return undefined;
+  const maxMemoryBytes = prng.pick([128, 192]) * KIB;
+  const hasVictim = prng.chance(0.6);
+  const limits = {
+    ...drawn.limits,
+    maxMemoryBytes,
+    // The snapshots and the write rate are many times those of other runs.
+    snapshotLogBytes: prng.pick([32, 128, 1024]) * KIB,
+    snapshotChunkBytes: prng.pick([16, 1024]) * KIB,
+    inflightMessagesMax: 64,
+  };
+  return {
+    cluster: {
+      ...drawn,
+      limits,
+      keepsUp: true,
+      barelyKeepsUp: false,
+      chasesSnapshots: false,
+      mixesVersions: false,
+      // The victim may have to drop its state, and three nodes survive only one such loss at a time.
+      churns: drawn.churns && !hasVictim,
+      losesData: drawn.losesData && !hasVictim,
+    },
+    maxMemoryBytes,
+    maxDiskBytes: prng.chance(0.25) ? 64 * KIB : ROOMY_DISK_BYTES,
+    debugSpillBytes: prng.pick([0, 0, 0, 32, 256]),
+    hasUndeclaredKeys: prng.chance(0.4),
+    hasVictim,
+    stepMs: prng.pick([0.05, 0.5, 2]),
+  };
+}
+
+export function nodeTiering(shape: TieringShape, reports: ColdReports): NodeTiering {
+  const watch = new ColdWatch(reports);
+  watch.allowsBlockingReads = shape.hasUndeclaredKeys;
+  return { watch, stepMs: shape.stepMs };
+}
