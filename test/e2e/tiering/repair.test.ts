@@ -64,6 +64,16 @@ it("repairs corrupt, truncated and deleted files for reads and for apply", async
   }
 });
 
+it("replaces a file that was deleted while the node had it open", async () => {
+  cluster = await startTiered(AT_ONCE);
+  await fill(cluster, 0, KEYS);
+  await onDisk(cluster);
+  await expectValues(cluster, 1, KEYS);
+  const [path] = segmentFiles(cluster, 1);
+  rmSync(path);
+  await until("the file is back", async () => segmentFiles(cluster, 1).includes(path));
+});
+
 it("stops a node whose script meets a corrupt value, and repairs it at the restart without safe mode", async () => {
   cluster = await startTiered(AT_ONCE);
   await fill(cluster, 0, KEYS);

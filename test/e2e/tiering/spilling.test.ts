@@ -102,7 +102,7 @@ it("replies OOM only at the quota, and accepts writes again when it is raised", 
   expect(inMemory * VALUE_BYTES).toBeLessThan(4.5 * MEBIBYTE);
   expect(await cluster.call(1, "CONFIG", "SET", "maxdisk", "8mb")).toBe("OK");
   const withDisk = await fillUp(inMemory);
-  expect((withDisk * VALUE_BYTES) / MEBIBYTE).toBeGreaterThan(11);
+  expect((withDisk * VALUE_BYTES) / MEBIBYTE).toBeGreaterThan(10.8);
   expect((withDisk * VALUE_BYTES) / MEBIBYTE).toBeLessThan(12.5);
   expect(await cluster.call(1, "CONFIG", "SET", "maxdisk", "16mb")).toBe("OK");
   await fill(cluster, 1, range(withDisk, withDisk + 1000));

@@ -17,6 +17,8 @@ export interface ColdStore {
   /** The total size of their files. */
   readonly sizeBytes: number;
   has(segment: ColdSegment): boolean;
+  /** Lists the directory, and drops the segments whose files another program has deleted. An open descriptor would hide that. */
+  dropVanished(done: (error: Error | null, vanished: readonly ColdSegment[]) => void): void;
   /** Publishes the file atomically and durably, replacing any earlier one. After an error, nothing of it remains. */
   write(segment: ColdSegment, bytes: Buffer, done: (error: Error | null) => void): void;
   /** `done` is never called before this returns. A missing, truncated or tampered file is an error. */

@@ -127,6 +127,23 @@ export class ColdFiles implements ColdStore {
     return this.#segments.has(coldFileName(segment));
   }
 
+  dropVanished(done: (error: Error | null, vanished: readonly ColdSegment[]) => void): void {
+    const known = [...this.#segments].filter(([name]) => !this.#changes.has(name));
+    this.#background.files.list(this.#options.directory, (error, names) => {
+      if (error !== null && systemErrorCode(error) !== "ENOENT") return done(error, []);
+      const present = new Set(names);
+      const vanished = known.filter(
+        ([name]) => !present.has(name) && this.#segments.has(name) && !this.#changes.has(name),
+      );
+      // The descriptors stay open, because they may hold the last copy.
+      for (const [name] of vanished) this.#segments.delete(name);
+      done(
+        null,
+        vanished.map(([, segment]) => segment),
+      );
+    });
+  }
+
   /** Encrypts new files with `keys`, and opens files with them. Throws `limitExceeded` for an invalid key. */
   useKeys(keys: AtRestKeys): void {
     checkAtRestKeys(keys);

@@ -37,6 +37,8 @@ export function openColdTier(
     monotonicMs: () => performance.now(),
     events: {
       coldSegment: (...report) => signals.coldSegment(...report),
+      coldDirectoryFailed: (err) =>
+        logger.error({ err }, "the directory of cold values cannot be listed"),
       failed: (error) => signals.failed(error),
       blockingReadFailed: ({ id }, isLost) => {
         // A command that needs a lost value stops every node, and only safe mode can skip it.

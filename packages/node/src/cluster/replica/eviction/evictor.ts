@@ -12,7 +12,7 @@ import { hasEvictable } from "../../../engine/commands/memory-refusals.ts";
 import type { EvictionWord } from "../transport.ts";
 import { Candidates, chooseVictims, goesByUse, keyBatches, type Candidate } from "./candidates.ts";
 import { IndexRatio, MemoryLimits } from "./memory-limits.ts";
-import { RESIDENT_PART } from "./memory-shares.ts";
+import { residentBytesMax } from "./memory-shares.ts";
 import { Spiller, type SpillerPorts } from "./spiller.ts";
 import { answerQuestion, isAskedAbout, takeAnswer, writeQuestion } from "./usage-query.ts";
 
@@ -150,9 +150,10 @@ export class Evictor {
     const leader = this.#ports.leader();
     if (leader === null || leader === this.#ports.nodeId || !this.#hasLimit()) return;
     const { dataBytes } = this.#ports.machine().keyspace;
+    const { own } = this.limits;
     if (
       this.limits.isDue(
-        (dataBytes + this.indexBytes()) / this.#dataPart(),
+        dataBytes + this.indexBytes() + own - this.#dataBytesOf(own),
         this.#ports.monotonicMs(),
       )
     ) {
@@ -184,19 +185,18 @@ export class Evictor {
     return maxMemoryPolicy !== "noeviction" || maxDiskBytes > 0;
   }
 
-  /** The share of `maxmemory` that tiering leaves to the data and the search indexes. */
-  #dataPart(): number {
+  /** What tiering leaves of `maxmemory` to the data and the search indexes. */
+  #dataBytesOf(maxMemoryBytes: number): number {
     const { settings, keyspace } = this.#ports.machine();
-    return settings.current.maxDiskBytes > 0 || keyspace.cold.segments.count > 0
-      ? RESIDENT_PART
-      : 1;
+    const isTiered = settings.current.maxDiskBytes > 0 || keyspace.cold.segments.count > 0;
+    return isTiered ? residentBytesMax(maxMemoryBytes) : maxMemoryBytes;
   }
 
   /** The part of the limit that tiering and the search indexes leave to the data. Infinity: no memory is ever freed. */
   #limit(): number {
     if (!this.#hasLimit()) return Infinity;
     const nowMs = this.#ports.monotonicMs();
-    const limit = this.limits.lowest(nowMs) * this.#dataPart();
+    const limit = this.#dataBytesOf(this.limits.lowest(nowMs));
     if (limit === Infinity) return limit;
     const { dataBytes } = this.#ports.machine().keyspace;
     return limit / (1 + this.#indexRatio.update(this.indexBytes(), dataBytes, nowMs));

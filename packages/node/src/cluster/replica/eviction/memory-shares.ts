@@ -7,8 +7,13 @@ const CACHE_BYTES_WITHOUT_LIMIT = 64 * MIB;
 /** Apply waits before it moves further values while this many segments are not on disk. */
 export const UNWRITTEN_SEGMENTS_MAX = 3;
 
-/** The part for keys and resident values. The rest is for the cache, the open segment and the unwritten ones. */
-export const RESIDENT_PART: number = 7 / 8;
+/** Buffers that have left the cache or reached the disk stay in memory until V8 collects them, which it does every 64 MB. */
+const GARBAGE_BYTES_MAX = 64 * MIB;
+
+/** The part for keys and resident values: three quarters to seven eighths. The rest is for the cache, segments and their garbage. */
+export function residentBytesMax(maxMemoryBytes: number): number {
+  return (maxMemoryBytes * 7) / 8 - Math.min(maxMemoryBytes / 8, GARBAGE_BYTES_MAX);
+}
 
 export function cacheBytesMax(maxMemoryBytes: number): number {
   if (maxMemoryBytes === Infinity) return CACHE_BYTES_WITHOUT_LIMIT;

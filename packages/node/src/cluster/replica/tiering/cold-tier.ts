@@ -23,6 +23,8 @@ import { ValueLoader } from "./value-loader.ts";
 const SWEEP_INTERVAL_MS = 250;
 /** A sweep visits every file, so many files lengthen the interval. */
 const SWEPT_FILES_PER_MS = 50;
+/** The directory is checked for deleted files once in this many sweeps. */
+const SWEEPS_PER_LISTING = 20;
 /** No file is deleted for this long after a peer has read a snapshot or a segment, because it may need more of them. */
 export const PEER_HOLD_MS = 10_000;
 /** The limit on reads for peers in flight. Each peer has at most `FETCHES_MAX`. */
@@ -42,6 +44,7 @@ export interface ColdTierPorts {
   monotonicMs(): number;
   readonly events: {
     coldSegment?(event: SegmentEvent, segment: ColdSegment, error?: Error): void;
+    coldDirectoryFailed?(error: Error): void;
     /**
      * In apply, the node stops next. The next process must pass the ID to `restored`. `isLost` means that the peers have
      * been asked for the segment in vain.
@@ -100,6 +103,7 @@ export class ColdTier implements ColdValues {
   #servedReads = 0;
   #heldUntilMs = -Infinity;
   #sweepAtMs = 0;
+  #sweepCount = 0;
   #scrubAtMs: number;
   #scrubbedId = 0;
 
@@ -272,6 +276,12 @@ export class ColdTier implements ColdValues {
     if (nowMs >= this.#heldUntilMs) this.files.sweep(table);
     this.#fetchMissing();
     if (nowMs >= this.#scrubAtMs) this.#scrub();
+    if (++this.#sweepCount % SWEEPS_PER_LISTING !== 0) return;
+    const { events } = this.#ports;
+    this.store.dropVanished((error, vanished) => {
+      if (error !== null) events.coldDirectoryFailed?.(error);
+      for (const segment of vanished) events.coldSegment?.("corrupt", segment);
+    });
   }
 
   get #maxMemoryBytes(): number {

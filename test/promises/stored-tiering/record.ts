@@ -1,0 +1,34 @@
+/**
+ * Records a node with cold values as `level-11.tar.gz`. Its snapshot has stubs, sealed segments and an open one, and its log has
+ * entries that move and compact values. It needs GNU tar.
+ *
+ *     node --conditions=@ferrite/source test/promises/stored-tiering/record.ts
+ */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { TIERING_LEVEL } from "../../../packages/node/src/engine/feature-level.ts";
+import { FERRITE, until } from "../../e2e/harness/cluster.ts";
+import { pack } from "../stored-data/pack.ts";
+import { reachLevel, withNode } from "../stored-search/sample.ts";
+import { isDeleted, KEY_COUNT, sampleOf } from "./sample.ts";
+
+const folder = mkdtempSync(join(tmpdir(), "ferrite-record-"));
+try {
+  await withNode(FERRITE, folder, async (ask) => {
+    await reachLevel(ask, TIERING_LEVEL);
+    await ask("CONFIG SET maxmemory 256kb maxdisk 1gb");
+    for (let key = 0; key < KEY_COUNT; key++) {
+      await ask(sampleOf(key)[0]);
+      if (key === KEY_COUNT / 2) await ask("SAVE");
+    }
+    const written = async (): Promise<string> =>
+      /written_bytes:\d+/.exec(String(await ask("INFO tiering")))![0];
+    const before = await written();
+    for (let key = 0; key < KEY_COUNT; key++) if (isDeleted(key)) await ask(`DEL k${key}`);
+    await until("a segment is compacted", async () => (await written()) !== before);
+  });
+  pack(folder, join(import.meta.dirname, `level-${TIERING_LEVEL}.tar.gz`), ["output.txt"]);
+} finally {
+  rmSync(folder, { recursive: true, force: true });
+}

@@ -1,0 +1,25 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
+import { FERRITE } from "../../e2e/harness/cluster.ts";
+import { unpack } from "../stored-data/unpack.ts";
+import { withNode } from "../stored-search/sample.ts";
+import { isDeleted, KEY_COUNT, sampleOf } from "./sample.ts";
+
+it("opens the cold values of feature level 11", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "ferrite-stored-tiering-"));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  unpack(join(import.meta.dirname, "level-11.tar.gz"), folder);
+  const kept = Array.from({ length: KEY_COUNT }, (_, key) => key).filter((key) => !isDeleted(key));
+  for (let start = 0; start < 2; start++) {
+    await withNode(FERRITE, folder, async (ask) => {
+      expect(await ask("DBSIZE")).toBe(kept.length);
+      for (const [, read, reply] of kept.map(sampleOf)) expect(await ask(read)).toEqual(reply);
+      expect(Number(/cold_keys:(\d+)/.exec(String(await ask("INFO tiering")))![1])).toBeGreaterThan(
+        500,
+      );
+      await ask("SAVE");
+    });
+  }
+});
