@@ -25,7 +25,7 @@ import { ColdReader, type OnRead } from "./cold-reader.ts";
 import { writeColdFile, type Done, type Slices } from "./cold-writing.ts";
 
 /** The default number of files that are held open for `read`, and again for `readSync`. */
-export const coldOpenFilesMax = 512;
+export const coldOpenFilesMax = 4096;
 
 export interface ColdFilesOptions extends ColdOwner {
   /** Created at the first write. */
