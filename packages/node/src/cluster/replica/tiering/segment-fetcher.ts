@@ -64,6 +64,8 @@ export class SegmentFetcher {
     number,
     { readonly failure: FetchFailure; readonly untilMs: number }
   >();
+  /** The peers that have not replied to their last request. They are asked last, so that not every fetch waits for them. */
+  readonly #silentPeers = new Set<NodeId>();
   /** Fetches do not wait for a connection again before a peer has been connected in between. */
   #isIsolated = false;
   #isStarting = false;
@@ -139,12 +141,14 @@ export class SegmentFetcher {
         this.#ports.monotonicMs() >= fetch.deadlineMs ||
         !this.#ports.connected(fetch.peer)
       ) {
+        this.#silentPeers.add(fetch.peer);
         this.#peerFailed(fetch, "unanswered");
       }
     }
   }
 
   receive(from: NodeId, { requestId, state, data }: SegmentBytes): void {
+    this.#silentPeers.delete(from);
     const fetch = [...this.#running].find(
       (one) => one.requestId === requestId && one.peer === from,
     );
@@ -171,7 +175,8 @@ export class SegmentFetcher {
   #askNext(fetch: Fetch): void {
     const ports = this.#ports;
     const peers = ports.peers();
-    fetch.peer = peers.find((id) => !fetch.asked.has(id) && ports.connected(id)) ?? null;
+    const left = peers.filter((id) => !fetch.asked.has(id) && ports.connected(id));
+    fetch.peer = left.find((id) => !this.#silentPeers.has(id)) ?? left.at(0) ?? null;
     if (fetch.peer !== null) {
       this.#isIsolated = false;
       fetch.asked.add(fetch.peer);
