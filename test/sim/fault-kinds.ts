@@ -88,6 +88,7 @@ export const TIERING_FAULTS: readonly string[] = [
   "segment fetched beside kept ones",
   "encrypted segments read back",
   "OOM at the quota",
+  "run in which OOM is a defect",
   "blocking read",
   "no space for a segment",
   "NOSPACE reply",

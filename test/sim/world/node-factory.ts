@@ -45,7 +45,7 @@ export class NodeFactory {
     this.#options = options;
     const access = accessPorts(this.#table);
     this.#access = options.canary.applyUnchecked ? uncheckedAccess(access) : access;
-    this.#edge = edgeParts(this.#table);
+    this.#edge = edgeParts(this.#table, options.shape.limits.maxMemoryBytes);
   }
 
   founders(): SimNode[] {

@@ -258,7 +258,7 @@ class World {
       if (this.#tiering === null) this.#evictions.stop();
       else this.#tiering.heal();
       this.#levels.stop();
-      this.#faults.heal(this.#membership.voters());
+      this.#faults.heal(this.#tiering?.needsAllNodes === true ? [] : this.#membership.voters());
       this.#membership.heal();
       await this.#checkMajority();
       this.#faults.healAll();

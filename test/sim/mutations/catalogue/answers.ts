@@ -102,8 +102,8 @@ export const answers: readonly Mutation[] = [
       },
       {
         file: SEARCH,
-        find: "      if (!table.wasThere(row, space, time)) continue;\n",
-        replace: "      if (time < 0 || table.spaceOf(row) === null) continue;\n",
+        find: "table.wasThere(one, space, time)",
+        replace: "time >= 0 && table.spaceOf(one) !== null",
       },
       {
         file: SEARCH,

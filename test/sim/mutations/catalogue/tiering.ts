@@ -10,6 +10,8 @@ const GATE = "packages/node/src/cluster/replica/tiering/entry-gate.ts";
 const INSTALLER = "packages/node/src/cluster/replica/snapshots/snapshot-installer.ts";
 const LIVE = "packages/storage/src/keyspace/entries/live-entries.ts";
 const MANAGER = "packages/node/src/cluster/replica/snapshots/snapshot-manager.ts";
+const SPILLER = "packages/node/src/cluster/replica/eviction/spiller.ts";
+const SPILLS = "packages/node/src/engine/state-machine/spills.ts";
 const TIER = "packages/node/src/cluster/replica/tiering/cold-tier.ts";
 const WIDE = "packages/storage/src/keyspace/entries/wide-entries.ts";
 const WRITING = "packages/storage/src/disk/cold/cold-writing.ts";
@@ -19,6 +21,10 @@ const WRITING_STEPS = 2;
 const COMPACTING_STEPS = 5;
 const DELETING_STEPS = 8;
 const RECEIVING_STEPS = 11;
+
+function inRandomRuns(firstSeed: number): Hunt {
+  return { in: "faults", firstSeed, seedsMax: 30 };
+}
 
 function inSteps(firstSeed: number): Hunt {
   return { in: "segment-steps", firstSeed, seedsMax: 1 };
@@ -108,6 +114,39 @@ export const tiering: readonly Mutation[] = [
       { file: TIER, find: "!isTrusted && !this.store.has(segment)", replace: "!isTrusted" },
     ],
     hunts: [inScenario("segments-after-read-errors", 3)],
+  },
+  {
+    id: "silent-peer-asked-first",
+    bugs: [],
+    title: "Every fetch waits for a peer that has never replied",
+    source: "One peer with a hung disk must not stall a follower that catches up",
+    patches: [{ file: FETCHER, find: "this.#silentPeers.add(fetch.peer);", replace: "" }],
+    hunts: [inScenario("segment-peer-silent", 3)],
+  },
+  {
+    id: "quota-reached-early",
+    bugs: [],
+    title: "The quota counts as reached when a thousandth of it is used",
+    source: "No write gets OOM while values can move to disk",
+    patches: [
+      {
+        file: SPILLER,
+        find: "> maxDiskBytes * QUOTA_FREE_PART_MIN;",
+        replace: "> maxDiskBytes * 0.999;",
+      },
+    ],
+    hunts: [inRandomRuns(1_000_003)],
+  },
+  {
+    id: "quota-ignored",
+    bugs: [],
+    title: "The cold values are not counted towards the quota",
+    source: "maxdisk limits the total length of the cold values",
+    patches: [
+      { file: SPILLER, find: " - keyspace.cold.segments.liveBytes - comingBytes;", replace: ";" },
+      { file: SPILLS, find: "cold.segments.liveBytes + keyspace.valueLength(ref)", replace: "0" },
+    ],
+    hunts: [inRandomRuns(1_000_006)],
   },
   {
     id: "segments-fetched-again",
@@ -213,7 +252,7 @@ export const tiering: readonly Mutation[] = [
         replace: "valueBuffer(ref);",
       },
     ],
-    hunts: [inScenario("cold-values-modified", 3)],
+    hunts: [inScenario("spill-during-snapshot", 3)],
   },
   {
     id: "cold-value-modified-in-place",

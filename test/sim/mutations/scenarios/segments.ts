@@ -129,16 +129,39 @@ const segmentsWithoutSpace: Scenario = {
 const coldValuesModified: Scenario = {
   ...TIERED,
   name: "cold-values-modified",
-  about:
-    "cold values are modified, overwritten and moved while a snapshot runs, and all nodes restart from it",
+  about: "cold values are modified and overwritten, and all nodes restart",
   play(stage) {
     const { data, leader } = fill(stage);
     for (const key of keyRange(0, 48)) {
-      for (const node of stage.nodes) node.replica!.snapshots.takeNow();
       if (stage.prng.chance(0.5)) data.edit(leader, key);
       else data.set(leader, [key]);
     }
+    data.read(leader);
     stage.kill(...stage.nodes);
+    data.verify();
+  },
+};
+
+/** A snapshot visits this many keys in several rounds. */
+const SMALL_KEYS = 3000;
+
+const spillDuringSnapshot: Scenario = {
+  ...TIERED,
+  name: "spill-during-snapshot",
+  about: "values move to disk while a snapshot visits the keys, and the node restarts from it",
+  limits: { maxMemoryBytes: 256 * 1024 },
+  play(stage) {
+    const data = new TieredData(stage);
+    const leader = stage.servingLeader();
+    data.ask(leader, ["MSET", ...keyRange(0, SMALL_KEYS).flatMap((key) => [`small${key}`, "1"])]);
+    data.set(leader, keyRange(0, 130));
+    data.rest();
+    // The entry that moves values follows the write, and is applied in the round after its commit.
+    const isDue = (): boolean => leader.facts()!.commitIndex > leader.facts()!.appliedIndex;
+    const key = keyRange(130, 150).find((one) => data.set(leader, [one]) && stage.wait(isDue, 10));
+    if (key === undefined) stage.violated("liveness", "no value has moved");
+    data.snapshot(leader);
+    stage.killProcess(leader);
     data.verify();
   },
 };
@@ -146,7 +169,7 @@ const coldValuesModified: Scenario = {
 /** The follower returns behind the others' logs, and needs segments that it has never had. */
 function leaveBehind(stage: Stage, data: TieredData, leader: SimNode, follower: SimNode): void {
   stage.killProcess(follower);
-  data.set(leader, keyRange(48, 64));
+  data.set(leader, keyRange(48, 96));
   data.rest();
   forgetLog(data, stage.others(follower));
 }
@@ -160,7 +183,7 @@ const segmentsAfterReadErrors: Scenario = {
     const { data, leader, follower, third } = fill(stage);
     leaveBehind(stage, data, leader, follower);
     for (const node of [leader, third]) failSegments(node, "read", "EIO");
-    for (const node of [leader, third]) data.ask(node, ["MGET", ...keyRange(0, 64)]);
+    for (const node of [leader, third]) data.ask(node, ["MGET", ...keyRange(0, 96)]);
     stage.run(100);
     for (const node of [leader, third]) healSegments(node);
     follower.start();
@@ -202,12 +225,32 @@ const segmentSourceGone: Scenario = {
   },
 };
 
+const segmentPeerSilent: Scenario = {
+  ...TIERED,
+  name: "segment-peer-silent",
+  about: "a follower needs many segments, and the peer that it asks first never replies",
+  play(stage) {
+    const { data, leader, follower, third } = fill(stage);
+    leaveBehind(stage, data, leader, follower);
+    stage.network.rule((_from, to, { kind }) =>
+      kind === "segmentRead" && to === third.member.id ? "drop" : "pass",
+    );
+    follower.start();
+    // This allows one timeout. Twelve segments, four at a time, would otherwise take three.
+    const { latestIndex } = leader.replica!.snapshots;
+    stage.until("the transfer", () => (follower.facts()?.appliedIndex ?? 0) >= latestIndex, 7000);
+    data.verify();
+  },
+};
+
 export const segmentScenarios: readonly Scenario[] = [
   segmentsDamaged,
   segmentLost,
   segmentInScript,
   segmentsWithoutSpace,
   coldValuesModified,
+  spillDuringSnapshot,
   segmentsAfterReadErrors,
   segmentSourceGone,
+  segmentPeerSilent,
 ];

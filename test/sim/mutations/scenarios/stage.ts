@@ -290,7 +290,14 @@ export class Stage {
           atRestPrng: this.prng.fork(),
           table,
           access,
-          ...(scenario.hasServers === true ? { edge: edgeParts(table) } : {}),
+          ...(scenario.hasServers === true
+            ? {
+                edge: edgeParts(
+                  table,
+                  scenario.coldStepMs === undefined ? 0 : scenario.limits?.maxMemoryBytes,
+                ),
+              }
+            : {}),
           diskSpeed: {
             syncMs: scenario.syncMs ?? { low: 0.2, high: 1 },
             stepMs: scenario.stepMs ?? 0.05,

@@ -93,12 +93,13 @@ export class SimRewriting {
   }
 
   #step(): void {
+    // A pass keeps the keys that it began with, because the stores cannot open a file under a later one.
+    const keys = this.#parts.keys();
     if (!this.#hasNewKeys) {
-      this.#look();
+      this.#look(keys);
       return;
     }
     const { log, snapshots, cold, replica } = this.#parts;
-    const keys = this.#parts.keys();
     log.useKeys(keys);
     snapshots.useKeys(keys);
     cold.useKeys(keys);
@@ -106,13 +107,12 @@ export class SimRewriting {
     log.roll(() => {
       this.#guarded(() => {
         this.#rolledAt = replica.core.lastIndex();
-        this.#look();
+        this.#look(keys);
       });
     });
   }
 
-  #look(): void {
-    const keys = this.#parts.keys();
+  #look(keys: AtRestKeys): void {
     const { snapshots, cold } = this.#parts;
     const hadEarlierWork = snapshots.hasEarlier() || cold.hasEarlierChanges();
     const segments = new Map(cold.list().map((segment) => [segmentPath(segment), segment]));

@@ -35,10 +35,10 @@ export interface EdgeParts {
   readonly config: NodeConfig;
 }
 
-export function edgeParts(table: CommandTable): EdgeParts {
+export function edgeParts(table: CommandTable, maxMemoryBytes: number = 0): EdgeParts {
   const host = { hostname: "simulated", workingDirectory: "/", isTerminal: false };
   const { config } = parseConfig({ environment: {}, flags: [] }, host);
-  return { table, catalogue: commandCatalogue(table), config };
+  return { table, catalogue: commandCatalogue(table), config: { ...config, maxMemoryBytes } };
 }
 
 /** The parts of a running process that the server needs. */

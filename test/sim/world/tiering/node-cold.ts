@@ -74,7 +74,8 @@ export class NodeCold {
       nodeId: node.member.id,
       store: this.store,
       transport: {
-        connected: (peer) => transport.connected(peer),
+        // A starting node has no links until it attaches to the network.
+        connected: (peer) => transport.connected(node.member.id) && transport.connected(peer),
         send: (to, payload) => {
           if (payload.kind === "segmentRead") watch?.fetches(node, payload);
           return transport.send(to, payload);
@@ -83,6 +84,7 @@ export class NodeCold {
       monotonicMs: node.clock.runningMs,
       events: {
         coldSegment: (event, segment) => watch?.reported(node, event, segment),
+        coldDirectoryFailed: failed,
         failed,
         blockingReadFailed: ({ id }, isLost) => {
           if (!isLost) node.crashLoop.commandExcused();

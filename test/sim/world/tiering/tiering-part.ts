@@ -12,8 +12,8 @@ const CHECK_INTERVAL_MS = 250;
 const FAULT_PAUSE_MS_MAX = 2000;
 /** The quota counts as reached when a value of this length would not fit. */
 const VALUE_BYTES_MAX = 24 * 1024;
-/** OOM is in order when the values that cannot move take this share of `maxmemory`. */
-const IMMOVABLE_PART = 0.7;
+/** One batch may need half of the resident share of `maxmemory`. OOM is in order if the data that cannot move takes the rest. */
+const IMMOVABLE_PART = 0.35;
 /** This many reads of clients may block, plus this share. See `ColdWatch.blockingClientReads`. */
 const BLOCKING_READS_MIN = 5;
 const BLOCKING_PART_MAX = 0.05;
@@ -41,6 +41,11 @@ export class TieringPart {
     );
     this.#files = new SettledFiles(watch);
     this.#victim = shape.hasVictim ? options.prng.pick(options.nodes) : null;
+  }
+
+  /** The majority that remains beside a broken minority could have no intact copy of a segment. */
+  get needsAllNodes(): boolean {
+    return this.#victim !== null;
   }
 
   start(): void {
@@ -78,6 +83,8 @@ export class TieringPart {
     const hasCache = this.#shape.debugSpillBytes === 0;
     if (hasCache && blockingClientReads > BLOCKING_READS_MIN + clientReads * BLOCKING_PART_MAX)
       this.#options.problem(`no blocking read: ${blockingClientReads} of ${clientReads} block`);
+    if (!this.#hadImmovableData && this.#shape.maxDiskBytes === ROOMY_DISK_BYTES)
+      this.#options.count("run in which OOM is a defect");
     for (const node of this.#options.nodes) {
       const { cold } = node.replica!.keyspace;
       cold.checkInvariants();

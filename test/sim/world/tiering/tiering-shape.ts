@@ -27,7 +27,7 @@ export function drawTiering(
   prng: Prng,
 ): TieringShape | undefined {
   if (seed <= TIERING_SEEDS_FROM) return undefined;
-  const maxMemoryBytes = prng.pick([128, 192]) * KIB;
+  const maxMemoryBytes = prng.pick([192, 256]) * KIB;
   const hasVictim = prng.chance(0.6);
   const limits = {
     ...drawn.limits,
