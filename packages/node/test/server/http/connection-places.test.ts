@@ -197,8 +197,8 @@ it.each([
 });
 
 it.each([
-  [null, 512],
-  [65_536, 512],
+  [null, 4096],
+  [65_536, 4096],
   [12_466, 100],
   [10_138, 16],
 ])("files of cold values take the descriptors that connections leave of %s", (files, limit) => {
