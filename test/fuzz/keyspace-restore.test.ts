@@ -4,8 +4,9 @@
  * arrives, never for what is announced.
  */
 import { beforeAll, describe, expect, test } from "vitest";
-import { Keyspace, KeyspaceError } from "@ferrite/storage";
+import { Keyspace, KeyspaceError, type ColdRecord } from "@ferrite/storage";
 import { snapshotOf } from "../../packages/storage/test/keyspace/snapshot-taking.ts";
+import { setText } from "../../packages/storage/test/keyspace/twin.ts";
 import type { Prng } from "../compat/prng.ts";
 import { announceSeed, roundName, roundRandom, rounds } from "./fuzz-seed.ts";
 import { addCollections, NOW_MS, readCollections } from "./keyspace-collections.ts";
@@ -39,6 +40,29 @@ function exampleSnapshot(random: Prng): Buffer {
   }
   if (random.oneIn(2)) addCollections(keyspace, random);
   return snapshotOf(keyspace);
+}
+
+/** Its stubs and their headers make up most of its bytes. */
+function coldSnapshot(random: Prng): { bytes: Buffer; record: ColdRecord } {
+  const keyspace = new Keyspace({ hashSeed: 7 });
+  for (let at = 0; at < 12; at++) {
+    const times = { expireAtMs: random.oneIn(3) ? NOW_MS + 1 : 0 };
+    keyspace.cold.spill(
+      setText(keyspace, `${at}`, "v".repeat(1 + random.below(3000)), times),
+      4096,
+    );
+  }
+  return { bytes: snapshotOf(keyspace), record: keyspace.cold.segments.record()! };
+}
+
+function mutatedTable(record: ColdRecord, random: Prng): ColdRecord {
+  const changed = (number: number): number =>
+    random.oneIn(12) ? random.pick([0, -1, 0.5, NaN, 2 ** 32, number - 1, number + 1]) : number;
+  const sealed = record.sealed
+    .filter(() => !random.oneIn(20))
+    .map(([id, sizeBytes, checksum]) => [changed(id), changed(sizeBytes), checksum] as const);
+  const open = record.open.subarray(0, changed(record.open.length));
+  return { ...record, sealed, open, openId: changed(record.openId) };
 }
 
 interface Verdict {
@@ -93,6 +117,30 @@ describe("A snapshot of the keyspace with changed bytes", () => {
     expect(refused).toBeLessThan(ROUNDS);
   });
 
+  test("is refused or consistent if its stubs or its table of segments were changed", () => {
+    let refused = 0;
+    for (let round = 1; round <= ROUNDS; round++) {
+      const random = roundRandom(round);
+      const { bytes, record } = coldSnapshot(random);
+      const changesTable = random.oneIn(2);
+      const keyspace = new Keyspace({ hashSeed: 7 });
+      const subject = withoutValues(keyspace);
+      try {
+        keyspace.cold.segments.restore(changesTable ? mutatedTable(record, random) : record);
+      } catch (error) {
+        if (!(error instanceof RangeError)) throw error;
+        refused++;
+        continue;
+      }
+      const pieces = piecesOf(changesTable ? bytes : mutateStream(bytes, random), random);
+      const verdict = restoreInto(subject, pieces);
+      expect(verdict.problem, roundName(round)).toBeNull();
+      if (verdict.refused) refused++;
+    }
+    expect(refused).toBeGreaterThan(ROUNDS / 4);
+    expect(refused).toBeLessThan(ROUNDS);
+  });
+
   test("takes no memory for what it only announces", () => {
     const before = process.memoryUsage().arrayBuffers;
     for (let round = 0; round < 20; round++) {
@@ -108,19 +156,10 @@ describe("A snapshot of the keyspace with changed bytes", () => {
   test("canary: a restore that keeps what it read of a refused snapshot is found", () => {
     const whole = exampleSnapshot(roundRandom(1));
     const forgetful = new Keyspace({ hashSeed: 7 });
-    const subject: Subject = {
-      restore: () => {
-        const session = forgetful.restore();
-        return { write: (bytes) => session.write(bytes), end: () => refuse() };
-      },
-      get size() {
-        return forgetful.size;
-      },
-      get usedBytes() {
-        return forgetful.usedBytes;
-      },
-      checkInvariants: () => forgetful.checkInvariants(),
-      forEach: (nowMs, visit) => forgetful.forEach(nowMs, visit),
+    const subject = withoutValues(forgetful);
+    subject.restore = () => {
+      const session = forgetful.restore();
+      return { write: (bytes) => session.write(bytes), end: () => refuse() };
     };
     expect(restoreInto(subject, [whole]).problem).toMatch(/keys are left/);
   });
@@ -140,6 +179,21 @@ describe("A snapshot of the keyspace with changed bytes", () => {
     expect(restoreInto(crashing, [whole]).problem).toMatch(/SyntaxError/);
   });
 });
+
+/** `contradictionIn` does not read the values of such a subject. */
+function withoutValues(keyspace: Keyspace): Subject {
+  return {
+    restore: () => keyspace.restore(),
+    get size() {
+      return keyspace.size;
+    },
+    get usedBytes() {
+      return keyspace.usedBytes;
+    },
+    checkInvariants: () => keyspace.checkInvariants(),
+    forEach: (nowMs, visit) => keyspace.forEach(nowMs, visit),
+  };
+}
 
 function refuse(): never {
   throw new KeyspaceError("RESTORE_MALFORMED", "refused");

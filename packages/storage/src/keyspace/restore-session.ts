@@ -67,6 +67,9 @@ export class RestoreSession {
   end(): void {
     this.#guarded(() => {
       this.#reader.end();
+      if (!this.#targets.segments.isPlausible) {
+        throw new KeyspaceError("RESTORE_MALFORMED", "the cold values do not match the segments");
+      }
       this.#targets.check();
     });
     this.#open = false;

@@ -1,5 +1,12 @@
 /** Taking and reading snapshots in tests. */
-import type { KeyspaceSnapshot, SnapshotBytes } from "../../src/keyspace/api.ts";
+import { crc32 } from "node:zlib";
+import type {
+  ColdPlace,
+  ColdSegment,
+  ColdValues,
+  KeyspaceSnapshot,
+  SnapshotBytes,
+} from "../../src/keyspace/api.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 
 /** Collects the bytes of all steps of a snapshot. */
@@ -19,6 +26,21 @@ export class CollectedBytes implements SnapshotBytes {
 
   bytes(): Buffer {
     return Buffer.concat(this.#pieces);
+  }
+}
+
+/** Keeps sealed segments, also for keyspaces that are restored from a snapshot. It fails if a value was modified. */
+export class CheckedValues implements ColdValues {
+  readonly #bytes = new Map<number, Buffer>();
+
+  sealed({ id }: ColdSegment, bytes: Buffer): void {
+    this.#bytes.set(id, bytes);
+  }
+
+  read({ segment, offsetBytes, lengthBytes, checksum }: ColdPlace): Buffer {
+    const value = this.#bytes.get(segment.id)!.subarray(offsetBytes, offsetBytes + lengthBytes);
+    if (crc32(value) !== checksum) throw new Error("a cold value does not match its checksum");
+    return value;
   }
 }
 

@@ -109,6 +109,14 @@ export class ColdSegments implements StubOwner {
     return lengthBytes > 0 && offsetBytes + lengthBytes <= (sizeBytes ?? 0);
   }
 
+  /** Whether the restored stubs use every sealed segment, and no more bytes than any segment has. */
+  get isPlausible(): boolean {
+    for (const { segment, liveBytes } of this.#sealed.values()) {
+      if (liveBytes === 0 || liveBytes > segment.sizeBytes) return false;
+    }
+    return this.#openLiveBytes <= this.#openBytes;
+  }
+
   retain(stub: Stub): void {
     this.count++;
     this.liveBytes += stub.lengthBytes;
