@@ -146,3 +146,8 @@ export const flushCost: Cost = (estimate) => {
 
 /** A read of a cold value that may block, which is about one random read from an SSD. */
 export const COLD_READ_NS = 100_000;
+
+/** `COLD_READ_NS` for a value of any length. This assumes 500 MB/s. */
+export function coldReadNs(lengthBytes: number): number {
+  return COLD_READ_NS + 2 * lengthBytes;
+}

@@ -4,16 +4,20 @@
  */
 import { EntryKind, type Entry } from "@ferrite/raft";
 import type { ColdPlace, EntryRef, KeyspaceApi } from "@ferrite/storage";
-import { usableDatabase, withDatabase } from "../commands/arguments/database.ts";
+import { nameIn, usableDatabase, withDatabase } from "../commands/arguments/database.ts";
 import type { KeyFlag, RunnableCommand } from "../commands/command.ts";
 import { foreseeSortKeys } from "../commands/generic/sort-elements.ts";
 import { extractKeys, onlyKeyIndex } from "../commands/registry/key-extraction.ts";
+import { LIST_QUEUE } from "../commands/wait-queues.ts";
 import { DATABASES_LEVEL } from "../feature-level.ts";
 import { Argv } from "../resp/argv.ts";
 import { BatchKind, BatchReader } from "./batch.ts";
 import { commandStart, databaseOfRecord, readCommandRecord } from "./command-record.ts";
+import { InternalWrite, isInternalWrite } from "./internal-writes.ts";
 import { readSpillParameters } from "./spills.ts";
 import { TransactionReader } from "./transaction-record.ts";
+import type { Waiter } from "./waiter.ts";
+import type { WaitingClients } from "./waiting-clients.ts";
 import type { WriteLookup } from "./write-client.ts";
 
 /** The limit on the values that are loaded for one request or entry. The first value may exceed it. */
@@ -26,6 +30,11 @@ const WITHOUT_VALUES: ReadonlySet<string> = new Set(
     "expireat pexpireat object|freq object|idletime memory|usage ferricstore.key_info keyinfo"
   ).split(" "),
 );
+
+/** Every node estimates the reads of a transaction, and the estimates of these groups count members. */
+const COUNTED_GROUPS: ReadonlySet<string> = new Set(["sorted-set", "geo"]);
+/** The limit on the blocked clients of one key whose other keys are loaded for a write to it. */
+export const FORESEEN_WAITERS_MAX = 16;
 
 const COMPARISONS = ["IFEQ", "IFNE", "IFDEQ", "IFDNE"];
 
@@ -62,6 +71,12 @@ const batch = new BatchReader();
 const transaction = new TransactionReader();
 const recordArgv = new Argv();
 
+interface NeedingState {
+  readonly keyspace: KeyspaceApi;
+  readonly timeMs: number;
+  readonly waiting?: { readonly clients: WaitingClients };
+}
+
 export class NeededValues {
   readonly places: ColdPlace[] = [];
   /** Other values may be read as well: those that a script has not declared, or those beyond the limit. */
@@ -72,15 +87,17 @@ export class NeededValues {
   readonly #commands: WriteLookup;
   readonly #timeMs: number;
   readonly #lacks: (place: ColdPlace) => boolean;
+  readonly #waiters: WaitingClients | undefined;
   #bytes = 0;
 
   /** `timeMs` is that of the last applied entry. Keys that have expired by then are never read again. */
   constructor(
-    { keyspace, timeMs }: { readonly keyspace: KeyspaceApi; readonly timeMs: number },
+    { keyspace, timeMs, waiting }: NeedingState,
     commands: WriteLookup,
     lacks: (place: ColdPlace) => boolean,
   ) {
     this.#lacks = lacks;
+    this.#waiters = waiting?.clients;
     this.#keyspace = keyspace;
     this.#commands = commands;
     this.#timeMs = timeMs;
@@ -94,7 +111,9 @@ export class NeededValues {
   addCommand(command: RunnableCommand, argv: Argv, database: number): void {
     const keyspace = this.#keyspace;
     const hasPatterns = (command.unnamedKeysOf?.(argv) ?? null) !== null;
-    if (command.group === "scripting" || hasPatterns) this.isIncomplete = true;
+    // After SWAPDB, the later commands of an entry find other values than they would now.
+    if (command.group === "scripting" || command.name === "swapdb" || hasPatterns)
+      this.isIncomplete = true;
     withDatabase(keyspace, database, () => {
       forEachColdKey(keyspace, command, argv, (ref) => this.add(ref));
       if (hasPatterns && command.name.startsWith("sort")) this.#addSortKeys(argv);
@@ -106,8 +125,7 @@ export class NeededValues {
     if (!transaction.open(buffer, start, end)) {
       if (!readCommandRecord(buffer, commandStart(buffer, start, end), end, recordArgv)) return;
       const command = this.#commands.lookupWrite(recordArgv);
-      if (command !== null)
-        this.addCommand(command, recordArgv, databaseOfRecord(buffer, start, end));
+      if (command !== null) this.#addWrite(command, databaseOfRecord(buffer, start, end));
       return;
     }
     let { database } = transaction;
@@ -116,7 +134,8 @@ export class NeededValues {
       if (command?.name === "select") {
         const selected = usableDatabase(recordArgv, 1, DATABASES_LEVEL);
         if (typeof selected === "number") database = selected;
-      } else if (command !== null && (withReads || command.kind === "write")) {
+      } else if (command?.kind === "write") this.#addWrite(command, database);
+      else if (command !== null && (withReads || COUNTED_GROUPS.has(command.group))) {
         this.addCommand(command, recordArgv, database);
       }
     }
@@ -125,7 +144,11 @@ export class NeededValues {
   addEntry({ kind, data }: Entry): void {
     if (kind !== EntryKind.Normal || !batch.open(data)) return;
     if (batch.kind === BatchKind.Commands) {
-      while (batch.next()) this.addRecord(batch.buffer, batch.recordStart, batch.recordEnd, false);
+      while (batch.next()) {
+        const { buffer, recordStart, recordEnd } = batch;
+        if (isInternalWrite(buffer, recordStart, recordEnd)) this.#addClaim();
+        else this.addRecord(buffer, recordStart, recordEnd, false);
+      }
     } else if (batch.kind === BatchKind.Spill && readSpillParameters(batch)?.compacts === true) {
       const keyspace = this.#keyspace;
       withDatabase(keyspace, batch.database, () => {
@@ -135,6 +158,36 @@ export class NeededValues {
         }
       });
     }
+  }
+
+  /** Adds the write in `recordArgv`, and the blocked clients that it may serve, because BLMOVE reads its destination. */
+  #addWrite(command: RunnableCommand, database: number): void {
+    this.addCommand(command, recordArgv, database);
+    if (!this.#waiters?.count) return;
+    for (const { index } of extractKeys(command, recordArgv) ?? []) {
+      const queues = this.#waiters.queuesOf(nameIn(database, recordArgv.latin1(index)));
+      let place = queues?.get(LIST_QUEUE)?.first ?? null;
+      for (let left = FORESEEN_WAITERS_MAX; left > 0 && place !== null; left--) {
+        this.#addWaiter(place.waiter);
+        place = place.next;
+      }
+    }
+  }
+
+  /** Adds the blocked client that the batch's current internal write claims data for, if it is such a write. */
+  #addClaim(): void {
+    const { buffer, recordStart, recordEnd } = batch;
+    if (!readCommandRecord(buffer, recordStart + 1, recordEnd, recordArgv)) return;
+    if (recordArgv.count < 2 || recordArgv.latin1(0) !== InternalWrite.ClaimForWaiter) return;
+    const waiter = this.#waiters?.get(Number(recordArgv.latin1(1)));
+    if (waiter !== undefined) this.#addWaiter(waiter);
+  }
+
+  #addWaiter(waiter: Waiter): void {
+    // A client that waits for several keys has no destination, and checking them all could take long.
+    if (waiter.place.count > 1) return;
+    const argv = this.#waiters!.requests.argvOf(waiter);
+    this.addCommand(this.#commands.lookupWrite(argv)!, argv, waiter.database);
   }
 
   #addSortKeys(argv: Argv): void {

@@ -5,7 +5,7 @@ import type { KeyContext, WriteContext } from "../command.ts";
 import { WRONG_TYPE } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
 import type { Argv } from "../../resp/argv.ts";
-import { COLD_READ_NS } from "../costs.ts";
+import { coldReadNs } from "../costs.ts";
 import { VALUE_TYPES } from "../value-types.ts";
 import { findKeyToRead } from "../lookup.ts";
 import { SortCopies, TOO_MUCH_TO_COPY } from "./sort-copies.ts";
@@ -65,7 +65,9 @@ function chargeColdKeys(
   indexes: Uint32Array | null,
 ): void {
   if (keyspace.cold.segments.count === 0) return;
-  forEachColdNamed(keyspace, patterns, elements, indexes, () => budget?.require(COLD_READ_NS, 0));
+  forEachColdNamed(keyspace, patterns, elements, indexes, (ref) =>
+    budget?.require(coldReadNs(keyspace.valueLength(ref)), 0),
+  );
 }
 
 function forEachColdNamed(

@@ -1,0 +1,160 @@
+/** A state machine whose values can be moved to segments. It notes the reads that `NeededValues` has not foreseen. */
+import { EntryKind, type Entry } from "@ferrite/raft";
+import type { ColdPlace, ColdValues } from "@ferrite/storage";
+import { CheckedValues, snapshotOf } from "../../../../storage/test/keyspace/snapshot-taking.ts";
+import { findText } from "../../../../storage/test/keyspace/twin.ts";
+import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
+import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import type { CommandTable } from "../../../src/engine/commands/registry/table.ts";
+import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
+import { RespReply } from "../../../src/engine/resp/encoder.ts";
+import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
+import type { ApplyListener } from "../../../src/engine/state-machine/apply-listener.ts";
+import {
+  BatchBuilder,
+  BatchKind,
+  NODE_ACTOR_ID,
+  stamp,
+  uuidBytes,
+} from "../../../src/engine/state-machine/batch.ts";
+import { isInternalWrite } from "../../../src/engine/state-machine/internal-writes.ts";
+import { NeededValues } from "../../../src/engine/state-machine/needed-values.ts";
+import { encodeHeader, SnapshotReader } from "../../../src/engine/state-machine/snapshot-format.ts";
+import {
+  SEGMENT_BYTES_MIN,
+  spillRecord,
+  type SpillParameters,
+} from "../../../src/engine/state-machine/spills.ts";
+import { StateMachine } from "../../../src/engine/state-machine/state-machine.ts";
+import {
+  TRANSACTION_HEADER_BYTES,
+  writeTransactionHeader,
+} from "../../../src/engine/state-machine/transaction-record.ts";
+import { sha1 } from "../../../src/platform/os/sha1.ts";
+
+export const TABLE: CommandTable = createCommandTable();
+const ACCESS = accessPorts(TABLE);
+const CONFIGURATION = { voters: ["a"], votersOutgoing: [], learners: [], learnersNext: [] };
+
+export function newMachine(coldValues: ColdValues): StateMachine {
+  const options = { commands: TABLE, sha1, hashSeed: 1, members: [], access: ACCESS, coldValues };
+  const machine = new StateMachine({ ...options, configuration: CONFIGURATION });
+  machine.members.raise(FEATURE_LEVEL_MAX, "1.2.3");
+  machine.settings.change(["maxdisk", "1000000000"]);
+  return machine;
+}
+
+export function request(line: string): Buffer {
+  return encodeRequest(line.split(" "));
+}
+
+export function transaction(...lines: readonly string[]): Buffer {
+  const bytes = Buffer.concat([Buffer.alloc(TRANSACTION_HEADER_BYTES), ...lines.map(request)]);
+  const counts = { commands: lines.length, commandBytes: bytes.length - TRANSACTION_HEADER_BYTES };
+  const fields = { database: 0, aclRevision: 0, changes: 0, watchedKeys: 0 };
+  writeTransactionHeader(bytes, { ...counts, ...fields });
+  return bytes;
+}
+
+export class ColdMachine {
+  machine: StateMachine;
+  timeMs = 1000;
+  /** The node that proposes the next entries. */
+  origin = 1;
+  /** The reads of the last entry that would have blocked, unless it has announced that it may read more. */
+  unforeseenReads = 0;
+  readonly #values = new CheckedValues();
+  readonly #port: ColdValues = {
+    sealed: (segment, bytes) => this.#values.sealed(segment, bytes),
+    read: (place) => this.#read(place),
+  };
+  #needed: NeededValues | null = null;
+  /** Segments from this one on are sealed by the running entry, so a node has them in memory. */
+  #openId = 1;
+
+  constructor() {
+    this.machine = newMachine(this.#port);
+  }
+
+  /** Applies one entry and returns its replies. Without `hasClient`, it runs as on the other nodes. */
+  apply(records: readonly (string | Buffer)[], hasClient = true): string {
+    const bytes = records.map((record) => (typeof record === "string" ? request(record) : record));
+    return this.#apply(this.entry(BatchKind.Commands, bytes), hasClient);
+  }
+
+  spill(keys: readonly string[], more: Partial<SpillParameters> = {}, database = 0): void {
+    const usual = { segmentBytes: SEGMENT_BYTES_MIN, compacts: false, isExhausted: false };
+    const records = [spillRecord({ ...usual, ...more }), ...keys.map((key) => Buffer.from(key))];
+    this.#apply(this.entry(BatchKind.Spill, records, database), false);
+  }
+
+  /** Moves the values to sealed segments. */
+  moveToDisk(...keys: readonly string[]): void {
+    this.spill(keys);
+    const { keyspace } = this.machine;
+    keyspace.cold.segments.seal();
+    for (const key of keys) {
+      if (keyspace.cold.placeOf(findText(keyspace, key, 0)) === null)
+        throw new Error(`${key} has not moved`);
+    }
+  }
+
+  /** Continues from a snapshot. */
+  restart(): void {
+    const old = this.machine;
+    const machine = newMachine(this.#port);
+    const at = { index: old.appliedIndex, term: 1, configuration: CONFIGURATION };
+    const reader = new SnapshotReader(machine.keyspace, (read) => machine.restoreHeader(read, at));
+    reader.write(Buffer.concat([encodeHeader(old.header()), snapshotOf(old.keyspace)]));
+    reader.end();
+    this.machine = machine;
+  }
+
+  needed(entry: Entry): NeededValues {
+    const needed = new NeededValues(this.machine, TABLE, () => false);
+    needed.addEntry(entry);
+    return needed;
+  }
+
+  entry(kind: BatchKind, records: readonly Buffer[], database = 0): Entry {
+    const { appliedIndex, sessions } = this.machine;
+    const nodeBytes = uuidBytes(`00112233-4455-4677-8899-aabbccddee0${this.origin}`);
+    const sequence = sessions.sequenceOf(nodeBytes.toString("latin1"), 1) + 1;
+    const builder = new BatchBuilder(kind);
+    for (const bytes of records) {
+      builder.add(bytes, 0, bytes.length, isInternalWrite(bytes, 0, 1) ? NODE_ACTOR_ID : 0);
+    }
+    const data = builder.seal({ nodeBytes, incarnation: 1, sequence, aclRevision: 0 }, database);
+    stamp(data, { timeMs: this.timeMs, seed: sequence });
+    return { index: appliedIndex + 1, term: 1, kind: EntryKind.Normal, data };
+  }
+
+  #apply(entry: Entry, hasClient: boolean): string {
+    const reply = new RespReply();
+    const client = { replyForWrite: () => reply, writeApplied: () => {}, writeFailed: () => {} };
+    const listener: ApplyListener = {
+      batch: ({ count }) => (hasClient ? Array.from({ length: count }, () => client) : null),
+      commandThrew: (name, error) => {
+        throw new Error(`${name} threw`, { cause: error });
+      },
+      expired: () => undefined,
+      usersChanged: () => undefined,
+      membersChanged: () => undefined,
+    };
+    this.#needed = this.needed(entry);
+    this.#openId = this.machine.keyspace.cold.segments.openId;
+    this.unforeseenReads = 0;
+    this.machine.apply(entry, listener);
+    this.#needed = null;
+    return reply.takePending().toString("latin1");
+  }
+
+  #read(place: ColdPlace): Buffer {
+    const needed = this.#needed;
+    const isSame = ({ segmentId, offsetBytes }: ColdPlace): boolean =>
+      segmentId === place.segmentId && offsetBytes === place.offsetBytes;
+    const mayBlock = needed?.isIncomplete === false && place.segmentId < this.#openId;
+    if (mayBlock && !needed.places.some(isSame)) this.unforeseenReads++;
+    return this.#values.read(place);
+  }
+}

@@ -1,0 +1,152 @@
+import { describe, expect, it } from "vitest";
+import { COLD_READ_NS } from "../../../src/engine/commands/costs.ts";
+import { FORESEEN_KEYS_MAX } from "../../../src/engine/commands/generic/sort-elements.ts";
+import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
+import { BatchKind } from "../../../src/engine/state-machine/batch.ts";
+import {
+  FORESEEN_WAITERS_MAX,
+  NEEDED_BYTES_MAX,
+} from "../../../src/engine/state-machine/needed-values.ts";
+import { SEGMENT_BYTES_MAX, SEGMENT_BYTES_MIN } from "../../../src/engine/state-machine/spills.ts";
+import { encodeClaim } from "../../../src/engine/state-machine/waiting-writes.ts";
+import { ColdMachine, request, transaction } from "./cold-machine.ts";
+
+const LONG = "v".repeat(300);
+const MANY = Array.from({ length: 100 }, (_, at) => `${at} member${at}`).join(" ");
+
+/** A node whose strings are on disk. */
+function withStrings(lengths: Readonly<Record<string, number>>): ColdMachine {
+  const node = new ColdMachine();
+  node.apply(Object.entries(lengths).map(([key, bytes]) => `SETRANGE ${key} ${bytes - 1} v`));
+  node.moveToDisk(...Object.keys(lengths));
+  return node;
+}
+
+function foreseen(node: ColdMachine, line: string): [count: number, isIncomplete: boolean] {
+  const { places, isIncomplete } = node.needed(node.entry(BatchKind.Commands, [request(line)]));
+  return [places.length, isIncomplete];
+}
+
+/** The number of cold reads that the request was charged for, if they outweigh all else. */
+function chargedReads(node: ColdMachine, record: string | Buffer): number {
+  expect(node.apply([record])).not.toMatch(/^-/);
+  return Math.floor(node.machine.budget.workNs / COLD_READ_NS);
+}
+
+function script(text: string, ...keys: string[]): Buffer {
+  return encodeRequest(["EVAL", text, String(keys.length), ...keys]);
+}
+
+describe("a Spill entry", () => {
+  it("moves no value beyond maxdisk, and a new quota ends the exhaustion", () => {
+    const node = new ColdMachine();
+    const { settings, keyspace } = node.machine;
+    settings.change(["maxdisk", "600"]);
+    node.apply(["a", "b", "c"].map((key) => `SET ${key} ${LONG}`));
+    node.spill(["a", "missing", "a", "b", "c"], { isExhausted: true });
+    node.spill([], { compacts: true });
+    expect(keyspace.cold.segments).toMatchObject({ count: 2, isExhausted: true });
+    settings.change(["maxdisk", "900"]);
+    expect(keyspace.cold.segments.isExhausted).toBe(false);
+  });
+
+  it("stops the node if its segment size is out of range", () => {
+    new ColdMachine().spill([], { segmentBytes: SEGMENT_BYTES_MAX });
+    for (const segmentBytes of [SEGMENT_BYTES_MIN - 1, SEGMENT_BYTES_MAX + 1]) {
+      expect(() => new ColdMachine().spill([], { segmentBytes })).toThrow(/cannot be read/);
+    }
+  });
+});
+
+describe("the values that are loaded for an entry", () => {
+  it("omit those that it replaces, deletes or only describes", () => {
+    const node = withStrings({ a: 300, b: 300 });
+    for (const line of ["SET a x", "MSET a x b y", "DEL a b", "EXPIRE a 5", "SETNX a x"]) {
+      expect(foreseen(node, line), line).toEqual([0, false]);
+    }
+    expect(foreseen(node, "RENAME a b")).toEqual([1, false]);
+  });
+
+  it("end at NEEDED_BYTES_MAX, which only the first may exceed", () => {
+    const node = withStrings({ large: NEEDED_BYTES_MAX + 1, small: 300 });
+    expect(foreseen(node, "BITOP OR to large small")).toEqual([1, true]);
+    expect(foreseen(node, "BITOP OR to small large")).toEqual([1, true]);
+    expect(foreseen(node, "BITOP OR to small small")).toEqual([2, false]);
+  });
+
+  it("include the keys that SORT names, up to FORESEEN_KEYS_MAX", () => {
+    const node = withStrings({ "w:1": 300 });
+    node.apply([`RPUSH ids 1${" 2".repeat(FORESEEN_KEYS_MAX - 1)}`]);
+    expect(foreseen(node, "SORT ids BY w:* STORE to")).toEqual([1, true]);
+    expect(foreseen(node, "SORT ids GET w:* LIMIT 0 1 STORE to")).toEqual([0, true]);
+    node.apply(["RPUSH ids 2"]);
+    expect(foreseen(node, "SORT ids BY w:* STORE to")).toEqual([0, true]);
+  });
+
+  it.each(["ZRANGEBYSCORE sorted 0 5", "GEOSEARCH sorted FROMLONLAT 0 0 BYRADIUS 1 km"])(
+    "include what every node reads to estimate %s in a transaction",
+    (line) => {
+      const node = new ColdMachine();
+      node.apply([`ZADD sorted ${MANY}`]);
+      node.moveToDisk("sorted");
+      node.apply([transaction("SET x 1", line)], false);
+      expect(node.unforeseenReads).toBe(0);
+    },
+  );
+
+  it.each(["this node", "another node"])(
+    "include the destination of a BLMOVE that waits on %s",
+    (where) => {
+      const node = new ColdMachine();
+      node.apply([`RPUSH to ${LONG}`, "BLMOVE from to LEFT LEFT 0"]);
+      node.moveToDisk("to");
+      node.timeMs += 1000;
+      if (where === "another node") {
+        node.origin = 2;
+        node.apply(["RPUSH from job"]);
+        node.origin = 1;
+        node.apply([encodeClaim([...node.machine.waiting.clients.all()][0], 0)]);
+      } else node.apply(["RPUSH from job"]);
+      expect(node.unforeseenReads).toBe(0);
+      expect(node.apply(["LPOP to"])).toBe("$3\r\njob\r\n");
+    },
+  );
+
+  it("cover the first FORESEEN_WAITERS_MAX blocked clients of a key", () => {
+    const node = new ColdMachine();
+    const keys = Array.from({ length: FORESEEN_WAITERS_MAX + 1 }, (_, at) => `to${at}`);
+    node.apply(keys.flatMap((key) => [`RPUSH ${key} ${LONG}`, `BLMOVE from ${key} LEFT LEFT 0`]));
+    node.moveToDisk(...keys);
+    expect(foreseen(node, "RPUSH from job")).toEqual([FORESEEN_WAITERS_MAX, false]);
+  });
+});
+
+describe("the budget", () => {
+  const reads = (...keys: string[]): string =>
+    `for i = 1, 10 do ${keys.map((key) => `redis.call('GETBIT', '${key}', 0)`).join(" ")} end`;
+
+  it("charges a script once for a small undeclared value, and never for a declared one", () => {
+    const node = withStrings({ a: 300, b: 300 });
+    const base = chargedReads(node, script(reads("a", "b"), "a", "b"));
+    expect(base).toBeLessThan(2);
+    expect(chargedReads(node, script(reads("a", "b"))) - base).toBeOneOf([1, 2]);
+  });
+
+  it("charges again for a value that is too large to stay in the cache", () => {
+    const node = withStrings({ large: 1_000_000, declared: 300 });
+    // Each read of a megabyte costs 21 times the base price.
+    expect(chargedReads(node, script(reads("large", "declared"), "declared"))).toBeGreaterThan(200);
+  });
+
+  it("charges for declared values beyond NEEDED_BYTES_MAX, which are not loaded", () => {
+    const node = withStrings({ first: NEEDED_BYTES_MAX, second: 1_000_000 });
+    const text = reads("first", "second");
+    expect(chargedReads(node, script(text, "first", "second"))).toBeGreaterThan(200);
+  });
+
+  it("charges SORT for each cold key that a pattern names", () => {
+    const node = withStrings({ "w:1": 300 });
+    node.apply([`RPUSH ids${" 1".repeat(10)} 2`]);
+    expect(chargedReads(node, "SORT ids BY nosort GET w:* STORE to")).toBe(10);
+  });
+});
