@@ -41,7 +41,8 @@ const COMPARISONS = ["IFEQ", "IFNE", "IFDEQ", "IFDNE"];
 function readsValue({ name }: RunnableCommand, argv: Argv, flags: readonly KeyFlag[]): boolean {
   // RESTORE keeps the old value until it has validated the new one. The others may compare it.
   if (name === "restore" || name === "delifeq" || name === "delex") return argv.count > 2;
-  for (let index = 3; name === "set" && index < argv.count; index++) {
+  const optionsEnd = name === "set" ? argv.count : 0;
+  for (let index = 3; index < optionsEnd; index++) {
     if (COMPARISONS.some((word) => argv.isWord(index, word))) return true;
   }
   return flags.includes("access") || !(flags.includes("OW") || flags.includes("RM"));

@@ -36,7 +36,7 @@ export const TABLE: CommandTable = createCommandTable();
 const ACCESS = accessPorts(TABLE);
 const CONFIGURATION = { voters: ["a"], votersOutgoing: [], learners: [], learnersNext: [] };
 
-export function newMachine(coldValues: ColdValues): StateMachine {
+function newMachine(coldValues: ColdValues): StateMachine {
   const options = { commands: TABLE, sha1, hashSeed: 1, members: [], access: ACCESS, coldValues };
   const machine = new StateMachine({ ...options, configuration: CONFIGURATION });
   machine.members.raise(FEATURE_LEVEL_MAX, "1.2.3");
@@ -63,7 +63,7 @@ export class ColdMachine {
   origin = 1;
   /** The reads of the last entry that would have blocked, unless it has announced that it may read more. */
   unforeseenReads = 0;
-  readonly #values = new CheckedValues();
+  readonly #values: ColdValues;
   readonly #port: ColdValues = {
     sealed: (segment, bytes) => this.#values.sealed(segment, bytes),
     read: (place) => this.#read(place),
@@ -72,7 +72,8 @@ export class ColdMachine {
   /** Segments from this one on are sealed by the running entry, so a node has them in memory. */
   #openId = 1;
 
-  constructor() {
+  constructor(values: ColdValues = new CheckedValues()) {
+    this.#values = values;
     this.machine = newMachine(this.#port);
   }
 

@@ -1,0 +1,173 @@
+import { describe, expect, it } from "vitest";
+import { UNWRITTEN_SEGMENTS_MAX } from "../../../../src/cluster/replica/eviction/memory-shares.ts";
+import {
+  PEER_HOLD_MS,
+  SCRUB_INTERVAL_MS_MIN,
+  SERVED_READS_MAX,
+} from "../../../../src/cluster/replica/tiering/cold-tier.ts";
+import { FETCH_CHUNK_BYTES } from "../../../../src/cluster/replica/tiering/segment-fetcher.ts";
+import {
+  LEADER_WAIT_MS_MAX,
+  PINNED_MS_MAX,
+} from "../../../../src/cluster/replica/tiering/tiering.ts";
+import { BatchKind } from "../../../../src/engine/state-machine/batch.ts";
+import { spillRecord } from "../../../../src/engine/state-machine/spills.ts";
+import { ColdMachine, request } from "../../../engine/state-machine/cold-machine.ts";
+import { removeText, setText } from "../../../../../storage/test/keyspace/twin.ts";
+import { TestTier } from "./test-tier.ts";
+
+const MIB = 1024 * 1024;
+const SWEEP_MS = 250;
+
+/** The value of each key is in its own file, and the first has the segment ID 1. */
+function withFiles(lengths: Readonly<Record<string, number>>) {
+  const test: TestTier = new TestTier(() => node.machine);
+  const node: ColdMachine = new ColdMachine(test.tier);
+  const { keyspace } = node.machine;
+  for (const [key, bytes] of Object.entries(lengths)) setText(keyspace, key, "v".repeat(bytes));
+  test.moveToDisk(...Object.keys(lengths));
+  const sweep = (count: number): void => {
+    for (let left = count; left > 0; left--) test.pass(SWEEP_MS);
+  };
+  const seal = (key: string, bytes: number): void =>
+    void keyspace.cold.spill(setText(keyspace, key, "v".repeat(bytes)), 1);
+  const { tier, tiering, store, sent, proposals } = test;
+  return { test, node, keyspace, sweep, seal, tier, tiering, store, sent, proposals };
+}
+
+describe("the files of segments", () => {
+  it("are deleted by the second sweep that finds them unneeded, unless a snapshot or a hold names them", () => {
+    const { tier, store, keyspace, sweep } = withFiles({ a: 300, saved: 300, held: 300, b: 300 });
+    const [, saved, held] = tier.segments();
+    tier.files.snapshotSaved([saved]);
+    const release = tier.files.hold([held]);
+    for (const key of ["a", "saved", "held"]) removeText(keyspace, key);
+    sweep(1);
+    expect([...store.files.keys()]).toEqual([1, 2, 3, 4]);
+    sweep(1);
+    expect([...store.files.keys()]).toEqual([2, 3, 4]);
+    release();
+    tier.files.snapshotSaved([]);
+    sweep(2);
+    expect([...store.files.keys()]).toEqual([4]);
+  });
+
+  it("stay for PEER_HOLD_MS after a peer has read", () => {
+    const { tier, store, keyspace, sweep } = withFiles({ a: 300 });
+    tier.holdForPeer();
+    removeText(keyspace, "a");
+    sweep(PEER_HOLD_MS / SWEEP_MS);
+    expect(store.files.size).toBe(1);
+    sweep(1);
+    expect(store.files.size).toBe(0);
+  });
+
+  it("ask for a snapshot once it would free enough of them", () => {
+    const { tier, tiering, keyspace, sweep } = withFiles({ small: 60_000, large: 2 * MIB });
+    tier.files.snapshotSaved(tier.segments());
+    const wanted = ["small", "large"].map((key) => {
+      removeText(keyspace, key);
+      sweep(1);
+      return tiering.wantsSnapshot;
+    });
+    expect(wanted).toEqual([false, true]);
+  });
+
+  it("stay readable in memory on a full disk, and are written once it has space", () => {
+    const { test, tier, store, tiering, seal } = withFiles({});
+    store.writeError = Object.assign(new Error("full"), { code: "ENOSPC" });
+    seal("a", 300);
+    test.pass(0);
+    store.finish();
+    expect([tier.shortage === null, tiering.lackingBytes("a")]).toEqual([false, 0]);
+    test.pass(0);
+    store.finish();
+    store.writeError = null;
+    test.pass(199);
+    expect(store.pending).toHaveLength(0);
+    test.pass(1);
+    store.finish();
+    expect([tier.shortage, store.files.size, tiering.lackingBytes("a")]).toEqual([null, 1, 300]);
+  });
+
+  it("are scrubbed one at a time, which finds corruption that no client has met", () => {
+    const { test, tier, store } = withFiles({ a: 300, b: 300 });
+    store.files.get(2)!.bytes = Buffer.alloc(300);
+    const corruptAfter = (milliseconds: number): number[] => {
+      test.pass(milliseconds);
+      store.finish();
+      return [...tier.files.corruptIds];
+    };
+    expect(corruptAfter(SCRUB_INTERVAL_MS_MIN)).toEqual([]);
+    expect(corruptAfter(SCRUB_INTERVAL_MS_MIN - SWEEP_MS)).toEqual([]);
+    expect(corruptAfter(SWEEP_MS)).toEqual([2]);
+  });
+
+  it("are read for peers up to SERVED_READS_MAX at once, and never beyond a chunk or their end", () => {
+    const { tier, store, sent } = withFiles({ a: 2 * MIB });
+    const ask = (offsetBytes: number, lengthBytes: number): void => {
+      const range = { ...tier.segments()[0], offsetBytes, lengthBytes };
+      tier.receive("b", { kind: "segmentRead", requestId: 1, ...range });
+    };
+    ask(0, FETCH_CHUNK_BYTES + 1);
+    ask(2 * MIB, 1);
+    expect(store.pending).toHaveLength(0);
+    for (let count = 0; count <= SERVED_READS_MAX; count++) ask(0, FETCH_CHUNK_BYTES);
+    store.finish();
+    expect(sent).toHaveLength(SERVED_READS_MAX);
+  });
+});
+
+describe("a loaded value", () => {
+  it("is unpinned PINNED_MS_MAX after a load that no request has claimed", () => {
+    const { test, store, tiering } = withFiles({ large: MIB });
+    tiering.loadKeys(["large"], true, () => undefined);
+    store.finish();
+    test.pass(PINNED_MS_MAX - 1);
+    expect(tiering.lackingBytes("large")).toBe(0);
+    test.pass(1);
+    expect(tiering.lackingBytes("large")).toBe(MIB);
+  });
+
+  it("stays pinned until the batches that had begun at its dispatch have ended", () => {
+    const { test, store, tiering, proposals } = withFiles({ large: MIB });
+    const load = tiering.loadKeys(["large"], true, () => undefined)!;
+    store.finish();
+    tiering.releaseAfterWrites(load);
+    proposals.begunBatches = 1;
+    tiering.work();
+    test.pass(2 * PINNED_MS_MAX);
+    expect(tiering.lackingBytes("large")).toBe(0);
+    Object.assign(proposals, { begunBatches: 2, endedBatches: 1 });
+    tiering.work();
+    expect(tiering.lackingBytes("large")).toBe(MIB);
+  });
+});
+
+describe("apply", () => {
+  it("waits for the values of an entry, and a leader hands over after LEADER_WAIT_MS_MAX", () => {
+    const { test, node, store, tiering } = withFiles({ a: 300 });
+    const entry = node.entry(BatchKind.Commands, [request("APPEND a w")]);
+    expect(tiering.gate.admits(entry, node.machine)).toBe(false);
+    test.pass(LEADER_WAIT_MS_MAX);
+    expect(test.transferCount).toBe(0);
+    test.pass(1);
+    expect(test.transferCount).toBe(1);
+    store.finish();
+    expect(tiering.gate.admits(entry, node.machine)).toBe(true);
+  });
+
+  it("waits before a Spill entry while UNWRITTEN_SEGMENTS_MAX segments are not on disk", () => {
+    const { test, node, store, tiering, seal } = withFiles({});
+    const parameters = spillRecord({ segmentBytes: 4096, compacts: false, isExhausted: false });
+    const admits = (): boolean =>
+      tiering.gate.admits(node.entry(BatchKind.Spill, [parameters]), node.machine);
+    for (let count = 0; count < UNWRITTEN_SEGMENTS_MAX; count++) {
+      expect(admits()).toBe(true);
+      seal(`k${count}`, test.maxMemoryBytes / 64);
+    }
+    expect(admits()).toBe(false);
+    store.finish();
+    expect(admits()).toBe(true);
+  });
+});

@@ -1,0 +1,85 @@
+import type { ColdPlace } from "@ferrite/storage";
+import { describe, expect, it } from "vitest";
+import {
+  READS_PER_LOAD_MAX,
+  ValueLoader,
+} from "../../../../src/cluster/replica/tiering/value-loader.ts";
+
+const CACHE_BYTES = 10_000;
+const PINNED_BYTES = 5000;
+
+function placeOf(segmentId: number, lengthBytes = 2000): ColdPlace {
+  const segment = { id: segmentId, sizeBytes: lengthBytes, checksum: 0 };
+  return { segment, segmentId, offsetBytes: 0, lengthBytes, checksum: 0 };
+}
+
+function setUp() {
+  const reads: ((error?: Error) => void)[] = [];
+  const limits = { cacheBytes: CACHE_BYTES };
+  const loader = new ValueLoader({
+    cacheBytesMax: () => limits.cacheBytes,
+    pinnedBytesMax: () => PINNED_BYTES,
+    unwritten: () => undefined,
+    read: ({ lengthBytes }, done) =>
+      void reads.push((error) => done(error ?? null, error ? null : Buffer.alloc(lengthBytes))),
+  });
+  const finish = (): void => {
+    while (reads.length > 0) reads.shift()!();
+  };
+  const has = (id: number): boolean => loader.find(placeOf(id)) !== undefined;
+  const load = (places: ColdPlace[], isForClient = true) =>
+    loader.load(places, isForClient, () => {});
+  return { loader, reads, limits, finish, has, load };
+}
+
+describe("the loader of cold values", () => {
+  it("has at most READS_PER_LOAD_MAX reads of a load in flight, and starts none after an error", () => {
+    const { reads, finish, load } = setUp();
+    const loading = load(Array.from({ length: 3 * READS_PER_LOAD_MAX }, (_, id) => placeOf(id)));
+    reads.shift()!();
+    expect(reads).toHaveLength(READS_PER_LOAD_MAX);
+    reads.shift()!(new Error("unreadable"));
+    expect(reads).toHaveLength(READS_PER_LOAD_MAX - 1);
+    finish();
+    expect(loading).toMatchObject({ isDone: true, error: { message: "unreadable" } });
+  });
+
+  it("keeps a value that exceeds the cache until its last load is released", () => {
+    const { finish, has, load } = setUp();
+    const first = load([placeOf(1, CACHE_BYTES)]);
+    finish();
+    const second = load([placeOf(1, CACHE_BYTES)], false);
+    first.release();
+    first.release();
+    expect([second.isDone, has(1)]).toEqual([true, true]);
+    second.release();
+    expect(has(1)).toBe(false);
+  });
+
+  it("queues the loads of clients beyond the pinned limit, in order, but no internal one", () => {
+    const { reads, finish, load } = setUp();
+    const loads = [3000, 3000, 100, 100].map((bytes, id) => load([placeOf(id, bytes)]));
+    load([placeOf(9)], false);
+    expect(reads).toHaveLength(2);
+    finish();
+    loads[3].release();
+    loads[0].release();
+    finish();
+    expect(loads.map(({ isDone }) => isDone)).toEqual([true, true, true, false]);
+  });
+
+  it("drops the values that were used least recently, and all if the limit falls", () => {
+    const { loader, limits, finish, has, load } = setUp();
+    for (let id = 1; id <= 20; id++) {
+      const loading = load([placeOf(id)]);
+      finish();
+      loading.release();
+      expect(has(1)).toBe(true);
+      expect(loader.cacheBytes).toBeLessThanOrEqual(CACHE_BYTES);
+    }
+    expect([has(20), has(2)]).toEqual([true, false]);
+    limits.cacheBytes = 1000;
+    loader.trim();
+    expect([loader.cacheBytes, has(20)]).toEqual([0, false]);
+  });
+});
