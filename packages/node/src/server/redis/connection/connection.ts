@@ -183,6 +183,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
   protected onGone(): void {
     this.transaction.discard();
     this.#pipeline.clear();
+    this.#dispatcher.close();
     this.#leaveWaiting();
   }
 

@@ -13,6 +13,7 @@ import type { ClientStream } from "../client/client-stream.ts";
 import type { Transaction } from "../transactions/transaction.ts";
 import { DEFERRED } from "./outcomes.ts";
 import type { Pipeline } from "./pipeline.ts";
+import type { ReadConfirmation } from "./read-confirmation.ts";
 
 /** A held request also loads the values of the pipelined requests behind it, up to these limits. */
 export const READ_AHEAD_REQUESTS_MAX = 64;
@@ -26,13 +27,22 @@ export class ColdRequests {
   readonly #client: ClientStream;
   readonly #pipeline: Pipeline;
   readonly #transaction: Transaction;
-  /** The load for which the next request has been held. */
+  readonly #stream: Pick<ReadConfirmation, "consumedBytes">;
+  /** The load for which a request has been held. That request may have been refused since. */
   #load: ColdLoad | null = null;
+  /** The stream offset of the last request that needed cold values. A request is dispatched again after each wait. */
+  #requestAt = -1;
   /** The values that were read ahead for later requests, which have been counted as misses. */
   #aheadCount = 0;
   #readsAhead = true;
 
-  constructor(client: ClientStream, pipeline: Pipeline, transaction: Transaction) {
+  constructor(
+    client: ClientStream,
+    pipeline: Pipeline,
+    transaction: Transaction,
+    stream: Pick<ReadConfirmation, "consumedBytes">,
+  ) {
+    this.#stream = stream;
     this.#pipeline = pipeline;
     this.#client = client;
     this.#transaction = transaction;
@@ -40,7 +50,12 @@ export class ColdRequests {
 
   /** Whether the next request has been dispatched before, and was held. */
   get isResuming(): boolean {
-    return this.#load !== null;
+    return this.#load !== null && this.#requestAt === this.#stream.consumedBytes;
+  }
+
+  /** The client is gone. Its load must not keep those of other clients waiting. */
+  close(): void {
+    this.#load?.release();
   }
 
   /** Returns null if the request may go on, an error reply, or DEFERRED. The request ends at `end` of its buffer. */
@@ -50,15 +65,14 @@ export class ColdRequests {
     argv: Argv,
     end: number,
   ): string | number | null {
-    const held = this.#load;
-    if (held !== null) {
-      this.#load = null;
-      cold.releaseAfterWrites(held);
-    }
+    const held = this.isResuming ? this.#load : null;
+    if (this.#load !== null) cold.releaseAfterWrites(this.#load);
+    this.#load = null;
     const places = this.#placesOf(cold, command, argv);
     if (places.length === 0) return null;
     const lacking = places.filter((place) => cold.lacks(place)).length;
-    if (held === null) {
+    if (this.#requestAt !== this.#stream.consumedBytes) {
+      this.#requestAt = this.#stream.consumedBytes;
       const ahead = Math.min(this.#aheadCount, places.length - lacking);
       this.#aheadCount -= ahead;
       cold.count(places.length - lacking - ahead, lacking + ahead);

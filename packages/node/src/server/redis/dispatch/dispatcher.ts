@@ -105,11 +105,17 @@ export class Dispatcher {
         this.#client,
         this.#pipeline,
         this.#transaction,
+        this.#reads,
       )).inputEnd = inputEnd;
     this.#followsRead = false;
     this.#admitted = this.#admittedBefore = null;
     this.#pipeline.requestsArrived();
     this.#client.updateConsistency();
+  }
+
+  /** The client is gone. */
+  close(): void {
+    this.#coldRequests?.close();
   }
 
   /** Dispatches the request `argv`, which is `buffer[start, end)`. Returns an outcome from outcomes.ts. */

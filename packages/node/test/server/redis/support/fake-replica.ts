@@ -7,7 +7,7 @@ import {
   type LivenessView,
 } from "../../../../src/engine/commands/views/liveness-view.ts";
 import type { NodeId, Role } from "@ferrite/raft";
-import { Keyspace } from "@ferrite/storage";
+import { Keyspace, type ColdValues } from "@ferrite/storage";
 import { defaultAgreedSettings } from "../../../../src/engine/commands/agreed-settings.ts";
 import type { ReadRun } from "../../../../src/engine/commands/command.ts";
 import type { CommandTable } from "../../../../src/engine/commands/registry/table.ts";
@@ -49,7 +49,15 @@ export class FakeReplica implements WritePath, ReplicaView {
   readonly nodeId: NodeId = "0a1b2c3d-0000-4000-8000-00000000000a";
   readonly nodeName = "node-a";
   readonly clusterId = "ffffffff-0000-4000-8000-000000000001";
-  readonly keyspace: Keyspace = new Keyspace({ hashSeed: 1 });
+  /** A test sets this before it moves a value to disk. */
+  coldValues: ColdValues | null = null;
+  readonly keyspace: Keyspace = new Keyspace({
+    hashSeed: 1,
+    coldValues: {
+      sealed: (segment, bytes) => this.coldValues!.sealed(segment, bytes),
+      read: (place) => this.coldValues!.read(place),
+    },
+  });
   /** The index that VSIM searches. */
   elements: ElementSearchView | undefined = undefined;
   readonly #apply: FakeApply;
@@ -106,9 +114,7 @@ export class FakeReplica implements WritePath, ReplicaView {
     return Infinity;
   }
 
-  coldReads(): null {
-    return null;
-  }
+  coldReads: WritePath["coldReads"] = () => null;
 
   expectLongWrite(): void {
     this.longWrites++;

@@ -1,0 +1,168 @@
+/** Requests that are held while their values are read from disk. */
+import { describe, expect, it } from "vitest";
+import { READ_AHEAD_REQUESTS_MAX } from "../../../src/server/redis/dispatch/cold-request.ts";
+import type { StateMachine } from "../../../src/engine/state-machine/state-machine.ts";
+import { TestTier } from "../../cluster/replica/tiering/test-tier.ts";
+import { startTestServer } from "./support/test-server.ts";
+import { until } from "./support/until.ts";
+
+const MIB = 1024 * 1024;
+const CONFIGURATION = { voters: ["a"], votersOutgoing: [], learners: [] };
+
+/** Each key has a string of the given length on disk, which ends with "v". */
+async function withColdValues(lengths: Readonly<Record<string, number>>) {
+  const test = await startTestServer();
+  const { replica } = test;
+  const { keyspace, settings } = replica;
+  const state = { keyspace, settings, timeMs: 0, configuration: CONFIGURATION };
+  const cold = new TestTier(() => state as unknown as StateMachine);
+  replica.coldValues = cold.tier;
+  replica.coldReads = () => cold.tiering;
+  const other = await test.connect();
+  for (const [key, bytes] of Object.entries(lengths)) {
+    await other.ask("SETRANGE", key, String(bytes - 1), "v");
+  }
+  cold.moveToDisk(...Object.keys(lengths));
+  const { store } = cold;
+  const reading = (count = 1): Promise<void> => until(() => store.pending.length >= count);
+  /** Completes the reads, and lets the server resume their requests as the end of a round does. */
+  const finish = async (): Promise<void> => {
+    await reading();
+    store.finish();
+    test.server.flush();
+    cold.tiering.work();
+  };
+  return {
+    test,
+    cold,
+    other,
+    reading,
+    finish,
+    client: await test.connect({ allowHalfOpen: true }),
+  };
+}
+
+const V = "$1\r\nv\r\n";
+const last = (key: string): string => `GETRANGE ${key} -1 -1`;
+
+describe("a request for a cold value", () => {
+  it("holds up only its own connection, and keeps the order and the modes of its replies", async () => {
+    const { cold, client, other, reading, finish } = await withColdValues({ a: 300, b: 300 });
+    client.send("SET x 1", "CLIENT REPLY SKIP", last("a"), "APPEND b w", last("a"), "PING");
+    await reading();
+    expect(await other.ask("STRLEN", "a")).toBe(":300\r\n");
+    await finish();
+    const replies = `+OK\r\n:301\r\n${V}+PONG\r\n`;
+    expect(await client.expectBytes(replies)).toBe(replies);
+    expect(cold.tier.blockingReads).toBe(0);
+  });
+
+  it("is held at EXEC and not while it is queued", async () => {
+    const { cold, client, finish } = await withColdValues({ a: 300 });
+    client.send("MULTI", last("a"));
+    await client.expectBytes("+OK\r\n+QUEUED\r\n");
+    expect(cold.store.readCount).toBe(0);
+    client.send("EXEC");
+    await finish();
+    expect(await client.reply()).toBe(`*1\r\n${V}`);
+    expect(cold.tier.blockingReads).toBe(0);
+  });
+
+  it("sees a write, a pause and a revocation that come while it waits", async () => {
+    const { client, other, reading, finish, test } = await withColdValues({
+      a: 300,
+      b: 300,
+      c: 300,
+    });
+    client.send(last("a"));
+    await reading();
+    await other.ask("SET", "a", "new");
+    await finish();
+    expect(await client.reply()).toBe("$1\r\nw\r\n");
+    client.send("APPEND b w");
+    await reading();
+    await other.ask("CLIENT", "PAUSE", "100000", "WRITE");
+    await finish();
+    await until(() => [...test.server.clients()].some((one) => one.isBlocked));
+    await other.ask("CLIENT", "UNPAUSE");
+    expect(await client.reply()).toBe(":301\r\n");
+    client.send(last("c"));
+    await reading();
+    await other.ask("ACL", "SETUSER", "default", "-getrange");
+    await finish();
+    expect(await client.reply()).toMatch(/^-NOPERM/);
+  });
+
+  it("is confirmed by the leader after the wait, and loads again what the cache cannot hold", async () => {
+    const { cold, client, finish, test } = await withColdValues({ large: 2 * MIB });
+    await client.ask("FERRITE.CONSISTENCY", "LINEARIZABLE");
+    client.send(last("large"));
+    await finish();
+    await until(() => test.replica.confirmations.length === 1);
+    test.replica.confirm();
+    await finish();
+    expect(await client.reply()).toBe(V);
+    expect(cold.tiering.facts()).toMatchObject({ blockingReads: 0, cacheHits: 0, cacheMisses: 1 });
+  });
+
+  it("gets IOERR if its value is lost, and not if one that was read ahead is", async () => {
+    const { cold, client, finish } = await withColdValues({ a: 300, lost: 300 });
+    cold.store.files.delete(2);
+    client.send(last("a"), "APPEND lost w", "DEL lost");
+    await finish();
+    expect(await client.reply()).toBe(V);
+    await finish();
+    expect(await client.reply()).toMatch(/^-IOERR/);
+    expect(await client.reply()).toBe(":1\r\n");
+  });
+
+  it("does not pass its read error on to the next request if it is refused", async () => {
+    const { cold, client, other, reading, finish } = await withColdValues({ lost: 300, b: 300 });
+    cold.store.files.delete(1);
+    client.send("GET lost");
+    await reading();
+    await other.ask("ACL", "SETUSER", "default", "-get");
+    await finish();
+    expect(await client.reply()).toMatch(/^-NOPERM/);
+    client.send(last("b"));
+    void finish();
+    expect(await client.reply()).toBe(V);
+  });
+
+  it("frees its share of the pinned memory when its client disconnects", async () => {
+    const { cold, client, other, reading, test } = await withColdValues({ large: MIB, b: 300 });
+    const id = (await client.ask("CLIENT", "ID")).slice(1, -2);
+    client.send(last("large"));
+    await reading();
+    await other.ask("CLIENT", "KILL", "ID", id);
+    await until(() => [...test.server.clients()].length === 1);
+    cold.store.finish();
+    expect(cold.tiering.loadKeys(["b"], true, () => undefined)).not.toBeNull();
+    expect(cold.store.pending).toHaveLength(1);
+  });
+
+  it("reads ahead up to a number of requests and of bytes", async () => {
+    const keys = Array.from({ length: READ_AHEAD_REQUESTS_MAX + 2 }, (_, at) => `k${at}`);
+    const lengths = Object.fromEntries(keys.map((key) => [key, 300]));
+    const { cold, client, reading, finish } = await withColdValues({ ...lengths, large: 300_000 });
+    client.send(...keys.map(last), last("large"));
+    await finish();
+    await reading();
+    // The second load is for the last small value alone.
+    expect(cold.store.readCount).toBe(1 + READ_AHEAD_REQUESTS_MAX + 1);
+  });
+
+  it("does not read a hash to check its fields for expiry", async () => {
+    const { cold, client, test } = await withColdValues({});
+    const { replica } = test;
+    await client.ask("HSET", "cold", "f", "v");
+    await client.ask("HSET", "expiring", "f", "v");
+    await client.ask("HEXPIRE", "expiring", "100", "FIELDS", "1", "f");
+    cold.moveToDisk("cold");
+    replica.agreedMs = replica.nowMs++;
+    replica.readsNow = () => true;
+    await client.ask("FERRITE.CONSISTENCY", "LEASE");
+    expect(await client.ask("EXISTS", "cold")).toBe(":1\r\n");
+    expect(cold.tier.blockingReads).toBe(0);
+  });
+});
