@@ -40,6 +40,8 @@ export class PendingKeys {
    * writes), because the values may change again.
    */
   readonly #exports = new NameMap<ValueExport>();
+  /** The large values that were finished before the freeze. One that changes afterwards gets an export that stays open. */
+  readonly #finishedEarly = new NameSet();
   #finishes = false;
 
   constructor(
@@ -132,7 +134,8 @@ export class PendingKeys {
       this.#closeExport(name);
       this.#exports.set(name, keyspace.largeValues.beginExport(ref, this.#exportOptions!));
     }
-    const chunk = this.#exports.get(name)!.nextChunk(ref, this.#finishes);
+    const finishes = this.#finishes || this.#finishesEarly(name, ref);
+    const chunk = this.#exports.get(name)!.nextChunk(ref, finishes);
     if (chunk.steps.length > 0) {
       batch.records.push(recordOf(key, CHUNK, keyspace.expireAtMs(ref), chunk.steps));
       batch.costBytes += Math.max(batch.records.at(-1)!.length, chunk.costBytes);
@@ -141,8 +144,18 @@ export class PendingKeys {
     batch.keyCount++;
     this.#names.delete(name);
     if (!chunk.isCurrent) this.#names.add(name);
-    else if (this.#finishes) this.#closeExport(name);
+    else if (finishes) {
+      this.#closeExport(name);
+      this.#finishedEarly.add(name);
+    }
     return chunk;
+  }
+
+  /** The target cannot move an unfinished value to disk, and the large values of a tiered shard may not fit its memory. */
+  #finishesEarly(name: string, ref: EntryRef): boolean {
+    const { cold } = this.#machine.keyspace;
+    const mayBeCold = cold.segments.count > 0 && (cold.isCold(ref) || cold.isEligible(ref));
+    return mayBeCold && !this.#finishedEarly.has(name);
   }
 
   #closeExport(name: string): void {

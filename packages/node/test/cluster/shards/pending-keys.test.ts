@@ -332,6 +332,34 @@ describe("changes that exceed what a move remembers", () => {
   });
 });
 
+describe("a large value of a shard that has cold values", () => {
+  function tiered(): Move {
+    const move = filled(KINDS["string"].fill, 5000);
+    const { keyspace } = move.source.evaluator;
+    keyspace.cold.spill(keyspace.find(Buffer.from("k"), 0, 1, 0), 4096);
+    move.drain();
+    return move;
+  }
+
+  it("is finished at once, so that the target can move it to disk and the freeze does not read it", () => {
+    const move = tiered();
+    const { keyspace } = move.target.evaluator;
+    expect(keyspace.cold.isEligible(keyspace.find(Buffer.from("k"), 0, 1, 0))).toBe(true);
+    expect(move.finish()).toBe(0);
+  });
+
+  it("is sent again once it changes, and from then on only its changes are", () => {
+    const move = tiered();
+    const { keyspace } = move.source.evaluator;
+    move.write("SET other value");
+    keyspace.cold.spill(keyspace.find(Buffer.from("other"), 0, 5, 0), 4096);
+    move.write("SETRANGE k 0 x");
+    move.drain();
+    move.write("SETRANGE k 1 y");
+    expect(move.finish()).toBeLessThan(5000);
+  });
+});
+
 it("an element that is larger than a frame moves in chunks", () => {
   const move = filled([`HSET k small 1 large ${"x".repeat(2 * FRAME_BYTES)}`], 256 * 1024);
   expect(move.finish()).toBeGreaterThan(2 * FRAME_BYTES);
