@@ -192,6 +192,10 @@ export class SemanticCacheIndex implements SemanticCacheView, SemanticCacheFacts
     const space = this.#table.spaces.find(namespacePrefix(place), dimensions);
     if (space === null) return null;
     const key = this.#table.keyOf(space.last);
+    // A table that is up to date vouches for the dimension, so the entry need not be read from disk.
+    if (!this.#follower.isBehind && this.#stored.cold?.lackingBytes(key)) {
+      return { key, isLiving: this.#stored.isLiving(key) };
+    }
     const living = this.#stored.living(key);
     const value = living ?? this.#stored.present(key);
     const isOne = value !== null && dimensionsIn(value) === dimensions;

@@ -1,0 +1,64 @@
+/** The semantic cache with more entries than its memory holds. */
+import { expect, it, onTestFinished } from "vitest";
+import { blockingReads, range, startTiered, tieringInfo, valueOf } from "./tiered-data.ts";
+
+const TOKEN = "token-of-the-environment-0123";
+const DIMENSIONS = 64;
+const ENTRIES = 2500;
+
+type Fields = Readonly<Record<string, unknown>>;
+
+function embeddingOf(at: number): number[] {
+  return Array.from(Buffer.from(valueOf(at, 1), "hex").subarray(0, DIMENSIONS), (n) => n - 127.5);
+}
+
+it("finds cold entries by embedding, question and ID, also after a restart", async () => {
+  const cluster = await startTiered({}, { nodes: 1, environment: { FERRITE_AUTH_TOKEN: TOKEN } });
+  onTestFinished(() => cluster.close());
+  const post = async (path: string, body: Fields): Promise<Fields> => {
+    const reply = await fetch(`http://127.0.0.1:${cluster.nodes[0].httpPort}${path}`, {
+      method: "POST",
+      headers: { authorization: `Bearer ${TOKEN}`, "content-type": "application/json" },
+      body: JSON.stringify({ model_id: "m", ...body }),
+    });
+    return (await reply.json()) as Fields;
+  };
+  const insert = async (at: number, more: Fields = {}): Promise<unknown> => {
+    const entry = { embedding: embeddingOf(at), query_text: `question ${at}` };
+    const reply = await post("/insert", { ...entry, response: valueOf(at), ...more });
+    expect(reply).toMatchObject({ status: "ok" });
+    return reply["id"];
+  };
+  await insert(0, { model_id: "idle" });
+  const ids: unknown[] = [];
+  for (let at = 0; at < ENTRIES; at += 50) {
+    ids.push(...(await Promise.all(range(at, at + 50).map((one) => insert(one)))));
+  }
+  expect(await tieringInfo(cluster, 0, "cold_keys")).toBeGreaterThan(ENTRIES / 2);
+
+  const expectFound = async (first: number): Promise<void> => {
+    for (let at = first; at < ENTRIES; at += 100) {
+      const near = await post("/query", { embedding: embeddingOf(at), threshold: 0.95 });
+      expect(near).toMatchObject({ id: ids[at], response: valueOf(at) });
+      const asked = {
+        embedding: embeddingOf(ENTRIES),
+        query_text: `question ${at + 1}`,
+        threshold: 0.95,
+      };
+      expect(await post("/query", asked)).toMatchObject({ id: ids[at + 1], exact_match: true });
+    }
+  };
+  await expectFound(0);
+  // An insert checks the dimension against the namespace's newest entry.
+  await insert(1, { model_id: "idle" });
+  expect(await blockingReads(cluster)).toBe(0);
+
+  await cluster.end(0, "SIGKILL");
+  cluster.spawn(0);
+  await cluster.ready(0);
+  await expectFound(10);
+  expect(
+    await post("/admin/invalidate", { embedding: embeddingOf(20), threshold: 0.95 }),
+  ).toMatchObject({ invalidated_count: 1 });
+  expect(await blockingReads(cluster)).toBe(0);
+});
