@@ -25,6 +25,7 @@ import { CheckedSegments, SPILLS_ALL } from "./spill-all.ts";
 import { scriptsOver } from "./own-scripts.ts";
 import { Budget } from "../../../src/engine/state-machine/budget/budget.ts";
 import { OverBudget } from "../../../src/engine/commands/views/budget-view.ts";
+import { AwaitedValues } from "../../../src/engine/commands/views/cold-keys.ts";
 import { SearchIndexes } from "../../../src/engine/commands/search-indexes.ts";
 import { sha1 } from "../../../src/platform/os/sha1.ts";
 import type {
@@ -48,8 +49,10 @@ function placeOf(keyspace: () => Keyspace): { readonly database: number } {
 
 export class Evaluator {
   readonly table: CommandTable = createCommandTable();
-  readonly #segments = new CheckedSegments();
-  keyspace: Keyspace = new Keyspace({ hashSeed: 0x5eed, coldValues: this.#segments });
+  readonly segments: CheckedSegments = new CheckedSegments();
+  /** False while a search runs as in a transaction, where it reads cold documents at once. */
+  searchesMayWait = false;
+  keyspace: Keyspace = new Keyspace({ hashSeed: 0x5eed, coldValues: this.segments });
   readonly reply = new RespReply();
   readonly computations = new Computations();
   readonly searchIndexes = new SearchIndexes(sha1);
@@ -115,11 +118,13 @@ export class Evaluator {
   #runAndSpill(command: ReadCommand | WriteCommand, request: Buffer): void {
     const { keyspace, changes } = this;
     const { database } = keyspace;
-    this.#segments.needed = new NeededValues({ keyspace, timeMs: 0 }, this.table, () => false);
-    this.#segments.needed.addCommand(command, this.argv, database);
+    this.segments.needed = new NeededValues({ keyspace, timeMs: 0 }, this.table, () => false);
+    this.segments.needed.addCommand(command, this.argv, database);
+    if (command.group === "search" && !this.searchesMayWait)
+      this.segments.needed.isIncomplete = true;
     changes.changedKeys = [];
     this.#runMetered(command);
-    this.#segments.endRequest(request);
+    this.segments.endRequest(request);
     spillChanged(keyspace, changes.changedKeys, 1);
     keyspace.cold.segments.seal();
     keyspace.database = database;
@@ -139,6 +144,7 @@ export class Evaluator {
       budget?.admit(command.cost, this.argv, context.nowMs);
       command.run(context);
     } catch (error) {
+      if (error instanceof AwaitedValues) return void this.reply.takePending();
       if (!(error instanceof OverBudget)) throw error;
       this.reply.error(error.replyText);
     }

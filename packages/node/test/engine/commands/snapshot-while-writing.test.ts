@@ -98,6 +98,7 @@ describe("A snapshot has the value from before", () => {
     run(["CMS.INCRBY", "counted", "z", "1"]);
     run(before);
     const hashBefore = evaluator.keyspace.stateHash();
+    const segments = evaluator.keyspace.cold.segments.record();
     const snapshot = evaluator.keyspace.beginSnapshot();
     expect(run(change)).not.toMatch(/^-/);
     expect(evaluator.keyspace.stateHash()).not.toBe(hashBefore);
@@ -108,6 +109,7 @@ describe("A snapshot has the value from before", () => {
     };
     while (!snapshot.step(out, { slots: 1000, bytes: 1_000_000 }));
     const restored = new Keyspace({ hashSeed: 0x5eed });
+    restored.cold.segments.restore(segments);
     const restoring = restored.restore();
     for (const piece of pieces) restoring.write(piece);
     restoring.end();
