@@ -217,6 +217,12 @@ const segmentSourceGone: Scenario = {
     stage.network.passAll();
     stage.network.release();
     stage.run(100);
+    const { tier, store } = follower.cold;
+    if (tier.files.ofSnapshot.some((segment) => !store.has(segment)))
+      stage.violated(
+        "snapshots have their segments",
+        "the follower has installed one without them",
+      );
     stage.killProcess(follower);
     leader.start();
     // A failed fetch is repeated only after a second.
