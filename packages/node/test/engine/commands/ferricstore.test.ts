@@ -7,6 +7,7 @@ import {
 } from "../../../src/engine/commands/computations.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import { Evaluator } from "./evaluator.ts";
+import { SPILLS_ALL } from "./spill-all.ts";
 
 const START_MS = 1_800_000_000_000;
 const NOT_A_COUNT = "-ERR value is not an integer or out of range";
@@ -130,8 +131,8 @@ describe("RATELIMIT.ADD", () => {
 
 test("FERRICSTORE.KEY_INFO tells what there is to know", () => {
   ask("SET", "k", "value", "PX", "700");
-  const facts =
-    "*10 $4 type $6 string $10 value_size $1 5 $6 ttl_ms $3 700 $16 hot_cache_status $3 hot $16 last_write_shard $1 0";
+  const status = SPILLS_ALL ? "$4 cold" : "$3 hot";
+  const facts = `*10 $4 type $6 string $10 value_size $1 5 $6 ttl_ms $3 700 $16 hot_cache_status ${status} $16 last_write_shard $1 0`;
   expect(ask("FERRICSTORE.KEY_INFO", "k")).toBe(facts);
   expect(ask("KEYINFO", "k")).toBe(facts);
   expect(ask("KEYINFO", "none")).toContain("$4 none $10 value_size $1 0 $6 ttl_ms $2 -2");

@@ -1,9 +1,10 @@
 /** The limits within which indexes and searches load cold values. `SPILL_ALL=1` runs the search tests on cold documents. */
 import { describe, expect, it } from "vitest";
-import { setText } from "../../../../storage/test/keyspace/twin.ts";
+import { findText, setText } from "../../../../storage/test/keyspace/twin.ts";
 import { COLD_READ_NS } from "../../../src/engine/commands/costs.ts";
 import type { BudgetView } from "../../../src/engine/commands/views/budget-view.ts";
 import type { ColdKeys } from "../../../src/engine/commands/views/cold-keys.ts";
+import { NeededValues } from "../../../src/engine/state-machine/needed-values.ts";
 import {
   ColdDocuments,
   LOADED_BYTES_MAX,
@@ -15,6 +16,7 @@ import { TestTier } from "../../cluster/replica/tiering/test-tier.ts";
 import { ColdMachine } from "../../engine/state-machine/cold-machine.ts";
 import { SlowLoop } from "../../platform/os/counted-loops.ts";
 import { until } from "../../server/redis/support/until.ts";
+import { blob, SearchedDocuments } from "./searched-documents.ts";
 
 /** A follower that has begun to walk through cold keys, one in each step. */
 function following(count: number, valueBytes = 300) {
@@ -77,6 +79,35 @@ describe("an index", () => {
 });
 
 describe("a search", () => {
+  it.each([
+    "FT.SEARCH i fox RETURN 1 other SORTBY n LIMIT 2 3",
+    "FT.SEARCH i fox WITHSCORES",
+    "FT.SEARCH i *=>[KNN~3~@v~$q] DIALECT 2",
+    "FT.AGGREGATE i * LOAD 1 @other FILTER @other>3 APPLY @other*2 AS twice SORTBY 2 @twice ASC",
+    "FT.AGGREGATE i * LOAD * SORTBY 2 @n DESC MAX 2",
+    "FT.AGGREGATE i * SORTBY 2 @n DESC MAX 4 LOAD 1 @other APPLY @other+1 AS next",
+    "FT.HYBRID i SEARCH fox VSIM @v $q LOAD 1 @other APPLY @other+1 AS next",
+    "FT.HYBRID i SEARCH fox VSIM @v $q LOAD 1 @other GROUPBY 0 REDUCE SUM 1 @other AS sum",
+  ])("loads the documents of %s first, and replies as if they were in memory", async (line) => {
+    const node = new SearchedDocuments();
+    const { keyspace, segments, table } = node.evaluator;
+    node.ask(
+      "FT.CREATE i SCHEMA t TEXT n NUMERIC v VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2",
+    );
+    const keys = Array.from({ length: 8 }, (_, at) => `d${at}`);
+    keys.forEach((key, at) =>
+      node.send(["HSET", key, "t", "fox", "n", `${at}`, "other", `${at}`, "v", blob([at])]),
+    );
+    const given = line.split(" ").map((word) => word.replaceAll("~", " "));
+    const words = [...given, "PARAMS", "2", "q", blob([2])];
+    const expected = await node.awaited(...words);
+    expect(expected).toBeInstanceOf(Array);
+    for (const key of keys) keyspace.cold.spill(findText(keyspace, key, 0), 1);
+    segments.needed = new NeededValues({ keyspace, timeMs: 0 }, table, () => false);
+    expect(await node.awaited(...words)).toEqual(expected);
+    expect(() => segments.endRequest(Buffer.from(line))).not.toThrow();
+  });
+
   function searching(valueBytes: number) {
     const loads: string[][] = [];
     const charges: number[] = [];

@@ -141,6 +141,43 @@ describe("a request for a cold value", () => {
     expect(cold.store.pending).toHaveLength(1);
   });
 
+  it.each(["its client has half-closed", "the server is stopping"])(
+    "gets its reply although %s",
+    async (event) => {
+      const { client, reading, finish, test } = await withColdValues({ a: 300 });
+      client.send(last("a"));
+      await reading();
+      if (event === "its client has half-closed") {
+        client.socket.end();
+        await (await test.connect()).ask("PING");
+      } else void test.server.stop({ lastCallMs: 0, lastAnswersMs: 60_000, partingMs: 0 });
+      await finish();
+      expect(await client.reply()).toBe(V);
+    },
+  );
+
+  it("counts once towards a rate limit", async () => {
+    const { client, other, finish } = await withColdValues({ a: 300 });
+    await other.ask("ACL", "SETUSER", "slow", "on", "nopass", "+@all", "~*", "ops-per-sec=2");
+    await client.ask("AUTH", "slow", "any");
+    client.send(last("a"), "PING", "PING");
+    await finish();
+    expect(await client.expectBytes(`${V}+PONG\r\n`)).toBe(`${V}+PONG\r\n`);
+    expect(await client.reply()).toMatch(/^-ERR this user may run 2 commands/);
+  });
+
+  it("is tracked if CLIENT CACHING came before it", async () => {
+    const { client, other, finish } = await withColdValues({ a: 300 });
+    await client.ask("HELLO", "3");
+    await client.ask("CLIENT", "TRACKING", "ON", "OPTIN");
+    await client.ask("CLIENT", "CACHING", "YES");
+    client.send(last("a"));
+    await finish();
+    expect(await client.reply()).toBe(V);
+    await other.ask("DEL", "a");
+    expect(await client.reply()).toContain("invalidate");
+  });
+
   it("reads ahead up to a number of requests and of bytes", async () => {
     const keys = Array.from({ length: READ_AHEAD_REQUESTS_MAX + 2 }, (_, at) => `k${at}`);
     const lengths = Object.fromEntries(keys.map((key) => [key, 300]));
