@@ -57,7 +57,7 @@ export interface ColdReads {
    */
   load(places: readonly ColdPlace[], done: () => void): ColdLoad;
   /**
-   * Releases a load once the writes that are submitted by the end of this synchronous step have reached apply. That
+   * Releases a load once the writes that are submitted by the end of this synchronous step have been applied. That
    * bounds the memory of the values that writes in flight make resident.
    */
   releaseAfterWrites(load: ColdLoad): void;

@@ -14,7 +14,14 @@ async function withColdValues(lengths: Readonly<Record<string, number>>) {
   const test = await startTestServer();
   const { replica } = test;
   const { keyspace, settings } = replica;
-  const state = { keyspace, settings, timeMs: 0, configuration: CONFIGURATION };
+  const state = {
+    keyspace,
+    settings,
+    timeMs: 0,
+    appliedIndex: 0,
+    isWithinEntry: false,
+    configuration: CONFIGURATION,
+  };
   const cold = new TestTier(() => state as unknown as StateMachine);
   replica.coldValues = cold.tier;
   replica.coldReads = () => cold.tiering;

@@ -70,8 +70,11 @@ export class Tiering implements ColdReads, ColdKeys {
   readonly #ports: TieringPorts;
   /** The finished loads whose requests have not resumed, and when each is given up. */
   readonly #unclaimed = new Map<ColdLoad, number>();
-  /** The loads of dispatched requests. `batches` is the count of batches that must end first, once it is known. */
-  #dispatched: { readonly load: ColdLoad; batches: number | null }[] = [];
+  /**
+   * The loads of dispatched requests. Once they are known, `batches` is the count of batches that must reach apply first, and `index` is
+   * the entry that must then be finished, because apply may be interrupted within it.
+   */
+  #dispatched: { readonly load: ColdLoad; batches: number | null; index: number | null }[] = [];
   #hits = 0;
   #misses = 0;
 
@@ -141,7 +144,7 @@ export class Tiering implements ColdReads, ColdKeys {
 
   releaseAfterWrites(load: ColdLoad): void {
     this.#unclaimed.delete(load);
-    this.#dispatched.push({ load, batches: null });
+    this.#dispatched.push({ load, batches: null, index: null });
     this.#ports.plan();
   }
 
@@ -149,10 +152,14 @@ export class Tiering implements ColdReads, ColdKeys {
   work(): void {
     if (this.#dispatched.length === 0) return;
     const { begunBatches, endedBatches } = this.#ports.proposals;
+    const { appliedIndex, isWithinEntry } = this.#ports.machine();
     const dispatched = this.#dispatched;
     this.#dispatched = [];
     for (const one of dispatched) {
-      if ((one.batches ??= begunBatches) <= endedBatches) one.load.release();
+      if ((one.batches ??= begunBatches) <= endedBatches) {
+        one.index ??= appliedIndex + Number(isWithinEntry);
+      }
+      if (one.index !== null && one.index <= appliedIndex) one.load.release();
       else this.#dispatched.push(one);
     }
   }

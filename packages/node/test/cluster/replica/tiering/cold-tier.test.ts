@@ -10,6 +10,7 @@ import {
   LEADER_WAIT_MS_MAX,
   PINNED_MS_MAX,
 } from "../../../../src/cluster/replica/tiering/tiering.ts";
+import type { ApplyListener } from "../../../../src/engine/state-machine/apply-listener.ts";
 import { BatchKind } from "../../../../src/engine/state-machine/batch.ts";
 import { spillRecord } from "../../../../src/engine/state-machine/spills.ts";
 import { ColdMachine, request } from "../../../engine/state-machine/cold-machine.ts";
@@ -145,6 +146,20 @@ describe("a loaded value", () => {
 });
 
 describe("apply", () => {
+  it("keeps the values of a request pinned while its entry is interrupted", () => {
+    const { node, store, tiering } = withFiles({ large: MIB });
+    const load = tiering.loadKeys(["large"], true, () => undefined)!;
+    store.finish();
+    tiering.releaseAfterWrites(load);
+    const entry = node.entry(BatchKind.Commands, [request("SET a 1"), request("SET b 1")]);
+    const listener = { batch: () => null } as unknown as ApplyListener;
+    for (const lackingBytes of [0, MIB]) {
+      node.machine.apply(entry, listener, { isOver: () => true });
+      tiering.work();
+      expect(tiering.lackingBytes("large")).toBe(lackingBytes);
+    }
+  });
+
   it("waits for the values of an entry, and a leader hands over after LEADER_WAIT_MS_MAX", () => {
     const { test, node, store, tiering } = withFiles({ a: 300 });
     const entry = node.entry(BatchKind.Commands, [request("APPEND a w")]);
