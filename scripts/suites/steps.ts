@@ -79,6 +79,12 @@ const spilled: Step = {
   name: "compat with cold values",
   env: { TEST_TIER: "ci", SPILL_ALL: "1" },
 };
+const spilledUnits: Step = {
+  ...quick("unit"),
+  name: "transcripts with cold values",
+  args: [...quick("unit").args, "packages/node/test/engine/commands"],
+  env: { TEST_TIER: "quick", SPILL_ALL: "1" },
+};
 const cost = program("cost", 120, "test/bench/cost/main.ts");
 const bench = program("bench smoke", 20, "test/bench/main.ts", "--quick", "--rows", SMOKE_ROWS);
 const SMALL_TIERING = ["--data", "64", "--maxmemory", "8", "--seconds", "0.5"];
@@ -125,6 +131,7 @@ export const tiers: ReadonlyMap<string, Plan> = new Map<Tier, Plan>([
           long("upgrade"),
           long("repository"),
           spilled,
+          spilledUnits,
           cost,
         ]),
         nice(BACKGROUND, [mutations, manySeeds, coldSeeds, long("sim")]),

@@ -29,7 +29,7 @@ export class ColdSegments implements StubOwner {
   storedBytes = 0;
   /**
    * The leader has found that moving values cannot free enough memory, because the quota is reached or nothing is
-   * eligible. Eviction and OOM then apply as without `maxdisk`.
+   * eligible, and that no key can be evicted. Nodes then reply OOM as without `maxdisk`.
    */
   isExhausted = false;
   readonly #values: ColdValues;
