@@ -147,6 +147,11 @@ describe.each(atDepth(RELEASES.slice(-1), RELEASES))("A cluster of $commit", (re
         expect(await cluster.call(index, ...words), words[0]).not.toBeInstanceOf(RespError);
       }
     }
+    for (const { index } of cluster.nodes.filter((node) => runs[node.index] !== "released")) {
+      expect(await cluster.call(index, "CONFIG", "SET", "maxdisk", "1gb")).toMatchObject({
+        text: expect.stringContaining("REFUSED"),
+      });
+    }
     // This follows other scripts, because release 0.2.0 itself overcharges the first script after a restart.
     if (featureLevel === BUDGET_LEVEL) await reachOldWorkLimit();
     await rollout.expectEqualStates();
@@ -209,6 +214,7 @@ describe.each(atDepth(RELEASES.slice(-1), RELEASES))("A cluster of $commit", (re
     for (const index of [0, 1, 2]) await rollout.exchange(index, "today's");
     await reach(FEATURE_LEVEL_MAX);
     await switchConsistency([rollout]);
+    expect(await cluster.call(0, "CONFIG", "SET", "maxdisk", "1gb")).toBe("OK");
     for (const { index, name } of cluster.nodes) {
       expect(await cluster.call(index, "HSET", "hash", name, "value")).toBe(1);
       expect(await cluster.call(index, "SETBIT", `changed:1:${name}`, "7", "0")).toBe(1);

@@ -22,17 +22,18 @@ import { ValueLoader } from "./value-loader.ts";
 
 const SWEEP_INTERVAL_MS = 250;
 /** A sweep visits every file, so many files lengthen the interval. */
-const SWEPT_FILES_PER_MS = 50;
+export const SWEPT_FILES_PER_MS = 50;
 /** The directory is checked for deleted files once in this many sweeps. */
-const SWEEPS_PER_LISTING = 20;
+export const SWEEPS_PER_LISTING = 20;
 /** No file is deleted for this long after a peer has read a snapshot or a segment, because it may need more of them. */
 export const PEER_HOLD_MS = 10_000;
 /** The limit on reads for peers in flight. Each peer has at most `FETCHES_MAX`. */
 export const SERVED_READS_MAX = 64;
 /** The scrub verifies one file after the other at this rate, and at most one per `SCRUB_INTERVAL_MS_MIN`. */
-const SCRUBBED_BYTES_PER_MS = 256;
+export const SCRUBBED_BYTES_PER_MS = 256;
 export const SCRUB_INTERVAL_MS_MIN = 30_000;
-const OBTAINED_AT_ONCE = 64;
+/** The number of segments that one snapshot transfer has requested at a time. */
+export const OBTAINED_AT_ONCE = 64;
 const NO_BYTES = Buffer.alloc(0);
 
 export type SegmentEvent = "corrupt" | "repaired" | "unavailable" | "unremovable";

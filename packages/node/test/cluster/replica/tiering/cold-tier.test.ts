@@ -1,9 +1,13 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { UNWRITTEN_SEGMENTS_MAX } from "../../../../src/cluster/replica/eviction/memory-shares.ts";
 import {
+  OBTAINED_AT_ONCE,
   PEER_HOLD_MS,
   SCRUB_INTERVAL_MS_MIN,
+  SCRUBBED_BYTES_PER_MS,
   SERVED_READS_MAX,
+  SWEEPS_PER_LISTING,
+  SWEPT_FILES_PER_MS,
 } from "../../../../src/cluster/replica/tiering/cold-tier.ts";
 import { FETCH_CHUNK_BYTES } from "../../../../src/cluster/replica/tiering/segment-fetcher.ts";
 import {
@@ -102,6 +106,53 @@ describe("the files of segments", () => {
     expect(corruptAfter(SCRUB_INTERVAL_MS_MIN)).toEqual([]);
     expect(corruptAfter(SCRUB_INTERVAL_MS_MIN - SWEEP_MS)).toEqual([]);
     expect(corruptAfter(SWEEP_MS)).toEqual([2]);
+  });
+
+  it("are scrubbed no faster than SCRUBBED_BYTES_PER_MS", () => {
+    const pauseMs = SCRUB_INTERVAL_MS_MIN + 4 * SWEEP_MS;
+    const { test, store } = withFiles({ large: pauseMs * SCRUBBED_BYTES_PER_MS, b: 300 });
+    const readsAfter = (milliseconds: number): number => {
+      test.pass(milliseconds);
+      store.finish();
+      return store.readCount;
+    };
+    expect([SCRUB_INTERVAL_MS_MIN, pauseMs - SWEEP_MS, SWEEP_MS].map(readsAfter)).toEqual([
+      1, 1, 2,
+    ]);
+  });
+
+  it("are swept less often when SWEPT_FILES_PER_MS cannot cover them", () => {
+    const names = Array.from({ length: 2 * SWEEP_MS * SWEPT_FILES_PER_MS }, (_, at) => `k${at}`);
+    const { tier, sweep } = withFiles(Object.fromEntries(names.map((name) => [name, 300])));
+    const sweeps = vi.spyOn(tier.files, "sweep");
+    sweep(4);
+    expect(sweeps).toHaveBeenCalledTimes(2);
+  });
+
+  it("are compared with the directory once in SWEEPS_PER_LISTING sweeps", () => {
+    const { store, sweep } = withFiles({ a: 300 });
+    const listings = vi.spyOn(store, "dropVanished");
+    sweep(SWEEPS_PER_LISTING - 1);
+    expect(listings).toHaveBeenCalledTimes(0);
+    sweep(1);
+    expect(listings).toHaveBeenCalledTimes(1);
+  });
+
+  it("are requested for a snapshot in parts of OBTAINED_AT_ONCE", () => {
+    const { tier } = withFiles({});
+    const fetches = vi.spyOn(tier.fetcher, "fetch").mockImplementation(() => undefined);
+    const segments = Array.from({ length: OBTAINED_AT_ONCE + 1 }, (_, at) => ({
+      id: at + 1,
+      sizeBytes: 1,
+      checksum: 0,
+    }));
+    const outcomes: (Error | null)[] = [];
+    tier.obtain(segments, ["b"], (error) => outcomes.push(error));
+    expect(fetches).toHaveBeenCalledTimes(OBTAINED_AT_ONCE);
+    for (let at = 0; at < OBTAINED_AT_ONCE; at++) fetches.mock.calls[at][1]!(null);
+    expect([fetches.mock.calls.length, outcomes]).toEqual([OBTAINED_AT_ONCE + 1, []]);
+    fetches.mock.calls[OBTAINED_AT_ONCE][1]!(null);
+    expect(outcomes).toEqual([null]);
   });
 
   it("are read for peers up to SERVED_READS_MAX at once, and never beyond a chunk or their end", () => {
