@@ -2,15 +2,16 @@ import { expect, test } from "vitest";
 
 import { listFiles } from "../../scripts/source-files.ts";
 import { tiers } from "../../scripts/suites/steps.ts";
-import { findTests, MOVED, testFiles, type SuiteName } from "../tiers.ts";
+import { findTests, MOVED, SUITES, testFiles, type SuiteName } from "../tiers.ts";
 import { repository } from "./planted-tree.ts";
 
 const all = ["packages", "test"].flatMap((folder) => listFiles(repository, folder, [".test.ts"]));
 
 function filesOfTier(tier: string): string[] {
   const steps = tiers.get(tier)!.flat(2);
+  // The steps with other names repeat a suite in another mode.
   return steps
-    .filter(({ kind }) => kind === "vitest")
+    .filter(({ kind, name }) => kind === "vitest" && name in SUITES)
     .flatMap(({ name }) => testFiles(name as SuiteName, tier));
 }
 

@@ -224,7 +224,7 @@ export class CacheSearch {
       // The row may have been reused for another entry.
       const isThere = (one: number): boolean => table.wasThere(one, space, time);
       if (isThere(row) && cold?.lackingBytes(table.keyOf(row))) {
-        const next = [...rows.slice(at, at + LOADED_CANDIDATES)].filter(isThere);
+        const next = Array.from(rows.slice(at, at + LOADED_CANDIDATES)).filter(isThere);
         await cacheValues(
           cold,
           next.map((one) => table.keyOf(one)),

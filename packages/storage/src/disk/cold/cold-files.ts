@@ -169,7 +169,7 @@ export class ColdFiles implements ColdStore {
         (file.encrypted && file.nodeKeyIds.join() !== `${this.#keys?.current.id}`)
       ) {
         const isChanging = this.#changes.has(name);
-        // oxlint-disable-next-line no-await-in-loop -- the scan leaves the other threads of the pool to reads
+        // One file at a time leaves the other threads of the pool to reads.
         file = await inspectColdFile(this.#background.reader, this.#pathOf(segment), segment);
         if (file !== null && !isChanging && this.has(segment)) this.#inspected.set(name, file);
       }
