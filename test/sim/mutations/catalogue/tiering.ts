@@ -159,6 +159,11 @@ export const tiering: readonly Mutation[] = [
         find: "const lacking = segments.filter((segment) => !this.files.has(segment));",
         replace: "const lacking = [...segments];",
       },
+      {
+        file: TIER,
+        find: "has: (segment) => this.files.has(segment),",
+        replace: "has: () => false,",
+      },
     ],
     hunts: [inSteps(RECEIVING_STEPS)],
   },

@@ -145,6 +145,7 @@ export class ColdTier implements ColdValues {
       connected: (peer) => transport.connected(peer),
       send: (to, request) => void transport.send(to, request),
       monotonicMs: () => ports.monotonicMs(),
+      has: (segment) => this.files.has(segment),
       hasRoom: () => !this.isBacklogged,
       fetched: (segment, bytes) => {
         this.fetchedSegments++;
@@ -355,7 +356,7 @@ export class ColdTier implements ColdValues {
       this.#readFailed(segment, cause);
       this.fetcher.fetch(segment, (failure) => {
         if (failure !== null) done(new SegmentUnavailable(segment, failure), null);
-        else if (!fromCopy()) done(cause, null);
+        else if (!fromCopy()) this.#readVerified(range, checksum, done);
       });
     });
   }

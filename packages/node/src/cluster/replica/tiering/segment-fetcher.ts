@@ -34,6 +34,8 @@ export interface SegmentFetcherPorts {
   connected(peer: NodeId): boolean;
   send(to: NodeId, request: SegmentRead): void;
   monotonicMs(): number;
+  /** Whether this node has a copy that is not known to be corrupt. */
+  has(segment: ColdSegment): boolean;
   /** False while too many fetched segments wait for the disk. */
   hasRoom(): boolean;
   fetched(segment: ColdSegment, bytes: Buffer): void;
@@ -174,6 +176,8 @@ export class SegmentFetcher {
 
   #askNext(fetch: Fetch): void {
     const ports = this.#ports;
+    // Apply or an earlier transfer may have produced the segment since it was requested.
+    if (ports.has(fetch.segment)) return this.#finish(fetch, null);
     const peers = ports.peers();
     const left = peers.filter((id) => !fetch.asked.has(id) && ports.connected(id));
     fetch.peer = left.find((id) => !this.#silentPeers.has(id)) ?? left.at(0) ?? null;

@@ -19,7 +19,7 @@ function segmentOf(id: number): ColdSegment {
 }
 
 function setUp() {
-  const state = { nowMs: 0, isConnected: true, hasRoom: true };
+  const state = { nowMs: 0, isConnected: true, hasRoom: true, has: false };
   const asked: (SegmentRead & { readonly to: string })[] = [];
   const outcomes: (FetchFailure | null)[] = [];
   const fetcher = new SegmentFetcher({
@@ -28,6 +28,7 @@ function setUp() {
     connected: () => state.isConnected,
     send: (to, request) => asked.push({ ...request, to }),
     monotonicMs: () => state.nowMs,
+    has: () => state.has,
     hasRoom: () => state.hasRoom,
     fetched: (_segment, bytes) => expect(bytes.equals(BYTES)).toBe(true),
     failed: () => undefined,
@@ -46,6 +47,15 @@ function setUp() {
 }
 
 describe("the fetcher of segments", () => {
+  it("does not ask for a queued segment that the node has obtained meanwhile", () => {
+    const { fetcher, state, asked, outcomes, fetch } = setUp();
+    state.hasRoom = false;
+    fetch();
+    Object.assign(state, { has: true, hasRoom: true });
+    fetcher.startMore();
+    expect([asked, outcomes]).toEqual([[], [null]]);
+  });
+
   it("asks for one chunk at a time, and asks the next peer if the copy is corrupt", () => {
     const { asked, outcomes, fetch, reply } = setUp();
     fetch();
