@@ -39,8 +39,12 @@ export function missingRedis8(suite: string): string | null {
   return reason;
 }
 
-export function startRedis8(port = 0, rdbFile: string | null = null): Promise<RedisServer> {
-  return startRedis(port, rdbFile, 16, [], NEWER_BINARY);
+export function startRedis8(
+  port = 0,
+  rdbFile: string | null = null,
+  more: readonly string[] = [],
+): Promise<RedisServer> {
+  return startRedis(port, rdbFile, 16, more, NEWER_BINARY);
 }
 
 /** Returns the reason why the tests cannot run, or null. They are then skipped, or fail with CI=true. */

@@ -130,5 +130,8 @@ export const RANKED_SEARCH_LEVEL = 11;
 /** The setting `maxdisk`, and the entries that move values to disk. */
 export const TIERING_LEVEL = 11;
 
+/** HOTKEYS exists and can be named in ACL rules. */
+export const HOT_KEYS_LEVEL = 11;
+
 /** The lowest level of a cluster that this version can still be a member of. */
 export const FEATURE_LEVEL_MIN = 0;

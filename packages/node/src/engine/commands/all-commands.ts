@@ -18,6 +18,7 @@ import { hyperLogLogCommands } from "./hyperloglog/index.ts";
 import { commandCommand } from "./introspection/index.ts";
 import type { TableView } from "./introspection/table-view.ts";
 import { jsonCommands } from "./json/index.ts";
+import { hotkeys } from "./hotkeys/hotkeys.ts";
 import { latency } from "./latency/latency.ts";
 import { listCommands } from "./list/index.ts";
 import { module } from "./module/module.ts";
@@ -41,7 +42,7 @@ const FAMILIES: readonly (readonly CommandSpec[])[] = [
   [acl],
   connectionCommands,
   serverCommands,
-  [slowlog, latency, module, debug],
+  [slowlog, hotkeys, latency, module, debug],
   clusterCommands,
   stringCommands,
   bitmapCommands,

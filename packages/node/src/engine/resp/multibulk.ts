@@ -1,14 +1,19 @@
 /** Encodes requests as RESP, for example an inline request that goes to the log or to another node. */
 import type { Argv } from "./argv.ts";
 
-/** Returns `*n $len arg ...` in a new buffer. */
-export function encodeMultibulk(argv: Argv): Buffer {
+/** Returns the size of `*n $len arg ...`. */
+export function multibulkBytes(argv: Argv): number {
   let size = headerSize(argv.count);
   for (let index = 0; index < argv.count; index++) {
     const length = argv.length(index);
     size += headerSize(length) + length + 2;
   }
-  const out = Buffer.allocUnsafe(size);
+  return size;
+}
+
+/** Returns `*n $len arg ...` in a new buffer. */
+export function encodeMultibulk(argv: Argv): Buffer {
+  const out = Buffer.allocUnsafe(multibulkBytes(argv));
   let at = writeHeader(out, 0, 0x2a, argv.count);
   for (let index = 0; index < argv.count; index++) {
     at = writeHeader(out, at, 0x24, argv.length(index));

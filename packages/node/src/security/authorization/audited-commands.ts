@@ -8,6 +8,7 @@ const NOT_BY_CATEGORY: ReadonlySet<string> = new Set([
   "acl|deluser",
   "acl|load",
   "config|set",
+  "hotkeys|get",
   "info",
   "lastsave",
   "latency|histogram",

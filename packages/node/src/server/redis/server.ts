@@ -40,7 +40,11 @@ import type {
   ServerCounters,
   ServerView,
 } from "../../engine/commands/views/server-view.ts";
-import type { LatencyView, SlowLogView } from "../../engine/commands/views/monitoring-view.ts";
+import type {
+  HotKeysView,
+  LatencyView,
+  SlowLogView,
+} from "../../engine/commands/views/monitoring-view.ts";
 import type { SettingsView } from "../../engine/commands/views/settings-view.ts";
 import { Acceptor, type Manner } from "./listeners/acceptor.ts";
 import { FlushRound, type FlushedClient } from "./output/flush-round.ts";
@@ -367,6 +371,7 @@ export class RespServer implements ServerView, ConnectionHost {
   /** Runs the periodic checks. `start` schedules it every 250 ms. */
   runMaintenance(): void {
     this.statistics.sample(this.clock.nowMs());
+    this.watch.hotKeys.expire();
     // Sampling the memory use keeps the peak up to date.
     this.process.usedBytes();
     this.#clients.closeOverdue();
@@ -392,6 +397,10 @@ export class RespServer implements ServerView, ConnectionHost {
 
   get latency(): LatencyView {
     return this.watch.latency;
+  }
+
+  get hotKeys(): HotKeysView {
+    return this.watch.hotKeys;
   }
 
   get tcpPort(): number {

@@ -65,6 +65,7 @@ describe("INFO", () => {
       "Stats",
       "Replication",
       "CPU",
+      "Hotkeys",
       "Modules",
       "Errorstats",
       "Cluster",
@@ -80,11 +81,11 @@ describe("INFO", () => {
       "Keyspace",
     ]);
     const all = [
-      ...standard.slice(0, 8),
+      ...standard.slice(0, 9),
       "Commandstats",
       "Errorstats",
       "Latencystats",
-      ...standard.slice(9),
+      ...standard.slice(10),
     ];
     expect(await titlesOf(test, "all")).toEqual(all);
     expect(await titlesOf(test, "everything")).toEqual(all);

@@ -1,4 +1,5 @@
-/** The slow log, the latency monitor and CLIENT PAUSE, as commands see them. */
+/** The slow log, the latency monitor, HOTKEYS and CLIENT PAUSE, as commands see them. */
+import type { SlotRanges } from "../../shards/slots.ts";
 
 /** A command that took at least `slowlog-log-slower-than`. */
 export interface SlowCommand {
@@ -56,4 +57,61 @@ export interface ClientPauseView {
   /** Pauses all commands, or only writes. It never relaxes or shortens a pause in progress. */
   begin(held: "all" | "writes", milliseconds: number): void;
   end(): void;
+}
+
+/** The arguments of HOTKEYS START. */
+export interface HotKeysOptions {
+  readonly tracksCpu: boolean;
+  readonly tracksNet: boolean;
+  /** The number of keys that are reported for each metric. */
+  readonly count: number;
+  /** Infinity if the session lasts until HOTKEYS STOP. */
+  readonly durationMs: number;
+  /** One request in this many is attributed to its keys. */
+  readonly sampleRatio: number;
+  /** Null selects all slots. */
+  readonly slots: SlotRanges | null;
+}
+
+/** The execution time of requests, and the size of the requests and their replies. */
+export interface KeyLoad {
+  readonly microseconds: number;
+  readonly bytes: number;
+}
+
+export interface HotKey {
+  readonly name: Buffer;
+  /** Microseconds or bytes, depending on the metric. */
+  readonly weight: number;
+}
+
+export interface HotKeysReport {
+  readonly options: HotKeysOptions;
+  readonly startedAtMs: number;
+  readonly durationMs: number;
+  /** The load of all requests with keys, of those in the selected slots, and of the sample of the latter. */
+  readonly all: KeyLoad;
+  readonly selected: KeyLoad;
+  readonly sampled: KeyLoad;
+  /** The CPU time of the whole process during the session. */
+  readonly cpuUserMs: number;
+  readonly cpuSystemMs: number;
+  /** The bytes that were attributed to keys. */
+  readonly keyBytes: number;
+  /** The heaviest keys come first. */
+  readonly byCpu: readonly HotKey[];
+  readonly byNet: readonly HotKey[];
+}
+
+/** HOTKEYS for the clients of this node. */
+export interface HotKeysView {
+  readonly isActive: boolean;
+  /** The time that the latest session has spent on counting, or null if there is none. */
+  readonly overheadMs: number | null;
+  /** Starts a session, and discards the results of the previous one. */
+  start(options: HotKeysOptions): void;
+  stop(): void;
+  reset(): void;
+  /** Returns null if no session was started since the last reset. */
+  report(): HotKeysReport | null;
 }

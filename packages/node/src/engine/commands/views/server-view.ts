@@ -14,6 +14,7 @@ import type { SettingsView } from "./settings-view.ts";
 import type { TrackingView } from "./tracking-view.ts";
 import type {
   ClientPauseView,
+  HotKeysView,
   LatencyDistribution,
   LatencyView,
   SlowLogView,
@@ -104,6 +105,7 @@ export interface ServerView {
   readonly tls: TlsView;
   readonly slowLog: SlowLogView;
   readonly latency: LatencyView;
+  readonly hotKeys: HotKeysView;
   readonly pause: ClientPauseView;
   readonly process: ProcessFacts;
   readonly access: AccessView;

@@ -72,6 +72,7 @@ export abstract class ClientState implements ClientView {
   notifiedOf: ClientView["notifiedOf"] = "nothing";
   /** The reply to which the running command writes. */
   currentReply: Reply = SILENT;
+  #replyPosition = 0;
   /** While a request runs whose reply has an earlier place in the output (dispatch/paused-requests.ts). */
   diversion: { readonly reply: RespReply; answerLater(): LateAnswer } | null = null;
 
@@ -191,6 +192,15 @@ export abstract class ClientState implements ClientView {
     if (this.#replyMode === "on") return (this.currentReply = this.output.reply);
     if (this.#replyMode === "skipNext") this.#replyMode = "on";
     return (this.currentReply = this.#muted ??= new MutedReply(this.output.reply));
+  }
+
+  /** Returns the number of reply bytes that were written since the previous call. */
+  takeReplyBytes(): number {
+    const before = this.#replyPosition;
+    const reply = this.diversion?.reply ?? this.output.reply;
+    this.#replyPosition = this.output.sentBytes + reply.pendingBytes;
+    // The position falls when pending replies are dropped or queued behind a held one.
+    return Math.max(0, this.#replyPosition - before);
   }
 
   /** Discards all further replies. */

@@ -411,8 +411,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
 
   replyForWrite(): Reply {
     this.host.writer = this;
-    this.#pipeline.beginAnswer();
-    return this.nextReply();
+    return this.#pipeline.beginAnswer();
   }
 
   writeRan(command: WriteCommand, argv: Argv): void {

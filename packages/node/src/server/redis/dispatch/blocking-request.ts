@@ -46,6 +46,8 @@ class BlockedAnswer implements BlockedClient {
   #ranArgv: Argv | null = null;
   /** The arguments and duration of the first attempt, before the request blocked. */
   #begun: { readonly words: readonly Buffer[]; readonly tookMs: number } | null = null;
+  /** A copy of the request, if HOTKEYS was active when it blocked. */
+  #measuredRequest: Buffer | null = null;
 
   constructor(client: ClientStream, command: RunnableCommand) {
     this.#client = client;
@@ -73,13 +75,14 @@ class BlockedAnswer implements BlockedClient {
   }
 
   replyForWrite(): Reply {
-    this.#startedMs = performance.now();
     if (this.#isOver) return NOBODY;
     // Push messages that arrived during the wait precede the reply.
     if (this.#reply !== null) this.#client.beforeAnswer();
     // Only the first attempt counts as this client's write. Data that arrives later was written by another client.
     else if (this.#command.kind === "write") this.#client.host.writer = this.#client;
-    return (this.#reply ??= this.#client.nextReply());
+    this.#reply ??= this.#client.nextReply();
+    this.#startedMs = this.#client.host.watch.begin(this.#client);
+    return this.#reply;
   }
 
   writeWaits(): void {
@@ -91,7 +94,9 @@ class BlockedAnswer implements BlockedClient {
   /** Records the first attempt, which found no data. */
   beginsToWait(argv: Argv): void {
     const tookMs = performance.now() - this.#startedMs;
-    this.#begun = { words: this.#client.host.watch.wordsOf(this.#command, argv), tookMs };
+    const { watch } = this.#client.host;
+    this.#begun = { words: watch.wordsOf(this.#command, argv), tookMs };
+    if (watch.hotKeys.isOn) this.#measuredRequest = encodeMultibulk(argv);
   }
 
   #endWriting(): void {
@@ -172,6 +177,10 @@ class BlockedAnswer implements BlockedClient {
       const { words, tookMs } = this.#begun;
       const laterMs = performance.now() - this.#startedMs;
       watch.hasWaited(this.#command, words, this.#client, tookMs + laterMs);
+      const request = this.#measuredRequest;
+      if (request === null) return;
+      readCommandRecord(request, 0, request.length, awaitedArgv);
+      watch.chargeKeys(this.#command, awaitedArgv, this.#client, tookMs + laterMs);
     }
   }
 }

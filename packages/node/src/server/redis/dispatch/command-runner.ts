@@ -211,7 +211,7 @@ export function perform(host: ConnectionHost, context: ConnectionContext, atMs?:
   const errorsBefore = client.errorCount;
   const isTimed = watch.times(counts, argv.ends[argv.count - 1] - argv.starts[0]);
   counts.calls++;
-  const startedMs = isTimed ? performance.now() : 0;
+  const startedMs = isTimed ? watch.begin(client) : 0;
   context.isRunning = read === null;
   try {
     if (read === null) (command as EdgeCommand).run(context);

@@ -10,6 +10,7 @@ import type { RunnableCommand, WriteCommand } from "../../../engine/commands/com
 import { inDatabase, withRedisVersion } from "../../../engine/state-machine/command-record.ts";
 import type { WriteClient, QueuedRead } from "../../../engine/state-machine/write-client.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
+import type { Reply } from "../../../engine/resp/reply.ts";
 import { Decoder } from "../../../engine/resp/decoder.ts";
 import { LOG_LIMITS } from "../../../engine/resp/limits.ts";
 import type { ClientStream } from "../client/client-stream.ts";
@@ -285,12 +286,15 @@ export class Pipeline {
 
   // ---- replies to writes ----------------------------------------------------------------------------------------
 
-  /** The oldest write is about to run. */
-  beginAnswer(): void {
+  /** The oldest write is about to run. Returns its reply. */
+  beginAnswer(): Reply {
+    const client = this.#client;
     this.#paused?.beginReply();
-    this.#errorsBefore = this.#client.errorCount;
-    this.#startedMs = this.#writes.isOldestTimed ? performance.now() : 0;
+    const reply = client.nextReply();
+    this.#errorsBefore = client.errorCount;
+    this.#startedMs = this.#writes.isOldestTimed ? client.host.watch.begin(client) : 0;
     this.#writeStartedMs = this.#startedMs;
+    return reply;
   }
 
   /** Called after each command of the oldest write. The time of each command starts where that of the previous one ended. */
@@ -323,7 +327,7 @@ export class Pipeline {
   runInTransaction(argv: Argv, timeMs: number, position: QueuedRead): void {
     runQueued(this.#context, this.#client.host.table.own, argv, timeMs, position, true);
     this.#errorsBefore = this.#client.errorCount;
-    if (this.#startedMs !== 0) this.#startedMs = performance.now();
+    if (this.#startedMs !== 0) this.#startedMs = this.#client.host.watch.begin(this.#client);
   }
 
   /** Called when a command of the oldest write is denied in apply. Its error reply follows. */

@@ -40,7 +40,7 @@ async function answerLater(
   begun: Promise<unknown>,
 ): Promise<void> {
   const { command, argv, index } = request;
-  const { guard, writePath, statistics, tracking } = client.host;
+  const { guard, writePath, statistics, tracking, watch } = client.host;
   const aclRevision = guard.users().revision;
   const { currentReply: reply, errorCount } = client;
   let isGone = false;
@@ -53,11 +53,14 @@ async function answerLater(
     if (refusal !== null) return reply.error(refusal);
     // Keys may have expired while it waited.
     const nowMs = Math.max(client.readsAtMs ?? 0, client.host.view.replica.logicalNowMs());
+    const startedMs = watch.begin(client);
     try {
       writePath.runRead(command, argv, reply, client, nowMs);
     } catch (error) {
       commandThrew(client, command, error);
     }
+    if (watch.hotKeys.isOn)
+      watch.chargeKeys(command, argv, client, performance.now() - startedMs, 0);
     if (client.tracking === null) return;
     // Track the keys again. A change during the wait has already used up the earlier registration.
     client.tracking.isCachingGiven = request.isCachingGiven;

@@ -1,5 +1,5 @@
 /**
- * Observes running commands for the statistics, the slow log, LATENCY and MONITOR. The command runner reports reads and
+ * Observes running commands for the statistics, the slow log, LATENCY, HOTKEYS and MONITOR. The command runner reports reads and
  * node-local commands. Writes are reported during apply, on their client's node.
  */
 import type { RunnableCommand } from "../../../engine/commands/command.ts";
@@ -7,9 +7,11 @@ import type { ClientView } from "../../../engine/commands/views/client-view.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import type { DurationCounts } from "../../../platform/os/duration-counts.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
+import { multibulkBytes } from "../../../engine/resp/multibulk.ts";
 import { FAST_REQUEST_BYTES_MAX } from "./fast-commands.ts";
 import type { CommandCounts } from "./command-counts.ts";
 import { execRequest } from "./exec-spelling.ts";
+import { HotKeys } from "./hot-keys.ts";
 import { LatencyEvents } from "./latency-events.ts";
 import { Monitors } from "./monitors.ts";
 import { keptWords, SlowLog } from "./slow-log.ts";
@@ -30,9 +32,15 @@ export interface CommandWatchParts {
   readonly isSecretSetting: (name: string) => boolean;
 }
 
+export interface WatchedClient extends ClientView {
+  /** Returns the number of reply bytes that were written since the previous call. */
+  takeReplyBytes(): number;
+}
+
 export class CommandWatch {
   readonly slowLog: SlowLog;
   readonly latency: LatencyEvents;
+  readonly hotKeys: HotKeys;
   readonly monitors: Monitors = new Monitors();
   readonly #parts: CommandWatchParts;
   #timesAll = false;
@@ -45,6 +53,10 @@ export class CommandWatch {
     this.#parts = parts;
     this.slowLog = new SlowLog(() => parts.config().slowLogLengthMax);
     this.latency = new LatencyEvents(() => parts.clock.nowMs());
+    this.hotKeys = new HotKeys(
+      () => parts.clock.nowMs(),
+      () => this.#chooseTimedCalls(),
+    );
     this.applyConfig(parts.config());
   }
 
@@ -53,10 +65,15 @@ export class CommandWatch {
     latencyThresholdMs,
     latencyTracking,
   }: Pick<NodeConfig, "slowLogMicroseconds" | "latencyThresholdMs" | "latencyTracking">): void {
-    this.#timesAll = slowLogMicroseconds >= 0 && slowLogMicroseconds < FINE_MICROSECONDS;
     this.#slowMicroseconds = slowLogMicroseconds < 0 ? Infinity : slowLogMicroseconds;
     this.#delayMs = latencyThresholdMs === 0 ? Infinity : latencyThresholdMs;
     this.#isTracked = latencyTracking;
+    this.#chooseTimedCalls();
+  }
+
+  /** HOTKEYS sees only timed calls, so that the others need no check for it. */
+  #chooseTimedCalls(): void {
+    this.#timesAll = this.#slowMicroseconds < FINE_MICROSECONDS || this.hotKeys.isOn;
   }
 
   /** Whether the command's next call is timed. */
@@ -112,15 +129,35 @@ export class CommandWatch {
     this.monitors.show(argv, { atMicroseconds, database, origin }, hidden);
   }
 
+  /** Returns the start time of a timed call, whose reply is the next output of the client. */
+  begin(client: WatchedClient): number {
+    if (this.hotKeys.isOn) client.takeReplyBytes();
+    return performance.now();
+  }
+
   /** Records a call that began at the monotonic time `startedMs`, and returns its end time. */
-  ran(command: RunnableCommand, argv: Argv, client: ClientView, startedMs: number): number {
+  ran(command: RunnableCommand, argv: Argv, client: WatchedClient, startedMs: number): number {
     const endedMs = performance.now();
     const tookMs = endedMs - startedMs;
     this.#count(command, tookMs);
     if (tookMs * 1000 >= this.#slowMicroseconds) {
       this.#log(command, this.wordsOf(command, argv), client, tookMs);
     }
-    return endedMs;
+    if (!this.hotKeys.isOn) return endedMs;
+    this.chargeKeys(command, argv, client, tookMs);
+    return performance.now();
+  }
+
+  /** Attributes a call and its reply to its keys. A call that runs again after a wait passes 0 for `requestBytes`. */
+  chargeKeys(
+    command: RunnableCommand,
+    argv: Argv,
+    client: WatchedClient,
+    tookMs: number,
+    requestBytes: number = multibulkBytes(argv),
+  ): void {
+    const bytes = requestBytes + client.takeReplyBytes();
+    this.hotKeys.record(command, argv, { microseconds: tookMs * 1000, bytes });
   }
 
   /** Like `ran`, for a call that blocked. `tookMs` excludes the wait, and `words` is the result of `wordsOf` from before it. */

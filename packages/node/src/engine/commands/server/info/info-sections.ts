@@ -75,6 +75,15 @@ function processorLines({ process }: ServerView): readonly InfoLine[] {
   ];
 }
 
+/** INFO hotkeys. As in Redis, the section is empty while there are no results. */
+function hotKeysLines({ hotKeys: { isActive, overheadMs } }: ServerView): readonly InfoLine[] {
+  if (overheadMs === null) return [];
+  return [
+    ["hotkeys-tracking-active", Number(isActive)],
+    ["hotkeys-cmd-cpu-time", Math.floor(overheadMs)],
+  ];
+}
+
 /** INFO modules */
 function moduleLines(): readonly InfoLine[] {
   return BUILT_IN_MODULES.map(([name, version]) => [
@@ -135,6 +144,7 @@ export const INFO_SECTIONS: readonly InfoSection[] = [
   section("Stats", statisticsLines),
   section("Replication", replicationLines),
   section("CPU", processorLines),
+  section("Hotkeys", hotKeysLines),
   section("Modules", moduleLines),
   { ...section("Commandstats", commandLines), isDefault: false },
   { ...section("Errorstats", errorLines), encoding: "latin1" },
