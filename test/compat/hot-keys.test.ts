@@ -86,9 +86,21 @@ describe.skipIf(missing !== null)("without shards", () => {
       const look = ["HOTKEYS GET", "INFO hotkeys"];
       const wrong = ["HOTKEYS", "HOTKEYS X", "HOTKEYS GET X", "HOTKEYS STOP X", "HOTKEYS RESET X"];
       await expectSame(protocol, [
-        ...wrong, ...look, "HOTKEYS STOP", "HOTKEYS RESET",
-        START, START, "HOTKEYS START X", "HOTKEYS RESET", "CONFIG RESETSTAT", ...look,
-        "HOTKEYS STOP", "HOTKEYS STOP", ...look, "HOTKEYS RESET", ...look,
+        ...wrong,
+        ...look,
+        "HOTKEYS STOP",
+        "HOTKEYS RESET",
+        START,
+        START,
+        "HOTKEYS START X",
+        "HOTKEYS RESET",
+        "CONFIG RESETSTAT",
+        ...look,
+        "HOTKEYS STOP",
+        "HOTKEYS STOP",
+        ...look,
+        "HOTKEYS RESET",
+        ...look,
       ]);
     });
 
@@ -97,10 +109,27 @@ describe.skipIf(missing !== null)("without shards", () => {
       await expectSame(protocol, [
         "FLUSHALL",
         `${START} COUNT 7`,
-        "PING", "DBSIZE", "SPUBLISH channel message", `SET big ${"x".repeat(200_000)}`,
-        "GET big", "GET big", "LPUSH big 1", "MSET a 1 bb 22", "MGET a a bb", "WATCH a",
-        "UNWATCH", "HSET hash f v", "HGETALL hash", "RPUSH list e", "BLPOP list 0", script,
-        "EVAL_RO return(1) 1 readonly", "GET light", "SELECT 1", "GET a", ...RESULTS,
+        "PING",
+        "DBSIZE",
+        "SPUBLISH channel message",
+        `SET big ${"x".repeat(200_000)}`,
+        "GET big",
+        "GET big",
+        "LPUSH big 1",
+        "MSET a 1 bb 22",
+        "MGET a a bb",
+        "WATCH a",
+        "UNWATCH",
+        "HSET hash f v",
+        "HGETALL hash",
+        "RPUSH list e",
+        "BLPOP list 0",
+        script,
+        "EVAL_RO return(1) 1 readonly",
+        "GET light",
+        "SELECT 1",
+        "GET a",
+        ...RESULTS,
       ]);
     });
 
@@ -159,8 +188,13 @@ describe.skipIf(missing !== null)("without shards", () => {
   test("scripts and users without @admin are refused", async () => {
     const [fromScript, , , denied, , , , granted] = await replies(ports[1], "2", [
       "EVAL return(redis.call('HOTKEYS','GET')) 0",
-      "ACL SETUSER app on nopass +@all -@admin", "AUTH app x", "HOTKEYS GET", "RESET",
-      "ACL SETUSER app +hotkeys|get", "AUTH app x", "HOTKEYS GET",
+      "ACL SETUSER app on nopass +@all -@admin",
+      "AUTH app x",
+      "HOTKEYS GET",
+      "RESET",
+      "ACL SETUSER app +hotkeys|get",
+      "AUTH app x",
+      "HOTKEYS GET",
     ]);
     expect(fromScript).toContain("not allowed from script");
     expect(denied).toContain("-NOPERM");

@@ -118,6 +118,83 @@ it.each(Object.keys(ROLES))(
   },
 );
 
+const OWN_KEYS = KEY_LINES.replace(ACCESS_KEY, "own-key");
+const KEYS_AND_ROLE = `[default]\n${OWN_KEYS}role_arn = ${ROLE}\n`;
+
+// The expected results are those of botocore 1.45, on which the AWS CLI is built.
+it.each([
+  ["itself as the source", "source_profile = default", "Credential=own-key/"],
+  [
+    "another source",
+    `source_profile = base\n[profile base]\n${KEY_LINES}`,
+    `Credential=${ACCESS_KEY}/`,
+  ],
+  [
+    "a source that also has keys and a role",
+    `source_profile = base\n[profile base]\n${KEY_LINES}role_arn = ${ROLE}2\nsource_profile = base`,
+    `Credential=${ACCESS_KEY}/`,
+  ],
+  ["a web identity", "web_identity_token_file = HOME/token", "WebIdentityToken=identity"],
+])("assumes the role of a profile with keys and %s", async (_, lines, proof) => {
+  const { s3, home, open } = await startS3({});
+  const issuer = await startIssuer();
+  writeFileSync(join(home, "token"), "identity");
+  writeFileSync(join(home, "config"), KEYS_AND_ROLE + lines.replace("HOME", home));
+  await (await open()).list();
+  expect(s3.lastHeaders["x-amz-security-token"]).toBe("session-1");
+  expect(issuer.proof).toContain(proof);
+  expect(issuer.proof).toContain(`RoleArn=${encodeURIComponent(ROLE)}&`);
+});
+
+it("assumes a role from the config file with the profile's keys from the credentials file", async () => {
+  const { s3, home, open } = await startS3({ AWS_PROFILE: "shop" });
+  const issuer = await startIssuer();
+  writeFileSync(join(home, "config"), `[profile shop]\nrole_arn = ${ROLE}\nsource_profile = shop`);
+  writeFileSync(join(home, "credentials"), `[shop]\n${OWN_KEYS}`);
+  await (await open()).list();
+  expect(s3.lastHeaders["x-amz-security-token"]).toBe("session-1");
+  expect(issuer.proof).toContain("Credential=own-key/");
+});
+
+it.each([
+  ["", "needs exactly one of source_profile"],
+  [
+    "source_profile = default\ncredential_source = Environment",
+    "needs exactly one of source_profile",
+  ],
+  ["source_profile = typo", "check the profile default"],
+  ["credential_source = Environment", "check the profile default"],
+  ["web_identity_token_file = /nonexistent", "ENOENT"],
+  ["source_profile: default", '"key = value" lines'],
+])(
+  "uses neither the keys nor the machine's role if a profile's role has %j",
+  async (lines, message) => {
+    const { home, open } = await startS3({});
+    const issuer = await startIssuer();
+    ROLES["an instance role"](home, issuer.url, "");
+    writeFileSync(join(home, "config"), KEYS_AND_ROLE + lines);
+    await expect(open()).rejects.toThrow(message);
+    expect(issuer.sessions).toBe(0);
+  },
+);
+
+it("prefers keys in variables to a profile's role", async () => {
+  const { home, open } = await startS3();
+  const issuer = await startIssuer();
+  writeFileSync(join(home, "config"), `${KEYS_AND_ROLE}source_profile = default`);
+  await (await open()).list();
+  expect(issuer.sessions).toBe(0);
+});
+
+it.each([
+  ["AWS_CONFIG_FILE", "credentials"],
+  ["AWS_SHARED_CREDENTIALS_FILE", "config"],
+])("takes %s=/dev/null for an empty file", async (name, otherFile) => {
+  const { home, open } = await startS3({ [name]: "/dev/null" });
+  writeFileSync(join(home, otherFile), PROFILE);
+  expect(await (await open()).list()).toEqual([]);
+});
+
 it("runs credential_process, and does not quote its command line when it fails", async () => {
   const { home, open } = await startS3({});
   const json = JSON.stringify({ Version: 1, AccessKeyId: ACCESS_KEY, SecretAccessKey: SECRET_KEY });

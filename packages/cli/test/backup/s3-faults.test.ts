@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";
-import { expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import type { BackupStore } from "../../src/backup/backup-store.ts";
 import { PART_BYTES_MIN } from "../../src/backup/s3/s3-store.ts";
 import { createAuthority, issueNodeCertificate } from "../../src/certs/index.ts";
@@ -16,6 +16,13 @@ const TWO_PARTS = THREE_PARTS.subarray(0, PART_BYTES_MIN + 1);
 const SMALL = THREE_PARTS.subarray(0, 1000);
 const COMPLETE = /^POST .*uploadId/;
 const DECLARATION = '<?xml version="1.0" encoding="UTF-8"?>\n';
+const INVALID_PART = "<Error><Code>InvalidPart</Code><UploadId>1</UploadId><ETag>1</ETag></Error>";
+/** Bodies that report a failure although the status is 200. */
+const FAILURES = [
+  errorXml("InternalError"),
+  `${DECLARATION}${errorXml("InternalError")}\n`,
+  "<!DOCTYPE html>\n<html><body>Please log in</body></html>",
+];
 
 function write(store: BackupStore, bytes: Buffer): Promise<number> {
   return store.write("file", piecesOf(bytes), bytes.length);
@@ -44,6 +51,14 @@ it.each([
   ["a 200 reply that ends after the XML declaration", COMPLETE, 200, `${DECLARATION}  `],
   ["a 200 reply with InternalError", COMPLETE, 200, errorXml("InternalError")],
   ["a 200 reply with InternalError and a newline", COMPLETE, 200, `${errorXml("InternalError")}\n`],
+  ["a 200 reply with an error that names an ETag", COMPLETE, 200, `${INVALID_PART}\n`],
+  [
+    "a 200 reply that ends after the ETag",
+    COMPLETE,
+    200,
+    "<CompleteMultipartUploadResult><ETag>1</ETag>",
+  ],
+  ["a 200 reply with an error that names an upload", /^POST .*uploads/, 200, `${INVALID_PART}\n`],
   ["400 RequestTimeout", /^PUT .*partNumber=2/, 400, errorXml("RequestTimeout")],
   ["a reply without an upload ID", /^POST .*uploads/, 200, ""],
   ["503 SlowDown", /^POST .*uploads/, 503, errorXml("SlowDown")],
@@ -58,10 +73,14 @@ it.each([
   expect((await buffer(store.read("file"))).equals(TWO_PARTS)).toBe(true);
 });
 
-it("does not take a web page for the confirmation of a small upload", async () => {
+it.each([
+  ["<html></html>", "S3 replied with a web page"],
+  [errorXml("InternalError"), "S3 replied with the error InternalError"],
+  ["", "S3 did not confirm the upload"],
+])("does not take %j for the confirmation of a small upload", async (body, message) => {
   const { s3, open } = await startS3();
-  s3.fault = { request: /^PUT/, status: 200, body: "<html></html>", count: Infinity };
-  await expect(write(await open(), SMALL)).rejects.toThrow("S3 did not confirm the upload");
+  s3.fault = { request: /^PUT/, status: 200, body, count: Infinity };
+  await expect(write(await open(), SMALL)).rejects.toThrow(message);
 });
 
 async function* failingSource(): AsyncGenerator<Buffer> {
@@ -99,6 +118,73 @@ it.each(["", "same"])("rejects a truncated listing whose token is always %j", as
   const { s3, open } = await startS3();
   s3.fault = { request: /^GET/, status: 200, body: listing("true", token), count: 10 };
   await expect((await open()).list()).rejects.toThrow("incomplete listing");
+});
+
+const NOT_LISTINGS = [
+  ...FAILURES,
+  "",
+  " \n",
+  DECLARATION,
+  "upstream connect error",
+  "<ListBucketResult><Name>backups</Name>",
+  "<ListBucketResult><Contents><Key>a</Key><Size>1</Size></Contents>",
+];
+
+describe.each([
+  ["first", /^GET (?!.*continuation-token)/],
+  ["second", /^GET .*continuation-token=2/],
+  ["last", /^GET .*continuation-token=4/],
+])("the %s page of a listing", (_, request) => {
+  it.each(NOT_LISTINGS)("is requested again after %j, and fails if that persists", async (body) => {
+    const { s3, open } = await startS3();
+    const store = await open();
+    const names = ["a", "b", "c", "d", "newest"];
+    for (const name of names) await store.write(name, piecesOf(SMALL), SMALL.length);
+    s3.fault = { request, status: 200, body, count: 3 };
+    await expect(store.list()).rejects.toMatchObject({ name: "CliError", code: "unreachable" });
+    expect((await store.list()).map(({ name }) => name)).toEqual(names);
+  });
+});
+
+it.each([
+  '<ListBucketResult xmlns="http://s3.amazonaws.com/doc/2006-03-01/"/>',
+  `${DECLARATION}<!-- empty -->\n<ListObjectsV2Output><KeyCount>0</KeyCount></ListObjectsV2Output>\n`,
+])("accepts the empty listing %j", async (body) => {
+  const { s3, open } = await startS3();
+  s3.fault = { request: /^GET/, status: 200, body, count: Infinity };
+  expect(await (await open()).list()).toEqual([]);
+});
+
+it.each(["", "2"])("rejects a later page that is truncated and has the token %j", async (token) => {
+  const { s3, open } = await startS3();
+  const store = await open();
+  for (const name of ["a", "b", "c"]) await store.write(name, piecesOf(SMALL), SMALL.length);
+  s3.fault = { request: /token=2/, status: 200, body: listing("true", token), count: 10 };
+  await expect(store.list()).rejects.toThrow("incomplete listing");
+});
+
+it.each(FAILURES)("does not take %j for the confirmation of a deletion", async (body) => {
+  const { s3, open } = await startS3();
+  const store = await open();
+  await write(store, SMALL);
+  s3.fault = { request: /^DELETE/, status: 200, body, count: 5 };
+  await expect(store.remove("file")).rejects.toMatchObject({ code: "unreachable" });
+  await expect(store.write("other", failingSource(), 0)).rejects.toThrow("could not be deleted");
+  await store.remove("file");
+  expect(s3.objects.size).toBe(0);
+});
+
+it("accepts an empty 200 reply to a deletion, which has no body in any case", async () => {
+  const { s3, open } = await startS3();
+  s3.fault = { request: /^DELETE/, status: 200, body: "", count: 2 };
+  await (await open()).remove("file");
+  expect(s3.fault.count).toBe(1);
+});
+
+it.each([...FAILURES, ""])("does not take %j for the contents of a backup", async (body) => {
+  const { s3, open } = await startS3();
+  s3.fault = { request: /^GET/, status: 200, body, count: 1 };
+  await expect(buffer((await open()).read("file"))).rejects.toMatchObject({ code: "unreachable" });
 });
 
 it.each([200, 503])("retries when the connection breaks within a %i reply", async (status) => {

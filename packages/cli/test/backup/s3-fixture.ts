@@ -42,6 +42,7 @@ export async function startS3(variables: Variables = KEYS): Promise<S3Fixture> {
     AWS_CONFIG_FILE: join(home, "config"),
     AWS_ENDPOINT_URL: s3.endpoint,
     AWS_EC2_METADATA_SERVICE_ENDPOINT: s3.endpoint,
+    AWS_EC2_METADATA_DISABLED: "true",
     AWS_MAX_ATTEMPTS: "2",
     ...variables,
   });

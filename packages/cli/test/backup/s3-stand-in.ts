@@ -6,6 +6,8 @@ import type { AddressInfo } from "node:net";
 export const BUCKET = "backups";
 export const ACCESS_KEY = "ferrite-test";
 export const SECRET_KEY = "made-up-secret-key";
+/** A request to a subdomain of this name has its bucket in the host name. */
+export const DOMAIN = "s3.localhost";
 const PAGE = 2;
 
 /** A reply that replaces the real one for the next `count` matching requests. */
@@ -30,6 +32,7 @@ export class S3StandIn {
   readonly puts: { readonly sizeBytes: number; readonly hasChecksum: boolean }[] = [];
   lastHeaders: IncomingMessage["headers"] = {};
   fault: Fault | null = null;
+  bucket: string = BUCKET;
 
   private constructor() {
     this.#server = createServer((request, response) => {
@@ -67,8 +70,10 @@ export class S3StandIn {
     if (this.#injectFault(request, response)) return;
     const url = new URL(request.url ?? "", this.endpoint);
     if (!isSigned(request, url, body)) return refuse(403, "SignatureDoesNotMatch");
-    const [, bucket, ...path] = decodeURIComponent(url.pathname).split("/");
-    if (bucket !== BUCKET) return refuse(404, "NoSuchBucket");
+    const [subdomain, port] = (request.headers.host ?? "").split(`.${DOMAIN}:`);
+    const fullPath = port === undefined ? url.pathname : `/${subdomain}${url.pathname}`;
+    const [, bucket, ...path] = decodeURIComponent(fullPath).split("/");
+    if (bucket !== this.bucket) return refuse(404, "NoSuchBucket");
     const key = path.join("/");
     const { searchParams: query } = url;
     const upload = query.get("uploadId");

@@ -1,9 +1,12 @@
-/** The AWS SDK's client, configured to work with other providers too and to accept only confirmed uploads. */
+/** The AWS SDK's client, configured to work with other providers too and to accept only confirmed results. */
 import { createHash } from "node:crypto";
 import { globalAgent as httpAgent } from "node:http";
 import { globalAgent as httpsAgent } from "node:https";
+import { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import { S3Client, type S3ServiceException } from "@aws-sdk/client-s3";
 import { printable } from "../../terminal/table.ts";
+import { replyFailure } from "./s3-reply.ts";
 import type { S3Settings } from "./s3-settings.ts";
 
 const CONNECT_TIMEOUT_MS = 10_000;
@@ -20,7 +23,7 @@ const CONFIRMATIONS: ReadonlyMap<string | undefined, string> = new Map([
 type SdkError = Error & Partial<S3ServiceException> & { readonly code?: string };
 
 export function createS3Client(settings: S3Settings): S3Client {
-  const { credentials, profile, region, endpoint, maxAttempts } = settings;
+  const { credentials, profile, region, endpoint, forcesPathStyle, maxAttempts } = settings;
   // The store receives all data, and the credential providers open connections whose options we cannot set.
   delete process.env["NODE_TLS_REJECT_UNAUTHORIZED"];
   const client = new S3Client({
@@ -28,7 +31,9 @@ export function createS3Client(settings: S3Settings): S3Client {
     profile,
     region,
     maxAttempts,
-    ...(endpoint === null ? {} : { endpoint, forcePathStyle: true }),
+    ...(endpoint === null ? {} : { endpoint }),
+    // Otherwise the SDK uses the path only for an IP address, or for a bucket name that is not valid in a host name.
+    forcePathStyle: forcesPathStyle,
     // Not every provider knows the SDK's CRC headers. Content-MD5, added below, also satisfies Object Lock.
     requestChecksumCalculation: "WHEN_REQUIRED",
     responseChecksumValidation: "WHEN_REQUIRED",
@@ -50,8 +55,24 @@ export function createS3Client(settings: S3Settings): S3Client {
     },
     { step: "initialize" },
   );
-  // S3 sends status 200 before it knows the outcome. The SDK notices a failure only if the body is empty or ends exactly
-  // with `</Error>`. This step runs inside the SDK's retry loop.
+  // The next two steps run inside the SDK's retry loop. This one sees a reply before the SDK parses it.
+  client.middlewareStack.add(
+    (next, { commandName }) =>
+      async (args) => {
+        const result = await next(args);
+        const response = result.response as { readonly statusCode: number; body: Readable };
+        // A download is streamed, so `S3Store.read` checks it.
+        if (response.statusCode >= 300 || commandName === "GetObjectCommand") return result;
+        const bytes = await buffer(response.body).catch((error: unknown) => {
+          throw retryable(error as Error);
+        });
+        const failure = replyFailure(commandName, bytes.toString());
+        if (failure !== null) throw retryable(new Error(failure));
+        response.body = Readable.from([bytes], { objectMode: false });
+        return result;
+      },
+    { step: "deserialize", priority: "low" },
+  );
   client.middlewareStack.add(
     (next, context) => async (args) => {
       const result = await next(args).catch((error: unknown) => {

@@ -6,7 +6,8 @@ import { createS3Client, describeSdkError } from "./s3-client.ts";
 import { readS3Settings } from "./s3-settings.ts";
 import { S3Store } from "./s3-store.ts";
 
-const ADDRESS = /^s3:\/\/([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])(?:\/(.*))?$/;
+/** Accepts the same bucket names as the AWS CLI, except "." and "..", which a URL's path cannot hold. Each store has its own rules. */
+const ADDRESS = /^s3:\/\/(?!\.\.?(?:\/|$))([\w.-]{1,255})(?:\/(.*))?$/;
 
 /** Missing credentials end a command at its start. Once it has had some, they are an outage that a schedule retries. */
 const hadCredentials = new WeakSet<World>();
@@ -26,10 +27,12 @@ export async function s3Location(
   const [, bucket = "", path = ""] = match;
   const end = path.lastIndexOf("/") + 1;
   const settings = await readS3Settings(world);
-  const { advice, hasFixedKeys } = settings;
+  const { advice, hasFixedKeys, assumesRole } = settings;
   const client = createS3Client(settings);
   try {
-    await client.config.credentials();
+    const { expiration } = await client.config.credentials();
+    // The SDK falls back on the profile's keys if it cannot read the lines about the role.
+    if (assumesRole && expiration === undefined) throw new Error("its role was not assumed");
   } catch (error) {
     const code = hadCredentials.has(world) ? "unreachable" : "badArgument";
     throw new CliError(code, `no credentials for S3: ${advice} (${describeSdkError(error)})`);

@@ -11,10 +11,13 @@ import { Upload } from "@aws-sdk/lib-storage";
 import { CliError } from "../../errors.ts";
 import type { BackupStore, StoredFile } from "../backup-store.ts";
 import { describeSdkError } from "./s3-client.ts";
+import { reportedFailure } from "./s3-reply.ts";
 
 export const PART_BYTES_MIN: number = 8 * 1024 * 1024;
 /** Half of the 10,000 parts that S3 allows, so a file may be twice as large as expected. */
 const PARTS_PLANNED = 5000;
+/** The start of a download that is checked for an error document. No backup file begins like one. */
+const CHECKED_BYTES = 1024;
 const EXPECTED_BYTES_DEFAULT: number = 256 * 1024 ** 3;
 
 export interface S3StoreOptions {
@@ -112,12 +115,20 @@ export class S3Store implements BackupStore {
   }
 
   async *read(name: string): AsyncGenerator<Buffer> {
-    const { Body } = await this.#reply(
+    const { Body, ETag } = await this.#reply(
       name,
       this.#client.send(new GetObjectCommand(this.#object(name))),
     );
+    let isEmpty = true;
     try {
-      yield* Body as AsyncIterable<Buffer>;
+      for await (const piece of Body as AsyncIterable<Buffer>) {
+        const failure = isEmpty ? reportedFailure(piece.toString("utf8", 0, CHECKED_BYTES)) : null;
+        if (failure !== null) throw new Error(failure);
+        isEmpty = false;
+        yield piece;
+      }
+      // An object that is really empty has an ETag.
+      if (isEmpty && ETag === undefined) throw new Error("the reply is empty");
     } catch (error) {
       throw new CliError(
         "unreachable",
