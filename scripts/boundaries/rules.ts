@@ -65,11 +65,11 @@ export const groups: Layers = [
 
 /** The modules inside each group. `config` is one module. */
 export const modules: Readonly<Record<string, Layers>> = {
-  app: [["backup"], ["startup"], ["export"]],
+  app: [["promotion"], ["backup"], ["startup"], ["export"]],
   diagnostics: [["metrics"], ["doctor"]],
   server: [["redis"], ["http", "pubsub", "tracking"]],
   cluster: [
-    ["disk-repair"],
+    ["disk-repair", "standby"],
     ["discovery", "transport", "failure-detector", "gossip"],
     ["shards"],
     ["replica"],

@@ -44,6 +44,10 @@ const BENCHMARKS: ReadonlyMap<string, readonly [program: string, about: string]>
     "shards",
     ["shards/main.ts", "Growing from one shard to three under load, and a move of large values"],
   ],
+  [
+    "standby",
+    ["standby/main.ts", "A standby region 60 ms away: write latency, switch and promotion"],
+  ],
   ["tiering", ["tiering/main.ts", "Ten times `maxmemory` on disk, against memory and Kvrocks"]],
   ["vector-sets", ["vector-sets/main.ts", "Vector set searches against Redis 8"]],
 ]);

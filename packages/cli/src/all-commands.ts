@@ -13,6 +13,7 @@ import { importCommand } from "./import/import-command.ts";
 import { memberCommand } from "./member/member-command.ts";
 import { safeModeCommand } from "./safe-mode/safe-mode-command.ts";
 import { shardCommand } from "./shard/shard-command.ts";
+import { standbyCommand } from "./standby/standby-command.ts";
 import { startCommand } from "./start/start-command.ts";
 import { statusCommand } from "./status/status-command.ts";
 import { userCommand } from "./user/user-command.ts";
@@ -32,6 +33,7 @@ export async function allCommands(
     drillCommand(world, finish),
     memberCommand(world),
     shardCommand(world),
+    standbyCommand(world),
     userCommand(world, finish),
     auditCommand(world, finish),
     importCommand(world, finish),

@@ -10,7 +10,15 @@ export {
 } from "./app/startup/errors.ts";
 export { checkListening } from "./app/startup/listen-check.ts";
 export { recoverUser } from "./security/user-recovery/recovery-client.ts";
-export { startNode } from "./app/startup/start-node.ts";
+export { startNode } from "./app/promotion/start-node.ts";
+export { LEADER_SILENCE_MS } from "./cluster/standby/promotion.ts";
+export { requestPromotion } from "./app/startup/wiring/node-standby.ts";
+export type {
+  NodeState,
+  PlannedShard,
+  PromotionPlan,
+  Survey,
+} from "./cluster/standby/promotion-messages.ts";
 export {
   readSafeModeNotice,
   requestInSafeMode,

@@ -17,8 +17,8 @@ import { ChaosError } from "../errors.ts";
 import type { ChaosNetwork, LinkFault } from "./chaos-network.ts";
 import { LinkConditions, type Heal, type LinkChange } from "./link-conditions.ts";
 
-const BRIDGE = "ferrite0";
-const CLIENTS_ADDRESS = "10.77.0.254";
+export const BRIDGE = "ferrite0";
+export const CLIENTS_ADDRESS = "10.77.0.254";
 /** `ip netns` keeps names of namespaces here. */
 const NAMES_DIRECTORY = "/run/netns";
 /** The priority of the drop rules. Lower values come first, and the "local" table is at 0 by default. */
@@ -158,15 +158,15 @@ export function missingForNamespaces(): string | null {
   return missing.length === 0 ? null : `${missing.join(", ")} not installed`;
 }
 
-function namespaceOf(index: number): string {
+export function namespaceOf(index: number): string {
   return `ferrite${index + 1}`;
 }
 
-function addressOf(index: number): string {
+export function addressOf(index: number): string {
   return `10.77.0.${index + 1}`;
 }
 
-async function run(program: string, ...words: string[]): Promise<void> {
+export async function run(program: string, ...words: string[]): Promise<void> {
   const { exitCode, errorOutput } = await runProgram(program, words);
   if (exitCode === 0) return;
   throw new ChaosError("programFailed", `${program} ${words.join(" ")}: ${errorOutput.trim()}`);

@@ -121,6 +121,7 @@ describe("a new node", () => {
       tlsAddress: "10.0.0.4:6380",
       featureLevel: 3,
       version: "9.9.9",
+      region: "",
       hasJoinToken: false,
     });
     expect(a.network.featureLevelOf(joiner.identity.id)).toBe(3);

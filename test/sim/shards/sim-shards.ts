@@ -238,6 +238,7 @@ export class SimShards {
           genesis,
           self: node.member,
           logger: QUIET,
+          locationOf: () => undefined,
           damage: () => ({ damages: [], floor: null }),
         }),
         hasPlaintextPort: true,
@@ -252,6 +253,7 @@ export class SimShards {
         shardJoined: () => undefined,
         hasSentinelPort: () => false,
         joinsAnybody: () => false,
+        region: "",
         memoryRefusal: () => this.memoryRefusal,
       },
     );

@@ -96,7 +96,7 @@ async function recover(world: World, options: RecoverFlags): Promise<void> {
       }
       const survivor = await recovery.read(before);
       for (const line of survivorLines(survivor)) world.print(line);
-      await confirm(world, survivor.genesis.clusterId, options.yesIGiveUpTheOtherMembers);
+      await confirmClusterId(world, survivor.genesis.clusterId, options.yesIGiveUpTheOtherMembers);
       const { clusterId, previousFilesDirectory } = await recovery.run(survivor);
       world.print(
         `${survivor.identity.name} is the new cluster ${clusterId}; the old files are in ${previousFilesDirectory}`,
@@ -151,7 +151,12 @@ export function survivorLines(survivor: Survivor): readonly string[] {
   ];
 }
 
-async function confirm(world: World, clusterId: string, given: string | undefined): Promise<void> {
+/** @throws CliError unless the operator types the ID, or has given it */
+export async function confirmClusterId(
+  world: World,
+  clusterId: string,
+  given: string | undefined,
+): Promise<void> {
   if (given === undefined && !world.input.isTerminal) {
     throw new CliError(
       "badArgument",

@@ -1,5 +1,5 @@
 /** Runs one node until it is asked to stop, stops by itself, or loses its parent process. */
-import type { NodeHandle } from "@ferrite/node";
+import type { NodeHandle, StartErrorCode } from "@ferrite/node";
 import { changedSettings, type NodeConfig } from "@ferrite/node/config";
 import { type Logger, multistream } from "pino";
 import { createLogger, standardDestination } from "@ferrite/node/logging";
@@ -32,7 +32,19 @@ export async function runNode(options: RunOptions, world: World): Promise<number
   });
   logger.info({ version: world.version, settings: changedSettings(config) }, "starting");
   for (const warning of options.warnings) logger.warn(warning);
+  for (;;) {
+    const status = await runOnce(options, logger, world);
+    if (status !== "restart") return status;
+    logger.warn("restarting the node for the promotion of the standby");
+  }
+}
 
+async function runOnce(
+  options: RunOptions,
+  logger: Logger,
+  world: World,
+): Promise<number | "restart"> {
+  const { config, supervised } = options;
   // SIGHUP does nothing during startup, because the node is about to read its files anyway.
   let readAgain = (): void => undefined;
   const signals = listenForStop(world.process, {
@@ -113,7 +125,7 @@ interface Serving {
   readonly ends: readonly Promise<StopSignal | "parentGone">[];
 }
 
-async function serve(node: NodeHandle, serving: Serving): Promise<number> {
+async function serve(node: NodeHandle, serving: Serving): Promise<number | "restart"> {
   const { config, logger, manager, supervised, world } = serving;
   let release = (): void => undefined;
   const parentAsks = new Promise<"parentAsks">((resolve) => {
@@ -123,6 +135,8 @@ async function serve(node: NodeHandle, serving: Serving): Promise<number> {
     const ended = node.stopped.then((error) => ({ error }));
     const reason = await Promise.race([ended, parentAsks, ...serving.ends]);
     if (typeof reason !== "string") {
+      // The channel to a supervising parent ends with the node, so the parent must start a new process.
+      if (!supervised && isPromoted(reason.error)) return "restart";
       if (supervised) notifyIfRemoved(world.process, reason.error);
       return reportEnd(reason.error, logger);
     }
@@ -143,6 +157,10 @@ async function stop(node: NodeHandle, timeoutMs: number, logger: Logger): Promis
   }
   logger.error({ timeoutMs, ...(error && { err: error }) }, "the node did not stop in time");
   return 1;
+}
+
+function isPromoted(error: Error | null): boolean {
+  return error !== null && "code" in error && error.code === ("PROMOTED" satisfies StartErrorCode);
 }
 
 function reportEnd(error: Error | null, logger: Logger): number {

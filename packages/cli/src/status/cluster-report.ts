@@ -22,6 +22,10 @@ export interface MemberLine {
   readonly appliedIndex: number | null;
   /** The number of entries behind the highest commit index that any member reported. */
   readonly lagEntries: number | null;
+  /** Absent if it is unknown or not set. */
+  readonly region?: string;
+  /** For a standby node, the time since it had all committed entries. Null if no leader has reported it. */
+  readonly standbyLagSeconds?: number | null;
   readonly certificates: readonly CertificateReport[];
   /** The state of encryption at rest, or null if the node does not report it. */
   readonly atRest: string | null;
@@ -56,10 +60,13 @@ export function clusterReport(
   );
   const ownReports = reports.filter((report) => report.clusterId === seen.clusterId);
   const furthest = Math.max(seen.commitIndex, ...ownReports.map((report) => report.commitIndex));
-  const members = seen.members.map((member) =>
-    memberLine(member, answers.get(member.id), { clusterId: seen.clusterId, furthest }),
-  );
   const leader = leaderOf(ownReports);
+  const members = seen.members.map((member) =>
+    withRegion(
+      memberLine(member, answers.get(member.id), { clusterId: seen.clusterId, furthest }),
+      leader?.members.find(({ id }) => id === member.id) ?? member,
+    ),
+  );
   const problems = [
     ...(leader === null ? ["no leader: writes are rejected"] : []),
     ...members.flatMap((member) =>
@@ -140,6 +147,18 @@ function memberLine(
       ...certificateWarnings(report.certificates),
       ...(report.gossipProblem === null ? [] : [`gossip is not running: ${report.gossipProblem}`]),
     ],
+  };
+}
+
+/** The leader knows a standby's lag even if the standby does not reply here. */
+function withRegion(line: MemberLine, { region, isStandby, standbyLag }: MemberReport): MemberLine {
+  return {
+    ...line,
+    ...(region === null ? {} : { region }),
+    ...(isStandby && {
+      lagEntries: standbyLag?.entries ?? line.lagEntries,
+      standbyLagSeconds: standbyLag && standbyLag.ms / 1000,
+    }),
   };
 }
 

@@ -19,6 +19,11 @@ export interface MemberReport {
   readonly suspectedBy: readonly string[];
   /** The reporting node's failure detector state for the member, or null if it reports none. */
   readonly health: string | null;
+  /** Null if it is unknown or not set. */
+  readonly region: string | null;
+  readonly isStandby: boolean;
+  /** Known on the leader only. */
+  readonly standbyLag: { readonly entries: number; readonly ms: number } | null;
 }
 
 export interface NodeReport {
@@ -55,7 +60,15 @@ export type Group = Pick<NodeReport, "clusterId" | "term" | "commitIndex" | "mem
 
 /** Builds a group from what the slot map knows of it. */
 export function groupOfShard({ clusterId, members }: ListedShard): Group {
-  const unknown = { connected: false, matchIndex: null, suspectedBy: [], health: null };
+  const unknown = {
+    connected: false,
+    matchIndex: null,
+    suspectedBy: [],
+    health: null,
+    region: null,
+    isStandby: false,
+    standbyLag: null,
+  };
   return {
     clusterId: clusterId ?? "",
     term: 0,
@@ -108,6 +121,7 @@ function decodeMember(value: RespValue): MemberReport | null {
   const fields = readFields(value);
   const id = fields === null ? null : text(fields, "id");
   if (fields === null || id === null) return null;
+  const [entries, ms] = [number(fields, "standby_lag_entries"), number(fields, "standby_lag_ms")];
   return {
     id,
     name: text(fields, "name") ?? id,
@@ -119,5 +133,8 @@ function decodeMember(value: RespValue): MemberReport | null {
     hasLeft: text(fields, "gossip") === "left",
     suspectedBy: texts(fields, "suspected_by"),
     health: text(fields, "health"),
+    region: text(fields, "region"),
+    isStandby: truth(fields, "standby"),
+    standbyLag: entries === null || ms === null ? null : { entries, ms },
   };
 }

@@ -31,6 +31,7 @@ export function statusLines(
     { title: "TERM", align: "right", cell: (member) => shown(member.term) },
     { title: "APPLIED", align: "right", cell: (member) => shown(member.appliedIndex) },
     { title: "LAG", align: "right", cell: (member) => shown(member.lagEntries) },
+    ...regionColumns(report),
     ...certificateColumns(report, style),
     ...diskColumns(report),
     {
@@ -109,6 +110,17 @@ function markingChanges(
     return content === "" ? painted : painted.replace(content, () => style.changed(content));
   };
   return { ...column, paint };
+}
+
+/** The columns are omitted if no node has a region. */
+function regionColumns(report: ClusterReport): Column<MemberLine>[] {
+  if (report.members.every(({ region }) => region === undefined)) return [];
+  const lagText = ({ standbyLagSeconds: seconds }: MemberLine): string =>
+    seconds === undefined ? "-" : seconds === null ? "unknown" : `${seconds.toFixed(1)}s`;
+  return [
+    { title: "STANDBY LAG", align: "right", cell: lagText },
+    { title: "REGION", cell: ({ region }) => region ?? "-" },
+  ];
 }
 
 /** The days until a node's first certificate expires. The column is omitted if no node has any. */

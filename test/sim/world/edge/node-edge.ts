@@ -94,7 +94,11 @@ export class NodeEdge {
   constructor({ table, catalogue, config }: EdgeParts, life: EdgeLife) {
     const { replica, wallClockMs, prng } = life;
     const undamaged = { ...life, damage: () => ({ damages: [], floor: null }) };
-    const view = new LiveReplicaView({ ...undamaged, logger: { warn: () => undefined } });
+    const view = new LiveReplicaView({
+      locationOf: () => undefined,
+      ...undamaged,
+      logger: { warn: () => undefined },
+    });
     this.#life = life;
     this.#view = view;
     const audit = new AuditOff();

@@ -29,6 +29,8 @@ export function startMembership(
     monotonicMs: node.clock.runningMs,
     self,
     joinsAnybody: () => false,
+    hasVoterIn: () => true,
+    promoted: () => [],
     leads: () => replica.role() === "leader",
     isCaughtUp: () => replica.service.isCaughtUp,
     changeEnded: (change) => events.changeEnded?.(node, change),

@@ -64,7 +64,7 @@ export class SimLinks {
   #look(own: Life): void {
     const { nodeId, isMember, self } = own.life;
     const { priority: _own, ...record } = self();
-    const request = { ...record, hasJoinToken: false };
+    const request = { ...record, region: "", hasJoinToken: false };
     for (const [otherId, other] of this.#lives) {
       if (other === own || !this.#network.isReachable(nodeId, otherId)) continue;
       if (other.linked?.removed.includes(nodeId) === true) own.tellRemoved(REMOVED_TEXT);

@@ -83,7 +83,7 @@ export async function writeNewCluster(
   }
   const genesis = { clusterId, members: [self] };
   persistGenesis(fileSystem, dataDir, genesis, { id: nodeId, name, isRestored: true });
-  persistIdentity(fileSystem, dataDir, { id: nodeId, name, formerIds });
+  persistIdentity(fileSystem, dataDir, { id: nodeId, name, formerIds, hasLog: true });
   return { clusterId, nodeId };
 }
 

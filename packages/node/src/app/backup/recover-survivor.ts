@@ -1,8 +1,12 @@
 /** Disaster recovery after permanent quorum loss: turns one surviving data directory into a new cluster. */
+import { randomUUID } from "node:crypto";
 import { tmpdir } from "node:os";
 import { lockDataDirectory, NodeFileSystem, type DataDirectoryLock } from "@ferrite/storage";
 import type { Logger } from "pino";
 import type { NodeConfig } from "../../config/node-config.ts";
+import type { Genesis } from "../../engine/membership/member.ts";
+import { persistGenesis, type GenesisOwner } from "../startup/identity/genesis-file.ts";
+import { persistIdentity } from "../startup/identity/identity.ts";
 import { isHalfRecovered, recoveredDirectory } from "../startup/identity/half-recovered.ts";
 import { clearUnfinished, finishSwap } from "./swap-files.ts";
 import type { CommandPosition, LogRest } from "./log-rest.ts";
@@ -68,6 +72,19 @@ export class Recovery {
       segments: this.#segments,
     });
     return { ...this.finish(), clusterId };
+  }
+
+  /** Replaces the files with those of an empty node that will join the given cluster, and no other. */
+  join(genesis: Genesis, former: GenesisOwner): Recovered {
+    const { dataDir } = this.#config;
+    const directory = recoveredDirectory(dataDir);
+    clearUnfinished(dataDir);
+    this.#fileSystem.makeDirectory(directory);
+    const identity = { id: randomUUID(), name: former.name };
+    persistGenesis(this.#fileSystem, directory, genesis, identity);
+    const formerIds = [...former.formerIds, former.id];
+    persistIdentity(this.#fileSystem, directory, { ...identity, formerIds, hasLog: false });
+    return { ...this.finish(), clusterId: genesis.clusterId };
   }
 
   close(): void {

@@ -8,6 +8,8 @@ export type StartErrorCode =
   | "WRONG_NAME"
   /** The cluster has removed or replaced this node, so it cannot rejoin with this data directory. */
   | "REMOVED"
+  /** The standby node has stopped for its promotion, which its next start carries out. */
+  | "PROMOTED"
   /** The configuration does not match the cluster in the data directory. */
   | "WRONG_CLUSTER"
   /** A listen address or port is unavailable. */

@@ -23,6 +23,7 @@ import type { ProbeService } from "../../cluster/failure-detector/probe-service.
 import { everyInterval } from "../../platform/os/shared-wakes.ts";
 import { FEATURE_LEVEL_MIN } from "../../engine/feature-level.ts";
 import { Readiness } from "../../cluster/replica/readiness.ts";
+import type { Promotion } from "../../cluster/standby/promotion.ts";
 import { DEFAULT_USER_NAME } from "../../security/authentication/protected-mode.ts";
 import { RECOVERY_POLL_INTERVAL_MS } from "../../security/user-recovery/recovery-service.ts";
 import { systemClock } from "../../server/redis/clock.ts";
@@ -74,6 +75,7 @@ export interface NodeCore {
   readonly newNames: ReturnType<typeof namesForClients>;
   readonly links: ClusterLinks;
   readonly running: RunningReplica;
+  readonly promotion: Promotion;
   /** Increases at every start. */
   readonly incarnation: number;
   /** Null if the failure detector is off. */
@@ -325,6 +327,7 @@ function followSettings(
     access.applyConfig(changed, fields);
     audit.applySettings(changed);
     if (fields.has("peerAllowedSan") || fields.has("tlsCloseExpired")) links.reviewLinks();
+    if (fields.has("availabilityZone")) links.announce();
     running.replica.access.maxStalenessMs = changed.aclMaxStalenessMs;
     running.replica.eviction.limits.own = changed.maxMemoryBytes;
     running.replica.eviction.samples = changed.maxMemorySamples;

@@ -33,6 +33,7 @@ import { NodeCertificates } from "./wiring/node-certificates.ts";
 import { withStartupProbes, waitingServer } from "./wiring/node-http.ts";
 import { runMembership } from "./wiring/node-membership.ts";
 import { startProbes } from "./wiring/node-probes.ts";
+import { runStandby } from "./wiring/node-standby.ts";
 import { prepareNodeAtRest } from "./wiring/node-at-rest.ts";
 import { openReplica, type RunningReplica } from "./boot/open-replica.ts";
 import { Parts } from "./shutdown/parts.ts";
@@ -79,7 +80,7 @@ export async function startNode(options: StartNodeOptions): Promise<NodeHandle> 
 }
 
 /** Uses its own destination, because pino's default registers a process exit listener even when it is disabled. */
-function silentLogger(): Logger {
+export function silentLogger(): Logger {
   return pino({ enabled: false }, { write: () => undefined });
 }
 
@@ -151,6 +152,7 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
     logger,
     credentials: certificates.peers,
     policy: () => peerPolicy(settings.current()),
+    location: () => ({ region: config.region, zone: settings.current().availabilityZone }),
     joinToken: () => settings.current().joinToken,
     waiting: (problem) => {
       progress.ends();
@@ -214,6 +216,7 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
     replica: running.replica,
     genesis: links.genesis,
     self: links.self,
+    locationOf: links.locationOf,
     damage: () => running.damage(),
     ...(probes === null ? {} : { liveness: probes }),
   });
@@ -232,8 +235,10 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
   safeMode.audit = audit;
   parts.add("last audit record", () => audit.record(nodeStopped(ending.cause)));
   const { replica } = running;
+  const promotion = runStandby({ config, fileSystem, links, replica, view, ending, logger }, parts);
   const endMembership = runMembership({
     replica,
+    promotion,
     links,
     settings,
     audit,
@@ -256,6 +261,7 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
       newNames,
       links,
       running,
+      promotion,
       incarnation,
       probes,
       view,
@@ -276,6 +282,7 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
   }
   parts.add("start progress", followReplay(running.replica, progress));
   const refusal = (): string | null => readiness.refusal();
+  promotion.problem = refusal;
   parts.add("serving notice", announceServing({ booted, refusal, logger }));
   const waitsForFirstShard = config.shardId !== 0 || running.replica.machine.shards.isSecondary;
   if (isAlone(running, identity.id) && !waitsForFirstShard) {

@@ -12,6 +12,7 @@ import type {
   ShardStatus,
   ShardsView,
 } from "../../engine/commands/views/shards-view.ts";
+import { isAnnouncedIn, isLocationName } from "../../engine/membership/regions.ts";
 import { joinedShards, shardOf, SHARDS_MAX } from "../../engine/shards/slot-map.ts";
 import type { Shard, ShardMember } from "../../engine/shards/slot-map.ts";
 
@@ -60,6 +61,7 @@ export interface HintPorts {
   >;
   /** See ShardPorts. */
   readonly hasPlaintextPort: boolean;
+  readonly region: string;
   sharedRevisions(): SharedRevisions;
   onNewLeader(shardId: number, name: string): void;
   /** A monotonic clock. */
@@ -107,6 +109,14 @@ export class LeaderHints {
 
   /** See ShardsView.statusOf. */
   statusOf(shardId: number): ShardStatus {
+    const status = this.#wholeStatusOf(shardId);
+    const nodes = status.nodes.filter(({ learner = false, location }) =>
+      isAnnouncedIn(this.#ports.region, { learner, location }),
+    );
+    return nodes.length === status.nodes.length ? status : { ...status, nodes };
+  }
+
+  #wholeStatusOf(shardId: number): ShardStatus {
     const { record } = this.#ports.shards.slots;
     if (record === null || record.id === shardId) return this.#ownStatus();
     const shard = shardOf(record.map, shardId);
@@ -115,7 +125,9 @@ export class LeaderHints {
       return { term: hint.term, isInContact: true, nodes: hint.nodes };
     }
     const reached = this.#reached.get(shardId);
-    const nodes = (hint?.nodes ?? shard?.members ?? []).map((node): ShardNode => {
+    // The map does not say which members are a standby, so a node in a region names only the oldest member.
+    const listed = shard?.members.slice(0, this.#ports.region === "" ? Infinity : 1);
+    const nodes = (hint?.nodes ?? listed ?? []).map((node): ShardNode => {
       const unknown = { tlsAddress: null, httpAddress: null, appliedIndex: 0 };
       return { ...unknown, ...node, isUp: node.name === reached };
     });
@@ -132,13 +144,15 @@ export class LeaderHints {
     const records = replica.membership.all();
     const rows = replica.gossip.rows();
     const nodes = replica.members().map((member): ShardNode => {
-      const { id, name, clientAddress, isSelf } = member;
+      const { id, name, clientAddress, isSelf, learner, location } = member;
       const facts = rows.find((row) => row.id === id)?.facts;
       const tlsAddress = records.find((record) => record.id === id)?.tlsAddress ?? null;
       return {
         id,
         name,
         clientAddress,
+        learner,
+        ...(location === undefined ? {} : { location }),
         tlsAddress: hasPlaintextPort ? tlsAddress : null,
         httpAddress: facts?.addresses?.http ?? null,
         isUp: isSelf || (member.connected && !isMissing(replica.liveness.of(id).health)),
@@ -250,6 +264,8 @@ function isNode(value: unknown): boolean {
     [node.id, node.name, node.clientAddress].every(isWord) &&
     [node.tlsAddress, node.httpAddress].every((address) => address === null || isWord(address)) &&
     typeof node.isUp === "boolean" &&
+    (node.location === undefined ||
+      [node.location?.region, node.location?.zone].every(isLocationName)) &&
     Number.isSafeInteger(node.appliedIndex)
   );
 }

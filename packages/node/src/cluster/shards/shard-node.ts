@@ -37,6 +37,8 @@ export interface ShardPorts {
   readonly view: HintPorts["replica"];
   /** Without a plaintext port, `client-announce` is the TLS address, including any port mapping. */
   readonly hasPlaintextPort: boolean;
+  /** The `region` setting. */
+  readonly region: string;
   random(): number;
   /** Returns a function that cancels the timer. */
   after(delayMs: number, run: () => void): () => void;

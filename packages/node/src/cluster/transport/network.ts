@@ -20,6 +20,7 @@ import type {
   IntroducedMember,
 } from "../../engine/membership/membership-ports.ts";
 import type { ProbeContact, ProbeKey, ProbeLinks } from "../../engine/membership/probe-links.ts";
+import { NOWHERE, type Location } from "../../engine/membership/regions.ts";
 import type { PeerPayload, Transport, TransportEvents } from "../replica/transport.ts";
 import type { ShardLinks } from "../shards/shard-links.ts";
 import type { PeerRefusalReason } from "./connection-refusal.ts";
@@ -50,6 +51,8 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
   readonly #formation: Formation;
   readonly #table: DialTargets;
   readonly #introductions: Introductions;
+  /** By name, as each peer last announced it. It outlasts the link. */
+  readonly #locations = new Map<string, Location>();
   #ownIntroduction: GossipIntroduction | null = null;
   readonly #joinListeners: ((request: JoinRequest) => void)[] = [];
   readonly #removedListeners: ((text: string) => void)[] = [];
@@ -123,7 +126,8 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
       joinRequested: (request) => {
         for (const listener of this.#joinListeners) listener(request);
       },
-      heard: ({ nodeId: id, name, gossip }) => {
+      heard: ({ nodeId: id, name, gossip, location = NOWHERE }) => {
+        this.#locations.set(name, location);
         this.#introductions.observe({ id, name }, gossip);
       },
       probeKey: (from, key) => {
@@ -210,7 +214,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
 
   introduce(own: GossipIntroduction | null): void {
     this.#ownIntroduction = own;
-    if (!this.#stopped) this.#links.announceHello();
+    this.announce();
   }
 
   onIntroduced(listener: (members: readonly IntroducedMember[]) => void): void {
@@ -220,6 +224,17 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
   featureLevelOf(id: NodeId): number | null {
     if (id === this.#options.identity.id) return this.#options.featureLevel;
     return this.#links.facts.helloOf(id)?.featureLevel ?? null;
+  }
+
+  /** Undefined for a peer that has had no link since this node started. */
+  locationOf(name: string): Location | undefined {
+    const { identity } = this.#options;
+    return name === identity.name ? this.#options.location?.() : this.#locations.get(name);
+  }
+
+  /** Sends the current hello on all links. */
+  announce(): void {
+    if (!this.#stopped) this.#links.announceHello();
   }
 
   /** The Sentinel ports that a peer has announced. */
@@ -447,6 +462,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
       version: this.#options.version,
       tlsAddress: this.#options.tlsAddress,
       sentinelPorts: this.#options.sentinelPorts,
+      location: this.#options.location?.(),
       lendsSnapshots: true,
       relaysMessages: true,
       comparesClocks: true,

@@ -1,4 +1,5 @@
 /** The options of the peer network. */
+import type { Location } from "../../engine/membership/regions.ts";
 import { parseHostPort, type HostPort } from "../../config/host-port.ts";
 import type { LiveCredentials } from "../../platform/tls/live-credentials.ts";
 import type { Genesis, NodeIdentity } from "../../engine/membership/member.ts";
@@ -40,6 +41,8 @@ export interface PeerNetworkOptions {
   /** The host:port that is announced to TLS clients, or null. */
   readonly tlsAddress: string | null;
   readonly sentinelPorts?: SentinelPorts;
+  /** The current location. Call `PeerNetwork.announce` when it changes. */
+  location?(): Location;
   /** The highest feature level that this release supports. */
   readonly featureLevel: number;
   readonly version: string;

@@ -1,4 +1,5 @@
 /** Value kinds for node names, addresses, ports and the list of peers. */
+import { isLocationName, LOCATION_LENGTH_MAX } from "../../engine/membership/regions.ts";
 import { isIP } from "node:net";
 import { parseHostPort } from "../host-port.ts";
 import { accept, integer, refuse, type ValueKind } from "./value-kinds.ts";
@@ -15,6 +16,20 @@ export const nodeName: ValueKind<string | null> = {
       : refuse("argument must be a name of letters, digits, '.', '_' and '-'");
   },
   print: (value) => value ?? "",
+};
+
+/** A region or an availability zone. It appears in the lines of INFO, so it has no control characters. */
+export const locationName: ValueKind<string> = {
+  label: "text",
+  range: `at most ${LOCATION_LENGTH_MAX} characters`,
+  manyWords: false,
+  parse: (value) =>
+    isLocationName(value)
+      ? accept(value)
+      : refuse(
+          `argument must have at most ${LOCATION_LENGTH_MAX} characters and no control character`,
+        ),
+  print: (value) => value,
 };
 
 export function isNodeName(value: string): boolean {

@@ -58,7 +58,7 @@ const IGNORED_GROUPS: readonly (readonly [Instead, string])[] = [
   [null, "oom-score-adj oom-score-adj-values disable-thp ignore-warnings crash-log-enabled"],
   [null, "crash-memcheck-enabled use-exit-on-panic watchdog-period shutdown-timeout"],
   [null, "shutdown-on-sigint shutdown-on-sigterm locale-collate"],
-  [null, "server-cpulist bio-cpulist aof-rewrite-cpulist bgsave-cpulist availability-zone"],
+  [null, "server-cpulist bio-cpulist aof-rewrite-cpulist bgsave-cpulist"],
   [null, "lookahead prefetch-batch-max-size vset-force-single-threaded-execution mptcp"],
   [null, "hide-user-data-from-log log-timestamp-format extended-redis-compatibility"],
   ["audit-syslog", "syslog-enabled syslog-ident syslog-facility"],

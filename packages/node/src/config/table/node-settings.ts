@@ -1,5 +1,5 @@
 /** The settings of the node itself. */
-import { nodeName } from "../kinds/network-kinds.ts";
+import { locationName, nodeName } from "../kinds/network-kinds.ts";
 import { path, integer } from "../kinds/value-kinds.ts";
 import type { SettingTable } from "./setting.ts";
 
@@ -7,6 +7,8 @@ export interface GeneralConfig {
   readonly nodeName: string | null;
   readonly dataDir: string | null;
   readonly shutdownDelayMs: number;
+  readonly region: string;
+  readonly availabilityZone: string;
 }
 
 export const NODE_SETTINGS: SettingTable<GeneralConfig> = {
@@ -36,5 +38,24 @@ export const NODE_SETTINGS: SettingTable<GeneralConfig> = {
     about:
       "How long a node keeps serving after a shutdown request while `/readyz` reports that it " +
       "is not ready. This gives load balancers and Kubernetes time to send clients elsewhere.",
+  },
+  region: {
+    name: "region",
+    group: "node",
+    kind: locationName,
+    defaultText: "",
+    about:
+      "The node's region. Learners in a region without voters are a standby: only nodes of their " +
+      "own region announce them to clients. A node of such a region joins only by invitation.",
+  },
+  availabilityZone: {
+    name: "availability-zone",
+    group: "node",
+    kind: locationName,
+    defaultText: "",
+    about:
+      "The node's availability zone, so that clients can prefer a nearby node. As in Valkey, " +
+      "INFO, HELLO, CLUSTER SHARDS and CLUSTER SLOTS report it.",
+    live: true,
   },
 };

@@ -2,7 +2,7 @@
 import type { Metric } from "prom-client";
 import { counter, gauge, gaugeBy } from "./metric.ts";
 import { underWay } from "../../engine/membership/member-record.ts";
-import type { ReplicaView } from "../../engine/commands/views/replica-view.ts";
+import type { ReplicaView, StandbyLag } from "../../engine/commands/views/replica-view.ts";
 
 export type RaftMetricsSource = Pick<
   ReplicaView,
@@ -189,6 +189,12 @@ function stateCheckMetrics(replica: RaftMetricsSource): Metric[] {
 }
 
 function memberMetrics(replica: RaftMetricsSource): Metric[] {
+  const lags = (valueOf: (lag: StandbyLag) => number): [string, number][] =>
+    replica
+      .members()
+      .flatMap(({ name, standbyLag }): [string, number][] =>
+        standbyLag ? [[name, valueOf(standbyLag)]] : [],
+      );
   return [
     gauge(
       "ferrite_raft_members",
@@ -221,6 +227,18 @@ function memberMetrics(replica: RaftMetricsSource): Metric[] {
           .members()
           .filter((member) => member.matchIndex !== null)
           .map((member) => [member.name, member.matchIndex ?? 0]),
+    ),
+    gaugeBy(
+      "member",
+      "ferrite_raft_standby_lag_entries",
+      "Committed log entries that the standby node has not acknowledged. Reported only by the leader.",
+      () => lags(({ entries }) => entries),
+    ),
+    gaugeBy(
+      "member",
+      "ferrite_raft_standby_lag_seconds",
+      "Time since the standby node last had all committed entries. Reported only by the leader.",
+      () => lags(({ ms }) => ms / 1000),
     ),
   ];
 }

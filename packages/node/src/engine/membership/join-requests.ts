@@ -25,8 +25,8 @@ export interface JoinRequestsPorts {
   monotonicMs(): number;
   table(): MembersTable;
   leads(): boolean;
-  /** Whether any node with the cluster's credentials may join. */
-  joinsAnybody(): boolean;
+  /** Whether the node may join without FERRITE.MEMBER ADD. */
+  joinsFreely(request: JoinRequest): boolean;
   /** Whether the node is still connected. */
   isThere(id: NodeId): boolean;
   /** Proposes the request. */
@@ -74,8 +74,7 @@ export class JoinRequests {
     // A request that is already in the replicated table only needs refreshing before it expires.
     join.nextAtMs = nowMs + (waits ? JOINER_KEPT_MS / 2 : join.retryMs);
     if (!waits) join.retryMs = Math.min(join.retryMs * 2, RETRY_MAX_MS);
-    const isTaken = request.hasJoinToken || this.#ports.joinsAnybody();
-    if (!isTaken && !table.isWelcome(request.name)) {
+    if (!this.#ports.joinsFreely(request) && !table.isWelcome(request.name)) {
       // Check on every tick, so that an invitation takes effect at once.
       join.nextAtMs = nowMs;
       join.retryMs = RETRY_MS;

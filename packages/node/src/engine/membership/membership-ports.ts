@@ -11,6 +11,7 @@ export interface JoinRequest {
   readonly tlsAddress: string | null;
   readonly featureLevel: number;
   readonly version: string;
+  readonly region: string;
   /** The node presented the join token, so it needs no invitation. */
   readonly hasJoinToken: boolean;
 }

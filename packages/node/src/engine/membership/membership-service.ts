@@ -38,6 +38,10 @@ export interface MembershipServicePorts {
   self(): MemberRecord;
   /** Whether `member-join` is "auto". */
   joinsAnybody(): boolean;
+  /** Whether a voter is known to be in this region. Without the setting, a node's region is empty. */
+  hasVoterIn(region: string): boolean;
+  /** The names of the nodes that a promotion has invited as voters. */
+  promoted(): readonly string[];
   leads(): boolean;
   /** Whether the applied state is at least as new as any that this node has exposed before. */
   isCaughtUp(): boolean;
@@ -65,7 +69,7 @@ export class MembershipService {
       monotonicMs: () => ports.monotonicMs(),
       table: () => members.table,
       leads: () => ports.leads(),
-      joinsAnybody: () => ports.joinsAnybody(),
+      joinsFreely: (request) => this.#joinsFreely(request),
       isThere: (id) => links.featureLevelOf(id) !== null,
       submit: (request) => this.#submit(request),
     });
@@ -99,7 +103,7 @@ export class MembershipService {
   #updateLinks(): void {
     const { members, links } = this.#ports;
     const linked = {
-      ...linkedMembers(members.table, this.#ports.joinsAnybody()),
+      ...linkedMembers(members.table, this.#ports.joinsAnybody(), this.#ports.promoted()),
       isBehind: !this.#ports.isCaughtUp(),
     };
     const text = JSON.stringify(linked);
@@ -124,6 +128,13 @@ export class MembershipService {
     if (ended !== null && before !== null && ended.id > before) this.#ports.changeEnded(ended);
   }
 
+  /** A node that joins freely becomes a voter, so one from a region without voters needs an invitation, which states its role. */
+  #joinsFreely({ name, region, hasJoinToken }: JoinRequest): boolean {
+    const ports = this.#ports;
+    if (!ports.hasVoterIn(region)) return false;
+    return hasJoinToken || ports.joinsAnybody() || ports.promoted().includes(name);
+  }
+
   #submit(request: JoinRequest): void {
     const { members } = this.#ports;
     const { id, name, peerAddress, clientAddress, tlsAddress, featureLevel, version } = request;
@@ -133,7 +144,7 @@ export class MembershipService {
       {
         write: "join",
         record: { ...record, priority: PRIORITY_DEFAULT },
-        anybody: request.hasJoinToken || this.#ports.joinsAnybody(),
+        anybody: this.#joinsFreely(request),
       },
       null,
       () => undefined,
@@ -159,7 +170,11 @@ export class MembershipService {
   }
 }
 
-export function linkedMembers(table: MembersTable, anybody: boolean): LinkedMembers {
+export function linkedMembers(
+  table: MembersTable,
+  anybody: boolean,
+  promoted: readonly string[] = [],
+): LinkedMembers {
   const newest = new Map(table.all().map(({ record }) => [record.name, record]));
   const members = [...newest.values()].map(({ id, name, peerAddress, clientAddress }): Member => ({
     id,
@@ -168,7 +183,7 @@ export function linkedMembers(table: MembersTable, anybody: boolean): LinkedMemb
     clientAddress,
   }));
   const invited = underWay(table.change)?.newcomer ?? null;
-  const names = new Set([...newest.keys(), ...(invited === null ? [] : [invited])]);
+  const names = new Set([...newest.keys(), ...promoted, ...(invited === null ? [] : [invited])]);
   return {
     members,
     welcome: anybody ? "anybody" : [...names],

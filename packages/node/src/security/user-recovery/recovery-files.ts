@@ -5,18 +5,19 @@
  *   user-recovery.<id>.request   { "name", "passwordHash", "createdAtMs" }, sealed if the node encrypts at rest
  *   user-recovery.<id>.reply     { "outcome": "created" | "reset", "warning"? } or { "outcome": "refused" | "unknown", "reason" }
  */
-import { randomUUID } from "node:crypto";
-import { unlink } from "node:fs/promises";
-import { basename, join } from "node:path";
+import { basename } from "node:path";
 import { isSealed, openSealedBytes, sealBytes, type SealedFile } from "@ferrite/storage";
 import { z } from "zod";
-import { AccessError } from "../authorization/errors.ts";
 import type { SealingKeys } from "../authorization/file-sealing.ts";
+import { requestRefused, type RequestChannel } from "../authorization/operator-requests.ts";
 
-/** Enough for the longest user name with every byte escaped. */
-export const RECOVERY_FILE_BYTES_MAX = 8192;
-/** An older request is refused, so that one left by an interrupted command cannot take effect at a later start. */
-export const REQUEST_LIFETIME_MS = 15_000;
+export const RECOVERY_CHANNEL: RequestChannel = {
+  kind: "user-recovery",
+  command: "ferrite user recover",
+  requirement: "version 0.2.0 or later",
+  // Enough for the longest user name with every byte escaped.
+  bytesMax: 8192,
+};
 
 export interface RecoveryRequest {
   readonly name: string;
@@ -40,29 +41,6 @@ const replySchema = z.union([
   z.object({ outcome: z.enum(["refused", "unknown"]), reason: z.string() }),
 ]);
 
-export function newRequestPath(dataDirectory: string): string {
-  return join(dataDirectory, `user-recovery.${randomUUID()}.request`);
-}
-
-export function isRequestName(fileName: string): boolean {
-  return /^user-recovery\.[0-9a-f-]{36}\.request$/.test(fileName);
-}
-
-export function replyPathOf(requestPath: string): string {
-  return requestPath.replace(/request$/, "reply");
-}
-
-/** The node removes a request to execute it, and the command to withdraw it. Only the first of them gets true. */
-export async function claimRequest(path: string): Promise<boolean> {
-  try {
-    await unlink(path);
-    return true;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return false;
-    throw error;
-  }
-}
-
 export function encodeRequest(
   path: string,
   request: RecoveryRequest,
@@ -81,7 +59,7 @@ export function decodeRequest(
   if (atRest === null) return parse(requestSchema, path, bytes);
   // This check is needed because `openSealedBytes` accepts plaintext while the node is still encrypting its data
   // directory.
-  if (!isSealed(bytes)) throw recoveryRefused(`${path} is not encrypted with this node's keys`);
+  if (!isSealed(bytes)) throw requestRefused(`${path} is not encrypted with this node's keys`);
   const file = { ...sealedAs(path, atRest), path };
   return parse(requestSchema, path, openSealedBytes(atRest.keys(), file, bytes));
 }
@@ -89,10 +67,6 @@ export function decodeRequest(
 /** @throws AccessError */
 export function decodeReply(path: string, bytes: Uint8Array): RecoveryReply {
   return parse(replySchema, path, bytes);
-}
-
-export function recoveryRefused(message: string): AccessError {
-  return new AccessError("RECOVERY_REFUSED", message);
 }
 
 function sealedAs(path: string, { clusterId }: SealingKeys): SealedFile {
@@ -104,6 +78,6 @@ function parse<T>(schema: z.ZodType<T>, path: string, bytes: Uint8Array): T {
     return schema.parse(JSON.parse(Buffer.from(bytes).toString()));
   } catch {
     // The parser's own message would quote the file.
-    throw recoveryRefused(`${path} has a format that this version does not support`);
+    throw requestRefused(`${path} has a format that this version does not support`);
   }
 }

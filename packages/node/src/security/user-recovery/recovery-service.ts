@@ -1,33 +1,23 @@
 /** The node's side of `ferrite user recover`: it executes the requests that appear in its data directory. */
-import { readdir } from "node:fs/promises";
-import { join } from "node:path";
 import { parseStoredPassword } from "@ferrite/acl";
 import {
   committedOutcome,
   type AccessState,
   type UsersOutcome,
 } from "../../engine/commands/views/access-state.ts";
-import { replaceFile } from "../../platform/files/index.ts";
-import { LogLimiter } from "../../platform/logging/log-limiter.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import type { AuditTrail } from "../audit/audit-trail.ts";
 import { userRecovered } from "../audit/events.ts";
 import type { SealingKeys } from "../authorization/file-sealing.ts";
-import { readTrustedFile } from "../authorization/trusted-file.ts";
+import { checkRequestAge, RequestPoller } from "../authorization/operator-requests.ts";
 import {
-  claimRequest,
   decodeRequest,
-  isRequestName,
-  RECOVERY_FILE_BYTES_MAX,
-  recoveryRefused,
-  replyPathOf,
-  REQUEST_LIFETIME_MS,
+  RECOVERY_CHANNEL,
   type RecoveryReply,
   type RecoveryRequest,
 } from "./recovery-files.ts";
 
 export const RECOVERY_POLL_INTERVAL_MS = 1000;
-const FAILURE_LOG_INTERVAL_MS = 600_000;
 
 export interface RecoveryServiceParts {
   readonly dataDirectory: string;
@@ -39,48 +29,30 @@ export interface RecoveryServiceParts {
 
 export class RecoveryService {
   readonly #parts: RecoveryServiceParts;
-  readonly #failures = new LogLimiter(FAILURE_LOG_INTERVAL_MS);
-  #isPolling = false;
+  readonly #poller: RequestPoller<RecoveryRequest>;
 
   constructor(parts: RecoveryServiceParts) {
     this.#parts = parts;
+    this.#poller = new RequestPoller(RECOVERY_CHANNEL, {
+      dataDirectory: parts.dataDirectory,
+      logger: parts.logger,
+      decode: (path, bytes) => {
+        const request = decodeRequest(path, bytes, parts.atRest);
+        checkRequestAge(path, request.createdAtMs);
+        // Nothing but a salted hash may reach the Raft log.
+        parseStoredPassword(request.passwordHash);
+        return request;
+      },
+      execute: async (request) =>
+        request instanceof Error
+          ? this.#failed(null, request.message)
+          : await this.#execute(request),
+    });
   }
 
   /** Serves the waiting requests one at a time. Never rejects. */
-  async poll(): Promise<void> {
-    if (this.#isPolling) return;
-    this.#isPolling = true;
-    const { dataDirectory } = this.#parts;
-    try {
-      for (const name of (await readdir(dataDirectory)).filter(isRequestName)) {
-        await this.#serve(join(dataDirectory, name)).catch((error: Error) => this.#log(error));
-      }
-    } catch (error) {
-      this.#log(error as Error);
-    } finally {
-      this.#isPolling = false;
-    }
-  }
-
-  async #serve(path: string): Promise<void> {
-    const request = await this.#read(path).catch((error: Error) => error);
-    if (request === null || !(await claimRequest(path))) return;
-    const reply =
-      request instanceof Error ? this.#failed(null, request.message) : await this.#execute(request);
-    await replaceFile(replyPathOf(path), Buffer.from(JSON.stringify(reply)));
-  }
-
-  /** Null if the request was withdrawn. Throws if it must not be executed. */
-  async #read(path: string): Promise<RecoveryRequest | null> {
-    const bytes = await readTrustedFile(path, RECOVERY_FILE_BYTES_MAX);
-    if (bytes === null) return null;
-    const request = decodeRequest(path, bytes, this.#parts.atRest);
-    if (Math.abs(Date.now() - request.createdAtMs) > REQUEST_LIFETIME_MS) {
-      throw recoveryRefused(`${path} was not written within the last ${REQUEST_LIFETIME_MS} ms`);
-    }
-    // Nothing but a salted hash may reach the Raft log.
-    parseStoredPassword(request.passwordHash);
-    return request;
+  poll(): Promise<void> {
+    return this.#poller.poll();
   }
 
   async #execute(request: RecoveryRequest): Promise<RecoveryReply> {
@@ -117,15 +89,5 @@ export class RecoveryService {
   #failed(name: string | null, reason: string): RecoveryReply {
     this.#parts.audit.record(userRecovered(name, { refusal: reason }));
     return { outcome: reason.startsWith("UNKNOWNOUTCOME") ? "unknown" : "refused", reason };
-  }
-
-  #log({ message }: Error): void {
-    const passed = this.#failures.pass("poll", performance.now());
-    if (passed === null) return;
-    this.#parts.logger.warn(
-      { reason: message, ...passed },
-      "a file operation in the data directory failed; `ferrite user recover` may not work on " +
-        "this node until the cause is fixed",
-    );
   }
 }

@@ -43,6 +43,7 @@ function start(names: readonly string[]) {
       shards,
       replica,
       hasPlaintextPort: true,
+      region: "",
       sharedRevisions: () => ({ first: "first", revisions: [] }),
       onNewLeader: (_shardId, leader) => void leaders.push(leader),
       nowMs: () => Date.now(),

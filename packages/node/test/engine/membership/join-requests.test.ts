@@ -23,6 +23,7 @@ function request(number: number): JoinRequest {
     tlsAddress: null,
     featureLevel: 1,
     version: "1.0.0",
+    region: "",
     hasJoinToken: false,
   };
 }
@@ -48,7 +49,7 @@ beforeEach(() => {
     monotonicMs: () => nowMs,
     table: () => table,
     leads: () => leads,
-    joinsAnybody: () => anybody,
+    joinsFreely: ({ hasJoinToken }) => hasJoinToken || anybody,
     isThere: (id) => there.has(id),
     submit: ({ id }) => submitted.push({ id, atMs: nowMs }),
   });

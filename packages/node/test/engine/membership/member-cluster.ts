@@ -70,6 +70,8 @@ export class MemberNode {
       monotonicMs: () => timers.nowMs,
       self: () => this.record(),
       joinsAnybody: () => this.anybody,
+      hasVoterIn: () => true,
+      promoted: () => [],
       leads: () => replica.role() === "leader",
       isCaughtUp: () => replica.service.isCaughtUp,
       changeEnded: (change) => this.ended.push(change),
@@ -128,7 +130,7 @@ export class MemberCluster {
     const requestJoin = (): void => {
       if (!node.isUp) return;
       const { priority: _none, ...record } = node.record();
-      const request = { ...record, hasJoinToken: false };
+      const request = { ...record, region: "", hasJoinToken: false };
       for (const other of this.nodes) {
         if (other.isUp && other.table.get(other.id) !== undefined) other.observe(request);
       }

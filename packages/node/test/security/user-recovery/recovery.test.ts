@@ -22,16 +22,16 @@ import type { AuditEvent } from "../../../src/security/audit/audit-trail.ts";
 import type { SealingKeys } from "../../../src/security/authorization/file-sealing.ts";
 import { newKeyring, storageKeys } from "../../../src/security/encryption-at-rest/keyring.ts";
 import {
-  recoverUser,
-  REPLY_TIMEOUT_MS,
-} from "../../../src/security/user-recovery/recovery-client.ts";
-import {
-  encodeRequest,
   isRequestName,
   newRequestPath,
-  RECOVERY_FILE_BYTES_MAX,
+  REPLY_TIMEOUT_MS,
   replyPathOf,
   REQUEST_LIFETIME_MS,
+} from "../../../src/security/authorization/operator-requests.ts";
+import { recoverUser } from "../../../src/security/user-recovery/recovery-client.ts";
+import {
+  encodeRequest,
+  RECOVERY_CHANNEL,
   type RecoveryReply,
   type RecoveryRequest,
 } from "../../../src/security/user-recovery/recovery-files.ts";
@@ -90,7 +90,7 @@ function writeRequest(
   changes: Partial<RecoveryRequest> = {},
   keys: SealingKeys | null = null,
 ): string {
-  const path = newRequestPath(directory);
+  const path = newRequestPath(directory, RECOVERY_CHANNEL);
   const request = { name: "admin", passwordHash: HASH, createdAtMs: Date.now(), ...changes };
   writeFileSync(path, encodeRequest(path, request, keys), { mode: 0o600 });
   return path;
@@ -141,7 +141,7 @@ describe("a node that receives a recovery request", () => {
   });
 
   it.each([
-    [{ name: "a".repeat(RECOVERY_FILE_BYTES_MAX) }, /8192|8 KiB/],
+    [{ name: "a".repeat(RECOVERY_CHANNEL.bytesMax) }, /8192|8 KiB/],
     [{ passwordHash: DIGEST.toString("hex") }, /password hash/],
     [{ createdAtMs: Number.NaN }, /format/],
   ])("refuses invalid content (%#)", async (changes, reason) => {
@@ -187,8 +187,11 @@ function recover(): Promise<RecoveryReply> {
 }
 
 async function pendingRequest(): Promise<string> {
-  await until(() => readdirSync(directory).some(isRequestName));
-  return join(directory, readdirSync(directory).find(isRequestName)!);
+  await until(() => readdirSync(directory).some((name) => isRequestName(name, RECOVERY_CHANNEL)));
+  return join(
+    directory,
+    readdirSync(directory).find((name) => isRequestName(name, RECOVERY_CHANNEL))!,
+  );
 }
 
 function advanceClockAtEachReading(stepMs: number): void {

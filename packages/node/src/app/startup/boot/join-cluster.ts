@@ -21,6 +21,7 @@ import type {
   MemberLinks,
 } from "../../../engine/membership/membership-ports.ts";
 import type { ProbeLinks } from "../../../engine/membership/probe-links.ts";
+import type { Location } from "../../../engine/membership/regions.ts";
 import type { PeerRefusal } from "../../../cluster/transport/connection-refusal.ts";
 import { DEFAULT_PEER_LIMITS } from "../../../cluster/transport/limits.ts";
 import type { Genesis, Member } from "../../../engine/membership/member.ts";
@@ -54,6 +55,9 @@ export interface ClusterLinks {
   /** Requests to and from nodes of other shards. */
   readonly shards: ShardLinks;
   readonly sentinelPortsOf: PeerNetwork["sentinelPortsOf"];
+  readonly locationOf: PeerNetwork["locationOf"];
+  /** Sends this node's changed location to the others. */
+  announce(): void;
   /** Checks open links again after the peer policy has changed. */
   reviewLinks(): void;
   /** Starts delivering payloads. */
@@ -70,6 +74,7 @@ export interface JoinClusterOptions {
   readonly credentials: LiveCredentials | null;
   /** The current policy, which CONFIG SET can change. */
   policy(): PeerPolicy;
+  location(): Location;
   /** The current `join-token`. */
   joinToken(): string;
   /** Called while the node waits to form or join a cluster. `problem` returns the current reason. */
@@ -101,6 +106,7 @@ export async function joinCluster(options: JoinClusterOptions): Promise<ClusterL
       clientAnnounce: config.clientAnnounce,
       tlsAddress: tlsAddressOf(config),
       sentinelPorts: { plain: config.sentinelPort, tls: config.sentinelTlsPort },
+      location: () => options.location(),
       featureLevel: FEATURE_LEVEL_MAX,
       version: FERRITE_VERSION,
       peers: config.peers,
@@ -144,6 +150,8 @@ export async function joinCluster(options: JoinClusterOptions): Promise<ClusterL
       probes: network,
       shards: network.shards,
       sentinelPortsOf: (id) => network.sentinelPortsOf(id),
+      locationOf: (name) => network.locationOf(name),
+      announce: () => network.announce(),
       listenHost: listen.host,
       reviewLinks: () => network.reviewLinks(),
       address: options.credentials === null ? null : network.address,

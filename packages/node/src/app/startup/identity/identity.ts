@@ -64,18 +64,18 @@ export function storedIdentity(
   return fileSystem.exists(path) ? readJsonFile(fileSystem, path, identitySchema) : null;
 }
 
-/** Durably writes the identity of a restored node, which has a log but has never started (app/backup/new-cluster.ts). */
+/** Durably writes the identity of a restored or recovered node, which has never started. */
 export function persistIdentity(
   fileSystem: FileSystem,
   dataDirectory: string,
-  identity: NodeIdentity & { readonly formerIds: readonly string[] },
+  identity: NodeIdentity & { readonly formerIds: readonly string[]; readonly hasLog: boolean },
 ): void {
   write(fileSystem, pathIn(dataDirectory), {
     format: 1,
     id: identity.id,
     name: identity.name,
     incarnation: 0,
-    hasLog: true,
+    hasLog: identity.hasLog,
     formerIds: identity.formerIds.slice(-FORMER_IDS_MAX),
   });
 }

@@ -55,6 +55,12 @@ export class NodeShutdown {
     return this.#closing;
   }
 
+  /** Shuts down without delay, and reports `cause` as the reason. */
+  stopFor(cause: Error): void {
+    if (this.#closing === null) this.#cause = cause;
+    void this.stop(0);
+  }
+
   /** Shuts down without delay after a fatal error. */
   fail(error: Error): void {
     this.#parts.logger.error({ err: error }, "the node is shutting down");

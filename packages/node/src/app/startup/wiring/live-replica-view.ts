@@ -5,6 +5,8 @@ import type { ScriptsView } from "../../../engine/commands/views/scripts-view.ts
 import type { ClusterSettingsView } from "../../../engine/commands/views/cluster-settings-view.ts";
 import type { MembershipControl } from "../../../engine/commands/views/membership-view.ts";
 import type { Genesis, Member } from "../../../engine/membership/member.ts";
+import { standbyMembers, type Location } from "../../../engine/membership/regions.ts";
+import { CommitHistory } from "../../../cluster/standby/standby-lag.ts";
 import type { AccessState, AuditAnchors } from "../../../engine/commands/views/access-state.ts";
 import type { DamageFacts } from "../../../cluster/disk-repair/group-disk.ts";
 import type { BackupsView, SendRdb } from "../../../engine/commands/views/backups-view.ts";
@@ -31,6 +33,7 @@ export interface LiveReplicaViewOptions {
   readonly genesis: Genesis;
   /** This node with its bound addresses. */
   readonly self: Member;
+  readonly locationOf: (name: string) => Location | undefined;
   damage(): DamageFacts;
   /** Absent if the failure detector is off. */
   readonly liveness?: LivenessView;
@@ -46,6 +49,8 @@ export class LiveReplicaView implements ReplicaView {
   readonly sendRdb: SendRdb;
   readonly #replica: Replica;
   readonly #self: Member;
+  readonly #locationOf: LiveReplicaViewOptions["locationOf"];
+  readonly #commits = new CommitHistory();
   readonly #damage: () => DamageFacts;
 
   constructor(options: LiveReplicaViewOptions) {
@@ -57,6 +62,7 @@ export class LiveReplicaView implements ReplicaView {
       mayBlock: () => options.replica.busy.commandBegins(),
     });
     this.#self = options.self;
+    this.#locationOf = options.locationOf;
     this.#damage = () => options.damage();
     this.liveness = options.liveness ?? LIVENESS_OFF;
     this.nodeId = options.self.id;
@@ -226,7 +232,33 @@ export class LiveReplicaView implements ReplicaView {
     return this.#replica.copies.waitHere(request, done);
   }
 
+  /** Call several times a second. The interval is the resolution of a standby's lag. */
+  sampleStandbyLag(): void {
+    const standbys = this.role() === "leader" ? standbyMembers(this.#members()) : [];
+    if (standbys.length === 0) return this.#commits.clear();
+    const slowestIndex = Math.min(...standbys.map(({ matchIndex }) => matchIndex ?? 0));
+    this.#commits.record(
+      { commitIndex: this.commitIndex(), atMs: performance.now() },
+      slowestIndex,
+    );
+  }
+
   members(): readonly MemberView[] {
+    const members = this.#members();
+    const standbys = standbyMembers(members);
+    if (standbys.length === 0) return members;
+    const now = { commitIndex: this.commitIndex(), atMs: performance.now() };
+    return members.map((member) => {
+      if (!standbys.includes(member)) return member;
+      const { matchIndex } = member;
+      return {
+        ...member,
+        standbyLag: matchIndex === null ? null : this.#commits.lagOf(matchIndex, now),
+      };
+    });
+  }
+
+  #members(): readonly MemberView[] {
     return this.#replica.members.all().map((member): MemberView => {
       const isSelf = member.id === this.nodeId;
       // The replicated record of this node's addresses may be out of date.
@@ -237,6 +269,7 @@ export class LiveReplicaView implements ReplicaView {
         peerAddress,
         clientAddress,
         learner: member.role === "learner" || member.role === "joining",
+        location: this.#locationOf(member.name),
         isSelf,
         isLeader: member.isLeader,
         connected: member.isConnected,

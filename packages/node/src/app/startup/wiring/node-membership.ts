@@ -9,6 +9,7 @@ import type { MemberChange, MemberRecord } from "../../../engine/membership/memb
 import { MembershipService } from "../../../engine/membership/membership-service.ts";
 import { everyInterval } from "../../../platform/os/shared-wakes.ts";
 import type { Replica } from "../../../cluster/replica/replica.ts";
+import type { Promotion } from "../../../cluster/standby/promotion.ts";
 import { FERRITE_VERSION } from "../../../engine/commands/ferrite-version.ts";
 import { StartError } from "../errors.ts";
 import { tlsAddressOf, type ClusterLinks } from "../boot/join-cluster.ts";
@@ -27,6 +28,7 @@ const ACTIONS: Readonly<Record<MemberChange["kind"], MembershipAction>> = {
 export interface NodeMembershipParts {
   readonly replica: Replica;
   readonly links: ClusterLinks;
+  readonly promotion: Promotion;
   readonly settings: Settings;
   readonly audit: AuditTrail;
   readonly logger: Logger;
@@ -49,6 +51,11 @@ export function runMembership(parts: NodeMembershipParts): () => void {
       return selfRecord(links, settings.current(), parts.isDrained() ? 0 : memberPriority);
     },
     joinsAnybody: () => settings.current().memberJoin === "auto",
+    hasVoterIn: (region) =>
+      replica.members
+        .all()
+        .some(({ name, role }) => role === "voter" && links.locationOf(name)?.region === region),
+    promoted: () => parts.promotion.invited(),
     leads: () => replica.role() === "leader",
     isCaughtUp: () => replica.service.isCaughtUp,
     changeEnded: (change) => {

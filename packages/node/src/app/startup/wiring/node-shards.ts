@@ -3,6 +3,7 @@ import type { Logger } from "pino";
 import { FirstShardFile } from "../../../cluster/discovery/first-shard-file.ts";
 import type { Replica } from "../../../cluster/replica/replica.ts";
 import { ShardService } from "../../../cluster/shards/shard-service.ts";
+import type { Promotion } from "../../../cluster/standby/promotion.ts";
 import type { Settings } from "../../../config/settings.ts";
 import { PEER_FRAME_OVERHEAD_BYTES } from "../../../config/table/cluster-settings.ts";
 import type { ReplicaView } from "../../../engine/commands/views/replica-view.ts";
@@ -14,13 +15,14 @@ export interface ShardedNode {
   readonly settings: Settings;
   readonly links: ClusterLinks;
   readonly running: { readonly replica: Replica };
+  readonly promotion: Promotion;
   readonly view: ReplicaView;
   readonly audit: AuditTrail;
   readonly logger: Logger;
 }
 
 export function createShards(
-  { settings, links, running, view, audit, logger }: ShardedNode,
+  { settings, links, running, promotion, view, audit, logger }: ShardedNode,
   memoryRefusal: () => string | null,
 ): ShardService {
   const { shardId, firstShard, firstShardFile, shards, peerFrameBytesMax, port } =
@@ -33,16 +35,20 @@ export function createShards(
       clusterId: links.genesis.clusterId,
       shardId,
       get firstShard() {
+        const promoted = promotion.firstShard();
+        if (promoted.length > 0)
+          return promoted.map(({ name, peerAddress: address }) => ({ name, address }));
         return [...firstShard, ...(file?.nodes() ?? [])];
       },
       shards,
       recordBytesMax,
     },
     {
-      links: links.address === null ? null : links.shards,
+      links: links.address === null ? null : promotion.sharedLinks(),
       logger,
       view,
       hasPlaintextPort: port !== null,
+      region: settings.current().region,
       random: Math.random,
       after: (delayMs, run) => {
         const timer = setTimeout(run, delayMs).unref();

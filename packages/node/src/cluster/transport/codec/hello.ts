@@ -19,6 +19,7 @@ import type { GossipIntroduction } from "../../../engine/membership/membership-p
 import type { Genesis, Member } from "../../../engine/membership/member.ts";
 import { isNodeId } from "../../../engine/membership/node-id.ts";
 import type { ProbeContact } from "../../../engine/membership/probe-links.ts";
+import { isLocationName, type Location } from "../../../engine/membership/regions.ts";
 
 /** More members than one Raft group can work with. */
 export const MEMBERS_MAX = 64;
@@ -61,6 +62,8 @@ export interface Hello {
   readonly tlsAddress: string | null;
   /** Absent in versions without Sentinel ports. */
   readonly sentinelPorts?: SentinelPorts | undefined;
+  /** Absent in versions without regions. */
+  readonly location?: Location | undefined;
   /** Whether the node supports follower-served snapshot transfers. */
   readonly lendsSnapshots: boolean;
   /** Whether the node supports the frames that relay pub/sub messages. */
@@ -94,6 +97,7 @@ const name = z
   .max(NAME_LENGTH_MAX)
   .regex(/^[\x21-\x7e]+$/);
 const address = z.string().max(ADDRESS_LENGTH_MAX);
+const locationName = z.string().refine(isLocationName, "not a region or zone");
 const optionalPort = z.int().min(1).max(0xffff).nullable();
 
 const memberSchema: z.ZodType<Member> = z.strictObject({
@@ -154,6 +158,7 @@ const helloSchema: z.ZodType<Hello> = z
       .default(""),
     tlsAddress: address.nullable().default(null),
     sentinelPorts: z.object({ plain: optionalPort, tls: optionalPort }).optional(),
+    location: z.object({ region: locationName, zone: locationName }).optional(),
     lendsSnapshots: z.boolean().default(false),
     relaysMessages: z.boolean().default(false),
     comparesClocks: z.boolean().default(false),

@@ -4,6 +4,7 @@
  */
 import type { NodeId } from "@ferrite/raft";
 import type { JoinRequest } from "../../../engine/membership/membership-ports.ts";
+import { NOWHERE } from "../../../engine/membership/regions.ts";
 import { checkHello, refusalOfIdentity } from "./hello-check.ts";
 import type { HelloContext, HelloVerdict } from "./hello-check.ts";
 import { claimsMembership, type Hello } from "../codec/hello.ts";
@@ -293,5 +294,16 @@ export function isInquiry(link: PeerLink, hello: Hello | null): boolean {
 function requestOf(hello: Hello, hasJoinToken: boolean): JoinRequest {
   const { nodeId: id, name, peerAddress, clientAddress, tlsAddress } = hello;
   const { featureLevel, version } = hello;
-  return { id, name, peerAddress, clientAddress, tlsAddress, featureLevel, version, hasJoinToken };
+  const { region } = hello.location ?? NOWHERE;
+  return {
+    id,
+    name,
+    peerAddress,
+    clientAddress,
+    tlsAddress,
+    featureLevel,
+    version,
+    region,
+    hasJoinToken,
+  };
 }

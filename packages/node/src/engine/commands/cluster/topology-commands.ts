@@ -153,7 +153,7 @@ export const clusterShards: EdgeCommand = edge("cluster|shards", "cluster", {
 
 function replyShardNode(reply: Reply, node: ListedNode, isMaster: boolean): void {
   const { host, port } = splitAddress(node.clientAddress);
-  reply.map(node.tlsAddress === null ? 7 : 8);
+  reply.map(7 + Number(node.tlsAddress !== null) + Number(node.zone !== ""));
   reply.bulkText("id");
   reply.bulkText(toolNodeId(node.id));
   reply.bulkText("port");
@@ -172,6 +172,13 @@ function replyShardNode(reply: Reply, node: ListedNode, isMaster: boolean): void
   reply.integer(node.offset);
   reply.bulkText("health");
   reply.bulkText(node.isConnected ? "online" : "fail");
+  replyZone(reply, node);
+}
+
+function replyZone(reply: Reply, { zone }: ListedNode): void {
+  if (zone === "") return;
+  reply.bulkText("availability-zone");
+  reply.bulkText(zone);
 }
 
 /** CLUSTER SLOTS: in an unsharded cluster it is empty while there is no leader. */
@@ -218,7 +225,8 @@ function replySlotNode(reply: Reply, node: ListedNode): void {
   reply.bulkText(host);
   reply.integer(port);
   reply.bulkText(toolNodeId(node.id));
-  reply.map(0);
+  reply.map(Number(node.zone !== ""));
+  replyZone(reply, node);
 }
 
 /** CLUSTER KEYSLOT key */

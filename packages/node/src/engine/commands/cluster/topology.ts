@@ -1,4 +1,5 @@
 /** The nodes and slots as the CLUSTER commands list them. An unsharded cluster is one shard that owns every slot. */
+import { announcedMembers } from "../../membership/regions.ts";
 import type { SlotOwnership, ShardRecord } from "../../shards/shard-state.ts";
 import { ALL_SLOTS, SLOT_COUNT, type SlotRanges } from "../../shards/slots.ts";
 import type { EdgeContext } from "../command.ts";
@@ -16,6 +17,8 @@ export interface ListedNode {
   readonly isConnected: boolean;
   readonly liveness: MemberLiveness;
   readonly offset: number;
+  /** Empty if the node has no `availability-zone`. */
+  readonly zone: string;
 }
 
 export interface ListedShard {
@@ -50,6 +53,7 @@ export function listShards({ server, client }: EdgeContext): readonly ListedShar
         isConnected: node.isUp,
         liveness: id === record.id ? replica.liveness.of(node.id) : { ...UNWATCHED, health },
         offset: node.appliedIndex,
+        zone: node.location?.zone ?? "",
       };
     });
     const masterId = nodes[0].id;
@@ -59,9 +63,8 @@ export function listShards({ server, client }: EdgeContext): readonly ListedShar
 }
 
 function unsharded(replica: ReplicaView): ListedShard {
-  const nodes = replica
-    .members()
-    .map(({ id, clientAddress, isSelf, connected, matchIndex }): ListedNode => ({
+  const nodes = announcedMembers(replica.members()).map(
+    ({ id, clientAddress, isSelf, connected, matchIndex, location }): ListedNode => ({
       id,
       address: clientAddress,
       clientAddress,
@@ -70,7 +73,9 @@ function unsharded(replica: ReplicaView): ListedShard {
       isConnected: connected,
       liveness: replica.liveness.of(id),
       offset: matchIndex ?? replica.commitIndex(),
-    }));
+      zone: location?.zone ?? "",
+    }),
+  );
   const masterId = replica.leaderId();
   return { epoch: replica.term(), slots: ALL_SLOTS, masterId, isInContact: true, nodes };
 }

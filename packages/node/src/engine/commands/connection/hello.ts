@@ -125,7 +125,8 @@ function greet({ client, server }: LaterContext, reply: Reply, version: 2 | 3): 
     return;
   }
   client.protocol = version;
-  reply.map(client.sentinel === null ? 7 : 6);
+  const zone = server.settings.get("availability-zone") ?? "";
+  reply.map((client.sentinel === null ? 7 : 6) + Number(zone !== ""));
   reply.bulkText("server");
   reply.bulkText("redis");
   reply.bulkText("version");
@@ -144,4 +145,7 @@ function greet({ client, server }: LaterContext, reply: Reply, version: 2 | 3): 
   }
   reply.bulkText("modules");
   reply.array(0);
+  if (zone === "") return;
+  reply.bulkText("availability_zone");
+  reply.bulkText(zone);
 }

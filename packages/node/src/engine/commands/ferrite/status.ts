@@ -125,7 +125,7 @@ function replyMember(
   member: MemberView,
   { heard, health }: { readonly heard: GossipRow | undefined; readonly health: MemberHealth },
 ): void {
-  reply.map(12);
+  reply.map(16);
   replyFact(reply, "name", member.name);
   replyFact(reply, "id", member.id);
   replyFact(reply, "peer_address", member.peerAddress);
@@ -141,6 +141,10 @@ function replyMember(
   reply.array(suspectedBy.length);
   for (const name of suspectedBy) reply.bulkText(name);
   replyFact(reply, "health", health);
+  replyFact(reply, "region", member.location?.region ?? null);
+  replyFlag(reply, "standby", member.standbyLag !== undefined);
+  replyFact(reply, "standby_lag_entries", member.standbyLag?.entries ?? null);
+  replyFact(reply, "standby_lag_ms", member.standbyLag?.ms ?? null);
 }
 
 function replyFact(reply: Reply, name: string, value: string | number | null): void {

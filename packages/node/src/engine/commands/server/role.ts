@@ -1,4 +1,5 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
+import { announcedMembers } from "../../membership/regions.ts";
 import { edge } from "../builders.ts";
 import type { EdgeCommand } from "../command.ts";
 import { splitAddress } from "../arguments/host-and-port.ts";
@@ -21,7 +22,7 @@ export const role: EdgeCommand = edge("role", "server", {
       reply.array(1);
       return reply.bulkText(client.sentinel.masterName);
     }
-    const members = replica.members();
+    const members = announcedMembers(replica.members());
     if (replica.role() === "leader") {
       const others = members.filter(({ isSelf, connected }) => !isSelf && connected);
       reply.array(3);

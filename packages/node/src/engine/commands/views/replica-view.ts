@@ -1,6 +1,7 @@
 /** The replica, as commands, HTTP routes and metrics see it. */
 import type { Index, NodeId, Role, Term } from "@ferrite/raft";
 import type { KeyspaceApi } from "@ferrite/storage";
+import type { LocatedMember } from "../../membership/regions.ts";
 import type { ScriptsView } from "./scripts-view.ts";
 import type { ClusterSettingsView } from "./cluster-settings-view.ts";
 import type { MembershipControl } from "./membership-view.ts";
@@ -16,19 +17,26 @@ import type { TieringFacts } from "./tiering-facts.ts";
 
 export type { StateVerdict } from "./state-checks-view.ts";
 
-export interface MemberView {
+/** How far a standby node is behind the leader's commit index. */
+export interface StandbyLag {
+  readonly entries: number;
+  readonly ms: number;
+}
+
+export interface MemberView extends LocatedMember {
   readonly id: NodeId;
   readonly name: string;
   readonly peerAddress: string;
   /** The `host:port` that the member advertises to clients. */
   readonly clientAddress: string;
-  readonly learner: boolean;
   readonly isSelf: boolean;
   readonly isLeader: boolean;
   /** Whether the link to the member is up. Always true for the node itself. */
   readonly connected: boolean;
   /** The member's Raft match index on the leader; null on other nodes. */
   readonly matchIndex: Index | null;
+  /** Present for a standby node. It is null except on the leader. */
+  readonly standbyLag?: StandbyLag | null;
 }
 
 /** A request to wait until `wanted` nodes have the log up to `index`. A `timeoutMs` of 0 means no timeout. */

@@ -3,6 +3,7 @@
  * function libraries, index definitions and shared settings; the other shards copy them.
  */
 import type { AgreedChange } from "./cluster-settings-view.ts";
+import type { LocatedMember } from "../../membership/regions.ts";
 import { ShardState, type SlotOwnership } from "../../shards/shard-state.ts";
 import type { ShardChange, ShardMember } from "../../shards/slot-map.ts";
 
@@ -81,7 +82,7 @@ export interface ShardCalls {
 }
 
 /** A node of any shard. Other shards' nodes are known by gossip, so all of this is a hint. */
-export interface ShardNode {
+export interface ShardNode extends Partial<LocatedMember> {
   readonly id: string;
   readonly name: string;
   readonly clientAddress: string;
@@ -96,7 +97,10 @@ export interface ShardStatus {
   readonly term: number;
   /** Whether the shard is known to have had a leader recently. */
   readonly isInContact: boolean;
-  /** Clients are sent to the first: the leader, or without one a member that is up. Empty if no group has joined as this shard. */
+  /**
+   * The nodes that this node announces. Clients are sent to the first: the leader, or without one a member that is up. Empty if
+   * no group has joined as this shard.
+   */
   readonly nodes: readonly ShardNode[];
 }
 

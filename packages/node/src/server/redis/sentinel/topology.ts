@@ -5,6 +5,7 @@ import { splitAddress } from "../../../engine/commands/arguments/host-and-port.t
 import type { MemberView } from "../../../engine/commands/views/replica-view.ts";
 import type { SentinelView } from "../../../engine/commands/views/sentinel-view.ts";
 import type { ServerView } from "../../../engine/commands/views/server-view.ts";
+import { announcedMembers } from "../../../engine/membership/regions.ts";
 import type { LeaderWatch } from "./leader-watch.ts";
 
 export type SentinelRecord = Readonly<Record<string, string | number>>;
@@ -52,7 +53,7 @@ export class Topology implements SentinelView {
 
   master(): SentinelRecord {
     const { server, config } = this.#parts;
-    const members = server.replica.members();
+    const members = this.#members();
     const master = this.leader.master();
     return {
       name: this.masterName,
@@ -72,7 +73,7 @@ export class Topology implements SentinelView {
     const { replica } = this.#parts.server;
     const master = this.leader.master();
     const masterAddress = this.addressOf(master);
-    const others = replica.members().filter(({ id }) => id !== master?.id);
+    const others = this.#members().filter(({ id }) => id !== master?.id);
     return others.map((member) => {
       const { ip, port } = this.addressOf(member);
       const isUp = member.connected && master !== undefined;
@@ -93,7 +94,7 @@ export class Topology implements SentinelView {
   }
 
   sentinels(): SentinelRecord[] {
-    return this.#parts.server.replica.members().flatMap((member) => {
+    return this.#members().flatMap((member) => {
       const port = member.isSelf ? null : this.#parts.portOf(member.id, this.#isTls);
       if (port === null) return [];
       const runid = this.runIdOf(member.id);
@@ -105,9 +106,13 @@ export class Topology implements SentinelView {
   masterSummary(): string {
     const master = this.leader.master();
     const { ip, port } = this.addressOf(master);
-    const { length } = this.#parts.server.replica.members();
+    const { length } = this.#members();
     const status = master === undefined ? "sdown" : "ok";
     return `name=${this.masterName},status=${status},address=${ip}:${port},slaves=${length - 1},sentinels=${length}`;
+  }
+
+  #members(): readonly MemberView[] {
+    return announcedMembers(this.#parts.server.replica.members());
   }
 }
 

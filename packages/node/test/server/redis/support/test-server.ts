@@ -333,6 +333,8 @@ export function testConfig(overrides: Partial<NodeConfig> = {}): NodeConfig {
     replicaMaxStalenessMs: 10_000,
     heartbeatIntervalMs: 50,
     shutdownDelayMs: 0,
+    region: "",
+    availabilityZone: "",
     electionTimeoutMs: 500,
     diskStallTimeoutMs: 0,
     stateCheckIntervalMs: 0,

@@ -2,6 +2,7 @@
  * INFO replication: the Raft leader is the master, every other node a replica of it. Offsets are log positions, not
  * bytes: tools only subtract them.
  */
+import { announcedMembers } from "../../../membership/regions.ts";
 import type { ReplicaView } from "../../views/replica-view.ts";
 import type { ServerView } from "../../views/server-view.ts";
 import { splitAddress } from "../../arguments/host-and-port.ts";
@@ -30,7 +31,9 @@ export function replicationLines({ replica }: ServerView): readonly InfoLine[] {
 }
 
 function masterLines(replica: ReplicaView): readonly InfoLine[] {
-  const others = replica.members().filter((member) => !member.isSelf && member.connected);
+  const others = announcedMembers(replica.members()).filter(
+    (member) => !member.isSelf && member.connected,
+  );
   return [
     ["role", "master"],
     ["connected_slaves", others.length],

@@ -36,6 +36,7 @@ export function serverLines(
     ["executable", facts.executable],
     ["config_file", server.settings.file],
     ["io_threads_active", 0],
+    ["availability_zone", server.settings.get("availability-zone") ?? ""],
     ["ferrite_version", server.ferriteVersion],
     ["ferrite_feature_level", server.replica.membership.featureLevel()],
     ["node_version", facts.nodeVersion],

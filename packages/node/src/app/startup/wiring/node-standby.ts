@@ -1,0 +1,116 @@
+/** Connects the promotion of a standby to the node's links, its data directory and the operator's requests. */
+import type { FileSystem } from "@ferrite/storage";
+import type { Logger } from "pino";
+import { z } from "zod";
+import type { Replica } from "../../../cluster/replica/replica.ts";
+import {
+  requestSchema,
+  surveySchema,
+  type PromotionRequest,
+  type Survey,
+} from "../../../cluster/standby/promotion-messages.ts";
+import { Promotion } from "../../../cluster/standby/promotion.ts";
+import type { NodeConfig } from "../../../config/node-config.ts";
+import { everyInterval } from "../../../platform/os/shared-wakes.ts";
+import {
+  checkRequestAge,
+  RequestPoller,
+  sendRequest,
+  type RequestChannel,
+} from "../../../security/authorization/operator-requests.ts";
+import type { ClusterLinks } from "../boot/join-cluster.ts";
+import { StartError } from "../errors.ts";
+import { loadOrder, storeOrder } from "../identity/promotion-file.ts";
+import type { NodeShutdown } from "../shutdown/node-shutdown.ts";
+import type { Parts } from "../shutdown/parts.ts";
+import type { LiveReplicaView } from "./live-replica-view.ts";
+
+const LAG_SAMPLE_MS = 100;
+const POLL_MS = 500;
+/** The time in which the reply to an order leaves the node, before it restarts. */
+const RESTART_DELAY_MS = 250;
+const CHANNEL: RequestChannel = {
+  kind: "promotion",
+  command: "ferrite standby promote",
+  requirement: "version 0.3.0 or later and the region setting",
+  // Enough for the states of three nodes in each of 256 shards, each with the whole plan.
+  bytesMax: 128 * 1024 * 1024,
+};
+
+const datedSchema = z.object({ request: requestSchema, createdAtMs: z.number() });
+const replySchema = z.union([surveySchema, z.string()]);
+
+export interface StandbyParts {
+  readonly config: NodeConfig;
+  readonly fileSystem: FileSystem;
+  readonly links: ClusterLinks;
+  readonly replica: Replica;
+  readonly view: LiveReplicaView;
+  readonly ending: NodeShutdown;
+  readonly logger: Logger;
+}
+
+/** A node without a `region` only reports its state to others, and runs no timer. */
+export function runStandby(node: StandbyParts, parts: Parts): Promotion {
+  const { config, fileSystem, links, replica, view, ending, logger } = node;
+  const { dataDir, region } = config;
+  const promotion = new Promotion(
+    {
+      view,
+      genesis: links.genesis,
+      region,
+      peerAddress: links.self.peerAddress,
+      links: links.shards,
+      machine: () => replica.machine,
+      lacksKeys: () => replica.service.lacksKeys,
+      nowMs: Date.now,
+      store: (order) => storeOrder(fileSystem, dataDir, order),
+      restart: () => {
+        const cause = new StartError(
+          "PROMOTED",
+          "the standby is being promoted; start the node again",
+        );
+        setTimeout(() => ending.stopFor(cause), RESTART_DELAY_MS);
+      },
+    },
+    loadOrder(fileSystem, dataDir),
+  );
+  if (region === "") return promotion;
+  const requests = new RequestPoller(CHANNEL, {
+    dataDirectory: dataDir,
+    logger,
+    decode: (path, bytes) => {
+      const { request, createdAtMs } = datedSchema.parse(JSON.parse(String(bytes)));
+      checkRequestAge(path, createdAtMs);
+      return request;
+    },
+    execute: (request) =>
+      request instanceof Error ? Promise.resolve(request.message) : promotion.relay(request),
+  });
+  const poll = (): void => {
+    void requests.poll();
+    promotion.tick().catch((err: Error) => logger.error({ err }, "the promotion cannot continue"));
+  };
+  parts.add("promotion", everyInterval(POLL_MS, poll));
+  parts.add(
+    "standby lag",
+    everyInterval(LAG_SAMPLE_MS, () => view.sampleStandbyLag()),
+  );
+  return promotion;
+}
+
+/**
+ * Has the running node with this data directory pass a request to the other nodes. Returns their states, or the reason why the
+ * node gave none. @throws AccessError if the request cannot be written
+ */
+export async function requestPromotion(
+  dataDir: string,
+  request: PromotionRequest,
+): Promise<Survey | string> {
+  const sent = await sendRequest(dataDir, CHANNEL, {
+    encode: () =>
+      Promise.resolve(Buffer.from(JSON.stringify({ request, createdAtMs: Date.now() }))),
+    decode: (_path, bytes) => replySchema.parse(JSON.parse(String(bytes))),
+  });
+  return sent.outcome === "replied" ? sent.reply : sent.reason;
+}

@@ -1,0 +1,75 @@
+/** A sharded cluster with a standby region. Each shard has two nodes in each region. */
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { countSlots } from "../../../packages/node/src/engine/shards/slots.ts";
+import { until } from "../harness/cluster.ts";
+import { RespError } from "../harness/resp-client.ts";
+import { RoutingClient, TwoRegions, Writers } from "../harness/two-regions.ts";
+
+let regions: TwoRegions;
+
+beforeAll(async () => {
+  regions = await TwoRegions.start({ shards: 2, nodes: 2 });
+});
+afterAll(() => regions?.close());
+
+it("no shard's standby is announced in the primary region", async () => {
+  const [{ shard }] = regions.nodesOf("east");
+  const east = regions.nodesOf("east").map(({ port }) => port);
+  await until("all voters are listed", async () => {
+    const lines = String(await shard.call(0, "CLUSTER", "NODES"));
+    const ports = Array.from(lines.matchAll(/:(\d+)@/g), ([, port]) => Number(port));
+    expect(ports.filter((port) => !east.includes(port))).toEqual([]);
+    return ports.length === east.length;
+  });
+});
+
+it("all shards switch to the standby and back without a lost write", async () => {
+  const [node] = regions.nodesOf("east");
+  const writers = new Writers(node, 4);
+  for (const region of ["west", "east"] as const) {
+    await writers.advance(100);
+    const result = await regions.ferrite(node, "standby", "switch", region, "--json");
+    expect(result.exitCode, result.errorOutput).toBe(0);
+    const voters = regions.nodesOf(region).map(({ name }) => name);
+    expect(JSON.parse(result.output)).toEqual({ region, voters });
+  }
+  await writers.stop();
+  expect([writers.errors, await writers.missingAt(node)]).toEqual([[], []]);
+});
+
+it("a promotion during a move keeps the keys, and the old shards cannot interfere", async () => {
+  const [east, west] = [regions.nodesOf("east"), regions.nodesOf("west")];
+  const yes = await regions.confirmation();
+  const writers = new Writers(east[0], 8, "moving");
+  await writers.advance(3000);
+  await writers.stop();
+  expect(await writers.missingAt(west[0])).toEqual([]);
+  const slots = async () => countSlots((await regions.cluster.list())!.shards[1].slots);
+  const before = await slots();
+  expect(await regions.cluster.call("FERRITE.SHARD", "REMOVE", "1")).not.toBeInstanceOf(RespError);
+  await until("some slots have moved", async () => (await slots()) < before);
+  await regions.destroy("east");
+  expect((await regions.cluster.list(0, 2))?.moves).not.toEqual([]);
+
+  const promoted = await regions.promote(west[3], ...yes);
+  expect(promoted.output, promoted.errorOutput).toContain("with the voters s0n3, s0n4, s1n3, s1n4");
+  expect(await writers.missingAt(west[0])).toEqual([]);
+
+  // The old first shard returns while the new one is down, so the new second shard asks it.
+  for (const node of east) regions.spawn(node);
+  await Promise.all(east.map(({ shard, index }) => shard.ready(index)));
+  await Promise.all(west.slice(0, 2).map(({ shard, index }) => shard.end(index, "SIGKILL")));
+  const [, , { shard, index }] = west;
+  await until("the old first shard has refused the new second shard", async () =>
+    /another group is shard 1|another sharded cluster/.test(
+      String((await shard.status(index)).get("shard_problem")),
+    ),
+  );
+  const client = new RoutingClient(west[2]);
+  expect(await regions.cluster.shards[1].call(index, "DBSIZE")).toBeGreaterThan(0);
+  for (const node of west.slice(0, 2)) regions.spawn(node);
+  await Promise.all(west.map((node) => node.shard.ready(node.index)));
+  expect(await client.call("SET", "after", "promotion")).toBe("OK");
+  await client.close();
+  expect(await writers.missingAt(west[0])).toEqual([]);
+});
