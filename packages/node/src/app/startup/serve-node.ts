@@ -44,6 +44,7 @@ import { tieringHitRate } from "../../engine/commands/tiering-hit-rate.ts";
 import { createCheckup } from "./wiring/node-checkup.ts";
 import { createGossip } from "./wiring/node-gossip.ts";
 import { startHttp } from "./wiring/node-http.ts";
+import { serveConsoleData } from "./wiring/console-backend.ts";
 import { serveAnswerParts } from "./wiring/semantic-cache-backend.ts";
 import type { RunningReplica } from "./boot/open-replica.ts";
 import type { Parts } from "./shutdown/parts.ts";
@@ -193,6 +194,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     logger,
   });
   serveAnswerParts(server, answers);
+  serveConsoleData(server);
   parts.add("semantic cache index", () => answers.close());
   parts.add("return of popped elements", async () => {
     if (await waitForReturnedElements(running.replica)) return;

@@ -70,7 +70,8 @@ export class ReplyReader {
   readonly #onReply: OnReply;
   readonly #check: CheckLine | undefined;
   #complete: ReplyValue | null = null;
-  readonly #keptBytesMax: number;
+  #keptBytesMax: number;
+  #stringBytesMax = Infinity;
   #keptBytes = 0;
   /** The incomplete current line. */
   #line = "";
@@ -82,6 +83,12 @@ export class ReplyReader {
     this.#check = check;
     this.#keptBytesMax = keptBytesMax;
     this.#onReply = onReply;
+  }
+
+  /** Changes the limit of the following replies, and sets one for each of their strings. */
+  limit(keptBytesMax: number, stringBytesMax: number): void {
+    this.#keptBytesMax = keptBytesMax;
+    this.#stringBytesMax = stringBytesMax;
   }
 
   /** Bytes may be overwritten as soon as this returns. */
@@ -132,7 +139,10 @@ export class ReplyReader {
   #readBulk(bulk: Bulk, bytes: Buffer, from: number): number {
     const end = Math.min(bytes.length, from + bulk.left);
     const textLeft = bulk.left - LINE_END_BYTES;
-    const room = this.#keptBytesMax - this.#keptBytes;
+    const room = Math.min(
+      this.#keptBytesMax - this.#keptBytes,
+      this.#stringBytesMax - bulk.text.length,
+    );
     const kept = Math.max(0, Math.min(end - from, textLeft, room));
     if (kept > 0) bulk.text += bytes.toString("latin1", from, from + kept);
     this.#keptBytes += kept;

@@ -53,7 +53,7 @@ export interface AuditEvent {
   readonly client?: AuditClient;
   /** Overrides the client's user, for example with the name tried in a failed AUTH. */
   readonly user?: string;
-  /** "password", "certificate", "implicit". */
+  /** See `AuthenticationMethod`. */
   readonly method?: string;
   /** Full name of the command, lower case. */
   readonly command?: string;

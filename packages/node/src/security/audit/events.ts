@@ -5,7 +5,7 @@ import { fieldOfName, SETTINGS, type Setting } from "../../config/schema.ts";
 import type { AuditClient, AuditEvent, AuditSeverity } from "./audit-trail.ts";
 import { redactUserLine } from "./redaction.ts";
 
-export type AuthenticationMethod = "password" | "certificate" | "implicit" | "token";
+export type AuthenticationMethod = "password" | "certificate" | "implicit" | "token" | "console";
 
 /** Log position of a change that was applied. */
 export interface ChangePosition {

@@ -1,30 +1,107 @@
 /** Runs console sessions as ordinary clients of the RESP server, so that the same rules apply to them. */
+import { Verdict } from "@ferrite/acl";
+import { denialText } from "../../../engine/commands/denial.ts";
+import type { ClientView } from "../../../engine/commands/views/client-view.ts";
 import { clientsMaxRefusal } from "../../../security/authorization/login.ts";
-import { auditClient } from "../../../security/audit/audit-client.ts";
-import { authenticationAccepted } from "../../../security/audit/events.ts";
-import type { ConsoleBackend } from "../../../server/http/console/console-backend.ts";
+import { auditClient, auditEnds } from "../../../security/audit/audit-client.ts";
+import { authenticationAccepted, dangerousCommand } from "../../../security/audit/events.ts";
+import {
+  CONSOLE_DATA_CALL,
+  type ConsoleBackend,
+  type DataBackend,
+} from "../../../server/http/console/console-backend.ts";
+import type { DataService } from "../../../server/http/console/data-service.ts";
+import { HttpError } from "../../../server/http/http-error.ts";
 import type { RespServer } from "../../../server/redis/server.ts";
 
 export function consoleBackend(server: RespServer): ConsoleBackend {
   return {
     enter(stream, { ends, isTls, mayBeDefault }) {
-      return server.admit(stream, ends, {
-        tls: isTls ? { certificate: null } : null,
-        mayBeDefault,
-        isOverHttp: true,
-      });
+      return server.admit(stream, ends, { tls: tlsOf(isTls), mayBeDefault, isOverHttp: true });
     },
-    logIn(client, name) {
-      const users = server.guard.users();
-      const user = users.get(name);
-      if (user?.isEnabled !== true) return "the token's user cannot be used";
-      const full = clientsMaxRefusal(user, client, (wanted) => {
-        return [...server.clients()].filter((other) => other.user === wanted).length;
+    logIn: (client, name) => logIn(server, client, name, "token"),
+  };
+}
+
+const dataServices = new WeakMap<RespServer, Promise<DataService>>();
+
+/** The first request of a data view loads the service. */
+export function consoleData(server: RespServer): Promise<DataService> {
+  const service =
+    dataServices.get(server) ??
+    import("../../../server/http/console/data-service.ts").then(
+      (module) => new module.DataService(dataBackend(server)),
+    );
+  dataServices.set(server, service);
+  return service;
+}
+
+/** Every node serves the data views of other shards, also without an HTTP port. */
+export function serveConsoleData(server: RespServer): void {
+  server.shards.calls.serve(CONSOLE_DATA_CALL, (body, reply) => {
+    consoleData(server)
+      .then((service) => service.handle(body))
+      .then(reply, (error: unknown) => {
+        server.logger.error({ err: error }, "a request of the console's data views failed");
+        const errorText = "ERR the request failed on a shard; see its log";
+        reply({ ok: false, errorText, isSent: true });
       });
-      if (full !== null) return full;
-      client.logIn(user, users);
-      server.audit.record(authenticationAccepted(auditClient(client), name, "token"));
-      return null;
+  });
+}
+
+function dataBackend(server: RespServer): DataBackend {
+  return {
+    shards: server.shards,
+    enter(stream, { name, rights, from }) {
+      if (rights.kind !== "user") throw new Error("invariant: only users have data views");
+      // The session has authenticated, so the limits for unauthenticated clients do not apply.
+      const manner = { mayBeDefault: false, hasNamedItself: true, isOverHttp: true };
+      const client = server.admit(stream, from.ends, { ...manner, tls: tlsOf(from.isTls) });
+      if (client === null) return new HttpError(503, "the node accepts no more clients");
+      client.name = name;
+      // Looking at a key must not keep it from being evicted or moved to disk.
+      client.noTouch = true;
+      const refusal = logIn(server, client, rights.user, "console");
+      return refusal === null ? null : new HttpError(503, refusal);
+    },
+    clientsMax: () => server.config().maxClients,
+    aclRevision: () => server.guard.users().revision,
+    denialOf(name, words, database) {
+      const user = server.guard.users().get(name);
+      if (user === undefined) return "NOPERM the user no longer exists";
+      const result = server.access.evaluate(user, words, database);
+      if (result.kind !== "judged") return result.errorText;
+      const command = words[0].toString("latin1").toLowerCase();
+      return result.verdict === Verdict.Allowed ? null : denialText(result.verdict, command);
+    },
+    auditRefusal: () => server.audit.refusal(),
+    recordEdit({ user, from }, edit) {
+      const client = { ...auditEnds(from.ends, tlsOf(from.isTls)), name: "console", user };
+      server.audit.record(dangerousCommand(client, edit));
     },
   };
+}
+
+function logIn(
+  server: RespServer,
+  client: ClientView,
+  name: string,
+  method: "token" | "console",
+): string | null {
+  const users = server.guard.users();
+  const user = users.get(name);
+  if (user?.isEnabled !== true) {
+    return `the ${method === "token" ? "token" : "session"}'s user cannot be used`;
+  }
+  const full = clientsMaxRefusal(user, client, (wanted) => {
+    return [...server.clients()].filter((other) => other.user === wanted).length;
+  });
+  if (full !== null) return full;
+  client.logIn(user, users);
+  server.audit.record(authenticationAccepted(auditClient(client), name, method));
+  return null;
+}
+
+function tlsOf(isTls: boolean): { readonly certificate: null } | null {
+  return isTls ? { certificate: null } : null;
 }

@@ -11,7 +11,7 @@ import type { Replica } from "../../../cluster/replica/replica.ts";
 import type { RespServer } from "../../../server/redis/server.ts";
 import type { ConsoleSessions } from "../../../server/http/console/sessions.ts";
 import { semanticCacheBackend } from "./semantic-cache-backend.ts";
-import { consoleBackend } from "./console-backend.ts";
+import { consoleBackend, consoleData } from "./console-backend.ts";
 import type { Draining } from "../shutdown/draining.ts";
 import type { NodeCertificates } from "./node-certificates.ts";
 
@@ -45,7 +45,11 @@ export function httpNode(parts: HttpNodeParts): HttpNode {
       nowMs: () => server.nowMs(),
       counts: parts.answerCounts,
     }),
-    console: { backend: consoleBackend(server), sessions: parts.sessions },
+    console: {
+      backend: consoleBackend(server),
+      sessions: parts.sessions,
+      data: () => consoleData(server),
+    },
   };
 }
 

@@ -18,7 +18,7 @@ import { HttpError } from "../http-error.ts";
 import type { HttpNode } from "./http-node.ts";
 import { PROBES } from "./openapi.ts";
 import { readBody } from "./read-body.ts";
-import { inputProblem, jsonProblem, parsedBody, utf8Body } from "./request-problem.ts";
+import { checkShape, inputProblem, jsonProblem, parsedBody, utf8Body } from "./request-problem.ts";
 import type { HttpRoute } from "./route.ts";
 import { ROUTES } from "./routes.ts";
 import { resultResponse, errorResponse, type EncodedResponse } from "./response.ts";
@@ -72,6 +72,7 @@ export async function createApi(options: ApiOptions): Promise<HandleRequest> {
     if (bytes === null) throw new HttpError(400, "the request body is incomplete");
     const byHand = config.route?.bodyByHand;
     if (byHand !== undefined) return parsedBody(byHand, bytes);
+    checkShape(bytes);
     const json = utf8Body(bytes).toString();
     return await new Promise((resolve, reject) => {
       void parseJson(request, json, (error, parsed) => {

@@ -25,6 +25,9 @@ const SESSION = z.object({
     .describe("The user name, or null for a token that has scopes instead of a user."),
   token: z.string().nullable().describe("The token's name, or null if no token was used."),
   node: z.string(),
+  shards: z
+    .array(z.int())
+    .describe("The IDs of the shards that may hold keys; empty if the cluster is not sharded."),
   may: z
     .object({
       status: z.boolean(),
@@ -159,6 +162,7 @@ function described(
     user: rights?.kind === "user" ? Buffer.from(rights.user, "latin1").toString("utf8") : null,
     token,
     node: node.server.replica.nodeName,
+    shards: shardsWithKeys(node),
     may: {
       status: may(clusterStatusRoute),
       clients: may(clientsRoute),
@@ -166,6 +170,14 @@ function described(
       commands: runs,
     },
   };
+}
+
+function shardsWithKeys({ server: { shards } }: HttpNode): number[] {
+  const map = shards.isSharded ? shards.slots.record?.map : undefined;
+  if (map === undefined) return [];
+  return map.shards
+    .filter(({ id, slots }) => slots.length > 0 || map.moves.some(({ to }) => to === id))
+    .map(({ id }) => id);
 }
 
 /** Predicts whether authorization (gate.ts) would allow the route, without recording a denial. */

@@ -4,6 +4,7 @@ import type { ServerView } from "../../../engine/commands/views/server-view.ts";
 import type { AuditService } from "../../../security/audit/audit-service.ts";
 import type { SemanticCacheService } from "../semantic-cache/cache-service.ts";
 import type { ConsoleBackend } from "../console/console-backend.ts";
+import type { DataService } from "../console/data-service.ts";
 import type { ConsoleSessions } from "../console/sessions.ts";
 import type { SnapshotCallback } from "../../../cluster/replica/snapshots/snapshot-requests.ts";
 
@@ -36,6 +37,7 @@ export interface HttpNode {
 export interface Console {
   readonly backend: ConsoleBackend;
   readonly sessions: ConsoleSessions;
+  readonly data: () => Promise<DataService>;
 }
 
 /** A draining node reports that it is not ready and gives up leadership if it can, but still serves its clients. */

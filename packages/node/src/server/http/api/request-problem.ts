@@ -83,7 +83,7 @@ const [QUOTE, BACKSLASH, COLON, LIST_BEGINS, OBJECT_BEGINS] = Buffer.from('"\\:[
  * JSON.parse cannot be interrupted, and takes over half a second for a body full of brackets.
  * @throws HttpError for a large body with too many arrays, objects and fields
  */
-function checkShape(json: Buffer): void {
+export function checkShape(json: Buffer): void {
   const { uncountedBodyBytesMax, bodyStructuresMax } = HTTP_LIMITS;
   if (json.length <= uncountedBodyBytesMax || structuresIn(json) <= bodyStructuresMax) return;
   throw new HttpError(400, `the body has more than ${bodyStructuresMax} lists, objects and fields`);

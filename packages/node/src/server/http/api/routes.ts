@@ -11,6 +11,7 @@ import { auditRoute } from "./audit.ts";
 import { clusterStatusRoute } from "./cluster-status.ts";
 import { clientsRoute } from "./clients.ts";
 import { commandRoute, loginRoute, logoutRoute, sessionRoute } from "./console.ts";
+import { editRoute, inspectRoute } from "./console-data.ts";
 import {
   drainRoute,
   compactRoute,
@@ -46,6 +47,8 @@ const API_ROUTES: readonly HttpRoute[] = [
   loginRoute,
   sessionRoute,
   commandRoute,
+  inspectRoute,
+  editRoute,
   logoutRoute,
 ];
 

@@ -1,5 +1,9 @@
-/** How a console session becomes a RESP client. The wiring layer implements it. */
+/** How console sessions and HTTP requests become RESP clients. The wiring layer implements it. */
 import type { ClientView } from "../../../engine/commands/views/client-view.ts";
+import type { ShardsView } from "../../../engine/commands/views/shards-view.ts";
+import type { WriteConditions } from "../../../engine/state-machine/conditional-write.ts";
+import type { HttpError } from "../http-error.ts";
+import type { TokenRights } from "../tokens/token.ts";
 import type { ClientEndpoints } from "../../../security/authentication/client-endpoints.ts";
 import type { InProcessStream } from "./inner-stream.ts";
 
@@ -16,4 +20,39 @@ export interface ConsoleBackend {
   enter(stream: InProcessStream, visitor: Visitor): ClientView | null;
   /** Logs in a client whose token acts as `user`. Returns an error text or null. */
   logIn(client: ClientView, user: string): string | null;
+}
+
+/** The authenticated sender of an HTTP request. */
+export interface PoolCaller {
+  /** The name of its clients: for the semantic cache the token's name, which is empty without a token. */
+  readonly name: string;
+  readonly rights: TokenRights;
+  readonly from: Pick<Visitor, "ends" | "isTls">;
+}
+
+export interface PoolBackend {
+  /**
+   * Admits a client that acts as the caller's user, or with only the rights of the token's scopes. Returns null, or the
+   * error for the caller. `conditions` holds the conditions of its writes by key.
+   */
+  enter(stream: InProcessStream, asker: PoolCaller, conditions: WriteConditions): HttpError | null;
+  /** `maxclients`, which these clients count towards. */
+  clientsMax(): number;
+}
+
+/** The kind of the data views' requests between shards. */
+export const CONSOLE_DATA_CALL = "console-data";
+
+export interface DataBackend extends PoolBackend {
+  readonly shards: ShardsView;
+  /** The revision of the user table, which means the same on all shards. */
+  aclRevision(): number;
+  /** The error with which the user's rules would deny a command, or null. No denial is recorded. */
+  denialOf(user: string, words: readonly Buffer[], database: number): string | null;
+  /** Why audited commands are refused now, or null. */
+  auditRefusal(): string | null;
+  recordEdit(
+    editor: { readonly user: string; readonly from: PoolCaller["from"] },
+    edit: { readonly command: string; readonly keys: readonly string[]; readonly failure?: string },
+  ): void;
 }

@@ -7,15 +7,16 @@ export abstract class InProcessConnection {
   readonly stream: InProcessStream;
   /** Requests without a reply, oldest first. */
   protected readonly pending: PromiseWithResolvers<ReplyValue>[] = [];
+  readonly #reader: ReplyReader;
 
   /** `lost` creates the error for requests that are pending when the connection closes. */
   constructor(replyBytesMax: number, lost: () => HttpError) {
-    const reader = new ReplyReader(replyBytesMax, (reply) => {
+    this.#reader = new ReplyReader(replyBytesMax, (reply) => {
       const request = this.pending.shift();
       request?.resolve(reply);
       this.onReply(reply, request !== undefined);
     });
-    this.stream = new InProcessStream((bytes) => reader.feed(bytes));
+    this.stream = new InProcessStream((bytes) => this.#reader.feed(bytes));
     this.stream.on("close", () => {
       for (const { reject } of this.pending.splice(0)) reject(lost());
     });
@@ -24,6 +25,11 @@ export abstract class InProcessConnection {
   /** True once either side has closed the connection. */
   get isGone(): boolean {
     return this.stream.isClosed;
+  }
+
+  /** See ReplyReader. */
+  limitReplies(replyBytesMax: number, stringBytesMax: number): void {
+    this.#reader.limit(replyBytesMax, stringBytesMax);
   }
 
   protected send(bytes: Buffer): PromiseWithResolvers<ReplyValue> {

@@ -43,7 +43,7 @@ import {
   DimensionAgreement,
   dimensionProblem,
 } from "./dimension-agreement.ts";
-import { CommandClients } from "./command-clients.ts";
+import { CommandClients } from "../console/command-clients.ts";
 import { isLostToAclChange, withoutError } from "./reply-errors.ts";
 import type { ShardedCache } from "./sharded-cache.ts";
 import { TimeOrderedIds } from "./time-ordered-id.ts";

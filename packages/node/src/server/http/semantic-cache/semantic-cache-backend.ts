@@ -1,30 +1,13 @@
 /** How semantic cache requests become RESP clients. The wiring layer implements it. */
-import type { Visitor } from "../console/console-backend.ts";
-import type { InProcessStream } from "../console/inner-stream.ts";
+import type { PoolBackend, PoolCaller } from "../console/console-backend.ts";
 import type { ShardsView } from "../../../engine/commands/views/shards-view.ts";
-import type { WriteConditions } from "../../../engine/state-machine/conditional-write.ts";
-import type { HttpError } from "../http-error.ts";
-import type { TokenRights } from "../tokens/token.ts";
 
 /** The kind of the requests between shards. */
 export const SEMANTIC_CACHE_CALL = "semantic-cache";
 
-/** The authenticated sender of the HTTP request. */
-export interface CacheCaller {
-  /** The token's name; empty without a token. */
-  readonly name: string;
-  readonly rights: TokenRights;
-  readonly from: Pick<Visitor, "ends" | "isTls">;
-}
+export type CacheCaller = PoolCaller;
 
-export interface SemanticCacheBackend {
-  /**
-   * Admits a client that acts as the caller's user, or with only the rights of the token's scopes. Returns null, or the
-   * error for the caller. `conditions` holds the conditions of its writes by key.
-   */
-  enter(stream: InProcessStream, asker: CacheCaller, conditions: WriteConditions): HttpError | null;
-  /** `maxclients`, which these clients count towards. */
-  clientsMax(): number;
+export interface SemanticCacheBackend extends PoolBackend {
   /** The number of key changes that this node has applied. Null if some member cannot evaluate conditions. */
   keyChanges(): number | null;
   /** Whether all members can read packed embeddings. */

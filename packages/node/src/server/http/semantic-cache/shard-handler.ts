@@ -17,7 +17,7 @@ import {
 import { SemanticCacheError } from "../../../search/semantic-cache/errors.ts";
 import { rounded, SIMILARITY_STEPS } from "../../../search/semantic-cache/similarity.ts";
 import { HttpError } from "../http-error.ts";
-import { CommandClients } from "./command-clients.ts";
+import { CommandClients } from "../console/command-clients.ts";
 import type { CacheCaller, SemanticCacheBackend } from "./semantic-cache-backend.ts";
 import {
   embeddingBytes,

@@ -15,7 +15,7 @@ import {
   type TokenSettings,
 } from "../../../../src/server/http/tokens/token-registry.ts";
 import { semanticCacheBackend } from "../../../../src/app/startup/wiring/semantic-cache-backend.ts";
-import { consoleBackend } from "../../../../src/app/startup/wiring/console-backend.ts";
+import { consoleBackend, consoleData } from "../../../../src/app/startup/wiring/console-backend.ts";
 import {
   AuthThrottle,
   THROTTLE_SETTINGS_DEFAULT,
@@ -107,7 +107,11 @@ export class ApiFixture {
           nowMs: () => this.resp.clock.nowMs(),
           counts: this.answerCounts,
         }),
-        console: { backend: consoleBackend(this.resp.server), sessions },
+        console: {
+          backend: consoleBackend(this.resp.server),
+          sessions,
+          data: () => consoleData(this.resp.server),
+        },
         drain: { isDraining: true, begin: () => Promise.resolve(), end: () => false },
       },
       gate: {

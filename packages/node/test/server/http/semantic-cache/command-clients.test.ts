@@ -4,7 +4,7 @@ import type { CacheCaller } from "../../../../src/server/http/semantic-cache/sem
 import {
   COMMAND_CLIENT_LIMITS,
   CommandClients,
-} from "../../../../src/server/http/semantic-cache/command-clients.ts";
+} from "../../../../src/server/http/console/command-clients.ts";
 import { TimeOrderedIds } from "../../../../src/server/http/semantic-cache/time-ordered-id.ts";
 import { semanticCacheBackend } from "../../../../src/app/startup/wiring/semantic-cache-backend.ts";
 import { startTestServer, type TestServer } from "../../redis/support/test-server.ts";

@@ -5,7 +5,7 @@ import type {
   WriteConditions,
 } from "../../../engine/state-machine/conditional-write.ts";
 import { ReleasingMap } from "../../../engine/state-machine/releasing-map.ts";
-import { InProcessConnection } from "../console/inner-connection.ts";
+import { InProcessConnection } from "./inner-connection.ts";
 import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
 import { HttpError } from "../http-error.ts";
 

@@ -1,11 +1,11 @@
 /**
- * The pool of in-process clients. Each token and address gets two, because a read waits for earlier writes of its own
- * client to commit.
+ * A pool of in-process clients, for the semantic cache or the console's data views. Each caller and address gets up to
+ * two, because a read waits for earlier writes of its own client to commit.
  */
 import { eventLoop, type EventLoop, type LoopTimer } from "../../../platform/os/event-loop.ts";
 import { hostOf } from "../../../security/authentication/client-endpoints.ts";
 import { ReleasingMap } from "../../../engine/state-machine/releasing-map.ts";
-import type { SemanticCacheBackend, CacheCaller } from "./semantic-cache-backend.ts";
+import type { PoolBackend, PoolCaller } from "./console-backend.ts";
 import { CommandClient, type Use } from "./command-client.ts";
 
 export const COMMAND_CLIENT_LIMITS = {
@@ -19,26 +19,24 @@ export const COMMAND_CLIENT_LIMITS = {
   idleMs: 60_000,
 } as const;
 
-type Backend = Pick<SemanticCacheBackend, "enter" | "clientsMax">;
-
 interface Entry {
   readonly client: CommandClient;
   readonly idle: LoopTimer;
 }
 
 export class CommandClients {
-  readonly #backend: Backend;
+  readonly #backend: PoolBackend;
   readonly #loop: EventLoop;
   /** Least recently used first. */
   readonly #entries = new ReleasingMap<string, Entry>();
 
-  constructor(backend: Backend, loop: EventLoop = eventLoop) {
+  constructor(backend: PoolBackend, loop: EventLoop = eventLoop) {
     this.#backend = backend;
     this.#loop = loop;
   }
 
   /** @throws HttpError if the node refuses the client */
-  of(asker: CacheCaller, use: Use): CommandClient {
+  of(asker: PoolCaller, use: Use): CommandClient {
     const key = keyOf(asker, use);
     const entry = this.#entries.get(key);
     if (entry === undefined || entry.client.isGone) {
@@ -51,7 +49,7 @@ export class CommandClients {
     return entry.client;
   }
 
-  #enter(asker: CacheCaller, use: Use): CommandClient {
+  #enter(asker: PoolCaller, use: Use): CommandClient {
     const key = keyOf(asker, use);
     const client = new CommandClient(use);
     const refusal = this.#backend.enter(client.stream, asker, client.conditions);
@@ -79,7 +77,7 @@ export class CommandClients {
 }
 
 /** The key includes the rights, so that a changed token gets a new client. */
-function keyOf({ name, rights, from }: CacheCaller, use: Use): string {
+function keyOf({ name, rights, from }: PoolCaller, use: Use): string {
   const who = rights.kind === "user" ? `user ${rights.user}` : [...rights.scopes].join();
   return `${use} ${from.isTls} ${hostOf(from.ends.address)} ${name} ${who}`;
 }

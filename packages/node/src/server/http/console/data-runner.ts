@@ -1,0 +1,152 @@
+/**
+ * Runs the requests of the data views on this node, whichever node has the session. They use an in-process client that is
+ * logged in as the session's user, so ACLs, limits and the audit log apply as they do to any client.
+ */
+import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
+import { HttpError } from "../http-error.ts";
+import type { CommandClient } from "./command-client.ts";
+import { CommandClients } from "./command-clients.ts";
+import type { DataBackend } from "./console-backend.ts";
+import {
+  DATA_LIMITS,
+  dataReply,
+  type Command,
+  type DataMessage,
+  type DataReplies,
+  type Edit,
+  type Inspection,
+} from "./data-messages.ts";
+
+const CHANGED = "another client has changed the value since it was loaded; nothing was saved";
+
+/** A client serves one request at a time, because SELECT and WATCH apply to the whole connection. */
+interface ClientState {
+  last: Promise<unknown>;
+  waitingCount: number;
+  database: number;
+}
+
+export class DataRunner {
+  readonly #backend: DataBackend;
+  readonly #clients: CommandClients;
+  readonly #states = new WeakMap<CommandClient, ClientState>();
+
+  constructor(backend: DataBackend) {
+    this.#backend = backend;
+    this.#clients = new CommandClients(backend);
+  }
+
+  /** @throws HttpError */
+  async run(message: DataMessage): Promise<DataReplies> {
+    const { user, from, request } = message;
+    const caller = { name: "console-data", rights: { kind: "user", user }, from } as const;
+    const client = this.#clients.of(caller, "writes");
+    const state = this.#states.get(client) ?? {
+      last: Promise.resolve(),
+      waitingCount: 0,
+      database: 0,
+    };
+    this.#states.set(client, state);
+    if (state.waitingCount >= DATA_LIMITS.waitingRequestsMax) {
+      const text = `this user has ${DATA_LIMITS.waitingRequestsMax} requests in progress`;
+      throw new HttpError(429, text, { "retry-after": "1" });
+    }
+    const work = async (): Promise<DataReplies> => {
+      const { database } = "edit" in request ? request.edit : request.inspect;
+      client.limitReplies(DATA_LIMITS.replyBytesMax, DATA_LIMITS.stringBytesMax);
+      if (database !== state.database) accepted(await ask(client, ["SELECT", String(database)]));
+      state.database = database;
+      return await ("edit" in request
+        ? this.#auditedEdit(client, message, request.edit)
+        : this.#inspect(client, user, request.inspect));
+    };
+    state.waitingCount++;
+    const result = state.last.then(work, work).finally(() => state.waitingCount--);
+    state.last = result;
+    return await result;
+  }
+
+  async #inspect(client: CommandClient, user: string, request: Inspection): Promise<DataReplies> {
+    const { commands, database } = request;
+    const denialOf = (command: Command): string | null =>
+      this.#backend.denialOf(user, bytesOf(command), database);
+    client.limitReplies(
+      Math.floor(DATA_LIMITS.replyBytesMax / commands.length),
+      request.string_bytes,
+    );
+    const replies = commands.map(async (command) => {
+      const error = request.skip_denied ? denialOf(command) : null;
+      return error === null ? dataReply(await ask(client, command)) : { error };
+    });
+    return { replies: await Promise.all(replies), denials: request.dry_run.map(denialOf) };
+  }
+
+  /** Unlike ordinary writes, edits are always recorded. */
+  async #auditedEdit(
+    client: CommandClient,
+    message: DataMessage,
+    edit: Edit,
+  ): Promise<DataReplies> {
+    const blocked = this.#backend.auditRefusal();
+    if (blocked !== null) throw new HttpError(503, blocked);
+    const names = edit.commands.map(([name]) => name.toLowerCase());
+    const run = { command: `console ${names.join(" ")}`, keys: [edit.key] };
+    try {
+      const replies = await applyEdit(client, edit);
+      this.#backend.recordEdit(message, run);
+      return { replies: replies.map(dataReply), denials: [] };
+    } catch (error) {
+      // The text of an error may quote a value.
+      const failure = error instanceof HttpError ? `status ${error.statusCode}` : "internal error";
+      this.#backend.recordEdit(message, { ...run, failure });
+      throw error;
+    }
+  }
+}
+
+async function applyEdit(client: CommandClient, edit: Edit): Promise<readonly ReplyValue[]> {
+  const { key, commands, unchanged } = edit;
+  if (unchanged === undefined && commands.length === 1) {
+    const reply = accepted(await ask(client, commands[0]));
+    // Only SET with a failed condition replies with nil.
+    if (reply.kind === "nil") throw new HttpError(409, CHANGED);
+    return [reply];
+  }
+  for (let attempt = 0; attempt < DATA_LIMITS.editAttemptsMax; attempt++) {
+    accepted(await ask(client, ["WATCH", key]));
+    try {
+      if (unchanged !== undefined) {
+        const now = dataReply(accepted(await ask(client, unchanged.command)));
+        if (now !== unchanged.reply) throw new HttpError(409, CHANGED);
+      }
+      // If MULTI were denied, pipelined commands would run without the condition.
+      accepted(await ask(client, ["MULTI"]));
+      const replies = await Promise.all([...commands, ["EXEC"]].map((each) => ask(client, each)));
+      const result = replies.map(accepted).at(-1);
+      if (result?.kind === "list") return result.items.map(accepted);
+    } catch (error) {
+      // A client that may still be in the transaction must not serve another request.
+      const reply = client.isGone ? null : await ask(client, ["UNWATCH"]);
+      if (reply?.kind !== "status" || reply.text !== "OK") client.stream.destroy();
+      throw error;
+    }
+  }
+  throw new HttpError(409, "other clients keep changing this key; nothing was saved");
+}
+
+function ask(client: CommandClient, command: Command): Promise<ReplyValue> {
+  return client.ask(bytesOf(command));
+}
+
+function bytesOf(command: Command): Buffer[] {
+  return command.map((word) => Buffer.from(word, "latin1"));
+}
+
+/** @throws HttpError if the reply is an error */
+function accepted(reply: ReplyValue): ReplyValue {
+  if (reply.kind !== "error") return reply;
+  const text = Buffer.from(reply.text, "latin1").toString("utf8");
+  if (text.startsWith("UNKNOWNOUTCOME ")) throw new HttpError(504, text);
+  if (/^(?:CLUSTERDOWN|LOADING|MOVED|TRYAGAIN) /.test(text)) throw new HttpError(503, text);
+  throw new HttpError(text.startsWith("NOPERM ") ? 403 : 400, text);
+}

@@ -1,0 +1,155 @@
+/** The routes of the console's data views: who may use them, what they refuse, and their limits. */
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { CommandClient } from "../../../../src/server/http/console/command-client.ts";
+import { DATA_LIMITS } from "../../../../src/server/http/console/data-messages.ts";
+import { ApiFixture } from "../api/api-fixture.ts";
+
+const PASSWORD = "a-password-that-is-long";
+
+let api: ApiFixture;
+let admin: string;
+beforeEach(async () => {
+  api = await ApiFixture.open({});
+  admin = await logIn();
+});
+afterEach(() => api.close());
+
+async function logIn(user?: string, rules = ""): Promise<string> {
+  if (user !== undefined) await run(`ACL SETUSER ${user} on >${PASSWORD} ${rules}`);
+  const headers =
+    user === undefined ? {} : { authorization: `Basic ${btoa(`${user}:${PASSWORD}`)}` };
+  const response = await api.fetch("/console/login", { method: "POST", headers });
+  return response.headers.get("set-cookie")!.split(";")[0];
+}
+
+function post(
+  path: string,
+  body: unknown,
+  cookie = admin,
+  origin = `http://127.0.0.1:${api.port}`,
+): ReturnType<ApiFixture["ask"]> {
+  const headers = { origin, cookie, "content-type": "application/json" };
+  return api.ask(`/console/${path}`, { method: "POST", headers, body: JSON.stringify(body) });
+}
+
+async function run(line: string): Promise<string> {
+  return ((await post("command", { line }))[1] as { readonly reply: string }).reply;
+}
+
+const error = (pattern: RegExp): unknown => ({ error: expect.stringMatching(pattern) as unknown });
+const times = (length: number, item: unknown): unknown[] => Array.from({ length }, () => item);
+const SET = { key: "k", commands: [["SET", "k", "new"]] };
+
+it("needs a user's session and the console's own page", async () => {
+  expect(await post("edit", SET, "")).toEqual([403, error(/data needs a user/)]);
+  expect(await post("edit", SET, admin, "http://127.0.0.1:1")).toEqual([
+    403,
+    error(/cross-origin/),
+  ]);
+  expect(await run("EXISTS k")).toBe("(integer) 0");
+});
+
+it.each([
+  ["inspect", { commands: [["SET", "k", "v"]] }, /must begin with/],
+  ["inspect", { commands: [["AUTH", "other", "password"]] }, /must begin with/],
+  ["inspect", { commands: [[]] }, /must begin with/],
+  ["inspect", { commands: [["TYPE", "€"]] }, /one character for each byte/],
+  ["inspect", { commands: [], shard: "127.0.0.1:1" }, /^shard/],
+  ["inspect", { commands: [], database: 16 }, /^database/],
+  ["inspect", { commands: [], string_bytes: DATA_LIMITS.stringBytesMax + 1 }, /^string_bytes/],
+  ["inspect", { commands: times(DATA_LIMITS.commandsMax + 1, ["DBSIZE"]) }, /^commands: Too big/],
+  ["inspect", { commands: times(60_000, []) }, /more than 50000 lists/],
+  ["inspect", { commands: [times(DATA_LIMITS.wordsMax + 1, "TYPE")] }, /Too big/],
+  ["edit", { key: "k", commands: [["FLUSHALL", "k"]] }, /must begin with/],
+  ["edit", { key: "k", commands: [["SET", "other", "v"]] }, /must name the key/],
+  ["edit", { key: "k", commands: [["DEL", "k", "other"]] }, /must name the key/],
+])("%s refuses bad request %#", async (path, body, pattern) => {
+  expect(await post(path, body)).toEqual([400, error(pattern)]);
+});
+
+it("truncates long strings, and shares the reply limit among the commands", async () => {
+  await run("SETRANGE k 999999 x");
+  const range = ["GETRANGE", "k", "0", "-1"];
+  expect(await post("inspect", { commands: [range], string_bytes: 64 })).toMatchObject([
+    200,
+    { replies: [{ start: "\0".repeat(64), cut: 999_936 }] },
+  ]);
+  const [, many] = await post("inspect", {
+    commands: times(32, range),
+    string_bytes: DATA_LIMITS.stringBytesMax,
+  });
+  const { replies } = many as { readonly replies: readonly { readonly start: string }[] };
+  expect(replies.reduce((sum, { start }) => sum + start.length, 0)).toBe(DATA_LIMITS.replyBytesMax);
+});
+
+it("is independent of the prompt's database and transaction", async () => {
+  await run("SELECT 2");
+  await run("MULTI");
+  expect((await post("edit", SET))[0]).toBe(200);
+  const types = await Promise.all(
+    [0, 2, 0].map((database) => post("inspect", { database, commands: [["TYPE", "k"]] })),
+  );
+  expect(types.map(([, body]) => body)).toMatchObject([
+    { replies: ["string"] },
+    { replies: ["none"] },
+    { replies: ["string"] },
+  ]);
+});
+
+it("runs nothing in another database if SELECT is denied", async () => {
+  const cookie = await logIn("zero", "~* +@all db=0");
+  expect(await post("edit", { ...SET, database: 1 }, cookie)).toEqual([403, error(/^NOPERM/)]);
+  expect(await run("EXISTS k")).toBe("(integer) 0");
+});
+
+it.each(["watch", "multi", "exec", "lrem"])(
+  "changes nothing for a user without %s, and serves the next request",
+  async (lacking) => {
+    await run("RPUSH k old");
+    const cookie = await logIn("partial", `~* +@all -${lacking}`);
+    const commands = [
+      ["LSET", "k", "0", "marker"],
+      ["LREM", "k", "1", "marker"],
+    ];
+    const unchanged = { command: ["LINDEX", "k", "0"], reply: "old" };
+    expect((await post("edit", { key: "k", commands, unchanged }, cookie))[1]).toEqual(
+      error(/NOPERM/),
+    );
+    expect(await post("inspect", { commands: [unchanged.command] }, cookie)).toMatchObject([
+      200,
+      { replies: ["old"] },
+    ]);
+  },
+);
+
+it("refuses requests beyond the limit while one is waiting", async () => {
+  await run("CLIENT PAUSE 60000 WRITE");
+  const edits = Array.from({ length: DATA_LIMITS.waitingRequestsMax + 1 }, () => post("edit", SET));
+  expect(await Promise.race(edits)).toEqual([429, error(/requests in progress/)]);
+  await run("CLIENT UNPAUSE");
+  expect((await Promise.all(edits)).filter(([status]) => status === 200)).toHaveLength(
+    DATA_LIMITS.waitingRequestsMax,
+  );
+});
+
+it.each([
+  [DATA_LIMITS.editAttemptsMax - 1, 200, '"new"'],
+  [DATA_LIMITS.editAttemptsMax, 409, '"old"'],
+])("an edit whose key changes %i times after WATCH gets %i", async (changes, status, value) => {
+  await run("HSET k field old");
+  const ask = Reflect.get(CommandClient.prototype, "ask");
+  let left = changes;
+  const spy = vi.spyOn(CommandClient.prototype, "ask").mockImplementation(async function (
+    this: CommandClient,
+    words,
+  ) {
+    if (String(words[0]) === "MULTI" && left-- > 0) await run("HINCRBY k other 1");
+    return await ask.call(this, words);
+  });
+  const commands = [["HSETEX", "k", "KEEPTTL", "FIELDS", "1", "field", "new"]];
+  const unchanged = { command: ["HGET", "k", "field"], reply: "old" };
+  const [got] = await post("edit", { key: "k", commands, unchanged }).finally(() =>
+    spy.mockRestore(),
+  );
+  expect([got, await run("HGET k field")]).toEqual([status, value]);
+});
