@@ -73,6 +73,8 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/e2e/{broken-output,liveness,log-output,resting-memory,slow-writes}",
     "test/security/three-nodes/revocation-partition",
     "test/e2e/shards/{joining,independence,announcing}",
+    // These go through every data view in a browser, also with collections of a million elements.
+    "test/e2e/{console-data,shards/console}",
     // It needs SeaweedFS.
     "test/e2e/backup-s3",
     // These start or restart many processes.

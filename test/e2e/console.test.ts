@@ -1,15 +1,10 @@
 /** The console as people use it: in a browser, with real nodes behind it. */
-import { existsSync } from "node:fs";
-import { chromium, type Browser, type BrowserContext, type Page } from "playwright-core";
+import type { Browser, BrowserContext, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import { ConsoleUser, launchBrowser, mayBeSkipped, PASSWORD } from "./harness/browser.ts";
 import { TestCluster } from "./harness/cluster.ts";
 import { eventually } from "./harness/eventually.ts";
 
-/** Debian's package. In CI it must be there: a test that is always skipped proves nothing. */
-const CHROMIUM = "/usr/bin/chromium";
-const mayBeSkipped = !existsSync(CHROMIUM) && process.env["CI"] !== "true";
-
-const PASSWORD = "a-password-of-the-browser-test";
 const TOKEN = "a-token-of-the-browser-test";
 /** Without blanks: it is the name of a client too. */
 const MARKUP = "<img/src=x/onerror=alert(1)>";
@@ -23,7 +18,7 @@ describe.skipIf(mayBeSkipped)("In a browser", () => {
   beforeAll(async () => {
     [cluster, browser] = await Promise.all([
       TestCluster.start({ environment: { FERRITE_AUTH_TOKEN: TOKEN } }),
-      chromium.launch({ executablePath: CHROMIUM }),
+      launchBrowser(),
     ]);
     const client = await cluster.client(0);
     await client.call("acl", "setuser", "ops", "on", `>${PASSWORD}`, "~*", "+@all");
@@ -126,6 +121,24 @@ describe.skipIf(mayBeSkipped)("In a browser", () => {
     await client.call("config", "set", "maxdisk", "1gb", "debug-spill-bytes", "4096");
     await client.call("set", "large", "x".repeat(8192));
     await plot.getByText("8 KiB cold").waitFor();
+  });
+
+  it("a key with markup is text, which only a user who may write can edit", async () => {
+    const key = "<img src=x onerror=alert(1)>";
+    await cluster.newestLevel();
+    const client = await cluster.client(0);
+    await client.call("acl", "setuser", "reader", "on", `>${PASSWORD}`, "~*", "+@read");
+    await client.call("hset", key, "field", "old");
+    const ops = await ConsoleUser.open(browser, cluster.nodes[0], "ops");
+    await ops.list.getByText(key).click();
+    await ops.click("Edit");
+    await ops.confirm("Save", "new");
+    await ops.page.close();
+    const reader = await ConsoleUser.open(browser, cluster.nodes[0], "reader");
+    context = reader.page.context();
+    await reader.show(key, "new");
+    expect(await reader.detail.getByRole("button").allTextContents()).toEqual(["Reload"]);
+    expect([...ops.problems, ...reader.problems]).toEqual([]);
   });
 
   it("a token watches, on a phone and in the dark", async () => {

@@ -11,6 +11,7 @@ const SCRIPT = "text/javascript; charset=utf-8";
 /** Content types by name under /console/. No other file is ever read. */
 const FILES: Readonly<Record<string, string>> = {
   "console.css": "text/css; charset=utf-8",
+  "data.css": "text/css; charset=utf-8",
   "icon.svg": "image/svg+xml",
   "main.js": SCRIPT,
   "node-api.js": SCRIPT,
@@ -23,6 +24,17 @@ const FILES: Readonly<Record<string, string>> = {
   "clients-view.js": SCRIPT,
   "audit-view.js": SCRIPT,
   "prompt-view.js": SCRIPT,
+  "formats.js": SCRIPT,
+  "bytes-text.js": SCRIPT,
+  "data-api.js": SCRIPT,
+  "tabs-view.js": SCRIPT,
+  "key-scan.js": SCRIPT,
+  "keys-view.js": SCRIPT,
+  "key-view.js": SCRIPT,
+  "value-types.js": SCRIPT,
+  "confirmation.js": SCRIPT,
+  "memory-view.js": SCRIPT,
+  "activity-views.js": SCRIPT,
 };
 
 /** The page loads only from its own origin and cannot be framed. Trusted Types stop text from becoming script. */

@@ -1,9 +1,9 @@
 import { element, table } from "./elements.js";
+import { time } from "./formats.js";
 
 /** @typedef {{ seq: number, ts: string, severity: string, action: string, outcome: string, user: string | null, client: { addr?: string, name?: string } | null, command: string | null, keys: readonly string[] | null, reason: string | null, count: number }} AuditRecord */
 
 const COLUMNS = [{ title: "Time" }, { title: "Action" }, { title: "User" }, { title: "Outcome" }];
-const time = new Intl.DateTimeFormat(undefined, { dateStyle: "short", timeStyle: "medium" });
 
 /**
  * @param {{ records: readonly AuditRecord[] }} answer

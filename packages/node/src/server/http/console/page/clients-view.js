@@ -1,4 +1,5 @@
 import { element, table } from "./elements.js";
+import { age } from "./formats.js";
 
 /** @typedef {{ id: number, address: string, name: string, user: string | null, tls: boolean, connected_seconds: number, idle_seconds: number, last_command: string, library: string }} Client */
 
@@ -33,16 +34,4 @@ export function clientsView({ total, clients }) {
     view.append(element("p", { class: "note" }, `The newest ${clients.length} of ${total}.`));
   }
   return view;
-}
-
-/**
- * @param {number} seconds
- * @returns {string}
- */
-function age(seconds) {
-  if (seconds < 120) return `${seconds} s`;
-  if (seconds < 7200) return `${Math.floor(seconds / 60)} min`;
-  return seconds < 172_800
-    ? `${Math.floor(seconds / 3600)} h`
-    : `${Math.floor(seconds / 86_400)} d`;
 }

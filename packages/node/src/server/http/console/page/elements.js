@@ -67,3 +67,39 @@ export function table({ label, columns, rows, empty }) {
     element("tbody", { role: "rowgroup" }, ...body),
   );
 }
+
+/**
+ * @param {string} label
+ * @param {() => void} onClick
+ * @param {Parameters<typeof element>[1]} [attributes]
+ */
+export function button(label, onClick, attributes = {}) {
+  const made = element("button", { type: "button", class: "quiet", ...attributes }, label);
+  made.addEventListener("click", onClick);
+  return made;
+}
+
+/**
+ * @param {string} label
+ * @param {readonly (readonly [value: string | number, text: string])[]} options
+ */
+export function select(label, options) {
+  const items = options.map(([value, text]) => element("option", { value }, text));
+  return element("select", { "aria-label": label }, ...items);
+}
+
+/**
+ * A row of controls with a submit button.
+ * @param {string} label
+ * @param {() => void} onSubmit
+ * @param {...Child} controls
+ */
+export function toolbar(label, onSubmit, ...controls) {
+  const submit = element("button", { type: "submit" }, label);
+  const form = element("form", { class: "toolbar", method: "post" }, ...controls, submit);
+  form.addEventListener("submit", (event) => {
+    event.preventDefault();
+    onSubmit();
+  });
+  return form;
+}

@@ -9,6 +9,7 @@ import { get, metrics, NodeError, post } from "./node-api.js";
 import { PlotsView } from "./plots-view.js";
 import { showPrompt } from "./prompt-view.js";
 import { shardsView } from "./shards-view.js";
+import { clearTabs, showTabs } from "./tabs-view.js";
 
 /** @typedef {import("./node-api.js").Session} Session */
 
@@ -52,6 +53,7 @@ function ask(message, mayStayNobody = false) {
   watching.abort();
   byId("console").hidden = true;
   byId("prompt").replaceChildren();
+  clearTabs();
   const login = byId("login");
   showLogin(login, {
     message,
@@ -80,6 +82,7 @@ function enter(session) {
   byId("audit-section").hidden = !may.audit;
   byId("summary").textContent = "";
   showCommands(may.commands);
+  showTabs(session);
   byId("console").hidden = false;
   const plots = new PlotsView(byId("plots"));
   every(FAST_MS, signal, async () => plots.add(readMetrics(await metrics())));
@@ -173,6 +176,7 @@ function told(error) {
   throw error;
 }
 
+document.addEventListener("session-ended", () => void leave("You have been logged out."));
 byId("log-out").addEventListener("click", () => {
   void post("logout")
     .catch(told)

@@ -16,6 +16,7 @@ export class NodeError extends Error {
  * @property {string | null} user
  * @property {string | null} token
  * @property {string} node
+ * @property {readonly number[]} shards
  * @property {{ status: boolean, clients: boolean, audit: boolean, commands: boolean }} may
  */
 

@@ -1,4 +1,5 @@
 import { element } from "./elements.js";
+import { bytes, precise, whole } from "./formats.js";
 import { growth, quantile } from "./metrics-text.js";
 
 /** @typedef {import("./metrics-text.js").Reading} Reading */
@@ -11,9 +12,6 @@ const POINTS_MIN = 20;
 const WIDTH = 300;
 const HEIGHT = 56;
 const SVG = "http://www.w3.org/2000/svg";
-
-const whole = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
-const precise = new Intl.NumberFormat("en", { maximumSignificantDigits: 2 });
 
 /**
  * @typedef {object} Line
@@ -246,15 +244,4 @@ function latency({ before, now }, name, part) {
  */
 function duration(seconds) {
   return seconds < 1 ? `${precise.format(seconds * 1000)} ms` : `${precise.format(seconds)} s`;
-}
-
-/**
- * @param {number} value
- * @returns {string}
- */
-function bytes(value) {
-  const units = ["B", "KiB", "MiB", "GiB", "TiB"];
-  const power = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, value)) / 10));
-  const scaled = value / 1024 ** power;
-  return `${scaled < 10 ? precise.format(scaled) : whole.format(scaled)} ${units[power]}`;
 }

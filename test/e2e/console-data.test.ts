@@ -1,0 +1,256 @@
+/** The console's views of the data, in a browser, on one real node. */
+import type { Browser } from "playwright-core";
+import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import { ConsoleUser, launchBrowser, mayBeSkipped, PASSWORD } from "./harness/browser.ts";
+import { TestCluster } from "./harness/cluster.ts";
+import { eventually } from "./harness/eventually.ts";
+import type { RespClient } from "./harness/resp-client.ts";
+
+const MARKUP = "<img src=x onerror=alert(1)>";
+
+describe.skipIf(mayBeSkipped)("The console's data views", () => {
+  let cluster: TestCluster;
+  let browser: Browser;
+  let client: RespClient;
+  let user: ConsoleUser;
+
+  const call = (line: string): Promise<unknown> => client.call(...line.split(" "));
+  const open = async (name: string, tab?: string): Promise<void> => {
+    user = await ConsoleUser.open(browser, cluster.nodes[0], name, tab);
+  };
+
+  beforeAll(async () => {
+    [cluster, browser] = await Promise.all([TestCluster.start({ nodes: 1 }), launchBrowser()]);
+    await cluster.newestLevel();
+    client = await cluster.client(0);
+    await call(`acl setuser ops on >${PASSWORD} ~* +@all`);
+    await call(`acl setuser reader on >${PASSWORD} ~* +@read`);
+    await call(`acl setuser shop on >${PASSWORD} ~shop:* +@read +@write -memory`);
+  });
+  afterAll(async () => {
+    await browser?.close();
+    await cluster?.close();
+  });
+  afterEach(async () => {
+    await user.page.close();
+    await call("flushall");
+    expect(user.problems).toEqual([]);
+  });
+
+  it("show markup, control characters and binary data as text, and save binary data intact", async () => {
+    await client.call("set", MARKUP, MARKUP);
+    await client.call("hset", "a\u202eb\n", MARKUP, MARKUP);
+    const key = Buffer.from("bin\xff", "latin1");
+    const value = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
+    await client.call("set", key, value, "ex", "1000");
+    await open("ops");
+    await user.list.getByText(MARKUP).click();
+    expect(await user.detail.getByLabel("Value").textContent()).toBe(MARKUP);
+    await user.list.getByText(String.raw`a\xe2\x80\xaeb\x0a`).click();
+    await user.click("Delete", user.row(MARKUP));
+    await user.dialog.getByText(MARKUP).waitFor();
+    expect(await user.page.locator("main img, dialog img").count()).toBe(0);
+    await user.click("Cancel");
+    await user.page.setViewportSize({ width: 360, height: 740 });
+    expect(await user.page.evaluate("document.documentElement.scrollWidth")).toBe(360);
+
+    await user.list.getByText(String.raw`bin\xff`).click();
+    await user.click("Edit");
+    await user.confirm("Save", `${await user.dialog.getByRole("textbox").inputValue()}é\\x00`);
+    await client.call("set", "wanted", Buffer.concat([value, Buffer.from("é\0")]));
+    expect(await client.call("digest", key)).toBe(await call("digest wanted"));
+    expect(await client.call("ttl", key)).toBeGreaterThan(900);
+    expect(await client.call("exists", "a\u202eb\n")).toBe(1);
+  });
+
+  it("show every type", async () => {
+    const types = [
+      ['set k {"a":[1]}', /"a": \[\s+1\s+\]/],
+      ["hset k field worth", "worth"],
+      ["rpush k first", "first"],
+      ["sadd k one", "one"],
+      ["zadd k 2.5 one", "2.5"],
+      ["xadd k 7-1 colour red", "colour: red"],
+      [
+        'json.set k $ {"n":18446744073709551615,"s":"a,\\"{"}',
+        /"n": 18446744073709551615,\s+"s": "a,\\"{"/,
+      ],
+      ["vadd k values 2 0.5 2 one noquant", "0.5, 2"],
+      ["bf.add k one", "Capacity"],
+      ["cf.add k one", "Number of buckets"],
+      ["cms.initbydim k 77 3", "77"],
+      ["topk.reserve k 3;topk.add k often", "often"],
+      ["tdigest.create k;tdigest.add k 42.5", "42.5"],
+    ] as const;
+    await open("reader");
+    for (const [lines, text] of types) {
+      await call("del k");
+      for (const line of lines.split(";")) await call(line);
+      await user.show("k", text);
+      const buttons = await user.detail.getByRole("button").allTextContents();
+      expect(
+        buttons.filter((name) => name !== "Show"),
+        lines,
+      ).toEqual(["Reload"]);
+    }
+  });
+
+  it("search by pattern, type and database, and group by prefix", async () => {
+    await Promise.all(Array.from({ length: 450 }, (_, at) => call(`set user:${at} x`)));
+    await call("hset user:all a b");
+    await call("copy user:1 elsewhere db 3");
+    await open("ops");
+    await user.page.getByText(/keys so far/).waitFor();
+    await eventually(async () => {
+      const more = user.page.getByText("Scan more");
+      if (await more.isVisible()) await more.dispatchEvent("click");
+      expect(await user.list.locator("summary").textContent()).toBe("user: (451)");
+    });
+    await user.search("user:44?");
+    expect(await user.list.getByRole("button").count()).toBe(10);
+    await user.page.getByLabel("Type").selectOption("hash");
+    await user.search("*");
+    expect(await user.list.textContent()).toMatch(/^user:all hash · \d+ B$/);
+    await user.page.getByLabel("Type").selectOption("");
+    await user.page.getByRole("combobox", { name: "Database" }).selectOption("3");
+    await user.list.getByText("elsewhere").click();
+    await user.click("Delete key");
+    await user.confirm("Delete");
+    await user.page.getByText("0 keys", { exact: true }).waitFor();
+    expect(await call("info keyspace")).not.toContain("db3");
+
+    await user.click("Memory");
+    await user.page.getByText("All 451 keys were measured").waitFor();
+    await user.click("user:");
+    expect(await user.page.getByLabel("Key or pattern").inputValue()).toBe("user:*");
+  });
+
+  it("edit elements and documents, and keep expiry times", async () => {
+    await call("hsetex h ex 1000 fields 1 name old");
+    await call("rpush l same other same");
+    await call("zadd z 1 member");
+    await call('json.set j $ {"n":18446744073709551615,"s":"old"}');
+    await call("expire j 1000");
+    await open("ops");
+    await user.show("h", "old");
+    await user.click("Edit");
+    await user.confirm("Save", "new");
+    await user.click("Add");
+    await user.confirm("Add", "more", "1");
+    expect(await call("hmget h name more")).toEqual(["new", "1"]);
+    expect(await call("httl h fields 1 name")).toEqual([
+      expect.toSatisfy((ttl: number) => ttl > 900),
+    ]);
+    await user.show("l", "other");
+    await user.click("Delete", user.row("same").last());
+    await user.confirm("Delete");
+    expect(await call("lrange l 0 -1")).toEqual(["same", "other"]);
+    await user.show("z", "member");
+    await user.click("Edit");
+    await user.confirm("Save", "7");
+    await user.click("Set expiry");
+    await user.confirm("Save", "5000");
+    expect([await call("zscore z member"), await call("ttl z")]).toEqual([
+      "7",
+      expect.closeTo(5000, -3),
+    ]);
+    await user.show("j", "old");
+    await user.click("Edit");
+    const text = await user.dialog.getByRole("textbox").inputValue();
+    await user.confirm("Save", text.replace("old", "new"));
+    expect(await call("json.get j")).toBe('{"n":18446744073709551615,"s":"new"}');
+    expect(await call("ttl j")).toBeGreaterThan(900);
+  });
+
+  it("do not overwrite a concurrent change, and keep the input", async () => {
+    await open("ops");
+    const cases = [
+      ["set k old", "set k theirs", "get k"],
+      ["hset k f old", "hset k f theirs", "hget k f"],
+      ["rpush k old", "lpush k theirs", "lindex k 0"],
+      ['json.set k $ "old"', 'json.set k $ "theirs"', "json.get k"],
+    ];
+    for (const [create, change, read] of cases) {
+      await call("del k");
+      await call(create);
+      await user.show("k", "old");
+      await user.click("Edit");
+      await user.dialog.getByRole("textbox").fill('"mine"');
+      await call(change);
+      await user.click("Save");
+      await user.dialog.getByText("has changed the value").waitFor();
+      expect(await user.dialog.getByRole("textbox").inputValue()).toBe('"mine"');
+      expect(await call(read)).toContain("theirs");
+      await user.click("Cancel");
+    }
+  });
+
+  it("give a restricted user only the permitted values, and clear messages", async () => {
+    await call("mset shop:1 tea payroll secret");
+    await call("acl log reset");
+    await open("shop");
+    await user.list.getByText("shop:1").click();
+    await user.click("Edit");
+    await user.confirm("Save", "coffee");
+    expect(await call("get shop:1")).toBe("coffee");
+    expect(await user.list.getByRole("button").allTextContents()).toEqual([
+      "payroll ",
+      "shop:1 string",
+    ]);
+    for (const tab of ["Memory", "Slow log", "Hot keys"]) {
+      await user.click(tab);
+      await user.page.getByRole("region", { name: tab }).getByText("NOPERM").waitFor();
+    }
+    expect(await call("acl log")).toEqual([]);
+    await user.click("Keys");
+    await user.show("payroll", "NOPERM");
+    expect(await user.page.content()).not.toContain("secret");
+    expect(await call("acl log")).toEqual([expect.arrayContaining(["shop", "payroll"])]);
+
+    await call("client kill user shop");
+    await user.click("Reload");
+    await user.page.getByRole("button", { name: "Log in" }).waitFor();
+    expect(await user.page.content()).not.toContain("payroll");
+  });
+
+  it("list cold values without reading them", async () => {
+    await call("config set maxdisk 1gb debug-spill-bytes 4096");
+    await client.call("set", "large", "x".repeat(8192));
+    const tiering = (): Promise<ReadonlyMap<string, string>> => cluster.info(0, "tiering");
+    await eventually(async () => expect((await tiering()).get("tiering_cold_keys")).toBe("1"));
+    const reads = async (): Promise<unknown> =>
+      [...(await tiering())].filter(([name]) => /reads|hits|misses/.test(name));
+    const before = await reads();
+    await open("reader");
+    await user.list.getByText("cold").waitFor();
+    expect(await reads()).toEqual(before);
+    await user.show("large", "8,192 bytes");
+    expect(await reads()).not.toEqual(before);
+    await call("config set maxdisk 0 debug-spill-bytes 0");
+  });
+
+  it("track hot keys", async () => {
+    await open("ops", "Hot keys");
+    await user.page.getByText("No keys have been tracked yet").waitFor();
+    await user.page.getByLabel("Duration").selectOption("600");
+    await user.click("Start tracking");
+    await user.page.getByText("Tracking for").waitFor();
+    await call("set quiet 1");
+    await Promise.all(Array.from({ length: 200 }, () => client.call("incr", MARKUP)));
+    await user.click("Stop");
+    await user.page.getByText("Tracked for").waitFor();
+    const ranking = user.page.getByRole("table", { name: "Keys by Network traffic" });
+    expect(await ranking.getByRole("rowheader").allTextContents()).toEqual([MARKUP, "quiet"]);
+  });
+
+  it("show the slow log", async () => {
+    await call("config set slowlog-log-slower-than 0");
+    await client.call("set", MARKUP, "1");
+    await call("config set slowlog-log-slower-than 10000");
+    await open("ops", "Slow log");
+    await user.page
+      .getByRole("table", { name: "Slow commands" })
+      .getByText(`set "${MARKUP}" 1`)
+      .waitFor();
+  });
+});

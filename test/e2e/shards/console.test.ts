@@ -1,0 +1,180 @@
+/** The console's data views in a browser, on a sharded cluster with very large values. */
+import type { Browser } from "playwright-core";
+import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import { ConsoleUser, launchBrowser, mayBeSkipped, PASSWORD } from "../harness/browser.ts";
+import { ShardedCluster } from "../harness/sharded-cluster.ts";
+
+/** With this version, CLIENT LIST counts the commands and bytes of each client. */
+const settings = { "announce-redis-version": "8.6.0" };
+
+describe.skipIf(mayBeSkipped)("The console of a sharded cluster", () => {
+  let cluster: ShardedCluster;
+  let browser: Browser;
+  let user: ConsoleUser;
+
+  const call = (line: string): Promise<unknown> => cluster.call(...line.split(" "));
+  const open = async (name: string): Promise<void> => {
+    user = await ConsoleUser.open(browser, cluster.nodes[0], name);
+  };
+
+  beforeAll(async () => {
+    [cluster, browser] = await Promise.all([ShardedCluster.start({ settings }), launchBrowser()]);
+    await call(`acl setuser ops on >${PASSWORD} ~* +@all`);
+    await call(`acl setuser reader on >${PASSWORD} ~item:* +@read`);
+    for (let at = 0; at < 20; at++) await call(`hset item:${at} name tea`);
+    // The tests use the console of shard 0, so these keys are remote.
+    expect([await cluster.ownerOf("{a}"), await cluster.ownerOf("item:1")]).toEqual([1, 1]);
+  });
+  afterAll(async () => {
+    await browser?.close();
+    await cluster?.close();
+  });
+  afterEach(async () => {
+    await user.page.close();
+    expect(user.problems).toEqual([]);
+  });
+
+  it("lists and measures the keys of all shards, and edits one on another shard as the user", async () => {
+    await open("ops");
+    await user.page.getByText("20 keys", { exact: true }).waitFor();
+    await user.list.getByText("item:1", { exact: true }).click();
+    await user.click("Edit");
+    await user.confirm("Save", "coffee");
+    expect(await call("hget item:1 name")).toBe("coffee");
+    const records = (await cluster.shards[1].call(0, "ferrite.audit", "recent", "20")) as string[];
+    expect(records.map((record) => JSON.parse(record) as unknown)).toContainEqual(
+      expect.objectContaining({ user: "ops", command: "console hsetex", outcome: "success" }),
+    );
+    await user.click("Memory");
+    await user.page.getByText("All 20 keys were measured").waitFor();
+  });
+
+  it("applies a read-only user's rules on the other shard", async () => {
+    await call("set {a}payroll secret");
+    await open("reader");
+    await user.show("item:1", "name");
+    expect(await user.detail.getByRole("button").allTextContents()).toEqual(["Reload"]);
+    await user.show("{a}payroll", "NOPERM");
+    const post = (path: string, data: unknown): ReturnType<typeof user.page.request.post> =>
+      user.page.request.post(`${user.page.url()}/${path}`, {
+        data,
+        headers: { origin: new URL(user.page.url()).origin },
+      });
+    const edit = await post("edit", { key: "item:1", commands: [["DEL", "item:1"]] });
+    expect([edit.status(), await call("exists item:1")]).toEqual([403, 1]);
+    const read = await post("inspect", {
+      shard: 1,
+      commands: [["GETRANGE", "{a}payroll", "0", "9"]],
+    });
+    expect(await read.json()).toMatchObject({
+      replies: [{ error: expect.stringMatching(/^NOPERM/) as unknown }],
+    });
+    expect(await (await post("inspect", { shard: 7, commands: [] })).json()).toEqual({
+      error: "there is no shard 7",
+    });
+    expect(await cluster.shards[1].call(0, "acl", "log")).toContainEqual(
+      expect.arrayContaining(["reader", "del"]),
+    );
+  });
+
+  it(
+    "opens a million elements with as many commands as a hundred, and with bounded replies",
+    { timeout: 600_000 },
+    async () => {
+      const client = await cluster.shards[1].client(0);
+      const fill = async (command: string, key: string, count: number): Promise<void> => {
+        for (let from = 0; from < count; from += 10_000) {
+          const numbers = Array.from({ length: Math.min(count, 10_000) }, (_, at) =>
+            String(from + at),
+          );
+          await client.call(
+            command,
+            key,
+            ...(/hset|zadd/.test(command) ? numbers.flatMap((n) => [n, n]) : numbers),
+          );
+        }
+      };
+      await open("ops");
+      await user.search("nothing");
+      /** The commands that the shard runs, and the bytes that it sends, while a key is opened. */
+      const cost = async (key: string, text: string): Promise<readonly number[]> => {
+        const counts = async (): Promise<number[]> => {
+          const line = ((await client.call("client", "list")) as string)
+            .split("\n")
+            .find((each) => /name=console-data .*user=ops/.test(each));
+          return ["tot-cmds", "tot-net-out"].map((name) =>
+            Number(new RegExp(`${name}=(\\d+)`).exec(line!)![1]),
+          );
+        };
+        // The pooled client may have closed while the collection was filled.
+        await user.search("{a}none");
+        const before = await counts();
+        await user.show(key, text);
+        return (await counts()).map((count, at) => count - before[at]);
+      };
+      for (const command of ["hset", "rpush", "sadd", "zadd"]) {
+        await fill(command, "{a}small", 100);
+        await fill(command, "{a}large", 1_000_000);
+        const [smallCommands] = await cost("{a}small", "of 100 shown");
+        const [commands, bytes] = await cost("{a}large", "of 1,000,000 shown");
+        expect([commands, bytes < 8192], command).toEqual([smallCommands, true]);
+        const first = await user.detail.getByRole("rowheader").first().textContent();
+        await user.click("Next");
+        await user.detail.getByRole("button", { name: "Previous" }).waitFor();
+        expect(await user.detail.getByRole("rowheader").allTextContents()).not.toContain(first);
+        await client.call("del", "{a}small", "{a}large");
+      }
+      const long = "x".repeat(20_000_000);
+      await client.call("set", "{a}string", long);
+      await client.call("json.set", "{a}json", "$", JSON.stringify({ name: "found", long }));
+      expect((await cost("{a}string", "of 20,000,000; too large to edit"))[1]).toBeLessThan(
+        270_000,
+      );
+      expect(await user.detail.getByRole("button", { name: "Edit" }).count()).toBe(0);
+      expect((await cost("{a}json", "read only on request"))[1]).toBeLessThan(1024);
+      await user.click("Show");
+      await user.detail.getByText("The first 256 KiB of 19 MiB").waitFor();
+      expect(await user.detail.getByRole("button", { name: "Edit" }).count()).toBe(0);
+    },
+  );
+
+  it(
+    "estimates memory from a sample, and limits the length of the list",
+    { timeout: 300_000 },
+    async () => {
+      // The shards get different numbers of keys, so each sample has its own weight.
+      for (const [tag, count] of [
+        ["{a}", 20_000],
+        ["{b}", 5000],
+      ] as const) {
+        const pairs = Array.from({ length: count }, (_, at) => [`${tag}:${at}`, "x"]);
+        await cluster.call("mset", ...pairs.flat());
+      }
+      await open("ops");
+      await user.click("Memory");
+      await user.page.getByText(/Estimated from 2,\d+ of 25,0\d\d keys/).waitFor();
+      const keysOf = async (prefix: string): Promise<number> => {
+        const cell = user.page.getByRole("row", { name: prefix }).getByRole("cell").nth(2);
+        return Number((await cell.textContent())?.replace(",", ""));
+      };
+      expect([await keysOf("{a}:"), await keysOf("{b}:")]).toEqual([
+        expect.closeTo(20_000, -3),
+        expect.closeTo(5000, -3),
+      ]);
+      await user.click("Keys");
+      const count = user.page.getByText(/keys( so far|; narrow the search)/);
+      for (let clicks = 0; clicks < 100 && /so far/.test((await count.textContent())!); clicks++) {
+        await user.click("Scan more");
+      }
+      expect(await count.textContent()).toMatch(/^10,\d+ keys; narrow/);
+    },
+  );
+
+  it("lists the remaining keys while a shard is down, and names that shard", async () => {
+    await cluster.shards[1].end(0, "SIGKILL");
+    await open("ops");
+    await user.page.getByText("shard 1 is unavailable").waitFor();
+    await user.page.getByText(/keys so far/).waitFor();
+    expect(await user.list.textContent()).toContain("{b}:");
+  });
+});
