@@ -3,7 +3,7 @@
  * election does not abort a job of several hours.
  */
 import { CliError } from "../errors.ts";
-import { Requester, type NodeSession } from "./node-session.ts";
+import { Requester } from "./node-session.ts";
 import { RespError, type RespValue, type Word } from "./resp-value.ts";
 
 /** A longer outage needs an operator. */
@@ -11,9 +11,11 @@ const RETRY_TIMEOUT_MS = 600_000;
 const RETRY_DELAY_MS = 1000;
 const TEMPORARY = /^(?:CLUSTERDOWN|UNKNOWNOUTCOME|LOADING|NOSPACE|TRYAGAIN|MASTERDOWN|BUSY)\b/;
 
+type Connection = Requester & { close(): void };
+
 export interface RetryingSessionOptions {
   /** @throws CliError */
-  readonly open: () => Promise<NodeSession>;
+  readonly open: () => Promise<Connection>;
   /** Called once per outage. */
   readonly onOutage: (problem: string) => void;
 }
@@ -21,11 +23,11 @@ export interface RetryingSessionOptions {
 export class RetryingSession extends Requester {
   readonly where: string;
   readonly #options: RetryingSessionOptions;
-  #session: Promise<NodeSession>;
+  #session: Promise<Connection>;
   #isInTrouble = false;
   #isClosed = false;
 
-  private constructor(first: NodeSession, options: RetryingSessionOptions) {
+  private constructor(first: Connection, options: RetryingSessionOptions) {
     super();
     this.where = first.where;
     this.#options = options;
@@ -52,6 +54,7 @@ export class RetryingSession extends Requester {
       this.#isInTrouble = true;
       this.repeats++;
       await new Promise((resolve) => setTimeout(resolve, RETRY_DELAY_MS));
+      if (this.#isClosed) throw outcome;
       // Another request on the same connection may have reconnected already.
       if (this.#session === session && outcome.code === "unreachable") this.#reopen(session);
     }
@@ -62,7 +65,7 @@ export class RetryingSession extends Requester {
     endSession(this.#session);
   }
 
-  #reopen(broken: Promise<NodeSession>): void {
+  #reopen(broken: Promise<Connection>): void {
     endSession(broken);
     this.#session = this.#options.open();
     // The next `ask` receives the error.
@@ -71,7 +74,7 @@ export class RetryingSession extends Requester {
 
   /** Returns an error instead of throwing it if a retry may succeed. */
   async #try(
-    session: Promise<NodeSession>,
+    session: Promise<Connection>,
     requests: readonly (readonly Word[])[],
   ): Promise<readonly RespValue[] | CliError> {
     try {

@@ -1,10 +1,9 @@
 /**
- * The connections to one side of an import. Each database with keys gets its own connection, which never selects
+ * The connections to the cluster. Each database with keys gets its own connection, which never selects
  * another.
  */
 import type { ConnectionFlags } from "../connection/connection-options.ts";
 import type { Requester } from "../connection/node-session.ts";
-import type { OpenSessionOptions } from "../connection/operator-login.ts";
 import { endSession, type RetryingSession } from "../connection/retrying-session.ts";
 import { readFields } from "../connection/reply-fields.ts";
 import { findShards } from "../connection/shard-discovery.ts";
@@ -12,6 +11,7 @@ import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
 import { DATABASES } from "./limits.ts";
 import { openImportSession } from "./import-session.ts";
+import { scanKeys } from "./key-scan.ts";
 import { ShardRouter } from "./shard-router.ts";
 
 export class DatabaseSessions {
@@ -31,20 +31,14 @@ export class DatabaseSessions {
     this.#sessions.set(0, Promise.resolve(first));
   }
 
-  /** The caller must close the result. @throws CliError if the node is unreachable now */
-  static async open(
-    world: World,
-    flags: ConnectionFlags,
-    sessionOptions: OpenSessionOptions = {},
-  ): Promise<DatabaseSessions> {
-    const open = (database: number): Promise<RetryingSession> =>
-      openImportSession(world, flags, sessionOptions, database);
-    return new DatabaseSessions(await open(0), open);
-  }
-
-  /** Like `open`, for the cluster that is written to. If it is sharded, `of(0)` routes requests by their keys. */
+  /**
+   * If the cluster is sharded, `of(0)` routes requests by their keys. The caller must close the result.
+   * @throws CliError if the node is unreachable now
+   */
   static async openCluster(world: World, flags: ConnectionFlags): Promise<DatabaseSessions> {
-    const sessions = await DatabaseSessions.open(world, flags);
+    const open = (database: number): Promise<RetryingSession> =>
+      openImportSession(world, flags, {}, database);
+    const sessions = new DatabaseSessions(await open(0), open);
     try {
       const [hello] = await sessions.first.ask([["HELLO"]]);
       const found =
@@ -56,6 +50,10 @@ export class DatabaseSessions {
       sessions.close();
       throw error;
     }
+  }
+
+  hasDatabase(database: number): boolean {
+    return database < (this.#router === null ? DATABASES : 1);
   }
 
   /** @throws CliError if the cluster cannot take keys of this database */
@@ -80,18 +78,36 @@ export class DatabaseSessions {
 
   /** The number of keys in each non-empty database. @throws CliError */
   async sizes(): Promise<ReadonlyMap<number, number>> {
-    const sizes = new Map<number, number>();
-    for (const node of (await this.#router?.all()) ?? [this.first]) {
-      const facts = await node.askText("INFO", "keyspace");
-      for (const [, database, keys] of facts.matchAll(/^db(\d+):keys=(\d+)/gm)) {
-        sizes.set(Number(database), (sizes.get(Number(database)) ?? 0) + Number(keys));
-      }
+    return databaseSizes((await this.#router?.all()) ?? [this.first]);
+  }
+
+  /** The keys of all shards. See `scanKeys`. */
+  async *scan(database: number): AsyncGenerator<readonly string[]> {
+    for (const shard of (await this.#router?.all()) ?? [await this.of(database)]) {
+      yield* scanKeys(shard);
     }
-    return sizes;
   }
 
   close(): void {
     this.#router?.close();
     for (const session of this.#sessions.values()) endSession(session);
   }
+}
+
+/** The number of keys that the servers together have in each non-empty database. @throws CliError */
+export async function databaseSizes(
+  servers: readonly Requester[],
+): Promise<ReadonlyMap<number, number>> {
+  const sizes = new Map<number, number>();
+  for (const server of servers) {
+    const facts = await server.askText("INFO", "keyspace");
+    for (const [, database, keys] of facts.matchAll(/^db(\d+):keys=(\d+)/gm)) {
+      sizes.set(Number(database), (sizes.get(Number(database)) ?? 0) + Number(keys));
+    }
+  }
+  return sizes;
+}
+
+export function keyCount(sizes: ReadonlyMap<number, number>): number {
+  return [...sizes.values()].reduce((sum, keys) => sum + keys, 0);
 }

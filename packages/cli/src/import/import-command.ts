@@ -1,4 +1,5 @@
 /** `ferrite import`: copies keys from an RDB file or a running Redis. */
+import { existsSync } from "node:fs";
 import { Command, Option } from "commander";
 import {
   wholeNumber,
@@ -12,20 +13,30 @@ import { checkFile, copyFile } from "./copy-file.ts";
 import { DatabaseSessions } from "./database-sessions.ts";
 import type { ImportReport } from "./import-report.ts";
 import type { OnConflict } from "./key-request.ts";
-import { copyRedis } from "./live/copy-redis.ts";
-import { sourceConnection, withSource, type SourceFlags } from "./live/source-options.ts";
+import { compareRedis, copyRedis } from "./live/copy-redis.ts";
+import type { Ending } from "./live/replication.ts";
 import { findRdbFile } from "./rdb-file.ts";
+import { appended, sourceLocation, withSource, type SourceFlags } from "./source/source-options.ts";
 
 interface ImportFlags extends ConnectionFlags, SourceFlags {
   readonly onConflict: OnConflict;
   readonly dryRun: boolean;
   readonly follow: boolean;
   readonly scan: boolean;
+  readonly compare: boolean;
+  readonly cutover: boolean;
+  readonly cutoverWhen?: string;
+  /** In milliseconds. */
+  readonly pauseTimeout?: number;
+  readonly indexAlias?: readonly string[];
   readonly names: number;
 }
 
 /** The import succeeded, but something other than expired keys was left out. */
 const INCOMPLETE_EXIT_CODE = 2;
+const DIFFERENT_EXIT_CODE = 3;
+const PAUSE_MS_DEFAULT = 60_000;
+const PAUSE_MS_MAX = 3_600_000;
 const NAMES_DEFAULT = 10;
 const NAMES_MAX = 1_000_000;
 
@@ -34,19 +45,26 @@ A file is read twice, so a truncated or corrupt file is rejected before anything
 read only once; if it is corrupt, the command reports how many keys were already written.
 
 A running Redis (--from) is copied by replication: first a snapshot, then the writes made since. With --follow,
-replication continues until Ctrl-C. To cut over, stop the writers, press Ctrl-C and point the clients at Ferrite. Managed
-services often do not allow replicas: --scan copies their keys one by one, and may miss concurrent writes.
+replication continues until Ctrl-C, also after a failover at the source. All primaries of a Redis Cluster are copied.
+Managed services often do not allow replicas: --scan copies their keys one by one, and may miss concurrent writes.
+
+A cutover compares both sides, pauses writes at the source, and copies and compares the last changes. If the sides are
+equal, the source stays paused until --pause-timeout has passed, and the clients must move to Ferrite in that time.
+Otherwise writes resume at once.
 
 Any node of a sharded cluster can be named; each key goes to its shard. Keys in databases other than 0 are refused.
 
-The exit status is 0 if all unexpired keys were imported, 2 if some were left out (they are counted and listed), and 1
-if the import failed. An import can be repeated: a key that already has the same value is not a conflict.
+The exit status is 0 if all unexpired keys were imported, 2 if some were left out (they are counted and listed), 3
+if a comparison found differences, and 1 if the import failed. An import can be repeated: a key that already has the same value is not a conflict.
 
 Examples:
   $ ferrite import dump.rdb --dry-run
   $ ferrite import dump.rdb
   $ ssh old-server cat /var/lib/redis/dump.rdb | ferrite import -
-  $ ferrite import --from redis://old-server --follow`;
+  $ ferrite import --from redis://old-server --follow
+  $ ferrite import --from redis://old-server --cutover-when switch-now
+  $ ferrite import --from redis://mymaster --from-sentinel redis://sentinel-1 --follow
+  $ ferrite import --from redis://old-server --compare`;
 
 /** `finish` receives the exit status. */
 export function importCommand(world: World, finish: (code: number) => void): Command {
@@ -68,8 +86,28 @@ export function importCommand(world: World, finish: (code: number) => void): Com
       false,
     )
     .option(
+      "--cutover",
+      "with --from: after the copy, pause the source's writes and verify that both sides are equal",
+      false,
+    )
+    .option(
+      "--cutover-when <file>",
+      "keep replicating, and begin the cutover when this file exists",
+    )
+    .option(
+      "--pause-timeout <ms>",
+      `how long a cutover pauses the source's writes at most (default: ${PAUSE_MS_DEFAULT})`,
+      wholeNumber(PAUSE_MS_MAX),
+    )
+    .option("--compare", "with --from: name the keys that differ, without writing", false)
+    .option(
+      "--index-alias <name>",
+      "with --from: an alias of a search index to copy; can be repeated",
+      appended,
+    )
+    .option(
       "--names <count>",
-      "how many left-out keys to list for each reason",
+      "how many left-out or different keys to list for each reason",
       wholeNumber(NAMES_MAX, 0),
       NAMES_DEFAULT,
     );
@@ -77,51 +115,90 @@ export function importCommand(world: World, finish: (code: number) => void): Com
     .description("import keys from an RDB file or a running Redis")
     .addHelpText("after", NOTES)
     .action(async (path: string | undefined, flags: ImportFlags) => {
-      const report = await runImport(world, path, flags);
-      if (flags.json) world.print(JSON.stringify(report));
-      else for (const line of report.lines(flags.dryRun)) world.print(line);
-      finish(report.isComplete ? 0 : INCOMPLETE_EXIT_CODE);
+      checkFlags(path, flags);
+      finish(await (flags.compare ? runComparison(world, flags) : runImport(world, path, flags)));
     });
 }
 
-function runImport(
+/** @throws CliError badArgument */
+function checkFlags(path: string | undefined, flags: ImportFlags): void {
+  const { from, follow, scan, dryRun, compare, cutoverWhen } = flags;
+  const isFile = from === undefined;
+  const cutover = flags.cutover || cutoverWhen !== undefined;
+  const mistakes: readonly (readonly [boolean, string])[] = [
+    [(path === undefined) === isFile, "name a file, or a running Redis with --from"],
+    [/^rediss?:\/\//.test(path ?? ""), "that is not a file: use --from for a running Redis"],
+    [isFile && (follow || scan), "--follow and --scan need --from and cannot be used with a file"],
+    [
+      isFile && (cutover || compare || (flags.fromSentinel ?? flags.indexAlias) !== undefined),
+      "--cutover, --compare, --from-sentinel and --index-alias need --from and cannot be used with a file",
+    ],
+    [!isFile && dryRun, "--dry-run needs a file: `redis-cli --rdb FILE` downloads one"],
+    [follow && scan, "--scan cannot follow new writes: omit --follow"],
+    [
+      cutover && scan,
+      "--scan cannot follow new writes, which a cutover needs: use --compare afterwards",
+    ],
+    [
+      compare && (follow || scan || cutover),
+      "--compare copies nothing: omit --follow, --scan and --cutover",
+    ],
+    [
+      follow && flags.cutover && cutoverWhen === undefined,
+      "--cutover begins as soon as the keys are copied; to follow until you are ready, use --cutover-when FILE",
+    ],
+    [
+      !cutover && flags.pauseTimeout !== undefined,
+      "--pause-timeout needs --cutover or --cutover-when",
+    ],
+    [
+      cutoverWhen !== undefined && existsSync(cutoverWhen),
+      `${cutoverWhen} exists already: remove it, and create it when the cutover should begin`,
+    ],
+  ];
+  const mistake = mistakes.find(([isMade]) => isMade);
+  if (mistake !== undefined) throw new CliError("badArgument", mistake[1]);
+}
+
+async function runComparison(world: World, flags: ImportFlags): Promise<number> {
+  const source = sourceLocation(flags.from!, flags);
+  const report = await compareRedis(world, { source, cluster: flags }, flags.names);
+  for (const line of flags.json ? [JSON.stringify(report)] : report.lines()) world.print(line);
+  return report.different === 0 ? 0 : DIFFERENT_EXIT_CODE;
+}
+
+async function runImport(
   world: World,
   path: string | undefined,
   flags: ImportFlags,
-): Promise<ImportReport> {
-  const { from, follow, scan, dryRun } = flags;
-  if ((path === undefined) === (from === undefined)) {
-    throw new CliError("badArgument", "name a file, or a running Redis with --from");
+): Promise<number> {
+  const { report, cutover } =
+    path === undefined
+      ? await copyRedis(world, {
+          source: sourceLocation(flags.from!, flags),
+          cluster: flags,
+          onConflict: flags.onConflict,
+          names: flags.names,
+          isScan: flags.scan,
+          indexAliases: flags.indexAlias ?? [],
+          ending: endingOf(world, flags),
+        })
+      : { report: await importFile(world, path, flags), cutover: null };
+  const lines = flags.json
+    ? [JSON.stringify({ ...report.toJSON(), ...(cutover === null ? {} : { cutover }) })]
+    : [...report.lines(flags.dryRun), ...(cutover?.lines() ?? [])];
+  for (const line of lines) world.print(line);
+  if (cutover !== null && cutover.comparison.different > 0) return DIFFERENT_EXIT_CODE;
+  return report.isComplete ? 0 : INCOMPLETE_EXIT_CODE;
+}
+
+function endingOf(world: World, flags: ImportFlags): Ending {
+  const { cutoverWhen: file = null, pauseTimeout: pauseTimeoutMs = PAUSE_MS_DEFAULT } = flags;
+  if (flags.cutover || file !== null) {
+    return { kind: "cutover", stop: stopSignalWithForcedExit(world), file, pauseTimeoutMs };
   }
-  if (from === undefined) {
-    if (/^rediss?:\/\//.test(path ?? "")) {
-      throw new CliError("badArgument", "that is not a file: use --from for a running Redis");
-    }
-    if (follow || scan) {
-      throw new CliError(
-        "badArgument",
-        "--follow and --scan need --from and cannot be used with a file",
-      );
-    }
-    return importFile(world, path ?? "", flags);
-  }
-  if (dryRun) {
-    throw new CliError(
-      "badArgument",
-      "--dry-run needs a file: `redis-cli --rdb FILE` downloads one",
-    );
-  }
-  if (follow && scan) {
-    throw new CliError("badArgument", "--scan cannot follow new writes: omit --follow");
-  }
-  return copyRedis(world, {
-    source: sourceConnection(from, flags),
-    cluster: flags,
-    onConflict: flags.onConflict,
-    names: flags.names,
-    isScan: scan,
-    untilStopped: follow ? stopSignalWithForcedExit(world) : null,
-  });
+  if (!flags.follow) return { kind: "caughtUp" };
+  return { kind: "stopped", stop: stopSignalWithForcedExit(world) };
 }
 
 async function importFile(world: World, path: string, flags: ImportFlags): Promise<ImportReport> {

@@ -11,6 +11,9 @@ const REASONS = {
   database: (database: string) => `in database ${database}; Ferrite has 0 to 15`,
   tooLong: () => "with a value of more than 512 MiB",
   conflict: () => "with a different value in the cluster (`--on-conflict replace` overwrites it)",
+  notDeleted: (database: string): string =>
+    `to delete in database ${database}, which the source lacked after a resynchronization but ` +
+    "the cluster may have had before the import",
   expired: () => "that had expired",
 } as const;
 
@@ -34,8 +37,13 @@ export class ImportReport {
   changed = 0;
   /** The number of function libraries written. */
   libraries = 0;
-  /** Search index definitions, which are never imported. */
+  /** The code of the libraries that were written or refused, as latin1. */
+  readonly seenLibraries: Set<string> = new Set();
+  /** The number of search indexes that the cluster has as the source does. */
+  searchIndexes = 0;
   leftOutSearchIndexes = 0;
+  /** What could not be copied of a running server's indexes and aliases, each with its reason. */
+  searchProblems: readonly string[] = [];
   readonly #leftOutLibraries: string[] = [];
   readonly #namesMax: number;
   readonly #groups = new Map<string, Group>();
@@ -76,7 +84,7 @@ export class ImportReport {
   /** True if nothing but expired keys was left out. */
   get isComplete(): boolean {
     const isKept = this.#sorted().some(({ reason }) => reason !== "expired");
-    return !isKept && this.#leftOutLibraries.length === 0 && this.leftOutSearchIndexes === 0;
+    return !isKept && this.#leftOutDefinitions().length === 0;
   }
 
   lines(isDryRun = false): string[] {
@@ -86,15 +94,17 @@ export class ImportReport {
     return [
       `${counted(this.written)} ${verb}${same}${changed}`,
       ...(this.libraries === 0 ? [] : [`Function libraries ${verb}: ${this.libraries}`]),
-      ...this.#sorted().map(groupLine),
-      ...this.#leftOutLibraries.map((text) => `Left out: ${text}`),
-      ...(this.leftOutSearchIndexes === 0
-        ? []
-        : [`Left out: ${searchIndexesText(this.leftOutSearchIndexes)}`]),
+      ...(this.searchIndexes === 0 ? [] : [`Search indexes ${verb}: ${this.searchIndexes}`]),
+      ...this.leftOutLines(),
     ];
   }
 
-  toJSON(): unknown {
+  leftOutLines(): string[] {
+    const definitions = this.#leftOutDefinitions().map((text) => `Left out: ${text}`);
+    return [...this.#sorted().map(groupLine), ...definitions];
+  }
+
+  toJSON(): object {
     const { written, unchanged, changed, libraries } = this;
     const functions = this.#leftOutLibraries.length;
     const leftOut = this.#sorted().map(({ reason, detail, count, names }) => ({
@@ -103,9 +113,20 @@ export class ImportReport {
       count,
       keys: names,
     }));
-    const { leftOutSearchIndexes } = this;
-    const indexes = leftOutSearchIndexes === 0 ? {} : { leftOutSearchIndexes };
+    const { searchIndexes, leftOutSearchIndexes, searchProblems } = this;
+    const indexes = {
+      ...(searchIndexes === 0 ? {} : { searchIndexes }),
+      ...(leftOutSearchIndexes === 0 ? {} : { leftOutSearchIndexes }),
+      ...(searchProblems.length === 0 ? {} : { searchProblems }),
+    };
     return { written, unchanged, changed, leftOut, libraries, functions, ...indexes };
+  }
+
+  #leftOutDefinitions(): readonly string[] {
+    const { leftOutSearchIndexes: count, searchProblems } = this;
+    const isUnexplained = count > 0 && searchProblems.length === 0;
+    const indexes = isUnexplained ? [searchIndexesText(count)] : searchProblems;
+    return [...this.#leftOutLibraries, ...indexes];
   }
 
   #sorted(): readonly Group[] {
@@ -117,12 +138,15 @@ export class ImportReport {
 }
 
 function groupLine({ reason, detail, count, names }: Group): string {
-  const more = count - names.length;
-  const list = `${names.join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
-  const what = `Left out: ${counted(count)} ${REASONS[reason](detail ?? "")}`;
-  return names.length === 0 ? what : `${what}: ${list}`;
+  return `Left out: ${counted(count)} ${REASONS[reason](detail ?? "")}${nameList(names, count)}`;
 }
 
-function counted(count: number): string {
+/** The end of a line that lists the first of `count` keys. */
+export function nameList(names: readonly string[], count: number): string {
+  const more = count - names.length;
+  return names.length === 0 ? "" : `: ${names.join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
+}
+
+export function counted(count: number): string {
   return count === 1 ? "1 key" : `${count} keys`;
 }

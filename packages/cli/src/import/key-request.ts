@@ -10,6 +10,12 @@ export type OnConflict = "skip" | "replace";
 /** A key with its contents: `value` for a string, and `encoded` for other types. */
 export type Writable = Pick<RdbKey, "name" | "kind" | "value" | "encoded" | "expireAtMs">;
 
+/** The key of a request that the import sends. It is empty for a request without arguments. */
+export function keyOfRequest([name, first = "", second = ""]: readonly Word[]): Uint8Array {
+  const key = name === "XGROUP" || name === "XINFO" || name === "MEMORY" ? second : first;
+  return typeof key === "string" ? Buffer.from(key) : key;
+}
+
 /** Larger collections are written in parts. */
 const WHOLE_BYTES_MAX = 512 * 1024;
 

@@ -18,6 +18,9 @@ export async function writeLibraries(
 ): Promise<void> {
   const replace = onConflict === "replace" ? ["REPLACE"] : [];
   for (const code of codes) {
+    // Every primary of a cluster has the same libraries.
+    if (report.seenLibraries.has(code.toString("latin1"))) continue;
+    report.seenLibraries.add(code.toString("latin1"));
     const command = ["FUNCTION", "LOAD", ...replace, code];
     if (await runLibraryCommand(cluster, command, report)) report.libraries++;
   }

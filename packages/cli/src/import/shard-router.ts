@@ -15,6 +15,7 @@ import { readShardList } from "../connection/shard-list.ts";
 import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
 import { BYTES } from "./import-session.ts";
+import { keyOfRequest } from "./key-request.ts";
 
 /** A node redirects as soon as it has given slots away, and its map names their new owner a little later. */
 const REDIRECT_DELAY_MS = 50;
@@ -79,8 +80,8 @@ export class ShardRouter extends Requester {
     for (const session of this.#sessions.values()) endSession(session);
   }
 
-  #ownerOf([name, ...words]: Request): number {
-    const slot = slotOf(Buffer.from(words[name === "XGROUP" ? 1 : 0]));
+  #ownerOf(request: Request): number {
+    const slot = slotOf(keyOfRequest(request));
     return this.#shards.find(({ slots }) => hasSlot(slots, slot))!.id;
   }
 

@@ -11,6 +11,8 @@ import { keyText } from "../../terminal/key-text.ts";
 import { printable } from "../../terminal/table.ts";
 import type { ImportReport } from "../import-report.ts";
 import { isWrittenWhole, keyRequest, type Writable } from "../key-request.ts";
+import { toBytes } from "../key-scan.ts";
+import { FOOTER_BYTES } from "../limits.ts";
 import { writeInParts } from "../write-in-parts.ts";
 
 /** The limit on values held in memory at a time, except for a single larger value. */
@@ -18,8 +20,6 @@ const VALUES_BYTES_MAX = 4 * 1024 * 1024;
 
 /** The assumed size of a collection. Asking for the real size would cost the source too much. */
 const COLLECTION_BYTES: number = 64 * 1024;
-/** The RDB version and checksum at the end of a DUMP payload. */
-const FOOTER_BYTES = 10;
 
 interface Facts {
   readonly name: string;
@@ -77,7 +77,7 @@ export class KeyCopier {
     const replies = await this.#read(requests);
     const nowMs = Date.now();
     return names.map((name, at) => {
-      const [type, length, time] = replies.slice(3 * at);
+      const [type, length, time] = replies.slice(3 * at, 3 * at + 3);
       if (type === "none") return null;
       const kind = type as ValueKind;
       const lengthBytes = typeof length === "number" ? length : COLLECTION_BYTES;
@@ -174,8 +174,4 @@ function* groupBySize(keys: readonly Facts[]): Generator<readonly Facts[]> {
 /** A negative time means that the key has no expiry or no longer exists. */
 function expiry(time: RespValue | undefined, originMs: number): number | null {
   return typeof time === "number" && time >= 0 ? originMs + time : null;
-}
-
-function toBytes(text: string): Buffer {
-  return Buffer.from(text, "latin1");
 }

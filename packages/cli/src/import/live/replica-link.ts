@@ -20,6 +20,8 @@ const PIECE_BYTES = 256 * 1024;
 const MARK_BYTES = 40;
 /** Redis disconnects after a minute without one (`repl-timeout`). */
 const ACKNOWLEDGE_INTERVAL_MS = 1000;
+/** A primary sends a line feed every second while it prepares a snapshot. This is the default of `repl-timeout`. */
+const SNAPSHOT_SILENCE_MS = 60_000;
 /** The limits for one command. Redis 7 accepts this many arguments, of 512 MiB each by default. */
 const WORDS_MAX: number = 2 ** 31 - 1;
 const WORD_BYTES_MAX: number = 1024 * 1024 * 1024;
@@ -35,28 +37,39 @@ export interface ReplicationPosition {
 }
 
 export class ReplicaLink {
+  /** The primary's replication ID, which is new after a failover. */
+  id = "";
+  /** If false, a snapshot precedes the commands. */
+  isContinued = false;
   readonly #where: string;
   readonly #socket: Socket;
   readonly #source: ByteSource;
-  #id = "";
   #firstOffset = 0;
   #timer: NodeJS.Timeout | undefined;
 
   private constructor(where: string, socket: Socket) {
     this.#where = where;
     this.#socket = socket;
+    socket.setTimeout(SNAPSHOT_SILENCE_MS, () => {
+      socket.destroy(new Error(`no data within ${SNAPSHOT_SILENCE_MS} ms`));
+    });
     this.#source = new ByteSource(endlessPieces(socket, where));
   }
 
   /**
-   * Starts a full synchronization, or resumes at `from`.
-   * @throws CliError refused if the server accepts no replicas, or its backlog no longer reaches `from`
+   * Resumes at `from` if the server's backlog has that position, and otherwise starts a full synchronization.
+   * @throws CliError refused if the server accepts no replicas
    */
   static async open(
     session: NodeSession,
     from: ReplicationPosition | null = null,
   ): Promise<ReplicaLink> {
-    const [reply] = await session.ask([["REPLCONF", "capa", "eof", "capa", "psync2"]]);
+    // Sentinel ignores a replica with an invalid port. A server that refuses it announces port 0, which Sentinel lists as
+    // a replica that is down.
+    const [reply] = await session.ask([
+      ["REPLCONF", "capa", "eof", "capa", "psync2"],
+      ["REPLCONF", "listening-port", "-1"],
+    ]);
     if (reply instanceof RespError) throw refusesReplicas(session.where, reply.text);
     const link = new ReplicaLink(session.where, session.handOver());
     try {
@@ -68,29 +81,21 @@ export class ReplicaLink {
     }
   }
 
-  /** The position at which a new link can resume after `offset`. */
-  positionAt(offset: number): ReplicationPosition {
-    return { id: this.#id, offset };
-  }
-
   async #begin(from: ReplicationPosition | null): Promise<void> {
     const words = from === null ? ["?", "-1"] : [from.id, String(from.offset + 1)];
     this.#socket.write(encodeCommands([["PSYNC", ...words]]));
     const answer = await this.#line();
     const [, what, id, offset] =
       /^\+(FULLRESYNC|CONTINUE)(?: (\w+))?(?: (\d+))?$/.exec(answer) ?? [];
-    if (what === undefined) throw refusesReplicas(this.#where, answer.replace(/^-/, ""));
-    if (from !== null && what === "FULLRESYNC") {
-      const fix = "start over with an empty cluster";
-      throw new CliError(
-        "refused",
-        `${this.#where} no longer has the writes made since the connection was lost: ${fix}`,
-      );
+    if (/^-(?:LOADING|NOMASTERLINK|BUSY)\b/.test(answer)) {
+      throw new CliError("unreachable", `${this.#where}: ${answer.slice(1)}`);
     }
-    this.#id = id ?? from?.id ?? "";
-    this.#firstOffset = from?.offset ?? Number(offset);
+    if (what === undefined) throw refusesReplicas(this.#where, answer.replace(/^-/, ""));
+    this.isContinued = from !== null && what === "CONTINUE";
+    this.id = id ?? from?.id ?? "";
+    this.#firstOffset = this.isContinued ? from!.offset : Number(offset);
     this.#source.resetPosition();
-    if (from !== null) this.#acknowledgeRegularly();
+    if (this.isContinued) this.#acknowledgeRegularly();
   }
 
   /** The replication offset that has been read. */
@@ -98,8 +103,8 @@ export class ReplicaLink {
     return this.#firstOffset + this.#source.offset;
   }
 
-  /** Writes the snapshot to `file`, and reports the running total to `onBytes`. */
-  async receiveSnapshot(file: FileHandle, onBytes: (count: number) => void): Promise<void> {
+  /** Writes the snapshot to `file`, or discards it, and reports the running total to `onBytes`. */
+  async receiveSnapshot(file: FileHandle | null, onBytes: (count: number) => void): Promise<void> {
     const head = await this.#line();
     const mark = /^\$EOF:(.{40})$/.exec(head)?.[1];
     const length = /^\$(\d+)$/.exec(head)?.[1];
@@ -123,11 +128,13 @@ export class ReplicaLink {
     return words;
   }
 
+  /** The offset is always 0, so that WAIT does not count this link and FAILOVER does not choose it. */
   acknowledge(): void {
-    this.#socket.write(encodeCommands([["REPLCONF", "ACK", String(this.offset)]]));
+    this.#socket.write(encodeCommands([["REPLCONF", "ACK", "0"]]));
   }
 
   #acknowledgeRegularly(): void {
+    this.#socket.setTimeout(0);
     this.#timer = setInterval(() => this.acknowledge(), ACKNOWLEDGE_INTERVAL_MS);
     this.acknowledge();
   }
@@ -139,12 +146,12 @@ export class ReplicaLink {
 
   async #receive(
     length: number,
-    file: FileHandle,
+    file: FileHandle | null,
     onBytes: (count: number) => void,
   ): Promise<void> {
     for (let left = length; left > 0;) {
       const piece = await this.#source.takeSome(Math.min(left, PIECE_BYTES));
-      await file.write(piece);
+      await file?.write(piece);
       left -= piece.length;
       onBytes(length - left);
     }
@@ -153,7 +160,7 @@ export class ReplicaLink {
   /** The source sends nothing after the mark until the first ACK, so the mark is at the end of the received bytes. */
   async #receiveUntil(
     mark: Buffer,
-    file: FileHandle,
+    file: FileHandle | null,
     onBytes: (count: number) => void,
   ): Promise<void> {
     let count = 0;
@@ -161,7 +168,7 @@ export class ReplicaLink {
     while (!tail.equals(mark)) {
       const bytes = Buffer.concat([tail, await this.#source.takeSome(PIECE_BYTES)]);
       const end = Math.max(0, bytes.length - MARK_BYTES);
-      await file.write(bytes.subarray(0, end));
+      await file?.write(bytes.subarray(0, end));
       tail = bytes.subarray(end);
       onBytes((count += end));
     }

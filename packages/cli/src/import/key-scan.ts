@@ -1,0 +1,53 @@
+/** Lists the keys of one server in batches. Key names are latin1 strings, which keep every byte. */
+import type { Requester } from "../connection/node-session.ts";
+import { KEYS_AT_ONCE } from "./limits.ts";
+
+export interface DatabaseKey {
+  readonly database: number;
+  readonly name: string;
+}
+
+/** A key may appear in more than one batch. @throws CliError */
+export async function* scanKeys(server: Requester): AsyncGenerator<readonly string[]> {
+  for (let cursor = "0"; ;) {
+    const { repeats } = server;
+    const reply = await server.askOne("SCAN", cursor, "COUNT", String(KEYS_AT_ONCE));
+    if (server.repeats !== repeats && cursor !== "0") {
+      // The new connection may lead to another process, in which the cursor means something else.
+      cursor = "0";
+      continue;
+    }
+    const [next, keys] = reply as readonly [string, readonly string[]];
+    yield [...new Set(keys)];
+    if (next === "0") return;
+    cursor = next;
+  }
+}
+
+/** A string that identifies the key in a set or a map. */
+export function keyId({ database, name }: DatabaseKey): string {
+  return `${database} ${name}`;
+}
+
+/** Removes the first `countMax` IDs from a set or a map, and returns their keys. */
+export function takeKeys(
+  ids: { keys(): Iterable<string>; delete(id: string): boolean },
+  countMax: number,
+): readonly DatabaseKey[] {
+  const keys: DatabaseKey[] = [];
+  for (const id of ids.keys()) {
+    if (keys.length >= countMax) break;
+    keys.push(keyOfId(id));
+    ids.delete(id);
+  }
+  return keys;
+}
+
+function keyOfId(id: string): DatabaseKey {
+  const space = id.indexOf(" ");
+  return { database: Number(id.slice(0, space)), name: id.slice(space + 1) };
+}
+
+export function toBytes(text: string): Buffer {
+  return Buffer.from(text, "latin1");
+}

@@ -1,0 +1,228 @@
+/**
+ * Pauses writes at the source and verifies that the cluster has the same keys. All keys are compared before the pause,
+ * so during it only the keys that have changed since need to be compared.
+ */
+import { CliError } from "../../errors.ts";
+import { untilStopped } from "../../stop-signal.ts";
+import { compareAll, compareSome, type Sides } from "../compare/comparison.ts";
+import { ComparisonReport, type Difference } from "../compare/comparison-report.ts";
+import { counted } from "../import-report.ts";
+import { keyId, takeKeys } from "../key-scan.ts";
+import { KEYS_AT_ONCE } from "../limits.ts";
+import { accepted, reconnecting, type Primary } from "../source/source-topology.ts";
+import type { ChangeQueue } from "./change-queue.ts";
+import type { Follower } from "./follower.ts";
+import type { SourceLinks } from "./source-links.ts";
+
+/** With this many changed keys, the comparison of all keys is interrupted to compare them. */
+const UNVERIFIED_KEYS_MAX = 50_000;
+/** How often the changed keys are compared before the pause, to leave few for the pause. */
+const ROUNDS_MAX = 8;
+/** A paused primary does not reply to Sentinel, so the pause takes only this share of Sentinel's timeout. */
+const SENTINEL_TIMEOUT_SHARE = 0.8;
+
+export interface CutoverOptions {
+  readonly sides: Sides;
+  readonly follower: Follower;
+  readonly links: SourceLinks;
+  readonly queue: ChangeQueue;
+  readonly pauseTimeoutMs: number;
+  readonly names: number;
+  readonly stop: AbortSignal;
+  readonly notify: (text: string) => void;
+}
+
+export class CutoverReport {
+  comparison: ComparisonReport;
+  /** From the start of the pause to the result. Null if writes were not paused. */
+  pausedMs: number | null = null;
+  /** When the pause ends, in Unix milliseconds. Null unless the cutover succeeded. */
+  pausedUntilMs: number | null = null;
+
+  constructor(names: number) {
+    this.comparison = new ComparisonReport(names);
+  }
+
+  lines(): string[] {
+    return [...this.comparison.lines(), ...this.#verdict()];
+  }
+
+  toJSON(): unknown {
+    const { comparison, pausedMs, pausedUntilMs } = this;
+    const pausedUntil = pausedUntilMs === null ? null : new Date(pausedUntilMs).toISOString();
+    return { verified: pausedUntil !== null, pausedMs, pausedUntil, comparison };
+  }
+
+  #verdict(): string[] {
+    const { pausedMs, pausedUntilMs } = this;
+    if (pausedMs === null) return ["No cutover: the sides differ. Writes were not paused."];
+    if (pausedUntilMs === null) {
+      return [`No cutover: the sides differ. Writes resumed after a pause of ${pausedMs} ms.`];
+    }
+    const seconds = Math.max(0, Math.floor((pausedUntilMs - Date.now()) / 1000));
+    return [
+      `Cutover verified after a write pause of ${pausedMs} ms.`,
+      `Point the clients at Ferrite now. The source accepts writes again in ${seconds} s, and they are not copied.`,
+    ];
+  }
+}
+
+export class Cutover {
+  status = "comparing";
+  readonly #options: CutoverOptions;
+  readonly #report: CutoverReport;
+  /** The keys that were copied after they had last been compared. */
+  readonly #unverified = new Set<string>();
+
+  constructor(options: CutoverOptions) {
+    this.#options = options;
+    this.#report = new CutoverReport(options.names);
+  }
+
+  /** The source stays paused only if the report says so. @throws CliError */
+  async run(): Promise<CutoverReport> {
+    const { follower, links, sides } = this.#options;
+    follower.copiedKeys = this.#unverified;
+    await this.#guarded(sides.source.requireNoMigration());
+    while (!(await this.#guarded(this.#compareAll()))) {
+      this.#options.notify("the source's primaries have changed; the comparison starts again");
+    }
+    if (this.#report.comparison.different > 0) return this.#report;
+    const { generation } = links;
+    await this.#guarded(sides.source.requireNoMigration());
+    await this.#pauseAndVerify(generation);
+    return this.#report;
+  }
+
+  /** Returns false after a failover or a moved slot, which makes SCAN miss keys. */
+  async #compareAll(): Promise<boolean> {
+    const { follower, links, queue, sides, names } = this.#options;
+    if ((await follower.catchUp()).some(({ isPrimary }) => !isPrimary)) {
+      throw new CliError(
+        "refused",
+        "the source is a replica, but a cutover must pause its primary",
+      );
+    }
+    const { generation } = links;
+    const comparison = new ComparisonReport(names);
+    this.#report.comparison = comparison;
+    for await (const { compared, differences } of compareAll(sides)) {
+      comparison.compared += compared;
+      this.status = `${counted(comparison.compared)} compared`;
+      await this.#confirm(differences);
+      if (queue.size >= KEYS_AT_ONCE) await follower.catchUp();
+      if (this.#unverified.size >= UNVERIFIED_KEYS_MAX) await this.#compareUnverified();
+      if (links.generation !== generation) return false;
+    }
+    for (let round = 0; round < ROUNDS_MAX; round++) {
+      await follower.catchUp();
+      if (this.#unverified.size <= KEYS_AT_ONCE) break;
+      await this.#compareUnverified();
+    }
+    await follower.catchUp();
+    return links.generation === generation;
+  }
+
+  async #compareUnverified(): Promise<void> {
+    for (let left = this.#unverified.size; left > 0; left -= KEYS_AT_ONCE) {
+      await this.#confirm(await this.#compareNextUnverified());
+    }
+  }
+
+  #compareNextUnverified(): Promise<readonly Difference[]> {
+    return compareSome(this.#options.sides, takeKeys(this.#unverified, KEYS_AT_ONCE));
+  }
+
+  /** Reports the differences that no write explains. The keys of the others are compared again later. */
+  async #confirm(differences: readonly Difference[]): Promise<void> {
+    if (differences.length === 0) return;
+    await this.#options.follower.catchUp();
+    for (const difference of differences) {
+      if (!this.#unverified.has(keyId(difference))) this.#report.comparison.add(difference);
+    }
+  }
+
+  async #pauseAndVerify(generation: number): Promise<void> {
+    const { primaries } = this.#options.sides.source.topology;
+    const limitMs = this.#pauseLimitMs();
+    this.status = "writes are paused";
+    const startMs = performance.now();
+    const untilMs = Date.now() + limitMs;
+    const timeout = AbortSignal.timeout(limitMs);
+    try {
+      const verified = this.#guarded(this.#verifyPaused(primaries, limitMs, generation));
+      await untilStopped(verified, timeout);
+      const pausedMs = Math.ceil(performance.now() - startMs);
+      if (timeout.aborted || pausedMs >= limitMs) {
+        throw noCutover(`the pause of ${limitMs} ms ran out first (see --pause-timeout)`);
+      }
+      this.#report.pausedMs = pausedMs;
+      if (this.#report.comparison.different === 0) this.#report.pausedUntilMs = untilMs;
+    } finally {
+      if (this.#report.pausedUntilMs === null) await this.#resume(primaries);
+    }
+  }
+
+  #pauseLimitMs(): number {
+    const { pauseTimeoutMs, sides, notify } = this.#options;
+    const safeMs = Math.floor(sides.source.topology.downAfterMs * SENTINEL_TIMEOUT_SHARE);
+    if (pauseTimeoutMs <= safeMs) return pauseTimeoutMs;
+    notify(
+      `the pause is limited to ${safeMs} ms, because Sentinel would replace a primary that is ` +
+        "paused for its down-after-milliseconds",
+    );
+    return safeMs;
+  }
+
+  async #verifyPaused(
+    primaries: readonly Primary[],
+    limitMs: number,
+    generation: number,
+  ): Promise<void> {
+    const { follower, links, queue, sides } = this.#options;
+    await Promise.all(primaries.map((one) => this.#client(one, "PAUSE", String(limitMs), "WRITE")));
+    const before = await follower.catchUp();
+    const { writeCount } = queue;
+    this.#options.notify("writes are paused at the source, and the last changes are copied");
+    while (this.#unverified.size > 0) {
+      for (const each of await this.#compareNextUnverified()) this.#report.comparison.add(each);
+    }
+    const after = await follower.catchUp();
+    // A replica that has left its primary may have been promoted, which the topology shows only later.
+    const hasLostReplica = after.some(({ replicas }, at) => replicas < before[at]?.replicas);
+    if (links.generation !== generation || hasLostReplica) {
+      throw noCutover("the source had a failover, lost a replica or moved slots during the pause");
+    }
+    if (queue.writeCount !== writeCount || this.#unverified.size > 0) {
+      throw noCutover("the source accepted writes during the pause");
+    }
+    await sides.source.requireNoMigration();
+  }
+
+  async #resume(primaries: readonly Primary[]): Promise<void> {
+    const outcomes = await Promise.allSettled(primaries.map((one) => this.#client(one, "UNPAUSE")));
+    for (const outcome of outcomes) {
+      if (outcome.status === "fulfilled") continue;
+      const problem = (outcome.reason as Error).message;
+      this.#options.notify(`${problem}; if it is paused, it resumes when the pause runs out`);
+    }
+  }
+
+  async #client(primary: Primary, ...words: readonly string[]): Promise<void> {
+    const server = this.#options.sides.source.at(primary);
+    const [reply] = await reconnecting(() => server.ask([["CLIENT", ...words]]));
+    accepted(server, `CLIENT ${words[0]}`, reply);
+  }
+
+  /** Ends the wait for `work` on Ctrl-C or a failed link, so that the pause is lifted before the connections close. */
+  async #guarded<T>(work: Promise<T>): Promise<T> {
+    const { stop, links } = this.#options;
+    const result = await untilStopped(Promise.race([work, links.failure]), stop);
+    if (stop.aborted) throw noCutover("the import was interrupted");
+    return result as T;
+  }
+}
+
+export function noCutover(reason: string): CliError {
+  return new CliError("refused", `no cutover: ${reason}; the clients must keep using the source`);
+}

@@ -1,0 +1,137 @@
+/** The connections that read keys and metadata from the source, whichever server has them now. */
+import { formatHostPort } from "@ferrite/node/config";
+import { ALL_SLOTS, commonSlots, hasSlot, type SlotRanges } from "@ferrite/node/slots";
+import type { Requester } from "../../connection/node-session.ts";
+import { RetryingSession } from "../../connection/retrying-session.ts";
+import { CliError } from "../../errors.ts";
+import { databaseSizes } from "../database-sessions.ts";
+import { scanKeys } from "../key-scan.ts";
+import { SourceRouter, type Route } from "./source-router.ts";
+import { accepted, reconnecting, type Address, type SourceTopology } from "./source-topology.ts";
+
+export class SourceSessions {
+  readonly topology: SourceTopology;
+  readonly #notify: (text: string) => void;
+  readonly #byDatabase = new Map<number, Promise<RetryingSession>>();
+  readonly #byServer = new Map<string, Requester>();
+  readonly #opened = new Set<{ close(): void }>();
+
+  /** Takes over `topology`. */
+  constructor(topology: SourceTopology, notify: (text: string) => void) {
+    this.topology = topology;
+    this.#notify = notify;
+  }
+
+  /** Routes requests by their keys, and retries them during an outage or a failover. */
+  of(database: number): Promise<Requester> {
+    const session = this.#byDatabase.get(database) ?? this.#retrying(() => ({ database }));
+    this.#byDatabase.set(database, session);
+    return session;
+  }
+
+  /** The first primary, with replies that are decoded as UTF-8. Requests are retried. */
+  text(): Promise<Requester> {
+    return this.#shard(ALL_SLOTS, { encoding: "utf8" });
+  }
+
+  /** One server. A failed request is not retried. */
+  at(address: Address): Requester {
+    const name = formatHostPort(address);
+    const known = this.#byServer.get(name);
+    if (known !== undefined) return known;
+    const router = new SourceRouter(this.topology, { only: address });
+    this.#byServer.set(name, router);
+    this.#opened.add(router);
+    return router;
+  }
+
+  /** The number of keys in each non-empty database. @throws CliError */
+  async sizes(): Promise<ReadonlyMap<number, number>> {
+    const shards = await Promise.all(
+      this.topology.primaries.map(({ slots }) => this.#shard(slots, {})),
+    );
+    try {
+      return await databaseSizes(shards);
+    } finally {
+      for (const shard of shards) this.#release(shard);
+    }
+  }
+
+  /** The keys of all primaries that have any of `slots`. See `scanKeys`. */
+  async *scan(database: number, slots: SlotRanges = ALL_SLOTS): AsyncGenerator<readonly string[]> {
+    for (const primary of this.topology.primaries) {
+      if (commonSlots(primary.slots, slots).length === 0) continue;
+      const shard = await this.#shard(primary.slots, { database });
+      try {
+        yield* scanKeys(shard);
+      } finally {
+        this.#release(shard);
+      }
+    }
+  }
+
+  /** The slots that are being migrated key by key, each with the ID of its destination. @throws CliError */
+  async migratingSlots(): Promise<readonly { slot: string; destination: string }[]> {
+    if (this.topology.kind !== "cluster") return [];
+    const tables = await Promise.all(
+      this.topology.primaries.map(async (primary) => {
+        const [reply] = await reconnecting(() => this.at(primary).ask([["CLUSTER", "NODES"]]));
+        return accepted(this.at(primary), "CLUSTER NODES", reply) as string;
+      }),
+    );
+    const marks = tables.join("").matchAll(/\[(\d+)->-(\w+)\]/g);
+    return Array.from(marks, ([, slot, destination]) => ({ slot, destination }));
+  }
+
+  /** Runs a job that is based on SCAN, which misses keys that move between servers. @throws CliError if any may have */
+  async whileUnchanged<T>(job: () => Promise<T>): Promise<T> {
+    const { layout } = this.topology;
+    await this.requireNoMigration();
+    const result = await job();
+    await this.topology.refresh();
+    await this.requireNoMigration();
+    if (this.topology.layout === layout) return result;
+    const what = "the source had a failover or moved slots, so keys may have been missed";
+    throw new CliError("refused", `${what}: run the command again`);
+  }
+
+  /** @throws CliError */
+  async requireNoMigration(): Promise<void> {
+    const migrating = (await this.migratingSlots()).at(0);
+    if (migrating === undefined) return;
+    const fix = "let the resharding finish, or repair it with `redis-cli --cluster fix`";
+    throw new CliError("refused", `the source is moving slot ${migrating.slot}: ${fix}`);
+  }
+
+  close(): void {
+    this.topology.close();
+    for (const each of this.#opened) each.close();
+  }
+
+  /** A session with the primary that has the first of `slots`, and after an outage with its successor. */
+  #shard([[slot]]: SlotRanges, route: Route): Promise<RetryingSession> {
+    return this.#retrying(() => {
+      const { primaries } = this.topology;
+      const only = primaries.find(({ slots }) => hasSlot(slots, slot)) ?? primaries[0];
+      return { ...route, only };
+    });
+  }
+
+  async #retrying(route: () => Route): Promise<RetryingSession> {
+    let attempts = 0;
+    const session = await RetryingSession.open({
+      open: async () => {
+        if (attempts++ > 0) await this.topology.refresh();
+        return new SourceRouter(this.topology, route());
+      },
+      onOutage: (problem) => this.#notify(`${problem}; trying again`),
+    });
+    this.#opened.add(session);
+    return session;
+  }
+
+  #release(session: RetryingSession): void {
+    session.close();
+    this.#opened.delete(session);
+  }
+}

@@ -1,0 +1,212 @@
+/** Finds the primaries of the source: one server, those of a Redis Cluster, or the one that Sentinel names. */
+import { formatHostPort } from "@ferrite/node/config";
+import { ALL_SLOTS, formatSlots, joinSlots, type SlotRanges } from "@ferrite/node/slots";
+import type { ConnectionFlags } from "../../connection/connection-options.ts";
+import type { NodeSession, Requester } from "../../connection/node-session.ts";
+import { openSession } from "../../connection/operator-login.ts";
+import { number, readFields } from "../../connection/reply-fields.ts";
+import { RespError, type BulkEncoding, type RespValue } from "../../connection/resp-value.ts";
+import { CliError } from "../../errors.ts";
+import { printable } from "../../terminal/table.ts";
+import type { World } from "../../world.ts";
+import { BYTES } from "../import-session.ts";
+import { SENTINEL_CREDENTIALS, SOURCE_CREDENTIALS, type SourceLocation } from "./source-options.ts";
+
+export interface Address {
+  readonly host: string;
+  readonly port: number;
+}
+
+export interface Primary extends Address {
+  /** A source that is not a cluster has one primary with all slots. */
+  readonly slots: SlotRanges;
+  /** The node ID in a cluster. */
+  readonly id?: string;
+}
+
+type SlotsNode = readonly [host: string | null, port: number, id: string];
+type SlotsEntry = readonly [first: number, last: number, ...nodes: SlotsNode[]];
+
+export class SourceTopology {
+  kind: "server" | "cluster" | "sentinel" = "server";
+  /** In the order of their slots. */
+  primaries: readonly Primary[];
+  /** Sentinel starts a failover if the primary does not reply for this long. */
+  downAfterMs: number = Infinity;
+  readonly #world: World;
+  readonly #location: SourceLocation;
+  /** The cluster nodes or Sentinels that can be asked. The first is the one that replied last. */
+  #informants: readonly ConnectionFlags[];
+  #session: NodeSession | null = null;
+  #refreshed: Promise<unknown> = Promise.resolve();
+  #isClosed = false;
+
+  private constructor(world: World, location: SourceLocation) {
+    this.#world = world;
+    this.#location = location;
+    this.primaries = [{ host: location.server.host, port: location.server.port, slots: ALL_SLOTS }];
+    this.#informants = location.sentinels;
+  }
+
+  /** The caller must close the result. @throws CliError */
+  static async find(world: World, location: SourceLocation): Promise<SourceTopology> {
+    const topology = new SourceTopology(world, location);
+    if (location.sentinels.length > 0) {
+      topology.kind = "sentinel";
+      await topology.refresh();
+    }
+    try {
+      const mode = await topology.#readMode();
+      if (mode === "cluster") {
+        topology.kind = "cluster";
+        topology.#informants = [location.server];
+        await topology.refresh();
+      }
+      return topology;
+    } catch (error) {
+      topology.close();
+      throw error;
+    }
+  }
+
+  /** Changes with every failover and every moved slot. */
+  get layout(): string {
+    return this.primaries.map((one) => `${formatHostPort(one)} ${formatSlots(one.slots)}`).join();
+  }
+
+  /** Opens a session with a server of the source, which the caller must close. @throws CliError */
+  async connect(address: Address, encoding: BulkEncoding = "latin1"): Promise<NodeSession> {
+    this.#requireOpen();
+    const sessionOptions = { ...BYTES, encoding, credentials: SOURCE_CREDENTIALS };
+    return openSession(this.#world, this.#flagsOf(address), sessionOptions);
+  }
+
+  /** Reads the primaries again. @throws CliError "unreachable" if no node or Sentinel can name them now */
+  refresh(): Promise<void> {
+    const refreshed = this.#refreshed.then(() => this.#askInformants());
+    // The caller receives the error. The next refresh only waits for its turn.
+    this.#refreshed = refreshed.catch(() => undefined);
+    return refreshed;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#session?.close();
+  }
+
+  #requireOpen(): void {
+    if (this.#isClosed) throw new CliError("interrupted", "the import has ended");
+  }
+
+  /** Nodes announce IP addresses, so a certificate may also cover the host in `--from`. */
+  #flagsOf({ host, port }: Address): ConnectionFlags {
+    const { server } = this.#location;
+    return { ...server, host, port, memberName: server.host };
+  }
+
+  async #readMode(): Promise<string | undefined> {
+    const session = await this.connect(this.primaries[0]);
+    try {
+      const facts = await readInfo(session, "server");
+      const mode = facts.get("redis_mode") ?? facts.get("server_mode");
+      if (mode !== "sentinel") return mode;
+      const fix = "pass it with --from-sentinel, and the name of its primary with --from";
+      throw new CliError("badArgument", `${session.where} is a Sentinel: ${fix}`);
+    } finally {
+      session.close();
+    }
+  }
+
+  async #askInformants(): Promise<void> {
+    if (this.kind === "server") return;
+    const isSentinel = this.kind === "sentinel";
+    const credentials = isSentinel ? SENTINEL_CREDENTIALS : SOURCE_CREDENTIALS;
+    // The first informant is tried again at the end, because its open session may merely have been closed.
+    for (let left = this.#informants.length + (this.#session === null ? 0 : 1); ; left--) {
+      const [flags, ...others] = this.#informants;
+      try {
+        this.#requireOpen();
+        this.#session ??= await openSession(this.#world, flags, { credentials });
+        this.#requireOpen();
+        if (isSentinel) return await this.#askSentinel(this.#session);
+        return await this.#askCluster(this.#session, flags);
+      } catch (error) {
+        this.#session?.close();
+        this.#session = null;
+        this.#informants = [...others, flags];
+        unreachable(error);
+        if (left <= 1) throw error;
+      }
+    }
+  }
+
+  async #askSentinel(session: Requester): Promise<void> {
+    const name = this.#location.server.host;
+    const [address, facts] = await session.ask([
+      ["SENTINEL", "GET-MASTER-ADDR-BY-NAME", name],
+      ["SENTINEL", "MASTER", name],
+    ]);
+    if (address === null) {
+      throw new CliError("badArgument", `${session.where} monitors no primary named ${name}`);
+    }
+    const [host, port] = accepted(session, "SENTINEL", address) as readonly string[];
+    const fields = readFields(accepted(session, "SENTINEL MASTER", facts)) ?? new Map();
+    this.primaries = [{ host, port: Number(port), slots: ALL_SLOTS }];
+    this.downAfterMs = number(fields, "down-after-milliseconds") ?? Infinity;
+  }
+
+  async #askCluster(session: Requester, asked: ConnectionFlags): Promise<void> {
+    const [state, reply] = await session.ask([
+      ["CLUSTER", "INFO"],
+      ["CLUSTER", "SLOTS"],
+    ]);
+    // A node that is isolated from the majority does not learn of failovers.
+    if (!(accepted(session, "CLUSTER INFO", state) as string).includes("cluster_state:ok")) {
+      throw new CliError("unreachable", `${session.where}: the source cluster is down`);
+    }
+    const primaries = new Map<string, Primary>();
+    const nodes = new Map([[`${asked.host} ${asked.port}`, asked]]);
+    const entries = accepted(session, "CLUSTER SLOTS", reply) as readonly SlotsEntry[];
+    for (const [first, last, ...owners] of entries.toSorted((one, other) => one[0] - other[0])) {
+      for (const [at, [given, port, id]] of owners.entries()) {
+        // An empty host means that of the node that was asked.
+        const host = given === null || given === "" ? asked.host : given;
+        nodes.set(`${host} ${port}`, this.#flagsOf({ host, port }));
+        if (at > 0) continue;
+        const slots = joinSlots(primaries.get(id)?.slots ?? [], [[first, last]]);
+        primaries.set(id, { host, port, id, slots });
+      }
+    }
+    if (primaries.size === 0) throw new CliError("refused", `${session.where}: no node has slots`);
+    this.primaries = [...primaries.values()];
+    this.#informants = [...nodes.values()];
+  }
+}
+
+/** The fields of one section of INFO. @throws CliError */
+export async function readInfo(
+  session: Requester,
+  section: string,
+): Promise<ReadonlyMap<string, string>> {
+  const lines = (await session.askText("INFO", section)).matchAll(/^(\w+):(.*)$/gm);
+  return new Map(Array.from(lines, ([, name, value]) => [name, value]));
+}
+
+/** Returns a reply that is not an error. @throws CliError, which is "unreachable" if the error is temporary */
+export function accepted({ where }: Requester, command: string, reply: RespValue): RespValue {
+  if (!(reply instanceof RespError)) return reply;
+  const code = /^(?:LOADING|BUSY|CLUSTERDOWN)\b/.test(reply.text) ? "unreachable" : "refused";
+  throw new CliError(code, `${where} refuses ${command}: ${printable(reply.text)}`);
+}
+
+/** Returns an error that a reconnect may fix, and rethrows any other. */
+export function unreachable(error: unknown): CliError {
+  if (error instanceof CliError && error.code === "unreachable") return error;
+  throw error;
+}
+
+/** Repeats a request once on a new connection, in case the server has merely closed the old one. @throws CliError */
+export async function reconnecting<T>(request: () => Promise<T>): Promise<T> {
+  const first = await request().catch(unreachable);
+  return first instanceof CliError ? request() : first;
+}

@@ -1,0 +1,257 @@
+/** The comparison and the cutover, against a real server. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { RespError } from "../../../packages/cli/src/connection/resp-value.ts";
+import { eventually } from "../../e2e/harness/eventually.ts";
+import { freePorts } from "../../e2e/harness/free-ports.ts";
+import { GatedProxy } from "../../e2e/harness/gated-proxy.ts";
+import { FakeWorld } from "../../../packages/cli/test/fixtures/fake-world.ts";
+import { missingRedis, missingRedis8, startRedis8 } from "../redis-server.ts";
+import {
+  numbered,
+  runImport,
+  Server,
+  startImport,
+  startTarget,
+  temporaryFolder,
+  type Request,
+} from "./sources.ts";
+
+const LONG_PAUSE = ["--pause-timeout", "900000"];
+
+async function startSides() {
+  const [source, { target, to }] = await Promise.all([Server.start(), startTarget()]);
+  return { source, target, sides: ["--from", source.url, ...to] };
+}
+
+async function apply(server: Server, requests: readonly Request[]): Promise<void> {
+  expect((await server.ask(requests)).filter((reply) => reply instanceof RespError)).toEqual([]);
+}
+
+const element = (at: number): string => String(at).padEnd(600, ".");
+
+/** One key of each type. With 2500 elements they are compared in pages. */
+function values(count: number): Request[] {
+  const stream = (key: string): Request[] => [
+    ...numbered(count, (at) => ["XADD", key, `1-${at}`, "field", element(at)]),
+    ["XGROUP", "CREATE", key, "group", "0"],
+    ["XREADGROUP", "GROUP", "group", "worker", "COUNT", "3", "STREAMS", key, ">"],
+  ];
+  return [
+    ["SET", "string", "x".repeat(600 * count)],
+    ...numbered(count, (at) => ["RPUSH", "list", element(at)]),
+    ...numbered(count, (at) => ["SADD", "set", element(at)]),
+    ...numbered(count, (at) => ["ZADD", "zset", String(at / 10), element(at)]),
+    ...numbered(count, (at) => ["HSET", "hash", String(at), element(at)]),
+    ...numbered(count, (at) => ["HSET", "fields", String(at), element(at)]),
+    ...["pending", "consumer", "position"].flatMap(stream),
+  ];
+}
+
+describe.skipIf(missingRedis() !== null)("ferrite import --compare", () => {
+  test.each([5, 2500])("finds one changed element among %i, in every type", async (count) => {
+    const { source, target, sides } = await startSides();
+    await apply(source, values(count));
+    expect((await runImport(...sides)).code).toBe(0);
+    await source.call("CONFIG", "RESETSTAT");
+    expect(await runImport(...sides, "--compare")).toMatchObject({
+      code: 0,
+      lines: ["9 keys compared, no differences"],
+    });
+    const statistics = (await source.call("INFO", "commandstats")) as string;
+    expect(/cmdstat_(?:dump|get):/.test(statistics)).toBe(count === 5);
+    const last = count - 1;
+    await apply(target, [
+      ["SETRANGE", "string", String(600 * count - 1), "y"],
+      ["LSET", "list", "-1", "other"],
+      ["SREM", "set", element(last)],
+      ["SADD", "set", "other"],
+      ["ZINCRBY", "zset", "0.001", element(last)],
+      ["HSET", "hash", String(last), "other"],
+      ["HEXPIRE", "fields", "1000", "FIELDS", "1", String(last)],
+      ["XACK", "pending", "group", "1-1"],
+      ["XGROUP", "CREATECONSUMER", "consumer", "group", "other"],
+      ["XGROUP", "SETID", "position", "group", "$"],
+    ]);
+    const { code, lines } = await runImport(...sides, "--compare", "--json");
+    expect(code).toBe(3);
+    expect(JSON.parse(lines[0])).toMatchObject({ differences: [{ kind: "value", count: 9 }] });
+  });
+
+  test("names the keys that differ, safely and up to --names", async () => {
+    const { source, target, sides } = await startSides();
+    await apply(source, [
+      ["SET", Buffer.from("\u001b[2J\n\u00ff", "latin1"), "1"],
+      ["MSET", "type", "1", "expiry", "1", "same", "1"],
+      ["SET", "expiring", "1", "PX", "1500"],
+    ]);
+    await apply(target, [
+      ["SADD", "type", "1"],
+      ["SET", "expiry", "1", "EX", "1000"],
+      ["SET", "same", "1"],
+      ["SELECT", "4"],
+      ["MSET", "a", "1", "b", "1"],
+    ]);
+    const { code, lines } = await runImport(...sides, "--compare", "--names", "1");
+    expect(lines).toEqual([
+      expect.stringMatching(/^[45] keys compared, 5 differences$/),
+      'Missing in Ferrite: 1 key: "\\x1b[2J\\x0a\\xff"',
+      expect.stringMatching(/^Only in Ferrite: 2 keys in database 4: "[ab]" and 1 more$/),
+      'Different type: 1 key: "type"',
+      'Different expiry time: 1 key: "expiry"',
+    ]);
+    expect(code).toBe(3);
+  });
+
+  test("does not take a refusal for a result", async () => {
+    const { source, sides } = await startSides();
+    await source.call("SADD", "set", "1");
+    await runImport(...sides);
+    await source.call("ACL", "SETUSER", "default", "-dump");
+    const { code, errors } = await runImport(...sides, "--compare");
+    expect(errors).toContain("refuses DUMP: NOPERM");
+    expect(code).toBe(1);
+  });
+
+  test.skipIf(missingRedis8("comparison of vector sets") !== null)(
+    "compares the vector sets and expiring fields of Redis 8",
+    async () => {
+      const [port] = await freePorts(1);
+      const redis = await startRedis8(port);
+      onTestFinished(() => redis.stop());
+      const { target, to } = await startTarget();
+      const source = new Server(port);
+      const add = (key: string, at: number, seed = at): Request => {
+        const vector = Float32Array.from({ length: 300 }, (_, each) => Math.sin(seed * 7 + each));
+        return ["VADD", key, "FP32", Buffer.from(vector.buffer), `e${at}`, "NOQUANT"];
+      };
+      await apply(source, [
+        ["CONFIG", "SET", "repl-diskless-sync-delay", "0"],
+        ...numbered(3, (at) => add("small", at)),
+        ...numbered(500, (at) => add("large", at)),
+        ["HSETEX", "hash", "EX", "1000", "FIELDS", "1", "a", "1"],
+      ]);
+      const sides = ["--from", source.url, ...to];
+      expect((await runImport(...sides)).code).toBe(0);
+      expect((await runImport(...sides, "--compare")).lines).toEqual([
+        "3 keys compared, no differences",
+      ]);
+      await apply(target, [
+        add("small", 1, 9),
+        ["VSETATTR", "large", "e1", '{"a":1}'],
+        ["HPERSIST", "hash", "FIELDS", "1", "a"],
+      ]);
+      expect((await runImport(...sides, "--compare")).lines[1]).toContain("value: 3 keys");
+    },
+  );
+});
+
+describe.skipIf(missingRedis() !== null)("ferrite import --cutover", () => {
+  const blockedWriters = "blocked_clients:1";
+
+  test("leaves the source paused after it has verified the last write", async () => {
+    const { source, target, sides } = await startSides();
+    const state = { count: 0, isWanted: true };
+    const writing = (async (): Promise<void> => {
+      while (state.isWanted) state.count = Number(await source.call("INCR", "count"));
+    })();
+    const { code, lines } = await runImport(...sides, "--cutover", ...LONG_PAUSE);
+    await source.hasInfo(blockedWriters);
+    state.isWanted = false;
+    expect(code).toBe(0);
+    expect(lines.at(-2)).toMatch(/^Cutover verified after a write pause of \d+ ms\.$/);
+    expect(await target.call("GET", "count")).toBe(String(state.count));
+    await source.call("CLIENT", "UNPAUSE");
+    await writing;
+  });
+
+  test("does not pause a source that differs already", async () => {
+    const { source, target, sides } = await startSides();
+    await source.call("MSET", "a", "1", "b", "1");
+    const signal = join(temporaryFolder(), "now");
+    const job = startImport([...sides, "--cutover-when", signal]);
+    await job.says(`until ${signal} exists`);
+    await target.call("SET", "b", "planted");
+    writeFileSync(signal, "");
+    expect(await job.exited).toBe(3);
+    expect(job.world.printed.slice(-2)).toEqual([
+      'Different value: 1 key: "b"',
+      "No cutover: the sides differ. Writes were not paused.",
+    ]);
+    expect(await source.call("INFO", "commandstats")).not.toContain("client|pause");
+    expect((await runImport(...sides, "--cutover-when", signal)).errors).toContain(
+      "exists already",
+    );
+  });
+
+  /** Starts a cutover that cannot finish, because its connections stall as soon as the source is paused. */
+  async function stalledCutover(...options: readonly string[]) {
+    const [source, { to }] = await Promise.all([Server.start(), startTarget()]);
+    const proxy = await GatedProxy.before(source.port);
+    onTestFinished(() => proxy.close());
+    await source.call("SET", "a", "1");
+    const world = new FakeWorld();
+    const { complain } = world;
+    Object.assign(world, {
+      complain(line: string) {
+        if (line.includes("writes are paused at the source")) proxy.lose("both");
+        complain(line);
+      },
+    });
+    const from = ["--from", `redis://127.0.0.1:${proxy.port}`];
+    const job = startImport([...from, ...to, "--cutover", ...options], world);
+    await job.says("writes are paused at the source");
+    return { source, proxy, job };
+  }
+
+  test("fails when the pause runs out", async () => {
+    const { source, proxy, job } = await stalledCutover("--pause-timeout", "1000");
+    await source.call("SET", "a", "waits for the end of the pause");
+    proxy.pass();
+    expect(await job.exited).toBe(1);
+    expect(job.world.errors).toContain("no cutover: the pause of 1000 ms ran out");
+  });
+
+  test("fails when another client lifts the pause and writes", async () => {
+    const { source, proxy, job } = await stalledCutover(...LONG_PAUSE);
+    await source.ask([
+      ["CLIENT", "UNPAUSE"],
+      ["SET", "a", "2"],
+    ]);
+    proxy.pass();
+    expect(await job.exited).toBe(1);
+    expect(job.world.errors).toContain("no cutover: the source accepted writes during the pause");
+  });
+
+  test("fails, and lifts the pause, when the primary changes during it", async () => {
+    const { source, proxy, job } = await stalledCutover(...LONG_PAUSE);
+    const other = await Server.start();
+    await other.call("CONFIG", "SET", "requirepass", "refuses-replicas");
+    await source.call("REPLICAOF", "127.0.0.1", String(other.port));
+    await source.call("REPLICAOF", "NO", "ONE");
+    proxy.pass();
+    expect(await job.exited).toBe(1);
+    expect(job.world.errors).toContain("no cutover: the source had a failover");
+    expect(await source.call("SET", "a", "2")).toBe("OK");
+  });
+
+  test("lifts the pause on Ctrl-C", async () => {
+    const { source, proxy, job } = await stalledCutover(...LONG_PAUSE);
+    proxy.pass();
+    expect(await job.stop()).toBe(1);
+    expect(job.world.errors).toContain("no cutover: the import was interrupted");
+    await eventually(async () =>
+      expect(await source.call("INFO", "commandstats")).toContain("client|unpause"),
+    );
+  });
+
+  test("refuses a replica, whose pause would stop no writer", async () => {
+    const [primary, { to }] = await Promise.all([Server.start(), startTarget()]);
+    const replica = await Server.start([`replicaof 127.0.0.1 ${primary.port}`]);
+    await replica.hasInfo("master_link_status:up");
+    const { code, errors } = await runImport("--from", replica.url, ...to, "--cutover");
+    expect(errors).toContain("the source is a replica");
+    expect(code).toBe(1);
+  });
+});

@@ -1,0 +1,163 @@
+/** An import that follows a primary through Sentinel, and one whose source breaks. */
+import { describe, expect, onTestFinished, test } from "vitest";
+import { FakeWorld } from "../../../packages/cli/test/fixtures/fake-world.ts";
+import { eventually } from "../../e2e/harness/eventually.ts";
+import { GatedProxy } from "../../e2e/harness/gated-proxy.ts";
+import { missingRedis } from "../redis-server.ts";
+import { numbered, runImport, Server, startImport, startTarget } from "./sources.ts";
+
+const DOWN_AFTER_MS = 4000;
+
+/** A primary, its replica and a Sentinel, which has a password of its own. */
+async function startMonitored() {
+  const primary = await Server.start([], "data-secret");
+  const replica = await Server.start(
+    [`replicaof 127.0.0.1 ${primary.port}`, "masterauth data-secret"],
+    "data-secret",
+  );
+  await replica.hasInfo("master_link_status:up");
+  const sentinel = await Server.start(
+    [
+      `sentinel monitor Shop 127.0.0.1 ${primary.port} 1`,
+      "sentinel auth-pass Shop data-secret",
+      `sentinel down-after-milliseconds Shop ${DOWN_AFTER_MS}`,
+    ],
+    "sentinel-secret",
+  );
+  await sentinel.hasInfo("slaves=1");
+  const world = new FakeWorld();
+  world.environment = {
+    FERRITE_FROM_PASSWORD: "data-secret",
+    FERRITE_FROM_SENTINEL_PASSWORD: "sentinel-secret",
+  };
+  // Nothing listens at the first address.
+  const gone = await Server.start();
+  await gone.kill();
+  const sentinels = [gone, sentinel].flatMap(({ url }) => ["--from-sentinel", url]);
+  return { primary, replica, sentinel, world, from: ["--from", "redis://Shop", ...sentinels] };
+}
+
+describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
+  test("takes back the writes that a Sentinel failover has lost", async () => {
+    const { primary, replica, sentinel, world, from } = await startMonitored();
+    const { target, to } = await startTarget();
+    await primary.ask([
+      ["MSET", "changed", "old", "deleted", "old", "later", "old"],
+      ["SELECT", "2"],
+      ["SET", "elsewhere", "old"],
+    ]);
+    const following = startImport([...from, ...to, "--follow"], world);
+    await following.says("all keys are copied");
+
+    // The link counts neither for WAIT nor as a replica that Sentinel knows.
+    expect(
+      await primary.ask([
+        ["SET", "waited", "1"],
+        ["WAIT", "2", "1500"],
+      ]),
+    ).toEqual(["OK", 1]);
+    await sentinel.call("SENTINEL", "RESET", "Shop");
+    await eventually(async () => expect(await sentinel.call("INFO")).not.toContain("slaves=0"));
+    expect(await sentinel.call("SENTINEL", "REPLICAS", "Shop")).toHaveLength(1);
+
+    await replica.call("CONFIG", "SET", "masterauth", "wrong");
+    await replica.call("CLIENT", "KILL", "TYPE", "master");
+    await primary.ask([
+      ["DEL", "deleted"],
+      ["SELECT", "3"],
+      ["SET", "lost", "1"],
+      ["SELECT", "0"],
+      ["MSET", "changed", "lost", "added", "lost"],
+    ]);
+    await eventually(async () => expect(await target.call("GET", "added")).toBe("lost"));
+    await primary.kill();
+    await replica.hasInfo("role:master");
+    await replica.call("DEL", "later");
+    await following.says(`replicating again from the primary 127.0.0.1:${replica.port}`);
+    await replica.call("SET", "after", "1");
+    expect(await following.stop(), world.errors).toBe(0);
+    const keys = ["changed", "deleted", "added", "later", "after"];
+    expect(await target.call("MGET", ...keys)).toEqual(["old", "old", null, null, "1"]);
+    expect(await target.call("INFO", "keyspace")).toMatch(/db0:keys=4,.*\s+db2:keys=1,\S*\s*$/);
+  });
+
+  test("keeps a pause shorter than Sentinel's timeout", async () => {
+    const { primary, sentinel, world, from } = await startMonitored();
+    const { to } = await startTarget();
+    await primary.call("SET", "a", "1");
+    expect(await startImport([...from, ...to, "--cutover"], world).exited, world.errors).toBe(0);
+    expect(world.errors).toContain(`the pause is limited to ${DOWN_AFTER_MS * 0.8} ms`);
+    // This waits for the end of the pause.
+    await primary.call("SET", "a", "2");
+    await sentinel.hasInfo(`status=ok,address=127.0.0.1:${primary.port},`);
+  });
+
+  test("explains a Sentinel in --from and an unknown name", async () => {
+    const sentinel = await Server.start([
+      `sentinel monitor Shop 127.0.0.1 ${(await Server.start()).port} 1`,
+    ]);
+    const { to } = await startTarget();
+    expect((await runImport("--from", sentinel.url, ...to)).errors).toContain(
+      "is a Sentinel: pass it with --from-sentinel",
+    );
+    const unknown = ["--from", "redis://other", "--from-sentinel", sentinel.url];
+    expect((await runImport(...unknown, ...to)).errors).toContain("no primary named other");
+  });
+
+  test.each([
+    ["deletes what the source has deleted", [], 0, null],
+    ["deletes nothing in a cluster that had keys", [["SET", "own", "1"]], 2, "1"],
+  ])("after the backlog has overflowed, %s", async (_, own, code, deleted) => {
+    const [source, { target, to }] = await Promise.all([Server.start(), startTarget()]);
+    const proxy = await GatedProxy.before(source.port);
+    onTestFinished(() => proxy.close());
+    await target.ask(own);
+    await source.ask([
+      ["CONFIG", "SET", "repl-backlog-size", "16kb"],
+      ["SET", "deleted", "1"],
+    ]);
+    const from = ["--from", `redis://127.0.0.1:${proxy.port}`, "--on-conflict", "replace"];
+    const following = startImport([...from, ...to, "--follow"]);
+    await following.says("all keys are copied");
+    proxy.lose("both");
+    await source.call("DEL", "deleted");
+    for (let round = 0; round < 5; round++) {
+      await source.ask(numbered(200, (at) => ["SET", `${round}:${at}`, "x".repeat(1000)]));
+    }
+    proxy.pass();
+    await following.says("replicating again");
+    expect(await following.stop(), following.world.errors).toBe(code);
+    expect(await target.call("GET", "deleted")).toBe(deleted);
+    expect(await target.call("DBSIZE")).toBe(1000 + 2 * own.length);
+    expect(following.world.output.includes('"deleted"')).toBe(own.length > 0);
+  });
+
+  test("keeps the copy when the source restarts without its data", async () => {
+    const [source, { target, to }] = await Promise.all([Server.start(), startTarget()]);
+    await source.call("SET", "a", "1");
+    const following = startImport(["--from", source.url, ...to, "--follow"]);
+    await following.says("all keys are copied");
+    await source.kill();
+    await source.launch();
+    expect(await following.exited).toBe(1);
+    expect(following.world.errors).toContain("does not continue the data that was copied");
+    expect(await target.call("GET", "a")).toBe("1");
+  });
+
+  test("shows its lag on a terminal and in a log", async () => {
+    const [source, { to }] = await Promise.all([Server.start(), startTarget()]);
+    const words = ["--from", source.url, ...to, "--follow"];
+    const terminal = new FakeWorld();
+    let drawn = "";
+    const notices = { columns: 120, rows: 40, write: (text: string) => void (drawn += text) };
+    terminal.screens = { output: null, notices };
+    const imports = [startImport(words, terminal), startImport(words)];
+    for (const each of imports) await each.says("all keys are copied");
+    await source.call("SET", "a", "1");
+    const status = "following: lag 0.0 s, 0 keys queued, 0 B unread, 1 changes copied";
+    await eventually(() => expect(drawn).toContain(status));
+    await imports[1].says(`ferrite: ${status}`);
+    expect(terminal.errors).not.toContain("lag");
+    for (const each of imports) expect(await each.stop()).toBe(0);
+  });
+});
