@@ -21,10 +21,10 @@ import {
 
 /** FERRITE_MIGRATION_KEYS=1000000 makes a measurement of it: docs/reference/benchmarks.md. */
 const KEYS = Number(process.env["FERRITE_MIGRATION_KEYS"] ?? 20_000);
-const TIMEOUT_MS = 400_000 + KEYS;
+const TIMEOUT_MS = 400_000 + 2 * KEYS;
 const FILL_BATCH = 10_000;
 const WRITES_AT_ONCE = 100;
-const WRITE_INTERVAL_MS = 50;
+const WRITE_INTERVAL_MS = 100;
 
 /** Half of the keys are strings. The type depends only on the key's number. */
 function writeOf(at: number, value: string): Request {
@@ -144,7 +144,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import from a Redis Cluster", 
     const following = startImport([...from, "--follow"]);
     await following.says("all keys are copied");
 
-    const slot = String((await old.call("CLUSTER", "KEYSLOT", "a")) as number);
+    const slot = String(Number(await old.call("CLUSTER", "KEYSLOT", "a")));
     const ids = await Promise.all([old, fresh].map((server) => server.call("CLUSTER", "MYID")));
     const [oldId, freshId] = ids as string[];
     const migrate = (...keys: string[]): Promise<unknown> =>

@@ -147,6 +147,21 @@ describe.skipIf(missingRedis() !== null)("ferrite import --compare", () => {
   );
 });
 
+test.each([
+  ["--cutover --scan", "which a cutover needs"],
+  ["--cutover --follow", "use --cutover-when FILE"],
+  ["--compare --cutover", "--compare copies nothing"],
+  ["--pause-timeout 1000", "needs --cutover"],
+  ["--cutover --pause-timeout 3600001", "from 1 to 3600000"],
+  ["--from-sentinel redis://:secret@127.0.0.1", "supply it in FERRITE_FROM_SENTINEL_PASSWORD"],
+])("ferrite import refuses %s", async (options, advice) => {
+  const [port] = await freePorts(1);
+  const sides = ["--from", `redis://127.0.0.1:${port}`, "--port", String(port)];
+  const { code, errors } = await runImport(...sides, ...options.split(" "));
+  expect(errors).toContain(advice);
+  expect(code).not.toBe(0);
+});
+
 describe.skipIf(missingRedis() !== null)("ferrite import --cutover", () => {
   const blockedWriters = "blocked_clients:1";
 

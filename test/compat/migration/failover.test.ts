@@ -1,10 +1,20 @@
 /** An import that follows a primary through Sentinel, and one whose source breaks. */
+import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { FakeWorld } from "../../../packages/cli/test/fixtures/fake-world.ts";
 import { eventually } from "../../e2e/harness/eventually.ts";
 import { GatedProxy } from "../../e2e/harness/gated-proxy.ts";
+import { freePorts } from "../../e2e/harness/free-ports.ts";
+import { runProgram } from "../../e2e/harness/program.ts";
 import { missingRedis } from "../redis-server.ts";
-import { numbered, runImport, Server, startImport, startTarget } from "./sources.ts";
+import {
+  numbered,
+  runImport,
+  Server,
+  startImport,
+  startTarget,
+  temporaryFolder,
+} from "./sources.ts";
 
 const DOWN_AFTER_MS = 4000;
 
@@ -90,6 +100,38 @@ describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
     // This waits for the end of the pause.
     await primary.call("SET", "a", "2");
     await sentinel.hasInfo(`status=ok,address=127.0.0.1:${primary.port},`);
+  });
+
+  test("works over TLS, with the permissions that the manual lists", async () => {
+    const folder = temporaryFolder();
+    const [key, certificate] = [join(folder, "key.pem"), join(folder, "certificate.pem")];
+    const request = "req -x509 -newkey rsa:2048 -nodes -subj /CN=test -addext".split(" ");
+    const files = ["-keyout", key, "-out", certificate];
+    await runProgram("openssl", [...request, "subjectAltName=IP:127.0.0.1", ...files]);
+    const [tlsPort] = await freePorts(1);
+    const primary = await Server.start([
+      `tls-port ${tlsPort}`,
+      `tls-key-file ${key}`,
+      ...["tls-cert-file", "tls-ca-cert-file"].map((name) => `${name} ${certificate}`),
+      "user mover on >secret ~* +@read +psync +replconf +command +info +select +function|list " +
+        "+client|pause +client|unpause",
+    ]);
+    // This Sentinel has no TLS. It cannot reach the primary, but it names it.
+    const sentinel = await Server.start([`sentinel monitor Shop 127.0.0.1 ${tlsPort} 2`]);
+    const { target, to } = await startTarget();
+    const rules = "on >secret ~* +@read +@write +info +select".split(" ");
+    await target.call("ACL", "SETUSER", "mover", ...rules);
+    await primary.ask([
+      ["SELECT", "1"],
+      ["HSET", "a", "b", "c"],
+    ]);
+    const world = new FakeWorld();
+    world.environment = { FERRITE_FROM_PASSWORD: "secret", FERRITE_PASSWORD: "secret" };
+    const from = ["--from", "rediss://mover@Shop", "--from-sentinel", sentinel.url];
+    const tls = ["--from-cacert", certificate, "--from-cert", certificate, "--from-key", key];
+    const job = startImport([...from, ...tls, ...to, "--user", "mover", "--cutover"], world);
+    expect(await job.exited, world.errors).toBe(0);
+    expect(world.printed).toContain("1 key compared, no differences");
   });
 
   test("explains a Sentinel in --from and an unknown name", async () => {

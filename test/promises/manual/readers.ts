@@ -176,6 +176,13 @@ done`]: {
       "ferrite import --from redis://old-server --follow": {
         printsWhenBegun: "all keys are copied",
       },
+      "ferrite import --from redis://mymaster --from-sentinel redis://sentinel-1 --follow": {
+        notRun: "it needs a Sentinel and an empty cluster, as in test/compat/migration",
+      },
+      "ferrite import --from redis://old-server --cutover-when switch-now": {
+        before: "redis-cli flushall",
+        printsWhenBegun: "until switch-now exists",
+      },
       "ssh old-server cat /var/lib/redis/dump.rdb | ferrite import -": {
         before: "cp dump.rdb /var/lib/redis",
       },

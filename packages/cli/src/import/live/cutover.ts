@@ -18,6 +18,7 @@ import type { SourceLinks } from "./source-links.ts";
 const UNVERIFIED_KEYS_MAX = 50_000;
 /** How often the changed keys are compared before the pause, to leave few for the pause. */
 const ROUNDS_MAX = 8;
+const PAUSED_KEYS_WANTED = 500;
 /** A paused primary does not reply to Sentinel, so the pause takes only this share of Sentinel's timeout. */
 const SENTINEL_TIMEOUT_SHARE = 0.8;
 
@@ -104,6 +105,7 @@ export class Cutover {
       );
     }
     const { generation } = links;
+    this.#unverified.clear();
     const comparison = new ComparisonReport(names);
     this.#report.comparison = comparison;
     for await (const { compared, differences } of compareAll(sides)) {
@@ -116,7 +118,7 @@ export class Cutover {
     }
     for (let round = 0; round < ROUNDS_MAX; round++) {
       await follower.catchUp();
-      if (this.#unverified.size <= KEYS_AT_ONCE) break;
+      if (this.#unverified.size <= PAUSED_KEYS_WANTED) break;
       await this.#compareUnverified();
     }
     await follower.catchUp();

@@ -18,8 +18,8 @@ import { writeInParts } from "../write-in-parts.ts";
 /** The limit on values held in memory at a time, except for a single larger value. */
 const VALUES_BYTES_MAX = 4 * 1024 * 1024;
 
-/** The assumed size of a collection. Asking for the real size would cost the source too much. */
-const COLLECTION_BYTES: number = 64 * 1024;
+/** The assumed size of a value whose size the source does not report. */
+const ASSUMED_BYTES: number = 64 * 1024;
 
 interface Facts {
   readonly name: string;
@@ -71,16 +71,22 @@ export class KeyCopier {
     const command = hasExpireTime ? "PEXPIRETIME" : "PTTL";
     const requests = names.flatMap((name) => [
       ["TYPE", toBytes(name)],
-      ["STRLEN", toBytes(name)],
       [command, toBytes(name)],
     ]);
     const replies = await this.#read(requests);
     const nowMs = Date.now();
+    const lengths = await this.#read(
+      names.map((name, at) =>
+        replies[2 * at] === "string"
+          ? ["STRLEN", toBytes(name)]
+          : ["MEMORY", "USAGE", toBytes(name)],
+      ),
+    );
     return names.map((name, at) => {
-      const [type, length, time] = replies.slice(3 * at, 3 * at + 3);
+      const [type, time, length] = [replies[2 * at], replies[2 * at + 1], lengths[at]];
       if (type === "none") return null;
       const kind = type as ValueKind;
-      const lengthBytes = typeof length === "number" ? length : COLLECTION_BYTES;
+      const lengthBytes = typeof length === "number" ? length : ASSUMED_BYTES;
       return { name, kind, lengthBytes, expireAtMs: expiry(time, hasExpireTime ? 0 : nowMs) };
     });
   }
@@ -144,7 +150,7 @@ export class KeyCopier {
 
 /** The length is optional, and a key may have changed its type or have one that the source cannot DUMP. */
 function isHarmless(command: Word, { text }: RespError): boolean {
-  if (command === "STRLEN") return true;
+  if (command === "STRLEN" || command === "MEMORY") return true;
   return command === "DUMP" ? !/^NOPERM|unknown command/i.test(text) : text.startsWith("WRONGTYPE");
 }
 

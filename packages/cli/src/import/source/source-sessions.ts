@@ -70,7 +70,7 @@ export class SourceSessions {
     }
   }
 
-  /** The slots that are being migrated key by key, each with the ID of its destination. @throws CliError */
+  /** The slots that are being migrated key by key or have just reached a new node, each with the ID of its destination. @throws CliError */
   async migratingSlots(): Promise<readonly { slot: string; destination: string }[]> {
     if (this.topology.kind !== "cluster") return [];
     const tables = await Promise.all(
@@ -80,7 +80,15 @@ export class SourceSessions {
       }),
     );
     const marks = tables.join("").matchAll(/\[(\d+)->-(\w+)\]/g);
-    return Array.from(marks, ([, slot, destination]) => ({ slot, destination }));
+    // The two ends of a move know its result before the node that was asked for the topology does.
+    const owners = tables.join("").matchAll(/^(\w+) \S+ master (?:\S+ ){5}(\d+)/gm);
+    const known = new Set(this.topology.primaries.map(({ id }) => id));
+    return [
+      ...Array.from(marks, ([, slot, destination]) => ({ slot, destination })),
+      ...Array.from(owners, ([, destination, slot]) => ({ slot, destination })).filter(
+        ({ destination }) => !known.has(destination),
+      ),
+    ];
   }
 
   /** Runs a job that is based on SCAN, which misses keys that move between servers. @throws CliError if any may have */
