@@ -218,6 +218,23 @@ tests:
               summary: a uses 95% of its memory limit for keys
               description: At the limit, writes that need more memory fail with OOM.
 
+  - name: a standby is behind only if all its nodes in one shard are
+    interval: 30s
+    input_series:
+      - { series: 'ferrite_raft_standby_lag_seconds{job="kv", instance="a1", member="a4"}', values: 0x10 }
+      - { series: 'ferrite_raft_standby_lag_seconds{job="kv", instance="b1", member="b4"}', values: 90x10 }
+      - { series: 'ferrite_raft_standby_lag_seconds{job="kv", instance="b1", member="b5"}', values: 0x4 30x5 }
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: FerriteStandbyBehind
+      - eval_time: 4m
+        alertname: FerriteStandbyBehind
+        exp_alerts:
+          - exp_labels: { severity: warning, job: kv }
+            exp_annotations:
+              summary: The standby of kv is 30s behind
+              description: A promotion would lose the writes of that time. `ferrite status` shows the lag of each standby node.
+
   - name: with tiering, full memory is normal until no more values can move
     interval: 30s
     input_series:

@@ -182,7 +182,7 @@ async function loseRegion(regions: TwoRegions): Promise<void> {
     const written = Promise.all(["a", "b"].map((key) => client.call("SET", key, "1")));
     const replies = await Promise.race([written.catch(() => []), pause(500).then(() => [])]);
     await client.close();
-    return replies.join() === "OK,OK";
+    return replies[0] === "OK" && replies[1] === "OK";
   });
   const served = secondsSince(lostMs);
   const { exitCode, output, errorOutput } = await promoting;

@@ -202,7 +202,7 @@ export class Writers {
       const reply = await client.call("SET", key, key).catch((error: Error) => error);
       if (reply === "OK") this.acknowledged.push({ key, atMs: performance.now() });
       else if (!this.#isStopped) {
-        this.errors.push(reply instanceof RespError ? reply.text : String(reply));
+        this.errors.push(reply instanceof Error ? reply.message : JSON.stringify(reply));
         if (reply instanceof ConnectionLost) return;
         await pause(RETRY_MS);
       }

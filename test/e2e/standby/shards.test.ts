@@ -16,7 +16,7 @@ it("no shard's standby is announced in the primary region", async () => {
   const [{ shard }] = regions.nodesOf("east");
   const east = regions.nodesOf("east").map(({ port }) => port);
   await until("all voters are listed", async () => {
-    const lines = String(await shard.call(0, "CLUSTER", "NODES"));
+    const lines = JSON.stringify(await shard.call(0, "CLUSTER", "NODES"));
     const ports = Array.from(lines.matchAll(/:(\d+)@/g), ([, port]) => Number(port));
     expect(ports.filter((port) => !east.includes(port))).toEqual([]);
     return ports.length === east.length;

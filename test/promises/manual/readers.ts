@@ -111,6 +111,10 @@ export const READERS: Readonly<Record<string, Reader>> = {
       },
     },
   },
+  "docs/operating/standby.md": {
+    has: `begin '${DEV_IS_UP}' 'ferrite dev --set region=east'${SHARD_NODE}
+      for n in 1 2 3; do shard_node west$n 710$n --region west --seeds 127.0.0.1:16379; done`,
+  },
   "docs/reference/benchmarks.md": {
     scenes: {
       "pnpm bench semantic-cache --python python3": SUITE,

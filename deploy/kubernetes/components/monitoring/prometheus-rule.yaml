@@ -87,6 +87,14 @@ spec:
           annotations:
             summary: "{{ $labels.instance }} is {{ $value }} entries behind"
             description: The node cannot apply committed entries fast enough and reports that it is not ready (/readyz).
+        - alert: FerriteStandbyBehind
+          expr: max by (job) (min by (job, instance) (ferrite_raft_standby_lag_seconds)) > 10
+          for: 1m
+          labels:
+            severity: warning
+          annotations:
+            summary: "The standby of {{ $labels.job }} is {{ $value | humanizeDuration }} behind"
+            description: A promotion would lose the writes of that time. `ferrite status` shows the lag of each standby node.
         - alert: FerriteFollowerBehind
           expr: max by (job, instance) (ferrite_raft_member_match_index) - on (job, instance) group_right () ferrite_raft_member_match_index > 10000
           for: 5m

@@ -1,0 +1,76 @@
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { NodeFileSystem } from "@ferrite/storage";
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { embeddedConfig } from "../../../packages/cli/src/embedding/embedded-settings.ts";
+import { leaveCluster } from "../../../packages/node/src/app/promotion/leave-cluster.ts";
+import { loadOrder } from "../../../packages/node/src/app/startup/identity/promotion-file.ts";
+import { silentLogger } from "../../../packages/node/src/app/startup/start-node.ts";
+import { ORDER_LIFETIME_MS } from "../../../packages/node/src/cluster/standby/promotion.ts";
+import { startNode } from "../../../packages/node/src/index.ts";
+import { RespClient } from "../../e2e/harness/resp-client.ts";
+import { unpack } from "../stored-data/unpack.ts";
+
+const [SOURCE, OTHER] = ["s0n3", "s0n4"];
+let folder: string;
+
+const stored = (name: string, file: string) =>
+  JSON.parse(readFileSync(join(folder, name, file), "utf8"));
+const configOf = (name: string) => embeddedConfig({ "node-name": name, dir: join(folder, name) });
+const orderOf = (name: string) => loadOrder(new NodeFileSystem(), join(folder, name));
+
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), "ferrite-stored-standby-"));
+  unpack(join(import.meta.dirname, "level-11.tar.gz"), folder);
+  vi.spyOn(Date, "now").mockReturnValue(stored(SOURCE, "promotion.json").orderedAtMs);
+});
+afterEach(() => {
+  vi.restoreAllMocks();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+it("a source that starts with an order of feature level 11 forms one new cluster with its keys", async () => {
+  const clusterIds = [stored(SOURCE, "genesis.json").clusterId];
+  for (let start = 0; start < 2; start++) {
+    const node = await startNode({ config: configOf(SOURCE) });
+    const client = await RespClient.connect(Number(node.addresses.resp[0].split(":")[1]));
+    const reply = await client.call("GET", "greeting");
+    client.close();
+    await node.stop();
+    expect(reply).toBe("hello");
+    clusterIds.push(node.clusterId);
+  }
+  expect([clusterIds[1] === clusterIds[0], clusterIds[1] === clusterIds[2]]).toEqual([false, true]);
+});
+
+it("another node keeps its files until it knows the new cluster, and completes an interrupted exchange", async () => {
+  const before = stored(OTHER, "identity.json");
+  await leaveCluster(orderOf(OTHER)!, configOf(OTHER), silentLogger());
+  expect(stored(OTHER, "identity.json")).toEqual(before);
+  await leaveCluster(orderOf(SOURCE)!, configOf(SOURCE), silentLogger());
+  const { clusterId, members } = stored(SOURCE, "genesis.json");
+  const order = { ...orderOf(OTHER)!, genesis: { clusterId, members } };
+  await leaveCluster(order, configOf(OTHER), silentLogger());
+  const after = stored(OTHER, "identity.json");
+  expect(after).toMatchObject({ hasLog: false, formerIds: [before.id] });
+  // A crash before the last rename leaves the new identity in recovered/.
+  mkdirSync(join(folder, OTHER, "recovered"));
+  renameSync(join(folder, OTHER, "identity.json"), join(folder, OTHER, "recovered/identity.json"));
+  await leaveCluster(order, configOf(OTHER), silentLogger());
+  expect([stored(OTHER, "identity.json"), stored(OTHER, "genesis.json").clusterId]).toEqual([
+    after,
+    clusterId,
+  ]);
+  expect([
+    existsSync(join(folder, OTHER, "log")),
+    existsSync(join(folder, OTHER, "before-recovery-1/log")),
+  ]).toEqual([false, true]);
+});
+
+it("an order is void after ORDER_LIFETIME_MS", () => {
+  vi.spyOn(Date, "now").mockReturnValue(
+    stored(SOURCE, "promotion.json").orderedAtMs + ORDER_LIFETIME_MS + 1,
+  );
+  expect(orderOf(SOURCE)).toBeNull();
+});
