@@ -31,7 +31,8 @@ import { GROUP_ID } from "./codec/frame.ts";
 import { clusterTokenHash } from "./bootstrap/genesis.ts";
 import type { Hello, HintedMember, SentinelPorts } from "./codec/hello.ts";
 import { Introductions } from "./bootstrap/introductions.ts";
-import type { LinkServices, PeerLink } from "./link/link.ts";
+import { FlushSchedule } from "./link/flush-schedule.ts";
+import type { LinkServices } from "./link/link.ts";
 import { DialTargets } from "./dialing/dial-targets.ts";
 import type { Genesis, Member } from "../../engine/membership/member.ts";
 import { checkPeerNetworkOptions, needsOthers, type PeerNetworkOptions } from "./options.ts";
@@ -61,15 +62,14 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
   /** A member's report that this node was removed, or null. */
   #removedText: string | null = null;
   #cancelAsking: () => void = () => undefined;
-  /** Links with frames that were queued and not flushed. */
-  readonly #unflushed: PeerLink[] = [];
+  readonly #flushes: FlushSchedule;
+  #standbys: readonly NodeId[] = [];
   readonly #gate: PeerGate | null;
   readonly #links: PeerLinks;
   readonly #shardLinks: TlsShardLinks | null;
   #announce: string;
   #active = false;
   #stopped = false;
-  #flushPlanned: NodeJS.Immediate | null = null;
 
   /** @throws PeerError badOption */
   constructor(
@@ -93,6 +93,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
       random: () => this.#ports.random(),
       logicalNowMs: () => options.logicalNowMs(),
     };
+    this.#flushes = new FlushSchedule(this.#ports.clock);
     this.#tokenHash = clusterTokenHash(options.clusterToken);
     this.#table = new DialTargets(
       options.identity,
@@ -353,9 +354,13 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
     if (!link.send(payload)) {
       return false;
     }
-    if (!this.#unflushed.includes(link)) this.#unflushed.push(link);
-    // The replica normally flushes after each pass of its loop. This covers sends from elsewhere.
-    this.#flushPlanned ??= setImmediate(this.#plannedFlush);
+    const isDelayed =
+      this.#standbys.length > 0 &&
+      payload.kind === "raft" &&
+      payload.message.kind === "append" &&
+      this.#standbys.includes(to);
+    if (isDelayed) this.#flushes.addLater(link);
+    else this.#flushes.add(link);
     return true;
   }
 
@@ -365,13 +370,12 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
 
   /** Hands everything sent since the last flush to the sockets, in one write per peer. */
   flush(): void {
-    if (this.#flushPlanned !== null) {
-      clearImmediate(this.#flushPlanned);
-      this.#flushPlanned = null;
-    }
-    while (this.#unflushed.length > 0) {
-      this.#unflushed.shift()!.flush();
-    }
+    this.#flushes.flush();
+  }
+
+  /** Log entries for these members are sent with a short delay, which takes most of their cost off the writes. */
+  setStandbys(ids: readonly NodeId[]): void {
+    this.#standbys = ids;
   }
 
   /** The bytes that are queued for a peer. */
@@ -385,7 +389,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
       return;
     }
     this.#stopped = true;
-    this.flush();
+    this.#flushes.flushAll();
     this.#active = false;
     this.#cancelAsking();
     this.#formation.stop();
@@ -425,11 +429,6 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
       return { id, name, peerAddress: heard ?? peerAddress };
     });
   }
-
-  readonly #plannedFlush = (): void => {
-    this.#flushPlanned = null;
-    this.flush();
-  };
 
   #self(): Member {
     const { identity, clientAnnounce } = this.#options;

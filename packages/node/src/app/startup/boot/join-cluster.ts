@@ -56,6 +56,7 @@ export interface ClusterLinks {
   readonly shards: ShardLinks;
   readonly sentinelPortsOf: PeerNetwork["sentinelPortsOf"];
   readonly locationOf: PeerNetwork["locationOf"];
+  readonly setStandbys: PeerNetwork["setStandbys"];
   /** Sends this node's changed location to the others. */
   announce(): void;
   /** Checks open links again after the peer policy has changed. */
@@ -151,6 +152,7 @@ export async function joinCluster(options: JoinClusterOptions): Promise<ClusterL
       shards: network.shards,
       sentinelPortsOf: (id) => network.sentinelPortsOf(id),
       locationOf: (name) => network.locationOf(name),
+      setStandbys: (ids) => network.setStandbys(ids),
       announce: () => network.announce(),
       listenHost: listen.host,
       reviewLinks: () => network.reviewLinks(),

@@ -232,15 +232,19 @@ export class LiveReplicaView implements ReplicaView {
     return this.#replica.copies.waitHere(request, done);
   }
 
-  /** Call several times a second. The interval is the resolution of a standby's lag. */
-  sampleStandbyLag(): void {
+  /** Call several times a second. The interval is the resolution of a standby's lag. Returns the standby nodes if this node leads. */
+  sampleStandbyLag(): readonly NodeId[] {
     const standbys = this.role() === "leader" ? standbyMembers(this.#members()) : [];
-    if (standbys.length === 0) return this.#commits.clear();
+    if (standbys.length === 0) {
+      this.#commits.clear();
+      return [];
+    }
     const slowestIndex = Math.min(...standbys.map(({ matchIndex }) => matchIndex ?? 0));
     this.#commits.record(
       { commitIndex: this.commitIndex(), atMs: performance.now() },
       slowestIndex,
     );
+    return standbys.map(({ id }) => id);
   }
 
   members(): readonly MemberView[] {

@@ -94,7 +94,7 @@ export function runStandby(node: StandbyParts, parts: Parts): Promotion {
   parts.add("promotion", everyInterval(POLL_MS, poll));
   parts.add(
     "standby lag",
-    everyInterval(LAG_SAMPLE_MS, () => view.sampleStandbyLag()),
+    everyInterval(LAG_SAMPLE_MS, () => links.setStandbys(view.sampleStandbyLag())),
   );
   return promotion;
 }
