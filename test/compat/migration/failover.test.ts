@@ -186,6 +186,18 @@ describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
     expect(await target.call("GET", "a")).toBe("1");
   });
 
+  test("gets a snapshot with an expiring field, and copies or names its hash", async ({ skip }) => {
+    const [source, { target, to }] = await Promise.all([Server.start(), startTarget()]);
+    const [, reply] = await source.ask([
+      ["SET", "plain", "1"],
+      ["HSETEX", "hash", "EX", "1000", "FIELDS", "1", "a", "1"],
+    ]);
+    skip(reply !== 1, "MIGRATION_SERVER is not Redis 8 or Valkey 9");
+    const { lines } = await runImport("--from", source.url, ...to);
+    expect(await target.call("GET", "plain")).toBe("1");
+    expect(lines.join().includes('"hash"')).toBe((await target.call("EXISTS", "hash")) === 0);
+  });
+
   test("shows its lag on a terminal and in a log", async () => {
     const [source, { to }] = await Promise.all([Server.start(), startTarget()]);
     const words = ["--from", source.url, ...to, "--follow"];

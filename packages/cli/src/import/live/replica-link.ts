@@ -64,11 +64,13 @@ export class ReplicaLink {
     session: NodeSession,
     from: ReplicationPosition | null = null,
   ): Promise<ReplicaLink> {
-    // Sentinel ignores a replica with an invalid port. A server that refuses it announces port 0, which Sentinel lists as
-    // a replica that is down.
     const [reply] = await session.ask([
       ["REPLCONF", "capa", "eof", "capa", "psync2"],
+      // The import works without these two, so a server may refuse them.
+      // Sentinel ignores a replica with an invalid port. It would list the default, 0, as a replica that is down.
       ["REPLCONF", "listening-port", "-1"],
+      // Valkey 9 drops the link of an older replica if its data needs the new RDB format.
+      ["REPLCONF", "version", "9.0.0"],
     ]);
     if (reply instanceof RespError) throw refusesReplicas(session.where, reply.text);
     const link = new ReplicaLink(session.where, session.handOver());
