@@ -12,14 +12,14 @@ import { memoryFigures } from "./memory-figures.ts";
 import { memoryReport } from "./memory-report.ts";
 
 /**
- * MEMORY USAGE key [SAMPLES count]: the bytes of the entry, with its share of the index. The size is known exactly, so
- * the count is validated and ignored.
+ * MEMORY USAGE key [SAMPLES count]: the bytes of the entry, with its share of the index. A large collection is estimated
+ * from a fixed number of its pages, so the count is validated and ignored.
  */
 const memoryUsage: ReadCommand = read("memory|usage", "server", {
   summary: "Returns the memory usage of a key in bytes",
   differs:
-    "returns the exact size in Ferrite's memory layout; `SAMPLES` has no effect. Scripts get a " +
-    "size that is identical on all nodes",
+    "returns the size in Ferrite's memory layout, which is an estimate for a large collection; " +
+    "`SAMPLES` has no effect. Scripts get a size that is identical on all nodes",
   complexity: "O(1)",
   since: "4.0.0",
   arity: -3,
