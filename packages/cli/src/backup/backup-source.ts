@@ -17,12 +17,13 @@ import {
 import type { World } from "../world.ts";
 
 /**
- * The connected followers that have not left. If the report comes from the leader, the most up-to-date follower is
- * first.
+ * The connected followers that have not left and are not in a standby region. If the report comes from the leader, the
+ * most up-to-date follower is first.
  */
 export function followersOf({ members, leaderId }: NodeReport): readonly MemberReport[] {
   return members
     .filter(({ id, connected, hasLeft }) => id !== leaderId && connected && !hasLeft)
+    .filter(({ isStandby }) => !isStandby)
     .toSorted((left, right) => (right.matchIndex ?? 0) - (left.matchIndex ?? 0));
 }
 

@@ -81,8 +81,10 @@ function quorumCheck(
 
 /** The command that adds a voter: it promotes a learner, or adds the next free name in the members' naming pattern. */
 export function oneMoreVoter(
-  members: readonly Pick<ExaminedMember, "name" | "isLearner">[],
+  all: readonly Pick<ExaminedMember, "name" | "isLearner" | "isStandby">[],
 ): string {
+  // A voter in the standby region would slow down writes.
+  const members = all.filter(({ isStandby }) => isStandby !== true);
   const learner = members.find(({ isLearner }) => isLearner);
   if (learner !== undefined) return `ferrite member promote ${learner.name}`;
   const numbered = members.flatMap(({ name }) => {

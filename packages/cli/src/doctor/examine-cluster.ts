@@ -145,8 +145,8 @@ function mayBeTransient({ check, state }: CheckResult): boolean {
 }
 
 async function examine(world: World, member: Member, scope: Scope): Promise<ExaminedMember> {
-  const { name, flags, isLearner } = member;
-  const known = { name, isLearner, startCommand: startCommand(world, name) };
+  const { name, flags, isLearner, isStandby = false } = member;
+  const known = { name, isLearner, isStandby, startCommand: startCommand(world, name) };
   try {
     const answer = await withSession(world, flags, (session) => examineNode(session, scope));
     return { ...known, answer: answerOf(member, answer) };

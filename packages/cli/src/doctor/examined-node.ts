@@ -28,6 +28,7 @@ export interface ExaminedNode {
 export interface ExaminedMember {
   readonly name: string;
   readonly isLearner: boolean;
+  readonly isStandby?: boolean;
   /** The best guess at the command that starts the node. */
   readonly startCommand: string;
   readonly answer: ExaminedNode | string;

@@ -80,6 +80,8 @@ export async function promoteStandby(world: World, flags: PromoteFlags): Promise
   );
   const absent = plan.shards.flatMap(({ nodes }) => nodes).filter(({ name }) => !hasOrder(name));
   for (const { name } of absent) world.print(`once ${name} runs again, ${RESUME}`);
+  for (const id of lostShards)
+    world.print(`if a standby node of shard ${id} returns, run the command again on that node`);
   if (lostShards.length > 0 || first.lostSlots > 0) {
     throw new CliError(
       "refused",
@@ -117,6 +119,8 @@ async function awaitCluster(
       printOnce("waiting for this node to restart; its log shows the progress");
       continue;
     }
+    for (const { name } of survey.silent.filter((one) => names.includes(one.name)))
+      printOnce(`waiting for ${name} to restart; its log shows the progress`);
     const voting = survey.states.filter(
       (state) =>
         names.includes(state.name) && !formerIds.has(state.genesis.clusterId) && isVoter(state),

@@ -10,8 +10,12 @@ export function planPromotion({ states }: Survey, without: readonly string[]): P
   const standbys = states.filter(
     (state) => state.region === region && !without.includes(state.name),
   );
-  const begun = standbys.find(({ plan }) => plan !== null)?.plan ?? null;
-  if (begun === null) refuseLivePrimary(states, region);
+  const begun = standbys.find(({ plan }) => plan !== null && mayHaveBegun(plan, states))?.plan;
+  if (begun === undefined) refuseLivePrimary(states, region);
+  const running = states.find((state) => without.includes(state.name) && isOrderedSource(state));
+  if (running !== undefined) {
+    throw refusal(`the source ${running.name} is running; omit --without, or stop it first`);
+  }
   const ids = new Set([
     ...standbys.map(({ shardId }) => shardId),
     ...(begun?.shards.map(({ id }) => id) ?? []),
@@ -21,15 +25,31 @@ export function planPromotion({ states }: Survey, without: readonly string[]): P
     .toSorted((one, other) => one - other)
     .flatMap((id) => {
       const own = standbys.filter(({ shardId }) => shardId === id);
-      return (
-        planShard(
-          own,
-          begun?.shards.find((shard) => shard.id === id),
-          without,
-        ) ?? []
-      );
+      // A node that was down may have missed a change of the source, so the new cluster's plan counts.
+      const planned = (own.find(hasLeft)?.plan ?? begun)?.shards.find((shard) => shard.id === id);
+      return planShard(own, planned, without) ?? [];
     });
   return { region, shards };
+}
+
+/** False if every source responds and has missed the order. Such a plan has changed nothing and may be out of date. */
+function mayHaveBegun({ shards }: PromotionPlan, states: readonly NodeState[]): boolean {
+  return (
+    states.some(hasLeft) ||
+    shards.some(({ source, clusterId }) => {
+      const state = states.find(({ name }) => name === source);
+      return state === undefined || isOrderedSource(state) || state.genesis.clusterId !== clusterId;
+    })
+  );
+}
+
+function isOrderedSource({ name, plan }: NodeState): boolean {
+  return plan?.shards.some(({ source }) => source === name) ?? false;
+}
+
+/** Whether the node has followed its order into a new cluster. */
+function hasLeft({ plan, genesis }: NodeState): boolean {
+  return plan?.shards.every(({ clusterId }) => clusterId !== genesis.clusterId) ?? false;
 }
 
 function refuseLivePrimary(states: readonly NodeState[], region: string): void {
@@ -48,6 +68,7 @@ function planShard(
   without: readonly string[],
 ): PlannedShard | null {
   const isKept = ({ name }: { readonly name: string }): boolean => !without.includes(name);
+  refuseTwoClusters(states.filter(hasLeft));
   const hasBegun = states.some(({ genesis }) => genesis.clusterId !== begun?.clusterId);
   if (begun !== undefined && (hasBegun || !without.includes(begun.source))) {
     return { ...begun, nodes: begun.nodes.filter(isKept) };
@@ -60,16 +81,19 @@ function planShard(
     .at(0);
   if (source === undefined) return null;
   const { clusterId } = source.genesis;
-  const foreign = states.find(({ genesis }) => genesis.clusterId !== clusterId);
-  if (foreign !== undefined) {
-    throw refusal(
-      `${source.name} and ${foreign.name} belong to different clusters; leave one out with --without`,
-    );
-  }
+  refuseTwoClusters(states);
   const known = [...states.flatMap(({ standbys }) => standbys), ...states].filter(isKept);
   const nodes = new Map(known.map(({ name, peerAddress }) => [name, { name, peerAddress }]));
   const sorted = [...nodes.values()].toSorted((a, b) => a.name.localeCompare(b.name));
   return { id: source.shardId, clusterId, source: source.name, nodes: sorted };
+}
+
+function refuseTwoClusters([first, ...others]: readonly NodeState[]): void {
+  const foreign = others.find(({ genesis }) => genesis.clusterId !== first.genesis.clusterId);
+  if (foreign === undefined) return;
+  throw refusal(
+    `${first.name} and ${foreign.name} belong to different clusters; stop one, and leave it out with --without`,
+  );
 }
 
 /** What the operator confirms. */

@@ -13,6 +13,7 @@ export interface Member {
   /** According to the node that was contacted first. */
   readonly clusterId: string;
   readonly isLearner: boolean;
+  readonly isStandby?: boolean;
   /** The client address that the member announces. */
   readonly announced: string;
   readonly flags: ConnectionFlags;
@@ -31,6 +32,7 @@ export function membersOf(seen: NodeReport, flags: ConnectionFlags): Member[] {
     id: member.id,
     clusterId: seen.clusterId,
     isLearner: member.learner,
+    isStandby: member.isStandby,
     announced: member.clientAddress,
     flags:
       member.id === seen.nodeId

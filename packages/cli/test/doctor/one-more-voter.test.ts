@@ -6,7 +6,11 @@ it.each([
   [["ferrite-1", "ferrite-0"], "add ferrite-2   # then start ferrite-2"],
   [["oslo", "bergen"], "add node3   # then start node3"],
   [["node1", "node2", "learner"], "promote learner"],
+  [["node1", "node2", "standby7"], "add node3   # then start node3"],
 ])("the doctor advises %j to %s", (names, advice) => {
-  const members = names.map((name) => ({ name, isLearner: name === "learner" }));
+  const members = names.map((name) => {
+    const isStandby = name.startsWith("standby");
+    return { name, isLearner: isStandby || name === "learner", isStandby };
+  });
   expect(oneMoreVoter(members)).toBe(`ferrite member ${advice}`);
 });

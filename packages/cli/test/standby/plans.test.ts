@@ -1,8 +1,9 @@
 import type { NodeState } from "@ferrite/node";
 import { describe, expect, it } from "vitest";
+import { followersOf } from "../../src/backup/backup-source.ts";
 import { planLines, planPromotion } from "../../src/standby/promotion-plan.ts";
 import { switchSteps } from "../../src/standby/switch-region.ts";
-import type { MemberReport } from "../../src/status/node-report.ts";
+import type { MemberReport, NodeReport } from "../../src/status/node-report.ts";
 
 function state(name: string, more: Partial<NodeState> = {}): NodeState {
   return {
@@ -53,6 +54,30 @@ describe("the plan of a promotion", () => {
     expect(plan([waiting[0], joined], ["b"]).shards[0].source).toBe("b");
   });
 
+  describe("after an interruption", () => {
+    const begun = plan([state("a"), state("b", { index: 11 }), state("c")]);
+    const waiting = state("a", { plan: begun });
+    const inCluster = (clusterId: string) => ({ genesis: { clusterId, members: [] } });
+    const source = state("b", { plan: begun, ...inCluster("new") });
+
+    it("does not choose a second source while the first one runs", () => {
+      expect(() => plan([waiting, source], ["b"])).toThrow("the source b is running");
+    });
+
+    it("starts afresh if the source has missed the order", () => {
+      const leader = state("e1", { region: "east" });
+      expect(() => plan([waiting, state("b"), leader])).toThrow("the voter e1 is running");
+      expect(plan([waiting, state("b"), state("c", { index: 12 })]).shards[0].source).toBe("c");
+    });
+
+    it("follows the new cluster on a node that has missed a change of the source", () => {
+      const changed = plan([state("c", { plan: begun, index: 11 }), waiting], ["b"]);
+      const second = state("c", { plan: changed, ...inCluster("newer") });
+      expect(plan([waiting, second])).toEqual(changed);
+      expect(() => plan([waiting, source, second])).toThrow("different clusters");
+    });
+  });
+
   it.each([
     [[state("a"), state("e1", { region: "east" })], "the voter e1 is running"],
     [[state("a"), state("b", { hasLeader: true })], "b still has a leader"],
@@ -69,6 +94,14 @@ describe("the plan of a promotion", () => {
     const states = [state("a", { shardIds: [0, 1] })];
     expect(planLines(plan(states), { states, silent: [] }).at(-1)).toMatch(/^lost +shard 1/);
   });
+});
+
+it("a backup does not go from the leader to a standby node", () => {
+  const members = ["standby", "leader", "follower"].map(
+    (id) => ({ id, connected: true, matchIndex: 5, isStandby: id === "standby" }) as MemberReport,
+  );
+  const report: Partial<NodeReport> = { members, leaderId: "leader" };
+  expect(followersOf(report as NodeReport)).toEqual([members[2]]);
 });
 
 describe("the steps of a switch", () => {

@@ -4,6 +4,8 @@ import { loadOrder } from "../startup/identity/promotion-file.ts";
 import type { NodeHandle, StartNodeOptions } from "../startup/node-handle.ts";
 import { silentLogger, startNode as startInCluster } from "../startup/start-node.ts";
 
+const PROGRESS_INTERVAL_MS = 1000;
+
 /** See `startNode` in app/startup. */
 export async function startNode(options: StartNodeOptions): Promise<NodeHandle> {
   const { config, logger = silentLogger() } = options;
@@ -11,7 +13,11 @@ export async function startNode(options: StartNodeOptions): Promise<NodeHandle> 
   if (order !== null) {
     // Other nodes do not load the recovery code.
     const { leaveCluster } = await import("./leave-cluster.ts");
-    await leaveCluster(order, config, logger);
+    // Without these reports, systemd would kill the node after a minute, at every attempt.
+    const report = (): void => options.onProgress?.("promoting the standby");
+    const timer = setInterval(report, PROGRESS_INTERVAL_MS);
+    report();
+    await leaveCluster(order, config, logger).finally(() => clearInterval(timer));
   }
   return startInCluster({ ...options, logger });
 }

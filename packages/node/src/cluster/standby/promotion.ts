@@ -138,7 +138,10 @@ export class Promotion {
   }
 
   #serve(body: unknown, sender: string): CallOutcome {
-    if (!this.#known().some(({ name }) => name === sender)) {
+    // A promoted first shard keeps only the names of the shards that have not joined it again.
+    const shards = this.#ports.machine().shards.record?.map.shards ?? [];
+    const isInvited = shards.some(({ invited }) => invited.includes(sender));
+    if (!isInvited && !this.#known().some(({ name }) => name === sender)) {
       return refused(`ERR ${sender} is not a member of this node's cluster`);
     }
     const request = requestSchema.safeParse(body);
@@ -215,7 +218,9 @@ export class Promotion {
       standbys: members
         .filter((one) => one !== self && one.learner && (one.location?.region ?? region) === region)
         .map(({ name, peerAddress }) => ({ name, peerAddress })),
-      shardIds: record?.map.shards.flatMap(({ id, clusterId }) => (clusterId ? id : [])) ?? [],
+      shardIds: (record?.map.shards ?? [])
+        .filter(({ clusterId, slots }) => clusterId !== null || slots.length > 0)
+        .map(({ id }) => id),
       isRepairing:
         !isLinked || (record !== null && (record.repair !== undefined || isRepairing(record.map))),
       lostSlots: record === null ? 0 : countSlots(lostSlots(record.map)),

@@ -1,0 +1,29 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { NodeFileSystem } from "@ferrite/storage";
+import { expect, it, onTestFinished } from "vitest";
+import { startNode } from "../../../src/app/promotion/start-node.ts";
+import { storeOrder } from "../../../src/app/startup/identity/promotion-file.ts";
+import { parseConfig } from "../../../src/config/index.ts";
+
+it("a source reports its recovery as progress, so that a service manager waits for it", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "ferrite-promoted-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const given = { dir: directory, port: "auto", bind: "127.0.0.1", "http-port": "no", "peer-port": "no" };
+  const flags = Object.entries(given).map(([name, value]) => ({ name, value, flag: `--${name}` }));
+  const host = { hostname: "alone", workingDirectory: directory, isTerminal: false };
+  const { config } = parseConfig({ flags }, host);
+  const first = await startNode({ config });
+  const { clusterId } = first.replica;
+  await first.stop();
+  const source = config.nodeName;
+  const nodes = [{ name: source, peerAddress: "127.0.0.1:1" }];
+  const plan = { region: "west", shards: [{ id: 0, clusterId, source, nodes }] };
+  storeOrder(new NodeFileSystem(), directory, { plan, orderedAtMs: Date.now(), genesis: null });
+  const steps: (string | null)[] = [];
+  const second = await startNode({ config, onProgress: (step) => steps.push(step) });
+  onTestFinished(() => second.stop());
+  expect(second.replica.clusterId).not.toBe(clusterId);
+  expect(steps[0]).toBe("promoting the standby");
+});

@@ -1,0 +1,97 @@
+/** Promotions with other settings, and promotions that fail partway. */
+import { randomBytes } from "node:crypto";
+import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, expect, it, onTestFinished } from "vitest";
+import { until } from "../harness/cluster.ts";
+import { RespError } from "../harness/resp-client.ts";
+import { TwoRegions, Writers, type RegionNode } from "../harness/two-regions.ts";
+
+let regions: TwoRegions;
+afterEach(() => regions?.close());
+
+const call = ({ shard, index }: RegionNode, ...words: string[]) => shard.call(index, ...words);
+const ready = (nodes: readonly RegionNode[]) =>
+  Promise.all(nodes.map(({ shard, index }) => shard.ready(index)));
+
+it("keeps encrypted cold values and users, survives a restart with the old seeds, and can be repeated", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "ferrite-key-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const keyFile = join(directory, "kek");
+  writeFileSync(keyFile, randomBytes(32).toString("base64"), { mode: 0o600 });
+  regions = await TwoRegions.start({
+    nodes: 2,
+    settings: { "at-rest-key-file": keyFile, "at-rest-encryption": "yes", maxdisk: "1gb", "debug-spill-bytes": "1" },
+  });
+  const [east, west] = [regions.nodesOf("east"), regions.nodesOf("west")];
+  const seeds = [...east, ...west].map(({ peerPort }) => `127.0.0.1:${peerPort}`).join(",");
+  const spawn = (nodes: readonly RegionNode[], region: string) => {
+    for (const { shard, index } of nodes) shard.spawn(index, { region, peers: "", seeds });
+  };
+  await regions.destroy("west");
+  spawn(west, "west");
+  await ready(west);
+  const value = "cold".repeat(500);
+  await call(east[0], "ACL", "SETUSER", "shop", "on", ">shop-password", "~*", "+@all");
+  await call(east[0], "SET", "cold", value);
+  const expectData = async (nodes: readonly RegionNode[]) => {
+    for (const node of nodes) {
+      expect(await call(node, "GET", "cold")).toBe(value);
+      expect(await call(node, "AUTH", "shop", "shop-password")).toBe("OK");
+    }
+  };
+  await until("the standby has a segment", () =>
+    west.every(({ dataDir }) => existsSync(join(dataDir, "cold")) && readdirSync(join(dataDir, "cold")).length > 0),
+  );
+  const yes = await regions.confirmation();
+  await regions.destroy("east");
+  const promoted = await regions.promote(west[1], ...yes);
+  expect(promoted.output, promoted.errorOutput).toContain("with the voters s0n3, s0n4");
+  await expectData(west);
+
+  for (const node of east) regions.spawn(node);
+  await regions.destroy("west");
+  await ready(east);
+  await call(east[0], "SET", "cold", "old");
+  spawn(west, "west");
+  await ready(west);
+  await expectData(west);
+
+  await regions.destroy("east");
+  for (const { dataDir } of east) rmSync(dataDir, { recursive: true });
+  spawn(east, "east");
+  for (const { name } of east) {
+    const added = await call(west[0], "FERRITE.MEMBER", "ADD", name, "LEARNER", "WAIT", "100000");
+    expect(added).not.toBeInstanceOf(RespError);
+  }
+  await ready(east);
+  await expectData(east);
+  const again = await regions.confirmation();
+  await regions.destroy("west");
+  const back = await regions.promote(east[0], ...again);
+  expect(back.output, back.errorOutput).toContain("with the voters s0n1, s0n2");
+  await expectData(east);
+}, 240_000);
+
+it("adds a shard whose standby was down, when the command is repeated", async () => {
+  regions = await TwoRegions.start({ shards: 2, nodes: 1 });
+  const [east, west] = [regions.nodesOf("east"), regions.nodesOf("west")];
+  const writers = new Writers(east[0], 2);
+  await writers.advance(50);
+  await writers.stop();
+  for (const node of west) await call(node, "DBSIZE");
+  const yes = await regions.confirmation();
+  await west[1].shard.end(west[1].index, "SIGKILL");
+  await regions.destroy("east");
+  const partial = await regions.promote(west[0], ...yes);
+  expect(partial.output).toMatch(/lost +shard 1/);
+  expect(partial.errorOutput).toContain("some slots have no data");
+  regions.spawn(west[1]);
+  await west[1].shard.answers(west[1].index);
+  // The new first shard has no address of that node, and must not wait for it.
+  expect((await regions.promote(west[0], ...yes)).output).toContain("run the command again on that node");
+  const whole = await regions.promote(west[1], ...yes);
+  expect(whole.output, whole.errorOutput).toContain("with the voters s0n2, s1n2");
+  expect(await writers.missingAt(west[0])).toEqual([]);
+}, 150_000);
