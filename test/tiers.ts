@@ -86,7 +86,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/e2e/{archive-cut-off,backup,cold-backups,damage,disk-full,disk-stall,drills,membership}",
     "test/e2e/{bench-leader,planned-stop,refusals,restarts,state-check,embedding/cluster}",
     "test/e2e/shards/{large-values,operating,local-clusters,backup,semantic-cache}",
-    "test/e2e/standby/shards",
+    "test/e2e/standby/{promotions,shards}",
     "test/e2e/tiering/{repair,semantic-cache,shards,spilling}",
     "test/e2e/peers/{discovery,joining-node,peer-rotation}",
     "test/security/at-rest/cold-values",

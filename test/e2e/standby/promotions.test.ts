@@ -22,7 +22,12 @@ it("keeps encrypted cold values and users, survives a restart with the old seeds
   writeFileSync(keyFile, randomBytes(32).toString("base64"), { mode: 0o600 });
   regions = await TwoRegions.start({
     nodes: 2,
-    settings: { "at-rest-key-file": keyFile, "at-rest-encryption": "yes", maxdisk: "1gb", "debug-spill-bytes": "1" },
+    settings: {
+      "at-rest-key-file": keyFile,
+      "at-rest-encryption": "yes",
+      maxdisk: "1gb",
+      "debug-spill-bytes": "1",
+    },
   });
   const [east, west] = [regions.nodesOf("east"), regions.nodesOf("west")];
   const seeds = [...east, ...west].map(({ peerPort }) => `127.0.0.1:${peerPort}`).join(",");
@@ -42,7 +47,10 @@ it("keeps encrypted cold values and users, survives a restart with the old seeds
     }
   };
   await until("the standby has a segment", () =>
-    west.every(({ dataDir }) => existsSync(join(dataDir, "cold")) && readdirSync(join(dataDir, "cold")).length > 0),
+    west.every(
+      ({ dataDir }) =>
+        existsSync(join(dataDir, "cold")) && readdirSync(join(dataDir, "cold")).length > 0,
+    ),
   );
   const yes = await regions.confirmation();
   await regions.destroy("east");
@@ -90,8 +98,33 @@ it("adds a shard whose standby was down, when the command is repeated", async ()
   regions.spawn(west[1]);
   await west[1].shard.answers(west[1].index);
   // The new first shard has no address of that node, and must not wait for it.
-  expect((await regions.promote(west[0], ...yes)).output).toContain("run the command again on that node");
+  expect((await regions.promote(west[0], ...yes)).output).toContain(
+    "run the command again on that node",
+  );
   const whole = await regions.promote(west[1], ...yes);
   expect(whole.output, whole.errorOutput).toContain("with the voters s0n2, s1n2");
   expect(await writers.missingAt(west[0])).toEqual([]);
+}, 150_000);
+
+it("continues after the source and then the other node were killed partway", async () => {
+  regions = await TwoRegions.start({ nodes: 2 });
+  const [east, west] = [regions.nodesOf("east"), regions.nodesOf("west")];
+  await call(east[0], "SET", "kept", "value");
+  for (const node of west) expect(await call(node, "GET", "kept")).toBe("value");
+  const yes = await regions.confirmation();
+  await regions.destroy("east");
+  const promoting = regions.promote(west[0], ...yes);
+  const isLeaving = ({ dataDir }: RegionNode) =>
+    ["recovered", "before-recovery-1"].some((name) => existsSync(join(dataDir, name)));
+  // The source leaves first.
+  for (const waiting = new Set(west); waiting.size > 0;) {
+    await until("a node leaves the old cluster", () => [...waiting].some(isLeaving));
+    const node = [...waiting].find(isLeaving)!;
+    waiting.delete(node);
+    await node.shard.end(node.index, "SIGKILL");
+    regions.spawn(node);
+  }
+  const promoted = await promoting;
+  expect(promoted.output, promoted.errorOutput).toContain("with the voters s0n3, s0n4");
+  for (const node of west) expect(await call(node, "GET", "kept")).toBe("value");
 }, 150_000);

@@ -10,7 +10,13 @@ import { parseConfig } from "../../../src/config/index.ts";
 it("a source reports its recovery as progress, so that a service manager waits for it", async () => {
   const directory = mkdtempSync(join(tmpdir(), "ferrite-promoted-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
-  const given = { dir: directory, port: "auto", bind: "127.0.0.1", "http-port": "no", "peer-port": "no" };
+  const given = {
+    dir: directory,
+    port: "auto",
+    bind: "127.0.0.1",
+    "http-port": "no",
+    "peer-port": "no",
+  };
   const flags = Object.entries(given).map(([name, value]) => ({ name, value, flag: `--${name}` }));
   const host = { hostname: "alone", workingDirectory: directory, isTerminal: false };
   const { config } = parseConfig({ flags }, host);
