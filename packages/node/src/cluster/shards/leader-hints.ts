@@ -200,6 +200,11 @@ export class LeaderHints {
     const others = this.#others();
     const chosen = this.#anyOf(others);
     for (const shard of others) {
+      // Until the first hint, this node may name a standby, and half of the members may be down with their region.
+      if (this.#ports.region !== "" && this.#hintOf(shard) === null) {
+        for (const member of shard.members) this.#exchange(shard.id, member);
+        continue;
+      }
       const isOverdue = (this.#hintOf(shard)?.ageMs ?? Infinity) >= OVERDUE_MS;
       const member = shard === chosen || isOverdue ? this.#anyOf(shard.members) : undefined;
       if (member !== undefined) this.#exchange(shard.id, member);

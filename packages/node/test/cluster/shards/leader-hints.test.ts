@@ -13,7 +13,7 @@ beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 /** The first node of each shard leads term 1. */
-function start(names: readonly string[]) {
+function start(names: readonly string[], region = "") {
   const network = new FakeShards(names);
   const beliefs = new Map(names.map((name) => [name, { leader: `${name[0]}1`, term: 1 }]));
   let seed = 1;
@@ -43,7 +43,7 @@ function start(names: readonly string[]) {
       shards,
       replica,
       hasPlaintextPort: true,
-      region: "",
+      region,
       sharedRevisions: () => ({ first: "first", revisions: [] }),
       onNewLeader: (_shardId, leader) => void leaders.push(leader),
       nowMs: () => Date.now(),
@@ -84,6 +84,14 @@ describe("leader hints", () => {
       nodes: [{ name: "b1", tlsAddress: "b1:6380", isUp: true, appliedIndex: 42 }],
     });
     expect(node("a1").hints.statusOf(7).nodes).toEqual([]);
+  });
+
+  it("reach a node in a region within one round trip of its start, although most members are down", () => {
+    const { network, node } = start([...SIX, "b4", "b5", "b6"], "west");
+    for (const name of ["b2", "b3", "b4", "b5", "b6"]) network.dead.add(name);
+    for (const name of ["a2", "a3"]) node(name).hints.check();
+    vi.advanceTimersByTime(5);
+    for (const name of ["a2", "a3"]) expect(node(name).hints.statusOf(1).isInContact).toBe(true);
   });
 
   it("reach all nodes at once from a new leader, and a deposed one cannot undo that", () => {
