@@ -2,7 +2,7 @@
 import { keyId, takeKeys, type DatabaseKey } from "../key-scan.ts";
 
 /** With this many queued keys, reading pauses and the source must buffer its writes. */
-const CHANGED_KEYS_MAX = 1_000_000;
+export const CHANGED_KEYS_MAX = 1_000_000;
 
 export class ChangeQueue {
   /** The FUNCTION commands of the source, in order. The consumer removes those that it runs. */

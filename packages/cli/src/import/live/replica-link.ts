@@ -21,7 +21,7 @@ const MARK_BYTES = 40;
 /** Redis disconnects after a minute without one (`repl-timeout`). */
 const ACKNOWLEDGE_INTERVAL_MS = 1000;
 /** A primary sends a line feed every second while it prepares a snapshot. This is the default of `repl-timeout`. */
-const SNAPSHOT_SILENCE_MS = 60_000;
+export const SNAPSHOT_SILENCE_MS = 60_000;
 /** The limits for one command. Redis 7 accepts this many arguments, of 512 MiB each by default. */
 const WORDS_MAX: number = 2 ** 31 - 1;
 const WORD_BYTES_MAX: number = 1024 * 1024 * 1024;

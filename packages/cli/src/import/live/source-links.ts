@@ -10,7 +10,7 @@ import { ChangeFeed, type ChangeFeedOptions } from "./change-feed.ts";
 import { ReplicaLink } from "./replica-link.ts";
 
 /** A longer outage needs an operator. */
-const OUTAGE_TIMEOUT_MS = 600_000;
+export const OUTAGE_TIMEOUT_MS = 600_000;
 const CHECK_INTERVAL_MS = 1000;
 
 export interface SourceLinksOptions extends ChangeFeedOptions {

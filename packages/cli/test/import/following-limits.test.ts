@@ -1,0 +1,61 @@
+import { once } from "node:events";
+import { createServer, Socket, type AddressInfo } from "node:net";
+import { afterEach, expect, it, onTestFinished, vi } from "vitest";
+import { NodeSession } from "../../src/connection/node-session.ts";
+import { CliError } from "../../src/errors.ts";
+import { CHANGED_KEYS_MAX, ChangeQueue } from "../../src/import/live/change-queue.ts";
+import { ReplicaLink, SNAPSHOT_SILENCE_MS } from "../../src/import/live/replica-link.ts";
+import {
+  OUTAGE_TIMEOUT_MS,
+  SourceLinks,
+  type SourceLinksOptions,
+} from "../../src/import/live/source-links.ts";
+
+afterEach(() => void vi.restoreAllMocks());
+
+it("the queue is full at CHANGED_KEYS_MAX different keys, until some are taken", () => {
+  const queue = new ChangeQueue();
+  for (let at = 1; at < CHANGED_KEYS_MAX; at++) queue.add({ database: 0, name: String(at) });
+  const isFullAfter = (name: string): boolean => {
+    queue.add({ database: 0, name });
+    return queue.isFull;
+  };
+  expect(["1", "new"].map(isFullAfter)).toEqual([false, true]);
+  expect([queue.take(1), queue.isFull]).toEqual([[{ database: 0, name: "1" }], false]);
+});
+
+it("the import fails once the source has been unreachable for more than OUTAGE_TIMEOUT_MS", async () => {
+  const timesMs = [0, OUTAGE_TIMEOUT_MS, OUTAGE_TIMEOUT_MS + 1];
+  const refresh = (): Promise<void> => {
+    vi.spyOn(performance, "now").mockReturnValue(timesMs.shift()!);
+    return Promise.reject(new CliError("unreachable", "no node responds"));
+  };
+  const notices: string[] = [];
+  const links = new SourceLinks({
+    source: { topology: { primaries: [], refresh } },
+    queue: new ChangeQueue(),
+    notify: (text: string) => notices.push(text),
+  } as unknown as SourceLinksOptions);
+  await links.start(() => Promise.resolve());
+  await expect(links.failure).rejects.toThrow("no node responds");
+  expect([timesMs, notices]).toEqual([[], ["no node responds; trying again"]]);
+});
+
+it("a link fails if the source is silent for SNAPSHOT_SILENCE_MS before its snapshot", async () => {
+  const server = createServer((socket) =>
+    socket.once("data", () => socket.write("+OK\r\n".repeat(3))),
+  );
+  onTestFinished(() => void server.close());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const timeouts = vi.spyOn(Socket.prototype, "setTimeout");
+  const { port } = server.address() as AddressInfo;
+  const opening = ReplicaLink.open(
+    new NodeSession({ host: "127.0.0.1", port }, { tls: null, timeoutMs: 30_000 }),
+  );
+  const at = await vi.waitUntil(
+    () => timeouts.mock.calls.findIndex(([ms]) => ms === SNAPSHOT_SILENCE_MS) + 1,
+    30_000,
+  );
+  (timeouts.mock.contexts[at - 1] as Socket).emit("timeout");
+  await expect(opening).rejects.toThrow(`no data within ${SNAPSHOT_SILENCE_MS} ms`);
+});
