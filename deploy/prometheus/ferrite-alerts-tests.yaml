@@ -224,7 +224,12 @@ tests:
       - { series: 'ferrite_raft_standby_lag_seconds{job="kv", instance="a1", member="a4"}', values: 0x10 }
       - { series: 'ferrite_raft_standby_lag_seconds{job="kv", instance="b1", member="b4"}', values: 90x10 }
       - { series: 'ferrite_raft_standby_lag_seconds{job="kv", instance="b1", member="b5"}', values: 0x4 30x5 }
+      - { series: 'ferrite_raft_standby_lag_entries{job="kv", instance="b1", member="b4"}', values: 50000x20 }
+      - { series: 'ferrite_raft_member_match_index{job="kv", instance="b1", member="b4"}', values: 0x20 }
+      - { series: 'ferrite_raft_member_match_index{job="kv", instance="b1", member="b2"}', values: 50000x20 }
     alert_rule_test:
+      - eval_time: 8m
+        alertname: FerriteFollowerBehind
       - eval_time: 2m
         alertname: FerriteStandbyBehind
       - eval_time: 4m

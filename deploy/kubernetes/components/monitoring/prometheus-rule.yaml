@@ -96,7 +96,7 @@ spec:
             summary: "The standby of {{ $labels.job }} is {{ $value | humanizeDuration }} behind"
             description: A promotion would lose the writes of that time. `ferrite status` shows the lag of each standby node.
         - alert: FerriteFollowerBehind
-          expr: max by (job, instance) (ferrite_raft_member_match_index) - on (job, instance) group_right () ferrite_raft_member_match_index > 10000
+          expr: max by (job, instance) (ferrite_raft_member_match_index) - on (job, instance) group_right () ferrite_raft_member_match_index > 10000 unless ferrite_raft_standby_lag_entries
           for: 5m
           labels:
             severity: warning
