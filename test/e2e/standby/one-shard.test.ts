@@ -188,17 +188,12 @@ describe("a standby", () => {
     const [{ shard, index, name, dataDir }] = east;
     await regions.destroy("east");
     rmSync(dataDir, { recursive: true });
+    const loggedBefore = shard.log(west[0].index).length;
     shard.spawn(index, { peers: "", seeds: `127.0.0.1:${west[0].peerPort}` });
     await until("the node asks to join", () =>
-      /"peer":"s0n1".*A node asks to join/.test(
-        shard
-          .log(west[0].index)
-          .split("has been promoted")
-          .at(-1)!
-          .split("joins the promoted")
-          .at(-1)!,
-      ),
+      shard.log(west[0].index).slice(loggedBefore).includes("A node asks to join"),
     );
+    // A request that needs no invitation would be proposed within a second.
     await pause(2500);
     expect((await status(west[0])).members).toHaveLength(3);
     expect((await regions.ferrite(west[0], "member", "add", name, "--learner")).exitCode).toBe(0);
