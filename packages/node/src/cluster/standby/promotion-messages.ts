@@ -4,6 +4,7 @@ import { MEMBERS_MAX } from "../../engine/membership/limits.ts";
 import { addressSchema, nameSchema } from "../../engine/membership/member-schema.ts";
 import type { Genesis } from "../../engine/membership/member.ts";
 import { SHARDS_MAX } from "../../engine/shards/slot-map.ts";
+import { genesisSchema } from "../transport/codec/hello.ts";
 
 export interface NamedAddress {
   readonly name: string;
@@ -74,20 +75,6 @@ export const planSchema: z.ZodType<PromotionPlan> = z.object({
   shards: z
     .array(z.object({ id: count, clusterId: z.uuid(), source: nameSchema, nodes }))
     .max(SHARDS_MAX),
-});
-
-export const genesisSchema: z.ZodType<Genesis> = z.object({
-  clusterId: z.uuid(),
-  members: z
-    .array(
-      z.object({
-        id: z.uuid(),
-        name: nameSchema,
-        peerAddress: z.string(),
-        clientAddress: z.string(),
-      }),
-    )
-    .min(1),
 });
 
 export const requestSchema: z.ZodType<PromotionRequest> = z.object({ plan: planSchema.nullable() });

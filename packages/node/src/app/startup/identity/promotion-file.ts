@@ -1,8 +1,9 @@
 /** `promotion.json` holds the order to promote a standby, from `ferrite standby promote` until the new cluster is complete. */
 import { writeFileDurably, type FileSystem } from "@ferrite/storage";
 import { z } from "zod";
-import { genesisSchema, planSchema } from "../../../cluster/standby/promotion-messages.ts";
+import { planSchema } from "../../../cluster/standby/promotion-messages.ts";
 import { ORDER_LIFETIME_MS, type PromotionOrder } from "../../../cluster/standby/promotion.ts";
+import { genesisSchema } from "../../../cluster/transport/codec/hello.ts";
 import { readJsonFile } from "./json-file.ts";
 
 const orderSchema = z.strictObject({

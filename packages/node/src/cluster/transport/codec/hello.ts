@@ -120,7 +120,7 @@ const probesSchema: z.ZodType<ProbeContact> = z.object({
   session: z.string().regex(/^[0-9a-f]{32}$/),
 });
 
-const genesisSchema: z.ZodType<Genesis> = z.strictObject({
+export const genesisSchema: z.ZodType<Genesis> = z.strictObject({
   clusterId: uuid,
   members: z.array(memberSchema).min(1).max(MEMBERS_MAX),
 });
