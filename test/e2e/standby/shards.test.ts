@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { countSlots } from "../../../packages/node/src/engine/shards/slots.ts";
 import { until } from "../harness/cluster.ts";
 import { RespError } from "../harness/resp-client.ts";
-import { RoutingClient, TwoRegions, Writers } from "../harness/two-regions.ts";
+import { RoutingClient, TwoRegions, Writers, type RegionNode } from "../harness/two-regions.ts";
 
 let regions: TwoRegions;
 
@@ -12,12 +12,15 @@ beforeAll(async () => {
 });
 afterAll(() => regions?.close());
 
+async function announcedPorts({ shard, index }: RegionNode): Promise<number[]> {
+  const lines = JSON.stringify(await shard.call(index, "CLUSTER", "NODES"));
+  return Array.from(lines.matchAll(/:(\d+)@/g), ([, port]) => Number(port));
+}
+
 it("no shard's standby is announced in the primary region", async () => {
-  const [{ shard }] = regions.nodesOf("east");
   const east = regions.nodesOf("east").map(({ port }) => port);
   await until("all voters are listed", async () => {
-    const lines = JSON.stringify(await shard.call(0, "CLUSTER", "NODES"));
-    const ports = Array.from(lines.matchAll(/:(\d+)@/g), ([, port]) => Number(port));
+    const ports = await announcedPorts(regions.nodesOf("east")[0]);
     expect(ports.filter((port) => !east.includes(port))).toEqual([]);
     return ports.length === east.length;
   });
@@ -35,6 +38,31 @@ it("all shards switch to the standby and back without a lost write", async () =>
   }
   await writers.stop();
   expect([writers.errors, await writers.missingAt(node)]).toEqual([[], []]);
+});
+
+it("a node that has heard nothing from another shard names a voter of it, also after a switch", async () => {
+  const [east, west] = [regions.nodesOf("east"), regions.nodesOf("west")];
+  const switchTo = async (region: string): Promise<void> => {
+    const result = await regions.ferrite(west[0], "standby", "switch", region);
+    expect(result.exitCode, result.errorOutput).toBe(0);
+  };
+  await switchTo("west");
+  // The slot map follows a change of the members within a few seconds.
+  await until("the slot map lists a new voter first", async () => {
+    const { shards } = (await regions.cluster.list(0, west[0].index))!;
+    return shards[1].members[0].name === west[2].name;
+  });
+  const second = [...east.slice(2), ...west.slice(2)];
+  await Promise.all([west[0], ...second].map(({ shard, index }) => shard.end(index, "SIGKILL")));
+  regions.spawn(west[0]);
+  await west[0].shard.ready(west[0].index);
+  const voters = west.slice(0, 3).map(({ port }) => port);
+  expect(new Set(await announcedPorts(west[0]))).toEqual(new Set(voters));
+
+  for (const node of second) regions.spawn(node);
+  await Promise.all(second.map(({ shard, index }) => shard.ready(index)));
+  await regions.cluster.settled();
+  await switchTo("east");
 });
 
 it("a promotion during a move keeps the keys, and the old shards cannot interfere", async () => {

@@ -125,7 +125,7 @@ export class LeaderHints {
       return { term: hint.term, isInContact: true, nodes: hint.nodes };
     }
     const reached = this.#reached.get(shardId);
-    // The map does not say which members are a standby, so a node in a region names only the oldest member.
+    // The map does not say which members are a standby, so a node in a region names only the first one, which is a voter.
     const listed = shard?.members.slice(0, this.#ports.region === "" ? Infinity : 1);
     const nodes = (hint?.nodes ?? listed ?? []).map((node): ShardNode => {
       const unknown = { tlsAddress: null, httpAddress: null, appliedIndex: 0 };
@@ -200,7 +200,7 @@ export class LeaderHints {
     const others = this.#others();
     const chosen = this.#anyOf(others);
     for (const shard of others) {
-      // Until the first hint, this node may name a standby, and half of the members may be down with their region.
+      // Until the first hint, this node names only one member, and half of the members may be down with their region.
       if (this.#ports.region !== "" && this.#hintOf(shard) === null) {
         for (const member of shard.members) this.#exchange(shard.id, member);
         continue;

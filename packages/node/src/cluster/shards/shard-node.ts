@@ -3,7 +3,7 @@ import type { ShardActor } from "../../engine/commands/views/shards-view.ts";
 import { SHARD_REPAIR_LEVEL } from "../../engine/feature-level.ts";
 import type { GroupReport, GroupStatus } from "../../engine/shards/map-changes.ts";
 import { claimsOf, type ShardRecord } from "../../engine/shards/shard-state.ts";
-import { FIRST_SHARD, joinedShards } from "../../engine/shards/slot-map.ts";
+import { FIRST_SHARD, joinedShards, type ShardMember } from "../../engine/shards/slot-map.ts";
 import {
   encodeShardWrite,
   type ShardWrite,
@@ -96,6 +96,8 @@ export class ShardNode {
 
   report(): GroupReport {
     const { record, replica } = this;
+    const { learners } = replica.machine.configuration;
+    const rankOf = ({ id }: ShardMember): number => Number(learners.includes(id));
     const members = replica.members.table
       .all()
       .map(({ record: { id, name, peerAddress, clientAddress, tlsAddress } }) => ({
@@ -104,7 +106,8 @@ export class ShardNode {
         peerAddress,
         clientAddress,
         ...(this.ports.hasPlaintextPort && tlsAddress !== null ? { tlsAddress } : {}),
-      }));
+      }))
+      .toSorted((one, other) => rankOf(one) - rankOf(other));
     return {
       id: this.shardId,
       clusterId: this.options.clusterId,

@@ -25,6 +25,7 @@ export interface Shard {
    * from a backup.
    */
   readonly clusterId: string | null;
+  /** The voters come first, unless a node of release 0.2.0 has reported the list. */
   readonly members: readonly ShardMember[];
   /** The index in the shard's log at which it had these members. */
   readonly membersIndex: number;
