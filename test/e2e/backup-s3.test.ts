@@ -10,12 +10,21 @@ import { CHILD_ENVIRONMENT } from "../child-environment.ts";
 import { FERRITE, TestCluster } from "./harness/cluster.ts";
 import { freePorts } from "./harness/free-ports.ts";
 import { findProgram, runProgram, type ProgramResult } from "./harness/program.ts";
+import { expectValues, fill, onDisk, range, startTiered } from "./tiering/tiered-data.ts";
 
 const maySkip = findProgram("weed") === null && process.env["CI"] !== "true";
 const KEYS = { accessKey: "ferrite-test", secretKey: "made-up-secret-key" };
 const LOCATION = "s3://backups/shop/a b+c/";
 const SERVICES = ["s3", "master", "volume", "filer"];
 const MIB = 1024 * 1024;
+
+interface BackupReport {
+  readonly path: string;
+  readonly size_bytes: number;
+  readonly removed: readonly string[];
+  readonly segments: number;
+  readonly new_segment_files: number;
+}
 
 /** Returns the endpoint of a server that has the bucket `backups`, with Object Lock enabled. */
 async function startSeaweed(): Promise<string> {
@@ -60,10 +69,7 @@ async function startSeaweed(): Promise<string> {
   return endpoint;
 }
 
-it.skipIf(maySkip)("stores, prunes and restores backups in SeaweedFS", async () => {
-  const endpoint = await startSeaweed();
-  const cluster = await TestCluster.start({ nodes: 1 });
-  onTestFinished(() => cluster.close());
+function commandsFor(cluster: TestCluster, endpoint: string) {
   const ferrite = (words: readonly string[], secret = KEYS.secretKey): Promise<ProgramResult> =>
     runProgram(process.execPath, [FERRITE, ...words], {
       directory: cluster.directory,
@@ -74,20 +80,21 @@ it.skipIf(maySkip)("stores, prunes and restores backups in SeaweedFS", async () 
         AWS_SECRET_ACCESS_KEY: secret,
       },
     });
-  const backup = [
-    "backup",
-    LOCATION,
-    "--keep",
-    "1",
-    "--json",
-    "--port",
-    `${cluster.nodes[0].port}`,
-  ];
-  const backUp = async (): Promise<{ path: string; size_bytes: number; removed: string[] }> => {
+  const port = String(cluster.nodes[0].port);
+  const backup = ["backup", LOCATION, "--keep", "1", "--json", "--port", port];
+  const backUp = async (): Promise<BackupReport> => {
     const { output, errorOutput } = await ferrite(backup);
     expect(errorOutput).toBe("");
     return JSON.parse(output);
   };
+  return { ferrite, backup, backUp };
+}
+
+it.skipIf(maySkip)("stores, prunes and restores backups in SeaweedFS", async () => {
+  const endpoint = await startSeaweed();
+  const cluster = await TestCluster.start({ nodes: 1 });
+  onTestFinished(() => cluster.close());
+  const { ferrite, backup, backUp } = commandsFor(cluster, endpoint);
 
   const small = await backUp();
   const client = await cluster.client(0);
@@ -104,4 +111,29 @@ it.skipIf(maySkip)("stores, prunes and restores backups in SeaweedFS", async () 
     await ferrite(["restore", LOCATION, "--dir", "restored", "--node-name", "n1"]),
   ).toMatchObject({ exitCode: 0, output: expect.stringContaining("40 keys") });
   expect((await ferrite(backup, "wrong")).errorOutput).toContain("SignatureDoesNotMatch");
+});
+
+it.skipIf(maySkip)("stores each cold segment once in SeaweedFS, and restores it", async () => {
+  const endpoint = await startSeaweed();
+  const cluster = await startTiered({ "debug-spill-bytes": "256" }, { nodes: 1 });
+  onTestFinished(() => cluster.close());
+  const { ferrite, backUp } = commandsFor(cluster, endpoint);
+  const spillAndBackUp = async (keys: readonly number[]): Promise<BackupReport> => {
+    await fill(cluster, 0, keys);
+    await onDisk(cluster);
+    return backUp();
+  };
+
+  const first = await spillAndBackUp(range(0, 200));
+  const second = await spillAndBackUp(range(200, 400));
+  expect(first.new_segment_files).toBeGreaterThan(0);
+  expect(first.new_segment_files + second.new_segment_files).toBe(second.segments);
+  expect(second.removed).toContain(first.path.slice(LOCATION.length));
+
+  await cluster.end(0, "SIGKILL");
+  rmSync(cluster.nodes[0].dataDir, { recursive: true });
+  expect(await ferrite(["restore", LOCATION, ...cluster.flags(0)])).toMatchObject({ exitCode: 0 });
+  cluster.spawn(0);
+  await cluster.ready(0);
+  await expectValues(cluster, 0, range(0, 400));
 });
