@@ -1,8 +1,9 @@
 /** Encryption at rest and key rotation cover the values that `maxdisk` has moved to disk (S40). */
-import { readdirSync, rmSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { until } from "../../e2e/harness/cluster.ts";
+import { onDisk, segmentFiles } from "../../e2e/tiering/tiered-data.ts";
 import {
   atRestStatus,
   encrypted,
@@ -16,6 +17,7 @@ import {
 const CANARY = "canary-of-cold-values-71e0";
 const NODES = [0, 1, 2];
 const COUNT = 600;
+const TIERING = ["maxmemory", "16mb", "maxdisk", "1gb", "debug-spill-bytes", "256"];
 
 it("encrypts existing and new segments, drops the old key, and reads every value after a restart (S40)", async () => {
   const world = await prepareCluster(NODES.length);
@@ -35,8 +37,7 @@ it("encrypts existing and new segments, drops the old key, and reads every value
   };
 
   await world.start({});
-  const tiering = ["maxmemory", "16mb", "maxdisk", "1gb", "debug-spill-bytes", "256"];
-  expect(await cluster.call(0, "CONFIG", "SET", ...tiering)).toBe("OK");
+  expect(await cluster.call(0, "CONFIG", "SET", ...TIERING)).toBe("OK");
   await spill("plain");
   await world.stop();
   for (const node of NODES) expect(filesWith(join(dataOf(node), "cold"), CANARY)).not.toEqual([]);
@@ -79,4 +80,42 @@ it("encrypts existing and new segments, drops the old key, and reads every value
   }
   const { said } = await failedStart(world, 0, encrypted(world.keyFile));
   expect(said).toMatch(/at-rest\.json is missing, but \S+cold\/values-\S+ is encrypted/);
+});
+
+it("fetches a corrupt segment that would keep encryption or a key rotation from finishing (S40)", async () => {
+  const world = await prepareCluster(NODES.length);
+  const { cluster } = world;
+  onTestFinished(() => cluster.close());
+  // It is not the oldest file, which the background verification reads first.
+  const corruptSegment = async (node: number, position: number): Promise<void> => {
+    // The snapshot keeps the replay of the log from reading the segment.
+    for (const each of NODES) expect(await cluster.call(each, "SAVE")).toBe("OK");
+    await world.stop();
+    const path = segmentFiles(cluster, node).at(-1)!;
+    const bytes = readFileSync(path);
+    bytes[position] ^= 1;
+    writeFileSync(path, bytes);
+  };
+  const expectRepair = async (node: number, keyId: number): Promise<void> => {
+    await rewritten(cluster, node);
+    expect((await atRestStatus(cluster, node)).get("node_keys")).toEqual([keyId]);
+    expect((await cluster.info(node, "tiering")).get("tiering_fetched_segments")).toBe("1");
+    expect(filesWith(cluster.nodes[node].dataDir, CANARY)).toEqual([]);
+  };
+  await world.start({});
+  expect(await cluster.call(0, "CONFIG", "SET", ...TIERING)).toBe("OK");
+  await fill(cluster, 0, { prefix: "plain", text: CANARY, count: 4 * COUNT });
+  await onDisk(cluster);
+
+  const inValue = 600;
+  await corruptSegment(0, inValue);
+  await world.start();
+  await expectRepair(0, 1);
+  await rewritten(cluster, 1);
+
+  const inKeySlot = 300;
+  await corruptSegment(1, inKeySlot);
+  await world.start();
+  expect(await cluster.call(1, "FERRITE.ATREST", "ROTATE")).toBe("OK");
+  await expectRepair(1, 2);
 });

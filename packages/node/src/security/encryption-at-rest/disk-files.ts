@@ -29,8 +29,8 @@ export interface DiskFiles {
    * It does not wait for completion; the caller repeats it until no plaintext file remains.
    */
   renew(plain: readonly DiskFile[]): void;
-  /** Replaces a plaintext file of cold values with an encrypted copy, unless it has been removed. */
-  encryptCold(plain: ColdFile): Promise<void>;
+  /** Replaces a file of cold values with a copy under the current key, unless it has been removed. A failure starts its repair. */
+  encryptCold(file: ColdFile): Promise<void>;
 }
 
 /** Whether a file opens with the current node key, and with no other. */

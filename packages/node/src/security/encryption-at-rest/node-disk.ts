@@ -4,6 +4,7 @@ import {
   type AtRestKeys,
   type ColdFile,
   type ColdFiles,
+  type ColdSegment,
   type FileSystem,
 } from "@ferrite/storage";
 import { copySnapshot } from "./copy-snapshot.ts";
@@ -23,6 +24,8 @@ export interface NodeDiskParts {
   };
   readonly snapshots: TrackedSnapshots;
   readonly cold: ColdFiles;
+  /** Verifies a segment in the background, and fetches it from a peer if its file is corrupt. */
+  readonly verifyCold: (segment: ColdSegment) => void;
   readonly state: {
     /** The last entry of the log. */
     lastIndex(): number;
@@ -72,7 +75,11 @@ export class NodeDisk implements DiskFiles {
 
   encryptCold({ segment }: ColdFile): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#parts.cold.rewrite(segment, (error) => (error === null ? resolve() : reject(error)));
+      this.#parts.cold.rewrite(segment, (error) => {
+        if (error === null) return resolve();
+        this.#parts.verifyCold(segment);
+        reject(error);
+      });
     });
   }
 

@@ -88,18 +88,29 @@ export class Rewriting {
     this.#events.onLooked(files, cold);
     const left = [...files, ...cold].filter((file) => !isCurrent(file, keys.current.id));
     const encrypted = left.filter((file) => file.encrypted);
-    if (encrypted.length > 0) await this.#disk.rewrap(encrypted, keys);
+    if (encrypted.length > 0) await this.#rewrap(encrypted, keys);
     const plain = files.filter((file) => !file.encrypted);
     if (plain.length > 0 && this.#state === "running") this.#disk.renew(plain);
     await this.#encryptCold(cold.filter((file) => !file.encrypted));
     return left.length === 0 && !hadEarlierWork;
   }
 
+  async #rewrap(files: readonly DiskFile[], keys: AtRestKeys): Promise<void> {
+    try {
+      await this.#disk.rewrap(files, keys);
+    } catch (error) {
+      // A file of cold values may have a corrupt key slot. The attempt to copy it starts its repair.
+      const cold = await this.#disk.listCold();
+      await this.#encryptCold(cold.filter((file) => !isCurrent(file, keys.current.id)));
+      throw error;
+    }
+  }
+
   /** Rejects with the first failure, but only after trying the other files, so that a corrupt one does not keep them in plaintext. */
-  async #encryptCold(plain: readonly ColdFile[]): Promise<void> {
+  async #encryptCold(files: readonly ColdFile[]): Promise<void> {
     let failure: Error | null = null;
     let count = 0;
-    for (const file of plain) {
+    for (const file of files) {
       if (count === COLD_FILES_PER_PASS_MAX || this.#state !== "running") break;
       try {
         await this.#disk.encryptCold(file);

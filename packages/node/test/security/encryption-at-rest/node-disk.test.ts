@@ -87,6 +87,7 @@ interface World {
   readonly log: KeyedLogWriter;
   readonly snapshots: TrackedSnapshots;
   readonly cold: ColdFiles;
+  readonly verified: readonly number[];
   readonly state: { last: number; applied: number; taken: number };
   readonly append: (index: number) => Promise<void>;
 }
@@ -121,6 +122,7 @@ async function open(directory: string, encryption: AtRestKeys | null): Promise<W
     encryption,
   });
   onTestFinished(() => cold.close());
+  const verified: number[] = [];
   const disk = new NodeDisk({
     fileSystem: new NodeFileSystem(),
     dataDirectory: directory,
@@ -128,6 +130,7 @@ async function open(directory: string, encryption: AtRestKeys | null): Promise<W
     log,
     snapshots,
     cold,
+    verifyCold: ({ id }) => void verified.push(id),
     state: {
       lastIndex: () => state.last,
       appliedIndex: () => state.applied,
@@ -143,6 +146,7 @@ async function open(directory: string, encryption: AtRestKeys | null): Promise<W
     log,
     snapshots,
     cold,
+    verified,
     state,
     append: (index) =>
       new Promise((resolve) => {
@@ -365,7 +369,7 @@ describe("the files of cold values", () => {
     "are rewritten past one with a corrupt %s, which is reported until it is deleted",
     async (_, position, message) => {
       const [old, fresh] = [newKey(1), newKey(2)];
-      const { disk, cold } = await world(keysOf(old, []));
+      const { disk, cold, verified } = await world(keysOf(old, []));
       for (const id of [1, 2]) await write(cold, coldSample(id));
       const [{ path }] = await disk.listCold();
       const bytes = readFileSync(path);
@@ -376,6 +380,7 @@ describe("the files of cold values", () => {
       await expect.poll(() => failing.failures[0]?.message, SOON).toMatch(message);
       expect(failing.failures[0].message).toContain(path);
       expect(failing.isSettled).toBe(false);
+      expect(verified).toEqual([1]);
       expect((await disk.listCold())[1].nodeKeyIds).toEqual([fresh.id]);
       rmSync(path);
       // A second rewrite spares the test the pause after a failure.

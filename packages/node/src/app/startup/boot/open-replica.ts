@@ -100,6 +100,7 @@ export interface RunningDisk {
   readonly log: WorkerLogWriter;
   readonly snapshots: TrackedSnapshots;
   readonly cold: GroupDisk["cold"];
+  readonly verifyCold: ColdTier["verify"];
 }
 
 export async function openReplica(options: OpenReplicaOptions): Promise<RunningReplica> {
@@ -192,7 +193,7 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
   signals.attach(replica);
   return new Running(
     replica,
-    { log: writer, snapshots, cold: disk.cold },
+    { log: writer, snapshots, cold: disk.cold, verifyCold: (segment) => cold.verify(segment) },
     { signals, links, failStop, repair, ticker, useCounting },
   );
 }

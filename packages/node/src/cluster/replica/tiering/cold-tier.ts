@@ -200,6 +200,14 @@ export class ColdTier implements ColdValues {
     this.#readVerified(range, segment.checksum, (error, bytes) => done(error, bytes ?? NO_BYTES));
   }
 
+  /** Repairs a segment whose file is corrupt. Failures are reported as events. */
+  verify(segment: ColdSegment): void {
+    this.readSegment(segment, (error, bytes) => {
+      // If the file is marked as corrupt but intact again, this replaces it.
+      if (error === null && this.#isLive(segment)) this.files.add(segment, bytes);
+    });
+  }
+
   /** The sealed segments of the current state. */
   segments(): readonly ColdSegment[] {
     return Array.from(this.#table().sealed.values(), ({ segment }) => segment);
@@ -314,10 +322,7 @@ export class ColdTier implements ColdValues {
     this.#scrubbedId = segment.id;
     const pauseMs = Math.max(segment.sizeBytes / SCRUBBED_BYTES_PER_MS, SCRUB_INTERVAL_MS_MIN);
     this.#scrubAtMs = this.#ports.monotonicMs() + pauseMs;
-    this.readSegment(segment, (error, bytes) => {
-      // A failure has been reported already. If the file is marked as corrupt but intact again, this replaces it.
-      if (error === null && this.#isLive(segment)) this.files.add(segment, bytes);
-    });
+    this.verify(segment);
   }
 
   #readBlocking(place: ColdPlace): Buffer {
