@@ -17,13 +17,14 @@
  *  10  release 0.2.0: every request has a budget of work and memory; commands of Redis 8 and Valkey
  *  11  release 0.3.0: the cluster has a default read consistency; the work limit has its own setting; search ranks and stems;
  *      values move to disk
+ *  12  release 0.4.0
  */
 
 /** The highest level this version understands. */
-export const FEATURE_LEVEL_MAX = 11;
+export const FEATURE_LEVEL_MAX = 12;
 
-/** The highest level of the latest release, 0.2.0. Everything added since then needs a higher one. */
-export const RELEASED_LEVEL = 10;
+/** The highest level of the latest release, 0.3.0. Everything added since then needs a higher one. */
+export const RELEASED_LEVEL = 11;
 
 /** The level of the commands that run in every cluster. */
 export const BASE_LEVEL = 0;
