@@ -1,6 +1,6 @@
 # The Ferrite container image: docs/operating/running.md#in-a-container. Build it from the root of the repository:
 #
-#   docker build -f deploy/docker/Dockerfile -t ferrite:0.3.0 .
+#   docker build -f deploy/docker/Dockerfile -t ferrite:0.4.0 .
 #
 # Any base image with npm, Node.js 20 or newer and glibc works: the build replaces an unsuitable Node.js with the tested one.
 ARG BUILD_IMAGE=docker.io/library/node:24-bookworm-slim
@@ -13,7 +13,7 @@ RUN node deploy/docker/make-root.mjs /image
 
 # The image contains only Node.js, its libraries and the program: no shell, package manager or setuid binary.
 FROM scratch
-ARG VERSION=0.3.0
+ARG VERSION=0.4.0
 ARG REVISION=
 LABEL org.opencontainers.image.title="Ferrite" \
       org.opencontainers.image.description="Redis-compatible key-value cluster, replicated with Raft" \
