@@ -9,7 +9,7 @@ const START_MS = 1_800_000_000_000;
 const REQUESTS = 40;
 
 /** Commands that create the initial value of the key `@`, by `familyOf`. */
-const VALUES: Readonly<Record<string, readonly string[]>> = {
+export const VALUES: Readonly<Record<string, readonly string[]>> = {
   string: ["set @ 1"],
   bitmap: ["set @ x"],
   hyperloglog: ["pfadd @ x y"],
@@ -30,7 +30,7 @@ const VALUES: Readonly<Record<string, readonly string[]>> = {
   ferrite: ["lock @ x 100"],
 };
 
-function familyOf({ name, group }: RunnableCommand): string {
+export function familyOf({ name, group }: RunnableCommand): string {
   return group === "probabilistic" ? name.split(".")[0] : group;
 }
 

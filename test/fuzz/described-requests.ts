@@ -31,28 +31,38 @@ const EDGES = [
   ["x\r\n+OK", "\u0000\u00ff", "__proto__", "w".repeat(300)],
 ].flat();
 
-export function describedRequest(command: RunnableCommand, random: Prng): string[] {
-  const rest = command.arguments.flatMap((argument) => wordsOf(argument, random));
+/** Returns the value for an argument, or undefined for the usual choice. */
+export type ChooseValue = (argument: CommandArgument) => string | undefined;
+
+export function describedRequest(
+  command: RunnableCommand,
+  random: Prng,
+  choose?: ChooseValue,
+): string[] {
+  const rest = command.arguments.flatMap((argument) => wordsOf(argument, random, choose));
   if (random.oneIn(20)) rest.splice(random.below(rest.length), 1);
   return [...command.name.split("|"), ...rest];
 }
 
-function wordsOf(argument: CommandArgument, random: Prng): string[] {
+function wordsOf(argument: CommandArgument, random: Prng, choose?: ChooseValue): string[] {
   const { flags = [], token } = argument;
   if (flags.includes("optional") && !random.oneIn(3)) return [];
   const words: string[] = [];
   const count = flags.includes("multiple") ? 1 + random.below(2) : 1;
   for (let index = 0; index < count; index++) {
     if (token !== undefined && (index === 0 || flags.includes("multiple_token"))) words.push(token);
-    words.push(...valueOf(argument, random));
+    words.push(...valueOf(argument, random, choose));
   }
   return words;
 }
 
-function valueOf({ name, type, arguments: parts = [] }: CommandArgument, random: Prng): string[] {
+function valueOf(argument: CommandArgument, random: Prng, choose?: ChooseValue): string[] {
+  const { name, type, arguments: parts = [] } = argument;
   if (type === "pure-token") return [];
-  if (type === "oneof") return wordsOf(random.pick(parts), random);
-  if (type === "block") return parts.flatMap((part) => wordsOf(part, random));
+  if (type === "oneof") return wordsOf(random.pick(parts), random, choose);
+  if (type === "block") return parts.flatMap((part) => wordsOf(part, random, choose));
+  const chosen = choose?.(argument);
+  if (chosen !== undefined) return [chosen];
   if (type === "key") return [random.pick(KEYS)];
   if (random.oneIn(7)) return [random.pick(EDGES)];
   if (type === "integer") return [random.pick(INTEGERS)];

@@ -16,7 +16,7 @@ const ROUNDS = rounds(1500);
 const MEBIBYTE = 1024 ** 2;
 /** A keyspace prepares its index for what is announced, up to 9 MiB (EXPECTED_DEPTH_MAX). */
 const USED_BYTES_MAX = 16 * MEBIBYTE;
-const REFUSALS = new Set(["RESTORE_MALFORMED", "TREE_BROKEN"]);
+const REFUSALS = new Set(["RESTORE_MALFORMED", "RESTORE_INVALID_VALUES"]);
 const KEYS = ["", "a", "key:1", "key:2", "\xff\x00", "long".repeat(300), "K".repeat(17_000)];
 
 /** What the fuzz needs of a keyspace; the canary gives a broken one. */

@@ -134,5 +134,8 @@ export const TIERING_LEVEL = 11;
 /** HOTKEYS exists and can be named in ACL rules. */
 export const HOT_KEYS_LEVEL = 11;
 
+/** Every change to apply in release 0.4.0. */
+export const LEVEL_0_4 = 12;
+
 /** The lowest level of a cluster that this version can still be a member of. */
 export const FEATURE_LEVEL_MIN = 0;

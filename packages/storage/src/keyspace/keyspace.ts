@@ -21,7 +21,7 @@ import { KeyPrefetcher } from "./entries/key-prefetcher.ts";
 import { KeyWalks } from "./entries/key-walks.ts";
 import { HAS_PAGES, LiveEntries } from "./entries/live-entries.ts";
 import { KeyGroups, type GroupOf } from "./key-groups.ts";
-import { RestoreSession, type TakeString } from "./restore-session.ts";
+import { RestoreSession, type RestoreOptions } from "./restore-session.ts";
 import {
   FORMAT_VERSION,
   FORMAT_VERSION_OF_ONE_DATABASE,
@@ -42,7 +42,7 @@ import type { Sketches } from "./values/sketches.ts";
 import type { SortedSets } from "./values/sorted-set/sorted-sets.ts";
 import type { Streams } from "./values/stream/streams.ts";
 import { PagedSnapshot } from "./paged-snapshot.ts";
-import { checkPages, checkRestoredPages } from "./page-ownership.ts";
+import { checkPages, settleRestoredPages } from "./page-ownership.ts";
 import { Pages } from "./pages/pages.ts";
 import { CHANGED_STRING_TYPE_BYTE, Strings } from "./values/strings.ts";
 import type { PagedValue } from "./values/paged-value.ts";
@@ -357,7 +357,13 @@ export class Keyspace implements KeyspaceApi {
   }
 
   exchange(ref: EntryRef, key: ByteRange, build: () => boolean): boolean {
-    return this.#live.exchange(ref, key, build);
+    try {
+      return this.#live.exchange(ref, key, build);
+    } finally {
+      // Two hashes with the same earliest deadline share one record in the calendar, which left with the discarded one.
+      const kept = ref === 0 ? 0 : this.#live.find(key.buffer, key.start, key.end, 0);
+      if (kept !== 0) this.hashes.paged.ensureListed(kept);
+    }
   }
 
   clear(): void {
@@ -447,20 +453,15 @@ export class Keyspace implements KeyspaceApi {
     return this.#live.epochs.isRunning || this.#pages.live.epochs.isRunning;
   }
 
-  /** If `takeString` is given, it receives the string keys, and only the other types are stored. */
-  restore(takeString: TakeString | null = null): {
-    write(bytes: Uint8Array): void;
-    end(): void;
-  } {
+  restore(options: RestoreOptions = {}): Pick<RestoreSession, "write" | "end"> {
     this.#requireEmpty();
-    return new RestoreSession({
-      takeString,
+    return new RestoreSession(options, {
       keys: this.#live,
       pages: this.#pages.live,
       segments: this.cold.segments,
-      check: () => {
+      settle: (onInvalid) => {
+        settleRestoredPages(this.#live, this.#pages, this.#collections, onInvalid);
         this.#flushed.recount();
-        checkRestoredPages(this.#live, this.#pages, this.#collections);
       },
       clear: () => this.clear(),
     });

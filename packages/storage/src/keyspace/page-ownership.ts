@@ -1,32 +1,60 @@
 /**
- * Checks that each page (a B+ tree node of a large collection) belongs to exactly one collection. The functions throw
- * TREE_BROKEN otherwise.
+ * Checks that each page (a B+ tree node of a large collection) belongs to exactly one collection, and restores that rule in a
+ * snapshot that breaks it.
  */
-import { KeyspaceError } from "./entries/errors.ts";
+import { KeyspaceError, treeProblem } from "./entries/errors.ts";
+import type { EntryRef } from "./entries/ports.ts";
 import { HAS_PAGES, type LiveEntries } from "./entries/live-entries.ts";
 import { type Pages, BOOKS, BURIED_BYTES, isCalendarPage } from "./pages/pages.ts";
 import type { Collections } from "./values/collections.ts";
 import { pagedValueOf } from "./values/stored-types.ts";
+import { STRING_TYPE_BYTE } from "./values/strings.ts";
 import { innerEnd, INNER_HEAD_BYTES, innerPageId } from "./pages/inner-page.ts";
 import { PAGE_ID_BYTES, readPageId } from "./pages/page-id.ts";
 
 /**
- * Checks a restored snapshot. If that fails, it repairs streams that a bug of earlier releases left inconsistent
- * (stale-streams.ts) and checks again.
+ * Makes a restored snapshot consistent. Invalid collections are passed to `onInvalid` and removed. Everything that is derived from
+ * the collections is rebuilt if any part of it is wrong.
  */
-export function checkRestoredPages(
+export function settleRestoredPages(
   keys: LiveEntries,
   pages: Pages,
   collections: Collections,
+  onInvalid: (ref: EntryRef, problem: string) => void,
 ): void {
-  try {
-    checkPages(keys, pages, collections);
-  } catch (error) {
-    if (!collections.streams.repairStale()) throw error;
-    checkPages(keys, pages, collections);
+  const isConsistent = (): boolean =>
+    treeProblem(() => checkPages(keys, pages, collections)) === null;
+  if (isConsistent() || (collections.streams.repairStale() && isConsistent())) return;
+  const hashes = collections.hashes.paged;
+  const { listsAll } = hashes;
+  hashes.listsAll = false;
+  const { index, entries } = keys.store;
+  const owned = new Set<number>();
+  const invalid: (readonly [EntryRef, string])[] = [];
+  index.walk(0, Infinity, (ref) => {
+    const typeByte = entries.typeByte(ref);
+    if ((typeByte & HAS_PAGES) === 0) return true;
+    const ids: number[] = (pages.checked = []);
+    const problem =
+      treeProblem(() => pagedValueOf(collections, typeByte).check(ref)) ??
+      (ids.some((id) => owned.has(id)) ? "it shares a page with another collection" : null);
+    if (problem === null) for (const id of ids) owned.add(id);
+    else invalid.push([ref, problem]);
+    return true;
+  });
+  pages.checked = null;
+  for (const [ref, problem] of invalid) {
+    onInvalid(ref, problem);
+    // As a string, the entry is removed without a walk through its broken trees.
+    entries.setTypeByte(ref, STRING_TYPE_BYTE);
+    keys.removeEntry(ref);
   }
+  pages.keepOnly(owned);
+  hashes.listsAll = true;
+  hashes.listsAll = listsAll;
 }
 
+/** Throws TREE_BROKEN unless the pages are consistent. */
 export function checkPages(keys: LiveEntries, pages: Pages, collections: Collections): void {
   if (pages.count === 0) return;
   const { index, entries } = keys.store;

@@ -1,35 +1,54 @@
 /** Loads the entries of a snapshot atomically: a failed restore leaves the keyspace empty. */
 import { COLD_KEY_BYTES_MAX } from "./cold/cold-entries.ts";
 import type { ColdSegments } from "./cold/cold-segments.ts";
-import { readStub, STUB_BYTES } from "./entries/cold-stub.ts";
+import { readStub, STUB_BYTES, type Stub } from "./entries/cold-stub.ts";
 import { DATABASES } from "./entries/entry-layout.ts";
 import { KeyspaceError } from "./entries/errors.ts";
 import type { LiveEntries } from "./entries/live-entries.ts";
+import type { EntryRef } from "./entries/ports.ts";
+import { PAGE_ID_BYTES } from "./pages/page-id.ts";
 import { PAGE_TYPE_BYTE } from "./pages/pages.ts";
 import { SnapshotReader, type SnapshotRecord } from "./snapshot-reader.ts";
 import { isKnownType, isWellPacked, mayBeCold } from "./values/stored-types.ts";
 import { CHANGED_STRING_TYPE_BYTE, STRING_TYPE_BYTE } from "./values/strings.ts";
 
-/** Receives a resident string's record that would otherwise be stored in the keyspace. The record is valid only during the call. */
-export type TakeString = (record: Readonly<SnapshotRecord>) => void;
+/** A key whose value in a snapshot is invalid. */
+export interface InvalidKey {
+  readonly database: number;
+  readonly name: Buffer;
+  readonly problem: string;
+}
+
+export interface RestoreOptions {
+  /** Receives the records of resident strings, which are then not stored. A record is valid only during the call. */
+  readonly takeString?: ((record: Readonly<SnapshotRecord>) => void) | undefined;
+  /** With this, the snapshot is loaded without its invalid keys. Without it, they fail the restore. */
+  readonly onInvalid?: ((key: InvalidKey) => void) | undefined;
+}
 
 export interface RestoreTargets {
-  readonly takeString: TakeString | null;
   readonly keys: LiveEntries;
   readonly pages: LiveEntries;
   readonly segments: ColdSegments;
-  /** Throws a KeyspaceError if the restored state is inconsistent. */
-  readonly check: () => void;
+  /** Rebuilds what is derived from the values if it is wrong, and removes invalid collections. */
+  readonly settle: (onInvalid: (ref: EntryRef, problem: string) => void) => void;
   readonly clear: () => void;
 }
+
+/** An error names this many keys, each with at most this many bytes. */
+const NAMED_KEYS_MAX = 10;
+const NAMED_KEY_BYTES_MAX = 200;
 
 export class RestoreSession {
   readonly #targets: RestoreTargets;
   readonly #reader: SnapshotReader;
+  readonly #onInvalid: RestoreOptions["onInvalid"];
+  readonly #invalid: InvalidKey[] = [];
   #open = true;
 
   /** The target stores must be empty. */
-  constructor(targets: RestoreTargets) {
+  constructor({ takeString, onInvalid }: RestoreOptions, targets: RestoreTargets) {
+    this.#onInvalid = onInvalid;
     this.#targets = targets;
     const { keys, pages } = targets;
     this.#reader = new SnapshotReader({
@@ -40,14 +59,17 @@ export class RestoreSession {
       },
       onRecord: (record) => {
         const { typeByte, buffer, keyEnd, valueEnd } = record;
-        if (record.isCold) return addCold(keys, targets.segments, record);
-        if (!record.isPage && !isWellPacked(typeByte, buffer, keyEnd, valueEnd)) {
-          throw new KeyspaceError("RESTORE_MALFORMED", "a small collection cannot be read");
+        if (record.isPage) return addPage(pages, record);
+        if (record.isCold) {
+          const stub = stubOf(record, targets.segments);
+          if (stub !== null) return addCold(keys, record, stub);
+          return this.#reject(record, "its cold value lies in no segment");
         }
-        if (targets.takeString === null || record.isPage || !isString(typeByte)) {
-          return add(record.isPage ? pages : keys, record);
+        if (!isWellPacked(typeByte, buffer, keyEnd, valueEnd)) {
+          return this.#reject(record, "its elements cannot be read");
         }
-        if (record.database < DATABASES) targets.takeString(record);
+        if (takeString === undefined || !isString(typeByte)) return add(keys, record);
+        if (record.database < DATABASES) takeString(record);
         return true;
       },
       isKnownType: (typeByte, isPage) =>
@@ -60,19 +82,35 @@ export class RestoreSession {
     this.#guarded(() => this.#reader.write(bytes));
   }
 
-  /**
-   * Throws RESTORE_MALFORMED if the snapshot is truncated, and TREE_BROKEN if the pages (B+ tree nodes) of a collection
-   * are inconsistent.
-   */
+  /** Throws RESTORE_MALFORMED if the snapshot is truncated, and RESTORE_INVALID_VALUES as `onInvalid` describes. */
   end(): void {
     this.#guarded(() => {
+      const { keys, segments, settle } = this.#targets;
       this.#reader.end();
-      if (!this.#targets.segments.isPlausible) {
+      if (!segments.settleRestored()) {
         throw new KeyspaceError("RESTORE_MALFORMED", "the cold values do not match the segments");
       }
-      this.#targets.check();
+      settle((ref, problem) => {
+        const { entries } = keys.store;
+        const keyStart = entries.keyStart(ref);
+        const keyEnd = keyStart + entries.keyLength(ref);
+        const database = entries.databaseOf(ref);
+        this.#reject({ database, buffer: entries.keyBuffer(ref), keyStart, keyEnd }, problem);
+      });
+      if (this.#onInvalid !== undefined) this.#invalid.forEach((key) => this.#onInvalid!(key));
+      else if (this.#invalid.length > 0) throw invalidValues(this.#invalid);
     });
     this.#open = false;
+  }
+
+  #reject(
+    key: Pick<SnapshotRecord, "database" | "buffer" | "keyStart" | "keyEnd">,
+    problem: string,
+  ): true {
+    const name = Buffer.from(key.buffer.subarray(key.keyStart, key.keyEnd));
+    // The keys of hidden databases have been flushed, so nothing is lost with them.
+    if (key.database < DATABASES) this.#invalid.push({ database: key.database, name, problem });
+    return true;
   }
 
   #guarded(work: () => void): void {
@@ -88,6 +126,23 @@ export class RestoreSession {
       throw error;
     }
   }
+}
+
+function invalidValues(keys: readonly InvalidKey[]): KeyspaceError {
+  const named = keys.slice(0, NAMED_KEYS_MAX).map(({ database, name, problem }) => {
+    const text = JSON.stringify(name.toString("utf8", 0, NAMED_KEY_BYTES_MAX));
+    return `${text} in database ${database} (${problem})`;
+  });
+  if (keys.length > named.length) named.push(`and ${keys.length - named.length} more`);
+  return new KeyspaceError(
+    "RESTORE_INVALID_VALUES",
+    `the snapshot has invalid values under these keys: ${named.join(", ")}`,
+  );
+}
+
+function addPage(pages: LiveEntries, record: SnapshotRecord): boolean {
+  if (record.keyEnd - record.keyStart === PAGE_ID_BYTES) return put(pages, record);
+  throw new KeyspaceError("RESTORE_MALFORMED", "a page has no number");
 }
 
 /** Returns false for a duplicate key. */
@@ -113,14 +168,17 @@ function put(live: LiveEntries, record: SnapshotRecord): boolean {
   return true;
 }
 
-/** Returns false for a duplicate key. */
-function addCold(live: LiveEntries, segments: ColdSegments, record: SnapshotRecord): boolean {
+/** Returns null unless the record holds a valid stub. */
+function stubOf(record: SnapshotRecord, segments: ColdSegments): Stub | null {
   const { typeByte, buffer, keyStart, keyEnd, valueEnd } = record;
   const isShaped = valueEnd - keyEnd === STUB_BYTES && keyEnd - keyStart <= COLD_KEY_BYTES_MAX;
   const stub = isShaped && mayBeCold(typeByte) ? readStub(buffer, keyEnd) : null;
-  if (stub === null || !segments.covers(stub)) {
-    throw new KeyspaceError("RESTORE_MALFORMED", "a cold value lies in no segment");
-  }
+  return stub !== null && segments.covers(stub) ? stub : null;
+}
+
+/** Returns false for a duplicate key. */
+function addCold(live: LiveEntries, record: SnapshotRecord, stub: Stub): boolean {
+  const { typeByte, buffer, keyStart, keyEnd } = record;
   const { entries, index, volatile } = live.store;
   const hash = live.hasher.hash(buffer, keyStart, keyEnd);
   const { database, expireAtMs } = record;

@@ -169,9 +169,14 @@ describe("a snapshot with cold values", () => {
     ["is empty", [0]],
     ["ends behind its segment", [300, 2, 1]],
     ["names an unknown segment", [300, 3]],
-    ["shares its bytes with another", [300, 1]],
   ])("is refused if a stub %s", (_name, numbers) => {
     expect(() => restored(record, withStub(...numbers))).toThrow(
+      expect.objectContaining({ code: "RESTORE_INVALID_VALUES" }),
+    );
+  });
+
+  it("is refused if a stub shares its bytes with another", () => {
+    expect(() => restored(record, withStub(300, 1))).toThrow(
       expect.objectContaining({ code: "RESTORE_MALFORMED" }),
     );
   });
@@ -182,15 +187,15 @@ describe("a snapshot with cold values", () => {
     ["has a shorter segment", { ...record, sealed: [[id, sizeBytes - 1, checksum]] }],
   ])("is refused if its table %s", (_name, table) => {
     expect(() => restored(table, bytes)).toThrow(
-      expect.objectContaining({ code: "RESTORE_MALFORMED" }),
+      expect.objectContaining({ code: "RESTORE_INVALID_VALUES" }),
     );
   });
 
-  it("is refused if no stub uses one of its segments, whose file would never be deleted", () => {
+  it("drops a segment that no stub uses, so that its file is deleted", () => {
     const sealed = [...record.sealed, [2, 10, 0] as const];
-    expect(() => restored({ ...record, sealed, openId: 3 }, withStub(300, 3))).toThrow(
-      expect.objectContaining({ code: "RESTORE_MALFORMED" }),
-    );
+    const keyspace = restored({ ...record, sealed, openId: 3 }, withStub(300, 3));
+    expect([...keyspace.cold.segments.sealed.keys()]).toEqual([id]);
+    keyspace.checkInvariants();
   });
 
   it.each<[string, unknown]>([

@@ -139,7 +139,7 @@ it("reads a flushed key from a version 4 snapshot, and does not export it", () =
   const keyspace = restored(bytes);
   expect([keyspace.size, keyspace.hasWaste, snapshotOf(keyspace)]).toEqual([0, true, bytes]);
   const takeString = vi.fn();
-  const session = new Keyspace({ hashSeed: 7 }).restore(takeString);
+  const session = new Keyspace({ hashSeed: 7 }).restore({ takeString });
   session.write(bytes);
   session.end();
   expect(takeString).not.toHaveBeenCalled();

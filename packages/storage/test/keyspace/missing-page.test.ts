@@ -40,17 +40,51 @@ function placesOfPages(snapshot: Buffer): number[] {
   return places;
 }
 
+function deadlinesOf(keyspace: Keyspace): Record<string, number> {
+  const fields: Record<string, number> = {};
+  keyspace.hashes.visitDue(NOW_MS + 1000, Infinity, (ref, count) => {
+    const start = keyspace.keyStart(ref);
+    fields[keyspace.keyBuffer(ref).toString("latin1", start, start + keyspace.keyLength(ref))] =
+      count;
+  });
+  return fields;
+}
+
 describe("A snapshot from which a page is missing", () => {
-  it("is refused, whichever it is", () => {
-    const snapshot = snapshotOf(withExpiringFields());
-    const places = placesOfPages(snapshot);
-    expect(places.length).toBeGreaterThan(50);
-    for (const place of places) {
-      const damaged = Buffer.from(snapshot);
-      expect(UNUSED_ID.copy(damaged, place)).toBe(PAGE_ID_BYTES);
-      const refused = expect.objectContaining({ code: "TREE_BROKEN" });
-      expect(() => restored(damaged)).toThrow(refused);
+  const snapshot = snapshotOf(withExpiringFields());
+  const outcomes = placesOfPages(snapshot).map((place) => {
+    const damaged = Buffer.from(snapshot);
+    expect(UNUSED_ID.copy(damaged, place)).toBe(PAGE_ID_BYTES);
+    const keyspace = new Keyspace({ hashSeed: 7 });
+    const lost: string[] = [];
+    const session = keyspace.restore({ onInvalid: ({ name }) => lost.push(String(name)) });
+    session.write(damaged);
+    session.end();
+    return { damaged, keyspace, lost };
+  });
+
+  it("loses at most the key that owned the page", () => {
+    expect(outcomes.length).toBeGreaterThan(50);
+    for (const { keyspace, lost } of outcomes) {
+      keyspace.checkInvariants();
+      expect(lost.length).toBeLessThanOrEqual(1);
+      const kept = ["one", "other"].filter((key) => !lost.includes(key));
+      expect(deadlinesOf(keyspace)).toEqual(Object.fromEntries(kept.map((key) => [key, 300])));
+      expect(keyspace.size).toBe(kept.length);
     }
-    expect(restored(snapshot).size).toBe(2);
+  });
+
+  it("loads whole if the page was the metadata page or one of the calendar's two", () => {
+    const whole = outcomes.filter(({ lost }) => lost.length === 0);
+    expect(whole).toHaveLength(3);
+    for (const { damaged } of whole) expect(restored(damaged).size).toBe(2);
+  });
+
+  it("is refused with the name of the key, unless the caller accepts the loss", () => {
+    for (const { damaged, lost } of outcomes.filter((outcome) => outcome.lost.length > 0)) {
+      const message = expect.stringContaining(`"${lost[0]}" in database 0`);
+      const refusal = expect.objectContaining({ code: "RESTORE_INVALID_VALUES", message });
+      expect(() => restored(damaged)).toThrow(refusal);
+    }
   });
 });

@@ -183,7 +183,7 @@ describe("restore", () => {
         try {
           restored(attack, [pieceBytes]).checkInvariants();
         } catch (error) {
-          if (!(error instanceof KeyspaceError) || error.code !== "RESTORE_MALFORMED") {
+          if (!(error instanceof KeyspaceError) || !error.code.startsWith("RESTORE_")) {
             throw error;
           }
           refused += 1;

@@ -1,6 +1,12 @@
 /** Iterates over the keys of a streamed snapshot. */
 import { setImmediate } from "node:timers/promises";
-import { Keyspace, ValueType, type ColdValues, type EntryRef } from "@ferrite/storage";
+import {
+  Keyspace,
+  ValueType,
+  type ColdValues,
+  type EntryRef,
+  type SnapshotRecord,
+} from "@ferrite/storage";
 import type { Exporter, ValueTypeSpec } from "../../engine/commands/value-type-spec.ts";
 import { typeName, VALUE_TYPES } from "../../engine/commands/value-types.ts";
 import { OLDEST_REDIS } from "../../engine/rdb/payload.ts";
@@ -65,7 +71,7 @@ export async function* readStateKeys(
   };
   const keyspace = new Keyspace({ hashSeed: 0, coldValues });
   const slots = new ShardState();
-  const reader = keyspace.restore((record) => {
+  const takeString = (record: Readonly<SnapshotRecord>): void => {
     const { buffer, keyStart, keyEnd, valueEnd, expireAtMs, database } = record;
     if (slots.hides(buffer, keyStart, keyEnd)) return;
     strings.push({
@@ -78,7 +84,8 @@ export async function* readStateKeys(
       redisSince: OLDEST_REDIS,
       expireAtMs: expireAtMs === 0 ? null : expireAtMs,
     });
-  });
+  };
+  const reader = keyspace.restore({ takeString });
   const onHeader = ({ hashSeed = 0, searchIndexes = [], shard, cold }: StateHeader): void => {
     slots.restore(shard ?? null);
     reading.onSearchIndexes?.(searchIndexes.length);

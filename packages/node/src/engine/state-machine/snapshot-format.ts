@@ -3,7 +3,12 @@
  *
  *   u32 length of the header   header, msgpack   records of the keyspace (storage/keyspace), to the end
  */
-import { decodeMessagePack, encodeMessagePack, type Keyspace } from "@ferrite/storage";
+import {
+  decodeMessagePack,
+  encodeMessagePack,
+  type InvalidKey,
+  type Keyspace,
+} from "@ferrite/storage";
 import { isAnchor, type AnchorRecord } from "./anchors.ts";
 import { ReplicaError } from "./errors.ts";
 import type { StateHeader } from "./state-header.ts";
@@ -59,8 +64,13 @@ export class SnapshotReader {
   /** Null once the header has been read. */
   #head: SnapshotHeaderReader | null = new SnapshotHeaderReader();
 
-  constructor(keyspace: Keyspace, onHeader: (header: StateHeader) => void) {
-    this.#restore = keyspace.restore();
+  /** With `onInvalid`, keys with invalid values are left out instead of failing the restore. */
+  constructor(
+    keyspace: Keyspace,
+    onHeader: (header: StateHeader) => void,
+    onInvalid?: (key: InvalidKey) => void,
+  ) {
+    this.#restore = keyspace.restore({ onInvalid });
     this.#onHeader = onHeader;
   }
 

@@ -12,7 +12,12 @@ import {
   type Index,
 } from "@ferrite/raft";
 import { Keyspace, type KeyspaceOptions } from "@ferrite/storage";
-import { APPLICATIONS_LEVEL, COLLECTIONS_LEVEL, FEATURE_LEVEL_MAX } from "../feature-level.ts";
+import {
+  APPLICATIONS_LEVEL,
+  COLLECTIONS_LEVEL,
+  FEATURE_LEVEL_MAX,
+  LEVEL_0_4,
+} from "../feature-level.ts";
 import { Computations } from "../commands/computations.ts";
 import { MembersTable } from "../membership/members-table.ts";
 import type { Member } from "../membership/member.ts";
@@ -291,6 +296,7 @@ export class StateMachine {
     at: { readonly index: number; readonly term: number; readonly configuration: Configuration },
   ): void {
     restoreParts(this, header);
+    this.#followLevel();
     this.#timeMs = header.timeMs;
     this.#appliedIndex = at.index;
     this.#appliedTerm = at.term;
@@ -332,6 +338,7 @@ export class StateMachine {
     if (reader.kind !== BatchKind.Commands) {
       if (reader.kind === BatchKind.UserExpiry) this.#expireUsers(entry.index, listener);
       else this.#internal.lead(this.#placeOf(entry), listener);
+      this.#followLevel();
       return null;
     }
     this.keyspace.marksChangedStrings = this.members.level >= COLLECTIONS_LEVEL;
@@ -417,6 +424,10 @@ export class StateMachine {
     if (this.waiting.isInterrupted) return false;
     const { reads } = this.changes;
     return reads === null || !reads.hasReady || reads.serve(throttle);
+  }
+
+  #followLevel(): void {
+    this.keyspace.hashes.paged.listsAll = this.members.level >= LEVEL_0_4;
   }
 
   #placeOf({ index }: Entry): WritePlace {

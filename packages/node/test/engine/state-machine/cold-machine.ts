@@ -1,7 +1,11 @@
 /** A state machine whose values can be moved to segments. It notes the reads that `NeededValues` has not foreseen. */
 import { EntryKind, type Entry } from "@ferrite/raft";
 import type { ColdPlace, ColdValues } from "@ferrite/storage";
-import { CheckedValues, snapshotOf } from "../../../../storage/test/keyspace/snapshot-taking.ts";
+import {
+  CheckedValues,
+  CollectedBytes,
+  finish,
+} from "../../../../storage/test/keyspace/snapshot-taking.ts";
 import { findText } from "../../../../storage/test/keyspace/twin.ts";
 import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
 import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
@@ -17,7 +21,11 @@ import {
   stamp,
   uuidBytes,
 } from "../../../src/engine/state-machine/batch.ts";
-import { isInternalWrite } from "../../../src/engine/state-machine/internal-writes.ts";
+import {
+  encodeInternalWrite,
+  InternalWrite,
+  isInternalWrite,
+} from "../../../src/engine/state-machine/internal-writes.ts";
 import { NeededValues } from "../../../src/engine/state-machine/needed-values.ts";
 import { encodeHeader, SnapshotReader } from "../../../src/engine/state-machine/snapshot-format.ts";
 import {
@@ -36,10 +44,10 @@ export const TABLE: CommandTable = createCommandTable();
 const ACCESS = accessPorts(TABLE);
 const CONFIGURATION = { voters: ["a"], votersOutgoing: [], learners: [], learnersNext: [] };
 
-function newMachine(coldValues: ColdValues): StateMachine {
+function newMachine(coldValues: ColdValues, level = FEATURE_LEVEL_MAX): StateMachine {
   const options = { commands: TABLE, sha1, hashSeed: 1, members: [], access: ACCESS, coldValues };
   const machine = new StateMachine({ ...options, configuration: CONFIGURATION });
-  machine.members.raise(FEATURE_LEVEL_MAX, "1.2.3");
+  machine.members.raise(level, "1.2.3");
   machine.settings.change(["maxdisk", "1000000000"]);
   return machine;
 }
@@ -49,8 +57,15 @@ export function request(line: string): Buffer {
 }
 
 export function transaction(...lines: readonly string[]): Buffer {
-  const bytes = Buffer.concat([Buffer.alloc(TRANSACTION_HEADER_BYTES), ...lines.map(request)]);
-  const counts = { commands: lines.length, commandBytes: bytes.length - TRANSACTION_HEADER_BYTES };
+  return transactionOf(lines.map(request));
+}
+
+export function transactionOf(requests: readonly Buffer[]): Buffer {
+  const bytes = Buffer.concat([Buffer.alloc(TRANSACTION_HEADER_BYTES), ...requests]);
+  const counts = {
+    commands: requests.length,
+    commandBytes: bytes.length - TRANSACTION_HEADER_BYTES,
+  };
   const fields = { database: 0, aclRevision: 0, changes: 0, watchedKeys: 0 };
   writeTransactionHeader(bytes, { ...counts, ...fields });
   return bytes;
@@ -72,9 +87,9 @@ export class ColdMachine {
   /** Segments from this one on are sealed by the running entry, so a node has them in memory. */
   #openId = 1;
 
-  constructor(values: ColdValues = new CheckedValues()) {
+  constructor(values: ColdValues = new CheckedValues(), level = FEATURE_LEVEL_MAX) {
     this.#values = values;
-    this.machine = newMachine(this.#port);
+    this.machine = newMachine(this.#port, level);
   }
 
   /** Applies one entry and returns its replies. Without `hasClient`, it runs as on the other nodes. */
@@ -87,6 +102,17 @@ export class ColdMachine {
     const usual = { segmentBytes: SEGMENT_BYTES_MIN, compacts: false, isExhausted: false };
     const records = [spillRecord({ ...usual, ...more }), ...keys.map((key) => Buffer.from(key))];
     this.#apply(this.entry(BatchKind.Spill, records, database), false);
+  }
+
+  raiseLevel(level: number): void {
+    const record = encodeInternalWrite(InternalWrite.RaiseLevel, [String(level), "1.2.3"]);
+    this.#apply(this.entry(BatchKind.Raise, [record]), false);
+  }
+
+  /** Applies an expiry or eviction entry. */
+  removeKeys(kind: BatchKind, keys: readonly string[], database = 0): void {
+    const records = keys.map((key) => Buffer.from(key));
+    this.#apply(this.entry(kind, records, database), false);
   }
 
   /** Moves the values to sealed segments. */
@@ -102,13 +128,32 @@ export class ColdMachine {
 
   /** Continues from a snapshot. */
   restart(): void {
+    this.machine = this.beginSnapshot().load();
+  }
+
+  /** Starts a snapshot. `step` writes a small part of it, and `load` writes the rest and returns the state that it holds. */
+  beginSnapshot(): { step(): void; load(): StateMachine } {
     const old = this.machine;
-    const machine = newMachine(this.#port);
     const at = { index: old.appliedIndex, term: 1, configuration: CONFIGURATION };
-    const reader = new SnapshotReader(machine.keyspace, (read) => machine.restoreHeader(read, at));
-    reader.write(Buffer.concat([encodeHeader(old.header()), snapshotOf(old.keyspace)]));
-    reader.end();
-    this.machine = machine;
+    const header = encodeHeader(old.header());
+    const snapshot = old.keyspace.beginSnapshot();
+    const out = new CollectedBytes();
+    let isDone = false;
+    return {
+      step: () => {
+        out.beginSlice();
+        isDone ||= snapshot.step(out, { slots: 3, bytes: 2000 });
+      },
+      load: () => {
+        const machine = newMachine(this.#port);
+        const reader = new SnapshotReader(machine.keyspace, (read) =>
+          machine.restoreHeader(read, at),
+        );
+        reader.write(Buffer.concat([header, isDone ? out.bytes() : finish(snapshot, out)]));
+        reader.end();
+        return machine;
+      },
+    };
   }
 
   needed(entry: Entry): NeededValues {

@@ -109,10 +109,13 @@ export class ColdSegments implements StubOwner {
     return lengthBytes > 0 && offsetBytes + lengthBytes <= (sizeBytes ?? 0);
   }
 
-  /** Whether the restored stubs use every sealed segment, and no more bytes than any segment has. */
-  get isPlausible(): boolean {
+  /** Drops the segments that no restored stub uses. Returns false if the stubs use more bytes than a segment has. */
+  settleRestored(): boolean {
     for (const { segment, liveBytes } of this.#sealed.values()) {
-      if (liveBytes === 0 || liveBytes > segment.sizeBytes) return false;
+      if (liveBytes > segment.sizeBytes) return false;
+      if (liveBytes > 0) continue;
+      this.#sealed.delete(segment.id);
+      this.storedBytes -= segment.sizeBytes;
     }
     return this.#openLiveBytes <= this.#openBytes;
   }

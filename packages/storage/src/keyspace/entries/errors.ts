@@ -2,6 +2,8 @@
 export type KeyspaceErrorCode =
   /** A snapshot is corrupt, truncated or otherwise invalid. */
   | "RESTORE_MALFORMED"
+  /** A snapshot is readable, but the values of some keys are invalid. The message names the keys. */
+  | "RESTORE_INVALID_VALUES"
   /** `restore` was called on a keyspace that holds keys or is being snapshotted. */
   | "RESTORE_NOT_EMPTY"
   /** A restore that failed or ended was given more bytes. */
@@ -25,7 +27,7 @@ export type KeyspaceErrorCode =
   /** A bug or memory corruption broke an invariant. The node must stop. */
   | "INVARIANT";
 
-/** An error of the keyspace. `code` is stable, the message is for people and holds no keys or values. */
+/** An error of the keyspace. `code` is stable, and the message is for people. It holds no values. */
 export class KeyspaceError extends Error {
   override readonly name: string = "KeyspaceError";
   readonly code: KeyspaceErrorCode;
@@ -47,5 +49,16 @@ export class KeyspaceError extends Error {
 export function assertInvariant(condition: boolean, message: string): asserts condition {
   if (!condition) {
     throw new KeyspaceError("INVARIANT", `keyspace invariant broken: ${message}`);
+  }
+}
+
+/** Runs a check of trees. Returns the message of its TREE_BROKEN error, or null if it passes. */
+export function treeProblem(check: () => unknown): string | null {
+  try {
+    check();
+    return null;
+  } catch (error) {
+    if (error instanceof KeyspaceError && error.code === "TREE_BROKEN") return error.message;
+    throw error;
   }
 }

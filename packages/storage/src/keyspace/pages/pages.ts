@@ -44,6 +44,8 @@ export class Pages {
   madeBytes = 0;
   /** Stores the result of prefetch reads, so that the compiler cannot eliminate them. */
   fetched = 0;
+  /** If set, `checkTree` adds the number of each page that it visits. */
+  checked: number[] | null = null;
   /** Avoids reading the metadata page before each command. */
   #mayHaveBuried = true;
 
@@ -155,6 +157,25 @@ export class Pages {
     this.live.clear();
     this.watchers.clear();
     this.#mayHaveBuried = true;
+  }
+
+  /** Frees all other pages, including the calendar and the deleted trees, and writes a new metadata page. */
+  keepOnly(ids: ReadonlySet<number>): void {
+    const { entries, index } = this.live.store;
+    const old = this.lookup(BOOKS);
+    const hasNumber = old !== 0 && entries.valueLength(old) >= PAGE_ID_BYTES;
+    // The next number must not fall, because vector sets are identified by former page numbers.
+    let nextId = hasNumber ? readPageId(entries.valueBuffer(old), entries.valueStart(old)) : 1;
+    for (const id of ids) nextId = Math.max(nextId, id + 1);
+    const others: EntryRef[] = [];
+    index.walk(0, Infinity, (ref) => {
+      if (!ids.has(readPageId(entries.keyBuffer(ref), entries.keyStart(ref)))) others.push(ref);
+      return true;
+    });
+    for (const ref of others) this.live.removeEntry(ref);
+    this.changes += 1;
+    const books = this.#openBooks();
+    writePageId(entries.valueBuffer(books), entries.valueStart(books), nextId);
   }
 
   /** Frees about `pagesMax` pages of deleted trees. It runs in apply, so all replicas free the same pages. */

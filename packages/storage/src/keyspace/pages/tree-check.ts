@@ -43,6 +43,7 @@ class TreeCheck {
   #page(id: number, height: number): number {
     const ref = this.#pages.lookup(id);
     demand(ref !== 0 && id !== 0, "a page is missing");
+    this.#pages.checked?.push(id);
     this.#pageCount += 1;
     demand(this.#pageCount <= this.#pages.count, "a page is there twice");
     const { entries } = this.#pages.live.store;

@@ -22,6 +22,7 @@ export class HashPages implements PagedValue {
   readonly expiring: TreesInValue;
   readonly #entries: CollectionEntries;
   readonly #deadlines: FieldDeadlines;
+  #listsAll = true;
 
   constructor(entries: CollectionEntries, fields: PageTree) {
     this.#entries = entries;
@@ -29,6 +30,34 @@ export class HashPages implements PagedValue {
     this.plain = new TreesInValue(entries, [fields]);
     this.expiring = new TreesInValue(entries, [fields, ...deadlineTrees(entries)]);
     this.#deadlines = new FieldDeadlines(entries, this.expiring, this.calendar);
+  }
+
+  /**
+   * Whether the calendar must list every hash with expiring fields. Up to release 0.3.0, RESTORE could leave one out. While this is off,
+   * that still happens and is tolerated, so that all replicas of such a log have the same pages. Turning it on lists the missing hashes.
+   */
+  get listsAll(): boolean {
+    return this.#listsAll;
+  }
+
+  set listsAll(listsAll: boolean) {
+    const isTurnedOn = listsAll && !this.#listsAll;
+    this.#listsAll = listsAll;
+    if (!isTurnedOn || this.#entries.pages.count === 0) return;
+    const { index, entries } = this.#entries.live.store;
+    const refs: EntryRef[] = [];
+    index.walk(0, Infinity, (ref) => {
+      if (this.#isExpiring(ref)) refs.push(ref);
+      return true;
+    });
+    // The order of equal keys in different databases is not the same on all replicas.
+    refs.sort((first, second) => entries.databaseOf(first) - entries.databaseOf(second));
+    for (const ref of refs) this.ensureListed(ref);
+  }
+
+  /** Adds a hash to the calendar if it is missing there. `ref` may be of any type. */
+  ensureListed(ref: EntryRef): void {
+    if (this.#isUnlisted(ref)) this.takeKey(ref);
   }
 
   get layout(): readonly TreePlace[] {
@@ -60,8 +89,7 @@ export class HashPages implements PagedValue {
   /** The calendar's pages must already be validated. */
   check(ref: EntryRef): number {
     const pages = this.#treesOf(ref).check(ref);
-    const earliestMs = this.#earliestMs(ref);
-    if (earliestMs !== 0 && !this.calendar.has(ref, earliestMs)) {
+    if (this.#isUnlisted(ref)) {
       throw new KeyspaceError("TREE_BROKEN", "a hash whose fields expire is not listed");
     }
     return pages;
@@ -74,6 +102,11 @@ export class HashPages implements PagedValue {
 
   bytes(ref: EntryRef, measure: EntryMeasure): number {
     return this.#treesOf(ref).bytes(ref, measure);
+  }
+
+  #isUnlisted(ref: EntryRef): boolean {
+    const earliestMs = this.#listsAll ? this.#earliestMs(ref) : 0;
+    return earliestMs !== 0 && !this.calendar.has(ref, earliestMs);
   }
 
   #treesOf(ref: EntryRef): TreesInValue {

@@ -3,7 +3,7 @@
  * in which all entries were already deleted did not write back the stream's head, its metadata. Such a stale head
  * counts one row too many, and may name a root page that was replaced by its only child. No entries are lost.
  */
-import { KeyspaceError } from "../../entries/errors.ts";
+import { treeProblem } from "../../entries/errors.ts";
 import { innerEnd, innerPageId } from "../../pages/inner-page.ts";
 import { readPageId } from "../../pages/page-id.ts";
 import type { Pages } from "../../pages/pages.ts";
@@ -90,11 +90,5 @@ function claim(pages: Pages, id: number, height: number, unclaimed: Set<number>)
 }
 
 function isWhole(check: () => unknown): boolean {
-  try {
-    check();
-    return true;
-  } catch (error) {
-    if (error instanceof KeyspaceError && error.code === "TREE_BROKEN") return false;
-    throw error;
-  }
+  return treeProblem(check) === null;
 }
