@@ -4,6 +4,7 @@ export type { AtRestKey, AtRestKeys } from "./disk/encryption/at-rest-keys.ts";
 export * from "./disk/ports.ts";
 export type { ColdStore, SegmentRange } from "./disk/cold-store.ts";
 export { ColdFiles, coldOpenFilesMax } from "./disk/cold/cold-files.ts";
+export { coldBlockBytes } from "./disk/formats/cold-file-format.ts";
 export type { ColdFilesOptions } from "./disk/cold/cold-files.ts";
 export type { ColdFile } from "./disk/cold/cold-inventory.ts";
 export { atRestInventory, coldFileNames, isEncryptedColdFile } from "./disk/at-rest-inventory.ts";

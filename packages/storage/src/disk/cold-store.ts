@@ -5,6 +5,8 @@ export interface SegmentRange {
   readonly segment: ColdSegment;
   readonly offsetBytes: number;
   readonly lengthBytes: number;
+  /** Without encryption, the range is read even if the file's header is corrupt. */
+  readonly ignoresHeader?: boolean;
 }
 
 /**

@@ -226,6 +226,15 @@ describe("reads", () => {
     await write(store, sample(21, 300));
   });
 
+  it("of idle background reads are closed for a blocking read, and the other way round", async () => {
+    const { disk, store, all } = await filled(3);
+    disk.descriptorsMax = 1;
+    const { segment, bytes } = all[1];
+    expect(await holds(store, all[0])).toBe(true);
+    expect(store.readSync({ segment, offsetBytes: 0, lengthBytes: bytes.length })).toEqual(bytes);
+    expect(await holds(store, all[2])).toBe(true);
+  });
+
   it("survive a rotation that ends while the header is on its way", async () => {
     const { disk, store, all } = await filled(1, { encryption: keysOf(1) });
     disk.afterRead = () => {

@@ -111,7 +111,11 @@ export const tiering: readonly Mutation[] = [
     title: "A node does not serve a segment after one failed read of it",
     source: "A snapshot on disk has durable files for all its segments",
     patches: [
-      { file: TIER, find: "!isTrusted && !this.store.has(segment)", replace: "!isTrusted" },
+      {
+        file: TIER,
+        find: "if (!this.files.hasCopy(segment)) {",
+        replace: "if (!this.files.has(segment)) {",
+      },
     ],
     hunts: [inScenario("segments-after-read-errors", 3)],
   },
@@ -175,7 +179,7 @@ export const tiering: readonly Mutation[] = [
     patches: [
       {
         file: TIER,
-        find: "error === null && isIntact(bytes, range.lengthBytes, checksum)",
+        find: "error === null && isIntact(bytes, place.lengthBytes, place.checksum)",
         replace: "error === null",
       },
     ],
@@ -203,7 +207,7 @@ export const tiering: readonly Mutation[] = [
     patches: [
       {
         file: FETCHER,
-        find: "!isIntact(bytes, segment.sizeBytes, segment.checksum)",
+        find: "!isIntact(bytes, range.lengthBytes, range.checksum)",
         replace: "false",
       },
     ],

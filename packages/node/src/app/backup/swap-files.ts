@@ -19,6 +19,7 @@ const PARTS = [
   "votes",
   "repair",
   "corrupt-segment",
+  "scrub-position",
   "apply-progress.json",
   "skipped-commands.json",
   "at-rest.json",

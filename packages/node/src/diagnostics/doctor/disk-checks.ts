@@ -6,7 +6,7 @@ import { trySync, type SyncTrial } from "../../platform/os/sync-trial.ts";
 import { isThere } from "../../platform/files/index.ts";
 import { shellWord, type CheckedNode } from "./checked-node.ts";
 import { error, good, sizeText, timeText, unknown, warning } from "./results.ts";
-import { tieringChecks } from "./tiering-checks.ts";
+import { coldValueChecks, tieringChecks } from "./tiering-checks.ts";
 
 /** Every write waits for at least one sync. Suitable disks take a tenth of this time. */
 export const SYNC_MS_MAX = 20;
@@ -143,14 +143,7 @@ function damageChecks({ live, config }: CheckedNode): readonly CheckResult[] {
     const command = `dmesg | grep -i error; ls ${shellWord(config.dataDir)}/*.damaged-*`;
     results.push(warning(DAMAGE, { symptom, cause: "disk corruption often recurs", command }));
   }
-  if (live.tiering.missingSegments > 0) {
-    const symptom = `${live.tiering.missingSegments} segments of cold values are corrupt or missing`;
-    const cause =
-      "the node fetches them from the other members; if none has a copy, commands on the " +
-      "affected keys fail with IOERR until you delete the keys or restore a backup";
-    const command = "ferrite status; dmesg | grep -i error   # restart the nodes that are down";
-    results.push(error(DAMAGE, { symptom, cause, command }));
-  }
+  results.push(...coldValueChecks(DAMAGE, live.tiering));
   if (stalls > 0 && live.disk.stalledMs === null) {
     const symptom = `the disk has stalled ${stalls} times since the node started`;
     const cause = "whenever this node was the leader, leadership moved and clients had to wait";

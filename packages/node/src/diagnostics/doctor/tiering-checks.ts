@@ -1,8 +1,9 @@
-/** Checks that values can move to disk, and that the volume can hold `maxdisk`. */
+/** Checks that values can move to disk, that they are intact, and that the volume can hold `maxdisk`. */
 import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
+import { keyList, type TieringFacts } from "../../engine/commands/views/tiering-facts.ts";
 import type { DiskSpace } from "../../platform/os/disk-space.ts";
 import { toSet, type CheckedNode } from "./checked-node.ts";
-import { good, sizeText, warning } from "./results.ts";
+import { error, good, sizeText, warning } from "./results.ts";
 
 const MEBIBYTE = 1024 * 1024;
 /** Warn when the cold values exceed this share of `maxdisk`. */
@@ -20,6 +21,26 @@ export function tieringChecks(node: CheckedNode, space: Volume): readonly CheckR
   const quotaBytes = node.live?.tiering.maxDiskBytes ?? node.config.maxDiskBytes;
   if (quotaBytes === 0 && (node.live?.tiering.coldKeys ?? 0) === 0) return [];
   return [quotaCheck(node, quotaBytes), ...volumeChecks(node, quotaBytes, space)];
+}
+
+/** Reports the corruption that the node has found and not repaired. */
+export function coldValueChecks(
+  name: string,
+  { missingSegments, lostValues, lostKeys }: TieringFacts,
+): readonly CheckResult[] {
+  const command = "ferrite status; dmesg | grep -i error   # restart the nodes that are down";
+  if (lostValues > 0) {
+    const symptom = `${lostValues} cold values are corrupt or missing, and no reachable member has them: ${keyList(lostKeys, lostValues)}`;
+    const cause =
+      "commands that read these keys fail with IOERR; if no member is down, delete or overwrite " +
+      "the keys, or restore a backup";
+    return [error(name, { symptom, cause, command })];
+  }
+  if (missingSegments === 0) return [];
+  const symptom = `${missingSegments} segments of cold values are corrupt or missing`;
+  return [
+    error(name, { symptom, cause: "the node is repairing them from the other members", command }),
+  ];
 }
 
 function quotaCheck(node: CheckedNode, quotaBytes: number): CheckResult {

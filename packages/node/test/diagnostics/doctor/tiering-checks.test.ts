@@ -69,6 +69,18 @@ test("the volume must hold 1.5 times the quota and twice maxmemory", () => {
   expect(tieringChecks(notStarted, LARGE)[1].state).toBe("warning");
 });
 
+test("lost values are an error that names their keys, without control characters", async () => {
+  const lostKeys = [
+    { key: Buffer.from('a"\u001B'), database: 0 },
+    { key: Buffer.alloc(257, "k"), database: 2 },
+  ];
+  const results = await diskChecks(tiered({ missingSegments: 1, lostValues: 5, lostKeys }));
+  const names = `"a\\x22\\x1b", "${"k".repeat(256)}"... in database 2, 3 more`;
+  expect(results.filter(({ check }) => check === "disk-damage")).toMatchObject([
+    { state: "error", symptom: expect.stringContaining(names) },
+  ]);
+});
+
 test("missing segments are an error, and the disk is then not called free of corruption", async () => {
   const results = await diskChecks(tiered({ missingSegments: 2 }));
   expect(results.filter(({ check }) => check === "disk-damage")).toMatchObject([

@@ -100,13 +100,19 @@ export class ColdFiles implements ColdStore {
     this.#options = options;
     this.#keys = options.encryption ?? null;
     const { openFilesMax = coldOpenFilesMax } = options;
-    const accessThrough = (through: CallbackFileSystem): Access => ({
+    const accessThrough = (through: CallbackFileSystem, other: () => Access): Access => ({
       files: through,
-      reader: new ColdReader(through, { ...options, openFilesMax, keys: () => this.#keys }),
+      reader: new ColdReader(through, {
+        ...options,
+        openFilesMax,
+        keys: () => this.#keys,
+        closeOther: () => other().reader.closeIdle(),
+      }),
     });
-    this.#background = accessThrough(files);
+    this.#background = accessThrough(files, () => this.#blocking);
     this.#blocking = accessThrough(
       new ScheduledFileSystem(fileSystem, (step) => this.#steps.push(step)),
+      () => this.#background,
     );
   }
 

@@ -25,6 +25,8 @@ export interface ColdReaderOptions extends ColdOwner {
   readonly directory: string;
   readonly openFilesMax: number;
   readonly keys: () => AtRestKeys | null;
+  /** Closes an idle file of another reader at once. Returns false if there is none. */
+  readonly closeOther: () => boolean;
 }
 
 interface Read {
@@ -38,6 +40,8 @@ interface OpenFile {
   /** Null until the header has been validated. */
   handle: CallbackFile | null;
   key: FileKey | null;
+  /** The corruption of a plain file's header, which fails all reads but those with `ignoresHeader`. */
+  headerError: Error | null;
   /** The reads that wait for the header. */
   readonly waiting: Read[];
   /** The reads in progress, including those that wait for the header. */
@@ -79,10 +83,23 @@ export class ColdReader {
   /** Opens any file. If the process is out of descriptors, it closes idle files and tries again. */
   open(...[path, mode, done]: Parameters<CallbackFileSystem["open"]>): void {
     this.#files.open(path, mode, (error, handle) => {
-      const idle = shortageOf(error) === "openFiles" ? this.#takeIdle() : null;
-      if (idle === null) done(error, handle);
-      else close(idle.handle, () => this.open(path, mode, done));
+      if (shortageOf(error) !== "openFiles") return done(error, handle);
+      const idle = this.#takeIdle();
+      if (idle !== null) close(idle.handle, () => this.open(path, mode, done));
+      else if (this.#options.closeOther()) this.open(path, mode, done);
+      else done(error, handle);
     });
+  }
+
+  /** Closes one idle file before it returns. Returns false if there is none. */
+  closeIdle(): boolean {
+    const idle = this.#takeIdle();
+    try {
+      idle?.handle?.closeSync();
+    } catch {
+      // The descriptor is released anyway, and nothing was written through it.
+    }
+    return idle !== null;
   }
 
   /** Returns false if the read must wait for a descriptor. */
@@ -101,7 +118,15 @@ export class ColdReader {
     const evicted = isFull ? this.#takeIdle() : null;
     if (isFull && evicted === null) return false;
     const path = `${this.#options.directory}/${name}`;
-    const file: OpenFile = { name, path, handle: null, key: null, waiting: [read], reads: 1 };
+    const file: OpenFile = {
+      name,
+      path,
+      handle: null,
+      key: null,
+      headerError: null,
+      waiting: [read],
+      reads: 1,
+    };
     this.#open.set(name, file);
     close(evicted?.handle ?? null, () => this.#load(file, read.range.segment));
     return true;
@@ -131,7 +156,9 @@ export class ColdReader {
           file.key = decodeColdHeader(sector.subarray(0, count), expected);
         } catch (error) {
           if (!(error instanceof StorageError)) throw error;
-          return close(handle, () => this.#fail(file, error));
+          if (keys !== null || error.code !== "damaged")
+            return close(handle, () => this.#fail(file, error));
+          file.headerError = error;
         }
         file.handle = handle;
         for (const read of file.waiting.splice(0)) this.#readFrom(file, handle, read);
@@ -161,7 +188,8 @@ export class ColdReader {
   }
 
   #readFrom(file: OpenFile, handle: CallbackFile, { range, done }: Read): void {
-    readRange({ handle, path: file.path, key: file.key }, range, (error, bytes) => {
+    readRange({ handle, path: file.path, key: file.key }, range, (readError, bytes) => {
+      const error = (range.ignoresHeader === true ? null : file.headerError) ?? readError;
       file.reads -= 1;
       // The next read opens the file again, in case it has been repaired.
       if (error !== null && this.#open.get(file.name) === file) this.#open.delete(file.name);

@@ -2,7 +2,7 @@
  * Asynchronous file access for snapshots. They are large and must not block the main thread, but their latency does not matter, so
  * production uses the thread pool. The simulator runs the same store on its virtual disk.
  */
-import { close, constants, fsync, open, read, readdir, rename, write } from "node:fs";
+import { close, closeSync, constants, fsync, open, read, readdir, rename, write } from "node:fs";
 import { callbackify } from "node:util";
 import type { FileHandle, FileSystem } from "./file-system.ts";
 import { removeGradually } from "./gradual-removal.ts";
@@ -22,6 +22,8 @@ export interface CallbackFile {
   ): void;
   sync(done: Done): void;
   close(done: Done): void;
+  /** Blocks, and throws system errors. */
+  closeSync(): void;
 }
 
 export interface CallbackFileSystem {
@@ -77,6 +79,10 @@ class NodeCallbackFile implements CallbackFile {
 
   close(done: Done): void {
     close(this.#descriptor, (error) => done(error ?? null));
+  }
+
+  closeSync(): void {
+    closeSync(this.#descriptor);
   }
 }
 
@@ -171,6 +177,7 @@ export class ScheduledFileSystem implements CallbackFileSystem {
         ),
       sync: (done) => this.#step(() => handle.sync(), done),
       close: (done) => this.#step(() => handle.close(), done),
+      closeSync: () => handle.close(),
     };
   }
 

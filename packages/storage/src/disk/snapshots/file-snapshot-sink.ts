@@ -192,4 +192,5 @@ const closedFile: CallbackFile = {
   read: (_into, _position, done) => done(new StorageError("closed", "The snapshot is closed"), 0),
   sync: (done) => done(new StorageError("closed", "The snapshot is closed")),
   close: (done) => done(null),
+  closeSync: () => undefined,
 };

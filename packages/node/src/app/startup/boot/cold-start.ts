@@ -11,6 +11,7 @@ import type { StateMachine } from "../../../engine/state-machine/state-machine.t
 import type { WriteLookup } from "../../../engine/state-machine/write-client.ts";
 import type { NodeSafeMode } from "../safe-mode/node-safe-mode.ts";
 import type { ClusterLinks } from "./join-cluster.ts";
+import { scrubPosition } from "./scrub-position.ts";
 import type { ReplicaSignals } from "./replica-signals.ts";
 
 export interface ColdStartOptions {
@@ -35,6 +36,7 @@ export function openColdTier(
     store,
     transport: options.links.transport,
     monotonicMs: () => performance.now(),
+    scrubPosition: scrubPosition(config.dataDir, logger),
     events: {
       coldSegment: (...report) => signals.coldSegment(...report),
       coldDirectoryFailed: (err) =>

@@ -32,11 +32,11 @@ const SEGMENT_MESSAGES: Readonly<Record<SegmentEvent, readonly ["warn" | "error"
     "error",
     "a segment of cold values is corrupt or missing; fetching it from another node. Check the disk",
   ],
-  repaired: ["warn", "a segment of cold values was fetched from another node"],
+  repaired: ["warn", "a segment of cold values was repaired"],
   unavailable: [
     "error",
-    "no other node has supplied a corrupt or missing segment of cold values; requests for its unreadable values fail " +
-      "until one does. If no node has it, delete those keys or restore a backup",
+    "no other node has supplied some corrupt or missing cold values; requests for them fail until one does. " +
+      "`ferrite doctor` names their keys; if no node has them, delete those keys or restore a backup",
   ],
   unremovable: [
     "warn",

@@ -49,7 +49,7 @@ export interface BackupsPorts {
   readonly cold: {
     /** Pins the segment files of the newest snapshot. */
     holdSnapshot(): { readonly segments: readonly ColdSegment[]; release(): void };
-    /** Returns a whole segment, verified and if necessary repaired from a peer. */
+    /** Returns a whole segment, repaired as far as possible. The reader must verify its values. */
     readSegment(segment: ColdSegment, done: (error: Error | null, bytes: Buffer) => void): void;
   };
   monotonicMs(): number;

@@ -283,7 +283,7 @@ export class SnapshotManager {
           onRead(new Error("the snapshot is outdated"), new Uint8Array(0)),
         );
       }
-      this.#ports.cold?.holdForPeer();
+      this.#ports.cold?.peerHolds.snapshotRead(meta.index);
     }
     this.#ports.snapshots.read(meta, range, onRead);
   }

@@ -16,8 +16,16 @@ import {
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { SegmentBytes, SegmentMessage, SegmentRead, Transport } from "../transport.ts";
 import { cacheBytesMax, segmentBytes, UNWRITTEN_SEGMENTS_MAX } from "../eviction/memory-shares.ts";
-import { FETCH_CHUNK_BYTES, SegmentFetcher, type FetchFailure } from "./segment-fetcher.ts";
+import { PeerHolds } from "./peer-holds.ts";
+import { readRemains } from "./remains.ts";
+import {
+  FETCH_CHUNK_BYTES,
+  SegmentFetcher,
+  wholeOf,
+  type FetchFailure,
+} from "./segment-fetcher.ts";
 import { isIntact, SegmentFiles } from "./segment-files.ts";
+import { SegmentRepairs } from "./segment-repairs.ts";
 import { ValueLoader } from "./value-loader.ts";
 
 const SWEEP_INTERVAL_MS = 250;
@@ -25,8 +33,6 @@ const SWEEP_INTERVAL_MS = 250;
 export const SWEPT_FILES_PER_MS = 50;
 /** The directory is checked for deleted files once in this many sweeps. */
 export const SWEEPS_PER_LISTING = 20;
-/** No file is deleted for this long after a peer has read a snapshot or a segment, because it may need more of them. */
-export const PEER_HOLD_MS = 10_000;
 /** The limit on reads for peers in flight. Each peer has at most `FETCHES_MAX`. */
 export const SERVED_READS_MAX = 64;
 /** The scrub verifies one file after the other at this rate, and at most one per `SCRUB_INTERVAL_MS_MIN`. */
@@ -43,6 +49,8 @@ export interface ColdTierPorts {
   readonly store: ColdStore;
   readonly transport: Pick<Transport, "send" | "connected">;
   monotonicMs(): number;
+  /** Carries the ID of the segment that the scrub has verified last over a restart. */
+  readonly scrubPosition?: { readonly lastId: number; save(id: number): void };
   readonly events: {
     coldSegment?(event: SegmentEvent, segment: ColdSegment, error?: Error): void;
     coldDirectoryFailed?(error: Error): void;
@@ -68,18 +76,21 @@ export interface ColdTierOwner {
   spaceChanged(): void;
 }
 
-/** No intact copy of a segment could be obtained. */
+/** No intact copy of a segment, or of one of its values, could be obtained. */
 export class SegmentUnavailable extends Error {
   override readonly name: string = "SegmentUnavailable";
   readonly segment: ColdSegment;
   readonly failure: FetchFailure;
+  /** Null if the whole segment was needed. */
+  readonly place: ColdPlace | null;
 
-  constructor(segment: ColdSegment, failure: FetchFailure) {
+  constructor(segment: ColdSegment, failure: FetchFailure, place: ColdPlace | null = null) {
     super(
-      `segment ${segment.id} of the cold values is corrupt or missing, and no other node has supplied it`,
+      `${place === null ? "" : "a value in "}segment ${segment.id} of the cold values is corrupt or missing, and no other node has supplied it`,
     );
     this.segment = segment;
     this.failure = failure;
+    this.place = place;
   }
 }
 
@@ -87,6 +98,8 @@ export class ColdTier implements ColdValues {
   readonly files: SegmentFiles;
   readonly loader: ValueLoader;
   readonly fetcher: SegmentFetcher;
+  readonly repairs: SegmentRepairs;
+  readonly peerHolds: PeerHolds;
   readonly store: ColdStore;
   /** Must be set before any value is read or sealed. */
   owner!: ColdTierOwner;
@@ -102,17 +115,17 @@ export class ColdTier implements ColdValues {
   /** A command reads its value many times. */
   #last: { readonly place: ColdPlace; readonly bytes: Buffer } | null = null;
   #servedReads = 0;
-  #heldUntilMs = -Infinity;
   #sweepAtMs = 0;
   #sweepCount = 0;
   #scrubAtMs: number;
-  #scrubbedId = 0;
+  #scrubbedId: number;
 
   constructor(ports: ColdTierPorts) {
     const { store, transport, events } = ports;
     this.#ports = ports;
     this.store = store;
     this.#scrubAtMs = ports.monotonicMs() + SCRUB_INTERVAL_MS_MIN;
+    this.#scrubbedId = ports.scrubPosition?.lastId ?? 0;
     this.files = new SegmentFiles(store, {
       written: () => {
         this.fetcher.startMore();
@@ -131,9 +144,9 @@ export class ColdTier implements ColdValues {
         return isOff ? 0 : cacheBytesMax(this.#maxMemoryBytes);
       },
       pinnedBytesMax: () => cacheBytesMax(this.#maxMemoryBytes),
-      unwritten: (place) => this.files.inMemory(place),
+      unwritten: (place) => this.files.valueInMemory(place),
       read: (place, done) => {
-        this.#readVerified(place, place.checksum, (error, bytes) => {
+        this.#readVerified(place, (error, bytes) => {
           // The file of a segment that has left the state may have been deleted during the read.
           done(this.#isLive(place.segment) ? error : null, bytes);
         });
@@ -149,15 +162,36 @@ export class ColdTier implements ColdValues {
       hasRoom: () => !this.isBacklogged,
       fetched: (segment, bytes) => {
         this.fetchedSegments++;
-        if (this.#isLive(segment)) events.coldSegment?.("repaired", segment);
         this.files.add(segment, bytes);
         this.owner.wake();
       },
-      failed: (segment) => {
-        if (this.#isLive(segment)) events.coldSegment?.("unavailable", segment);
+      // The stubs are needed to judge this copy, so its repair follows once the state names the segment.
+      fetchedImperfect: (segment, bytes) => {
+        if (this.files.hasCopy(segment)) return;
+        this.fetchedSegments++;
+        this.files.corruptIds.add(segment.id);
+        this.files.addImperfect(segment, bytes);
+      },
+    });
+    this.repairs = new SegmentRepairs({
+      store,
+      files: this.files,
+      fetcher: this.fetcher,
+      keyspace: () => this.owner.machine().keyspace,
+      monotonicMs: () => ports.monotonicMs(),
+      cached: (place) => this.loader.find(place),
+      wake: () => this.owner.wake(),
+      ended: (segment, isRepaired) => {
+        if (this.#isLive(segment))
+          events.coldSegment?.(isRepaired ? "repaired" : "unavailable", segment);
         this.owner.wake();
       },
     });
+    this.peerHolds = new PeerHolds(
+      this.files,
+      () => this.segments(),
+      () => ports.monotonicMs(),
+    );
   }
 
   /** Whether too many segments wait for the disk. */
@@ -192,20 +226,49 @@ export class ColdTier implements ColdValues {
     return bytes;
   }
 
-  /** Reads and verifies a whole segment, and repairs it if necessary. */
+  /**
+   * Reads a whole segment, after repairing it if necessary. The bytes do not match the segment's checksum if a value is
+   * lost or unused bytes are corrupt, so the caller must verify the values that it needs.
+   */
   readSegment(segment: ColdSegment, done: (error: Error | null, bytes: Buffer) => void): void {
-    const range = { segment, offsetBytes: 0, lengthBytes: segment.sizeBytes };
-    const unwritten = this.files.inMemory(range);
+    const whole = wholeOf(segment);
+    const unwritten = this.files.has(segment) ? this.files.inMemory(whole) : undefined;
     if (unwritten !== undefined) return done(null, unwritten);
-    this.#readVerified(range, segment.checksum, (error, bytes) => done(error, bytes ?? NO_BYTES));
+    this.store.read(whole, (error, bytes) => {
+      if (error === null && this.repairs.isGood(segment, bytes)) return done(null, bytes);
+      const cause = error ?? mismatch(whole);
+      if (shortageOf(cause) !== null || !this.#isNeeded(segment)) return done(cause, NO_BYTES);
+      this.#readFailed(segment, cause);
+      this.repairs.repair(segment, () =>
+        readRemains(this.store, this.files, segment, (remains) => done(null, remains.bytes)),
+      );
+    });
   }
 
-  /** Repairs a segment whose file is corrupt. Failures are reported as events. */
+  /** Repairs a file that could not be copied, and writes it under the current keys. Failures are reported as events. */
   verify(segment: ColdSegment): void {
-    this.readSegment(segment, (error, bytes) => {
+    const whole = wholeOf(segment);
+    this.store.read(whole, (error, bytes) => {
+      if (!this.#isLive(segment) || shortageOf(error) !== null) return;
       // If the file is marked as corrupt but intact again, this replaces it.
-      if (error === null && this.#isLive(segment)) this.files.add(segment, bytes);
+      if (error === null && isIntact(bytes, segment.sizeBytes, segment.checksum))
+        return this.files.add(segment, bytes);
+      this.#readFailed(segment, error ?? mismatch(whole));
+      this.repairs.repair(segment, () => undefined, true);
     });
+  }
+
+  /** Verifies and repairs every live segment as fast as possible, and calls `done` when the repairs are durable. */
+  verifyAll(done: (error: Error | null) => void): void {
+    const left = [...this.segments()];
+    const next = (): void => {
+      let segment = left.pop();
+      while (segment && this.files.has(segment) && this.files.inMemory(wholeOf(segment)))
+        segment = left.pop();
+      if (segment === undefined) return this.files.whenWritten(done);
+      this.readSegment(segment, (error) => (shortageOf(error) === null ? next() : done(error)));
+    };
+    next();
   }
 
   /** The sealed segments of the current state. */
@@ -222,7 +285,7 @@ export class ColdTier implements ColdValues {
 
   /**
    * Fetches those segments of a received snapshot that this node lacks, and calls `done` when they are durable. One that
-   * no peer has stays missing. The returned function ends the fetching, and the protection of the files from deletion.
+   * no peer has intact is repaired later. The returned function ends the fetching, and the protection of the files from deletion.
    */
   obtain(
     segments: readonly ColdSegment[],
@@ -245,7 +308,7 @@ export class ColdTier implements ColdValues {
       if (part.length === 0) return this.files.whenWritten(end);
       running = part.length;
       for (const segment of part) {
-        this.fetcher.fetch(segment, (failure) => {
+        this.fetcher.fetch(wholeOf(segment), (failure) => {
           if (failure !== null && failure !== "missing")
             end(new SegmentUnavailable(segment, failure));
           else if (--running === 0) next();
@@ -264,11 +327,6 @@ export class ColdTier implements ColdValues {
     this.#ports.events.blockingReadFailed?.(segment, true);
   }
 
-  /** A peer has read from a snapshot or a segment. */
-  holdForPeer(): void {
-    this.#heldUntilMs = this.#ports.monotonicMs() + PEER_HOLD_MS;
-  }
-
   receive(from: NodeId, message: SegmentMessage): void {
     if (message.kind === "segmentBytes") this.fetcher.receive(from, message);
     else this.#serve(from, message);
@@ -280,10 +338,12 @@ export class ColdTier implements ColdValues {
     this.loader.trim();
     this.files.tick(nowMs);
     this.fetcher.tick();
+    this.repairs.work();
+    this.peerHolds.tick(nowMs);
     const table = this.#table();
     if (nowMs < this.#sweepAtMs || table.openId === 1) return;
     this.#sweepAtMs = nowMs + Math.max(SWEEP_INTERVAL_MS, table.sealed.size / SWEPT_FILES_PER_MS);
-    if (nowMs >= this.#heldUntilMs) this.files.sweep(table);
+    this.files.sweep(table);
     this.#fetchMissing();
     if (nowMs >= this.#scrubAtMs) this.#scrub();
     if (++this.#sweepCount % SWEEPS_PER_LISTING !== 0) return;
@@ -306,12 +366,14 @@ export class ColdTier implements ColdValues {
     return this.#table().sealed.has(id);
   }
 
+  #isNeeded(segment: ColdSegment): boolean {
+    return this.#isLive(segment) || this.files.isHeld(segment);
+  }
+
   #fetchMissing(): void {
     const missing = this.segments().filter((segment) => !this.files.has(segment));
-    const ids = new Set(missing.map(({ id }) => id));
     this.missingSegments = missing.length;
-    this.fetcher.forget((id) => ids.has(id));
-    for (const segment of missing) this.fetcher.fetch(segment);
+    this.repairs.pursue(missing);
   }
 
   /** Finds corruption in files that no client reads, before all their copies are lost. */
@@ -322,7 +384,8 @@ export class ColdTier implements ColdValues {
     this.#scrubbedId = segment.id;
     const pauseMs = Math.max(segment.sizeBytes / SCRUBBED_BYTES_PER_MS, SCRUB_INTERVAL_MS_MIN);
     this.#scrubAtMs = this.#ports.monotonicMs() + pauseMs;
-    this.verify(segment);
+    // A failure is reported as an event.
+    this.readSegment(segment, () => this.#ports.scrubPosition?.save(segment.id));
   }
 
   #readBlocking(place: ColdPlace): Buffer {
@@ -334,35 +397,27 @@ export class ColdTier implements ColdValues {
       return bytes;
     } catch (error) {
       this.#readFailed(place.segment, error as Error);
-      this.#ports.events.blockingReadFailed?.(place.segment, this.fetcher.hasFailed(place.segment));
+      if (shortageOf(error) === null) this.repairs.want(place);
+      this.#ports.events.blockingReadFailed?.(place.segment, this.repairs.hasFailed(place.segment));
       const reason = `segment ${place.segmentId} of the cold values is unreadable: ${(error as Error).message}`;
       throw new KeyspaceError("COLD_UNREADABLE", reason);
     }
   }
 
-  /** If the file fails, this fetches the segment and takes the range from that copy. */
-  #readVerified(
-    range: SegmentRange,
-    checksum: number,
-    done: (error: Error | null, bytes: Buffer | null) => void,
-  ): void {
-    const { segment } = range;
-    this.store.read(range, (error, bytes) => {
-      if (error === null && isIntact(bytes, range.lengthBytes, checksum)) return done(null, bytes);
-      const fromCopy = (): boolean => {
-        const copy = this.files.inMemory(range);
-        if (copy !== undefined) done(null, Buffer.from(copy));
-        return copy !== undefined;
-      };
-      if (fromCopy()) return;
-      const cause = error ?? mismatch(range);
-      if (shortageOf(cause) !== null || !(this.#isLive(segment) || this.files.isHeld(segment)))
-        return done(cause, null);
+  /** If the file fails, this takes the value from any member that has it intact. */
+  #readVerified(place: ColdPlace, done: (error: Error | null, bytes: Buffer | null) => void): void {
+    const { segment } = place;
+    this.store.read(place, (error, bytes) => {
+      if (error === null && isIntact(bytes, place.lengthBytes, place.checksum))
+        return done(null, bytes);
+      const copy = this.files.valueInMemory(place);
+      if (copy !== undefined) return done(null, Buffer.from(copy));
+      const cause = error ?? mismatch(place);
+      if (shortageOf(cause) !== null || !this.#isNeeded(segment)) return done(cause, null);
       this.#readFailed(segment, cause);
-      this.fetcher.fetch(segment, (failure) => {
-        if (failure !== null) done(new SegmentUnavailable(segment, failure), null);
-        else if (!fromCopy()) this.#readVerified(range, checksum, done);
-      });
+      this.repairs.repairValue(place, (failure, value) =>
+        done(failure && new SegmentUnavailable(segment, failure, place), value),
+      );
     });
   }
 
@@ -373,23 +428,27 @@ export class ColdTier implements ColdValues {
     this.#sweepAtMs = 0;
   }
 
-  /** The receiver verifies the segment, so the bytes are sent as they are. */
+  /** The receiver verifies what it has asked for, so the bytes are sent as they are. */
   #serve(from: NodeId, request: SegmentRead): void {
     const { requestId, id, sizeBytes, checksum, offsetBytes, lengthBytes } = request;
     const segment = { id, sizeBytes, checksum };
     const range = { segment, offsetBytes, lengthBytes };
     const reply = (state: SegmentBytes["state"], data: Buffer = NO_BYTES): void =>
       void this.#ports.transport.send(from, { kind: "segmentBytes", requestId, state, data });
-    const isTrusted = this.files.has(segment);
-    // A file that has failed a read is offered too, because the error may have been transient.
-    if (!isTrusted && !this.store.has(segment)) {
+    // The cache may hold the last intact copy of a value.
+    const cached = this.loader.cached(id, offsetBytes);
+    if (cached?.length === lengthBytes && lengthBytes <= FETCH_CHUNK_BYTES)
+      return reply("here", cached);
+    // A file that has failed a read is offered too, because its other values may be intact.
+    if (!this.files.hasCopy(segment)) {
       return reply(id < this.#table().openId && !this.#isLive(segment) ? "dropped" : "missing");
     }
     const isValid = lengthBytes <= FETCH_CHUNK_BYTES && offsetBytes + lengthBytes <= sizeBytes;
     // Without a reply the peer tries again later, whereas "missing" would make it give up.
     if (!isValid || this.#servedReads >= SERVED_READS_MAX) return;
-    // Peers ask for a segment that is corrupt everywhere again and again, which must not stop the deletion of files.
-    if (isTrusted) this.holdForPeer();
+    // A transfer reads whole chunks, whereas a repair of single values needs no other file.
+    if (offsetBytes % FETCH_CHUNK_BYTES === 0)
+      this.peerHolds.segmentRead(segment, `${from} ${id} ${offsetBytes}`);
     const unwritten = this.files.inMemory(range);
     if (unwritten !== undefined) return reply("here", unwritten);
     this.#servedReads++;

@@ -67,10 +67,10 @@ export class EntryGate {
     }
     // A read that nothing has prepared cannot wait for a repair, and would stop the node.
     if (this.#isIncomplete) {
-      if (tier.fetcher.isSeeking) return false;
-      const dropped = machine.keyspace.cold.segments.sealed.get(tier.fetcher.droppedId() ?? 0);
+      if (tier.repairs.isSeeking) return false;
+      const dropped = tier.repairs.dropped();
       if (dropped !== undefined)
-        this.#failIfFinal(entry, new SegmentUnavailable(dropped.segment, "dropped"));
+        this.#failIfFinal(entry, new SegmentUnavailable(dropped, "dropped"));
     }
     return !(tier.isBacklogged && isSpill(entry.data));
   }

@@ -58,7 +58,7 @@ export class ReplayGate {
     this.#isTicking = false;
     if (this.#resume === null) return;
     const tier = this.#tier;
-    if (tier.fetcher.isSeeking && !this.#isConnected) {
+    if (tier.fetcher.isBusy && !this.#isConnected) {
       this.#isConnected = true;
       this.#ports.connect((from, payload) => {
         if (payload.kind === "segmentRead" || payload.kind === "segmentBytes")

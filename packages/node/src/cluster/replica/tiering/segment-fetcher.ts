@@ -1,14 +1,14 @@
 /**
- * Fetches segments from peers, for a repair or for a received snapshot. Any member can serve one, because its bytes are
- * equal everywhere. Each attempt asks the connected peers in turn until a copy matches the segment's checksum.
+ * Fetches segments and single values from peers, for a repair or for a received snapshot. Any member can serve them,
+ * because the bytes are equal everywhere. Each attempt asks the connected peers in turn until a copy matches the checksum.
  */
 import type { NodeId } from "@ferrite/raft";
-import type { ColdSegment } from "@ferrite/storage";
+import type { ColdSegment, SegmentRange } from "@ferrite/storage";
 import type { SegmentBytes, SegmentRead } from "../transport.ts";
 import { isIntact } from "./segment-files.ts";
 
 export const FETCH_CHUNK_BYTES: number = 1024 * 1024;
-/** The limit on segments that are fetched at once, each with one chunk in flight. */
+/** The limit on fetches that run at once, each with one chunk in flight. */
 export const FETCHES_MAX = 4;
 export const CHUNK_TIMEOUT_MS = 5000;
 /** An attempt waits this long for a first peer to connect, as after a start. */
@@ -25,7 +25,17 @@ export const FETCH_RETRY_MS = 1000;
  */
 const FAILURES = ["missing", "unanswered", "dropped"] as const;
 export type FetchFailure = (typeof FAILURES)[number];
-export type FetchDone = (failure: FetchFailure | null) => void;
+/** `bytes` is null after a failure, and if this node has obtained the segment in another way. */
+export type FetchDone = (failure: FetchFailure | null, bytes: Buffer | null) => void;
+
+/** A value, or a whole segment. */
+export interface CheckedRange extends SegmentRange {
+  readonly checksum: number;
+}
+
+export function wholeOf(segment: ColdSegment): CheckedRange {
+  return { segment, offsetBytes: 0, lengthBytes: segment.sizeBytes, checksum: segment.checksum };
+}
 
 export interface SegmentFetcherPorts {
   /** The other members, in the order in which they are asked. */
@@ -38,17 +48,21 @@ export interface SegmentFetcherPorts {
   has(segment: ColdSegment): boolean;
   /** False while too many fetched segments wait for the disk. */
   hasRoom(): boolean;
+  /** A whole segment has arrived intact. */
   fetched(segment: ColdSegment, bytes: Buffer): void;
-  failed(segment: ColdSegment, failure: FetchFailure): void;
+  /** No peer has an intact copy of a whole segment, and this is a corrupt one. */
+  fetchedImperfect(segment: ColdSegment, bytes: Buffer): void;
 }
 
 interface Fetch {
-  readonly segment: ColdSegment;
+  readonly range: CheckedRange;
   readonly waiting: FetchDone[];
   readonly asked: Set<NodeId>;
   failure: FetchFailure;
   peer: NodeId | null;
   bytes: Buffer | null;
+  /** The first copy that did not match the checksum. */
+  imperfect: Buffer | null;
   receivedBytes: number;
   requestId: number;
   deadlineMs: number;
@@ -56,14 +70,16 @@ interface Fetch {
 
 export class SegmentFetcher {
   readonly #ports: SegmentFetcherPorts;
-  /** The queued and running fetches, by segment ID. */
-  readonly #fetches = new Map<number, Fetch>();
-  /** The last one starts first, so that a segment for which a client waits overtakes a bulk transfer. */
+  /** The queued and running fetches, by `keyOf`. */
+  readonly #fetches = new Map<string, Fetch>();
+  /** The last one starts first, so that a segment for which a backup waits overtakes a bulk transfer. */
   readonly #queue: Fetch[] = [];
+  /** These start before any segment, because clients or apply wait for them. */
+  readonly #valueQueue: Fetch[] = [];
   readonly #running = new Set<Fetch>();
-  /** The segments whose last attempt has failed. */
+  /** The attempts that have failed within `FETCH_RETRY_MS`, oldest first. */
   readonly #failures = new Map<
-    number,
+    string,
     { readonly failure: FetchFailure; readonly untilMs: number }
   >();
   /** The peers that have not replied to their last request. They are asked last, so that not every fetch waits for them. */
@@ -77,58 +93,44 @@ export class SegmentFetcher {
     this.#ports = ports;
   }
 
-  /** Whether some segment is sought for which no attempt has failed yet. */
-  get isSeeking(): boolean {
-    for (const id of this.#fetches.keys()) if (!this.#failures.has(id)) return true;
-    return false;
-  }
-
-  /** Whether the last attempt for this segment has failed. */
-  hasFailed({ id }: ColdSegment): boolean {
-    return this.#failures.has(id);
-  }
-
-  /** The ID of a segment that the peers have dropped, if there is one. */
-  droppedId(): number | undefined {
-    for (const [id, { failure }] of this.#failures) if (failure === "dropped") return id;
-    return undefined;
-  }
-
   /** `done` may be called before this returns. */
-  fetch(segment: ColdSegment, done?: FetchDone): void {
-    const last = this.#failures.get(segment.id);
-    if (last !== undefined && this.#ports.monotonicMs() < last.untilMs) return done?.(last.failure);
-    let fetch = this.#fetches.get(segment.id);
-    if (fetch !== undefined && done === undefined) return;
-    fetch ??= {
-      segment,
+  fetch(range: CheckedRange, done: FetchDone): void {
+    const key = keyOf(range);
+    const last = this.#failures.get(key);
+    if (last !== undefined && this.#ports.monotonicMs() < last.untilMs)
+      return done(last.failure, null);
+    const fetch = this.#fetches.get(key) ?? {
+      range,
       waiting: [],
       asked: new Set(),
       failure: "missing",
       peer: null,
       bytes: null,
+      imperfect: null,
       receivedBytes: 0,
       requestId: 0,
       deadlineMs: 0,
     };
-    this.#fetches.set(segment.id, fetch);
-    if (done !== undefined) fetch.waiting.push(done);
-    this.#queue.push(fetch);
+    this.#fetches.set(key, fetch);
+    fetch.waiting.push(done);
+    (isWhole(range) ? this.#queue : this.#valueQueue).push(fetch);
     this.startMore();
   }
 
-  /** Forgets the failures of segments for which `isWanted` is false. */
-  forget(isWanted: (id: number) => boolean): void {
-    for (const id of this.#failures.keys()) if (!isWanted(id)) this.#failures.delete(id);
+  /** Whether a fetch is queued or running. */
+  get isBusy(): boolean {
+    return this.#fetches.size > 0;
   }
 
   startMore(): void {
     // A fetch that fails at once calls this again, which would recurse once per queued segment.
     if (this.#isStarting) return;
     this.#isStarting = true;
-    while (this.#queue.length > 0 && this.#running.size < FETCHES_MAX && this.#ports.hasRoom()) {
-      const fetch = this.#queue.pop()!;
-      if (this.#fetches.get(fetch.segment.id) !== fetch || this.#running.has(fetch)) continue;
+    while (this.#running.size < FETCHES_MAX) {
+      const fetch =
+        this.#valueQueue.pop() ?? (this.#ports.hasRoom() ? this.#queue.pop() : undefined);
+      if (fetch === undefined) break;
+      if (this.#fetches.get(keyOf(fetch.range)) !== fetch || this.#running.has(fetch)) continue;
       this.#running.add(fetch);
       fetch.deadlineMs = this.#ports.monotonicMs() + CONNECT_TIMEOUT_MS;
       this.#askNext(fetch);
@@ -137,6 +139,10 @@ export class SegmentFetcher {
   }
 
   tick(): void {
+    for (const [key, { untilMs }] of this.#failures) {
+      if (this.#ports.monotonicMs() < untilMs) break;
+      this.#failures.delete(key);
+    }
     for (const fetch of this.#running) {
       if (fetch.peer === null) this.#askNext(fetch);
       else if (
@@ -156,17 +162,19 @@ export class SegmentFetcher {
     );
     if (fetch === undefined) return;
     if (state !== "here") return this.#peerFailed(fetch, state);
-    const { segment } = fetch;
+    const { range } = fetch;
     if (data.length !== chunkBytes(fetch)) return this.#peerFailed(fetch, "missing");
-    const bytes = (fetch.bytes ??= Buffer.allocUnsafeSlow(segment.sizeBytes));
+    const bytes = (fetch.bytes ??= Buffer.allocUnsafeSlow(range.lengthBytes));
     bytes.set(data, fetch.receivedBytes);
     fetch.receivedBytes += data.length;
-    if (fetch.receivedBytes < segment.sizeBytes) return this.#request(fetch);
-    if (!isIntact(bytes, segment.sizeBytes, segment.checksum))
+    if (fetch.receivedBytes < range.lengthBytes) return this.#request(fetch);
+    if (!isIntact(bytes, range.lengthBytes, range.checksum)) {
+      fetch.imperfect ??= bytes;
+      fetch.bytes = null;
       return this.#peerFailed(fetch, "missing");
-    this.#failures.delete(segment.id);
-    this.#ports.fetched(segment, bytes);
-    this.#finish(fetch, null);
+    }
+    if (isWhole(range)) this.#ports.fetched(range.segment, bytes);
+    this.#finish(fetch, null, bytes);
   }
 
   #peerFailed(fetch: Fetch, failure: FetchFailure): void {
@@ -176,8 +184,9 @@ export class SegmentFetcher {
 
   #askNext(fetch: Fetch): void {
     const ports = this.#ports;
+    const { range } = fetch;
     // Apply or an earlier transfer may have produced the segment since it was requested.
-    if (ports.has(fetch.segment)) return this.#finish(fetch, null);
+    if (isWhole(range) && ports.has(range.segment)) return this.#finish(fetch, null, null);
     const peers = ports.peers();
     const left = peers.filter((id) => !fetch.asked.has(id) && ports.connected(id));
     fetch.peer = left.find((id) => !this.#silentPeers.has(id)) ?? left.at(0) ?? null;
@@ -195,28 +204,41 @@ export class SegmentFetcher {
     const isConclusive =
       fetch.asked.has(ports.leader() ?? "") || peers.every((id) => fetch.asked.has(id));
     if (fetch.failure === "missing" && !isConclusive) fetch.failure = "unanswered";
-    const { segment, failure } = fetch;
-    this.#failures.set(segment.id, { failure, untilMs: ports.monotonicMs() + FETCH_RETRY_MS });
-    ports.failed(segment, failure);
-    this.#finish(fetch, failure);
+    const { failure, imperfect } = fetch;
+    this.#failures.delete(keyOf(range));
+    this.#failures.set(keyOf(range), { failure, untilMs: ports.monotonicMs() + FETCH_RETRY_MS });
+    if (isWhole(range) && imperfect !== null) ports.fetchedImperfect(range.segment, imperfect);
+    this.#finish(fetch, failure, null);
   }
 
   #request(fetch: Fetch): void {
     const requestId = (fetch.requestId = this.#nextRequestId++);
     fetch.deadlineMs = this.#ports.monotonicMs() + CHUNK_TIMEOUT_MS;
-    const range = { offsetBytes: fetch.receivedBytes, lengthBytes: chunkBytes(fetch) };
-    this.#ports.send(fetch.peer!, { kind: "segmentRead", requestId, ...fetch.segment, ...range });
+    const { segment, offsetBytes } = fetch.range;
+    const chunk = {
+      offsetBytes: offsetBytes + fetch.receivedBytes,
+      lengthBytes: chunkBytes(fetch),
+    };
+    this.#ports.send(fetch.peer!, { kind: "segmentRead", requestId, ...segment, ...chunk });
   }
 
-  #finish(fetch: Fetch, failure: FetchFailure | null): void {
+  #finish(fetch: Fetch, failure: FetchFailure | null, bytes: Buffer | null): void {
     this.#running.delete(fetch);
-    this.#fetches.delete(fetch.segment.id);
-    fetch.bytes = null;
-    for (const done of fetch.waiting) done(failure);
+    this.#fetches.delete(keyOf(fetch.range));
+    fetch.bytes = fetch.imperfect = null;
+    for (const done of fetch.waiting) done(failure, bytes);
     this.startMore();
   }
 }
 
-function chunkBytes({ segment, receivedBytes }: Fetch): number {
-  return Math.min(FETCH_CHUNK_BYTES, segment.sizeBytes - receivedBytes);
+function keyOf({ segment, offsetBytes, lengthBytes }: CheckedRange): string {
+  return `${segment.id} ${offsetBytes} ${lengthBytes}`;
+}
+
+function isWhole({ segment, lengthBytes }: CheckedRange): boolean {
+  return lengthBytes === segment.sizeBytes;
+}
+
+function chunkBytes({ range, receivedBytes }: Fetch): number {
+  return Math.min(FETCH_CHUNK_BYTES, range.lengthBytes - receivedBytes);
 }

@@ -2,6 +2,7 @@
 import { crc32 } from "node:zlib";
 import {
   shortageOf,
+  type ColdPlace,
   type ColdSegment,
   type ColdStore,
   type SegmentRange,
@@ -30,7 +31,10 @@ export interface SegmentFilesEvents {
 
 interface Unwritten {
   readonly segment: ColdSegment;
-  readonly bytes: Buffer;
+  /** A repair may replace them, even during the write. */
+  bytes: Buffer;
+  /** The bytes do not match the segment's checksum, so each value must be verified. */
+  isImperfect: boolean;
   /** Called when this segment and all that were queued before it are durable. */
   waiting: ((error: Error | null) => void)[];
 }
@@ -47,7 +51,7 @@ export class SegmentFiles {
   supersededBytes = 0;
   /** The segments that the newest durable snapshot names. */
   ofSnapshot: readonly ColdSegment[] = [];
-  /** The files that have failed a read. They stay, because their other values may be intact and no peer may have a copy. */
+  /** The files that may lack a live value. They stay, because their other values may be intact and no peer may have a copy. */
   readonly corruptIds: Set<number> = new Set();
   readonly #store: ColdStore;
   readonly #events: SegmentFilesEvents;
@@ -68,12 +72,15 @@ export class SegmentFiles {
     this.#events = events;
   }
 
-  /** Whether the segment is in memory, or has a file that is not known to be corrupt. */
+  /** Whether the segment is in memory or has a file, and is not known to lack a live value. */
   has(segment: ColdSegment): boolean {
-    return (
-      this.#queued(segment) !== undefined ||
-      (this.#store.has(segment) && !this.corruptIds.has(segment.id))
-    );
+    if (this.#queued(segment)?.isImperfect === false) return true;
+    return this.hasCopy(segment) && !this.corruptIds.has(segment.id);
+  }
+
+  /** Whether the segment is in memory or has a file, intact or not. */
+  hasCopy(segment: ColdSegment): boolean {
+    return this.#queued(segment) !== undefined || this.#store.has(segment);
   }
 
   /** One file has stopped the previous process. Those from `firstReplayedId` on may be corrupt too, and can be recreated. */
@@ -85,10 +92,12 @@ export class SegmentFiles {
   /** Queues the segment's file, unless it exists. The replay of the log seals many segments that have one. */
   add(segment: ColdSegment, bytes: Buffer): void {
     const isTrusted = !this.#doubtedIds.delete(segment.id) && this.has(segment);
-    if (isTrusted || this.#unwritten.has(segment.id)) return;
-    this.#unwritten.set(segment.id, { segment, bytes, waiting: [] });
-    this.unwrittenBytes += bytes.length + SEGMENT_OVERHEAD_BYTES;
-    if (this.#shortage === null) this.#writeNext();
+    if (!isTrusted) this.#enqueue(segment, bytes, false);
+  }
+
+  /** Queues a file that does not match the segment's checksum. It replaces any other, and `corruptIds` does not change. */
+  addImperfect(segment: ColdSegment, bytes: Buffer): void {
+    this.#enqueue(segment, bytes, true);
   }
 
   /** Calls `done` when every segment that is queued now is durable, or with an error if the disk is full. */
@@ -99,7 +108,14 @@ export class SegmentFiles {
     else done(this.#shortage);
   }
 
-  /** The range, if its segment is still in memory. */
+  /** The value, if it is intact in a segment that is still in memory. */
+  valueInMemory(place: ColdPlace): Buffer | undefined {
+    const bytes = this.inMemory(place);
+    if (bytes === undefined || !this.#queued(place.segment)!.isImperfect) return bytes;
+    return isIntact(bytes, place.lengthBytes, place.checksum) ? bytes : undefined;
+  }
+
+  /** The range, unverified, if its segment is still in memory. */
   inMemory({ segment, offsetBytes, lengthBytes }: SegmentRange): Buffer | undefined {
     return this.#queued(segment)?.bytes.subarray(offsetBytes, offsetBytes + lengthBytes);
   }
@@ -173,17 +189,28 @@ export class SegmentFiles {
     return queued?.segment.checksum === checksum ? queued : undefined;
   }
 
+  #enqueue(segment: ColdSegment, bytes: Buffer, isImperfect: boolean): void {
+    const queued = this.#queued(segment);
+    if (queued?.isImperfect === true) Object.assign(queued, { bytes, isImperfect });
+    if (this.#unwritten.has(segment.id)) return;
+    this.#unwritten.set(segment.id, { segment, bytes, isImperfect, waiting: [] });
+    this.unwrittenBytes += bytes.length + SEGMENT_OVERHEAD_BYTES;
+    if (this.#shortage === null) this.#writeNext();
+  }
+
   #writeNext(): void {
     if (this.#writing !== null || this.#isClosed) return;
     const [next] = this.#unwritten.values();
     if (next === undefined) return this.#setShortage(null);
     this.#writing = next;
-    this.#store.write(next.segment, next.bytes, (error) => {
+    const { bytes } = next;
+    this.#store.write(next.segment, bytes, (error) => {
       this.#writing = null;
       if (this.#isClosed) return;
       if (error !== null) return this.#writeFailed(error);
+      if (next.bytes !== bytes) return this.#writeNext();
       this.#dequeue(next);
-      this.corruptIds.delete(next.segment.id);
+      if (!next.isImperfect) this.corruptIds.delete(next.segment.id);
       this.writtenBytes += next.bytes.length;
       // A shortage ends only with the queue, so that writes are not accepted again while space is still lacking.
       this.#writeNext();

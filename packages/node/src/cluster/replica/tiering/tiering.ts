@@ -150,6 +150,7 @@ export class Tiering implements ColdReads, ColdKeys {
 
   /** Called in every round. */
   work(): void {
+    this.tier.repairs.work();
     if (this.#dispatched.length === 0) return;
     const { begunBatches, endedBatches } = this.#ports.proposals;
     const { appliedIndex, isWithinEntry } = this.#ports.machine();
@@ -182,6 +183,7 @@ export class Tiering implements ColdReads, ColdKeys {
     const { keyspace, settings } = this.#ports.machine();
     const { segments } = keyspace.cold;
     const { store, files, loader, blockingReads, missingSegments, fetchedSegments } = this.tier;
+    const lost = this.tier.repairs.lost();
     const stored = store.list();
     const unusedBytes = stored.reduce(
       (sum, { id, sizeBytes }) => sum + sizeBytes - (segments.sealed.get(id)?.liveBytes ?? 0),
@@ -201,6 +203,8 @@ export class Tiering implements ColdReads, ColdKeys {
       blockingReads,
       writtenBytes: files.writtenBytes,
       missingSegments,
+      lostValues: lost.count,
+      lostKeys: lost.keys,
       fetchedSegments,
       isExhausted: segments.isExhausted,
     };

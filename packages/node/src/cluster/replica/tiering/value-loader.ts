@@ -64,6 +64,12 @@ export class ValueLoader {
     return old;
   }
 
+  /** The value at this offset if it is cached or pinned. It does not count as a use. */
+  cached(segmentId: number, offsetBytes: number): Buffer | undefined {
+    const key = keyOf({ segmentId, offsetBytes });
+    return this.#young.get(key) ?? this.#pinned.get(key)?.bytes ?? this.#old.get(key);
+  }
+
   /** Empties a cache that exceeds its limit, which has been lowered. */
   trim(): void {
     if (this.cacheBytes === 0 || this.cacheBytes <= this.#ports.cacheBytesMax()) return;
@@ -174,6 +180,6 @@ export class ValueLoader {
   }
 }
 
-function keyOf({ segmentId, offsetBytes }: ColdPlace): string {
+function keyOf({ segmentId, offsetBytes }: Pick<ColdPlace, "segmentId" | "offsetBytes">): string {
   return `${segmentId} ${offsetBytes}`;
 }

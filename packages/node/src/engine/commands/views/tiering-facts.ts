@@ -1,3 +1,6 @@
+/** The number of keys with lost values that a report names. */
+export const LOST_KEYS_NAMED_MAX = 20;
+
 /** The state of tiering on one node, for INFO, metrics and `ferrite doctor`. Counters begin when the node starts. */
 export interface TieringFacts {
   /** The setting `maxdisk`. */
@@ -23,6 +26,9 @@ export interface TieringFacts {
   readonly writtenBytes: number;
   /** Segments that are corrupt or missing on this node now. */
   readonly missingSegments: number;
+  /** The values that this node has found corrupt and no reachable member has supplied, and the keys of some. */
+  readonly lostValues: number;
+  readonly lostKeys: readonly { readonly key: Buffer; readonly database: number }[];
   /** Segments fetched from peers, for a repair or to catch up. */
   readonly fetchedSegments: number;
   /** No more values can move, because the quota is reached or none is eligible. */
@@ -44,6 +50,26 @@ export const TIERING_OFF: TieringFacts = {
   blockingReads: 0,
   writtenBytes: 0,
   missingSegments: 0,
+  lostValues: 0,
+  lostKeys: [],
   fetchedSegments: 0,
   isExhausted: false,
 };
+
+/** A longer name is cut off in a report. */
+const NAMED_KEY_BYTES_MAX = 256;
+
+/** Names the first of `count` keys, quoted as redis-cli accepts them. The text is for an operator, and never for a log. */
+export function keyList(keys: TieringFacts["lostKeys"], count: number): string {
+  const names = keys.slice(0, LOST_KEYS_NAMED_MAX).map(({ key, database }) => {
+    const text = key
+      .toString("latin1", 0, NAMED_KEY_BYTES_MAX)
+      .replaceAll(
+        /[^ !#-[\]-~]/g,
+        (byte) => `\\x${byte.charCodeAt(0).toString(16).padStart(2, "0")}`,
+      );
+    const cut = key.length > NAMED_KEY_BYTES_MAX ? "..." : "";
+    return `"${text}"${cut}${database === 0 ? "" : ` in database ${database}`}`;
+  });
+  return [...names, ...(count > names.length ? [`${count - names.length} more`] : [])].join(", ");
+}

@@ -2,13 +2,17 @@ import { describe, expect, it, vi } from "vitest";
 import { UNWRITTEN_SEGMENTS_MAX } from "../../../../src/cluster/replica/eviction/memory-shares.ts";
 import {
   OBTAINED_AT_ONCE,
-  PEER_HOLD_MS,
   SCRUB_INTERVAL_MS_MIN,
   SCRUBBED_BYTES_PER_MS,
   SERVED_READS_MAX,
   SWEEPS_PER_LISTING,
   SWEPT_FILES_PER_MS,
+  type ColdTierPorts,
 } from "../../../../src/cluster/replica/tiering/cold-tier.ts";
+import {
+  PEER_HOLD_MS,
+  PEER_HOLDS_MAX,
+} from "../../../../src/cluster/replica/tiering/peer-holds.ts";
 import { FETCH_CHUNK_BYTES } from "../../../../src/cluster/replica/tiering/segment-fetcher.ts";
 import {
   LEADER_WAIT_MS_MAX,
@@ -25,8 +29,11 @@ const MIB = 1024 * 1024;
 const SWEEP_MS = 250;
 
 /** The value of each key is in its own file, and the first has the segment ID 1. */
-function withFiles(lengths: Readonly<Record<string, number>>) {
-  const test: TestTier = new TestTier(() => node.machine);
+function withFiles(
+  lengths: Readonly<Record<string, number>>,
+  scrubPosition?: ColdTierPorts["scrubPosition"],
+) {
+  const test: TestTier = new TestTier(() => node.machine, scrubPosition);
   const node: ColdMachine = new ColdMachine(test.tier);
   const { keyspace } = node.machine;
   for (const [key, bytes] of Object.entries(lengths)) setText(keyspace, key, "v".repeat(bytes));
@@ -59,12 +66,68 @@ describe("the files of segments", () => {
 
   it("stay for PEER_HOLD_MS after a peer has read", () => {
     const { tier, store, keyspace, sweep } = withFiles({ a: 300 });
-    tier.holdForPeer();
+    tier.peerHolds.snapshotRead(1);
     removeText(keyspace, "a");
     sweep(PEER_HOLD_MS / SWEEP_MS);
     expect(store.files.size).toBe(1);
     sweep(1);
     expect(store.files.size).toBe(0);
+  });
+
+  it("are deleted during a peer's transfer if they are newer than it", () => {
+    const { tier, store, keyspace, sweep, seal } = withFiles({ old: 300 });
+    tier.peerHolds.snapshotRead(1);
+    seal("new", 300);
+    store.finish();
+    for (const key of ["old", "new"]) removeText(keyspace, key);
+    for (let left = (2 * PEER_HOLD_MS) / SWEEP_MS; left > 0; left--) {
+      tier.peerHolds.snapshotRead(1);
+      sweep(1);
+    }
+    expect([...store.files.keys()]).toEqual([1]);
+  });
+
+  it("stay while a peer reads further segments, but not while it repeats a read", () => {
+    const { tier, store, keyspace, sweep } = withFiles({ a: 300, b: 300, gone: 300 });
+    const [a, b] = tier.segments();
+    const filesAfterReading = (segment: typeof a): number => {
+      tier.receive("b", {
+        kind: "segmentRead",
+        requestId: 1,
+        ...segment,
+        offsetBytes: 0,
+        lengthBytes: 300,
+      });
+      removeText(keyspace, "gone");
+      sweep(PEER_HOLD_MS / SWEEP_MS - 1);
+      return store.files.size;
+    };
+    expect([a, b, b].map(filesAfterReading)).toEqual([3, 3, 2]);
+  });
+
+  it("stay for at most PEER_HOLDS_MAX transfers", () => {
+    const { tier, store, keyspace, sweep } = withFiles({ a: 300 });
+    const filesAfterTransfer = (index: number): number => {
+      tier.peerHolds.snapshotRead(index);
+      removeText(keyspace, "a");
+      sweep(2);
+      return store.files.size;
+    };
+    for (let index = 1; index <= PEER_HOLDS_MAX; index++) expect(filesAfterTransfer(index)).toBe(1);
+    expect(filesAfterTransfer(PEER_HOLDS_MAX + 1)).toBe(0);
+  });
+
+  it("are scrubbed from where the previous process has stopped", () => {
+    const saved: number[] = [];
+    const { test, store } = withFiles(
+      { a: 300, b: 300, c: 300 },
+      { lastId: 2, save: (id) => saved.push(id) },
+    );
+    for (let left = 2; left > 0; left--) {
+      test.pass(SCRUB_INTERVAL_MS_MIN);
+      store.finish();
+    }
+    expect(saved).toEqual([3, 1]);
   });
 
   it("ask for a snapshot once it would free enough of them", () => {
@@ -149,9 +212,9 @@ describe("the files of segments", () => {
     const outcomes: (Error | null)[] = [];
     tier.obtain(segments, ["b"], (error) => outcomes.push(error));
     expect(fetches).toHaveBeenCalledTimes(OBTAINED_AT_ONCE);
-    for (let at = 0; at < OBTAINED_AT_ONCE; at++) fetches.mock.calls[at][1]!(null);
+    for (let at = 0; at < OBTAINED_AT_ONCE; at++) fetches.mock.calls[at][1](null, null);
     expect([fetches.mock.calls.length, outcomes]).toEqual([OBTAINED_AT_ONCE + 1, []]);
-    fetches.mock.calls[OBTAINED_AT_ONCE][1]!(null);
+    fetches.mock.calls[OBTAINED_AT_ONCE][1](null, null);
     expect(outcomes).toEqual([null]);
   });
 

@@ -8,6 +8,7 @@ import {
   FETCH_RETRY_MS,
   FETCHES_MAX,
   SegmentFetcher,
+  wholeOf,
   type FetchFailure,
 } from "../../../../src/cluster/replica/tiering/segment-fetcher.ts";
 import type { SegmentBytes, SegmentRead } from "../../../../src/cluster/replica/transport.ts";
@@ -31,9 +32,10 @@ function setUp() {
     has: () => state.has,
     hasRoom: () => state.hasRoom,
     fetched: (_segment, bytes) => expect(bytes.equals(BYTES)).toBe(true),
-    failed: () => undefined,
+    fetchedImperfect: () => undefined,
   });
-  const fetch = (id = 1): void => fetcher.fetch(segmentOf(id), (outcome) => outcomes.push(outcome));
+  const fetch = (id = 1): void =>
+    fetcher.fetch(wholeOf(segmentOf(id)), (outcome) => outcomes.push(outcome));
   const reply = (found: SegmentBytes["state"] = "here", bytes = BYTES): void => {
     const { to, requestId, offsetBytes, lengthBytes } = asked.shift()!;
     const data = bytes.subarray(offsetBytes, offsetBytes + lengthBytes);

@@ -1,6 +1,6 @@
 /** A real cold tier over a disk and a network that a test operates by hand. */
 import type { ColdSegment, ColdStore, SegmentRange } from "@ferrite/storage";
-import { ColdTier } from "../../../../src/cluster/replica/tiering/cold-tier.ts";
+import { ColdTier, type ColdTierPorts } from "../../../../src/cluster/replica/tiering/cold-tier.ts";
 import { Tiering } from "../../../../src/cluster/replica/tiering/tiering.ts";
 import type { PeerPayload } from "../../../../src/cluster/replica/transport.ts";
 import type { StateMachine } from "../../../../src/engine/state-machine/state-machine.ts";
@@ -73,13 +73,14 @@ export class TestTier {
   /** With 16 MiB, the cache and the limit on pinned values have 1 MiB each. */
   maxMemoryBytes: number = 16 * 1024 * 1024;
 
-  constructor(machine: () => StateMachine) {
+  constructor(machine: () => StateMachine, scrubPosition?: ColdTierPorts["scrubPosition"]) {
     const monotonicMs = (): number => this.nowMs;
     this.tier = new ColdTier({
       nodeId: "a",
       store: this.store,
       transport: { send: (_to, payload) => this.sent.push(payload) > 0, connected: () => true },
       monotonicMs,
+      ...(scrubPosition && { scrubPosition }),
       events: {
         failed: (error) => {
           throw error;
