@@ -76,6 +76,8 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/e2e/shards/{joining,independence,announcing}",
     // These go through every data view in a browser, also with collections of a million elements.
     "test/e2e/{console-data,shards/console}",
+    // It builds release 0.2.0. The CI tier builds only the latest release.
+    "test/promises/releases/sharded-search",
     // It needs SeaweedFS.
     "test/e2e/backup-s3",
     // These start or restart many processes.

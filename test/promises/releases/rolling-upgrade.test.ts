@@ -6,6 +6,8 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import {
   BUDGET_LEVEL,
   FEATURE_LEVEL_MAX,
+  TIERING_LEVEL,
+  WORK_LIMIT_LEVEL,
 } from "../../../packages/node/src/engine/feature-level.ts";
 import { atDepth } from "../../depth.ts";
 import { TestCluster, until } from "../../e2e/harness/cluster.ts";
@@ -42,6 +44,15 @@ const WRITES_OF_0_1_0: readonly (readonly string[])[] = [
   ["COPY", "vectors", "copied", "DB", "1", "REPLACE"],
   ["EVAL", "return redis.call('APPEND', KEYS[1], redis.sha1hex(math.random()))", "1", "sums"],
   ["EVAL", "return redis.call('SET', KEYS[1], redis.call('DUMP', KEYS[2]))", "2", "dump", "list"],
+];
+
+const WRITES_OF_0_2_0: readonly (readonly string[])[] = [
+  ...WRITES_OF_0_1_0,
+  ["JSON.SET", "document", "$", '{"count":1}'],
+  ["JSON.NUMINCRBY", "document", "$.count", "1"],
+  ["MSETEX", "1", "conditional", "a", "EX", "100000"],
+  ["SET", "conditional", "b", "IFEQ", "a"],
+  ["XADD", "stream", "IDMPAUTO", "producer", "*", "field", "value"],
 ];
 
 const RELEASES: readonly Release[] = [
@@ -84,20 +95,22 @@ const RELEASES: readonly Release[] = [
     writes: WRITES_OF_0_1_0,
   },
   {
-    commit: LATEST_RELEASE,
+    commit: "1e3d5e2",
     featureLevel: 10,
     hasCollections: true,
     hasAnswers: true,
     lacksSettings: [],
     lacks: [],
-    writes: [
-      ...WRITES_OF_0_1_0,
-      ["JSON.SET", "document", "$", '{"count":1}'],
-      ["JSON.NUMINCRBY", "document", "$.count", "1"],
-      ["MSETEX", "1", "conditional", "a", "EX", "100000"],
-      ["SET", "conditional", "b", "IFEQ", "a"],
-      ["XADD", "stream", "IDMPAUTO", "producer", "*", "field", "value"],
-    ],
+    writes: WRITES_OF_0_2_0,
+  },
+  {
+    commit: LATEST_RELEASE,
+    featureLevel: 11,
+    hasCollections: true,
+    hasAnswers: true,
+    lacksSettings: [],
+    lacks: [],
+    writes: WRITES_OF_0_2_0,
   },
 ];
 
@@ -125,7 +138,7 @@ describe.each(atDepth(RELEASES.slice(-1), RELEASES))("A cluster of $commit", (re
   /** While versions are mixed: strings are changed through every node, and nobody begins what one of them can not read. */
   async function useMixed(): Promise<void> {
     rounds++;
-    await rollout.expectNoSwitch();
+    await rollout.expectConsistencyOfRelease(featureLevel);
     for (const { index, name } of cluster.nodes) {
       const call = (...words: string[]): Promise<RespValue> => cluster.call(index, ...words);
       const key = `changed:${rounds}:${name}`;
@@ -147,14 +160,51 @@ describe.each(atDepth(RELEASES.slice(-1), RELEASES))("A cluster of $commit", (re
         expect(await cluster.call(index, ...words), words[0]).not.toBeInstanceOf(RespError);
       }
     }
+    await (featureLevel < TIERING_LEVEL ? expectNoTiering() : useColdValues());
+    // This follows other scripts, because release 0.2.0 itself overcharges the first script after a restart.
+    if (featureLevel === BUDGET_LEVEL) await reachOldWorkLimit();
+    if (featureLevel === WORK_LIMIT_LEVEL) await reachWorkLimit();
+    await rollout.expectEqualStates();
+  }
+
+  async function expectNoTiering(): Promise<void> {
     for (const { index } of cluster.nodes.filter((node) => runs[node.index] !== "released")) {
       expect(await cluster.call(index, "CONFIG", "SET", "maxdisk", "1gb")).toMatchObject({
         text: expect.stringContaining("REFUSED"),
       });
     }
-    // This follows other scripts, because release 0.2.0 itself overcharges the first script after a restart.
-    if (featureLevel === BUDGET_LEVEL) await reachOldWorkLimit();
-    await rollout.expectEqualStates();
+  }
+
+  /** Moves new values to disk. Every node reads them, and also those that another mix of versions has stored. */
+  async function useColdValues(): Promise<void> {
+    const value = "cold ".repeat(400);
+    const spill = (bytes: string): Promise<RespValue> =>
+      cluster.call(0, "CONFIG", "SET", "maxdisk", "1gb", "debug-spill-bytes", bytes);
+    expect(await spill("1024")).toBe("OK");
+    expect(await cluster.call(0, "SET", `cold:${rounds}`, value)).toBe("OK");
+    for (const { index, name } of cluster.nodes) {
+      await until(`${name} has values on disk`, async () => {
+        return Number((await cluster.info(index, "tiering")).get("tiering_cold_keys")) >= rounds;
+      });
+      for (let round = 1; round <= rounds; round++) {
+        expect(await cluster.call(index, "GET", `cold:${round}`)).toBe(value);
+      }
+    }
+    expect(await spill("0")).toBe("OK");
+  }
+
+  /** Beside release 0.3.0, the work limit must stop a script at the same write on every node, and its earlier writes must remain. */
+  async function reachWorkLimit(): Promise<void> {
+    const steps = async (): Promise<number> => Number(await cluster.call(0, "GET", "steps"));
+    expect(await cluster.call(0, "CONFIG", "SET", "request-work-limit", "20")).toBe("OK");
+    for (const { index } of cluster.nodes) {
+      const before = await steps();
+      expect(await cluster.call(index, "EVAL", LONG_SCRIPT, "0")).toMatchObject({
+        text: expect.stringContaining("the work limit of 20 ms"),
+      });
+      expect(await steps()).toBeGreaterThan(before);
+    }
+    expect(await cluster.call(0, "CONFIG", "SET", "request-work-limit", "5000")).toBe("OK");
   }
 
   /** Beside release 0.2.0, a low `lua-time-limit` must abort a script at the same write on every node. */
@@ -213,7 +263,7 @@ describe.each(atDepth(RELEASES.slice(-1), RELEASES))("A cluster of $commit", (re
     await rollout.expectEqualStates();
     for (const index of [0, 1, 2]) await rollout.exchange(index, "today's");
     await reach(FEATURE_LEVEL_MAX);
-    await switchConsistency([rollout]);
+    await switchConsistency([rollout], featureLevel);
     expect(await cluster.call(0, "CONFIG", "SET", "maxdisk", "1gb")).toBe("OK");
     for (const { index, name } of cluster.nodes) {
       expect(await cluster.call(index, "HSET", "hash", name, "value")).toBe(1);

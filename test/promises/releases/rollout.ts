@@ -1,5 +1,6 @@
 /** The nodes of one Raft group, each of which runs either a released program or today's. */
 import { expect } from "vitest";
+import { DEFAULT_CONSISTENCY_LEVEL } from "../../../packages/node/src/engine/feature-level.ts";
 import {
   FERRITE,
   report,
@@ -39,18 +40,26 @@ export async function underLoad(
   }
 }
 
-/** Switches an upgraded cluster to lease reads and back under load, once through its last group and once through its first. */
-export async function switchConsistency(rollouts: readonly Rollout[]): Promise<void> {
+/**
+ * Checks that an upgraded cluster has kept the default read consistency of the release that created it. Then it switches to the other
+ * one and back under load, once through the last group and once through the first.
+ */
+export async function switchConsistency(
+  rollouts: readonly Rollout[],
+  createdAtLevel: number,
+): Promise<void> {
+  const [kept, other] =
+    createdAtLevel < DEFAULT_CONSISTENCY_LEVEL ? ["session", "lease"] : ["lease", "session"];
   const switchAt =
     ({ cluster }: Rollout, level: string) =>
     async (): Promise<void> => {
       expect(await cluster.call(1, "CONFIG", "SET", "default-read-consistency", level)).toBe("OK");
       for (const rollout of rollouts) await rollout.expectConsistency(level);
     };
-  for (const rollout of rollouts) await rollout.expectConsistency("session");
+  for (const rollout of rollouts) await rollout.expectConsistency(kept);
   await underLoad(
     rollouts.map((rollout) => rollout.load()),
-    [switchAt(rollouts.at(-1)!, "lease"), switchAt(rollouts[0], "session")],
+    [switchAt(rollouts.at(-1)!, other), switchAt(rollouts[0], kept)],
   );
 }
 
@@ -100,8 +109,9 @@ export class Rollout {
     }
   }
 
-  /** While any member runs the release, the default read consistency cannot change. */
-  async expectNoSwitch(): Promise<void> {
+  /** Upgraded nodes use the release's default read consistency. Beside release 0.2.0 or an earlier one, it cannot be changed. */
+  async expectConsistencyOfRelease(featureLevel: number): Promise<void> {
+    if (featureLevel >= DEFAULT_CONSISTENCY_LEVEL) return await this.expectConsistency("lease");
     for (const { index } of this.#upgradedNodes()) {
       expect(
         await this.cluster.call(index, "CONFIG", "SET", "default-read-consistency", "lease"),

@@ -1,6 +1,10 @@
-/** Two shards of the latest release are upgraded node by node under load, rolled back, and upgraded again (O13). */
-import { afterEach, beforeEach, expect, it } from "vitest";
-import { RELEASED_LEVEL } from "../../../packages/node/src/engine/feature-level.ts";
+/** Two shards of a release are upgraded node by node under load, rolled back, and upgraded again (O13). */
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import {
+  INDEPENDENT_SHARDS_LEVEL,
+  RELEASED_LEVEL,
+  SHARDS_LEVEL,
+} from "../../../packages/node/src/engine/feature-level.ts";
 import { atDepth } from "../../depth.ts";
 import { until } from "../../e2e/harness/cluster.ts";
 import { JOIN_TOKEN, ShardedCluster } from "../../e2e/harness/sharded-cluster.ts";
@@ -12,6 +16,9 @@ const TAGS = ["{b}", "{a}"];
 /** The nodes of each shard that are upgraded and then rolled back. */
 const ROLLED_BACK = atDepth([0], [0, 1]);
 const TIMEOUT_MS = 600_000;
+
+const LATEST = { commit: LATEST_RELEASE, featureLevel: RELEASED_LEVEL };
+const RELEASES = atDepth([LATEST], [{ commit: "1e3d5e2", featureLevel: SHARDS_LEVEL }, LATEST]);
 
 const OPTIONS = {
   nodes: 3,
@@ -26,10 +33,10 @@ let cluster: ShardedCluster;
 let rollouts: Rollout[];
 let changeCount = 0;
 
-beforeEach(async () => {
+async function startRelease(commit: string): Promise<void> {
   cluster = new ShardedCluster(OPTIONS);
   rollouts = [];
-  const released = releasedProgram(LATEST_RELEASE);
+  const released = releasedProgram(commit);
   for (const tag of TAGS) {
     const runs: Version[] = ["released", "released", "released"];
     const shard = await cluster.prepareShard({ programOf: programsOf(runs, released) });
@@ -38,8 +45,7 @@ beforeEach(async () => {
   await Promise.all(TAGS.map((_, id) => cluster.startShard(id)));
   await cluster.settled(2);
   expect(await Promise.all(TAGS.map((tag) => cluster.ownerOf(tag)))).toEqual([0, 1]);
-}, TIMEOUT_MS);
-afterEach(() => cluster.close());
+}
 
 /** Clients write to both shards meanwhile. */
 function exchange(shardId: number, index: number, version: Version): Promise<void> {
@@ -60,58 +66,65 @@ async function expectOneCluster(): Promise<void> {
   for (const rollout of rollouts) await rollout.expectEqualStates();
 }
 
-it(
-  "survives a rolling upgrade, a rollback and a second upgrade",
-  { timeout: TIMEOUT_MS },
-  async () => {
-    for (const id of [1, 0]) for (const index of ROLLED_BACK) await exchange(id, index, "today's");
-    await expectOneCluster();
-    for (const [id, rollout] of rollouts.entries()) {
-      expect(await rollout.levels()).toEqual([RELEASED_LEVEL, RELEASED_LEVEL, RELEASED_LEVEL]);
-      await rollout.expectNoSwitch();
-      await rollout.takeSnapshot(0);
-      for (const index of ROLLED_BACK) await exchange(id, index, "released");
-    }
-    await expectOneCluster();
-    for (const id of [1, 0]) {
-      for (const index of [0, 1, 2]) await exchange(id, index, "today's");
-      await cluster.shards[id].newestLevel();
+describe.each(RELEASES)("Two shards of $commit", ({ commit, featureLevel }) => {
+  beforeEach(() => startRelease(commit), TIMEOUT_MS);
+  afterEach(() => cluster.close());
+
+  it(
+    "survives a rolling upgrade, a rollback and a second upgrade",
+    { timeout: TIMEOUT_MS },
+    async () => {
+      for (const id of [1, 0])
+        for (const index of ROLLED_BACK) await exchange(id, index, "today's");
       await expectOneCluster();
-      if (id === 1) await rollouts[id].expectNoSwitch();
-    }
-    for (const shard of cluster.shards) {
-      expect(await shard.call(0, "CONFIG", "GET", "acl-isolated-shards")).toContain("refuse");
-    }
-    await switchConsistency(rollouts);
-    await expectOneCluster();
-  },
-);
+      for (const [id, rollout] of rollouts.entries()) {
+        expect(await rollout.levels()).toEqual([featureLevel, featureLevel, featureLevel]);
+        await rollout.expectConsistencyOfRelease(featureLevel);
+        await rollout.takeSnapshot(0);
+        for (const index of ROLLED_BACK) await exchange(id, index, "released");
+      }
+      await expectOneCluster();
+      for (const id of [1, 0]) {
+        for (const index of [0, 1, 2]) await exchange(id, index, "today's");
+        await cluster.shards[id].newestLevel();
+        await expectOneCluster();
+        if (id === 1) await rollouts[id].expectConsistencyOfRelease(featureLevel);
+      }
+      const rule = featureLevel < INDEPENDENT_SHARDS_LEVEL ? "refuse" : "serve";
+      for (const shard of cluster.shards) {
+        expect(await shard.call(0, "CONFIG", "GET", "acl-isolated-shards")).toContain(rule);
+      }
+      await switchConsistency(rollouts, featureLevel);
+      await expectOneCluster();
+    },
+  );
 
-// The CI tier has time for one upgrade of shards.
-it.runIf(atDepth(false, true))(
-  "survives the first shard's upgrade before the other's, and restarts in both at once",
-  { timeout: TIMEOUT_MS },
-  async () => {
-    for (const index of [0, 1, 2]) await exchange(0, index, "today's");
-    await cluster.shards[0].newestLevel();
-    await expectOneCluster();
+  // The CI tier has time for one upgrade of shards.
+  it.runIf(atDepth(false, true))(
+    "survives the first shard's upgrade before the other's, and restarts in both at once",
+    { timeout: TIMEOUT_MS },
+    async () => {
+      for (const index of [0, 1, 2]) await exchange(0, index, "today's");
+      await cluster.shards[0].newestLevel();
+      await expectOneCluster();
 
-    // Slots move only to a shard that can store all that the source can.
-    await cluster.call("SET", "{b}kept", "value");
-    const target = (await cluster.shards[1].call(0, "CLUSTER", "MYID")) as string;
-    const slot = String(Number(await cluster.call("CLUSTER", "KEYSLOT", "{b}")));
-    const move = ["CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", target];
-    expect(await cluster.call(...move)).toBe("OK");
-    await expect(cluster.settled()).rejects.toThrow("finish the upgrade first");
-    expect(await cluster.ownerOf("{b}")).toBe(0);
+      // Slots move only to a shard that can store all that the source can.
+      await cluster.call("SET", "{b}kept", "value");
+      const target = (await cluster.shards[1].call(0, "CLUSTER", "MYID")) as string;
+      const slot = String(Number(await cluster.call("CLUSTER", "KEYSLOT", "{b}")));
+      const move = ["CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", target];
+      expect(await cluster.call(...move)).toBe("OK");
+      await expect(cluster.settled()).rejects.toThrow("finish the upgrade first");
+      expect(await cluster.ownerOf("{b}")).toBe(0);
 
-    for (const index of [0, 1, 2]) {
-      await Promise.all(rollouts.map((rollout) => rollout.exchange(index, "today's")));
-    }
-    await cluster.shards[1].newestLevel();
-    await expectOneCluster();
-    expect(await cluster.call(...move)).toBe("OK");
-    await cluster.settled();
-    expect(await cluster.shards[1].call(0, "GET", "{b}kept")).toBe("value");
-  },
-);
+      for (const index of [0, 1, 2]) {
+        await Promise.all(rollouts.map((rollout) => rollout.exchange(index, "today's")));
+      }
+      await cluster.shards[1].newestLevel();
+      await expectOneCluster();
+      expect(await cluster.call(...move)).toBe("OK");
+      await cluster.settled();
+      expect(await cluster.shards[1].call(0, "GET", "{b}kept")).toBe("value");
+    },
+  );
+});
