@@ -1,0 +1,117 @@
+/** Data directories with an unusual history, as releases left them. Each `record-*.ts` in this folder describes one history. */
+import { describe, expect, it, onTestFinished } from "vitest";
+import { atDepth } from "../../depth.ts";
+import { FERRITE } from "../../e2e/harness/cluster.ts";
+import { runProgram } from "../../e2e/harness/program.ts";
+import { RELEASE_LEVELS } from "../releases/released-program.ts";
+import { contentsAt, type StoredContents } from "../stored-data/contents.ts";
+import { FAR_MS } from "../stored-data/moments.ts";
+import { unpack } from "../stored-data/unpack.ts";
+import { pathOf, readRecording, RecordedNodes, UNCOMMITTED_KEY } from "./recording.ts";
+
+/** Expired fields are removed some moments after the start. */
+const SETTLED = { timeout: 100_000, interval: 200 };
+
+async function prepared(count: number, archive?: string): Promise<RecordedNodes> {
+  const nodes = await RecordedNodes.prepare(count);
+  onTestFinished(() => nodes.close());
+  if (archive !== undefined) unpack(pathOf(`${archive}.tar.gz`), nodes.folder);
+  return nodes;
+}
+
+/** Runs the check on a single node three times: at first, after a replay that passes today's feature level, and on today's snapshot. */
+async function checkAcrossRestarts(
+  nodes: RecordedNodes,
+  check: () => Promise<void>,
+): Promise<void> {
+  await nodes.start();
+  await nodes.cluster.newestLevel();
+  await check();
+  for (const isSaved of [false, true]) {
+    if (isSaved) await nodes.run("SAVE");
+    await nodes.cluster.endAll();
+    await nodes.start();
+    await check();
+  }
+}
+
+it.each(atDepth(["efd6799"], ["3a89860", "1e3d5e2", "efd6799"]))(
+  "replays the stopped scripts of a killed cluster of %s to what its clients saw",
+  async (commit) => {
+    const { contents, leader = 0 } = readRecording(`stopped-scripts-${commit}`);
+    const nodes = await prepared(3, `stopped-scripts-${commit}`);
+    const { cluster } = nodes;
+    // The old leader has the longer log, so it wins against one follower and commits its last script.
+    await nodes.start([leader, (leader + 1) % 3]);
+    await nodes.start([(leader + 2) % 3]);
+    await cluster.newestLevel();
+    await cluster.caughtUp();
+    const steps = await cluster.call(leader, "GET", UNCOMMITTED_KEY);
+    expect(Number(steps)).toBeGreaterThan(0);
+    const uncommitted = { type: "string", value: steps, expiresAtMs: -1 };
+    for (const { index } of cluster.nodes) {
+      expect(await nodes.contents(index)).toEqual({
+        ...contents,
+        keys: { ...contents.keys, [UNCOMMITTED_KEY]: uncommitted },
+      });
+    }
+    await expect
+      .poll(() => cluster.call(leader, "FERRITE.STATE", "CHECK"), SETTLED)
+      .toContain("equal");
+  },
+);
+
+it("opens a directory that has run under every release in turn", async () => {
+  const { contents } = readRecording("every-release");
+  expect(contents.keys["levels"].value).toBe(`${Object.values(RELEASE_LEVELS).join()},`);
+  const nodes = await prepared(1, "every-release");
+  await checkAcrossRestarts(nodes, async () => {
+    expect(await nodes.contents()).toEqual(contents);
+    // Only the index that release 0.3.0 created stems its words.
+    const matches = async (index: string, query: string): Promise<unknown> =>
+      ((await nodes.run("FT.SEARCH", index, query, "NOCONTENT")) as unknown[])[0];
+    expect(await matches("index10", "running")).toBe(2);
+    expect(await matches("index10", "run")).toBe(0);
+    expect(await matches("alias", "run")).toBe(2);
+  });
+});
+
+describe("Hashes that release 0.3.0 dropped from its calendar of field deadlines", () => {
+  const expected: StoredContents = contentsAt(
+    readRecording("unlisted-hashes").contents,
+    Date.now(),
+  );
+
+  async function expectIntact(nodes: RecordedNodes): Promise<void> {
+    const [[, , deadlineMs]] = expected.keys["h"].value as [string, string, number][];
+    expect(Math.abs(deadlineMs - FAR_MS)).toBeLessThan(60_000);
+    await checkAcrossRestarts(nodes, async () => {
+      expect(await nodes.run("HPEXPIRETIME", "h", "FIELDS", "1", "b")).toEqual([deadlineMs]);
+      // No client has touched the expired hashes, so only the calendar can lead the node to remove them.
+      const keyCount = async (): Promise<number> =>
+        [...(await nodes.cluster.info(0, "keyspace")).values()]
+          .map((line) => Number(/keys=(\d+)/.exec(line)![1]))
+          .reduce((sum, count) => sum + count, 0);
+      await expect.poll(keyCount, SETTLED).toBe(Object.keys(expected.keys).length);
+      expect(await nodes.contents()).toEqual(expected);
+    });
+  }
+
+  it.each(["snapshot", "log"])("open from the %s with their deadlines", async (place) => {
+    await expectIntact(await prepared(1, `unlisted-hashes-in-${place}`));
+  });
+
+  it("are verified and restored from a backup with their deadlines", async () => {
+    const nodes = await prepared(1);
+    const backup = pathOf("unlisted-hashes.backup");
+    const { dataDir, name } = nodes.cluster.nodes[0];
+    for (const words of [
+      ["backup", "verify", backup],
+      ["restore", backup, "--dir", dataDir, "--node-name", name],
+    ]) {
+      const { exitCode, errorOutput } = await runProgram(process.execPath, [FERRITE, ...words]);
+      expect(exitCode, errorOutput).toBe(0);
+    }
+    await expectIntact(nodes);
+  });
+});
