@@ -8,6 +8,7 @@ import { beforeAll, describe, expect, it } from "vitest";
 import { atDepth } from "../../depth.ts";
 import { FERRITE } from "../../e2e/harness/cluster.ts";
 import { findProgram } from "../../e2e/harness/program.ts";
+import { RELEASE_LEVELS } from "../releases/released-program.ts";
 import { lossesSince, type Surface } from "./surface.ts";
 import { surveySettings } from "./survey-settings.ts";
 import { runOnNewCluster, surveyOffers, type Survey } from "./survey.ts";
@@ -47,7 +48,14 @@ const missing = ["redis-cli", "curl"].filter((name) => findProgram(name) === nul
 const canRun = missing.length === 0 || process.env["CI"] === "true";
 
 it("knows what released versions offered", () => {
-  expect(RELEASES.toSorted()).toEqual(["1e3d5e2", "3a89860", "7575496", "9a2ab65", "e527d27"]);
+  expect(RELEASES.toSorted()).toEqual([
+    "1e3d5e2",
+    "3a89860",
+    "7575496",
+    "9a2ab65",
+    "e527d27",
+    "efd6799",
+  ]);
 });
 
 let offers: Surface;
@@ -56,7 +64,7 @@ beforeAll(async () => {
 });
 
 /** The other folders are of commits between the releases. */
-const tried = atDepth(["9a2ab65", "3a89860", "1e3d5e2"], RELEASES);
+const tried = atDepth(Object.keys(RELEASE_LEVELS), RELEASES);
 
 describe.skipIf(!canRun).each(tried)("Programs of %s", (release) => {
   const folder = join(import.meta.dirname, release);

@@ -11,6 +11,7 @@ import { atDepth } from "../../depth.ts";
 import { FERRITE } from "../../e2e/harness/cluster.ts";
 import { runProgram } from "../../e2e/harness/program.ts";
 import { freeClusterPorts, LaunchedFerrite } from "../launch.ts";
+import { RELEASE_LEVELS } from "../releases/released-program.ts";
 import { contentsAt, readContents, type StoredContents } from "../stored-data/contents.ts";
 import { unpack } from "../stored-data/unpack.ts";
 import { RESTORED_NAME, TEST_KEY } from "./test-key.ts";
@@ -29,7 +30,7 @@ const KINDS = [
 const formats = readdirSync(import.meta.dirname, { withFileTypes: true })
   .filter((entry) => entry.isDirectory())
   .map(({ name }) => name);
-const cases = atDepth(["7575496", "1e3d5e2", "level-11"], formats)
+const cases = atDepth(Object.keys(RELEASE_LEVELS), formats)
   .flatMap((format) => KINDS.map((kind) => ({ ...kind, format })))
   .filter(({ format, file }) => existsSync(join(import.meta.dirname, format, file)));
 

@@ -10,6 +10,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { atDepth } from "../../depth.ts";
 import { FERRITE } from "../../e2e/harness/cluster.ts";
 import { runProgram } from "../../e2e/harness/program.ts";
+import { RELEASE_LEVELS } from "../releases/released-program.ts";
 import { askAgain } from "./answers-life.ts";
 import { contentsAt, readContents, type RecordedContents } from "./contents.ts";
 import { httpAccess, KINDS, passwordOfDefault, type Kind } from "./kinds.ts";
@@ -27,11 +28,11 @@ const FORMATS: readonly string[] = [
   "3515c96",
   "7bc11e5",
   "a2e2220",
-  "dbcab7a",
+  "3a89860",
   "a21a92e",
   "b023535",
   "1e3d5e2",
-  "30e4531",
+  "efd6799",
 ];
 
 /** An expired user is removed by the cluster some moments after the start. */
@@ -65,8 +66,8 @@ it.each(KINDS)("has packed answers in the newest format, $name", ({ name }) => {
   expect(new Set(formats)).toContain(2);
 });
 
-/** The formats of the releases 9a2ab65, 0.1.0 (3a89860) and 0.2.0; the long tier opens all. */
-const opened = atDepth(["9a2ab65", "dbcab7a", "1e3d5e2"], FORMATS);
+/** The long tier also opens the formats of commits between the releases. */
+const opened = atDepth<readonly string[]>(Object.keys(RELEASE_LEVELS), FORMATS);
 const cases = opened.flatMap((format) => KINDS.map((kind) => ({ format, kind, of: kind.name })));
 describe.each(cases)("The data of $format, $of", ({ format, kind }) => {
   const source = join(import.meta.dirname, format, kind.name);

@@ -15,10 +15,10 @@ const NEARBY = "@at:[13.4 52.5 1 km]";
 const LEGACY = { dialect: [1, "doc:1"], stemming: [0], order: [2, "doc:1", "doc:2"] };
 const CURRENT = { dialect: [0], stemming: [1, "doc:1"], order: [2, "doc:2", "doc:1"] };
 
-function unpacked(level: number): string {
+function unpacked(commit: string): string {
   const folder = mkdtempSync(join(tmpdir(), "ferrite-stored-search-"));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  unpack(join(import.meta.dirname, `level-${level}.tar.gz`), folder);
+  unpack(join(import.meta.dirname, `${commit}.tar.gz`), folder);
   return folder;
 }
 
@@ -35,7 +35,7 @@ async function behaviourOf(client: Redis, index: string): Promise<unknown> {
 }
 
 it("keeps the defaults of an index of release 0.2.0 until it is created again", async () => {
-  const folder = unpacked(10);
+  const folder = unpacked("1e3d5e2");
   await withNode(FERRITE, folder, async (ask, client) => {
     await reachLevel(ask, RANKED_SEARCH_LEVEL);
     for (const index of INDEXES) expect(await behaviourOf(client, index)).toEqual(LEGACY);
@@ -54,8 +54,8 @@ it("keeps the defaults of an index of release 0.2.0 until it is created again", 
   });
 });
 
-it("opens the altered indexes, new indexes and aliases of feature level 11", async () => {
-  await withNode(FERRITE, unpacked(11), async (_ask, client) => {
+it("opens the altered indexes, new indexes and aliases of release 0.3.0", async () => {
+  await withNode(FERRITE, unpacked("efd6799"), async (_ask, client) => {
     for (const index of INDEXES) {
       expect(await behaviourOf(client, index)).toEqual(LEGACY);
       expect(await behaviourOf(client, `alias-${index}`)).toEqual(CURRENT);

@@ -1,4 +1,9 @@
-/** Records two standby nodes that have stored the order for their promotion: `node --conditions=@ferrite/source record.ts LEVEL`. */
+/**
+ * Records two standby nodes that have stored the order for their promotion. Run it in a checkout of the release, because it writes
+ * the order with that checkout's code.
+ *
+ *     node --conditions=@ferrite/source test/promises/stored-standby/record.ts COMMIT
+ */
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { NodeFileSystem } from "@ferrite/storage";
@@ -18,7 +23,7 @@ try {
   for (const { dataDir } of west) {
     storeOrder(new NodeFileSystem(), dataDir, { plan, orderedAtMs: Date.now(), genesis: null });
   }
-  const file = join(import.meta.dirname, `level-${process.argv[2]}.tar.gz`);
+  const file = join(import.meta.dirname, `${process.argv[2]}.tar.gz`);
   const names = west.map(({ name }) => name);
   execFileSync("tar", ["--exclude=spare*", "-czf", file, "-C", shard.directory, ...names]);
 } finally {

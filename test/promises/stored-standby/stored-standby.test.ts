@@ -22,7 +22,7 @@ const orderOf = (name: string) => loadOrder(new NodeFileSystem(), join(folder, n
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), "ferrite-stored-standby-"));
-  unpack(join(import.meta.dirname, "level-11.tar.gz"), folder);
+  unpack(join(import.meta.dirname, "efd6799.tar.gz"), folder);
   vi.spyOn(Date, "now").mockReturnValue(stored(SOURCE, "promotion.json").orderedAtMs);
 });
 afterEach(() => {
@@ -30,7 +30,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-it("a source that starts with an order of feature level 11 forms one new cluster with its keys", async () => {
+it("a source that starts with an order of release 0.3.0 forms one new cluster with its keys", async () => {
   const clusterIds = [stored(SOURCE, "genesis.json").clusterId];
   for (let start = 0; start < 2; start++) {
     const node = await startNode({ config: configOf(SOURCE) });

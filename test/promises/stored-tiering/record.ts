@@ -1,8 +1,10 @@
 /**
- * Records a node with cold values as `level-11.tar.gz`. Its snapshot has stubs, sealed segments and an open one, and its log has
+ * Records a node with cold values as `COMMIT.tar.gz`. Its snapshot has stubs, sealed segments and an open one, and its log has
  * entries that move and compact values. It needs GNU tar.
  *
- *     node --conditions=@ferrite/source test/promises/stored-tiering/record.ts
+ *     node --conditions=@ferrite/source test/promises/stored-tiering/record.ts COMMIT [PROGRAM]
+ *
+ * PROGRAM is the absolute path of that commit's program (default: this checkout's).
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -13,9 +15,11 @@ import { pack } from "../stored-data/pack.ts";
 import { reachLevel, withNode } from "../stored-search/sample.ts";
 import { isDeleted, KEY_COUNT, sampleOf } from "./sample.ts";
 
+const [name = "", program = FERRITE] = process.argv.slice(2);
+if (!/^[\w.-]+$/.test(name)) throw new Error("name the commit: record.ts COMMIT [PROGRAM]");
 const folder = mkdtempSync(join(tmpdir(), "ferrite-record-"));
 try {
-  await withNode(FERRITE, folder, async (ask) => {
+  await withNode(program, folder, async (ask) => {
     await reachLevel(ask, TIERING_LEVEL);
     await ask("CONFIG SET maxmemory 256kb maxdisk 1gb");
     for (let key = 0; key < KEY_COUNT; key++) {
@@ -28,7 +32,7 @@ try {
     for (let key = 0; key < KEY_COUNT; key++) if (isDeleted(key)) await ask(`DEL k${key}`);
     await until("a segment is compacted", async () => (await written()) !== before);
   });
-  pack(folder, join(import.meta.dirname, `level-${TIERING_LEVEL}.tar.gz`), ["output.txt"]);
+  pack(folder, join(import.meta.dirname, `${name}.tar.gz`), ["output.txt"]);
 } finally {
   rmSync(folder, { recursive: true, force: true });
 }

@@ -7,10 +7,10 @@ import { unpack } from "../stored-data/unpack.ts";
 import { withNode } from "../stored-search/sample.ts";
 import { isDeleted, KEY_COUNT, sampleOf } from "./sample.ts";
 
-it("opens the cold values of feature level 11", async () => {
+it("opens the cold values of release 0.3.0", async () => {
   const folder = mkdtempSync(join(tmpdir(), "ferrite-stored-tiering-"));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  unpack(join(import.meta.dirname, "level-11.tar.gz"), folder);
+  unpack(join(import.meta.dirname, "efd6799.tar.gz"), folder);
   const kept = Array.from({ length: KEY_COUNT }, (_, key) => key).filter((key) => !isDeleted(key));
   for (let start = 0; start < 2; start++) {
     await withNode(FERRITE, folder, async (ask) => {
