@@ -4,7 +4,7 @@
  *     node --conditions=@ferrite/source test/promises/programs/record.ts FOLDER [CHECKOUT]
  *
  * FOLDER is named after the commit and holds its programs and settings files. CHECKOUT is a compiled checkout of that
- * commit (default: this one). Run `pnpm fix` afterwards to format the recording.
+ * commit (default: this one).
  */
 import { writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -14,4 +14,5 @@ const [name = "", checkout = join(import.meta.dirname, "../../..")] = process.ar
 if (!/^[\w.-]+$/.test(name)) throw new Error("say for which commit: record.ts FOLDER [CHECKOUT]");
 const release = join(import.meta.dirname, name);
 const survey = await surveyCheckout(resolve(checkout), release);
-writeFileSync(join(release, "recorded.json"), `${JSON.stringify(survey)}\n`);
+// One space of indentation keeps the file below the repository's size limit.
+writeFileSync(join(release, "recorded.json"), `${JSON.stringify(survey, null, 1)}\n`);
