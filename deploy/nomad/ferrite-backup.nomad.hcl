@@ -23,6 +23,12 @@ variable "keep" {
   default     = 28
 }
 
+variable "memory" {
+  description = "Memory for the job, in MB. It loads each backup to verify it, so give it as much as a node."
+  type        = number
+  default     = 1024
+}
+
 variable "datacenters" {
   type    = list(string)
   default = ["*"]
@@ -75,7 +81,7 @@ job "ferrite-backup" {
 
       resources {
         cpu    = 200
-        memory = 512
+        memory = var.memory
       }
 
       vault {

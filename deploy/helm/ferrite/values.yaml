@@ -112,7 +112,7 @@ backup:
   user: ""
   # An existing service account, such as one with a role for S3.
   serviceAccountName: ""
-  # If empty, the job requests 100m of CPU and 256Mi of memory, and is limited to 512Mi.
+  # If empty, the job requests 100m of CPU and 256Mi of memory, and has the memory limit of a node.
   resources: {}
 
 rolloutGuard:

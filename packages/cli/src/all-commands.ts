@@ -39,7 +39,7 @@ export async function allCommands(
     importCommand(world, finish),
     exportCommand(world, finish),
     backupCommand(world, finish),
-    restoreCommand(world),
+    restoreCommand(world, finish),
     recoverCommand(world),
     safeModeCommand(world),
   ];

@@ -16,6 +16,8 @@ export type CliErrorCode =
   | "refused"
   /** A file is truncated, corrupt or of the wrong kind. */
   | "damaged"
+  /** An S3 object is in a storage class from which it cannot be read. */
+  | "archived"
   /** The named file or object does not exist. */
   | "notFound"
   /** The user pressed Ctrl-C. */

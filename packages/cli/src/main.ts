@@ -4,7 +4,7 @@ import { hostname } from "node:os";
 import { setFlagsFromString } from "node:v8";
 import { FERRITE_VERSION } from "@ferrite/node/version";
 import { endProcess, endThreads, waitForReaders, watchThreads } from "./process-end.ts";
-import { run } from "./program.ts";
+import { reportUnexpected, run } from "./program.ts";
 import { keepCompiledCode } from "./start/compiled-code.ts";
 import { settleGlobals, tuneEngine } from "./start/engine.ts";
 import { systemdNotify } from "./start/systemd-notify.ts";
@@ -91,6 +91,13 @@ process.stdout.on("error", (error: NodeJS.ErrnoException) => {
 // An error on standard error cannot be reported anywhere. The exit status still shows a failure.
 process.stderr.on("error", () => undefined);
 watchThreads();
+// This also receives unhandled rejections. A node that crashes keeps its stack, because its output is a log.
+if (process.argv[2] !== "start") {
+  process.on("uncaughtException", (error) => {
+    reportUnexpected(error, world);
+    endProcess(1);
+  });
+}
 
 function endWithoutOutput(error: Error): never {
   world.complain(`ferrite: standard output cannot be written: ${error.message}`);

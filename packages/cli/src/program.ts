@@ -1,4 +1,5 @@
 /** Assembles the command line, runs a command and reports its failure. */
+import { inspect } from "node:util";
 import { ConfigError } from "@ferrite/node/config";
 import { Command, CommanderError } from "commander";
 import { CertificateError } from "./certs/errors.ts";
@@ -7,6 +8,7 @@ import { CliError } from "./errors.ts";
 import { startCommand } from "./start/start-command.ts";
 import { configureOutput } from "./terminal/command-output.ts";
 import { pathProblem } from "./terminal/path-problem.ts";
+import { printable } from "./terminal/table.ts";
 import { SIGNAL_EXIT_CODES, type World } from "./world.ts";
 
 const EXAMPLES = `
@@ -24,6 +26,8 @@ Examples:
   $ ferrite certs init                 create a CA for the cluster's certificates
 
 Run \`ferrite <command> --help\` for details.`;
+
+const STACK_VARIABLE = "FERRITE_STACK_TRACE";
 
 const NODE_ADVICE =
   "`ferrite dev` starts a cluster in this folder; --port and --host select another node";
@@ -80,7 +84,7 @@ function wasRefused(error: unknown): boolean {
   return (cause as NodeJS.ErrnoException | null)?.code === "ECONNREFUSED";
 }
 
-/** Prints a message without a stack for errors that the user can fix. Other errors are bugs and are rethrown. */
+/** Prints a message without a stack, and returns the exit status. */
 function reportFailure(error: unknown, world: World): number {
   if (error instanceof CommanderError) return error.exitCode;
   if (error instanceof ConfigError) {
@@ -96,9 +100,18 @@ function reportFailure(error: unknown, world: World): number {
     return 1;
   }
   const ofPath = pathProblem(error) ?? fullDisk(error);
-  if (ofPath === null) throw error;
-  world.complain(`ferrite: ${ofPath}; choose another folder`);
+  if (ofPath === null) reportUnexpected(error, world);
+  else world.complain(`ferrite: ${ofPath}; choose another folder`);
   return 1;
+}
+
+/** Prints one line. With FERRITE_STACK_TRACE set, it prints the stack and the causes for a bug report. */
+export function reportUnexpected(error: unknown, world: World): void {
+  const text = error instanceof Error ? error.message || error.name : String(error);
+  const wantsStack = (world.environment[STACK_VARIABLE] ?? "") !== "";
+  const hint = wantsStack ? "" : ` (${STACK_VARIABLE}=1 shows where this error arose)`;
+  world.complain(`ferrite: ${printable(text.replaceAll("\n", " "))}${hint}`);
+  if (wantsStack) world.complain(inspect(error));
 }
 
 /** Errors on an open file handle carry no path. */

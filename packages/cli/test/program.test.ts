@@ -1,5 +1,5 @@
 import { fileURLToPath } from "node:url";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { run } from "../src/program.ts";
 import { FakeWorld } from "./fixtures/fake-world.ts";
 
@@ -22,6 +22,20 @@ describe("the command line", () => {
     expect(await run(["stat"], world)).toBe(1);
     expect(world.errors).toMatch(/unknown command 'stat'[^]*Did you mean (one of )?sta/);
   });
+
+  it.each(["", "1"])(
+    "an unexpected error has a stack only with FERRITE_STACK_TRACE=%j",
+    async (value) => {
+      const world = new FakeWorld();
+      world.environment = { FERRITE_STACK_TRACE: value };
+      vi.spyOn(world, "print").mockImplementation(() => {
+        throw new TypeError("two\nlines");
+      });
+      expect(await run(["completion", "bash"], world)).toBe(1);
+      expect(world.complaints[0]).toMatch(/^ferrite: two lines/);
+      expect(world.errors.includes("    at ")).toBe(value !== "");
+    },
+  );
 
   it("without arguments it shows the help and fails", async () => {
     const world = new FakeWorld();

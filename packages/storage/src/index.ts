@@ -63,6 +63,7 @@ export type { Shortage, StorageErrorCode } from "./disk/errors.ts";
 export * from "./keyspace/api.ts";
 export { COLD_VALUE_BYTES_MIN } from "./keyspace/cold/cold-entries.ts";
 export { segmentsOf } from "./keyspace/cold/ports.ts";
+export { readStub } from "./keyspace/entries/cold-stub.ts";
 export { copyBytes } from "./keyspace/entries/copy-bytes.ts";
 export { compareBytes } from "./keyspace/pages/byte-order.ts";
 export { copyWords, WORD_COPY_BYTES_MAX, wordsOf } from "./keyspace/entries/words.ts";
@@ -86,7 +87,12 @@ export { untouchedBytes } from "./keyspace/entries/untouched-memory.ts";
 export type { TouchMemory } from "./keyspace/entries/ports.ts";
 export { KeyspaceError } from "./keyspace/entries/errors.ts";
 export type { KeyspaceErrorCode } from "./keyspace/entries/errors.ts";
-export { DATABASES, KEY_BYTES_MAX, VALUE_BYTES_MAX } from "./keyspace/entries/entry-layout.ts";
+export {
+  DATABASES,
+  KEY_BYTES_MAX,
+  PARTITIONS,
+  VALUE_BYTES_MAX,
+} from "./keyspace/entries/entry-layout.ts";
 export type { Streams } from "./keyspace/values/stream/streams.ts";
 export {
   Quantization,

@@ -61,7 +61,10 @@ spec:
               resources:
                 {{- with $backup.resources }}{{ toYaml . | nindent 16 }}{{ else }}
                 requests: { cpu: 100m, memory: 256Mi }
-                limits: { memory: 512Mi }
+                {{- with dig "limits" "memory" "" ($.Values.resources | default dict) }}
+                # The job loads each backup to verify it, so it has the limit of a node.
+                limits: { memory: {{ . }} }
+                {{- end }}
                 {{- end }}
               # Only the image's own user can enter its default directory.
               workingDir: /

@@ -39,7 +39,8 @@ spec:
               envFrom: [{ secretRef: { name: ferrite-backup } }]
               resources:
                 requests: { cpu: 100m, memory: 256Mi }
-                limits: { memory: 512Mi }
+                # The job loads each backup to verify it, so it has the limit of a node.
+                limits: { memory: 1Gi }
               # Only the image's own user can enter its default directory.
               workingDir: /
               securityContext:

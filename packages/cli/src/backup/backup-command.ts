@@ -15,7 +15,8 @@ import { readInterval, repeat, untilStopped } from "./backup-schedule.ts";
 import { KEY_VARIABLE, secretForWriting, type KeyFlags } from "./backup-secret.ts";
 import type { BackupStore } from "./backup-store.ts";
 import { backupVerify } from "./backup-verify.ts";
-import type { BackupFile, TakenBackup } from "./take-backup.ts";
+import type { BackupFile } from "./backup-writer.ts";
+import type { TakenBackup } from "./take-backup.ts";
 
 const KEEP_MAX = 100_000;
 const ARCHIVE_INTERVAL_MS = 60_000;
@@ -23,6 +24,9 @@ const ARCHIVE_INTERVAL_MS = 60_000;
 const NOTES = `
 Every backup contains the users, their ACL rules and their password hashes, so protect it like the cluster itself. It is
 encrypted if you supply a passphrase or key with --key-file, in ${KEY_VARIABLE}, or at the --encrypt prompt.
+
+The new backup is loaded, and read back from its destination. Only then does the command succeed and --keep delete
+older backups. If a value on disk is lost, the backup has all other keys, and the exit status is 1.
 
 A sharded cluster is backed up through any node, into a folder with one file for each shard.
 
@@ -42,6 +46,7 @@ interface BackupFlags extends ConnectionFlags, KeyFlags {
   /** True if the option was given without an interval. */
   readonly archive?: number | true;
   readonly stale: boolean;
+  readonly checksumsOnly: boolean;
 }
 
 export function backupCommand(world: World, finish: (code: number) => void): Command {
@@ -66,9 +71,10 @@ export function backupCommand(world: World, finish: (code: number) => void): Com
         "also archive the log at this interval (default: 1m), for point-in-time recovery",
         readInterval,
       )
+      .option("--stale", "back up the node's local state, even if the cluster has no quorum", false)
       .option(
-        "--stale",
-        "back up the node's local state, even if the cluster has no quorum",
+        "--checksums-only",
+        "read the new backup back without loading it, which needs little memory",
         false,
       ),
   )
@@ -80,7 +86,7 @@ export function backupCommand(world: World, finish: (code: number) => void): Com
       const run = (): Promise<TakenBackup> => backUp(world, target, request);
       const { every, archive } = flags;
       if (archive !== undefined) await keepLog(world, target, request);
-      else if (every === undefined) await run();
+      else if (every === undefined) finish((await run()).isGood ? 0 : 1);
       else await untilStopped(world, (pause) => repeat(world, { intervalMs: every, pause }, run));
     });
   return command.addCommand(backupVerify(world, finish));
@@ -135,7 +141,7 @@ async function folderFor(world: World, target: string): Promise<BackupStore> {
 }
 
 async function backUp(world: World, target: string, flags: Request): Promise<TakenBackup> {
-  const { secret, stale, keep, every, sources } = flags;
+  const { secret, stale, checksumsOnly, keep, every, sources } = flags;
   const place = await locationFor(world, target, flags);
   if (place.kind === "stream" && world.isTerminal) {
     throw new CliError(
@@ -145,7 +151,14 @@ async function backUp(world: World, target: string, flags: Request): Promise<Tak
   }
   const { takeBackup } = await import("./take-backup.ts");
   const retention = keep === undefined ? null : { keep, everyMs: every ?? null };
-  const taken = await takeBackup(world, { sources, place, secret, stale, retention });
+  const taken = await takeBackup(world, {
+    sources,
+    place,
+    secret,
+    stale,
+    retention,
+    checksumsOnly,
+  });
   for (const line of flags.json ? [reportJson(taken)] : reportLines(taken)) {
     if (place.kind === "stream") world.complain(line);
     else world.print(line);
@@ -153,13 +166,14 @@ async function backUp(world: World, target: string, flags: Request): Promise<Tak
   return taken;
 }
 
-function reportJson({ files, isEncrypted, removed, removedSegments }: TakenBackup): string {
+function reportJson({ files, isEncrypted, losses, removed, removedSegments }: TakenBackup): string {
   const [first] = files;
   return JSON.stringify({
     ...fileFields(first),
     keys: sum(files, ({ facts }) => facts.keys),
     size_bytes: sum(files, ({ sizeBytes }) => sizeBytes),
     ...segmentFields(files),
+    ...losses.fields,
     encrypted: isEncrypted,
     removed,
     ...(removedSegments === 0 ? {} : { removed_segments: removedSegments }),

@@ -7,6 +7,8 @@ import { describeStartFailure } from "../start/start-failure.ts";
 import type { World } from "../world.ts";
 import { KEY_VARIABLE } from "./backup-secret.ts";
 
+const LOADER_ERRORS: ReadonlySet<string> = new Set(["KeyspaceError", "ReplicaError"]);
+
 /** Converts a `BackupError` to a `CliError` and returns other errors unchanged. */
 function toCliError(error: unknown): unknown {
   if (!(error instanceof BackupError)) return error;
@@ -16,12 +18,13 @@ function toCliError(error: unknown): unknown {
   return new CliError("refused", text, { cause: error });
 }
 
-/** Runs `work` and converts a `BackupError` to a `CliError`. */
+/** Runs `work`, and converts a `BackupError` or an error of the snapshot loader to a `CliError`. */
 export async function withCliErrors<T>(work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {
-    throw toCliError(error);
+    if (!(error instanceof Error) || !LOADER_ERRORS.has(error.name)) throw toCliError(error);
+    throw new CliError("damaged", `the state cannot be loaded: ${error.message}`, { cause: error });
   }
 }
 

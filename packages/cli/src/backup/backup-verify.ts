@@ -9,6 +9,7 @@ import type { World } from "../world.ts";
 import type { ArchiveSecrets } from "./archive-secrets.ts";
 import { siblingName } from "./backup-names.ts";
 import { readPlace } from "./backup-location.ts";
+import { Losses } from "./losses.ts";
 import type { Restored } from "./restore-source.ts";
 import { SOURCE_HELP, withSourceOptions, type SourceFlags } from "./source-options.ts";
 
@@ -33,7 +34,7 @@ With --header-only, only the header is read, which needs no key.
 For a folder, the newest backup and the archived log after it are verified. For a sharded cluster, the files of all
 shards are verified, one at a time, whichever of them you name.
 
-The exit status is 0 if every backup can be restored.`;
+The exit status is 0 if every backup can be restored with all its keys.`;
 
 export function backupVerify(world: World, finish: (code: number) => void): Command {
   return withSourceOptions(new Command("verify"))
@@ -51,28 +52,41 @@ export function backupVerify(world: World, finish: (code: number) => void): Comm
       const { ArchiveSecrets } = await import("./archive-secrets.ts");
       const secrets = new ArchiveSecrets(world, flags);
       const covered = new Set<string | null>();
+      let status = 0;
       for (const path of paths) {
         if (covered.has(path)) continue;
+        const losses = new Losses();
         const verified = await withCliErrors(() =>
-          flags.headerOnly ? readHeader(world, path) : verify(world, path, flags, secrets),
+          flags.headerOnly
+            ? readHeader(world, path)
+            : verify(world, path, flags, { secrets, losses }),
         );
         if (paths.length > 1 && !flags.json) world.print(`${printable(path)}:`);
-        printResult(world, verified, flags);
+        printResult(world, verified, flags, losses);
+        if (losses.report(world, `a restore of ${printable(path)} gets all other keys`) !== 0)
+          status = 1;
         for (const { shard } of verified.shards ?? []) covered.add(siblingName(path, shard!.id));
       }
-      finish(0);
+      finish(status);
     });
 }
 
-function printResult(world: World, { header, end, shards }: Verified, flags: VerifyFlags): void {
+function printResult(
+  world: World,
+  { header, end, shards }: Verified,
+  flags: VerifyFlags,
+  losses: Losses,
+): void {
   if (flags.json) {
     const ofLog = end === null ? {} : { last_index: end.index, last_time: end.time };
     const ofShards = shards === undefined ? {} : { shards: shards.map(headerFields) };
-    world.print(JSON.stringify({ ...headerFields(header), ...ofLog, ...ofShards }, null, 2));
+    world.print(
+      JSON.stringify({ ...headerFields(header), ...ofLog, ...ofShards, ...losses.fields }, null, 2),
+    );
   } else {
     for (const line of (shards ?? [header]).flatMap(headerLines)) world.print(line);
     if (end !== null) world.print(`reaches index ${end.index}, ${end.time}`);
-    if (!flags.headerOnly) world.print("intact: the backup can be restored");
+    if (!flags.headerOnly && losses.count === 0) world.print("intact: the backup can be restored");
   }
 }
 
@@ -88,13 +102,21 @@ async function verify(
   world: World,
   path: string,
   flags: SourceFlags,
-  secrets: ArchiveSecrets,
+  { secrets, losses }: { readonly secrets: ArchiveSecrets; readonly losses: Losses },
 ): Promise<Verified> {
-  const { loadBackup, OfflineSegments, shardSetProblem } = await import("@ferrite/node/backup");
-  const { openShardPart, segmentFolderOf } = await import("./shard-parts.ts");
-  const { loadRestored } = await import("./restore-source.ts");
+  const { keyCountProblem, OfflineSegments, shardSetProblem } =
+    await import("@ferrite/node/backup");
+  const { openShardPart } = await import("./shard-parts.ts");
+  const { loadFile, loadRestored } = await import("./restore-source.ts");
   const segments = new OfflineSegments(tmpdir());
-  const source = { path, to: null, flags, shardId: null, segments, onlyVerifies: true };
+  const source = { path, to: null, flags, shardId: null, segments, onlyVerifies: true, losses };
+  const checked = (name: string, restored: Restored): ReturnType<typeof summaryOf> => {
+    const { machine, header } = restored;
+    const hasGoneOn = machine.appliedIndex > header.index;
+    const problem = hasGoneOn ? null : keyCountProblem(machine.keyspace, header);
+    if (problem !== null) throw new CliError("refused", `${name} ${problem}`);
+    return summaryOf(restored);
+  };
   // Only the summary is kept, so that one shard is in memory at a time.
   const first = await loadRestored(world, source, secrets)
     .then((restored) => checked(path, restored))
@@ -108,8 +130,8 @@ async function verify(
       continue;
     }
     const part = await openShardPart(first, id);
-    const folder = segmentFolderOf({ header: part.header, file: first.file });
-    const machine = await loadBackup(part, await secrets.of(part), { folder, segments: null });
+    const chosen = { backup: part, file: first.file };
+    const machine = await loadFile(chosen, secrets, { segments: null, losses });
     parts.push(
       checked(part.name, { machine, header: part.header, file: null, isOfArchive: false }),
     );
@@ -119,15 +141,8 @@ async function verify(
   return { header, end, shards: parts.map((part) => part.header) };
 }
 
-function checked(name: string, { machine, header, file, isOfArchive }: Restored) {
-  const { appliedIndex: index, keyspace, timeMs } = machine;
-  const hasGoneOn = isOfArchive && index > header.index;
-  if (!hasGoneOn && (index !== header.index || keyspace.size !== header.keys)) {
-    throw new CliError(
-      "refused",
-      `${name} contains ${keyspace.size} keys, but its header says ${header.keys}`,
-    );
-  }
+function summaryOf({ machine, header, file, isOfArchive }: Restored) {
+  const { appliedIndex: index, timeMs } = machine;
   const { record } = machine.shards;
   return {
     header,

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { isThere } from "@ferrite/node/text-files";
 import { CliError } from "../errors.ts";
 import { pathProblem } from "../terminal/path-problem.ts";
-import { ABANDONED_MS, type BackupStore, type StoredFile } from "./backup-store.ts";
+import { ABANDONED_MS, type BackupStore, type ReadBack, type StoredFile } from "./backup-store.ts";
 
 const PARTIAL = ".partial";
 /** Matches the temporary files of `write`. */
@@ -19,6 +19,7 @@ const CLEANUP_INTERVAL_MS = 3_600_000;
 const SYNC_BYTES = 4 * 1024 * 1024;
 
 export class FolderStore implements BackupStore {
+  readonly showsUnverified = false;
   readonly #directory: string;
   /** Unix ms. */
   #cleanupDueMs = 0;
@@ -50,20 +51,26 @@ export class FolderStore implements BackupStore {
   }
 
   /** Only the owner may read the file, because it contains password hashes. */
-  async write(name: string, pieces: AsyncIterable<Buffer>): Promise<number> {
+  async write(
+    name: string,
+    pieces: AsyncIterable<Buffer>,
+    _expectedBytes?: number,
+    readBack?: ReadBack,
+  ): Promise<number> {
     try {
-      return await this.#write(name, pieces);
+      return await this.#write(name, pieces, readBack);
     } catch (error) {
       throw writeProblem(error, this.pathOf(name));
     }
   }
 
-  async #write(name: string, pieces: AsyncIterable<Buffer>): Promise<number> {
+  async #write(name: string, pieces: AsyncIterable<Buffer>, readBack?: ReadBack): Promise<number> {
     await mkdir(this.#directory, { recursive: true, mode: 0o700 });
     await this.#refuseSpecial(name);
     await this.#removeAbandoned();
     // The random part keeps concurrent writers of the same name apart.
-    const partial = this.pathOf(`${name}.${randomUUID().slice(0, 8)}${PARTIAL}`);
+    const partialName = `${name}.${randomUUID().slice(0, 8)}${PARTIAL}`;
+    const partial = this.pathOf(partialName);
     let sizeBytes = 0;
     try {
       const file = await open(partial, "wx", 0o600);
@@ -80,6 +87,7 @@ export class FolderStore implements BackupStore {
       } finally {
         await file.close();
       }
+      await readBack?.(this.read(partialName));
       await rename(partial, this.pathOf(name));
     } catch (error) {
       await rm(partial, { force: true });
@@ -98,7 +106,8 @@ export class FolderStore implements BackupStore {
       const { code, message } = error as NodeJS.ErrnoException;
       if (code === "ENOENT") throw new CliError("notFound", `${path} does not exist`);
       if (code === "EISDIR") throw new CliError("notFound", `${path} is a folder, not a backup`);
-      throw new CliError("refused", pathProblem(error) ?? `${path} cannot be read: ${message}`, {
+      const kind = code === "EIO" ? "damaged" : "refused";
+      throw new CliError(kind, pathProblem(error) ?? `${path} cannot be read: ${message}`, {
         cause: error,
       });
     }

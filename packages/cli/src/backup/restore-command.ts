@@ -7,12 +7,15 @@ import { readSettings } from "../start/given-settings.ts";
 import { addSettingOptions } from "../start/setting-options.ts";
 import { shortPath } from "../terminal/short-path.ts";
 import type { World } from "../world.ts";
+import { Losses } from "./losses.ts";
 import { SOURCE_HELP, withSourceOptions, type SourceFlags } from "./source-options.ts";
 
 const NOTES = `
 This command reads the same settings as \`ferrite start\` and writes the data directory for that node. The node starts as
 a new single-node cluster with a new ID, so members of the old cluster cannot join or disturb it. Add further nodes,
 with empty data directories, using \`ferrite member add\`.
+
+If values on disk are corrupt in the backup, their keys are named, all others are restored, and the exit status is 1.
 
 A sharded cluster is restored once for each shard. In a folder, shard-id selects that shard's file.
 
@@ -28,7 +31,7 @@ interface RestoreFlags extends SourceFlags, Readonly<Record<string, unknown>> {
   readonly toIndex?: number;
 }
 
-export function restoreCommand(world: World): Command {
+export function restoreCommand(world: World, finish: (code: number) => void): Command {
   const command = withSourceOptions(new Command("restore"))
     .argument("<backup>", SOURCE_HELP)
     .description("create the data directory of a new cluster from a backup")
@@ -46,10 +49,13 @@ export function restoreCommand(world: World): Command {
   addSettingOptions(command);
   return command
     .addHelpText("after", NOTES)
-    .action((path: string, options: RestoreFlags) => restore(world, path, options));
+    .action(async (path: string, options: RestoreFlags) =>
+      finish(await restore(world, path, options)),
+    );
 }
 
-async function restore(world: World, path: string, options: RestoreFlags): Promise<void> {
+/** Returns the exit status. */
+async function restore(world: World, path: string, options: RestoreFlags): Promise<number> {
   // The flag only selects a file, so it must not demand the other settings that a shard needs to start.
   const { shardId: shardFlag, ...settings } = options;
   const { config, warnings } = readSettings(world, settings);
@@ -67,7 +73,8 @@ async function restore(world: World, path: string, options: RestoreFlags): Promi
   const segments = new OfflineSegments(config.dataDir);
   try {
     checkEmpty(config.dataDir);
-    const source = { path, to, flags: options, shardId, segments, onlyVerifies: false };
+    const losses = new Losses();
+    const source = { path, to, flags: options, shardId, segments, onlyVerifies: false, losses };
     const { machine, header } = await loadRestored(world, source);
     const logger = offlineLogger(world, config);
     const { clusterId } = await createCluster(machine, { config, logger, segments });
@@ -87,6 +94,7 @@ async function restore(world: World, path: string, options: RestoreFlags): Promi
       `start ${config.nodeName} on this directory, then add the other nodes: ferrite member ` +
         "add NAME",
     );
+    return losses.report(world, `${directory} has all other keys`);
   } catch (error) {
     throw toStartupError(error, config);
   } finally {

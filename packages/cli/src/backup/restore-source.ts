@@ -4,6 +4,7 @@ import {
   loadBackup,
   openBackup,
   replayPart,
+  salvageSegments,
   type OfflineSegments,
   type OpenBackup,
   type RestorePoint,
@@ -16,6 +17,7 @@ import { backupLocation, readPlace } from "./backup-location.ts";
 import type { BackupStore } from "./backup-store.ts";
 import { backupsOfCluster } from "./cluster-choice.ts";
 import { namedParts, type NamedPart } from "./log-names.ts";
+import type { Losses } from "./losses.ts";
 import { openShardPart, segmentFolderOf, type KnownPart } from "./shard-parts.ts";
 import type { SourceFlags } from "./source-options.ts";
 
@@ -32,6 +34,8 @@ export interface RestoreSource {
   readonly segments: OfflineSegments;
   /** Segments are then stored only if a log is replayed, which may read them. */
   readonly onlyVerifies: boolean;
+  /** Receives the keys whose cold values are unreadable. */
+  readonly losses: Losses;
 }
 
 export interface Restored extends KnownPart {
@@ -40,16 +44,46 @@ export interface Restored extends KnownPart {
   readonly isOfArchive: boolean;
 }
 
-/** Loads and verifies the complete state. Cold values go to `source.segments`. @throws CliError, BackupError */
+/**
+ * Loads and verifies the complete state. Cold values go to `source.segments`, and the lost keys are then removed.
+ * @throws CliError, BackupError
+ */
 export async function loadRestored(
   world: World,
   source: RestoreSource,
   secrets: ArchiveSecrets = new ArchiveSecrets(world, source.flags),
 ): Promise<Restored> {
-  const load = async ({ backup, file }: Chosen, willReplay = false): Promise<LoadedState> =>
-    loadBackup(backup, await secrets.of(backup), {
-      folder: segmentFolderOf({ header: backup.header, file }),
+  const { segments, losses } = source;
+  const restored = await loadAndReplay(world, source, secrets);
+  if (segments.hasImperfect) {
+    // The archived log may have deleted, overwritten or renamed a lost key.
+    losses.clearKeys();
+    salvageSegments(restored.machine.keyspace, segments, losses.onLost);
+  }
+  return restored;
+}
+
+/** Loads one file. @throws CliError, BackupError */
+export async function loadFile(
+  { backup, file }: Chosen,
+  secrets: ArchiveSecrets,
+  { segments, losses }: { readonly segments: OfflineSegments | null; readonly losses: Losses },
+): Promise<LoadedState> {
+  const { header } = backup;
+  const { onLost, onProblem } = losses;
+  const loading = { folder: segmentFolderOf({ header, file }), segments, onLost, onProblem };
+  return await loadBackup(backup, await secrets.of(backup), loading);
+}
+
+async function loadAndReplay(
+  world: World,
+  source: RestoreSource,
+  secrets: ArchiveSecrets,
+): Promise<Restored> {
+  const load = (chosen: Chosen, willReplay = false): Promise<LoadedState> =>
+    loadFile(chosen, secrets, {
       segments: source.onlyVerifies && !willReplay ? null : source.segments,
+      losses: source.losses,
     });
   const place = await backupLocation(world, source.path);
   const isFolder = place.kind === "store" && place.name === null;

@@ -15,16 +15,22 @@ import { randomUUID } from "node:crypto";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import {
-  readSegments,
+  holdsValue,
+  isIntact,
   SegmentFiles,
   segmentIdOfName,
   type BackupFacts,
   type ColdFacts,
+  type KeyStub,
+  type OnLost,
   type ReadSegment,
+  type StoredSegment,
 } from "@ferrite/node/backup";
 import { CliError } from "../errors.ts";
 import { namedBackups, siblingName } from "./backup-names.ts";
 import { ABANDONED_MS, type BackupStore, type StoredFile } from "./backup-store.ts";
+
+type Segment = ColdFacts["segments"][number];
 
 const LIST_NAME = /^(.+\.backup)\.[0-9a-f]{8}\.list$/;
 
@@ -46,6 +52,9 @@ export interface SegmentUpload {
   readonly cold: ColdFacts;
   readonly secret: string | null;
   readonly readSegment: ReadSegment;
+  /** Called only for a segment that has no perfect copy. */
+  readonly stubsOf: (segment: Segment) => Promise<readonly KeyStub[]>;
+  readonly onLost: OnLost;
   /** Called for each segment that is stored, whether it is new or not. */
   readonly onStored: (sizeBytes: number) => void;
 }
@@ -56,11 +65,15 @@ export interface AddedSegments {
   readonly sizeBytes: number;
 }
 
-/** Stores the segments that the folder lacks. Returns null if the backup file must contain its segments itself. */
+/**
+ * Reads the folder's copy of each segment, and stores those that are missing or corrupt. Returns null if the backup file
+ * must contain its segments itself.
+ */
 export async function storeSegments(
   store: BackupStore,
-  { name, facts, cold, secret, readSegment, onStored }: SegmentUpload,
+  upload: SegmentUpload,
 ): Promise<AddedSegments | null> {
+  const { name, facts, cold, secret, onLost, onStored } = upload;
   const folder = segmentFolder(store, facts.clusterId);
   const files = await SegmentFiles.of(facts.clusterId, secret);
   const listName = `${name}.${randomUUID().slice(0, 8)}.list`;
@@ -77,26 +90,104 @@ export async function storeSegments(
       await writeList([]);
       return null;
     }
-    const missing = new Set(cold.segments.filter((each) => !present.has(files.nameOf(each))));
-    for (const segment of cold.segments) if (!missing.has(segment)) onStored(segment.sizeBytes);
-    let sizeBytes = 0;
-    for await (const read of readSegments(cold.segments, readSegment, (each) =>
-      missing.has(each),
-    )) {
-      const { segment } = read;
-      sizeBytes += await folder.write(
-        files.nameOf(segment),
-        files.write(read, facts),
-        segment.sizeBytes,
-      );
+    const added = { count: 0, sizeBytes: 0 };
+    const lost: (readonly KeyStub[])[] = [];
+    let startBytes = 0;
+    for (const segment of cold.segments) {
+      const stored = present.has(files.nameOf(segment))
+        ? await files.read(folder, segment).catch(noteArchived)
+        : null;
+      const copy = await bestCopy(upload, { segment, startBytes, stored });
+      if (copy === null) {
+        await writeList([]);
+        return null;
+      }
+      if (!copy.isStored) {
+        added.sizeBytes += await writeSegment(folder, files, { segment, bytes: copy.bytes }, facts);
+        added.count++;
+      }
+      lost.push(copy.lost);
+      startBytes += segment.sizeBytes;
       onStored(segment.sizeBytes);
     }
-    return { count: missing.size, sizeBytes };
+    for (const key of lost.flat()) onLost(key);
+    return added;
   } catch (error) {
     // The first error is the one to report. A list that remains is removed after `ABANDONED_MS`.
     await folder.remove(listName).catch(() => undefined);
     throw error;
   }
+}
+
+interface SegmentCopy {
+  readonly bytes: Buffer;
+  /** Whether the folder's file already has exactly these bytes. */
+  readonly isStored: boolean;
+  readonly lost: readonly KeyStub[];
+}
+
+/**
+ * Chooses from the folder's copy and the node's. Returns null if an imperfect copy would replace an archived object,
+ * which may have the last copy of a value.
+ */
+async function bestCopy(
+  { readSegment, stubsOf }: SegmentUpload,
+  found: {
+    readonly segment: Segment;
+    readonly startBytes: number;
+    readonly stored: StoredSegment | "archived" | null;
+  },
+): Promise<SegmentCopy | null> {
+  const { segment, startBytes } = found;
+  const stored = found.stored === "archived" ? null : found.stored;
+  const whole = stored?.holes.length === 0 ? stored.bytes : null;
+  if (whole !== null && isIntact(segment, whole)) return { bytes: whole, isStored: true, lost: [] };
+  const fromNode = await readSegment(segment, startBytes);
+  if (isIntact(segment, fromNode)) return { bytes: fromNode, isStored: false, lost: [] };
+  if (found.stored === "archived") return null;
+  const stubs = await stubsOf(segment);
+  const bytes = stored === null ? fromNode : merged(stored, fromNode, stubs);
+  const lost = stubs.filter((stub) => !holdsValue(bytes, stub));
+  return { bytes, isStored: whole?.equals(bytes) === true, lost };
+}
+
+function noteArchived(error: unknown): "archived" {
+  if (error instanceof CliError && error.code === "archived") return "archived";
+  throw error;
+}
+
+/**
+ * Combines two imperfect copies. The stored bytes stay wherever they may be right, because older backups need values
+ * that this snapshot no longer has.
+ */
+function merged(stored: StoredSegment, fromNode: Buffer, stubs: readonly KeyStub[]): Buffer {
+  const bytes = Buffer.from(stored.bytes);
+  for (const { startBytes, endBytes } of stored.holes) {
+    fromNode.copy(bytes, startBytes, startBytes, endBytes);
+  }
+  for (const stub of stubs) {
+    if (holdsValue(bytes, stub)) continue;
+    const source = [fromNode, stored.bytes].find((copy) => holdsValue(copy, stub));
+    source?.copy(bytes, stub.offsetBytes, stub.offsetBytes, stub.offsetBytes + stub.lengthBytes);
+  }
+  return bytes;
+}
+
+function writeSegment(
+  folder: BackupStore,
+  files: SegmentFiles,
+  contents: { readonly segment: Segment; readonly bytes: Buffer },
+  facts: SegmentUpload["facts"],
+): Promise<number> {
+  const { segment, bytes } = contents;
+  const name = files.nameOf(segment);
+  return folder.write(name, files.write(contents, facts), bytes.length, async (pieces) => {
+    const path = folder.pathOf(name);
+    const stored = await files.read({ pathOf: () => path, read: () => pieces }, segment);
+    if (stored.holes.length === 0 && stored.bytes.equals(bytes)) return;
+    const why = stored.holes.at(0)?.error.message ?? `${path} has other contents`;
+    throw new CliError("damaged", `a segment was not stored correctly: ${why}`);
+  });
 }
 
 export interface SegmentPruning {

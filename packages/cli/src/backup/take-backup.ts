@@ -3,24 +3,25 @@ import { randomUUID } from "node:crypto";
 import {
   BackupError,
   openBackup,
-  readSegments,
   totalSegmentBytes,
-  writeBackup,
+  verificationBytesMax,
   type BackupFacts,
   type BackupHeader,
 } from "@ferrite/node/backup";
 import { CliError } from "../errors.ts";
-import { ProgressLine } from "../terminal/progress-line.ts";
+import { bytesText, ProgressLine } from "../terminal/progress-line.ts";
 import type { World } from "../world.ts";
 import { backupName, namedBackups, siblingName, type NamedBackup } from "./backup-names.ts";
 import { withCliErrors } from "./backup-problem.ts";
 import type { BackupLocation } from "./backup-location.ts";
 import type { BackupSources } from "./backup-source.ts";
 import type { BackupStore } from "./backup-store.ts";
+import { writePart, type BackupFile } from "./backup-writer.ts";
 import { reportStored } from "./held-backup.ts";
 import { withHeldParts, type HeldPart } from "./held-parts.ts";
 import { namedParts } from "./log-names.ts";
-import { pruneSegments, storeSegments, type AddedSegments } from "./segment-store.ts";
+import { Losses } from "./losses.ts";
+import { pruneSegments } from "./segment-store.ts";
 
 export interface BackupRequest {
   readonly sources: BackupSources;
@@ -30,48 +31,64 @@ export interface BackupRequest {
   readonly stale: boolean;
   /** Which of the cluster's backups stay in the folder. Null keeps all. */
   readonly retention: Retention | null;
-}
-
-export interface BackupFile {
-  /** Null: standard output. */
-  readonly path: string | null;
-  readonly facts: BackupFacts;
-  readonly sizeBytes: number;
-  /** Null unless the backup shares segment files with others. */
-  readonly added: AddedSegments | null;
+  /** Verify the stored bytes, but do not load the snapshot. */
+  readonly checksumsOnly: boolean;
 }
 
 export interface TakenBackup {
   /** One file, or one for each shard in their order. */
   readonly files: readonly BackupFile[];
   readonly isEncrypted: boolean;
+  readonly losses: Losses;
+  /** False if the backup lacks values or was not loaded for lack of memory. It is stored, but replaces no older one. */
+  readonly isGood: boolean;
   /** The names of the old files that were removed. */
   readonly removed: readonly string[];
   /** The number of segment files that were removed with them. */
   readonly removedSegments: number;
 }
 
+const NOT_COUNTED = "but it does not count as a success and replaces no older backup";
+
+type Writing = BackupRequest & { readonly memoryBytesMax: number | null; readonly losses: Losses };
 type Removed = Pick<TakenBackup, "removed" | "removedSegments">;
 
 /** @throws CliError, or a system error from the destination */
 export function takeBackup(world: World, request: BackupRequest): Promise<TakenBackup> {
   const { place, secret, retention, stale } = request;
   return withHeldParts(world, request, async (parts) => {
-    const files = await withCliErrors(() => writeParts(world, request, parts));
+    const losses = new Losses();
+    const memoryBytesMax = request.checksumsOnly ? null : verificationBytesMax();
+    const files = await withCliErrors(() =>
+      writeParts(world, { ...request, memoryBytesMax, losses }, parts),
+    );
+    const exceedsMemory = files.some((file) => file.exceedsMemory);
+    losses.report(
+      world,
+      `the backup has all other keys, ${NOT_COUNTED}. Delete or overwrite the lost keys`,
+    );
+    if (exceedsMemory) {
+      world.complain(
+        `ferrite: loading the backup needs more than the ${bytesText(memoryBytesMax!)} of memory ` +
+          `that this command may use; the backup is stored, ${NOT_COUNTED}. Give the command as ` +
+          "much memory as a node, or pass --checksums-only",
+      );
+    }
+    const isGood = losses.count === 0 && !exceedsMemory;
     const removed =
-      retention === null || place.kind === "stream"
+      retention === null || place.kind === "stream" || !isGood
         ? { removed: [], removedSegments: 0 }
-        : await removeOutdated(world, place.store, parts, retention);
-    if (place.kind === "store" && !stale) {
+        : await removeOutdated(world, place.store, parts, { ...retention, path: files[0].path });
+    if (place.kind === "store" && !stale && isGood) {
       for (const { session, held } of parts) await reportStored(world, session, held.name);
     }
-    return { files, isEncrypted: secret !== null, ...removed };
+    return { files, isEncrypted: secret !== null, losses, isGood, ...removed };
   });
 }
 
 async function writeParts(
   world: World,
-  { place, secret }: BackupRequest,
+  { place, secret, memoryBytesMax, losses: { onLost } }: Writing,
   parts: readonly HeldPart[],
 ): Promise<readonly BackupFile[]> {
   const ids = parts.flatMap(({ shard }) => shard?.record.id ?? []);
@@ -100,29 +117,10 @@ async function writeParts(
     for (const part of parts.toReversed()) {
       const id = part.shard?.record.id;
       const shard = id === undefined ? {} : { shard: { id, set, ids } };
-      const base = { ...factsOf(part, world.version), ...shard };
+      const facts = { ...factsOf(part, world.version), ...shard };
       const name = backupName(first.clusterId, first.index, nowMs, id);
-      const { cold, readSegment } = part;
-      const added =
-        cold === null || place.kind === "stream" || place.name !== null
-          ? null
-          : await storeSegments(place.store, {
-              name,
-              facts: base,
-              cold,
-              secret,
-              readSegment,
-              onStored,
-            });
-      const { facts, body, bodyBytes } = contentsOf(part, base, added === null);
-      const pieces = mapPieces(body, (piece) => onStored(piece.length));
-      const bytes = writeBackup(facts, { pieces, secret });
-      if (place.kind === "stream") {
-        files.unshift({ path: null, facts, added, sizeBytes: await world.writeBytes(bytes) });
-        continue;
-      }
-      const sizeBytes = await place.store.write(place.name ?? name, bytes, bodyBytes);
-      files.unshift({ path: place.store.pathOf(place.name ?? name), facts, added, sizeBytes });
+      const writing = { place, name, facts, secret, memoryBytesMax, onStored, onLost };
+      files.unshift(await writePart(world, part, writing));
     }
     return files;
   } finally {
@@ -130,36 +128,20 @@ async function writeParts(
   }
 }
 
-function contentsOf(
-  { pieces, cold, readSegment }: HeldPart,
-  facts: BackupFacts,
-  isInline: boolean,
-): { facts: BackupFacts; body: AsyncIterable<Buffer>; bodyBytes: number } {
-  const segments = cold?.segments ?? [];
-  if (segments.length === 0) return { facts, body: pieces, bodyBytes: facts.sizeBytes };
-  const sizeBytes = totalSegmentBytes(segments);
-  const withSegments = async function* (): AsyncGenerator<Buffer> {
-    yield* pieces;
-    for await (const { bytes } of readSegments(segments, readSegment)) yield bytes;
-  };
-  return {
-    facts: { ...facts, cold: { segments: segments.length, sizeBytes, isInline } },
-    body: isInline ? withSegments() : pieces,
-    bodyBytes: facts.sizeBytes + (isInline ? sizeBytes : 0),
-  };
-}
-
-/** Call only after a new backup is stored. Also removes the log parts and segments that no remaining backup needs. */
+/** Call only after the new backup at `path` is verified. Also removes the log parts and segments that no remaining backup needs. */
 async function removeOutdated(
   world: World,
   store: BackupStore,
   heldParts: readonly HeldPart[],
-  retention: Retention,
+  { path, ...retention }: Retention & Pick<BackupFile, "path">,
 ): Promise<Removed> {
   const files = await store.list();
   const cluster = heldParts[0].held.clusterId.slice(0, 8);
   const backups = namedBackups(files).filter((backup) => backup.cluster === cluster);
-  const outdated = outdatedBackups(backups, retention);
+  // A clock that was set back gives the new backup an old name, and no other backup is known to be good.
+  const outdated = outdatedBackups(backups, retention).filter(
+    ({ name }) => store.pathOf(name) !== path,
+  );
   const kept = backups.filter((backup) => !outdated.includes(backup));
   const oldest = Math.min(...kept.map(({ index }) => index));
   const parts = namedParts(files, cluster).filter(({ last }) => last <= oldest);
@@ -229,16 +211,6 @@ function factsOf({ held, state }: HeldPart, version: string): BackupFacts {
     configuration,
     ...state,
   };
-}
-
-async function* mapPieces(
-  pieces: AsyncIterable<Buffer>,
-  see: (piece: Buffer) => void,
-): AsyncGenerator<Buffer> {
-  for await (const piece of pieces) {
-    see(piece);
-    yield piece;
-  }
 }
 
 export interface Retention {

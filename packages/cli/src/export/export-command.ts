@@ -2,6 +2,7 @@
 import { Command } from "commander";
 import { withConnection, type ConnectionFlags } from "../connection/connection-options.ts";
 import { backupLocation } from "../backup/backup-location.ts";
+import { Losses } from "../backup/losses.ts";
 import { withSourceOptions, type SourceFlags } from "../backup/source-options.ts";
 import { CliError } from "../errors.ts";
 import { bytesText } from "../terminal/progress-line.ts";
@@ -79,17 +80,18 @@ export function exportCommand(world: World, finish: (code: number) => void): Com
           ? world.writeBytes(pieces)
           : place.store.write(place.name ?? FILE_DEFAULT, pieces);
       const { backup, for: redis = null } = flags;
+      const losses = new Losses();
       const exported =
         backup === undefined
-          ? await exportCluster(world, { ...flags, redis }, write)
-          : await exportBackup(world, backup, { ...flags, redis }, write);
+          ? await exportCluster(world, { ...flags, redis, losses }, write)
+          : await exportBackup(world, backup, { ...flags, redis, losses }, write);
       const path = place.kind === "stream" ? null : place.store.pathOf(place.name ?? FILE_DEFAULT);
       const line = flags.json
-        ? JSON.stringify({ path, ...exported })
+        ? JSON.stringify({ path, ...exported, lostKeys: losses.count || undefined })
         : await text(path, exported, redis);
       if (place.kind === "stream") world.complain(line);
       else world.print(line);
-      finish(0);
+      finish(losses.report(world, "the file has all other keys"));
     });
 }
 

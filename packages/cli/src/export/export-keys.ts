@@ -17,6 +17,7 @@ import { ArchiveSecrets } from "../backup/archive-secrets.ts";
 import type { SourceFlags } from "../backup/source-options.ts";
 import { BackupSources } from "../backup/backup-source.ts";
 import { withHeldParts } from "../backup/held-parts.ts";
+import type { Losses } from "../backup/losses.ts";
 import { openShardPart, segmentFolderOf } from "../backup/shard-parts.ts";
 import type { ConnectionFlags } from "../connection/connection-options.ts";
 import { ProgressLine } from "../terminal/progress-line.ts";
@@ -41,6 +42,8 @@ export interface Exported {
 export interface ExportOptions {
   /** Keys that this version cannot load are left out. Null means the newest version. */
   readonly redis: RedisVersion | null;
+  /** Receives the keys whose cold values are unreadable. */
+  readonly losses: Losses;
 }
 
 /** Writes the file to its destination and resolves with its size. */
@@ -81,7 +84,12 @@ export function exportBackup(
     const secrets = new ArchiveSecrets(world, flags);
     const { index, sizeBytes, shard } = header;
     const stateOf = async (part: OpenBackup): Promise<BackupState> =>
-      openState(part, await secrets.of(part), segmentFolderOf({ header: part.header, file }));
+      openState(
+        part,
+        await secrets.of(part),
+        segmentFolderOf({ header: part.header, file }),
+        flags.losses.onProblem,
+      );
     if (shard === undefined) {
       const state = await stateOf(backup);
       const totalBytes = sizeBytes + (header.cold?.sizeBytes ?? 0);
@@ -103,7 +111,7 @@ interface State {
 async function exportState(
   world: World,
   { states, index, totalBytes }: State,
-  { redis }: ExportOptions,
+  { redis, losses }: ExportOptions,
   write: WriteFile,
 ): Promise<Exported> {
   const line = new ProgressLine(world.screens.notices);
@@ -121,6 +129,7 @@ async function exportState(
   let leftOutSearchIndexes = 0;
   const reading = {
     onSearchIndexes: (count: number) => (leftOutSearchIndexes = count),
+    onLost: losses.onLost,
     redisMax: redis ?? Infinity,
     onProgress: (elements: number, noun: string) => show(`, ${elements} elements of a ${noun}`),
   };

@@ -1,6 +1,14 @@
 /** Backups and exports of a node with cold values. */
 import { randomBytes } from "node:crypto";
-import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  copyFileSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
 import { basename, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { run } from "../../src/program.ts";
@@ -78,15 +86,18 @@ describe("a single file", () => {
   });
 
   it.each([
-    ["is corrupt", (path: string) => flipByte(path, 100)],
-    ["is truncated", (path: string) => writeFileSync(path, readFileSync(path).subarray(0, -1))],
+    ["is corrupt", (path: string) => flipByte(path, statSync(path).size - 1000)],
+    ["is truncated", (path: string) => truncateSync(path, 1000)],
     ["data after its end", (path: string) => writeFileSync(path, "x", { flag: "a" })],
-  ])("is refused with the error '%s', and leaves no file behind", async (text, change) => {
-    change((await backUp(["bad.backup"])).path);
-    expect(await tiered.failure(["backup", "verify", "bad.backup"])).toContain(text);
-    expect(await tiered.failure(["restore", "bad.backup", "--dir", "bad"])).toContain(text);
-    expect(filesIn("bad", "")).toEqual([]);
-  });
+  ])(
+    "is refused with the error '%s' outside its segments, and leaves no file behind",
+    async (text, change) => {
+      change((await backUp(["bad.backup"])).path);
+      expect(await tiered.failure(["backup", "verify", "bad.backup"])).toContain(text);
+      expect(await tiered.failure(["restore", "bad.backup", "--dir", "bad"])).toContain(text);
+      expect(filesIn("bad", "")).toEqual([]);
+    },
+  );
 });
 
 describe("a folder", () => {
@@ -226,13 +237,5 @@ describe("an export", () => {
     const from = source === "node" ? ["--port", tiered.port] : ["--backup", source];
     await tiered.ferrite(["export", "all.rdb", ...from]);
     expect(await imported("all.rdb")).toEqual(await tiered.expected());
-  });
-
-  it("writes no file if a segment is missing", async () => {
-    await backUp(["lacking/"]);
-    rmSync(filesIn("lacking", ".segment")[1]);
-    const errors = await tiered.failure(["export", "lacking.rdb", "--backup", "lacking/"]);
-    expect(errors).toContain("does not exist");
-    expect(existsSync(join(tiered.folder, "lacking.rdb"))).toBe(false);
   });
 });

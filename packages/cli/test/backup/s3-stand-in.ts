@@ -27,6 +27,8 @@ export function errorXml(code: string): string {
 
 export class S3StandIn {
   readonly objects = new Map<string, Buffer>();
+  /** The keys that a lifecycle rule has moved to a storage class that cannot be read. */
+  readonly archived = new Set<string>();
   readonly #uploads = new Map<string, Map<number, Buffer>>();
   readonly #server: Server;
   readonly puts: { readonly sizeBytes: number; readonly hasChecksum: boolean }[] = [];
@@ -81,6 +83,7 @@ export class S3StandIn {
       case "GET":
         if (key === "") return void response.end(this.#list(query));
         if (!this.objects.has(key)) return refuse(404, "NoSuchKey");
+        if (this.archived.has(key)) return refuse(403, "InvalidObjectState");
         return void response.end(this.objects.get(key));
       case "PUT":
         this.puts.push({
@@ -88,6 +91,7 @@ export class S3StandIn {
           hasChecksum:
             request.headers["content-md5"] === createHash("md5").update(body).digest("base64"),
         });
+        this.archived.delete(key);
         if (upload === null) this.objects.set(key, body);
         else this.#uploads.get(upload)?.set(Number(query.get("partNumber")), body);
         return void response.writeHead(200, { etag: `"${body.length}"` }).end();

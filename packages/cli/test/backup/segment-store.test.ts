@@ -38,6 +38,8 @@ function upload(index: number, ids: readonly number[], how: Upload = {}) {
       await beforeRead?.(id);
       return bytes;
     },
+    stubsOf: () => expect.unreachable("every segment is intact"),
+    onLost: () => expect.unreachable("no value is lost"),
     onStored: () => undefined,
   });
 }

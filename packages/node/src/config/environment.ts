@@ -21,6 +21,7 @@ const RESERVED_VARIABLES: ReadonlySet<string> = new Set([
   "FERRITE_BACKUP_KEY",
   "FERRITE_CONFIG",
   "FERRITE_PASSWORD",
+  "FERRITE_STACK_TRACE",
 ]);
 
 export function readEnvironment(environment: Environment, given: Given): void {

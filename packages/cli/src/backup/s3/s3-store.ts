@@ -9,7 +9,7 @@ import {
 } from "@aws-sdk/client-s3";
 import { Upload } from "@aws-sdk/lib-storage";
 import { CliError } from "../../errors.ts";
-import type { BackupStore, StoredFile } from "../backup-store.ts";
+import type { BackupStore, ReadBack, StoredFile } from "../backup-store.ts";
 import { describeSdkError } from "./s3-client.ts";
 import { reportedFailure } from "./s3-reply.ts";
 
@@ -28,6 +28,7 @@ export interface S3StoreOptions {
 }
 
 export class S3Store implements BackupStore {
+  readonly showsUnverified = true;
   readonly #client: S3Client;
   readonly #options: S3StoreOptions;
 
@@ -78,6 +79,7 @@ export class S3Store implements BackupStore {
     name: string,
     pieces: AsyncIterable<Buffer>,
     expectedBytes: number = EXPECTED_BYTES_DEFAULT,
+    readBack?: ReadBack,
   ): Promise<number> {
     let sizeBytes = 0;
     let sourceError: unknown;
@@ -104,7 +106,6 @@ export class S3Store implements BackupStore {
     });
     try {
       await upload.done();
-      return sizeBytes;
     } catch (error) {
       const failure = sourceError instanceof Error ? sourceError : this.#failure(name, error);
       failure.message += await this.#abort(name, upload.uploadId);
@@ -112,6 +113,8 @@ export class S3Store implements BackupStore {
     } finally {
       await source.return();
     }
+    await readBack?.(this.read(name));
+    return sizeBytes;
   }
 
   async *read(name: string): AsyncGenerator<Buffer> {
@@ -175,6 +178,9 @@ export class S3Store implements BackupStore {
         "badArgument",
         `${text}; credentials in environment variables cannot be renewed, so use a role or a profile`,
       );
+    }
+    if (error.name === "InvalidObjectState") {
+      return new CliError("archived", `${text}; a lifecycle rule has archived this object`);
     }
     return new CliError(error.$metadata.httpStatusCode === 404 ? "notFound" : "refused", text);
   }

@@ -12,14 +12,21 @@ import {
 import { newBackupKey, openBackupKey } from "./backup-key.ts";
 import { ByteSource } from "./byte-source.ts";
 import { BackupError } from "../export/errors.ts";
-import { openFrames, sealFrames, FRAME_BYTES } from "./frames.ts";
+import {
+  BLOCK_BYTES,
+  FRAME_BYTES,
+  openFrames,
+  salvageFrames,
+  sealFrames,
+  type FrameBinding,
+} from "./frames.ts";
 
 const HAS_ZSTD = typeof zlib.createZstdCompress === "function";
 const GZIP = { level: 1, chunkSize: FRAME_BYTES };
 const NONCE_BYTES = 16;
 
 /** The header fields that the caller supplies. */
-export type BackupFacts = Omit<BackupHeader, "compression" | "encryption" | "nonce">;
+export type BackupFacts = Omit<BackupHeader, "compression" | "blockBytes" | "encryption" | "nonce">;
 
 export interface BackupBody {
   readonly pieces: AsyncIterable<Buffer>;
@@ -36,28 +43,51 @@ export async function* writeBackup(
   const nonce = randomBytes(NONCE_BYTES);
   const sealed = secret === null ? null : await newBackupKey(secret, nonce, salt);
   const compression = COMPRESSION_DEFAULT;
+  const hasBlocks = facts.kind === "segment" || facts.cold?.isInline === true;
   const header = encodeBackupHeader({
     ...facts,
     compression,
+    blockBytes: hasBlocks ? BLOCK_BYTES : undefined,
     encryption: sealed?.encryption ?? null,
     nonce: nonce.toString("base64"),
   });
   yield header.bytes;
   const binding = { key: sealed?.key ?? null, headerDigest: header.digest };
-  yield* sealFrames(compressed(pieces, compression), binding);
+  yield* hasBlocks
+    ? sealFrames(pieces, binding, { partBytes: BLOCK_BYTES, compress: compressBlock })
+    : sealFrames(compressed(pieces, compression), binding);
+}
+
+/** A range of the uncompressed body that cannot be read. */
+export interface Hole {
+  readonly startBytes: number;
+  readonly endBytes: number;
+  readonly error: BackupError;
 }
 
 export interface OpenBackup {
   readonly name: string;
   readonly header: BackupHeader;
-  /** The uncompressed body. Corruption is reported by throwing during iteration. */
-  body(secret: string | null): AsyncIterable<Buffer>;
+  /**
+   * The uncompressed body. Corruption is reported by throwing during iteration. With `onHole`, it is reported there
+   * instead, and zeros replace the unreadable range.
+   */
+  body(secret: string | null, onHole?: (hole: Hole) => void): AsyncIterable<Buffer>;
   close(): Promise<void>;
 }
 
 /** Reads only the header; the body is read on demand. @throws BackupError FOREIGN, NEWER, DAMAGED, CUT */
 export async function openBackup(name: string, pieces: AsyncIterable<Buffer>): Promise<OpenBackup> {
   const source = new ByteSource(name, pieces);
+  try {
+    return await openSource(name, source);
+  } catch (error) {
+    await source.close();
+    throw error;
+  }
+}
+
+async function openSource(name: string, source: ByteSource): Promise<OpenBackup> {
   const prefix = await source.read(PREFIX_BYTES).catch((error: unknown) => {
     // A missing file or an unreachable store keeps its own error.
     if (!(error instanceof BackupError)) throw error;
@@ -68,9 +98,13 @@ export async function openBackup(name: string, pieces: AsyncIterable<Buffer>): P
   return {
     name,
     header,
-    body: (secret) => readBody(source, { header, digest, secret }),
+    body: (secret, onHole = refuseHole) => readBody(source, { header, digest, secret }, onHole),
     close: () => source.close(),
   };
+}
+
+function refuseHole({ error }: Hole): never {
+  throw error;
 }
 
 async function* readBody(
@@ -80,17 +114,27 @@ async function* readBody(
     readonly digest: Buffer;
     readonly secret: string | null;
   },
+  onHole: (hole: Hole) => void,
 ): AsyncGenerator<Buffer> {
   const { header, digest: headerDigest, secret } = from;
   const key = await openBackupKey(header, secret, source.name);
   const bodyBytes = header.sizeBytes + (header.cold?.isInline === true ? header.cold.sizeBytes : 0);
+  const { blockBytes = bodyBytes } = header;
   let sizeBytes = 0;
-  const frames = openFrames(source, { key, headerDigest });
-  for await (const bytes of decompressed(frames, header.compression)) {
-    sizeBytes += bytes.length;
+  for await (const part of readParts(source, header, { key, headerDigest }, bodyBytes)) {
+    if (part instanceof BackupError) {
+      if (sizeBytes === bodyBytes) throw part;
+      const endBytes = Math.min(sizeBytes + blockBytes, bodyBytes);
+      onHole({ startBytes: sizeBytes, endBytes, error: part });
+      for (; sizeBytes < endBytes; sizeBytes = Math.min(sizeBytes + FRAME_BYTES, endBytes)) {
+        yield Buffer.alloc(Math.min(FRAME_BYTES, endBytes - sizeBytes));
+      }
+      continue;
+    }
+    sizeBytes += part.length;
     // Stop at once, because a small crafted input can decompress to any size.
     if (sizeBytes > bodyBytes) break;
-    yield bytes;
+    yield part;
   }
   if (sizeBytes === bodyBytes) return;
   throw new BackupError(
@@ -98,6 +142,36 @@ async function* readBody(
     `${source.name} is corrupt: it holds ${sizeBytes > bodyBytes ? "more" : sizeBytes} ` +
       `bytes, and its header says ${bodyBytes}`,
   );
+}
+
+/** An error stands for one block or, in a file without blocks, for the rest of the body. */
+async function* readParts(
+  source: ByteSource,
+  { compression, blockBytes }: BackupHeader,
+  binding: FrameBinding,
+  bodyBytes: number,
+): AsyncGenerator<Buffer | BackupError> {
+  if (compression === "zstd" && !HAS_ZSTD) {
+    throw new BackupError(
+      "NO_ZSTD",
+      `the backup is compressed by zstd, which Node.js ${process.versions.node} does not have: use 22.15 or later`,
+    );
+  }
+  if (blockBytes === undefined) {
+    try {
+      yield* decompressed(openFrames(source, binding), compression);
+    } catch (error) {
+      if (!(error instanceof BackupError)) throw error;
+      yield error;
+    }
+    return;
+  }
+  const decompress = compression === "zstd" ? zlib.zstdDecompressSync : zlib.gunzipSync;
+  // The spare byte of the chunk saves a second allocation.
+  const options = { maxOutputLength: blockBytes, chunkSize: blockBytes + 1 };
+  for await (const frame of salvageFrames(source, binding, Math.ceil(bodyBytes / blockBytes))) {
+    yield frame instanceof BackupError ? frame : decompress(frame, options);
+  }
 }
 
 type Compression = BackupHeader["compression"];
@@ -117,18 +191,15 @@ function compressed(
   return through(pieces, stream);
 }
 
-/** @throws BackupError NO_ZSTD */
+function compressBlock(block: Buffer): Buffer {
+  return HAS_ZSTD ? zlib.zstdCompressSync(block) : zlib.gzipSync(block, { level: GZIP.level });
+}
+
 function decompressed(
   pieces: AsyncIterable<Buffer>,
   compression: Compression,
 ): AsyncIterable<Buffer> {
   if (compression === "none") return pieces;
-  if (compression === "zstd" && !HAS_ZSTD) {
-    throw new BackupError(
-      "NO_ZSTD",
-      `the backup is compressed by zstd, which Node.js ${process.versions.node} does not have: use 22.15 or later`,
-    );
-  }
   const options = { chunkSize: FRAME_BYTES };
   return through(
     pieces,

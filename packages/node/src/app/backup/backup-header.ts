@@ -9,6 +9,7 @@ import { createHash } from "node:crypto";
 import type { Configuration } from "@ferrite/raft";
 import { z } from "zod";
 import { BackupError } from "../export/errors.ts";
+import { FRAME_BYTES } from "./frames.ts";
 
 export const BACKUP_MAGIC: Buffer = Buffer.from("FERRITEB");
 const FORMAT = 1;
@@ -77,6 +78,11 @@ export interface BackupHeader {
   /** Absent for an unsharded cluster. */
   readonly shard?: BackupShard | undefined;
   readonly compression: "zstd" | "gzip" | "none";
+  /**
+   * If set, each frame holds this many bytes of the body and is compressed alone, so a corrupt frame leaves the others
+   * readable. The frames still form one valid compressed stream.
+   */
+  readonly blockBytes?: number | undefined;
   readonly encryption: BackupEncryption | null;
   /** Makes each header unique, so that a frame is not valid in any other backup. */
   readonly nonce: string;
@@ -118,6 +124,7 @@ const headerSchema: z.ZodType<BackupHeader> = z.object({
   }),
   shard: z.object({ id: count, set: z.uuid(), ids: z.array(count) }).optional(),
   compression: z.enum(["zstd", "gzip", "none"]),
+  blockBytes: z.int().min(1024).max(FRAME_BYTES).optional(),
   encryption: encryptionSchema.nullable(),
   nonce: z.base64(),
 });

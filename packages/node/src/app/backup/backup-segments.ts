@@ -8,22 +8,43 @@ import type { ColdSegment } from "@ferrite/storage";
 import { BackupError } from "../export/errors.ts";
 import {
   gather,
-  isIntact,
   withoutSegments,
   type ReadSegment,
   type SegmentContents,
 } from "../export/segment-reading.ts";
-import { openBackup, writeBackup, type BackupFacts, type OpenBackup } from "./backup-file.ts";
+import {
+  openBackup,
+  writeBackup,
+  type BackupFacts,
+  type Hole,
+  type OpenBackup,
+} from "./backup-file.ts";
 import { derivedKey } from "./backup-key.ts";
 import { ByteSource } from "./byte-source.ts";
 import { FRAME_BYTES } from "./frames.ts";
 
 const NAME = /^(\d{10})-[0-9a-f]{16}\.segment$/;
+/** The errors after which another attempt to read a file cannot succeed. A file's name already proves the key. */
+const CODES_OF_LOSS: ReadonlySet<string> = new Set([
+  "notFound",
+  "damaged",
+  "FOREIGN",
+  "CUT",
+  "DAMAGED",
+  "WRONG_KEY",
+]);
 
 /** The place of one Raft group's segment files. */
 export interface SegmentFolder {
   pathOf(name: string): string;
+  /** The error for a missing file has the code "notFound", and that for a media error has "damaged". */
   read(name: string): AsyncIterable<Buffer>;
+}
+
+/** What is readable of a stored segment. The caller verifies the bytes, which are zeros in each hole. */
+export interface StoredSegment {
+  readonly bytes: Buffer;
+  readonly holes: readonly Hole[];
 }
 
 /** Names, writes and reads the segment files of one Raft group under one secret. */
@@ -79,8 +100,29 @@ export class SegmentFiles {
     return writeBackup(facts, { pieces, secret: this.#secret, salt: saltOf(this.#clusterId) });
   }
 
-  /** @throws BackupError, or the folder's error */
-  async read(folder: SegmentFolder, segment: ColdSegment): Promise<Buffer> {
+  /** A missing or corrupt file results in holes. @throws the folder's error if the file may be intact */
+  async read(folder: SegmentFolder, segment: ColdSegment): Promise<StoredSegment> {
+    const bytes = Buffer.alloc(segment.sizeBytes);
+    const holes: Hole[] = [];
+    let readBytes = 0;
+    try {
+      for await (const piece of this.#body(folder, segment, (hole) => holes.push(hole))) {
+        readBytes += piece.copy(bytes, readBytes);
+      }
+    } catch (cause) {
+      const { code = "", message } = cause as NodeJS.ErrnoException;
+      if (!CODES_OF_LOSS.has(code)) throw cause;
+      const error = new BackupError("DAMAGED", message, { cause });
+      holes.push({ startBytes: readBytes, endBytes: bytes.length, error });
+    }
+    return { bytes, holes };
+  }
+
+  async *#body(
+    folder: SegmentFolder,
+    segment: ColdSegment,
+    onHole: (hole: Hole) => void,
+  ): AsyncGenerator<Buffer> {
     const name = this.nameOf(segment);
     const file = await openBackup(folder.pathOf(name), folder.read(name));
     try {
@@ -88,11 +130,10 @@ export class SegmentFiles {
       const isNamed = kind === "segment" && clusterId === this.#clusterId && index === segment.id;
       // An unencrypted file could be forged, so an encrypted backup accepts none.
       const isAlike = (encryption === null) === (this.#secret === null);
-      if (isNamed && isAlike && sizeBytes === segment.sizeBytes) {
-        const bytes = await gather(file.body(this.#secret), sizeBytes);
-        if (isIntact(segment, bytes)) return bytes;
+      if (!isNamed || !isAlike || sizeBytes !== segment.sizeBytes) {
+        throw new BackupError("DAMAGED", `${file.name} has other contents than its name says`);
       }
-      throw new BackupError("DAMAGED", `${file.name} has other contents than its name says`);
+      yield* file.body(this.#secret, onHole);
     } finally {
       await file.close();
     }
@@ -116,18 +157,25 @@ export interface BackupState {
   readonly readSegment: ReadSegment;
 }
 
-/** `folder` is null for a backup that is read from a stream. @throws BackupError */
+/**
+ * `folder` is null for a backup that is read from a stream. `onProblem` learns why a part of a segment is unreadable, and
+ * zeros replace that part. @throws BackupError
+ */
 export async function openState(
   backup: OpenBackup,
   secret: string | null,
   folder: SegmentFolder | null,
+  onProblem: (text: string) => void = () => undefined,
 ): Promise<BackupState> {
   const { name, header } = backup;
   if (header.kind !== "state") {
     const what = header.kind === "log" ? "a part of an archived log" : "a segment of cold values";
     throw new BackupError("FOREIGN", `${name} is ${what}, not a full backup`);
   }
-  const body = backup.body(secret);
+  const body = backup.body(secret, ({ startBytes, error }) => {
+    if (startBytes < header.sizeBytes || header.cold?.isInline !== true) throw error;
+    onProblem(error.message);
+  });
   if (header.cold === undefined) return { snapshot: body, readSegment: withoutSegments };
   if (header.cold.isInline) {
     return inlineState(new ByteSource(name, body), header.sizeBytes, header.cold.sizeBytes);
@@ -139,11 +187,14 @@ export async function openState(
     );
   }
   const files = await SegmentFiles.of(header.clusterId, header.encryption === null ? null : secret);
-  const readSegment: ReadSegment = (segment) =>
-    files.read(folder, segment).catch((error: unknown) => {
-      const text = `segment ${segment.id} of ${name} cannot be read: ${(error as Error).message}`;
-      throw new BackupError("DAMAGED", text, { cause: error });
+  const readSegment: ReadSegment = async (segment) => {
+    const subject = `segment ${segment.id} of ${name} cannot be read`;
+    const { bytes, holes } = await files.read(folder, segment).catch((error: unknown) => {
+      throw new BackupError("DAMAGED", `${subject}: ${(error as Error).message}`, { cause: error });
     });
+    for (const { error } of holes) onProblem(`${subject}: ${error.message}`);
+    return bytes;
+  };
   return { snapshot: body, readSegment };
 }
 

@@ -20,33 +20,34 @@ export class ByteSource {
 
   /** @throws BackupError CUT if the stream ends first */
   async read(length: number): Promise<Buffer> {
+    const bytes = await this.peek(length);
+    if (bytes.length < length) {
+      throw new BackupError(
+        "CUT",
+        `${this.name} is truncated at byte ${this.#offset + bytes.length}: it was not written or ` +
+          "copied completely",
+      );
+    }
+    this.#held = this.#held.subarray(length);
+    this.#offset += length;
+    return bytes;
+  }
+
+  /** Returns the next bytes without consuming them. The result is shorter at the end of the stream. */
+  async peek(length: number): Promise<Buffer> {
     const pieces = [this.#held];
-    let heldBytes = this.#held.length;
-    while (heldBytes < length) {
+    for (let heldBytes = this.#held.length; heldBytes < length;) {
       const next = await this.#pieces.next();
-      if (next.done === true) {
-        throw new BackupError(
-          "CUT",
-          `${this.name} is truncated at byte ${this.#offset + heldBytes}: it was not written or ` +
-            "copied completely",
-        );
-      }
+      if (next.done === true) break;
       pieces.push(next.value);
       heldBytes += next.value.length;
     }
-    const all = pieces.length === 1 ? this.#held : Buffer.concat(pieces);
-    this.#held = all.subarray(length);
-    this.#offset += length;
-    return all.subarray(0, length);
+    if (pieces.length > 1) this.#held = Buffer.concat(pieces);
+    return this.#held.subarray(0, length);
   }
 
   async hasMore(): Promise<boolean> {
-    while (this.#held.length === 0) {
-      const next = await this.#pieces.next();
-      if (next.done === true) return false;
-      this.#held = next.value;
-    }
-    return true;
+    return (await this.peek(1)).length > 0;
   }
 
   async close(): Promise<void> {

@@ -13,6 +13,12 @@ import { BackupError } from "../export/errors.ts";
 
 export const FRAME_BYTES: number = 256 * 1024;
 const FRAME_BYTES_MAX: number = 1024 * 1024;
+/** The body bytes in each frame of a file with cold values. This is the unit that corruption destroys. */
+export const BLOCK_BYTES: number = 16 * 1024;
+/** The longest corrupt range after which an intact frame is still found. */
+export const SEARCH_BYTES_MAX: number = 1024 * 1024;
+/** Bounds the time of one such search to seconds. */
+const SEARCH_HASHED_BYTES_MAX: number = 4 * 1024 ** 3;
 const TAG_BYTES = 16;
 const HEAD_BYTES = 4 + TAG_BYTES;
 const LAST = 0x80000000;
@@ -23,27 +29,46 @@ export interface FrameBinding {
   readonly headerDigest: Buffer;
 }
 
-/** Regroups the input into frames of `FRAME_BYTES`, followed by a shorter last frame. */
-export async function* sealFrames(
+/** Regroups the input into parts of `partBytes`. The last part may be shorter, and is empty only if the input is. */
+async function* partsOf(
   pieces: AsyncIterable<Buffer>,
-  binding: FrameBinding,
-): AsyncGenerator<Buffer> {
+  partBytes: number,
+): AsyncGenerator<{ readonly bytes: Buffer; readonly isLast: boolean }> {
   let waiting: Buffer[] = [];
   let waitingBytes = 0;
-  let number = 0;
   for await (const piece of pieces) {
     waiting.push(piece);
     waitingBytes += piece.length;
-    if (waitingBytes < FRAME_BYTES) continue;
+    if (waitingBytes <= partBytes) continue;
     const all = Buffer.concat(waiting);
     let at = 0;
-    for (; all.length - at >= FRAME_BYTES; at += FRAME_BYTES) {
-      yield seal(all.subarray(at, at + FRAME_BYTES), { binding, number: number++, isLast: false });
+    for (; all.length - at > partBytes; at += partBytes) {
+      yield { bytes: all.subarray(at, at + partBytes), isLast: false };
     }
     waiting = [all.subarray(at)];
     waitingBytes = all.length - at;
   }
-  yield seal(Buffer.concat(waiting), { binding, number, isLast: true });
+  yield { bytes: Buffer.concat(waiting), isLast: true };
+}
+
+export interface FrameLayout {
+  /** The input bytes in each frame. */
+  readonly partBytes: number;
+  readonly compress: (part: Buffer) => Buffer;
+}
+
+/** Yields small frames in groups, so that the destination gets large writes. */
+export async function* sealFrames(
+  pieces: AsyncIterable<Buffer>,
+  binding: FrameBinding,
+  { partBytes, compress }: FrameLayout = { partBytes: FRAME_BYTES, compress: (part) => part },
+): AsyncGenerator<Buffer> {
+  const group: Buffer[] = [];
+  let number = 0;
+  for await (const { bytes, isLast } of partsOf(pieces, partBytes)) {
+    group.push(seal(compress(bytes), { binding, number: number++, isLast }));
+    if (isLast || group.length * partBytes >= FRAME_BYTES) yield Buffer.concat(group.splice(0));
+  }
 }
 
 /** @throws BackupError CUT, DAMAGED */
@@ -52,19 +77,86 @@ export async function* openFrames(
   binding: FrameBinding,
 ): AsyncGenerator<Buffer> {
   for (let number = 0; ; number++) {
-    const head = await source.read(HEAD_BYTES);
-    const word = head.readUInt32LE(0);
-    const isLast = word >= LAST;
-    const length = isLast ? word - LAST : word;
-    if (length > FRAME_BYTES_MAX) throw damaged(source, `a part claims ${length} bytes`);
-    const bytes = await source.read(length);
-    const opened = open({ head, bytes }, { binding, number, isLast });
-    if (opened === null) throw damaged(source, "the checksum does not match");
-    if (opened.length > 0) yield opened;
-    if (!isLast) continue;
-    if (await source.hasMore()) throw damaged(source, "there is data after its end");
-    return;
+    const { bytes, isLast } = await readFrame(source, binding, number);
+    if (bytes.length > 0) yield bytes;
+    if (isLast) return await requireEnd(source);
   }
+}
+
+/**
+ * Yields `count` frames, with an error in place of each corrupt or missing one. @throws BackupError DAMAGED if data
+ * follows the last frame
+ */
+export async function* salvageFrames(
+  source: ByteSource,
+  binding: FrameBinding,
+  count: number,
+): AsyncGenerator<Buffer | BackupError> {
+  for (let number = 0; number < count;) {
+    try {
+      yield (await readFrame(source, binding, number)).bytes;
+      number++;
+    } catch (error) {
+      if (!(error instanceof BackupError)) throw error;
+      const next = await skipToIntactFrame(source, binding, { number, count });
+      for (; number < next; number++) yield error;
+      if (next === count) return;
+    }
+  }
+  await requireEnd(source);
+}
+
+/** Consumes nothing if the frame is corrupt. @throws BackupError CUT, DAMAGED */
+async function readFrame(
+  source: ByteSource,
+  binding: FrameBinding,
+  number: number,
+): Promise<{ readonly bytes: Buffer; readonly isLast: boolean }> {
+  const head = await source.peek(HEAD_BYTES);
+  const word = head.length < HEAD_BYTES ? 0 : head.readUInt32LE(0);
+  const isLast = word >= LAST;
+  const length = word % LAST;
+  if (length > FRAME_BYTES_MAX) throw damaged(source, HEAD_BYTES, `a part claims ${length} bytes`);
+  const frame = await source.peek(HEAD_BYTES + length);
+  // For an incomplete frame, `read` below reports the truncation.
+  const bytes =
+    frame.length < HEAD_BYTES + length ? frame : open(frame, { binding, number, isLast });
+  if (bytes === null) throw damaged(source, frame.length, "the checksum does not match");
+  await source.read(HEAD_BYTES + length);
+  return { bytes, isLast };
+}
+
+/**
+ * Searches for the first intact frame after the corrupt frame `number`, whose length cannot be trusted. Returns its
+ * number, or `count` if there is none within the limits.
+ */
+async function skipToIntactFrame(
+  source: ByteSource,
+  binding: FrameBinding,
+  { number, count }: { readonly number: number; readonly count: number },
+): Promise<number> {
+  const window = await source.peek(SEARCH_BYTES_MAX);
+  let hashedBytes = 0;
+  for (let at = 1; at + HEAD_BYTES < window.length; at++) {
+    const word = window.readUInt32LE(at);
+    const length = word % LAST;
+    if (length === 0 || length > 2 * BLOCK_BYTES || at + HEAD_BYTES + length > window.length)
+      continue;
+    const frame = window.subarray(at, at + HEAD_BYTES + length);
+    const highest = Math.min(count - 1, number + Math.floor(at / HEAD_BYTES));
+    for (let next = number + 1; next <= highest; next++) {
+      hashedBytes += Math.max(length, BLOCK_BYTES);
+      if (hashedBytes > SEARCH_HASHED_BYTES_MAX) return count;
+      if (open(frame, { binding, number: next, isLast: word >= LAST }) === null) continue;
+      await source.read(at);
+      return next;
+    }
+  }
+  return count;
+}
+
+async function requireEnd(source: ByteSource): Promise<void> {
+  if (await source.hasMore()) throw damaged(source, 0, "there is data after its end");
 }
 
 interface FramePosition {
@@ -86,13 +178,11 @@ function seal(bytes: Buffer, place: FramePosition): Buffer {
 }
 
 /** Returns null if the tag does not match. */
-function open(
-  { head, bytes }: { readonly head: Buffer; readonly bytes: Buffer },
-  place: FramePosition,
-): Buffer | null {
+function open(frame: Buffer, place: FramePosition): Buffer | null {
   const { key } = place.binding;
-  const tag = head.subarray(4);
-  const associated = associatedData(place, head.subarray(0, 4));
+  const tag = frame.subarray(4, HEAD_BYTES);
+  const bytes = frame.subarray(HEAD_BYTES);
+  const associated = associatedData(place, frame.subarray(0, 4));
   if (key === null) return timingSafeEqual(digest(associated, bytes), tag) ? bytes : null;
   const decipher = createDecipheriv("aes-256-gcm", key, nonceOf(place.number));
   decipher.setAAD(associated);
@@ -128,9 +218,9 @@ function digest(associated: Buffer, bytes: Buffer): Buffer {
   return createHash("sha256").update(associated).update(bytes).digest().subarray(0, TAG_BYTES);
 }
 
-function damaged(source: ByteSource, why: string): BackupError {
+function damaged(source: ByteSource, aheadBytes: number, why: string): BackupError {
   return new BackupError(
     "DAMAGED",
-    `${source.name} is corrupt before byte ${source.offset}: ${why}`,
+    `${source.name} is corrupt before byte ${source.offset + aheadBytes}: ${why}`,
   );
 }

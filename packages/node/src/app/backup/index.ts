@@ -2,12 +2,22 @@
 export { openBackup, writeBackup, type BackupFacts, type OpenBackup } from "./backup-file.ts";
 export type { BackupHeader } from "./backup-header.ts";
 export { isEncryptedWith } from "./backup-key.ts";
-export { openState, SegmentFiles, segmentIdOfName, type BackupState } from "./backup-segments.ts";
+export {
+  openState,
+  SegmentFiles,
+  segmentIdOfName,
+  type BackupState,
+  type StoredSegment,
+} from "./backup-segments.ts";
 export { OfflineSegments } from "./offline-segments.ts";
 export {
   gather,
+  holdsValue,
+  isIntact,
   readSegments,
   totalSegmentBytes,
+  type LostKey,
+  type OnLost,
   type ReadSegment,
 } from "../export/segment-reading.ts";
 export { BackupError, type BackupErrorCode } from "../export/errors.ts";
@@ -15,6 +25,9 @@ export { logPartFacts, replayPart, type LogPartFacts, type RestorePoint } from "
 export type { CommandPosition, LogRest } from "./log-rest.ts";
 export { Recovery, type Recovered } from "./recover-survivor.ts";
 export { checkEmpty, createCluster, loadBackup } from "./restore-backup.ts";
+export { salvageSegments } from "./salvage.ts";
+export { keyCountProblem, SnapshotCheck, verificationBytesMax } from "./snapshot-check.ts";
+export { SnapshotStubs, type KeyStub } from "./snapshot-stubs.ts";
 export { shardSetProblem } from "./shard-set.ts";
 export {
   readColdFacts,

@@ -25,6 +25,7 @@ export class OfflineSegments implements ColdValues {
   readonly #parent: string;
   #nodeFiles: ColdStore | null = null;
   #temporary: { readonly directory: string; readonly store: ColdStore } | null = null;
+  #hasImperfect = false;
 
   /** The temporary directory is created in `parent` when it is first needed. */
   constructor(parent: string) {
@@ -42,9 +43,15 @@ export class OfflineSegments implements ColdValues {
     return this.#temporary?.directory ?? null;
   }
 
+  /** Whether a segment that differs from its checksum was stored, so that the state needs `salvageSegments`. */
+  get hasImperfect(): boolean {
+    return this.#hasImperfect;
+  }
+
   /** @throws KeyspaceError COLD_UNREADABLE, which ends a replay instead of failing one command */
   sealed(segment: ColdSegment, bytes: Buffer): void {
     if (this.#nodeFiles?.has(segment) === true && this.problemOf(segment) === null) return;
+    this.#hasImperfect ||= !isIntact(segment, bytes);
     try {
       (this.#temporary ??= this.#createTemporary()).store.writeSync(segment, bytes);
     } catch (error) {

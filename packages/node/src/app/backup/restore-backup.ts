@@ -1,13 +1,20 @@
 /** Restores a backup as the data directory of a new cluster. */
 import { rmSync } from "node:fs";
 import { basename } from "node:path";
-import { lockDataDirectory, NodeFileSystem } from "@ferrite/storage";
+import { lockDataDirectory, NodeFileSystem, type EntryRef, type Keyspace } from "@ferrite/storage";
 import type { Logger } from "pino";
 import type { NodeConfig } from "../../config/node-config.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import type { OpenBackup } from "./backup-file.ts";
 import { BackupError } from "../export/errors.ts";
-import { readSegments } from "../export/segment-reading.ts";
+import {
+  holdsValue,
+  isIntact,
+  keyAt,
+  readSegments,
+  refuseLost,
+  type OnLost,
+} from "../export/segment-reading.ts";
 import { openState, type SegmentFolder } from "./backup-segments.ts";
 import { emptyState, loadState, sealedSegments } from "./loaded-state.ts";
 import { writeNewCluster, type NewCluster } from "./new-cluster.ts";
@@ -29,22 +36,49 @@ export interface ColdLoading {
   readonly folder: SegmentFolder | null;
   /** Receives the segments. With null they are only verified, and the state's cold values cannot be read. */
   readonly segments: OfflineSegments | null;
+  /** Receives each key whose cold value is corrupt. It stays in the state until `salvageSegments`. Default: throw. */
+  readonly onLost?: OnLost;
+  /** Receives the reasons why parts of segments are unreadable. */
+  readonly onProblem?: (text: string) => void;
 }
 
 /** Reads and verifies the entire backup. @throws BackupError, ReplicaError, KeyspaceError */
 export async function loadBackup(
   backup: OpenBackup,
   secret: string | null,
-  { folder, segments }: ColdLoading = { folder: null, segments: null },
+  { folder, segments, onLost = refuseLost, onProblem }: ColdLoading = {
+    folder: null,
+    segments: null,
+  },
 ): Promise<StateMachine> {
   const { header } = backup;
-  const { snapshot, readSegment } = await openState(backup, secret, folder);
+  const { snapshot, readSegment } = await openState(backup, secret, folder, onProblem);
   const machine = emptyState(header.clusterId, header.configuration, [], segments ?? undefined);
   await loadState(machine, header, snapshot);
+  const { keyspace } = machine;
+  let refs: ReadonlyMap<number, readonly EntryRef[]> | null = null;
   for await (const { segment, bytes } of readSegments(sealedSegments(machine), readSegment)) {
     segments?.sealed(segment, bytes);
+    if (isIntact(segment, bytes)) continue;
+    refs ??= coldEntriesBySegment(keyspace);
+    for (const ref of refs.get(segment.id) ?? []) {
+      if (!holdsValue(bytes, keyspace.cold.placeOf(ref)!)) onLost(keyAt(keyspace, ref));
+    }
   }
   return machine;
+}
+
+function coldEntriesBySegment(keyspace: Keyspace): ReadonlyMap<number, readonly EntryRef[]> {
+  const refs = new Map(
+    Array.from(keyspace.cold.segments.sealed.keys(), (id) => [id, [] as EntryRef[]]),
+  );
+  let cursor = 0n;
+  do {
+    cursor = keyspace.scanAll(cursor, 1, 0, (ref) => {
+      refs.get(keyspace.cold.segmentIdOf(ref))?.push(ref);
+    });
+  } while (cursor !== 0n);
+  return refs;
 }
 
 /** @throws BackupError DIRECTORY if it is not empty */

@@ -1,6 +1,6 @@
 /** Point-in-time recovery: replays the archived log on a restored state, up to a time or an index. */
 import { EntryKind, type Index, type Entry, type Term } from "@ferrite/raft";
-import { decodeEntries } from "@ferrite/storage";
+import { decodeEntries, KeyspaceError } from "@ferrite/storage";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import type { OpenBackup } from "./backup-file.ts";
 import { BackupError } from "../export/errors.ts";
@@ -51,7 +51,15 @@ export async function replayPart(
   for (const entry of entriesOf(Buffer.concat(pieces), header.firstIndex, name)) {
     if (to.index !== null && entry.index > to.index) return true;
     if (to.timeMs !== null && (timeOf(entry) ?? 0) > to.timeMs) return true;
-    replay(machine, [entry], warn);
+    try {
+      replay(machine, [entry], warn);
+    } catch (error) {
+      if (!(error instanceof KeyspaceError) || error.code !== "COLD_UNREADABLE") throw error;
+      const text =
+        `entry ${entry.index} of the archive cannot be replayed, because ${error.message}: use ` +
+        `--to-index ${entry.index - 1}, or name an older backup and the --to-index to reach`;
+      throw new BackupError("NOT_REACHED", text, { cause: error });
+    }
   }
   return to.index !== null && machine.appliedIndex >= to.index;
 }

@@ -1,5 +1,6 @@
-/** Saves the readable values of a survivor's corrupt segments, because no peer is left to repair them. */
+/** Saves the readable values of corrupt segments in a survivor or a backup, because no peer is left to repair them. */
 import { KeyspaceError, type Keyspace } from "@ferrite/storage";
+import { keyAt, type LostKey, type OnLost } from "../export/segment-reading.ts";
 import type { OfflineSegments } from "./offline-segments.ts";
 
 export interface Salvaged {
@@ -10,7 +11,11 @@ export interface Salvaged {
 }
 
 /** Verifies every segment. Afterwards, the keyspace names only intact ones. */
-export function salvageSegments(keyspace: Keyspace, files: OfflineSegments): Salvaged {
+export function salvageSegments(
+  keyspace: Keyspace,
+  files: OfflineSegments,
+  onLost?: OnLost,
+): Salvaged {
   const { cold } = keyspace;
   const problems: string[] = [];
   const corruptSizes = new Map<number, number>();
@@ -21,15 +26,14 @@ export function salvageSegments(keyspace: Keyspace, files: OfflineSegments): Sal
     corruptSizes.set(segment.id, segment.sizeBytes);
   }
   if (problems.length === 0) return { problems, lostKeys: 0 };
-  const keys: { database: number; name: Buffer; segmentBytes: number }[] = [];
+  // The scan does not visit flushed keys, whose stubs would keep a corrupt segment in use.
+  while (keyspace.hasWaste) keyspace.makeRoom(true);
+  const keys: (LostKey & { segmentBytes: number })[] = [];
   let cursor = 0n;
   do {
     cursor = keyspace.scanAll(cursor, 1, 0, (ref) => {
       const segmentBytes = corruptSizes.get(cold.segmentIdOf(ref));
-      if (segmentBytes === undefined) return;
-      const start = keyspace.keyStart(ref);
-      const name = keyspace.keyBuffer(ref).subarray(start, start + keyspace.keyLength(ref));
-      keys.push({ database: keyspace.databaseOf(ref), name: Buffer.from(name), segmentBytes });
+      if (segmentBytes !== undefined) keys.push({ ...keyAt(keyspace, ref), segmentBytes });
     });
   } while (cursor !== 0n);
   let lostKeys = 0;
@@ -37,8 +41,12 @@ export function salvageSegments(keyspace: Keyspace, files: OfflineSegments): Sal
     keyspace.database = database;
     keyspace.makeRoom(false);
     const ref = keyspace.find(name, 0, name.length, 0);
-    if (isReadable(keyspace, ref)) cold.spill(ref, segmentBytes);
-    else lostKeys += Number(keyspace.remove(name, 0, name.length, 0));
+    if (isReadable(keyspace, ref)) {
+      cold.spill(ref, segmentBytes);
+      continue;
+    }
+    lostKeys += Number(keyspace.remove(name, 0, name.length, 0));
+    onLost?.({ database, name });
   }
   keyspace.database = 0;
   return { problems, lostKeys };

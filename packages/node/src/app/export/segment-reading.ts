@@ -1,9 +1,10 @@
 /**
  * Reads the segments that a snapshot names, one at a time. A node and a single-file backup both deliver them after the
- * snapshot, in the order of their IDs.
+ * snapshot, in the order of their IDs. The checksum in a stub decides whether a value is intact; that of the segment only
+ * saves checking each value.
  */
 import { crc32 } from "node:zlib";
-import type { ColdSegment } from "@ferrite/storage";
+import type { ColdPlace, ColdSegment, EntryRef, Keyspace } from "@ferrite/storage";
 import { BackupError } from "./errors.ts";
 
 /** `startBytes` is the total size of the snapshot's earlier segments. The caller verifies the result. */
@@ -14,24 +15,43 @@ export interface SegmentContents {
   readonly bytes: Buffer;
 }
 
-/** `segments` are all those of the snapshot. @throws BackupError DAMAGED, and the errors of `read` */
+/** A key whose cold value does not match its checksum. */
+export interface LostKey {
+  readonly database: number;
+  readonly name: Buffer;
+}
+
+export type OnLost = (key: LostKey) => void;
+
+/** For a caller that cannot report a lost key. @throws BackupError DAMAGED */
+export function refuseLost(): never {
+  throw new BackupError("DAMAGED", "a cold value is lost: its checksum is not the one in its stub");
+}
+
+/** `segments` are all those of the snapshot. The caller verifies the bytes. @throws the errors of `read` */
 export async function* readSegments(
   segments: readonly ColdSegment[],
   read: ReadSegment,
-  isWanted: (segment: ColdSegment) => boolean = () => true,
 ): AsyncGenerator<SegmentContents> {
   let startBytes = 0;
   for (const segment of segments) {
-    if (isWanted(segment)) {
-      const bytes = await read(segment, startBytes);
-      if (!isIntact(segment, bytes)) {
-        const text = `segment ${segment.id} is corrupt: its checksum is not the one in the snapshot`;
-        throw new BackupError("DAMAGED", text);
-      }
-      yield { segment, bytes };
-    }
+    yield { segment, bytes: await read(segment, startBytes) };
     startBytes += segment.sizeBytes;
   }
+}
+
+export type ValuePlace = Pick<ColdPlace, "offsetBytes" | "lengthBytes" | "checksum">;
+
+/** `bytes` are those of the value's segment. */
+export function holdsValue(bytes: Buffer, place: ValuePlace): boolean {
+  const { offsetBytes, lengthBytes, checksum } = place;
+  return crc32(bytes.subarray(offsetBytes, offsetBytes + lengthBytes)) === checksum;
+}
+
+export function keyAt(keyspace: Keyspace, ref: EntryRef): LostKey {
+  const start = keyspace.keyStart(ref);
+  const name = keyspace.keyBuffer(ref).subarray(start, start + keyspace.keyLength(ref));
+  return { database: keyspace.databaseOf(ref), name: Buffer.from(name) };
 }
 
 export function isIntact({ sizeBytes, checksum }: ColdSegment, bytes: Buffer): boolean {

@@ -14,7 +14,16 @@ import { ValueOutput } from "../../engine/rdb/value-output.ts";
 import { ShardState } from "../../engine/shards/shard-state.ts";
 import type { StateHeader } from "../../engine/state-machine/state-header.ts";
 import { BackupError } from "./errors.ts";
-import { readSegments, withoutSegments, type ReadSegment } from "./segment-reading.ts";
+import {
+  holdsValue,
+  isIntact,
+  keyAt,
+  readSegments,
+  refuseLost,
+  withoutSegments,
+  type OnLost,
+  type ReadSegment,
+} from "./segment-reading.ts";
 import { keyspaceStart, stateHeader } from "./state-head.ts";
 
 const KEYS_PER_TICK = 8192;
@@ -44,6 +53,8 @@ export interface KeyReading {
   readonly onSearchIndexes?: (count: number) => void;
   /** Needed if the snapshot has cold values. It is called after the last piece, for every segment in order. */
   readonly readSegment?: ReadSegment;
+  /** Called instead of yielding a key whose cold value is corrupt. Default: throw. */
+  readonly onLost?: OnLost;
 }
 
 /** What to call `count` keys of the type with this name, when an export skips them. */
@@ -110,10 +121,15 @@ export async function* readStateKeys(
     if (++visited % KEYS_PER_TICK === 0) await setImmediate();
   }
   const segments = Array.from(sealed.values(), ({ segment }) => segment);
-  const { readSegment = withoutSegments } = reading;
+  const { readSegment = withoutSegments, onLost = refuseLost } = reading;
   for await (const { segment, bytes } of readSegments(segments, readSegment)) {
     segmentBytes = bytes;
-    for (const ref of refsBySegment.get(segment.id)!) yield await encoder.keyOf(ref);
+    const isPerfect = isIntact(segment, bytes);
+    for (const ref of refsBySegment.get(segment.id)!) {
+      if (isPerfect || holdsValue(bytes, keyspace.cold.placeOf(ref)!))
+        yield await encoder.keyOf(ref);
+      else onLost(keyAt(keyspace, ref));
+    }
   }
 }
 
@@ -141,12 +157,10 @@ class ValueEncoder {
 
   async keyOf(ref: EntryRef): Promise<StateKey> {
     const keyspace = this.#keyspace;
-    const start = keyspace.keyStart(ref);
     const expireAtMs = keyspace.expireAtMs(ref);
     const type = VALUE_TYPES[keyspace.type(ref)];
     const key = {
-      database: keyspace.databaseOf(ref),
-      name: Buffer.from(keyspace.keyBuffer(ref).subarray(start, start + keyspace.keyLength(ref))),
+      ...keyAt(keyspace, ref),
       type: type.name,
       expireAtMs: expireAtMs === 0 ? null : expireAtMs,
     };

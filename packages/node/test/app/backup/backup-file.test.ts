@@ -1,7 +1,16 @@
 /** Files that are no backup, or a forged one. */
-import { expect, it } from "vitest";
-import { openBackup, writeBackup, type BackupFacts } from "../../../src/app/backup/backup-file.ts";
+import { randomBytes } from "node:crypto";
+import { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
+import { describe, expect, it } from "vitest";
+import {
+  openBackup,
+  writeBackup,
+  type BackupFacts,
+  type Hole,
+} from "../../../src/app/backup/backup-file.ts";
 import { BACKUP_MAGIC } from "../../../src/app/backup/backup-header.ts";
+import { BLOCK_BYTES, SEARCH_BYTES_MAX } from "../../../src/app/backup/frames.ts";
 
 const FACTS: BackupFacts = {
   kind: "state",
@@ -52,4 +61,51 @@ it("that can not be read says why, and is not taken for another file", async () 
     yield await Promise.reject<Buffer>(failure);
   };
   await expect(openBackup("away", pieces())).rejects.toBe(failure);
+});
+
+describe.each([null, "a key"])("a file of blocks with the secret %j", (secret) => {
+  const BLOCKS = 200;
+  const random = randomBytes(BLOCKS * BLOCK_BYTES);
+
+  /** Returns the numbers of the unreadable blocks, and checks that all others are intact. */
+  async function lostBlocks(body: Buffer, change: (file: Buffer) => Buffer): Promise<number[]> {
+    const facts: BackupFacts = { ...FACTS, kind: "segment", sizeBytes: body.length };
+    const file = await buffer(writeBackup(facts, { pieces: Readable.from([body]), secret }));
+    const backup = await openBackup("blocks", Readable.from([change(file)]));
+    const holes: Hole[] = [];
+    const read = await buffer(backup.body(secret, (hole) => holes.push(hole)));
+    const expected = Buffer.from(body);
+    for (const { startBytes, endBytes } of holes) expected.fill(0, startBytes, endBytes);
+    expect(read.equals(expected)).toBe(true);
+    return holes.map(({ startBytes }) => startBytes / BLOCK_BYTES);
+  }
+
+  it("loses one block to a bad bit in a frame's length, tag or contents", async () => {
+    for (const offset of [0, 1, 2, 3, 10, 100]) {
+      const lost = await lostBlocks(random, (file) => {
+        file[BACKUP_MAGIC.length + 4 + file.readUInt32LE(BACKUP_MAGIC.length) + offset] ^= 0x80;
+        return file;
+      });
+      expect(lost).toEqual([0]);
+    }
+  });
+
+  it("loses only the blocks that a zeroed range overlaps", async () => {
+    const lost = await lostBlocks(random, (file) => file.fill(0, 100_000, 100_000 + 65_536));
+    expect(lost).toEqual([6, 7, 8, 9, 10]);
+  });
+
+  it("finds the next frame after many small ones", async () => {
+    const body = Buffer.alloc(BLOCKS * BLOCK_BYTES, "a");
+    const lost = await lostBlocks(body, (file) => file.fill(0, 2000, 4000));
+    expect(lost.length).toBeGreaterThan(10);
+    expect(lost).not.toContain(BLOCKS - 1);
+  });
+
+  it("loses the rest after a truncation, or after a corrupt range beyond the search limit", async () => {
+    const rest = Array.from({ length: BLOCKS - 6 }, (_, at) => 6 + at);
+    expect(await lostBlocks(random, (file) => file.subarray(0, 100_000))).toEqual(rest);
+    const zeroed = (file: Buffer): Buffer => file.fill(0, 100_000, 100_000 + SEARCH_BYTES_MAX);
+    expect(await lostBlocks(random, zeroed)).toEqual(rest);
+  });
 });

@@ -1,0 +1,355 @@
+/** A backup counts only after it was verified, and corruption costs only the values that it hits. */
+import { existsSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
+import { openBackup, SnapshotCheck, writeBackup } from "@ferrite/node/backup";
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
+import { FolderStore } from "../../src/backup/folder-store.ts";
+import { Losses, NAMED_KEYS_MAX, PROBLEMS_MAX } from "../../src/backup/losses.ts";
+import { NodeSession } from "../../src/connection/node-session.ts";
+import { run } from "../../src/program.ts";
+import { FakeWorld } from "../fixtures/fake-world.ts";
+import { OneNode } from "../user/one-node.ts";
+import { askNode } from "./ask-node.ts";
+import { LOCATION, startS3 } from "./s3-fixture.ts";
+import { errorXml } from "./s3-stand-in.ts";
+import { contentsAt, filesBelow, SOON, TieredNode, valueOf, writesOf } from "./tiered-node.ts";
+
+type Contents = Readonly<Record<string, string>>;
+type Variables = Readonly<Record<string, string>>;
+
+const SECRET = { FERRITE_BACKUP_KEY: "one key" };
+/** A block of 16 KiB overlaps at most this many of the values of 2000 bytes and the small collections. */
+const VALUES_PER_BLOCK = 14;
+let tiered: TieredNode;
+let counter = 0;
+
+async function startNode(): Promise<void> {
+  tiered = await new TieredNode().start();
+  await tiered.write(writesOf("a"));
+}
+
+afterEach(() => vi.restoreAllMocks());
+
+/** Each backup follows a write, so that it gets its own name. */
+async function backUp(words: readonly string[], variables: Variables = {}) {
+  await tiered.write([["SET", "counter", String(++counter)]]);
+  const world = tiered.newWorld(variables);
+  const status = await run(["backup", ...words, "--port", tiered.port, "--json"], world);
+  const report = JSON.parse(world.output || "{}") as Readonly<Record<string, unknown>>;
+  return { status, errors: world.errors, report };
+}
+
+function filesIn(name: string, ending = ""): readonly string[] {
+  return filesBelow(join(tiered.folder, name)).filter((path) => path.endsWith(ending));
+}
+
+function overwrite(path: string, at: number, change: (bytes: Buffer) => unknown): void {
+  const bytes = readFileSync(path);
+  change(bytes.subarray(at));
+  writeFileSync(path, bytes);
+}
+
+const flipBit = (bytes: Buffer): number => (bytes[0] ^= 1);
+
+/** The keys that the errors name, in the form of `contentsAt`. */
+function lostKeysIn(errors: string): string[] {
+  const matches = errors.matchAll(/lost key "(.*)" in database (\d+)/g);
+  return Array.from(matches, ([, name, database]) => `${database} ${name}`).toSorted();
+}
+
+async function expectedWithout(lost: readonly string[]): Promise<Contents> {
+  const entries = Object.entries(await tiered.expected());
+  return Object.fromEntries(entries.filter(([key]) => !lost.includes(key)));
+}
+
+async function imported(file: string): Promise<Contents> {
+  const node = await OneNode.start();
+  onTestFinished(() => node.stop());
+  await tiered.ferrite(["import", join(tiered.folder, file), "--port", node.port]);
+  return await contentsAt(node.port);
+}
+
+/** Checks that verify, restore and export name the same lost keys and save all others. Returns the lost keys. */
+async function salvage(source: string, variables: Variables = {}): Promise<readonly string[]> {
+  const name = `restored-${++counter}`;
+  const outcomes = [];
+  for (const words of [
+    ["backup", "verify", source],
+    ["restore", source, "--dir", name, "--node-name", "n1"],
+    ["export", `${name}.rdb`, "--backup", source],
+  ]) {
+    const world = tiered.newWorld(variables);
+    outcomes.push({ status: await run(words, world), lost: lostKeysIn(world.errors) });
+  }
+  const [{ lost }] = outcomes;
+  const outcome = { status: Math.min(1, lost.length), lost };
+  expect(outcomes).toEqual([outcome, outcome, outcome]);
+  expect(await tiered.contentsOf(name)).toEqual(await expectedWithout(lost));
+  expect(await imported(`${name}.rdb`)).toEqual(await expectedWithout(lost));
+  return lost;
+}
+
+/** Returns a function that counts the reports from which the node sets its backup metric. */
+function watchReports(): () => number {
+  const spy = vi.spyOn(NodeSession.prototype, "askOne");
+  return () => spy.mock.calls.filter((words) => words[1] === "STORED").length;
+}
+
+describe("with an intact node", () => {
+  beforeAll(startNode);
+  afterAll(() => tiered.close());
+
+  it.each([
+    ["empty", (path: string) => truncateSync(path, 0)],
+    ["truncated", (path: string) => truncateSync(path, statSync(path).size - 1)],
+    ["corrupt", (path: string) => overwrite(path, -30, flipBit)],
+    ["corrupt in its header", (path: string) => overwrite(path, 20, flipBit)],
+  ])("a segment file that is %s is stored again", async (name, change) => {
+    await backUp([`${name}/`, "--keep", "1"], SECRET);
+    change(filesIn(name, ".segment")[0]);
+    const { status, report } = await backUp([`${name}/`, "--keep", "1"], SECRET);
+    expect([status, report["new_segment_files"]]).toEqual([0, 1]);
+    expect(filesIn(name, ".backup")).toEqual([report["path"]]);
+    await tiered.ferrite(["backup", "verify", `${name}/`], tiered.newWorld(SECRET));
+  });
+
+  it("a segment that a lifecycle rule has archived is stored again", async () => {
+    const { s3 } = await startS3();
+    const variables = process.env as Variables;
+    await backUp([LOCATION], variables);
+    s3.archived.add([...s3.objects.keys()].find((key) => key.endsWith(".segment"))!);
+    const restore = ["restore", LOCATION, "--dir", "archived"];
+    expect(await tiered.failure(restore, tiered.newWorld(variables))).toContain("has archived");
+    expect(filesIn("archived")).toEqual([]);
+    const { status, report } = await backUp([LOCATION, "--keep", "1"], variables);
+    expect([status, report["new_segment_files"], s3.archived.size]).toEqual([0, 1, 0]);
+    expect(await salvage(LOCATION, variables)).toEqual([]);
+  });
+
+  it.each([
+    ["corrupt", 200, "something else entirely"],
+    ["unreadable", 403, errorXml("AccessDenied")],
+  ])(
+    "a new S3 object that is %s is removed, and the older backup stays",
+    async (_, status, body) => {
+      const { s3 } = await startS3();
+      const variables = process.env as Variables;
+      const backups = (): string[] =>
+        [...s3.objects.keys()].filter((key) => key.endsWith(".backup"));
+      await backUp([LOCATION], variables);
+      const before = backups();
+      const reports = watchReports();
+      s3.fault = { request: /^GET .*\.backup\?/, count: 1, status, body };
+      const failed = await backUp([LOCATION, "--keep", "1"], variables);
+      expect(failed.errors).toContain("the new backup cannot be read back");
+      expect([failed.status, reports(), backups()]).toEqual([1, 0, before]);
+    },
+  );
+
+  it.each([
+    ["lying/", ".backup."],
+    ["lying/", ".segment."],
+    ["lying/named.backup", ".backup."],
+  ])("%s keeps its backup if the disk corrupts a new %s file", async (target, kind) => {
+    rmSync(join(tiered.folder, "lying"), { recursive: true, force: true });
+    const path = (await backUp([target])).report["path"] as string;
+    const before = readFileSync(path);
+    await tiered.write(writesOf("a", counter));
+    const reports = watchReports();
+    const spy = vi.spyOn(FolderStore.prototype, "read");
+    spy.mockImplementation(function (this: FolderStore, name) {
+      if (name.includes(kind) && name.endsWith(".partial"))
+        overwrite(this.pathOf(name), -30, flipBit);
+      return Readable.from([readFileSync(this.pathOf(name))]).iterator() as AsyncGenerator<Buffer>;
+    });
+    const failed = await backUp(target.endsWith("/") ? [target, "--keep", "1"] : [target]);
+    expect(failed.errors).toContain("is corrupt");
+    expect([failed.status, reports()]).toEqual([1, 0]);
+    expect([...filesIn("lying", ".backup"), ...filesIn("lying", ".partial")]).toEqual([path]);
+    expect(readFileSync(path).equals(before)).toBe(true);
+  });
+
+  it("a snapshot that does not load becomes no backup", async () => {
+    const { report } = await backUp(["unloadable/"]);
+    const reports = watchReports();
+    // oxlint-disable-next-line typescript/unbound-method -- it is called with its object below
+    const { write } = SnapshotCheck.prototype;
+    vi.spyOn(SnapshotCheck.prototype, "write").mockImplementation(function (
+      this: SnapshotCheck,
+      piece,
+    ) {
+      write.call(this, piece.subarray(0, -1));
+    });
+    const failed = await backUp(["unloadable/", "--keep", "1"]);
+    expect(failed.errors).toMatch(/^ferrite: the snapshot of n1 cannot be loaded.*\n?$/);
+    expect([failed.status, reports()]).toEqual([1, 0]);
+    expect(filesIn("unloadable", ".backup")).toEqual([report["path"]]);
+  });
+
+  it("verify, export and restore report a state that does not load in one line", async () => {
+    const path = (await backUp(["invalid/"])).report["path"] as string;
+    const backup = await openBackup(path, Readable.from([readFileSync(path)]));
+    const pieces = Readable.from([
+      (await buffer(backup.body(null))).fill(0, backup.header.sizeBytes - 1),
+    ]);
+    writeFileSync(path, await buffer(writeBackup(backup.header, { pieces, secret: null })));
+    for (const words of [
+      ["backup", "verify", path],
+      ["export", "invalid.rdb", "--backup", path],
+      ["restore", path, "--dir", "invalid-data"],
+    ]) {
+      expect(await tiered.failure(words)).toMatch(/^ferrite: .*snapshot cannot be read.*\n?$/);
+    }
+    expect(existsSync(join(tiered.folder, "invalid.rdb"))).toBe(false);
+  });
+
+  it("a backup that is too large to load counts only with --checksums-only", async () => {
+    await backUp(["small/"]);
+    const reports = watchReports();
+    vi.spyOn(process, "constrainedMemory").mockReturnValue(1);
+    const large = await backUp(["small/", "--keep", "1"]);
+    expect(large.errors).toContain("or pass --checksums-only");
+    expect([large.status, reports(), filesIn("small", ".backup").length]).toEqual([1, 0, 2]);
+    const { status } = await backUp(["small/", "--keep", "1", "--checksums-only"]);
+    expect([status, reports(), filesIn("small", ".backup").length]).toEqual([0, 1, 1]);
+  });
+
+  it("--keep spares the new backup if the name of another is later", async () => {
+    const path = (await backUp(["clock/"])).report["path"] as string;
+    writeFileSync(join(path, "..", basename(path).replace(/-\d{8}T/, "-29990101T")), "");
+    const { report } = await backUp(["clock/", "--keep", "1"]);
+    expect(filesIn("clock", ".backup")).toContain(report["path"]);
+  });
+
+  it.each([
+    ["plain/", {}],
+    ["sealed/", SECRET],
+    ["sealed.backup", SECRET],
+  ])("a bad bit in %s costs only the values of its block", async (target, variables) => {
+    const { report } = await backUp([target], variables);
+    const path = target.endsWith("/")
+      ? filesIn(target, ".segment").at(-1)!
+      : (report["path"] as string);
+    overwrite(path, -20_000, flipBit);
+    const lost = await salvage(target, variables);
+    expect(lost.length).toBeGreaterThan(0);
+    expect(lost.length).toBeLessThanOrEqual(VALUES_PER_BLOCK);
+  });
+
+  it("a missing segment file costs only its values", async () => {
+    await backUp(["lacking/"]);
+    rmSync(filesIn("lacking", ".segment").at(-1)!);
+    const lost = await salvage("lacking/");
+    expect(lost.length).toBeGreaterThan(0);
+    expect(lost.length).toBeLessThanOrEqual(33);
+  });
+
+  it("a backup verifies while flushed keys are still being freed", async () => {
+    const sets = Array.from({ length: 20_000 }, (_, at) => [`flushed:${at}`, "1"]).flat();
+    await tiered.write([
+      ["SELECT", "5"],
+      ["MSET", ...sets],
+      ["FLUSHDB", "ASYNC"],
+    ]);
+    await backUp(["flushed.backup"]);
+    await tiered.ferrite(["backup", "verify", "flushed.backup"]);
+  });
+});
+
+describe("with a value that is lost on the node", () => {
+  const TARGETS = ["fresh/", "one.backup"];
+
+  function loseValue(key: string, value: string): void {
+    const path = filesIn("data/cold").find((each) => readFileSync(each).includes(value));
+    expect(path, key).toBeDefined();
+    overwrite(path!, readFileSync(path!).indexOf(value) + 100, flipBit);
+  }
+
+  beforeAll(async () => {
+    await startNode();
+    await backUp(["older/"]);
+    await backUp(["older/"]);
+    await askNode(tiered.port, ["SAVE"]);
+    await vi.waitFor(() => loseValue("a:3", valueOf("a 0 3 0", 2003)), SOON);
+  });
+  afterAll(() => tiered.close());
+
+  it("a folder that has the segment still gets a complete backup", async () => {
+    expect((await backUp(["older/"])).status).toBe(0);
+    expect(await salvage("older/")).toEqual([]);
+  });
+
+  it("two imperfect copies of a segment give a complete backup", async () => {
+    const [withValue] = filesIn("data/cold").filter((path) =>
+      readFileSync(path).includes(valueOf("a 0 4 0", 2004)),
+    );
+    const id = basename(withValue).split("-")[1];
+    overwrite(
+      filesIn("older", ".segment").find((path) => basename(path).startsWith(id))!,
+      -30,
+      flipBit,
+    );
+    const { status, report } = await backUp(["older/"]);
+    expect([status, report["new_segment_files"]]).toEqual([0, 1]);
+    expect(await salvage("older/")).toEqual([]);
+  });
+
+  it.each(TARGETS)("a backup to %s names the key and saves all others", async (target) => {
+    const reports = watchReports();
+    const { status, errors, report } = await backUp([target]);
+    expect([status, lostKeysIn(errors), report["lost_keys"], reports()]).toEqual([
+      1,
+      ["0 a:3"],
+      1,
+      0,
+    ]);
+    expect(await salvage(target)).toEqual(["0 a:3"]);
+  });
+
+  it("such a backup deletes no older one", async () => {
+    expect((await backUp(["fresh/", "--keep", "1"])).status).toBe(1);
+    expect(filesIn("fresh", ".backup")).toHaveLength(2);
+  });
+
+  it("an archived object is not replaced with an imperfect copy", async () => {
+    const { s3 } = await startS3();
+    const variables = process.env as Variables;
+    await backUp([LOCATION], variables);
+    const segments = [...s3.objects.keys()].filter((key) => key.endsWith(".segment"));
+    for (const key of segments) s3.archived.add(key);
+    expect(lostKeysIn((await backUp([LOCATION], variables)).errors)).toEqual(["0 a:3"]);
+    expect(s3.archived.size).toBeGreaterThan(0);
+    expect(await salvage(LOCATION, variables)).toEqual(["0 a:3"]);
+  });
+
+  it("an export names the key and saves all others", async () => {
+    const errors = await tiered.failure(["export", "lost.rdb", "--port", tiered.port]);
+    expect(lostKeysIn(errors)).toEqual(["0 a:3"]);
+    expect(await imported("lost.rdb")).toEqual(await expectedWithout(["0 a:3"]));
+  });
+
+  it("everything works again once the key is deleted", async () => {
+    await tiered.write([["DEL", "a:3"]]);
+    for (const target of TARGETS) {
+      expect(await backUp([target])).toMatchObject({ status: 0, errors: "" });
+      expect(await salvage(target)).toEqual([]);
+    }
+    await tiered.ferrite(["export", "deleted.rdb", "--port", tiered.port]);
+    expect(await imported("deleted.rdb")).toEqual(await tiered.expected());
+  });
+});
+
+it("a report counts all lost keys, and limits the names and reasons", () => {
+  const losses = new Losses();
+  for (let at = 0; at < NAMED_KEYS_MAX + 2; at++) {
+    losses.onLost({ database: 0, name: Buffer.from(`key:${at}`) });
+    losses.onProblem(`reason ${at}`);
+  }
+  const world = new FakeWorld();
+  expect(losses.report(world, "the rest is saved")).toBe(1);
+  expect(lostKeysIn(world.errors)).toHaveLength(NAMED_KEYS_MAX);
+  expect(world.errors.match(/reason/g)).toHaveLength(PROBLEMS_MAX);
+  expect(world.errors).toContain("2 more lost keys");
+});
