@@ -10,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { atDepth } from "../../depth.ts";
 import { FERRITE } from "../../e2e/harness/cluster.ts";
 import { runProgram } from "../../e2e/harness/program.ts";
-import { RELEASE_LEVELS } from "../releases/released-program.ts";
+import { LATEST_RELEASE, RELEASE_LEVELS } from "../releases/released-program.ts";
 import { askAgain } from "./answers-life.ts";
 import { contentsAt, readContents, type RecordedContents } from "./contents.ts";
 import { httpAccess, KINDS, passwordOfDefault, type Kind } from "./kinds.ts";
@@ -66,9 +66,14 @@ it.each(KINDS)("has packed answers in the newest format, $name", ({ name }) => {
   expect(new Set(formats)).toContain(2);
 });
 
-/** The long tier also opens the formats of commits between the releases. */
-const opened = atDepth<readonly string[]>(Object.keys(RELEASE_LEVELS), FORMATS);
-const cases = opened.flatMap((format) => KINDS.map((kind) => ({ format, kind, of: kind.name })));
+const all = FORMATS.flatMap((format) => KINDS.map((kind) => ({ format, kind, of: kind.name })));
+/** The CI tier opens the single nodes of every release and the cluster of the latest one. The long tier opens all. */
+const cases = atDepth(
+  all.filter(({ format, kind }) =>
+    kind.nodeCount === 1 ? format in RELEASE_LEVELS : format === LATEST_RELEASE,
+  ),
+  all,
+);
 describe.each(cases)("The data of $format, $of", ({ format, kind }) => {
   const source = join(import.meta.dirname, format, kind.name);
   const text = readFileSync(`${source}.json`, "utf8");
