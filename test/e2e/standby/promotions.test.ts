@@ -1,6 +1,6 @@
 /** Promotions with other settings, and promotions that fail partway. */
 import { randomBytes } from "node:crypto";
-import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, expect, it, onTestFinished } from "vitest";
@@ -81,6 +81,49 @@ it("keeps encrypted cold values and users, survives a restart with the old seeds
   expect(back.output, back.errorOutput).toContain("with the voters s0n1, s0n2");
   await expectData(east);
 }, 240_000);
+
+it.each([
+  { title: "keeps every cold value that some standby node has intact", lost: [] },
+  { title: "names a cold value that no standby node has, and fails", lost: ["k3"] },
+])(
+  "$title",
+  async ({ lost }) => {
+    regions = await TwoRegions.start({
+      nodes: 2,
+      settings: { maxdisk: "1gb", "debug-spill-bytes": "256" },
+    });
+    const [east, west] = [regions.nodesOf("east"), regions.nodesOf("west")];
+    const keys = ["k0", "k1", "k2", "k3"];
+    const valueOf = (key: string): string => `${key}.`.repeat(500);
+    await until("the settings are committed", async () => {
+      return (await call(east[0], "CONFIG", "SET", "maxdisk", "1gb")) === "OK";
+    });
+    await call(east[0], "MSET", ...keys.flatMap((key) => [key, valueOf(key)]));
+    for (const [at, node] of west.entries()) {
+      await until("the standby has the keys", async () => (await call(node, "EXISTS", "k0")) === 1);
+      await call(node, "SAVE");
+      const directory = join(node.dataDir, "cold");
+      const path = join(directory, readdirSync(directory)[0]);
+      const bytes = readFileSync(path);
+      for (const key of [keys[at], ...lost]) bytes[bytes.indexOf(valueOf(key)) + 100] ^= 1;
+      writeFileSync(path, bytes);
+    }
+    const yes = await regions.confirmation();
+    await regions.destroy("east");
+    const promoted = await regions.promote(west[0], ...yes);
+    expect(promoted.output, promoted.errorOutput).toContain("with the voters s0n3, s0n4");
+    expect(promoted.exitCode).toBe(lost.length);
+    expect(promoted.errorOutput.includes('has lost 1 keys: "k3"')).toBe(lost.length > 0);
+    for (const node of west) {
+      for (const key of keys)
+        expect(await call(node, "GET", key)).toBe(
+          lost.some((one) => one === key) ? null : valueOf(key),
+        );
+      expect(node.shard.log(node.index)).not.toContain("k3");
+    }
+  },
+  120_000,
+);
 
 it("adds a shard whose standby was down, when the command is repeated", async () => {
   regions = await TwoRegions.start({ shards: 2, nodes: 1 });

@@ -19,6 +19,7 @@ interface RecoverFlags extends Readonly<Record<string, unknown>> {
   readonly yesIGiveUpTheOtherMembers?: string;
   readonly findSlowerThanMs?: number;
   readonly before?: CommandPosition;
+  readonly valuesFrom?: readonly string[];
 }
 
 const NOTES = `
@@ -60,6 +61,10 @@ export function recoverCommand(world: World): Command {
       "--before <place>",
       "discard the command at this log position and all later ones",
       readPlace,
+    )
+    .option(
+      "--values-from <dir...>",
+      "take corrupt cold values from these data directories of other stopped members",
     );
   addSettingOptions(command);
   return command
@@ -94,7 +99,7 @@ async function recover(world: World, options: RecoverFlags): Promise<void> {
         for (const line of slowLines(rest, findSlowerThanMs)) world.print(line);
         return;
       }
-      const survivor = await recovery.read(before);
+      const survivor = await recovery.read(before, options.valuesFrom);
       for (const line of survivorLines(survivor)) world.print(line);
       await confirmClusterId(world, survivor.genesis.clusterId, options.yesIGiveUpTheOtherMembers);
       const { clusterId, previousFilesDirectory } = await recovery.run(survivor);
@@ -105,6 +110,12 @@ async function recover(world: World, options: RecoverFlags): Promise<void> {
         "start this node, then add the others with empty data directories: ferrite member add " +
           "NAME",
       );
+      if (survivor.salvaged.lostKeys + survivor.omitted.length > 0) {
+        throw new CliError(
+          "damaged",
+          "the cluster was recovered, but without the lost keys and omitted commands that are listed above",
+        );
+      }
     } finally {
       recovery.close();
     }
@@ -144,10 +155,15 @@ export function survivorLines(survivor: Survivor): readonly string[] {
     ...salvaged.problems.map((problem) => `corrupt       ${problem}`),
     ...(salvaged.lostKeys > 0
       ? [
-          `lost          ${salvaged.lostKeys} keys, whose values on disk are unreadable: prefer ` +
-            "another survivor",
+          `lost          ${salvaged.lostKeys} keys, whose values on disk are unreadable: name ` +
+            "another survivor with --values-from",
+          `lost keys     ${survivor.lostKeyList}`,
         ]
       : []),
+    ...survivor.omitted.map(
+      ({ index, command }) =>
+        `omitted       the command at ${index}.${command}, which needs an unreadable value`,
+    ),
   ];
 }
 

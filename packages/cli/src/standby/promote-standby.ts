@@ -82,10 +82,18 @@ export async function promoteStandby(world: World, flags: PromoteFlags): Promise
   for (const { name } of absent) world.print(`once ${name} runs again, ${RESUME}`);
   for (const id of lostShards)
     world.print(`if a standby node of shard ${id} returns, run the command again on that node`);
+  const lossy = states.filter(({ loss }) => loss !== undefined);
+  for (const { name, loss } of lossy) world.complain(`${name} has lost ${loss}`);
   if (lostShards.length > 0 || first.lostSlots > 0) {
     throw new CliError(
       "refused",
       "some slots have no data in this region; run `ferrite shard repair`",
+    );
+  }
+  if (lossy.length > 0) {
+    throw new CliError(
+      "damaged",
+      "the standby was promoted, but none of its nodes had an intact copy of some cold values",
     );
   }
 }
@@ -121,6 +129,19 @@ async function awaitCluster(
     }
     for (const { name } of survey.silent.filter((one) => names.includes(one.name)))
       printOnce(`waiting for ${name} to restart; its log shows the progress`);
+    const idle = survey.states.find(
+      (state) =>
+        state.plan === null &&
+        formerIds.has(state.genesis.clusterId) &&
+        plan.shards.some(({ source }) => source === state.name),
+    );
+    if (idle !== undefined) {
+      const reason = idle.problem ?? "it was restarted";
+      throw new CliError(
+        "unreachable",
+        `the source ${idle.name} has dropped the order (${reason}); ${RESUME}`,
+      );
+    }
     const voting = survey.states.filter(
       (state) =>
         names.includes(state.name) && !formerIds.has(state.genesis.clusterId) && isVoter(state),

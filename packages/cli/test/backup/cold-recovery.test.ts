@@ -164,7 +164,11 @@ describe("ferrite recover", () => {
     const bytes = readFileSync(path);
     bytes[bytes.length >> 1] ^= 1;
     writeFileSync(path, bytes);
-    const output = await tiered.ferrite(words("harmed", ...confirmation));
+    const world = tiered.newWorld();
+    expect(await tiered.failure(words("harmed", ...confirmation), world)).toContain(
+      "recovered, but",
+    );
+    const { output } = world;
     const lost = Number(/^lost +(\d+) keys/m.exec(output)?.[1]);
     // One encrypted block of 16 KiB holds parts of up to ten values.
     expect(lost).toBeGreaterThan(0);
@@ -175,15 +179,39 @@ describe("ferrite recover", () => {
     ];
     expect(expected).toMatchObject(contents);
     expect(Object.keys(contents)).toHaveLength(Object.keys(expected).length - lost);
+    expect(/^lost keys +(.*)/m.exec(output)?.[1].split(", ")).toHaveLength(lost);
   });
 
-  it("changes nothing if the log needs a value that is missing", async () => {
+  it("takes corrupt and missing values from another survivor's directory", async () => {
+    copy("merged");
+    copy("other");
+    const large = oldFiles.findLast((file) => statSync(file).size > 32_000)!;
+    for (const [name, position] of [
+      ["merged", 600],
+      ["other", statSync(large).size - 20],
+    ] as const) {
+      const bytes = readFileSync(inCopy(name, large));
+      bytes[position] ^= 1;
+      writeFileSync(inCopy(name, large), bytes);
+    }
+    for (const path of snapshotFiles)
+      if (path !== large) rmSync(inCopy("merged", path), { force: true });
+    const from = (name: string) => words("merged", ...confirmation, "--values-from", pathOf(name));
+    expect(await tiered.failure(from("absent"))).toContain("holds no node of the cluster");
+    expect(await tiered.ferrite(from("other"))).not.toMatch(/^(lost|omitted)/m);
+    expect(await tiered.contentsOf("merged", settings)).toEqual(await tiered.expected());
+  });
+
+  it("omits and reports the commands of the log that need a missing value", async () => {
     copy("lacking");
     for (const path of snapshotFiles) rmSync(inCopy("lacking", path), { force: true });
-    const before = filesBelow(pathOf("lacking/cold"));
-    expect(await tiered.failure(words("lacking", ...confirmation))).toMatch(
-      /segment \d+ is missing/,
+    const world = tiered.newWorld();
+    expect(await tiered.failure(words("lacking", ...confirmation), world)).toContain(
+      "recovered, but",
     );
-    expect(filesBelow(pathOf("lacking/cold"))).toEqual(before);
+    expect(world.output).toMatch(/^omitted +the command at \d+\.\d+/m);
+    const contents = await tiered.contentsOf("lacking", settings);
+    expect(Object.keys(contents).length).toBeGreaterThan(0);
+    expect(await tiered.expected()).toMatchObject(contents);
   });
 });

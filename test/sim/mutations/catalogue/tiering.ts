@@ -9,7 +9,9 @@ const FILES = "packages/node/src/cluster/replica/tiering/segment-files.ts";
 const GATE = "packages/node/src/cluster/replica/tiering/entry-gate.ts";
 const INSTALLER = "packages/node/src/cluster/replica/snapshots/snapshot-installer.ts";
 const LIVE = "packages/storage/src/keyspace/entries/live-entries.ts";
+const LOST = "packages/node/src/cluster/replica/safe-mode/lost-values.ts";
 const MANAGER = "packages/node/src/cluster/replica/snapshots/snapshot-manager.ts";
+const REPAIRS = "packages/node/src/cluster/replica/tiering/segment-repairs.ts";
 const SPILLER = "packages/node/src/cluster/replica/eviction/spiller.ts";
 const SPILLS = "packages/node/src/engine/state-machine/spills.ts";
 const TIER = "packages/node/src/cluster/replica/tiering/cold-tier.ts";
@@ -212,6 +214,37 @@ export const tiering: readonly Mutation[] = [
       },
     ],
     hunts: [inScenario("segments-damaged", 3)],
+  },
+  {
+    id: "repaired-value-not-stored",
+    bugs: [],
+    title: "A value from a peer is not merged into the node's own copy of its segment",
+    source: "A value that is intact on any member stays readable on all",
+    patches: [{ file: REPAIRS, find: "else bytes.set(value, bad[at].offsetBytes);", replace: "" }],
+    hunts: [inScenario("values-corrupt-everywhere", 3)],
+  },
+  {
+    id: "member-ahead-ignored",
+    bugs: [],
+    title: "A node that lacks a value does not notice that a member has applied the entry",
+    source: "Apply never waits without an end",
+    patches: [{ file: LOST, find: "replies.some(({ isAhead }) => isAhead)", replace: "false" }],
+    hunts: [inScenario("lost-value-applied", 3)],
+  },
+  {
+    id: "lost-value-skipped-alone",
+    bugs: [],
+    title: "A node skips a command whose value it lacks, without the other members",
+    source: "A corrupt segment never produces a wrong reply or a replica that diverges",
+    patches: [
+      { file: LOST, find: "replies.length < others.length", replace: "false" },
+      {
+        file: LOST,
+        find: "votes.vote(place, members)",
+        replace: "votes.vote(place, [this.#nodeId])",
+      },
+    ],
+    hunts: [inScenario("lost-value-in-log", 3)],
   },
   {
     id: "apply-goes-on-unread",

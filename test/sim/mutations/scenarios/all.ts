@@ -11,6 +11,7 @@ import { messageScenarios } from "./messages.ts";
 import { leadershipScenarios } from "./leadership.ts";
 import { readScenarios } from "./reads.ts";
 import type { Scenario } from "./scenario.ts";
+import { corruptValueScenarios } from "./corrupt-values.ts";
 import { segmentScenarios } from "./segments.ts";
 import { snapshotScenarios } from "./snapshots.ts";
 import { stateScenarios } from "./states.ts";
@@ -31,6 +32,7 @@ const ALL: readonly Scenario[] = [
   ...leadershipScenarios,
   ...readScenarios,
   ...segmentScenarios,
+  ...corruptValueScenarios,
   ...snapshotScenarios,
   ...stateScenarios,
   ...tailScenarios,

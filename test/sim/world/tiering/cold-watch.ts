@@ -10,7 +10,7 @@ import {
   type StateMachine,
 } from "@ferrite/node/simulation";
 import { EntryKind, type Entry } from "@ferrite/raft";
-import type { ColdSegment, ColdValues } from "@ferrite/storage";
+import type { ColdPlace, ColdSegment, ColdValues } from "@ferrite/storage";
 import type { SimNode } from "../sim-node.ts";
 import type { DiskOperation } from "../virtual-disk.ts";
 import { COLD_DIRECTORY } from "./segment-paths.ts";
@@ -79,6 +79,13 @@ export class ColdWatch {
   /** Whether the node has a file with the segment's bytes. */
   isIntact(node: SimNode, segment: ColdSegment): boolean {
     return node.cold.fileOf(segment)?.equals(this.#segments.get(segment.id)!) === true;
+  }
+
+  /** Whether this copy of a segment has the right bytes of the value. */
+  holds(copy: Buffer | null, { segmentId, offsetBytes, lengthBytes }: ColdPlace): boolean {
+    const valueIn = (bytes: Buffer): Buffer =>
+      bytes.subarray(offsetBytes, offsetBytes + lengthBytes);
+    return copy !== null && valueIn(copy).equals(valueIn(this.#segments.get(segmentId)!));
   }
 
   /** A starting node has loaded a snapshot that names these segments. */

@@ -47,6 +47,8 @@ export class NodeCold {
   readonly damagedIds: Set<number> = new Set();
   hadReadError = false;
   isInClientRead = false;
+  /** The newest process has stopped because of a cold value. */
+  hasStopped = false;
   readonly #node: SimNode;
   readonly #options: SimNodeOptions;
   #isPeeking = false;
@@ -61,6 +63,7 @@ export class NodeCold {
     const node = this.#node;
     const { network, tiering } = this.#options;
     const watch = tiering?.watch;
+    this.hasStopped = false;
     const transport = network.transport(node.member.id);
     node.disk.onOperation = (operation, path) => {
       if (this.#isPeeking) return;
@@ -160,6 +163,7 @@ export class NodeCold {
   /** Leaves the marker that makes the next process fetch the whole state, if the error calls for that. */
   stopsAfter(error: Error): void {
     if (!this.explains(error)) return;
+    this.hasStopped = true;
     const { code, message } = error as ReplicaError;
     this.#options.tiering?.watch.count(`node stops with ${code}`);
     if (code === "STATE_INCOMPLETE")

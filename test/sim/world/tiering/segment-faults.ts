@@ -1,5 +1,5 @@
 /** Faults of the files of cold values. */
-import type { ColdSegment } from "@ferrite/storage";
+import type { ColdPlace, ColdSegment } from "@ferrite/storage";
 import type { Prng } from "../prng.ts";
 import type { SimNode } from "../sim-node.ts";
 import { systemError } from "../virtual-disk.ts";
@@ -27,6 +27,20 @@ export function damageSegment(
   const flip = (at: number): void => disk.damage(path, Uint8Array.of(bytes[at] ^ 1), at);
   if (prng.chance(1 / 8)) return flip(prng.between(0, HEADER_BYTES));
   for (let at = HEADER_BYTES; at < bytes.length; at += prng.between(1, 1000)) flip(at);
+}
+
+/** Flips a bit of one value in a plain file. Any node may receive that copy, so the fault explains their failed reads too. */
+export function corruptValue(
+  { disk }: SimNode,
+  { segment, offsetBytes, lengthBytes }: ColdPlace,
+  { nodes, prng }: { readonly nodes: readonly SimNode[]; readonly prng: Prng },
+): void {
+  const path = segmentPath(segment);
+  const { bytes } = [...disk.files()].find((file) => file.path === path)!;
+  const at = HEADER_BYTES + offsetBytes + prng.between(0, lengthBytes);
+  disk.wasDamaged = true;
+  disk.damage(path, Uint8Array.of(bytes[at] ^ 1), at);
+  for (const { cold } of nodes) cold.damagedIds.add(segment.id);
 }
 
 /** Makes reads of segments fail with EIO, or their writes with the given code, until `healSegments`. */

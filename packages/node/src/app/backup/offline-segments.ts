@@ -11,6 +11,7 @@ import {
   ColdFiles,
   KeyspaceError,
   NodeFileSystem,
+  shortageOf,
   type ColdPlace,
   type ColdSegment,
   type ColdStore,
@@ -24,6 +25,7 @@ import { isIntact } from "../export/segment-reading.ts";
 export class OfflineSegments implements ColdValues {
   readonly #parent: string;
   #nodeFiles: ColdStore | null = null;
+  readonly #otherFiles: ColdStore[] = [];
   #temporary: { readonly directory: string; readonly store: ColdStore } | null = null;
   #hasImperfect = false;
 
@@ -36,6 +38,11 @@ export class OfflineSegments implements ColdValues {
   useNodeFiles(files: ColdStore): void {
     this.#nodeFiles?.close();
     this.#nodeFiles = files;
+  }
+
+  /** The files of another member, which supply the values that are corrupt here. They are only read. */
+  addOtherFiles(files: ColdStore): void {
+    this.#otherFiles.push(files);
   }
 
   /** Null until a segment was stored. */
@@ -62,10 +69,12 @@ export class OfflineSegments implements ColdValues {
 
   read(place: ColdPlace): Buffer {
     try {
-      const bytes = this.#read(place);
+      const bytes = this.#read({ ...place, ignoresHeader: true });
       if (crc32(bytes) === place.checksum) return bytes;
       throw new BackupError("DAMAGED", "its checksum does not match");
     } catch (error) {
+      const copy = this.#otherCopy(place);
+      if (copy !== null) return copy;
       const text = `a value in segment ${place.segmentId} cannot be read`;
       throw new KeyspaceError("COLD_UNREADABLE", `${text}: ${(error as Error).message}`);
     }
@@ -106,11 +115,25 @@ export class OfflineSegments implements ColdValues {
 
   /** Deletes the temporary directory. */
   close(): void {
+    for (const files of this.#otherFiles) files.close();
     this.#nodeFiles?.close();
     if (this.#temporary === null) return;
     this.#temporary.store.close();
     rmSync(this.#temporary.directory, { recursive: true, force: true });
     this.#temporary = null;
+  }
+
+  #otherCopy(place: ColdPlace): Buffer | null {
+    for (const files of this.#otherFiles) {
+      try {
+        const bytes = files.readSync({ ...place, ignoresHeader: true });
+        if (crc32(bytes) === place.checksum) return bytes;
+      } catch (error) {
+        // The caller reports the value as lost if no copy can be read.
+        if (shortageOf(error) !== null) throw error;
+      }
+    }
+    return null;
   }
 
   #read(range: SegmentRange): Buffer {

@@ -47,9 +47,12 @@ export class Recovery {
     return { clusterId: null, previousFilesDirectory };
   }
 
-  /** Changes nothing. With `before`, omits that command and all later ones. */
-  read(before: CommandPosition | null = null): Promise<Survivor> {
-    return readSurvivor(this.#parts(), before);
+  /** Changes nothing. With `before`, omits that command and all later ones. Other members' directories supply corrupt cold values. */
+  read(
+    before: CommandPosition | null = null,
+    otherDirectories: readonly string[] = [],
+  ): Promise<Survivor> {
+    return readSurvivor(this.#parts(), before, otherDirectories);
   }
 
   /**

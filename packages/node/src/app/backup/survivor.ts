@@ -11,6 +11,7 @@ import {
 import type { Logger } from "pino";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { Settings } from "../../config/settings.ts";
+import { keyList, LOST_KEYS_NAMED_MAX } from "../../engine/commands/views/tiering-facts.ts";
 import type { Genesis } from "../../engine/membership/member.ts";
 import { repairPaths } from "../../cluster/disk-repair/paths.ts";
 import { initialConfiguration } from "../../cluster/replica/options.ts";
@@ -19,10 +20,11 @@ import { storedIdentity } from "../startup/identity/identity.ts";
 import { prepareNodeAtRest } from "../startup/wiring/node-at-rest.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import { BackupError } from "../export/errors.ts";
-import { emptyState, loadState, replay } from "./loaded-state.ts";
+import { emptyState, loadState } from "./loaded-state.ts";
 import { entriesBefore, restOfLog, type CommandPosition, type LogRest } from "./log-rest.ts";
 import type { OfflineSegments } from "./offline-segments.ts";
 import { salvageSegments, type Salvaged } from "./salvage.ts";
+import { replayReadable } from "./survivor-replay.ts";
 import { findSlowCommand } from "./slow-command.ts";
 import { withoutSkipped } from "../../cluster/replica/safe-mode/skip-votes.ts";
 import { loadVotes } from "../startup/safe-mode/state-files.ts";
@@ -40,6 +42,10 @@ export interface Survivor {
   /** Entries were lost to corruption and have not been fetched again. */
   readonly lacksEntries: boolean;
   readonly salvaged: Salvaged;
+  /** The names of some of the keys that `salvaged` counts as lost. The text must not go into a log. */
+  readonly lostKeyList: string;
+  /** The commands that were not replayed, because they need lost values. */
+  readonly omitted: readonly CommandPosition[];
 }
 
 export interface DiskParts {
@@ -50,7 +56,7 @@ export interface DiskParts {
 }
 
 /** `machine` holds the snapshot, and `entries` follow it. */
-interface Disk extends Omit<Survivor, "leftOut" | "salvaged"> {
+interface Disk extends Omit<Survivor, "leftOut" | "salvaged" | "lostKeyList" | "omitted"> {
   readonly entries: readonly Entry[];
 }
 
@@ -61,16 +67,22 @@ interface Disk extends Omit<Survivor, "leftOut" | "salvaged"> {
 export async function readSurvivor(
   parts: DiskParts,
   before: CommandPosition | null,
+  otherDirectories: readonly string[],
 ): Promise<Survivor> {
   const { entries, ...disk } = await readDisk(parts);
+  for (const dataDir of otherDirectories) await useOtherSurvivor(parts, dataDir, disk.genesis);
   const { machine } = disk;
   const kept = before === null ? entries : entriesBefore(entries, before);
-  replay(machine, kept, (text) => parts.logger.warn(text));
+  const omitted = replayReadable(machine, kept, parts.segments, (text) => parts.logger.warn(text));
   if (machine.appliedIndex === 0) {
     throw new BackupError("DIRECTORY", `${parts.config.dataDir} holds a node that has no data yet`);
   }
   const leftOut = before === null ? null : restOfLog(entries, before, machine.users);
-  return { ...disk, leftOut, salvaged: salvageSegments(machine.keyspace, parts.segments) };
+  const lostKeys: { readonly key: Buffer; readonly database: number }[] = [];
+  const salvaged = salvageSegments(machine.keyspace, parts.segments, ({ name, database }) => {
+    if (lostKeys.length < LOST_KEYS_NAMED_MAX) lostKeys.push({ key: name, database });
+  });
+  return { ...disk, leftOut, salvaged, lostKeyList: keyList(lostKeys, salvaged.lostKeys), omitted };
 }
 
 /**
@@ -81,6 +93,27 @@ export async function readSlowRest(parts: DiskParts, timeoutMs: number): Promise
   const { machine, entries } = await readDisk(parts);
   const place = findSlowCommand(machine, entries, timeoutMs, (text) => parts.logger.warn(text));
   return place === null ? null : restOfLog(entries, place, machine.users);
+}
+
+/** Opens the cold values of another member's data directory. */
+async function useOtherSurvivor(
+  { fileSystem, logger, segments, ...own }: DiskParts,
+  dataDir: string,
+  { clusterId }: Genesis,
+): Promise<void> {
+  const identity = storedIdentity(fileSystem, dataDir);
+  if (identity === null || loadGenesis(fileSystem, dataDir, identity)?.clusterId !== clusterId) {
+    throw new BackupError("DIRECTORY", `${dataDir} holds no node of the cluster ${clusterId}`);
+  }
+  const config = { ...own.config, dataDir };
+  const prepared = await prepareNodeAtRest({ settings: new Settings(config), fileSystem, logger });
+  const atRest = (await prepared?.begin({ nodeId: identity.id, clusterId })) ?? null;
+  try {
+    const { cold } = repairPaths({ ...config, clusterId, encryption: atRest?.keys() ?? null });
+    segments.addOtherFiles(ColdFiles.open(fileSystem, { ...cold, keepsUnfinished: true }));
+  } finally {
+    atRest?.close();
+  }
 }
 
 async function readDisk({ fileSystem, config, logger, segments }: DiskParts): Promise<Disk> {

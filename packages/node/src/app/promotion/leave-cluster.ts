@@ -8,25 +8,34 @@ import type { NodeConfig } from "../../config/node-config.ts";
 import { Recovery } from "../backup/recover-survivor.ts";
 import { loadGenesis } from "../startup/identity/genesis-file.ts";
 import { storedIdentity } from "../startup/identity/identity.ts";
+import { storeOrder } from "../startup/identity/promotion-file.ts";
 
-/** Does nothing if the node has left already, or must still wait for its source. @throws like `ferrite recover` */
+/**
+ * Does nothing if the node has left already, or must still wait for its source. Returns the names of the keys that it
+ * has lost, or "". @throws like `ferrite recover`
+ */
 export async function leaveCluster(
-  { plan, genesis }: PromotionOrder,
+  order: PromotionOrder,
   config: NodeConfig,
   logger: Logger,
-): Promise<void> {
+): Promise<string> {
+  const { plan, genesis } = order;
   const recovery = new Recovery(config, logger);
   try {
-    if (recovery.isHalfDone) return void recovery.finish();
+    if (recovery.isHalfDone) {
+      recovery.finish();
+      return "";
+    }
     const fileSystem = new NodeFileSystem();
     const identity = storedIdentity(fileSystem, config.dataDir);
     const shard = shardIn(plan, config.nodeName);
-    if (identity === null || shard === undefined) return;
-    if (loadGenesis(fileSystem, config.dataDir, identity)?.clusterId !== shard.clusterId) return;
+    if (identity === null || shard === undefined) return "";
+    if (loadGenesis(fileSystem, config.dataDir, identity)?.clusterId !== shard.clusterId) return "";
     if (shard.source !== config.nodeName) {
-      if (genesis === null) return;
+      if (genesis === null) return "";
       const recovered = recovery.join(genesis, identity);
-      return logger.warn(recovered, "this standby node joins the promoted cluster");
+      logger.warn(recovered, "this standby node joins the promoted cluster");
+      return "";
     }
     const survivor = await recovery.read();
     const { shards, appliedIndex: index, timeMs } = survivor.machine;
@@ -34,11 +43,18 @@ export async function leaveCluster(
       const { map } = shards.record;
       shards.update({ map: { ...map, lineage: newLineage(map.lineage, plan.region) } });
     }
+    const losses = [
+      ...(survivor.omitted.length > 0 ? [`${survivor.omitted.length} commands`] : []),
+      ...(survivor.salvaged.lostKeys > 0 ? [`${survivor.salvaged.lostKeys} keys`] : []),
+    ];
+    if (losses.length > 0)
+      storeOrder(fileSystem, config.dataDir, { ...order, loss: losses.join(" and ") });
     const recovered = await recovery.run(survivor);
     logger.warn(
       { ...recovered, index, lastWrite: new Date(timeMs).toISOString(), ...survivor.salvaged },
       "this standby node has been promoted and forms a new cluster",
     );
+    return survivor.lostKeyList;
   } finally {
     recovery.close();
   }

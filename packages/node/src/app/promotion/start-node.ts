@@ -10,6 +10,7 @@ const PROGRESS_INTERVAL_MS = 1000;
 export async function startNode(options: StartNodeOptions): Promise<NodeHandle> {
   const { config, logger = silentLogger() } = options;
   const order = loadOrder(new NodeFileSystem(), config.dataDir);
+  let lostKeyList = "";
   if (order !== null) {
     // Other nodes do not load the recovery code.
     const { leaveCluster } = await import("./leave-cluster.ts");
@@ -17,7 +18,7 @@ export async function startNode(options: StartNodeOptions): Promise<NodeHandle> 
     const report = (): void => options.onProgress?.("promoting the standby");
     const timer = setInterval(report, PROGRESS_INTERVAL_MS);
     report();
-    await leaveCluster(order, config, logger).finally(() => clearInterval(timer));
+    lostKeyList = await leaveCluster(order, config, logger).finally(() => clearInterval(timer));
   }
-  return startInCluster({ ...options, logger });
+  return startInCluster({ ...options, logger }, lostKeyList);
 }

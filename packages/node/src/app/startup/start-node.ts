@@ -55,7 +55,7 @@ const LOG_CLOSE_TIMEOUT_MS = 10_000;
  * to reads until then. @throws StartError, StorageError, PeerError, ServerError with a message that names the file or
  * address and the fix
  */
-export async function startNode(options: StartNodeOptions): Promise<NodeHandle> {
+export async function startNode(options: StartNodeOptions, lostKeyList = ""): Promise<NodeHandle> {
   const { config, signal, ownsProcess = false } = options;
   if (ownsProcess) makeGlobalsPlain();
   const logger = options.logger ?? silentLogger();
@@ -64,7 +64,7 @@ export async function startNode(options: StartNodeOptions): Promise<NodeHandle> 
     monotonicMs: () => performance.now(),
     onProgress: (problem) => options.onProgress?.(problem),
   });
-  const starting = { config, logger, signal, progress, ownsProcess };
+  const starting = { config, logger, signal, progress, ownsProcess, lostKeyList };
   try {
     return await startOnce(starting);
   } catch (error) {
@@ -90,6 +90,8 @@ interface Starting {
   readonly signal: AbortSignal | undefined;
   readonly progress: StartProgress;
   readonly ownsProcess: boolean;
+  /** The keys that a promotion has just lost. See PromotionPorts. */
+  readonly lostKeyList: string;
 }
 
 async function startOnce(starting: Starting): Promise<NodeHandle> {
@@ -235,7 +237,10 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
   safeMode.audit = audit;
   parts.add("last audit record", () => audit.record(nodeStopped(ending.cause)));
   const { replica } = running;
-  const promotion = runStandby({ config, fileSystem, links, replica, view, ending, logger }, parts);
+  const promotion = runStandby(
+    { config, fileSystem, links, replica, view, ending, logger, lostKeyList: starting.lostKeyList },
+    parts,
+  );
   const endMembership = runMembership({
     replica,
     promotion,

@@ -43,8 +43,10 @@ export interface NodeState {
   readonly timeMs: number;
   readonly index: number;
   readonly keys: number;
-  /** It is loading a snapshot, or has lost entries or cold values to corruption. */
+  /** It is loading a snapshot, or has lost entries to corruption. */
   readonly isIncomplete: boolean;
+  /** What the node has lost when it was promoted as a source, if anything. It may name keys. */
+  readonly loss?: string | undefined;
   /** The other learners of its group that are in its region, or whose region it does not know. */
   readonly standbys: readonly NamedAddress[];
   /** The shards in its copy of the slot map. */
@@ -93,6 +95,7 @@ export const stateSchema: z.ZodType<NodeState> = z.object({
   index: count,
   keys: count,
   isIncomplete: z.boolean(),
+  loss: z.string().optional(),
   standbys: nodes,
   shardIds: z.array(count),
   isRepairing: z.boolean(),

@@ -32,6 +32,8 @@ export interface PromotionOrder {
   readonly orderedAtMs: number;
   /** On a node other than the source, the new cluster once the source has formed it. */
   readonly genesis: Genesis | null;
+  /** On the source, what its recovery has lost, if anything. It names no key, because the file is not encrypted. */
+  readonly loss?: string | undefined;
 }
 
 export interface PromotionPorts {
@@ -50,6 +52,13 @@ export interface PromotionPorts {
   nowMs(): number;
   /** Stores the order durably, or deletes it. */
   store(order: PromotionOrder | null): void;
+  /**
+   * Repairs this node's cold values from the other standby nodes, and makes the result durable. It calls `done` at once
+   * if there are none.
+   */
+  repairColdValues(done: (error: Error | null) => void): void;
+  /** The names of the keys that this process has lost in its recovery, or "". */
+  readonly lostKeyList: string;
   /** Restarts the node, which then leaves its cluster as the stored order says. */
   restart(): void;
 }
@@ -60,10 +69,17 @@ export class Promotion {
   readonly #ports: PromotionPorts;
   #order: PromotionOrder | null;
   #isAskingSource = false;
+  #isRepairingValues = false;
+  /** Why this node has given up its order as the source, or null. */
+  #failure: string | null = null;
+  /** It outlasts the order, so that the command learns of it however soon the promotion is complete. */
+  readonly #loss: string | null;
 
   constructor(ports: PromotionPorts, order: PromotionOrder | null) {
     this.#ports = ports;
     this.#order = order;
+    const names = ports.lostKeyList === "" ? [] : [ports.lostKeyList];
+    this.#loss = order?.loss === undefined ? null : [order.loss, ...names].join(": ");
   }
 
   /** The links for the shard service. They pass it every request but those of a promotion. */
@@ -161,13 +177,50 @@ export class Promotion {
     const known = this.#order && shardIn(this.#order.plan, view.nodeName);
     // A node that has finished its part needs no order, and one of an unrelated cluster must not act on it.
     if (hasLeft && known?.clusterId !== shard.clusterId) return null;
+    const order = {
+      plan,
+      orderedAtMs: this.#ports.nowMs(),
+      genesis: null,
+      loss: this.#order?.loss,
+    };
+    if (hasLeft || shard.source !== view.nodeName) return this.#tryToStore(order);
+    this.#prepareSource(order);
+    return this.#failure;
+  }
+
+  /**
+   * The other nodes discard their data once the source has left, so it first takes every cold value that it lacks from
+   * them. A start with a stored order leaves the cluster at once, so the order is stored only after that.
+   */
+  #prepareSource(order: PromotionOrder): void {
+    this.#order = order;
+    if (this.#isRepairingValues) return;
+    this.#isRepairingValues = true;
+    this.#failure = null;
+    this.#ports.repairColdValues((error) => {
+      this.#isRepairingValues = false;
+      if (
+        this.#order === null ||
+        shardIn(this.#order.plan, this.#ports.view.nodeName)?.source !== this.#ports.view.nodeName
+      )
+        return;
+      this.#failure =
+        error === null
+          ? this.#tryToStore(this.#order)
+          : `its cold values cannot be repaired: ${error.message}`;
+      if (this.#failure === null) this.#ports.restart();
+      else this.#order = null;
+    });
+  }
+
+  /** Returns the reason for a failure, or null. */
+  #tryToStore(order: PromotionOrder): string | null {
     try {
-      this.#store({ plan, orderedAtMs: this.#ports.nowMs(), genesis: null });
+      this.#store(order);
+      return null;
     } catch (error) {
       return `the order cannot be stored: ${(error as Error).message}`;
     }
-    if (!hasLeft && shard.source === view.nodeName) this.#ports.restart();
-    return null;
   }
 
   /** A node that has become a standby again must be free for another promotion, even if a planned node never joined. */
@@ -206,15 +259,13 @@ export class Promotion {
       genesis,
       voters: members.flatMap(({ name, learner }) => (learner ? [] : name)),
       hasLeader: view.leaderSilenceMs() < LEADER_SILENCE_MS,
-      problem: this.problem() ?? view.writeRefusal(),
+      problem: this.#failure ?? this.problem() ?? view.writeRefusal(),
       term: appliedTerm,
       timeMs,
       index: view.lastIndex(),
       keys: view.keyspace.size,
-      isIncomplete:
-        this.#ports.lacksKeys() ||
-        view.disk().missingUpTo !== null ||
-        view.tiering().missingSegments > 0,
+      isIncomplete: this.#ports.lacksKeys() || view.disk().missingUpTo !== null,
+      ...(this.#loss === null ? {} : { loss: this.#loss }),
       standbys: members
         .filter((one) => one !== self && one.learner && (one.location?.region ?? region) === region)
         .map(({ name, peerAddress }) => ({ name, peerAddress })),

@@ -56,7 +56,9 @@ export class InternalWritesInApply {
     const words = readInternalWrite(reader, this.#argv);
     if (words === null) return reply.error("ERR Protocol error: the record is not a write");
     if (words[0] === InternalWrite.Skipped) {
-      return reply.error("ERR an operator skipped this command; it was not applied");
+      return reply.error(
+        "ERR an operator skipped this command, or it needs a lost cold value; it was not applied",
+      );
     }
     const kind = usersWriteKind(words);
     if (kind !== undefined) return this.#changeUsers({ ...place, kind, words }, reply, listener);

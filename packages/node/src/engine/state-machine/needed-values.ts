@@ -80,6 +80,8 @@ interface NeedingState {
 
 export class NeededValues {
   readonly places: ColdPlace[] = [];
+  /** After `addEntry`, the number of the record that needs each of `places`, counted from 1. */
+  readonly records: number[] = [];
   /** Other values may be read as well: those that a script has not declared, or those beyond the limit. */
   isIncomplete = false;
   /** One of the values names further ones, which can be found once it is loaded. */
@@ -90,6 +92,7 @@ export class NeededValues {
   readonly #lacks: (place: ColdPlace) => boolean;
   readonly #waiters: WaitingClients | undefined;
   #bytes = 0;
+  #record = 0;
 
   /** `timeMs` is that of the last applied entry. Keys that have expired by then are never read again. */
   constructor(
@@ -145,7 +148,7 @@ export class NeededValues {
   addEntry({ kind, data }: Entry): void {
     if (kind !== EntryKind.Normal || !batch.open(data)) return;
     if (batch.kind === BatchKind.Commands) {
-      while (batch.next()) {
+      for (this.#record = 1; batch.next(); this.#record++) {
         const { buffer, recordStart, recordEnd } = batch;
         if (isInternalWrite(buffer, recordStart, recordEnd)) this.#addClaim();
         else this.addRecord(buffer, recordStart, recordEnd, false);
@@ -153,7 +156,7 @@ export class NeededValues {
     } else if (batch.kind === BatchKind.Spill && readSpillParameters(batch)?.compacts === true) {
       const keyspace = this.#keyspace;
       withDatabase(keyspace, batch.database, () => {
-        while (batch.next()) {
+        for (this.#record = 2; batch.next(); this.#record++) {
           const ref = keyspace.find(batch.buffer, batch.recordStart, batch.recordEnd, 0);
           if (ref !== 0) this.#addPlace(ref);
         }
@@ -204,7 +207,9 @@ export class NeededValues {
     const place = this.#keyspace.cold.placeOf(ref);
     if (place === null) return;
     this.#bytes += place.lengthBytes;
-    if (this.#bytes <= NEEDED_BYTES_MAX || this.places.length === 0) this.places.push(place);
-    else this.isIncomplete = true;
+    if (this.#bytes <= NEEDED_BYTES_MAX || this.places.length === 0) {
+      this.places.push(place);
+      this.records.push(this.#record);
+    } else this.isIncomplete = true;
   }
 }

@@ -11,6 +11,7 @@ const orderSchema = z.strictObject({
   plan: planSchema,
   orderedAtMs: z.number(),
   genesis: genesisSchema.nullable(),
+  loss: z.string().optional(),
 });
 
 function pathIn(dataDirectory: string): string {
@@ -21,8 +22,8 @@ function pathIn(dataDirectory: string): string {
 export function loadOrder(fileSystem: FileSystem, dataDirectory: string): PromotionOrder | null {
   const path = pathIn(dataDirectory);
   if (!fileSystem.exists(path)) return null;
-  const { plan, orderedAtMs, genesis } = readJsonFile(fileSystem, path, orderSchema);
-  return Date.now() - orderedAtMs > ORDER_LIFETIME_MS ? null : { plan, orderedAtMs, genesis };
+  const { format: _format, ...order } = readJsonFile(fileSystem, path, orderSchema);
+  return Date.now() - order.orderedAtMs > ORDER_LIFETIME_MS ? null : order;
 }
 
 /** Durable when it returns. Null deletes the file. */

@@ -72,7 +72,7 @@ export class NodeSafeMode {
   readonly recorder: ProgressRecorder;
   /** For `/readyz`; null outside safe mode. */
   notice: string | null = null;
-  /** Set whenever a vote can arrive: in safe mode, and once the node runs. */
+  /** Set in safe mode, and once the node runs. A replay that votes while it waits for a cold value enters safe mode next. */
   audit: AuditTrail | null = null;
   readonly #options: NodeSafeModeOptions;
   readonly #directory: StateDirectory;
@@ -201,7 +201,7 @@ export class NodeSafeMode {
   }
 
   #record(action: string, place: CommandPosition, details: Partial<AuditEvent>): void {
-    this.audit!.record({
+    this.audit?.record({
       category: "node",
       action: `safe-mode.${action}`,
       severity: "alert",

@@ -48,6 +48,8 @@ export interface StandbyParts {
   readonly view: LiveReplicaView;
   readonly ending: NodeShutdown;
   readonly logger: Logger;
+  /** See PromotionPorts. */
+  readonly lostKeyList: string;
 }
 
 /** A node without a `region` only reports its state to others, and runs no timer. */
@@ -65,6 +67,15 @@ export function runStandby(node: StandbyParts, parts: Parts): Promotion {
       lacksKeys: () => replica.service.lacksKeys,
       nowMs: Date.now,
       store: (order) => storeOrder(fileSystem, dataDir, order),
+      lostKeyList: node.lostKeyList,
+      repairColdValues: (done) => {
+        if (replica.tiering?.isInUse !== true) return done(null);
+        logger.info("verifying the cold values before this standby node is promoted");
+        // Without a snapshot, the recovery would replay commands whose former values have not been verified.
+        replica.tiering.tier.verifyAll((error) =>
+          error === null ? replica.snapshots.ask(() => done(null)) : done(error),
+        );
+      },
       restart: () => {
         const cause = new StartError(
           "PROMOTED",

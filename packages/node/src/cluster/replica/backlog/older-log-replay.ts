@@ -53,7 +53,8 @@ export function replayOlderLog(
           failure === null ? apply(null, entries.slice(at)) : done(failure);
         if (ports.safeMode.holds(entry, ports.tail, resume)) return undefined;
         const admitted = ports.safeMode.admit(entry)!;
-        if (ports.gate?.holds(admitted, () => resume(null)) === true) return undefined;
+        if (ports.gate?.holds(admitted, ports.safeMode, () => resume(null)) === true)
+          return undefined;
         machine.apply(admitted, listener);
         ports.gate?.passed();
         appliedBytes += entry.data.length;

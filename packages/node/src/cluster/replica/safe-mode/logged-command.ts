@@ -5,6 +5,7 @@ import { Argv } from "../../../engine/resp/argv.ts";
 import {
   BatchKind,
   BatchReader,
+  isSpill,
   NODE_ACTOR_ID,
   RECORD_HEADER_BYTES,
 } from "../../../engine/state-machine/batch.ts";
@@ -80,7 +81,9 @@ export function describeCommand(
 
 function readerAt(entry: Entry, command: number): BatchReader | null {
   const reader = new BatchReader();
-  if (!openCommands(reader, entry) || command < 1) return null;
+  // The first record of a `Spill` entry holds its parameters, and the others are keys.
+  const isKey = command > 1 && entry.kind === EntryKind.Normal && isSpill(entry.data);
+  if (!(isKey ? reader.open(entry.data) : openCommands(reader, entry)) || command < 1) return null;
   for (let left = command; left > 0; left -= 1) if (!reader.next()) return null;
   return reader;
 }

@@ -8,6 +8,7 @@ import type { StateMachine } from "../../../engine/state-machine/state-machine.t
 import type { ApplyProgress } from "./apply-progress.ts";
 import { comparePositions, positionText, type CommandPosition } from "./command-position.ts";
 import { describeCommand, type LogRest } from "./logged-command.ts";
+import { LostValues, type LostValueVerdict } from "./lost-values.ts";
 import {
   SKIP_VOTES_MAX,
   SkipVotes,
@@ -46,6 +47,7 @@ interface Hold {
 export class SafeMode {
   readonly votes: SkipVotes;
   readonly #ports: SafeModePorts;
+  readonly #lostValues: LostValues;
   #suspect: ApplyProgress["suspect"];
   #hold: Hold | null = null;
   #askedAtMs = -Infinity;
@@ -54,6 +56,7 @@ export class SafeMode {
     this.#ports = ports;
     this.#suspect = suspect !== null && suspect.deaths >= SAFE_MODE_DEATHS ? suspect : null;
     this.votes = new SkipVotes(votes, { ...ports, progress: (place) => this.#progress(place) });
+    this.#lostValues = new LostValues(this.votes, ports.nodeId, () => ports.monotonicMs());
   }
 
   get isHolding(): boolean {
@@ -63,6 +66,7 @@ export class SafeMode {
   /** Extends the part of the log that is replayed before Raft starts, so that it includes the suspect. That entry is known to be committed. */
   planReplay(recovered: RecoveredLog): RecoveredLog {
     const { entries, left } = recovered;
+    this.#lostValues.recoveredIndex = (entries.at(-1) ?? left?.ends.at(-1))?.index ?? 0;
     const count = entries.findIndex((entry) => this.#suspectIn(entry) !== undefined) + 1;
     if (count === 0) return recovered;
     const early = entries.slice(0, count);
@@ -77,14 +81,12 @@ export class SafeMode {
   holds(entry: Entry, tail: readonly Entry[], resume: (error: Error | null) => void): boolean {
     const place = this.votes.undecidedIn(entry) ?? this.#suspectIn(entry);
     if (place === undefined) return false;
-    const { users, members, configuration } = this.#ports.machine();
-    const { voters, votersOutgoing, learners } = configuration;
-    const recorded = members.all().map(({ record }) => record.id);
+    const { users } = this.#ports.machine();
     const command = describeCommand(entry, place.command, tail, users);
     this.#hold = {
       command,
       sinceMs: this.#ports.monotonicMs(),
-      members: [...new Set([...recorded, ...voters, ...votersOutgoing, ...learners])],
+      members: this.#members(),
       replies: new Map(),
     };
     this.#ports.entered(command, resume);
@@ -110,7 +112,13 @@ export class SafeMode {
     return admitted;
   }
 
+  /** The next entry's command needs a cold value that no member has supplied. This may start a vote on skipping it. */
+  lacksValue(place: CommandPosition): LostValueVerdict {
+    return this.#lostValues.judge(place, this.#members());
+  }
+
   receive(from: NodeId, message: SkipMessage): void {
+    this.#lostValues.receive(from, message);
     const hold = this.#hold;
     if (hold !== null && comparePositions(message, hold.command.place) === 0) {
       hold.replies.set(from, { state: message.state, atMs: this.#ports.monotonicMs() });
@@ -175,6 +183,13 @@ export class SafeMode {
     return `the vote could not be stored: the disk failed, or it holds the maximum of ${SKIP_VOTES_MAX} votes`;
   }
 
+  #members(): readonly NodeId[] {
+    const { members, configuration } = this.#ports.machine();
+    const { voters, votersOutgoing, learners } = configuration;
+    const recorded = members.all().map(({ record }) => record.id);
+    return [...new Set([...recorded, ...voters, ...votersOutgoing, ...learners])];
+  }
+
   #appliedBy({ command, members, replies }: Hold): readonly NodeId[] {
     return members.filter((id) => {
       const isSelf = id === this.#ports.nodeId;
@@ -185,6 +200,8 @@ export class SafeMode {
 
   #progress(place: CommandPosition): ReturnType<SkipVotesPorts["progress"]> {
     const { appliedIndex, isWithinEntry } = this.#ports.machine();
+    // This asks about the present state, whatever an earlier process has applied. See lost-values.ts.
+    if (place.command === 0) return appliedIndex >= place.index ? "applied" : "pending";
     if (appliedIndex >= place.index || this.#ports.hasFinished(place)) return "applied";
     const hold = this.#hold;
     if (hold?.command.place.index === place.index && this.#hasLateWrites(hold)) return "applied";

@@ -1,10 +1,12 @@
 /** Holds a committed entry back until it can be applied without waiting for the disk. */
 import type { Entry } from "@ferrite/raft";
+import { LEVEL_0_4 } from "../../../engine/feature-level.ts";
 import { isSpill } from "../../../engine/state-machine/batch.ts";
 import { ReplicaError } from "../../../engine/state-machine/errors.ts";
 import { NeededValues } from "../../../engine/state-machine/needed-values.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { WriteLookup } from "../../../engine/state-machine/write-client.ts";
+import type { SafeMode } from "../safe-mode/safe-mode.ts";
 import { SegmentUnavailable, type ColdTier } from "./cold-tier.ts";
 import type { ColdLoad } from "../../../engine/commands/views/cold-keys.ts";
 
@@ -17,6 +19,8 @@ export class EntryGate {
   readonly #commands: WriteLookup;
   readonly #monotonicMs: () => number;
   #load: ColdLoad | null = null;
+  /** What `#load` was started for. */
+  #needed: NeededValues | null = null;
   #isIncomplete = false;
   #namesMore = false;
   #retryAtMs = 0;
@@ -31,9 +35,9 @@ export class EntryGate {
    * Whether the next entry may begin. If not, ask again when the tier wakes its owner, and at every tick.
    * @throws ReplicaError if a value that the entry needs will never be available
    */
-  admits(entry: Entry, machine: StateMachine): boolean {
+  admits(entry: Entry, machine: StateMachine, safeMode?: SafeMode): boolean {
     if (machine.keyspace.cold.segments.sealed.size === 0) return true;
-    const isReady = this.#isReady(entry, machine);
+    const isReady = this.#isReady(entry, machine, safeMode);
     this.waitingSinceMs = isReady ? Infinity : Math.min(this.waitingSinceMs, this.#monotonicMs());
     return isReady;
   }
@@ -41,11 +45,11 @@ export class EntryGate {
   /** The entry was applied or discarded. */
   passed(): void {
     this.#load?.release();
-    this.#load = null;
+    this.#load = this.#needed = null;
     this.waitingSinceMs = Infinity;
   }
 
-  #isReady(entry: Entry, machine: StateMachine): boolean {
+  #isReady(entry: Entry, machine: StateMachine, safeMode: SafeMode | undefined): boolean {
     const tier = this.#tier;
     if (this.#load === null) {
       if (this.#retryAtMs > 0 && this.#monotonicMs() < this.#retryAtMs) return false;
@@ -59,7 +63,8 @@ export class EntryGate {
     const load = this.#load;
     if (load?.isDone === false) return false;
     if (load?.error) {
-      this.#failIfFinal(entry, load.error);
+      if (load.error instanceof SegmentUnavailable)
+        this.#judge(entry, machine, load.error, safeMode);
       load.release();
       this.#load = null;
       this.#retryAtMs = this.#monotonicMs() + RETRY_MS;
@@ -70,7 +75,7 @@ export class EntryGate {
       if (tier.repairs.isSeeking) return false;
       const dropped = tier.repairs.dropped();
       if (dropped !== undefined)
-        this.#failIfFinal(entry, new SegmentUnavailable(dropped, "dropped"));
+        this.#stop(entry, new SegmentUnavailable(dropped, "dropped"), "behind");
     }
     return !(tier.isBacklogged && isSpill(entry.data));
   }
@@ -86,27 +91,44 @@ export class EntryGate {
     needed.addEntry(entry);
     this.#isIncomplete = needed.isIncomplete;
     if (needed.places.length === 0) return false;
+    this.#needed = needed;
     const earlier = this.#load;
     this.#load = loader.load(needed.places, false, () => this.#tier.owner.wake());
     earlier?.release();
     return needed.namesMore;
   }
 
-  #failIfFinal({ index }: Entry, error: Error): void {
-    if (!(error instanceof SegmentUnavailable)) return;
-    if (error.failure !== "dropped" && this.#tier.peers().length > 0) return;
+  /** Returns if the entry is to be tried again, which may be without the command that needs the value. */
+  #judge(
+    entry: Entry,
+    machine: StateMachine,
+    error: SegmentUnavailable,
+    safeMode: SafeMode | undefined,
+  ): void {
+    if (error.failure === "dropped") this.#stop(entry, error, "behind");
+    // Release 0.3.0 would agree to skip a key of a `Spill` entry, but would not skip it.
+    const maySkip = !isSpill(entry.data) || machine.members.level >= LEVEL_0_4;
+    if (error.failure !== "missing" || !maySkip) return;
+    const { places, records } = this.#needed!;
+    const command = records[places.indexOf(error.place!)];
+    const verdict = safeMode?.lacksValue({ index: entry.index, command }) ?? "waiting";
+    if (verdict !== "waiting") this.#stop(entry, error, verdict);
+  }
+
+  #stop({ index }: Entry, error: SegmentUnavailable, verdict: "behind" | "unreplayable"): never {
     this.#tier.stopsFor(error.segment);
     const cause = `entry ${index} cannot be applied: ${error.message}`;
-    if (error.failure === "dropped") {
+    if (verdict === "behind") {
+      const reason = error.failure === "dropped" ? ", because the others have compacted it" : "";
       throw new ReplicaError(
         "STATE_INCOMPLETE",
-        `${cause}, because the others have compacted it. Start the node again: it will then fetch their state`,
+        `${cause}${reason}. Start the node again: it will then fetch the state of a member that has applied the entry`,
       );
     }
     throw new ReplicaError(
       "OWN_DISK",
       `${cause}. Start the node again, which recreates recent segments from the log. If it stops again, ` +
-        'put back the file in the directory "cold" or restore a backup',
+        'put back the file in the directory "cold", or run `ferrite recover`, which omits the command',
     );
   }
 }

@@ -2,6 +2,7 @@
 import type { Entry, NodeId } from "@ferrite/raft";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { WriteLookup } from "../../../engine/state-machine/write-client.ts";
+import type { SafeMode } from "../safe-mode/safe-mode.ts";
 import type { PeerPayload } from "../transport.ts";
 import type { ColdTier } from "./cold-tier.ts";
 import { EntryGate } from "./entry-gate.ts";
@@ -23,6 +24,7 @@ export class ReplayGate {
   readonly #machine: StateMachine;
   readonly #ports: ReplayGatePorts;
   #resume: (() => void) | null = null;
+  #safeMode: SafeMode | undefined;
   #isTicking = false;
   #isConnected = false;
 
@@ -41,8 +43,9 @@ export class ReplayGate {
   }
 
   /** Returns true if the entry must wait. `resume` is then called once, and the caller asks again. @throws ReplicaError */
-  holds(entry: Entry, resume: () => void): boolean {
-    if (this.#gate.admits(entry, this.#machine)) return false;
+  holds(entry: Entry, safeMode: SafeMode, resume: () => void): boolean {
+    if (this.#gate.admits(entry, this.#machine, safeMode)) return false;
+    this.#safeMode = safeMode;
     this.#resume = resume;
     if (!this.#isTicking) this.#ports.after(TICK_MS, () => this.#tick());
     this.#isTicking = true;
@@ -63,6 +66,8 @@ export class ReplayGate {
       this.#ports.connect((from, payload) => {
         if (payload.kind === "segmentRead" || payload.kind === "segmentBytes")
           tier.receive(from, payload);
+        else if (payload.kind === "skipState" && this.#resume !== null)
+          this.#safeMode?.receive(from, payload);
       });
     }
     tier.tick();

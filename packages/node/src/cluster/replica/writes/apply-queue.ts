@@ -131,7 +131,8 @@ export class ApplyQueue implements ApplyTimeSlice {
     const stored = this.#entries[this.#at];
     const entry = this.#safeMode === undefined ? stored : this.#safeMode.admit(stored);
     this.isHeld =
-      entry === null || (!machine.isWithinEntry && this.#gate?.admits(entry, machine) === false);
+      entry === null ||
+      (!machine.isWithinEntry && this.#gate?.admits(entry, machine, this.#safeMode) === false);
     if (entry === null || this.isHeld) return;
     this.#isApplying = true;
     machine.apply(entry, listener, throttle);
