@@ -341,6 +341,47 @@ describe("with a value that is lost on the node", () => {
   });
 });
 
+describe("with an archived log after a backup that lacks a value", () => {
+  beforeAll(startNode);
+  afterAll(() => tiered.close());
+
+  /** Archives the request, and then removes the only value of a stored segment. */
+  async function archive(folder: string, request: readonly string[]): Promise<void> {
+    await tiered.write([["SET", "large", valueOf(folder, 200_000)]]);
+    const world = tiered.newWorld();
+    const archiving = run(
+      ["backup", `${folder}/`, "--archive", "1s", "--port", tiered.port],
+      world,
+    );
+    await vi.waitFor(() => expect(world.output).toContain("keys and 1 users"), SOON);
+    const largest = filesIn(folder, ".segment").find((path) => statSync(path).size > 100_000)!;
+    await tiered.write([request]);
+    const [info] = await askNode(tiered.port, ["INFO", "everything"]);
+    const index = Number(/^raft_applied_index:(\d+)/m.exec(info as string)?.[1]);
+    const lastArchived = (): number =>
+      Number(/(\d+)\.part$/.exec(filesIn(folder, ".part").at(-1) ?? "")?.[1]);
+    await vi.waitFor(() => expect(lastArchived()).toBeGreaterThanOrEqual(index), SOON);
+    world.fakeProcess.emit("SIGTERM");
+    expect(await archiving).toBe(0);
+    overwrite(largest, -30, flipBit);
+  }
+
+  it("nothing is lost if the log deletes the key", async () => {
+    await archive("deleted", ["DEL", "large"]);
+    await tiered.ferrite(["backup", "verify", "deleted/"]);
+    await tiered.ferrite(["restore", "deleted/", "--dir", "without", "--node-name", "n1"]);
+    expect(await tiered.contentsOf("without")).toEqual(await tiered.expected());
+  });
+
+  it("a restore works up to the entry that needs the value", async () => {
+    await archive("appended", ["APPEND", "large", "x"]);
+    const words = ["restore", "appended/", "--dir", "before", "--node-name", "n1"];
+    const index = /use --to-index (\d+)/.exec(await tiered.failure(words))![1];
+    expect(lostKeysIn(await tiered.failure([...words, "--to-index", index]))).toEqual(["0 large"]);
+    expect(await tiered.contentsOf("before")).toEqual(await expectedWithout(["0 large"]));
+  });
+});
+
 it("a report counts all lost keys, and limits the names and reasons", () => {
   const losses = new Losses();
   for (let at = 0; at < NAMED_KEYS_MAX + 2; at++) {

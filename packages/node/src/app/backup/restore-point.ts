@@ -1,6 +1,7 @@
 /** Point-in-time recovery: replays the archived log on a restored state, up to a time or an index. */
 import { EntryKind, type Index, type Entry, type Term } from "@ferrite/raft";
 import { decodeEntries, KeyspaceError } from "@ferrite/storage";
+import { ReplicaError } from "../../engine/state-machine/errors.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import type { OpenBackup } from "./backup-file.ts";
 import { BackupError } from "../export/errors.ts";
@@ -54,9 +55,10 @@ export async function replayPart(
     try {
       replay(machine, [entry], warn);
     } catch (error) {
-      if (!(error instanceof KeyspaceError) || error.code !== "COLD_UNREADABLE") throw error;
+      const cause = error instanceof ReplicaError ? error.cause : error;
+      if (!(cause instanceof KeyspaceError) || cause.code !== "COLD_UNREADABLE") throw error;
       const text =
-        `entry ${entry.index} of the archive cannot be replayed, because ${error.message}: use ` +
+        `entry ${entry.index} of the archive cannot be replayed, because ${cause.message}: use ` +
         `--to-index ${entry.index - 1}, or name an older backup and the --to-index to reach`;
       throw new BackupError("NOT_REACHED", text, { cause: error });
     }
