@@ -79,6 +79,7 @@ export { addCounters, subtractCounters, type Counter } from "./keyspace/values/s
 export { SWEPT_FIELDS_MAX } from "./keyspace/values/hash/hashes.ts";
 export { Keyspace } from "./keyspace/keyspace.ts";
 export { SnapshotReader as KeyspaceSnapshotReader } from "./keyspace/snapshot-reader.ts";
+export type { Journal, Restorable } from "./keyspace/journal.ts";
 export type { InvalidKey } from "./keyspace/restore-session.ts";
 export type { SnapshotRecord } from "./keyspace/snapshot-reader.ts";
 export { beginStateHash, type KeyspaceHashWalk } from "./keyspace/streamed-state-hash.ts";

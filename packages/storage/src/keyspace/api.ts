@@ -21,6 +21,7 @@ import type { SortedSets } from "./values/sorted-set/sorted-sets.ts";
 import type { Streams } from "./values/stream/streams.ts";
 import type { ValueType } from "./values/value-type.ts";
 import type { VectorSets } from "./values/vector-set/vector-sets.ts";
+import type { Journal } from "./journal.ts";
 import type { Sizes } from "./sizes.ts";
 
 export type { ByteRange, EntryRef, KeyspaceSnapshot, SnapshotBytes } from "./entries/ports.ts";
@@ -69,6 +70,7 @@ export interface KeyspaceApi {
   readonly prefetcher: KeyPrefetcher;
   readonly sizes: Sizes;
   readonly cold: ColdEntries;
+  readonly journal: Journal;
   /**
    * The selected database, in which keys are found, created and scanned. Code that runs a client's command sets it first and restores it
    * afterwards. All other code uses database 0.
@@ -159,9 +161,16 @@ export interface KeyspaceApi {
    * Makes the string of `ref` `length` bytes long and returns the entry (it may have moved): old bytes are kept up to
    * the smaller length, new ones are zero. The caller then writes in place with `valueBuffer`/`valueStart`
    * (APPEND, SETRANGE, SETBIT). Must be called before any in-place write, also for the same length: a running
-   * snapshot saves the old image here. `isChange` is false when the caller replaces the whole value.
+   * snapshot saves the old image here. `isChange` is false when the caller replaces the whole value. A caller that overwrites
+   * only the existing bytes `[from, to)` can say so, which spares the journal a copy of a long value.
    */
-  resizeString(ref: EntryRef, length: number, isChange?: boolean): EntryRef;
+  resizeString(
+    ref: EntryRef,
+    length: number,
+    isChange?: boolean,
+    from?: number,
+    to?: number,
+  ): EntryRef;
   /** 0 removes the expiry. May move the entry. */
   setExpireAt(ref: EntryRef, expireAtMs: number): EntryRef;
   /** Returns whether an unexpired key was removed. */

@@ -24,9 +24,9 @@ const DIGESTED_PAGES = 8;
 export class KeyGroups implements IndexListener {
   readonly #live: LiveEntries;
   readonly #groupOf: GroupOf;
-  readonly #pages = new Pages({});
-  readonly #tree = new PageTree(this.#pages, SHAPE);
-  readonly #root = new TreeRoot();
+  #pages = new Pages({});
+  #tree = new PageTree(this.#pages, SHAPE);
+  #root = new TreeRoot();
   readonly #key = { buffer: Buffer.alloc(KEY_BYTES), start: 0, end: KEY_BYTES };
   /** Progress of the initial build: all keys with a lower hash are indexed. */
   #builtHash = 0;
@@ -99,8 +99,14 @@ export class KeyGroups implements IndexListener {
   }
 
   cleared(): void {
-    this.#pages.clear();
-    this.#root.clear();
+    this.#pages = new Pages({});
+    this.#tree = new PageTree(this.#pages, SHAPE);
+    this.#root = new TreeRoot();
+  }
+
+  capture(): () => void {
+    const before = [this.#pages, this.#tree, this.#root] as const;
+    return () => void ([this.#pages, this.#tree, this.#root] = before);
   }
 
   #list(ref: EntryRef, hash: number): void {

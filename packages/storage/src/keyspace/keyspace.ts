@@ -20,15 +20,12 @@ import type { KeyObserver } from "./entries/key-observer.ts";
 import { KeyPrefetcher } from "./entries/key-prefetcher.ts";
 import { KeyWalks } from "./entries/key-walks.ts";
 import { HAS_PAGES, LiveEntries } from "./entries/live-entries.ts";
+import { exchangeValue } from "./entries/value-exchange.ts";
+import { Databases } from "./databases.ts";
+import { Journal } from "./journal.ts";
 import { KeyGroups, type GroupOf } from "./key-groups.ts";
 import { RestoreSession, type RestoreOptions } from "./restore-session.ts";
-import {
-  FORMAT_VERSION,
-  FORMAT_VERSION_OF_ONE_DATABASE,
-  FORMAT_VERSION_WITHOUT_COLD_VALUES,
-  FORMAT_VERSION_WITHOUT_FLUSHED_KEYS,
-  FORMAT_VERSION_WITHOUT_PAGES,
-} from "./entries/snapshot-format.ts";
+import { FORMAT_VERSION_WITHOUT_PAGES, formatVersionOf } from "./entries/snapshot-format.ts";
 import { Sizes } from "./sizes.ts";
 import { LargeValues } from "./transfer/large-values.ts";
 import { stateHashOf } from "./entries/state-hash.ts";
@@ -69,7 +66,9 @@ export class Keyspace implements KeyspaceApi {
   readonly sizes: Sizes;
   readonly cold: ColdEntries;
   readonly largeValues: LargeValues;
+  readonly journal: Journal;
   readonly #live: LiveEntries;
+  readonly #databases: Databases;
   readonly #walks: KeyWalks;
   readonly #flushed: FlushedKeys;
   readonly #pages: Pages;
@@ -89,8 +88,12 @@ export class Keyspace implements KeyspaceApi {
     this.#pages = new Pages(options);
     this.sizes = new Sizes(this.#live, this.#pages, (ref) => this.#pagedOf(ref));
     this.#strings = new Strings(this.#live);
+    const journal = new Journal(this.#live, this.#pages, () => this.#flushed.recount());
+    this.journal = segments.journal = journal;
     const entries = new CollectionEntries(this.#live, this.#pages, this.limits);
-    const collections = new Collections(entries);
+    const collections = new Collections(entries, journal);
+    const stores = { live: this.#live, pages: this.#pages, flushed: this.#flushed };
+    this.#databases = new Databases({ ...stores, segments, collections, journal });
     this.largeValues = new LargeValues(entries, collections);
     this.#live.onPagesGone = (ref) => this.#pagedOf(ref).release(ref);
     this.#collections = collections;
@@ -175,7 +178,7 @@ export class Keyspace implements KeyspaceApi {
    * stores or removes many keys passes `freesWaste` only for the first key.
    */
   makeRoom(freesWaste = true): void {
-    if (freesWaste && this.#flushed.count > 0) this.#flushed.freeSome();
+    if (freesWaste && this.#flushed.count > 0 && !this.journal.isOpen) this.#flushed.freeSome();
     this.#live.makeRoom();
     this.#pages.live.makeRoom();
     if (freesWaste && this.#pages.hasBuried) this.#pages.digest(DIGESTED_PAGES);
@@ -327,8 +330,14 @@ export class Keyspace implements KeyspaceApi {
     );
   }
 
-  resizeString(ref: EntryRef, length: number, isChange = true): EntryRef {
-    return this.#strings.resize(ref, length, isChange);
+  resizeString(
+    ref: EntryRef,
+    length: number,
+    isChange = true,
+    from?: number,
+    to?: number,
+  ): EntryRef {
+    return this.#strings.resize(ref, length, isChange, from, to);
   }
 
   setExpireAt(ref: EntryRef, expireAtMs: number): EntryRef {
@@ -358,7 +367,7 @@ export class Keyspace implements KeyspaceApi {
 
   exchange(ref: EntryRef, key: ByteRange, build: () => boolean): boolean {
     try {
-      return this.#live.exchange(ref, key, build);
+      return exchangeValue(this.#live, ref, key, build);
     } finally {
       // Two hashes with the same earliest deadline share one record in the calendar, which left with the discarded one.
       const kept = ref === 0 ? 0 : this.#live.find(key.buffer, key.start, key.end, 0);
@@ -367,29 +376,19 @@ export class Keyspace implements KeyspaceApi {
   }
 
   clear(): void {
-    this.#live.clear();
-    this.cold.segments.clear();
-    this.#pages.clear();
-    this.#flushed.recount();
-    this.vectorSets.changeListener?.allRemoved();
+    this.#databases.clearAll();
   }
 
   clearDatabase(): void {
-    const size = this.sizeOf(this.database);
-    if (size === this.size) this.clear();
-    else if (size > 0) this.#live.removeAll();
+    this.#databases.clear(false);
   }
 
   clearDatabaseLazily(): void {
-    const hidden = this.#flushed.emptyDatabase();
-    if (hidden === undefined || this.sizeOf(this.database) === this.size) this.clearDatabase();
-    else this.exchangeDatabases(this.database, hidden);
-    this.#flushed.recount();
+    this.#databases.clear(true);
   }
 
   exchangeDatabases(first: number, second: number): void {
-    this.#live.store.entries.exchange(first, second);
-    this.hashes.paged.calendar.exchange(first, second);
+    this.#databases.exchange(first, second);
   }
 
   scan(cursor: bigint, count: number, nowMs: number, visit: (ref: EntryRef) => void): bigint {
@@ -433,19 +432,16 @@ export class Keyspace implements KeyspaceApi {
       throw new KeyspaceError("SNAPSHOT_RUNNING", "a snapshot of the keyspace is being taken");
     }
     const { live: pages } = this.#pages;
-    const version = this.#formatVersion();
+    const version = formatVersionOf({
+      coldValues: this.cold.segments.count,
+      flushedKeys: this.#flushed.count,
+      keysOutsideDatabase0: this.size - this.sizeOf(0),
+      pages: this.#pages.count,
+    });
     const keys = this.#live.epochs.begin(this.#live.store, version);
     return version === FORMAT_VERSION_WITHOUT_PAGES
       ? keys
       : new PagedSnapshot(keys, pages.epochs.begin(pages.store, version));
-  }
-
-  /** Chooses the oldest format that can represent the state, so that older releases can read the snapshot. */
-  #formatVersion(): number {
-    if (this.cold.segments.count > 0) return FORMAT_VERSION;
-    if (this.#flushed.count > 0) return FORMAT_VERSION_WITHOUT_COLD_VALUES;
-    if (this.sizeOf(0) !== this.size) return FORMAT_VERSION_WITHOUT_FLUSHED_KEYS;
-    return this.#pages.count === 0 ? FORMAT_VERSION_WITHOUT_PAGES : FORMAT_VERSION_OF_ONE_DATABASE;
   }
 
   /** Whether a snapshot or state hash is in progress. Only one can run at a time. */

@@ -54,7 +54,7 @@ export class Sizes {
   }
 }
 
-function totalBytesOf({ store: { entries, index } }: LiveEntries): number {
+export function totalBytesOf({ store: { entries, index } }: LiveEntries): number {
   const { arena, external } = entries;
   return arena.blockBytes + external.usedBytes - external.idleBytes + index.size * SHARE_BYTES_MAX;
 }

@@ -4,6 +4,8 @@
  * next client that asks.
  */
 
+import type { Journal, Restorable } from "@ferrite/storage";
+
 /** The lifetime of a claim, and the longest time that other clients wait for the value. */
 export const COMPUTE_MS = 30_000;
 /** The limit for the total size of claimed keys. Beyond it, several clients may compute the same value. */
@@ -18,10 +20,20 @@ interface Computation {
 /** `key` is a name made by `nameIn`. */
 export type ComputationRecord = readonly [key: string, untilMs: number, errorText: string | null];
 
-export class Computations {
+export class Computations implements Restorable {
   /** Ordered by expiry. */
   #byKey: Map<string, Computation> = new Map();
   #usedBytes = 0;
+  readonly #journal: Journal | undefined;
+
+  constructor(journal?: Journal) {
+    this.#journal = journal;
+  }
+
+  capture(): () => void {
+    const records = this.record();
+    return () => this.restore(records);
+  }
 
   /** Claims `key` for the requesting client. Returns false if another client holds the claim. */
   begin(key: string, nowMs: number): boolean {
@@ -36,6 +48,7 @@ export class Computations {
 
   /** Releases the claim on `key`. */
   end(key: string): void {
+    this.#journal?.preserve(this);
     if (this.#byKey.delete(key)) this.#usedBytes -= key.length;
   }
 

@@ -3,6 +3,7 @@
  * change them. A legacy index is one that was created under the rules of release 0.2.0.
  */
 import { Buffer } from "node:buffer";
+import type { Journal, Restorable } from "@ferrite/storage";
 import { DOCUMENTS_LEVEL, RANKED_SEARCH_LEVEL } from "../feature-level.ts";
 import { JsonError, parsePath } from "../json/index.ts";
 import {
@@ -47,16 +48,28 @@ interface StoredIndex {
 }
 
 /** A method that throws a `SearchError` has changed nothing. No alias has the name of an index. */
-export class SearchIndexes {
+export class SearchIndexes implements Restorable {
   readonly #sha1: Sha1;
-  readonly #byName = new Map<string, StoredIndex>();
+  readonly #journal: Journal | undefined;
+  #byName = new Map<string, StoredIndex>();
   /** The name of each alias's index. */
-  readonly #targets = new Map<string, string>();
+  #targets = new Map<string, string>();
   #all: readonly IndexDefinition[] = [];
   #bytes = 0;
 
-  constructor(sha1: Sha1) {
+  constructor(sha1: Sha1, journal?: Journal) {
     this.#sha1 = sha1;
+    this.#journal = journal;
+  }
+
+  /** The definitions keep their identity, so that no index is built again after a rollback. */
+  capture(): () => void {
+    const indexes = Array.from(
+      this.#byName,
+      ([name, index]) => [name, { ...index, aliases: new Set(index.aliases) }] as const,
+    );
+    const before = [new Map(indexes), new Map(this.#targets), this.#all, this.#bytes] as const;
+    return () => void ([this.#byName, this.#targets, this.#all, this.#bytes] = before);
   }
 
   /** Oldest first. Each change creates a new array, but a definition keeps its identity until it is altered or dropped. */
@@ -112,12 +125,14 @@ export class SearchIndexes {
   }
 
   deleteAlias(alias: string): void {
+    this.#journal?.preserve(this);
     this.#find(alias)?.aliases.delete(alias);
     this.#targets.delete(alias);
   }
 
   /** The index must exist. */
   drop(name: string): void {
+    this.#journal?.preserve(this);
     const { aliases, bytes, definition } = this.#byName.get(name)!;
     for (const alias of aliases) this.#targets.delete(alias);
     this.#byName.delete(name);
@@ -127,6 +142,7 @@ export class SearchIndexes {
 
   clear(): void {
     if (this.#all.length === 0) return;
+    this.#journal?.preserve(this);
     this.#byName.clear();
     this.#targets.clear();
     this.#all = [];
@@ -190,6 +206,7 @@ export class SearchIndexes {
   }
 
   #store(source: IndexSource, definition: IndexDefinition): void {
+    this.#journal?.preserve(this);
     const before = this.#byName.get(definition.name);
     const bytes = source.additions.reduce(
       (sum, words) => sum + wordBytes(words),

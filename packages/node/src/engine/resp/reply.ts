@@ -17,6 +17,9 @@ export interface Reply {
    * replies for the rest of this one.
    */
   breakOff?(): void;
+  /** Client replies only: `truncate` drops everything that was written since `mark` returned. */
+  mark?(): number;
+  truncate?(mark: number): void;
   /** `+OK` */
   ok(): void;
   /** `+text`; CR and LF in it become spaces (a reply must not be able to forge another). */

@@ -27,15 +27,15 @@ import type { SlotOwnership } from "../shards/shard-state.ts";
 
 /** The mulberry32 generator. The leader chooses the seed for each batch. */
 class EntryRandom {
-  #state = 0;
+  state = 0;
 
   seed(seed: number): void {
-    this.#state = seed >>> 0;
+    this.state = seed >>> 0;
   }
 
   next(): number {
-    this.#state = (this.#state + 0x6d2b79f5) >>> 0;
-    let mixed = Math.imul(this.#state ^ (this.#state >>> 15), this.#state | 1);
+    this.state = (this.state + 0x6d2b79f5) >>> 0;
+    let mixed = Math.imul(this.state ^ (this.state >>> 15), this.state | 1);
     mixed ^= mixed + Math.imul(mixed ^ (mixed >>> 7), mixed | 61);
     return ((mixed ^ (mixed >>> 14)) >>> 0) / 4294967296;
   }

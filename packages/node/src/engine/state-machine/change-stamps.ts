@@ -13,6 +13,10 @@ const PLACE_BITS = 15;
 /** Snapshots store ages as u32. Live nodes apply the same limit, so that they agree with restored ones. */
 const AGE_MAX = 0xffffffff;
 const RECORD_BYTES = 6;
+/** Stands for the hash of every key. */
+const ALL_KEYS = -1;
+/** A longer list of held changes is released after its request. */
+const HELD_KEPT_MAX = 1024;
 const NOTHING = new Float64Array(0);
 
 /** The snapshot form. For each used cell, `ages` holds its number (u16) and its age in changes (u32). */
@@ -26,6 +30,11 @@ export class ChangeStamps {
   /** Null until something changes. */
   #stamps: Float64Array | null = null;
 
+  /** The hashes of the changes of an open request, which reach the table when it commits. */
+  #held: number[] = [];
+  /** Their number, or -1 outside such a request. */
+  #heldCount = -1;
+
   /** The number of changes so far, which is the current logical time. */
   get count(): number {
     return this.#count;
@@ -33,11 +42,36 @@ export class ChangeStamps {
 
   /** Records a change of the key `buffer[start, end)`. */
   note(buffer: Uint8Array, start: number, end: number, database = 0): void {
-    const stamps = (this.#stamps ??= new Float64Array(2 * PLACES));
-    const hash = keyHash(buffer, start, end, database);
+    this.#add(keyHash(buffer, start, end, database));
+  }
+
+  /** Holds back the following changes until `commit` or `rollBack`. The count still rises with each. */
+  begin(): void {
+    this.#heldCount = 0;
+  }
+
+  commit(): void {
+    const held = this.#held;
+    const count = this.#heldCount;
+    this.rollBack();
+    for (let at = 0; at < count; at++) this.#add(held[at]);
+  }
+
+  rollBack(): void {
+    this.#count -= this.#heldCount;
+    if (this.#heldCount > HELD_KEPT_MAX) this.#held = [];
+    this.#heldCount = -1;
+  }
+
+  #add(hash: number): void {
     const count = ++this.#count;
-    stamps[firstPlace(hash)] = count;
-    stamps[secondPlace(hash)] = count;
+    if (this.#heldCount >= 0) {
+      this.#held[this.#heldCount++] = hash;
+      return;
+    }
+    const stamps = (this.#stamps ??= new Float64Array(2 * PLACES));
+    if (hash === ALL_KEYS) stamps.fill(count);
+    else stamps[firstPlace(hash)] = stamps[secondPlace(hash)] = count;
   }
 
   /**
@@ -50,8 +84,7 @@ export class ChangeStamps {
 
   /** Marks every key as changed. */
   noteAll(): void {
-    const stamps = (this.#stamps ??= new Float64Array(2 * PLACES));
-    stamps.fill(++this.#count);
+    this.#add(ALL_KEYS);
   }
 
   /** Whether the key `buffer[start, end)` may have changed since there were `count` changes. */

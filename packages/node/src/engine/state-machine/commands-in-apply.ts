@@ -8,6 +8,8 @@ import { isFull, KEYSPACE_FULL } from "../commands/memory-refusals.ts";
 import type { Reply } from "../resp/reply.ts";
 import type { ApplyContext } from "./apply-context.ts";
 import type { ApplyListener } from "./apply-listener.ts";
+import { RequestStopped, type AtomicRequests } from "./atomic-requests.ts";
+import { LEVEL_0_4 } from "../feature-level.ts";
 import type { BatchReader } from "./batch.ts";
 import { ownMemoryError } from "./errors.ts";
 import type { Waiter } from "./waiter.ts";
@@ -23,6 +25,7 @@ export interface CommandsInApplyParts {
   readonly commands: WriteLookup;
   readonly check: WriteCheck;
   readonly shards: ShardState;
+  readonly atomic: AtomicRequests;
   /** Positioned at the current record, which names the user. */
   readonly reader: BatchReader;
   /** Whether `denyoom` commands are rejected when the keyspace is full. */
@@ -43,10 +46,38 @@ export class CommandsInApply {
     context.budget?.begin();
     // Only a peer of another version, or a faulty one, can put this into the log.
     if (command === null) context.reply.error("ERR unknown write command in the log");
+    else if (this.#mayStopMidway(command, context))
+      this.#runAtomically(command, context, listener, client);
     else this.runWrite(command, context, listener, client, reader);
   }
 
-  /** Runs a command that has been looked up already, with the permissions of `asker`. */
+  /** Other commands are refused before they change anything, and their cold values are loaded first. SORT finds its keys as it runs. */
+  #mayStopMidway({ group, unnamedKeysOf: ofSort }: WriteCommand, context: ApplyContext): boolean {
+    const isCandidate =
+      group === "scripting" || (ofSort !== undefined && context.keyspace.cold.segments.count > 0);
+    return isCandidate && context.featureLevel >= LEVEL_0_4;
+  }
+
+  #runAtomically(
+    command: WriteCommand,
+    context: ApplyContext,
+    listener: ApplyListener,
+    client: WriteClient | undefined,
+  ): void {
+    const { atomic, reader } = this.#parts;
+    atomic.begin(context);
+    try {
+      this.runWrite(command, context, listener, client, reader);
+    } catch (error) {
+      context.reply.error(atomic.stop(context, error));
+      client?.writeRan?.(command, context.argv);
+      return;
+    }
+    atomic.commit();
+  }
+
+  /** Runs a command that has been looked up already, with the permissions of `asker`. If the journal is open, a command that
+   * Ferrite refuses or stops throws instead of replying, so that the whole request is undone. */
   runWrite(
     command: WriteCommand,
     context: ApplyContext,
@@ -73,6 +104,7 @@ export class CommandsInApply {
     keyspace.makeRoom();
     // The client's node checks this too, but cannot account for writes in flight.
     if (isFull(keyspace) && command.flags.includes("denyoom") && this.#parts.refusesWhenFull()) {
+      if (keyspace.journal.isOpen) throw new RequestStopped(KEYSPACE_FULL);
       reply.error(KEYSPACE_FULL);
       return;
     }
@@ -83,6 +115,7 @@ export class CommandsInApply {
       client?.writeRan?.(command, argv);
     } catch (error) {
       budget?.release();
+      if (keyspace.journal.isOpen) throw stopFor(command, error, listener);
       threw(command, error, reply, listener);
     }
   }
@@ -147,6 +180,17 @@ function unnamedKeysOf(
   };
 }
 
+const INTERNAL_ERROR = "ERR internal error while the command ran";
+
+/** The error with which a command's exception ends its request. */
+function stopFor({ name }: WriteCommand, error: unknown, listener: ApplyListener): Error {
+  if (error instanceof OverBudget || error instanceof RequestStopped) return error;
+  const own = ownMemoryError(name, error);
+  if (own !== null) return own;
+  listener.commandThrew(name, error);
+  return new RequestStopped(`${INTERNAL_ERROR}; all its changes were undone`);
+}
+
 /** @throws ReplicaError if the failure is local to this node */
 function threw(
   { name }: WriteCommand,
@@ -158,7 +202,7 @@ function threw(
   const own = ownMemoryError(name, error);
   if (own !== null) throw own;
   listener.commandThrew(name, error);
-  reply.error("ERR internal error while the command ran");
+  reply.error(INTERNAL_ERROR);
   // Part of the reply may already be written, and part of the write applied.
   reply.breakOff?.();
 }

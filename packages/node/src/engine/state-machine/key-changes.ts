@@ -1,9 +1,10 @@
 /** Distributes key changes during apply. Commands report each change once, in order, and this module notifies all listeners. */
-import type { KeyObserver } from "@ferrite/storage";
+import type { Journal, KeyObserver } from "@ferrite/storage";
 import { KeyEvent } from "../commands/key-event.ts";
 import type { ApplyTimeSlice } from "./apply-time-slice.ts";
 import type { ChangedKey } from "./spills.ts";
 import { ChangeStamps } from "./change-stamps.ts";
+import { HELD_EVENT_BYTES, HeldEvents } from "./held-events.ts";
 
 /** A local listener for key changes, such as WATCH, client-side caching or keyspace notifications. */
 export interface KeyChangeListener {
@@ -82,9 +83,41 @@ export class KeyChanges implements KeyObserver {
   /** Collects the changed keys while `debug-spill-bytes` is set. */
   changedKeys: ChangedKey[] | null = null;
   #expiredCount = 0;
+  readonly #journal: Journal;
+  readonly #held: HeldEvents;
+  /** The values of `#expiredCount` and `changedKeys.length` when the open request began. */
+  #expiredBefore = 0;
+  #changedBefore = 0;
 
-  constructor(place: { readonly database: number }) {
-    this.#place = place;
+  constructor(keyspace: { readonly database: number; readonly journal: Journal }) {
+    this.#place = keyspace;
+    this.#journal = keyspace.journal;
+    this.#held = new HeldEvents(keyspace.journal, (key, kind, event, database, isChange) => {
+      if (isChange) this.changeListener?.keyChanged(key, 0, key.length, kind, database);
+      this.changeListener?.keyEvent(key, 0, key.length, kind, event, database);
+    });
+  }
+
+  /**
+   * A request that can be rolled back begins. Blocked clients need nothing for that: a change only makes them check their keys, after
+   * the request has ended.
+   */
+  begin(): void {
+    this.stamps.begin();
+    this.#expiredBefore = this.#expiredCount;
+    this.#changedBefore = this.changedKeys?.length ?? 0;
+  }
+
+  commit(): void {
+    this.stamps.commit();
+    this.#held.forget();
+  }
+
+  rollBack(): void {
+    this.stamps.rollBack();
+    this.#held.forget();
+    this.#expiredCount = this.#expiredBefore;
+    this.changedKeys?.splice(this.#changedBefore);
   }
 
   /** Reports a change of the key `buffer[start, end)`. `event` is the name of Redis's keyspace event. */
@@ -98,7 +131,12 @@ export class KeyChanges implements KeyObserver {
     if (waiting !== null && waiting.isAwaited)
       waiting.keyChanged(buffer, start, end, database, event);
     if (reads !== null && reads.isAwaited) reads.keyChanged(buffer, start, end, database, event);
+    const journal = this.#journal;
+    // Only some nodes have a listener, but all must charge the same memory.
+    if (journal.isOpen) journal.copiedBytes += HELD_EVENT_BYTES + end - start;
     if (changeListener === null || !changeListener.listens) return;
+    if (journal.holdsEffects)
+      return this.#held.add(buffer, start, end, { kind, event, database, isChange: true });
     changeListener.keyChanged(buffer, start, end, kind, database);
     changeListener.keyEvent(buffer, start, end, kind, event, database);
   }
@@ -111,9 +149,10 @@ export class KeyChanges implements KeyObserver {
       waiting.keyChanged(buffer, start, end, database, event);
     if (event === "xgroup-setid" || event === "xsetid")
       waiting?.lastIdSet(buffer, start, end, database);
-    if (changeListener !== null && changeListener.listens) {
-      changeListener.keyEvent(buffer, start, end, kind, event, database);
-    }
+    if (changeListener === null || !changeListener.listens) return;
+    if (this.#journal.holdsEffects)
+      this.#held.add(buffer, start, end, { kind, event, database, isChange: false });
+    else changeListener.keyEvent(buffer, start, end, kind, event, database);
   }
 
   /**
@@ -154,7 +193,8 @@ export class KeyChanges implements KeyObserver {
     if ((database ?? 0) === 0) this.onFlush?.();
     if (waiting !== null) waiting.allChanged();
     if (reads !== null) reads.allChanged();
-    if (changeListener !== null && changeListener.listens) changeListener.allChanged(database);
+    if (changeListener === null || !changeListener.listens) return;
+    this.#journal.afterCommit(() => changeListener.allChanged(database));
   }
 
   /** Two databases were swapped. */

@@ -24,6 +24,7 @@ import type { Member } from "../membership/member.ts";
 import { SilentReply } from "../resp/encoder.ts";
 import type { Reply } from "../resp/reply.ts";
 import { Anchors } from "./anchors.ts";
+import { AtomicRequests } from "./atomic-requests.ts";
 import { BatchKind, BatchReader } from "./batch.ts";
 import { ClusterSettings } from "./cluster-settings.ts";
 import { CommandsInApply } from "./commands-in-apply.ts";
@@ -108,7 +109,7 @@ export class StateMachine {
   /** Serves blocked clients. */
   readonly waiting: WaitingService;
   readonly scripts: Scripts;
-  readonly computations: Computations = new Computations();
+  readonly computations: Computations;
   readonly searchIndexes: SearchIndexes;
   readonly shards: ShardState = new ShardState();
   readonly supportedLevel: number;
@@ -151,12 +152,15 @@ export class StateMachine {
       ceilingBytes: () => this.#reader.memoryCeilingBytes,
       collectGarbage: options.collectGarbage,
     });
-    this.searchIndexes = new SearchIndexes(options.sha1);
+    this.computations = new Computations(this.keyspace.journal);
+    this.searchIndexes = new SearchIndexes(options.sha1, this.keyspace.journal);
     this.users = options.access.newUsers();
     this.supportedLevel = options.supportedLevel ?? FEATURE_LEVEL_MAX;
     this.#membership = new MembersInApply(this);
     const check = new WriteCheck(this.users, options.access, this.keyspace);
+    const atomic = new AtomicRequests(this);
     this.#commands = new CommandsInApply({
+      atomic,
       keyspace: this.keyspace,
       commands: options.commands,
       check,
@@ -165,6 +169,7 @@ export class StateMachine {
       refusesWhenFull: () => this.refusesWhenFull,
     });
     this.#transactions = new TransactionsInApply({
+      atomic,
       keyspace: this.keyspace,
       stamps: this.changes.stamps,
       lookup: options.commands,

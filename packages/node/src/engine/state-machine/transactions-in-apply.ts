@@ -14,9 +14,14 @@ import type { CommandsInApply } from "./commands-in-apply.ts";
 import { TransactionReader } from "./transaction-record.ts";
 import type { WriteCheck } from "./write-check.ts";
 import type { WriteClient, WriteLookup } from "./write-client.ts";
-import { transactionRefusal } from "./budget/transaction-cost.ts";
+import { admitRead, transactionRefusal } from "./budget/transaction-cost.ts";
+import type { AtomicRequests } from "./atomic-requests.ts";
+import { LEVEL_0_4 } from "../feature-level.ts";
+import { SilentReply } from "../resp/silent-reply.ts";
 import type { ShardState } from "../shards/shard-state.ts";
 import { refuseSlot, slotOfTransaction, slotRefusal } from "./slot-check.ts";
+
+const NOTHING_CHANGED = " (all changes of the transaction were undone)";
 
 export interface TransactionsInApplyParts {
   readonly keyspace: Keyspace;
@@ -24,6 +29,7 @@ export interface TransactionsInApplyParts {
   readonly lookup: WriteLookup;
   readonly commands: CommandsInApply;
   readonly check: WriteCheck;
+  readonly atomic: AtomicRequests;
   readonly shards: ShardState;
   /** Positioned at the record being applied. */
   readonly reader: BatchReader;
@@ -32,6 +38,7 @@ export interface TransactionsInApplyParts {
 export class TransactionsInApply {
   readonly #parts: TransactionsInApplyParts;
   readonly #transaction: TransactionReader = new TransactionReader();
+  readonly #silent: SilentReply = new SilentReply();
   /** The user who queued the commands, and the ACL revision under which they were authorized. */
   readonly #asker = { recordUserId: 0, aclRevision: 0, denialText: lateDenialText };
 
@@ -47,8 +54,8 @@ export class TransactionsInApply {
   }
 
   #run(context: ApplyContext, listener: ApplyListener, client: WriteClient | undefined): void {
-    const { keyspace, reader, lookup, commands, shards } = this.#parts;
-    const { reply, argv, nowMs } = context;
+    const { keyspace, reader, lookup, shards } = this.#parts;
+    const { reply, nowMs } = context;
     const transaction = this.#transaction;
     const asker = this.#asker;
     if (!transaction.open(reader.buffer, reader.recordStart, reader.recordEnd)) {
@@ -64,6 +71,7 @@ export class TransactionsInApply {
     asker.aclRevision = transaction.aclRevision;
     keyspace.database = transaction.database;
     context.redisVersion = transaction.redisVersion;
+    if (context.featureLevel >= LEVEL_0_4) return this.#runAtomically(context, listener, client);
     const refusal = transactionRefusal(
       context,
       lookup,
@@ -72,6 +80,53 @@ export class TransactionsInApply {
       reader.recordEnd,
     );
     if (refusal !== null) return reply.error(refusal);
+    this.#runCommands(context, listener, client);
+  }
+
+  #runAtomically(
+    context: ApplyContext,
+    listener: ApplyListener,
+    client: WriteClient | undefined,
+  ): void {
+    const { atomic, reader } = this.#parts;
+    const { reply } = context;
+    const rehearses = client?.rehearsesTransaction === true;
+    try {
+      if (rehearses) this.#rehearse(context, listener);
+      atomic.begin(context, rehearses);
+      context.budget!.beginTransaction(reader.recordEnd - reader.recordStart);
+      this.#runCommands(context, listener, client);
+    } catch (error) {
+      const reason = atomic.stop(context, error).replace(/^(?:ERR|OOM) /, "");
+      context.reply = reply;
+      return reply.error(`EXECABORT Transaction discarded because of: ${reason}${NOTHING_CHANGED}`);
+    }
+    atomic.commit();
+  }
+
+  /** Runs the transaction as the other nodes do, and undoes it. If it throws, the journal is still open. */
+  #rehearse(context: ApplyContext, listener: ApplyListener): void {
+    const { atomic, keyspace, reader } = this.#parts;
+    const { reply } = context;
+    context.reply = this.#silent;
+    atomic.begin(context);
+    context.budget!.beginTransaction(reader.recordEnd - reader.recordStart);
+    this.#runCommands(context, listener, undefined);
+    atomic.rewind(context);
+    context.reply = reply;
+    this.#transaction.open(reader.buffer, reader.recordStart, reader.recordEnd);
+    keyspace.database = this.#transaction.database;
+  }
+
+  #runCommands(
+    context: ApplyContext,
+    listener: ApplyListener,
+    client: WriteClient | undefined,
+  ): void {
+    const { keyspace, lookup, commands } = this.#parts;
+    const { reply, argv, nowMs, budget } = context;
+    const transaction = this.#transaction;
+    const asker = this.#asker;
     reply.array(transaction.count);
     let hasRead = false;
     for (let left = transaction.count; left > 0; left--) {
@@ -81,6 +136,8 @@ export class TransactionsInApply {
       }
       const command = lookup.lookupWrite(argv);
       if (command === null) {
+        // All nodes charge a read, so that a later write cannot delete what the client has failed to get.
+        if (keyspace.journal.isOpen) admitRead(budget!, lookup.lookup(argv), context);
         const selected = selectedDatabase(argv, context.featureLevel);
         if (selected !== null && this.#isAllowed(argv, nowMs)) keyspace.database = selected;
         // The command changes no replicated state, so only the client's node runs it.

@@ -28,6 +28,11 @@ export interface WriteClient {
   writeRedirected?(slot: number, record: Buffer): void;
   /** The oldest unfinished write is a transaction, and this command of it runs next, into the same reply. */
   writeInTransaction?(command: WriteCommand): void;
+  /**
+   * The oldest unfinished write may be a transaction with commands whose effects on this node cannot be undone, such as SELECT or a
+   * search. It then runs without them first, to learn whether it commits.
+   */
+  readonly rehearsesTransaction?: boolean;
   /** Runs a command of that transaction that is not a write, on this node only and at the entry's time. */
   runInTransaction?(argv: Argv, timeMs: number, position: QueuedRead): void;
   /** Receives the log lines and publications of the oldest unfinished write, if it is a script. */

@@ -39,8 +39,9 @@ export interface EvaluatorOptions {
 }
 
 /** Reads through a function, because the keyspace can be replaced. */
-function placeOf(keyspace: () => Keyspace): { readonly database: number } {
+function placeOf(keyspace: () => Keyspace): Pick<Keyspace, "database" | "journal"> {
   return {
+    journal: keyspace().journal,
     get database() {
       return keyspace().database;
     },

@@ -78,6 +78,8 @@ export class ColdMachine {
   origin = 1;
   /** The reads of the last entry that would have blocked, unless it has announced that it may read more. */
   unforeseenReads = 0;
+  /** See `WriteClient.rehearsesTransaction`. */
+  rehearses = false;
   readonly #values: ColdValues;
   readonly #port: ColdValues = {
     sealed: (segment, bytes) => this.#values.sealed(segment, bytes),
@@ -177,7 +179,12 @@ export class ColdMachine {
 
   #apply(entry: Entry, hasClient: boolean): string {
     const reply = new RespReply();
-    const client = { replyForWrite: () => reply, writeApplied: () => {}, writeFailed: () => {} };
+    const client = {
+      replyForWrite: () => reply,
+      writeApplied: () => {},
+      writeFailed: () => {},
+      rehearsesTransaction: this.rehearses,
+    };
     const listener: ApplyListener = {
       batch: ({ count }) => (hasClient ? Array.from({ length: count }, () => client) : null),
       commandThrew: (name, error) => {

@@ -41,6 +41,10 @@ const GROWTH: Readonly<Record<string, (count: number) => readonly string[]>> = {
     "xreadgroup GROUP x y COUNT 150 STREAMS @ >",
   ],
   "vector-set": (count) => repeated(Math.ceil(count / 9), (at) => `vadd @ VALUES 2 1 ${at} v${at}`),
+  bf: (count) => ["del @", `bf.reserve @ 0.01 ${count * 30}`],
+  cf: (count) => ["del @", `cf.reserve @ ${count * 30}`, "cf.add @ x"],
+  cms: (count) => ["del @", `cms.initbydim @ ${count * 3} 2`],
+  topk: (count) => ["del @", `topk.reserve @ 2 ${count * 2} 2 0.9`],
   json: (count) => [`json.set @ $.s "${"j".repeat(count * 30)}"`],
 };
 
@@ -127,7 +131,7 @@ export class RandomWorkload {
     const random = this.#random;
     const isOwn = this.#family in VALUES && !random.oneIn(6);
     const family = isOwn ? this.#family : random.pick(Object.keys(VALUES));
-    const count = random.pick([0, 0, 0, 60, 60, 700]);
+    const count = random.pick([0, 0, 60, 60, 700, 700]);
     const growth = count === 0 ? [] : (GROWTH[family]?.(count) ?? []);
     const lines = ["del @", ...VALUES[family], ...growth];
     if (family === "hash") {

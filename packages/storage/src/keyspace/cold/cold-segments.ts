@@ -33,12 +33,15 @@ export class ColdSegments implements StubOwner {
    */
   isExhausted = false;
   readonly #values: ColdValues;
-  readonly #sealed = new Map<number, { readonly segment: ColdSegment; liveBytes: number }>();
+  #sealed = new Map<number, { readonly segment: ColdSegment; liveBytes: number }>();
   #openId = 1;
   /** Bytes are only appended, so views of it stay valid. */
   #open: Buffer = NO_BYTES;
   #openBytes = 0;
   #openLiveBytes = 0;
+
+  /** While this is open, a segment outlives its last value, because a rollback may restore that. */
+  journal: { readonly isOpen: boolean; afterEnd(cleanUp: () => void): void } | null = null;
 
   constructor(values: ColdValues) {
     this.#values = values;
@@ -113,9 +116,7 @@ export class ColdSegments implements StubOwner {
   settleRestored(): boolean {
     for (const { segment, liveBytes } of this.#sealed.values()) {
       if (liveBytes > segment.sizeBytes) return false;
-      if (liveBytes > 0) continue;
-      this.#sealed.delete(segment.id);
-      this.storedBytes -= segment.sizeBytes;
+      this.#dropIfUnused(segment.id);
     }
     return this.#openLiveBytes <= this.#openBytes;
   }
@@ -137,14 +138,31 @@ export class ColdSegments implements StubOwner {
     const use = this.#use(stub);
     use.liveBytes -= stub.lengthBytes;
     if (use.liveBytes > 0) return;
-    this.#sealed.delete(stub.segmentId);
-    this.storedBytes -= use.segment.sizeBytes;
+    if (this.journal?.isOpen === true)
+      this.journal.afterEnd(() => this.#dropIfUnused(stub.segmentId));
+    else this.#dropIfUnused(stub.segmentId);
+  }
+
+  /** Returns a function that undoes the `clear` that follows. */
+  capture(): () => void {
+    const { count, liveBytes, storedBytes, isExhausted } = this;
+    const before = [
+      this.#sealed,
+      this.#openId,
+      this.#open,
+      this.#openBytes,
+      this.#openLiveBytes,
+    ] as const;
+    return () => {
+      Object.assign(this, { count, liveBytes, storedBytes, isExhausted });
+      [this.#sealed, this.#openId, this.#open, this.#openBytes, this.#openLiveBytes] = before;
+    };
   }
 
   /** All keys were removed. */
   clear(): void {
     if (this.#openBytes > 0) this.#beginNext();
-    this.#sealed.clear();
+    this.#sealed = new Map();
     this.count = this.liveBytes = this.storedBytes = 0;
     this.isExhausted = false;
   }
@@ -200,6 +218,13 @@ export class ColdSegments implements StubOwner {
     }
     const isRight = liveBytes === this.liveBytes && storedBytes === this.storedBytes;
     assertInvariant(isRight && stubs.length === this.count, "the cold values are miscounted");
+  }
+
+  #dropIfUnused(id: number): void {
+    const use = this.#sealed.get(id);
+    if (use?.liveBytes !== 0) return;
+    this.#sealed.delete(id);
+    this.storedBytes -= use.segment.sizeBytes;
   }
 
   #beginNext(): void {

@@ -1,6 +1,6 @@
 /**
- * Creates, moves and removes entries of any type, and keeps the index, the expiry table (`volatile`) and a running
- * snapshot consistent with them.
+ * Creates, moves and removes entries of any type, and keeps the index, the expiry table (`volatile`), a running
+ * snapshot and the journal consistent with them.
  */
 import { AccessClock, type UseCounting } from "./access-clock.ts";
 import { Compaction } from "./compaction.ts";
@@ -30,14 +30,8 @@ export interface IndexListener {
   /** Not called for the keys that `removeAll` removes in bulk. */
   removed(ref: EntryRef, hash: number): void;
   cleared(): void;
-}
-
-/** A copy of an entry that was temporarily removed from the index. */
-interface TakenEntry {
-  readonly typeByte: number;
-  readonly accessClock: number;
-  readonly expireAtMs: number;
-  readonly value: Buffer;
+  /** Returns a function that undoes the `cleared` that follows. */
+  capture(): () => void;
 }
 
 export class LiveEntries {
@@ -152,6 +146,7 @@ export class LiveEntries {
     const { index, entries } = this.store;
     if (replaced === 0) {
       index.insert(hash, made);
+      this.epochs.journal?.noteNew(this.store, made, hash);
       this.listener?.added(made, hash);
     } else {
       if (this.access.countsUses) {
@@ -159,7 +154,7 @@ export class LiveEntries {
         entries.setAccessClock(made, entries.accessClock(replaced));
       }
       index.replace(hash, replaced, made);
-      this.#discard(replaced);
+      this.discard(replaced);
     }
   }
 
@@ -189,18 +184,23 @@ export class LiveEntries {
 
   /**
    * Resizes the value and returns the entry, which may have moved. Existing bytes are kept and new ones are uninitialized. Call this,
-   * `splice` or `prepareWrite` before any write in place, so that a running snapshot can save the old image.
+   * `splice` or `prepareWrite` before any write in place, so that a running snapshot can save the old image. A caller that overwrites
+   * only the existing bytes `[from, to)` and does not shorten the value can say so, and the journal then copies no more than those.
    */
-  resizeValue(ref: EntryRef, length: number): EntryRef {
+  resizeValue(ref: EntryRef, length: number, from = 0, to = -1): EntryRef {
     checkValueLength(length);
     const { store, epochs } = this;
     const { entries } = store;
     if (entries.wide.isCold(ref)) return this.resizeValue(this.relocate(ref, null), length);
-    if (!epochs.isRunning && entries.valueLength(ref) === length) return ref;
-    if (epochs.isRunning) {
+    let mayChange = true;
+    if (!epochs.isWatched) {
+      if (entries.valueLength(ref) === length) return ref;
+    } else if (to >= 0) mayChange = epochs.preservePart(store, ref, this.hashOf(ref), from, to);
+    else {
       epochs.preserve(store, ref, this.hashOf(ref));
+      mayChange = epochs.mayChange(entries.valueBuffer(ref));
     }
-    const moved = entries.resizeValue(ref, length, epochs.mayChange(entries.valueBuffer(ref)));
+    const moved = entries.resizeValue(ref, length, mayChange);
     if (moved !== ref) this.#follow(ref, moved);
     return moved;
   }
@@ -219,7 +219,7 @@ export class LiveEntries {
 
   /** Prepares an in-place write to a resident value that keeps the length. The entry does not move, but its Buffer may be replaced. */
   prepareWrite(ref: EntryRef): void {
-    if (this.epochs.isRunning) this.resizeValue(ref, this.store.entries.valueLength(ref));
+    if (this.epochs.isWatched) this.resizeValue(ref, this.store.entries.valueLength(ref));
   }
 
   /**
@@ -229,7 +229,7 @@ export class LiveEntries {
   splice(ref: EntryRef, at: number, removed: number, added: number): EntryRef {
     const { store, epochs } = this;
     const { entries } = store;
-    if (epochs.isRunning) epochs.preserve(store, ref, this.hashOf(ref));
+    if (epochs.isWatched) epochs.preserve(store, ref, this.hashOf(ref));
     const narrow = spliceNarrow(entries.arena, ref, at, removed, added);
     if (narrow === 0) return this.#spliceWide(ref, at, removed, added);
     if (narrow !== ref) this.#follow(ref, narrow);
@@ -252,53 +252,6 @@ export class LiveEntries {
     return result < length ? this.resizeValue(room, result) : room;
   }
 
-  /** See KeyspaceApi.exchange. */
-  exchange(ref: EntryRef, key: ByteRange, build: () => boolean): boolean {
-    const { observer } = this;
-    const old = ref === 0 ? null : this.#takeOut(ref);
-    let isKept = false;
-    this.observer = null;
-    try {
-      isKept = build();
-    } finally {
-      if (!isKept) this.remove(key.buffer, key.start, key.end, 0);
-      if (old !== null) this.#putBack(old, key, isKept);
-      this.observer = observer;
-    }
-    return isKept;
-  }
-
-  /** Removes an entry and returns a copy of it. Its pages are not freed. */
-  #takeOut(ref: EntryRef): TakenEntry {
-    const { store } = this;
-    const { entries } = store;
-    const hash = this.hashOf(ref);
-    this.epochs.preserve(store, ref, hash);
-    const start = entries.valueStart(ref);
-    const value = entries.valueBuffer(ref).subarray(start, start + entries.valueLength(ref));
-    const taken = {
-      typeByte: entries.typeByte(ref),
-      accessClock: entries.accessClock(ref),
-      expireAtMs: entries.expireAtMs(ref),
-      value: Buffer.from(value),
-    };
-    this.#unindex(ref, hash);
-    this.#free(ref);
-    return taken;
-  }
-
-  /** Recreates the entry, either to restore it or, if it was replaced, to delete it together with its pages. */
-  #putBack(taken: TakenEntry, key: ByteRange, isReplaced: boolean): void {
-    const { typeByte, accessClock, expireAtMs, value } = taken;
-    const { buffer, start, end } = key;
-    const made = this.make(typeByte, buffer, start, end, value.length, expireAtMs, 0);
-    const { entries } = this.store;
-    entries.writeValue(made, value, 0, value.length);
-    entries.setAccessClock(made, accessClock);
-    if (isReplaced) this.#discard(made);
-    else this.putInPlace(this.hasher.hash(buffer, start, end), 0, made);
-  }
-
   /** See KeyspaceApi.setExpireAt. */
   setExpireAt(ref: EntryRef, expireAtMs: number): EntryRef {
     checkExpiry(expireAtMs);
@@ -309,7 +262,7 @@ export class LiveEntries {
       return ref;
     }
     const hash = this.hashOf(ref);
-    this.epochs.preserve(store, ref, hash);
+    this.epochs.preservePart(store, ref, hash, 0, 0);
     if (hadExpiry && expireAtMs === 0) {
       store.volatile.remove(entries.volatilePlace(ref));
     }
@@ -337,7 +290,7 @@ export class LiveEntries {
     if (!lived) this.observer?.keyExpired(buffer, start, end);
     this.epochs.preserve(store, ref, hash);
     this.#unindex(ref, hash);
-    this.#discard(ref);
+    this.discard(ref);
     return lived;
   }
 
@@ -346,7 +299,15 @@ export class LiveEntries {
     const hash = this.hashOf(ref);
     this.epochs.preserve(store, ref, hash);
     this.#unindex(ref, hash);
-    this.#discard(ref);
+    this.discard(ref);
+  }
+
+  /** Removes an entry without freeing its pages. */
+  forget(ref: EntryRef): void {
+    const hash = this.hashOf(ref);
+    this.epochs.preserve(this.store, ref, hash);
+    this.#unindex(ref, hash);
+    this.#free(ref);
   }
 
   /** Removes all keys of the selected database. */
@@ -373,10 +334,7 @@ export class LiveEntries {
     if (moved !== ref) {
       const { store } = this;
       store.entries.setAccessClock(moved, store.entries.accessClock(ref));
-      const hash = this.hashOf(ref);
-      this.epochs.preserve(store, ref, hash);
-      this.#unindex(ref, hash);
-      this.#free(ref);
+      this.forget(ref);
     }
     return moved;
   }
@@ -399,7 +357,7 @@ export class LiveEntries {
       expireAtMs: 0,
     };
     const moved = entries.moveWide(ref, fields, key, 0, key.length);
-    index.insert(this.hashOf(moved), moved);
+    this.putInPlace(this.hashOf(moved), 0, moved);
   }
 
   /** See KeyspaceApi.copyTo. */
@@ -439,8 +397,20 @@ export class LiveEntries {
     return made;
   }
 
-  /** A running snapshot continues with the old store. */
+  /** Returns a function that undoes the `clear` that follows. */
+  capture(): () => void {
+    const { store } = this;
+    const restoreListener = this.listener?.capture();
+    return () => {
+      store.entries.database = this.store.entries.database;
+      this.store = store;
+      restoreListener?.();
+    };
+  }
+
+  /** A running snapshot continues with the old store. A rollback discards the new one, so the journal need not record its changes. */
   clear(): void {
+    this.epochs.journal = null;
     const { database } = this.store.entries;
     this.store = new Store(this.#options, this.#stubs);
     this.store.entries.database = database;
@@ -465,7 +435,7 @@ export class LiveEntries {
   }
 
   /** Frees an entry that is no longer in the index. */
-  #discard(ref: EntryRef): void {
+  discard(ref: EntryRef): void {
     if (this.onPagesGone !== null && (this.store.entries.typeByte(ref) & HAS_PAGES) !== 0) {
       this.onPagesGone(ref);
     }

@@ -47,3 +47,16 @@ export const OFFSET_TYPE = 1;
 export const OFFSET_KEY_LENGTH = 2;
 export const OFFSET_VALUE_LENGTH = 6;
 export const OFFSET_EXPIRY = 10;
+
+/** Chooses the oldest format that can represent a state with these counts, so that older releases can read the snapshot. */
+export function formatVersionOf(counts: {
+  readonly coldValues: number;
+  readonly flushedKeys: number;
+  readonly keysOutsideDatabase0: number;
+  readonly pages: number;
+}): number {
+  if (counts.coldValues > 0) return FORMAT_VERSION;
+  if (counts.flushedKeys > 0) return FORMAT_VERSION_WITHOUT_COLD_VALUES;
+  if (counts.keysOutsideDatabase0 > 0) return FORMAT_VERSION_WITHOUT_FLUSHED_KEYS;
+  return counts.pages === 0 ? FORMAT_VERSION_WITHOUT_PAGES : FORMAT_VERSION_OF_ONE_DATABASE;
+}

@@ -133,6 +133,16 @@ export class WideEntries {
     fromWords[fromWord + WORD_WIDE_VALUE_LENGTH] = 0;
   }
 
+  /** Gives a wide entry that has no value the first `length` bytes of `buffer`, without a copy. */
+  adoptValue(ref: number, buffer: Buffer, length: number): void {
+    if (buffer.length === 0) return;
+    const words = this.#arena.words[ref >>> CHUNK_SHIFT];
+    const word = (ref & UNIT_MASK) << 1;
+    words[word + WORD_WIDE_VALUE_ID] = this.#external.adopt(buffer);
+    words[word + WORD_WIDE_VALUE_LENGTH] = length;
+    this.#external.idleBytes += this.idleBytes(ref);
+  }
+
   /** Resizes the value. The Buffer is reused if it is writable, large enough, and at least half used afterwards. */
   resizeValue(ref: number, valueLength: number, mayWriteBuffer: boolean): void {
     const words = this.#arena.words[ref >>> CHUNK_SHIFT];

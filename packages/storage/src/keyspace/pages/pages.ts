@@ -159,6 +159,13 @@ export class Pages {
     this.#mayHaveBuried = true;
   }
 
+  /** The journal has restored pages, so everything that is cached about them is void. */
+  rolledBack(): void {
+    this.changes += 1;
+    this.#mayHaveBuried = true;
+    this.watchers.dropNotified();
+  }
+
   /** Frees all other pages, including the calendar and the deleted trees, and writes a new metadata page. */
   keepOnly(ids: ReadonlySet<number>): void {
     const { entries, index } = this.live.store;
@@ -186,7 +193,10 @@ export class Pages {
     }
   }
 
-  /** Frees the most recently queued page, and frees or queues its children. */
+  /**
+   * Frees the most recently queued page, and frees or queues its children. Inside a request that can be rolled back, it stops at a
+   * page that is older than the request, because the journal would have to copy that whole tree.
+   */
   #digestOne(): number {
     const { entries } = this.live.store;
     const books = this.find(BOOKS);
@@ -194,6 +204,9 @@ export class Pages {
     const at = entries.valueStart(books) + last;
     const id = readPageId(entries.valueBuffer(books), at);
     const height = entries.valueBuffer(books)[at + PAGE_ID_BYTES];
+    const { store, epochs } = this.live;
+    if (epochs.journal?.isNew(store, this.find(id), this.live.hashOf(this.find(id))) === false)
+      return Infinity;
     this.live.splice(books, last, BURIED_BYTES, 0);
     const children = this.childrenOf(id);
     this.free(id);
@@ -232,7 +245,7 @@ export class Pages {
   #insert(id: number, length: number): EntryRef {
     writePageId(this.#key, 0, id);
     const made = this.live.make(PAGE_TYPE_BYTE, this.#key, 0, PAGE_ID_BYTES, length, 0, 0);
-    this.live.store.index.insert(hashPageId(this.#key, 0), made);
+    this.live.putInPlace(hashPageId(this.#key, 0), 0, made);
     return made;
   }
 }

@@ -20,8 +20,24 @@ export interface TreeWatcher {
 export class TreeWatchers {
   readonly #byRootId = new Map<number, TreeWatcher>();
 
+  /** The watchers that have been notified of a change since `forgetNotified`. */
+  #notified: Set<TreeWatcher> | null = null;
+
+  /** Returns the watcher to notify of a change. */
   of(root: TreeRoot): TreeWatcher | undefined {
-    return this.#byRootId.size === 0 ? undefined : this.#byRootId.get(root.id);
+    const watcher = this.#byRootId.size === 0 ? undefined : this.#byRootId.get(root.id);
+    if (watcher !== undefined) (this.#notified ??= new Set()).add(watcher);
+    return watcher;
+  }
+
+  forgetNotified(): void {
+    this.#notified = null;
+  }
+
+  /** Detaches the watchers whose changes have been rolled back. They send their trees again. */
+  dropNotified(): void {
+    for (const watcher of this.#notified ?? []) this.#drop(watcher);
+    this.#notified = null;
   }
 
   /** A tree has one watcher at most. An empty tree, whose `rootId` is 0, needs none. */
@@ -37,6 +53,7 @@ export class TreeWatchers {
   remove(watcher: TreeWatcher): void {
     this.#byRootId.delete(watcher.rootId);
     watcher.rootId = -1;
+    this.#notified?.delete(watcher);
   }
 
   /** Detaches all watchers, because page numbers restart after the store is cleared. */
@@ -52,7 +69,10 @@ export class TreeWatchers {
   /** Changes a tree's root page and updates its watcher. */
   setRootId(root: TreeRoot, id: number): void {
     const watcher = this.of(root);
-    if (watcher !== undefined) this.add(watcher, id);
+    if (watcher !== undefined) {
+      this.add(watcher, id);
+      this.#notified!.add(watcher);
+    }
     root.id = id;
   }
 }

@@ -1,4 +1,5 @@
 /** The modules that read and change the values of each type other than strings. */
+import type { Journal } from "../journal.ts";
 import type { CollectionEntries } from "./collection-entries.ts";
 import { Hashes } from "./hash/hashes.ts";
 import { Lists } from "./list/lists.ts";
@@ -20,14 +21,14 @@ export class Collections {
   readonly vectorSets: VectorSets;
   readonly unfinished: UnfinishedTrees;
 
-  constructor(entries: CollectionEntries) {
+  constructor(entries: CollectionEntries, journal: Journal) {
     this.lists = new Lists(entries);
     this.sets = new Sets(entries);
     this.sortedSets = new SortedSets(entries);
     this.hashes = new Hashes(entries);
     this.streams = new Streams(entries);
     this.sketches = new Sketches(entries);
-    this.vectorSets = new VectorSets(entries);
+    this.vectorSets = new VectorSets(entries, journal);
     this.unfinished = new UnfinishedTrees(entries, [
       [ValueType.List, this.lists.paged],
       [ValueType.Set, this.sets.paged],

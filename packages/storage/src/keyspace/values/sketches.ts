@@ -24,12 +24,12 @@ export class Sketches {
 
   /**
    * Resizes the value, padding it with zeros, and returns the entry, which may have moved. Call it before any write in place, even with an
-   * unchanged length, so that a running snapshot can save the old image.
+   * unchanged length, so that a running snapshot can save the old image. See `KeyspaceApi.resizeString` for `from` and `to`.
    */
-  resize(ref: EntryRef, length: number): EntryRef {
+  resize(ref: EntryRef, length: number, from?: number, to?: number): EntryRef {
     const { live } = this.#entries;
     const oldLength = live.store.entries.valueLength(ref);
-    const resized = live.resizeValue(ref, length);
+    const resized = live.resizeValue(ref, length, from, to);
     if (length > oldLength) this.#clear(resized, oldLength, length);
     return resized;
   }

@@ -105,10 +105,10 @@ export class Strings {
   }
 
   /** See KeyspaceApi.resizeString. */
-  resize(ref: EntryRef, length: number, isChange: boolean): EntryRef {
+  resize(ref: EntryRef, length: number, isChange: boolean, from?: number, to?: number): EntryRef {
     const { entries } = this.#live.store;
     const oldLength = entries.valueLength(ref);
-    const moved = this.#live.resizeValue(ref, length);
+    const moved = this.#live.resizeValue(ref, length, from, to);
     const typeByte = isChange && this.marksChanges ? CHANGED_STRING_TYPE_BYTE : STRING_TYPE_BYTE;
     if (entries.typeByte(moved) !== typeByte) entries.setTypeByte(moved, typeByte);
     if (length > oldLength) {

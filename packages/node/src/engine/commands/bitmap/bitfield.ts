@@ -22,7 +22,7 @@ import {
   findString,
   findStringToRead,
   NOT_A_STRING,
-  resizeValue,
+  openRange,
   STRING_BYTES_MAX,
 } from "../string/value.ts";
 import { runFieldOperations } from "./field-changes.ts";
@@ -107,7 +107,16 @@ export const bitfield: WriteCommand = write("bitfield", "bitmap", {
       return;
     }
     const old = ref === 0 ? 0 : context.keyspace.valueLength(ref);
-    const entry = length === 0 ? ref : resizeValue(context, 1, ref, Math.max(old, length));
+    let entry = length === 0 ? ref : openRange(context, ref, length, length);
+    for (const { kind, offset, type } of operations) {
+      if (kind === "get") continue;
+      entry = openRange(
+        context,
+        entry,
+        Math.floor(offset / 8),
+        Math.ceil((offset + type.width) / 8),
+      );
+    }
     const isChanged = runFieldOperations(context, entry, operations);
     if (isChanged || length > old) context.changed(1, KeyEvent.String, "setbit");
   },

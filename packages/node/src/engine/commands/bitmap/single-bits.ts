@@ -6,7 +6,7 @@ import type { ReadCommand, WriteCommand } from "../command.ts";
 import { basicCost, integerAt } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
 import { growthCost } from "../string/costs.ts";
-import { findString, findStringToRead, NOT_A_STRING, resizeValue } from "../string/value.ts";
+import { findString, findStringToRead, NOT_A_STRING, openRange } from "../string/value.ts";
 import { NO_OFFSET, readBitOffset } from "./bit-offset.ts";
 
 /** GETBIT key offset */
@@ -71,7 +71,7 @@ export const setbit: WriteCommand = write("setbit", "bitmap", {
     }
     // Setting a bit to its current value is no change, unless the string has to grow.
     if (byte >= length || old !== bit) {
-      const entry = resizeValue(context, 1, ref, Math.max(length, byte + 1));
+      const entry = openRange(context, ref, byte, byte + 1);
       keyspace.valueBuffer(entry)[keyspace.valueStart(entry) + byte] ^= (old ^ bit) << shift;
       context.changed(1, KeyEvent.String, "setbit");
     }

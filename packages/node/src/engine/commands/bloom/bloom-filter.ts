@@ -190,7 +190,8 @@ export class BloomFilter {
       const refusal = this.#grow(newest);
       if (refusal !== null) return refusal;
     }
-    this.value.open();
+    this.value.openAt(ITEMS_AT, 8);
+    this.value.openAt(this.#newest + PART_ITEMS_AT, 8);
     this.#covers(this.#newest, true);
     this.#count(this.#newest + PART_ITEMS_AT);
     this.#count(ITEMS_AT);
@@ -268,6 +269,7 @@ export class BloomFilter {
       if ((bytes[at] & mask) === 0) {
         if (!sets) return false;
         covers = false;
+        this.value.openAt(at, 1);
         bytes[at] |= mask;
       }
       low += stepLow;

@@ -70,12 +70,13 @@ export class CountMinSketch {
 
   /** Increments an item's count and returns the new estimate. */
   add(buffer: Uint8Array, start: number, end: number, increment: number | bigint): number {
-    this.value.open();
+    this.value.openAt(COUNT_AT, 8);
     const { view } = this.value;
     let least = CELL_MAX;
     for (let row = 0; row < this.depth; row++) {
       const at = this.#cellOf(row, buffer, start, end);
       const cell = Math.min(CELL_MAX, view.getUint32(at, true) + Number(increment));
+      this.value.openAt(at, CELL_BYTES);
       view.setUint32(at, cell, true);
       if (cell < least) least = cell;
     }

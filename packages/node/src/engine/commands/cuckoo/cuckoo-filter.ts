@@ -173,9 +173,9 @@ export class CuckooFilter {
     this.#take(buffer, start, end);
     const slot = this.#findSlot(this.#fingerprint, this.#parts.toReversed());
     if (slot < 0) return false;
-    this.value.open();
-    const { bytes, view } = this.value;
-    bytes[slot] = EMPTY;
+    this.value.openAt(0, HEADER_BYTES);
+    const { view } = this.value;
+    this.#write(slot, EMPTY);
     const { compactsOnDelete } = this;
     view.setFloat64(ITEMS_AT, this.items - 1, true);
     view.setFloat64(DELETED_AT, this.deleted + 1, true);
@@ -242,11 +242,16 @@ export class CuckooFilter {
     return -1;
   }
 
+  #write(slot: number, content: number): void {
+    this.value.openAt(slot, 1);
+    this.value.bytes[slot] = content;
+  }
+
   #addTaken(): boolean {
-    this.value.open();
+    this.value.openAt(0, HEADER_BYTES);
     for (;;) {
       const slot = this.#findSlot(EMPTY, this.#parts.toReversed());
-      if (slot >= 0) this.value.bytes[slot] = this.#fingerprint;
+      if (slot >= 0) this.#write(slot, this.#fingerprint);
       if (slot >= 0 || this.#displace()) {
         this.value.view.setFloat64(ITEMS_AT, this.items + 1, true);
         return true;
@@ -269,13 +274,13 @@ export class CuckooFilter {
     for (let step = 0; step < iterations; step++) {
       const slot = this.#slotOf(part, bucket) + (step % bucketSize);
       const evicted = bytes[slot];
-      bytes[slot] = displaced;
+      this.#write(slot, displaced);
       displaced = evicted;
       moved.push(slot);
       bucket = otherBucket(bucket, displaced);
       const free = this.#findInBucket(EMPTY, this.#slotOf(part, bucket));
       if (free >= 0) {
-        bytes[free] = displaced;
+        this.#write(free, displaced);
         return true;
       }
     }
@@ -300,6 +305,7 @@ export class CuckooFilter {
 
   /** Moves items from the newest parts into older ones, and drops the parts that become empty. */
   #compact(): void {
+    this.value.open();
     while (this.partCount > 1 && this.#emptyNewest()) {
       const { start } = this.#parts.pop()!;
       this.value.open(start);

@@ -1,5 +1,7 @@
 /** The commands that publish, subscribe and unsubscribe. */
 import { GLOB_BYTES_MAX } from "@ferrite/acl";
+import type { Journal } from "@ferrite/storage";
+import type { Publication } from "../views/pubsub-view.ts";
 import { BASE_LEVEL } from "../../feature-level.ts";
 import { arg, block, edge, keyRange, multiple, optional } from "../builders.ts";
 import type { EdgeCommand, EdgeContext, KeySpec, WriteContext } from "../command.ts";
@@ -19,6 +21,14 @@ function runPublish(context: EdgeContext, isShard: boolean): void {
     return reply.error(text);
   }
   const publication = { isShard, channel: argv.bytes(1), message: argv.bytes(2) };
+  const { journal } = server.replica.keyspace;
+  if (journal.holdsEffects) {
+    sendAfterCommit(journal, publication, (held) => {
+      pubsub.deliver(held);
+      pubsub.relay(held, null, () => undefined);
+    });
+    return reply.integer(pubsub.receivers(publication));
+  }
   // Deliver first, so that a publisher that is also subscribed gets the message before the reply.
   const here = pubsub.deliver(publication);
   if (context.answersNow) {
@@ -36,10 +46,25 @@ function runPublish(context: EdgeContext, isShard: boolean): void {
  * subscribers that this node had when the script was proposed.
  */
 function publishInScript(context: WriteContext, isShard: boolean): void {
-  const { argv, reply, audience, outlet } = context;
+  const { argv, reply, audience, outlet, keyspace } = context;
+  const { journal } = keyspace;
   const publication = { isShard, channel: argv.bytes(1), message: argv.bytes(2) };
-  outlet?.published(publication);
+  // Every node charges the memory of the held message, so that all reach the same verdict.
+  if (journal.isOpen) journal.copiedBytes += HELD_MESSAGE_BYTES + argv.length(1) + argv.length(2);
+  if (outlet !== null) sendAfterCommit(journal, publication, (held) => outlet.published(held));
   reply.integer(audience?.receivers(publication) ?? 0);
+}
+
+/** The memory of a message that waits for its request to commit, besides its bytes. */
+const HELD_MESSAGE_BYTES = 400;
+
+function sendAfterCommit(
+  journal: Journal,
+  { isShard, channel, message }: Publication,
+  send: (held: Publication) => void,
+): void {
+  const held = { isShard, channel: Buffer.from(channel), message: Buffer.from(message) };
+  journal.afterCommit(() => send(held));
 }
 
 /** A shard channel belongs to a slot, as a key does. */

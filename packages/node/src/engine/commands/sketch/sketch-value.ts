@@ -16,6 +16,7 @@ export class SketchValue {
   readonly #keyspace: KeyspaceApi;
   #ref: EntryRef;
   #isOpen = false;
+  #isPartlyOpen = false;
 
   constructor(keyspace: KeyspaceApi, ref: EntryRef) {
     this.#keyspace = keyspace;
@@ -34,6 +35,17 @@ export class SketchValue {
     this.#isOpen = true;
     this.#ref = this.#keyspace.sketches.resize(this.#ref, length);
     this.#refreshViews();
+  }
+
+  /**
+   * Like `open` for a write of only the `bytes` at `at`, so that a transaction or script need not copy a large structure. Only the first
+   * call replaces the views.
+   */
+  openAt(at: number, bytes: number): void {
+    if (this.#isOpen || (this.#isPartlyOpen && !this.#keyspace.journal.isOpen)) return;
+    this.#ref = this.#keyspace.sketches.resize(this.#ref, this.length, at, at + bytes);
+    if (!this.#isPartlyOpen) this.#refreshViews();
+    this.#isPartlyOpen = true;
   }
 
   #refreshViews(): void {

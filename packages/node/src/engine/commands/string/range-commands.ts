@@ -11,7 +11,7 @@ import {
   findString,
   findStringToRead,
   NOT_A_STRING,
-  resizeValue,
+  openRange,
   storeArgument,
   STRING_BYTES_MAX,
 } from "./value.ts";
@@ -105,7 +105,7 @@ export const setrange: WriteCommand = write("setrange", "string", {
       return;
     }
     const length = Math.max(oldLength, offset + added);
-    const entry = resizeValue(context, 1, ref, length);
+    const entry = openRange(context, ref, offset, offset + added);
     const at = keyspace.valueStart(entry) + offset;
     keyspace.valueBuffer(entry).set(argv.bytes(3), at);
     context.changed(1, KeyEvent.String, "setrange");
@@ -145,7 +145,7 @@ export const append: WriteCommand = write("append", "string", {
       return;
     }
     if (added > 0) {
-      const entry = resizeValue(context, 1, ref, length);
+      const entry = openRange(context, ref, oldLength, length);
       keyspace.valueBuffer(entry).set(argv.bytes(2), keyspace.valueStart(entry) + oldLength);
     }
     context.changed(1, KeyEvent.String, "append");

@@ -61,6 +61,14 @@ export function resizeValue(
   return length === 0 ? created : keyspace.resizeString(created, length, isChange);
 }
 
+/** Like `resizeValue`, for a write that overwrites only the existing bytes `[from, to)`. The string grows to `to` if it is shorter. */
+export function openRange(context: KeyContext, ref: EntryRef, from: number, to: number): EntryRef {
+  if (ref === 0) return resizeValue(context, 1, ref, to);
+  const oldLength = context.keyspace.valueLength(ref);
+  addCopyEffort(Math.max(to - oldLength, 0));
+  return context.keyspace.resizeString(ref, Math.max(oldLength, to), true, from, to);
+}
+
 /** Stores argument `value` under the key of argument `key`; an expiry of 0 is none. */
 export function storeArgument(
   context: KeyContext,

@@ -25,7 +25,7 @@ const NS_PER_MS = 1e6;
  * delete.
  */
 export const MEMORY_ROOM_BYTES_MIN: number = 16 * MIB;
-/** An admitted transaction may take this many times its budget before it is stopped halfway. */
+/** A transaction that `admitTransaction` has admitted may take this many times its budget. */
 const TRANSACTION_TOLERANCE = 2;
 /** V8's minor collections free less garbage than this, so it needs no full collection. */
 const LASTING_GARBAGE_BYTES_MIN = 8 * MIB;
@@ -55,6 +55,7 @@ export class Budget implements BudgetView {
   #scriptDataBytesMax = Infinity;
   #isInScript = false;
   #isInTransaction = false;
+  #tolerance = 1;
   /** The ceiling for this request; 0 until it is needed. */
   #topBytes = 0;
   /** After one refusal the rest of a transaction is refused too. */
@@ -74,14 +75,18 @@ export class Budget implements BudgetView {
   }
 
   get workLeftNs(): number {
-    const tolerance = this.#isInTransaction && !this.#isInScript ? TRANSACTION_TOLERANCE : 1;
+    const tolerance = this.#isInScript ? 1 : this.#tolerance;
     return this.#workLimitMs() * NS_PER_MS * tolerance - this.workNs;
   }
 
   /** The temporary memory that the request may still take. */
   get memoryLeftBytes(): number {
     const { requestMemoryBytesMax } = this.#parts.settings.current;
-    const bytesMax = Math.min(requestMemoryBytesMax, this.#roomBytes() - this.storedBytes);
+    const { copiedBytes } = this.#parts.keyspace.journal;
+    const bytesMax = Math.min(
+      requestMemoryBytesMax - copiedBytes,
+      this.#roomBytes() - this.storedBytes,
+    );
     return bytesMax - this.#scriptBytes - this.temporaryBytes;
   }
 
@@ -93,6 +98,14 @@ export class Budget implements BudgetView {
     this.#topBytes = 0;
     this.#refusal = null;
     this.#isInTransaction = isInTransaction;
+    this.#tolerance = isInTransaction ? TRANSACTION_TOLERANCE : 1;
+  }
+
+  /** Begins a transaction of `requestBytes` that is rolled back if a command is refused, and so needs no estimate in advance. */
+  beginTransaction(requestBytes: number): void {
+    this.begin();
+    this.#isInTransaction = true;
+    this.#allowArguments(requestBytes);
   }
 
   /** Charges a command's estimate before it runs. Call `settle` after it has run. */
@@ -144,7 +157,7 @@ export class Budget implements BudgetView {
 
   /**
    * Begins a transaction of `requestBytes`, if the estimates of all its commands fit. `next` puts the next command into `argv` and
-   * returns its cost, or null after the last.
+   * returns its cost, or null after the last. It serves transactions that only read, and the replay of logs before release 0.4.0.
    */
   admitTransaction(requestBytes: number, argv: Argv, nowMs: number, next: () => Cost | null): void {
     const estimate = this.#estimate;
@@ -165,8 +178,11 @@ export class Budget implements BudgetView {
       if (this.#expected.size > 0) this.#expected.clear();
     }
     this.begin(true);
-    // The estimates omit arguments that get stored, because those have passed the `maxmemory` check. Raise the ceiling
-    // to make room for them.
+    this.#allowArguments(requestBytes);
+  }
+
+  /** The estimates omit arguments that get stored, because those have passed the `maxmemory` check. This makes room for them. */
+  #allowArguments(requestBytes: number): void {
     this.#topBytes = this.#top() + requestBytes * TRANSACTION_TOLERANCE;
   }
 
@@ -239,12 +255,13 @@ export class Budget implements BudgetView {
   memoryRefusal(bytes: number): OverBudget {
     const { requestMemoryBytesMax } = this.#parts.settings.current;
     const neededBytes = this.#scriptBytes + this.temporaryBytes + bytes;
-    if (neededBytes <= requestMemoryBytesMax)
+    const temporaryBytes = neededBytes + this.#parts.keyspace.journal.copiedBytes;
+    if (temporaryBytes <= requestMemoryBytesMax)
       return ceilingRefusal(neededBytes + this.storedBytes, this.#roomBytes());
     return new OverBudget(
       "request-memory-limit",
       `the request exceeds the temporary memory limit of ${Math.floor(requestMemoryBytesMax / MIB)} MiB: its estimate is at least ` +
-        `${Math.ceil(neededBytes / MIB)} MiB. Split it, or raise request-memory-limit`,
+        `${Math.ceil(temporaryBytes / MIB)} MiB. Split it, or raise request-memory-limit`,
     );
   }
 
@@ -287,7 +304,8 @@ export class Budget implements BudgetView {
   }
 
   #roomBytes(): number {
-    return this.#top() - this.#parts.keyspace.sizes.totalBytes;
+    const { sizes, journal } = this.#parts.keyspace;
+    return this.#top() - sizes.totalBytes - journal.copiedBytes - journal.retainedBytes;
   }
 }
 

@@ -1,10 +1,11 @@
-/** Estimates a whole transaction before its first command runs, in apply or, if it only reads, on the node of its client. */
+/** The costs of the commands in a transaction. */
 import { selectedDatabase } from "../../commands/arguments/database.ts";
 import type { KeyContext, RunnableCommand } from "../../commands/command.ts";
 import { basicCost } from "../../commands/costs.ts";
 import { OverBudget, type Cost } from "../../commands/views/budget-view.ts";
 import { BUDGET_LEVEL } from "../../feature-level.ts";
 import { Argv } from "../../resp/argv.ts";
+import { ownMemoryError } from "../errors.ts";
 import { TransactionReader } from "../transaction-record.ts";
 import type { WriteLookup } from "../write-client.ts";
 import { Budget } from "./budget.ts";
@@ -20,7 +21,24 @@ export function costOf(command: RunnableCommand | null): Cost {
   return command.kind === "read" || command.kind === "write" ? command.cost : serverCost;
 }
 
-/** The reply to EXEC if the valid transaction in `record[start, end)` is over budget, or null. */
+/** Charges a command of a transaction that only the client's node runs. @throws OverBudget */
+export function admitRead(
+  budget: Budget,
+  command: RunnableCommand | null,
+  context: KeyContext,
+): void {
+  try {
+    budget.admit(costOf(command), context.argv, context.nowMs);
+  } catch (error) {
+    throw ownMemoryError("a read in a transaction", error) ?? error;
+  }
+  budget.release();
+}
+
+/**
+ * The reply to EXEC if the valid transaction in `record[start, end)` is over budget, or null. It estimates a transaction that cannot be
+ * rolled back: one that only reads, or one in a log before release 0.4.0.
+ */
 export function transactionRefusal(
   { budget, keyspace, nowMs }: KeyContext,
   commands: Pick<WriteLookup, "lookup">,

@@ -5,6 +5,7 @@ import type {
   RestorePolicy,
   ScriptFunction,
 } from "../../commands/views/scripts-view.ts";
+import type { Journal, Restorable } from "@ferrite/storage";
 import { readLibrary } from "./first-line.ts";
 import { libraryBytes, LibraryCode, type LibraryEngine } from "./library-code.ts";
 import { isName, WRONG_NAME, type FunctionFacts } from "./registration.ts";
@@ -26,12 +27,20 @@ export interface LibraryRecord {
 
 const TOO_MUCH = `ERR the code of all libraries can have ${LIBRARY_BYTES_MAX} bytes: FUNCTION DELETE makes room`;
 
-export class Libraries implements LibrariesView {
+export class Libraries implements LibrariesView, Restorable {
   readonly #engine: LibraryEngine;
+  readonly #journal: Journal;
   #stored = new Stored();
 
-  constructor(engine: LibraryEngine) {
+  constructor(engine: LibraryEngine, journal: Journal) {
     this.#engine = engine;
+    this.#journal = journal;
+  }
+
+  capture(): () => void {
+    const before = new Stored();
+    for (const library of this.all) before.put(library);
+    return () => void (this.#stored = before);
   }
 
   get all(): readonly Library[] {
@@ -51,10 +60,12 @@ export class Libraries implements LibrariesView {
   }
 
   load(code: string, mayReplace: boolean, budget?: BudgetView): Library | string {
+    this.#journal.preserve(this);
     return this.#loadInto(this.#stored, code, mayReplace, budget);
   }
 
   restore(codes: readonly string[], policy: RestorePolicy, budget?: BudgetView): string | null {
+    this.#journal.preserve(this);
     const restored = new Stored();
     for (const code of codes) {
       const library = this.#loadInto(restored, code, false, budget);
@@ -79,12 +90,14 @@ export class Libraries implements LibrariesView {
   }
 
   delete(name: string): boolean {
+    this.#journal.preserve(this);
     const library = this.#stored.libraries.get(name);
     if (library !== undefined) this.#stored.remove(library);
     return library !== undefined;
   }
 
   clear(): void {
+    this.#journal.preserve(this);
     this.#stored = new Stored();
   }
 

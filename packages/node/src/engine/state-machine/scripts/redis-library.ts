@@ -12,6 +12,7 @@ import {
 import { formatNumber } from "../../lua/numbers/format-number.ts";
 import { parseNumber } from "../../lua/numbers/parse-number.ts";
 import { spendSteps, spendText, spendWork, spendUnderBudget } from "../../lua/values/meter.ts";
+import { LuaError } from "../../lua/values/errors.ts";
 import { LuaTable } from "../../lua/values/table.ts";
 import type { LuaValue } from "../../lua/values/value.ts";
 import { errorTable } from "./lua-reply.ts";
@@ -31,14 +32,24 @@ const REPLICATION_FLAGS: Readonly<Record<string, number>> = {
   REPL_ALL: 3,
 };
 
+/** A longer message of `redis.abort` is truncated. */
+const ABORT_TEXT_BYTES_MAX = 64 * 1024;
+
 type Field = readonly [name: string, value: LuaValue | NativeFunction];
 
-/** The table for running code. `forTexts` is true for EVAL scripts, which have a few more fields than library functions. */
+export interface RedisLibraryKind {
+  /** True for EVAL scripts, which have a few more fields than library functions. */
+  readonly forTexts: boolean;
+  readonly redisVersion: number;
+  /** Whether all members can roll a script back, which `redis.abort` needs. */
+  readonly mayAbort: boolean;
+}
+
+/** The table for running code. */
 export function redisLibrary(
   commands: ScriptCommands,
   sha1: Sha1,
-  forTexts: boolean,
-  redisVersion: number,
+  { forTexts, redisVersion, mayAbort }: RedisLibraryKind,
 ): LuaTable {
   return tableOf([
     ["call", (call) => runCommand(commands, call, true)],
@@ -53,6 +64,7 @@ export function redisLibrary(
     ...Object.entries(REPLICATION_FLAGS),
     ["acl_check_cmd", (call) => checkRights(commands, call)],
     ...(forTexts ? TEXT_FIELDS : []),
+    ...(mayAbort ? [["abort", abort] as const] : []),
   ]);
 }
 
@@ -117,6 +129,12 @@ function refuse(call: LuaCall, error: LuaValue, raises: boolean): LuaValue {
 /** Raises `text` with the code ERR. */
 function fail(call: LuaCall, text: string): never {
   return call.raise(errorTable(`ERR ${text}`, false));
+}
+
+/** Ends the script and undoes its changes. It does so whatever its argument is, because a script that got here must not commit. */
+function abort(call: LuaCall): never {
+  const text = (asText(call.get(1)) ?? "no reason given").slice(0, ABORT_TEXT_BYTES_MAX);
+  throw new LuaError(`the script called redis.abort: ${text}`, "stop");
 }
 
 /** Logging is expensive, because writing a line is slow and a verbose script could fill the disk. */

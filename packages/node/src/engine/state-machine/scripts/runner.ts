@@ -21,12 +21,13 @@ import { isCountedError } from "./lua-reply.ts";
 import type { ScriptCommands } from "./script-commands.ts";
 import { replyWithValue } from "./value-reply.ts";
 import { scriptAbort, ScriptBudget } from "./script-budget.ts";
+import { RequestStopped } from "../atomic-requests.ts";
 import type { Budget } from "../budget/budget.ts";
 import { READ_NS } from "../../commands/costs.ts";
 
 const ONLY_READS = "ERR Can not execute a script with write flag using *_ro command.";
-const TOO_LARGE =
-  "ERR what the script returns would take more than 512 MiB; what it has written stays";
+const UNDONE = "; all its changes were undone.";
+const TOO_LARGE = "what the script returns would take more than 512 MiB";
 
 /**
  * A result up to this size is not checked against the budget, so that a script that finishes near its memory limit can
@@ -69,11 +70,13 @@ export class Runner {
       });
       const bytes = replyBytes(outcome);
       if (script !== null) chargeResult(script.budget, bytes);
-      if (bytes <= REPLY_BYTES_MAX) replyWithValue(reply, outcome, commands.answer.protocol);
-      else reply.error(`${TOO_LARGE} script: ${running.name}`);
+      if (bytes > REPLY_BYTES_MAX) throw new LuaError(TOO_LARGE, "stop");
+      replyWithValue(reply, outcome, commands.answer.protocol);
     } catch (error) {
       if (!(error instanceof LuaError)) throw error;
       outcome = error.value;
+      const isUndone = error.limit !== null && caller.keyspace.journal.isOpen;
+      if (isUndone) throw new RequestStopped(errorText(error, running.name, UNDONE));
       reply.error(errorText(error, running.name));
     } finally {
       commands.end(isCountedError(outcome));
@@ -115,17 +118,17 @@ function refusalOf(flags: number | null, { isReadOnly, lacksMemory }: ScriptCall
 }
 
 /** The error reply for a script that has raised `error`. */
-export function errorText(error: LuaError, name: string): string {
-  const text = messageOf(error);
+export function errorText(error: LuaError, name: string, consequence = ""): string {
+  const text = messageOf(error) + consequence;
   if (error.line < 0) return `${text} script: ${name}`;
   return `${text} script: ${name}, on ${error.source}:${error.line}.`;
 }
 
 /** The message, including its error code. */
 export function messageOf({ value, limit }: LuaError): string {
-  if (limit === "budget") return `ERR ${describe(value)}`;
+  if (limit === "stop") return `ERR ${describe(value)}`;
   if (limit !== null) {
-    return `ERR the script has reached its limit (${limit}) and was ended; what it has written stays`;
+    return `ERR the script has reached its limit (${limit}) and was ended`;
   }
   if (!(value instanceof LuaTable)) return asCString(`ERR ${describe(value)}`);
   const text = value.get("err");

@@ -5,7 +5,12 @@
 import type { AgreedSettings } from "../../commands/agreed-settings.ts";
 import { LuaRuntime, type LuaLimits, type NativeFunction } from "../../lua/index.ts";
 import { hashString } from "../../lua/values/string-hash.ts";
-import { FIRST_SCRIPT_LEVEL, SCRIPT_MEMORY_LEVEL, SCRIPT_WORK_LEVEL } from "../../feature-level.ts";
+import {
+  FIRST_SCRIPT_LEVEL,
+  LEVEL_0_4,
+  SCRIPT_MEMORY_LEVEL,
+  SCRIPT_WORK_LEVEL,
+} from "../../feature-level.ts";
 import { loadingLibrary, redisLibrary, osLibrary } from "./redis-library.ts";
 import type { ScriptCommands } from "./script-commands.ts";
 import { entriesOf } from "./table-entries.ts";
@@ -40,12 +45,18 @@ export class Runtimes {
   readonly #texts = new Map<number, LuaRuntime>();
   readonly #functions = new Map<number, LuaRuntime>();
   #loading: LuaRuntime | null = null;
+  #mayAbort = false;
 
   constructor(parts: RuntimesParts) {
     this.#parts = parts;
   }
 
   running(kind: "script" | "function", redisVersion: number): LuaRuntime {
+    if (!this.#mayAbort && this.#parts.level() >= LEVEL_0_4) {
+      this.#mayAbort = true;
+      this.#texts.clear();
+      this.#functions.clear();
+    }
     const runtimes = kind === "script" ? this.#texts : this.#functions;
     if (!runtimes.has(redisVersion))
       runtimes.set(redisVersion, this.#made(kind === "script", redisVersion));
@@ -98,7 +109,10 @@ export class Runtimes {
     const { commands, sha1 } = this.#parts;
     const runtime = new LuaRuntime({ bytesMax: SCRIPT_BYTES_MAX });
     runtime.drawSeed = () => commands.drawSeed();
-    runtime.globals.set("redis", redisLibrary(commands, sha1, forTexts, redisVersion));
+    runtime.globals.set(
+      "redis",
+      redisLibrary(commands, sha1, { forTexts, redisVersion, mayAbort: this.#mayAbort }),
+    );
     if (redisVersion >= REDIS_7_4) runtime.globals.set("os", osLibrary(commands));
     runtime.protect();
     return runtime;

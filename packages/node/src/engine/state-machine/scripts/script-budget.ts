@@ -23,8 +23,8 @@ export function chargeCode(
 /** Converts a budget refusal into a Lua error that the script cannot catch. */
 export function scriptAbort({ limit, message }: OverBudget): LuaError {
   return new LuaError(
-    `the script has reached its limit (${limit}) and was ended; what it has written stays (${message})`,
-    "budget",
+    `the script has reached its limit (${limit}) and was ended (${message})`,
+    "stop",
   );
 }
 

@@ -2,6 +2,7 @@
  * The script cache, which is part of the replicated state. So is the LRU order of scripts added by EVAL: only uses that go through the log
  * update it.
  */
+import type { Journal, Restorable } from "@ferrite/storage";
 import type { CachedScript, ScriptCacheView } from "../../commands/views/scripts-view.ts";
 import { readScript } from "./first-line.ts";
 import { ScriptText, type ScriptEngine } from "./script-text.ts";
@@ -26,14 +27,25 @@ export interface ScriptCacheRecord {
   readonly loaded: readonly Uint8Array[];
 }
 
-export class ScriptCache implements ScriptCacheView {
+export class ScriptCache implements ScriptCacheView, Restorable {
   readonly #engine: ScriptEngine;
-  readonly #byText = new Map<string, ScriptText>();
-  readonly #evaluated = new Stored();
-  readonly #loaded = new Stored();
+  readonly #journal: Journal;
+  #byText = new Map<string, ScriptText>();
+  #evaluated = new Stored();
+  #loaded = new Stored();
 
-  constructor(engine: ScriptEngine) {
+  constructor(engine: ScriptEngine, journal: Journal) {
     this.#engine = engine;
+    this.#journal = journal;
+  }
+
+  capture(): () => void {
+    const before = [
+      new Map(this.#byText),
+      new Stored(this.#evaluated.scripts.values()),
+      new Stored(this.#loaded.scripts.values()),
+    ] as const;
+    return () => void ([this.#byText, this.#evaluated, this.#loaded] = before);
   }
 
   get isEmpty(): boolean {
@@ -61,6 +73,7 @@ export class ScriptCache implements ScriptCacheView {
   }
 
   take(text: string, reason: "evaluated" | "loaded", budget?: BudgetView): ScriptText | string {
+    if (reason === "loaded") this.#journal.preserve(this);
     const known = this.#byText.get(text);
     if (known === undefined) return this.#add(text, reason, budget);
     if (reason === "evaluated") this.used(known);
@@ -77,9 +90,10 @@ export class ScriptCache implements ScriptCacheView {
   }
 
   clear(): void {
-    this.#byText.clear();
-    this.#evaluated.clear();
-    this.#loaded.clear();
+    this.#journal.preserve(this);
+    this.#byText = new Map();
+    this.#evaluated = new Stored();
+    this.#loaded = new Stored();
   }
 
   record(): ScriptCacheRecord {
@@ -123,7 +137,9 @@ export class ScriptCache implements ScriptCacheView {
       this.#keep(script, this.#loaded);
     } else {
       this.#keep(script, this.#evaluated);
-      this.#makeRoom();
+      const evicted = this.#makeRoom();
+      // A stopped script stays cached like one that has failed, because clients go on to call it by its hash.
+      this.#journal.onRollBack((willRunAgain) => willRunAgain && this.#takeBack(script, evicted));
     }
     return script;
   }
@@ -138,15 +154,26 @@ export class ScriptCache implements ScriptCacheView {
     return scripts.size < LOADED_SCRIPTS_MAX && bytes + text.length <= LOADED_BYTES_MAX;
   }
 
-  #makeRoom(): void {
+  /** Returns the evicted scripts. */
+  #makeRoom(): readonly ScriptText[] {
     const { scripts } = this.#evaluated;
+    const evicted: ScriptText[] = [];
     for (const script of scripts.values()) {
       const isFull =
         scripts.size > EVALUATED_SCRIPTS_MAX || this.#evaluated.bytes > EVALUATED_BYTES_MAX;
-      if (!isFull) return;
+      if (!isFull) break;
       this.#evaluated.remove(script);
       this.#byText.delete(script.text);
+      evicted.push(script);
     }
+    return evicted;
+  }
+
+  #takeBack(added: ScriptText, evicted: readonly ScriptText[]): void {
+    this.#evaluated.remove(added);
+    this.#byText.delete(added.text);
+    this.#evaluated = new Stored([...evicted, ...this.#evaluated.scripts.values()]);
+    for (const script of evicted) this.#byText.set(script.text, script);
   }
 }
 
@@ -160,6 +187,10 @@ class Stored {
   memoryBytes = 0;
   /** The hash of the most recently used script. It avoids reordering when a script runs several times in a row. */
   #last = "";
+
+  constructor(scripts: Iterable<ScriptText> = []) {
+    for (const script of scripts) this.add(script);
+  }
 
   add(script: ScriptText): void {
     this.scripts.set(script.hash, script);
@@ -181,13 +212,6 @@ class Stored {
     this.scripts.delete(hash);
     this.scripts.set(hash, script);
     this.#last = hash;
-  }
-
-  clear(): void {
-    this.scripts.clear();
-    this.bytes = 0;
-    this.memoryBytes = 0;
-    this.#last = "";
   }
 
   texts(): readonly Uint8Array[] {

@@ -41,6 +41,7 @@ import type { Computations } from "../../commands/computations.ts";
 import type { KeyChanges } from "../key-changes.ts";
 import type { WriteCheck } from "../write-check.ts";
 import type { WriteLookup } from "../write-client.ts";
+import { RequestStopped } from "../atomic-requests.ts";
 import { ColdCharges } from "./cold-charges.ts";
 import { LuaReply } from "./lua-reply.ts";
 import { legacySteps, legacyWork } from "./legacy-charges.ts";
@@ -236,7 +237,10 @@ export class ScriptCommands {
     if (!isWrite) return null;
     if (flags.includes("denyoom")) {
       if (this.#lacksMemory) return OOM;
-      if (isFull(this.#context.keyspace)) return KEYSPACE_FULL;
+      const { keyspace } = this.#context;
+      if (isFull(keyspace) && keyspace.journal.isOpen)
+        throw new RequestStopped(`${KEYSPACE_FULL}; all changes of the script were undone`);
+      if (isFull(keyspace)) return KEYSPACE_FULL;
     }
     // As in Redis, a script that has started writing is not stopped for lack of memory, which would leave its work half done.
     this.#lacksMemory = false;
@@ -306,7 +310,7 @@ export class ScriptCommands {
       spendWork(legacyWork(command, context, keyspace.madePageBytes - madePageBytes));
   }
 
-  /** The reply is paid for afterwards, because a command must not stop halfway. The part beyond the script's memory is dropped. */
+  /** The reply is paid for afterwards, because the keyspace must not be interrupted inside a command. The part beyond the script's memory is dropped. */
   #perform(command: RunnableCommand): void {
     const context = this.#context;
     const { keyspace } = this.#parts;

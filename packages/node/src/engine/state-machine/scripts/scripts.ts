@@ -63,8 +63,8 @@ export class Scripts implements ScriptsView {
     });
     this.#runtimes = runtimes;
     const runner = new Runner(commands);
-    this.cache = new ScriptCache({ runner, runtimes, sha1 });
-    this.libraries = new Libraries({ runner, runtimes, sha1, registered });
+    this.cache = new ScriptCache({ runner, runtimes, sha1 }, parts.keyspace.journal);
+    this.libraries = new Libraries({ runner, runtimes, sha1, registered }, parts.keyspace.journal);
     parts.keyspace.sizes.extra = this;
   }
 

@@ -425,6 +425,10 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     this.#afterWriteAnswered();
   }
 
+  get rehearsesTransaction(): boolean {
+    return this.#pipeline.rehearses;
+  }
+
   runInTransaction(argv: Argv, timeMs: number, position: QueuedRead): void {
     this.#pipeline.runInTransaction(argv, timeMs, position);
   }

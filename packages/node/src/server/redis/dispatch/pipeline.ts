@@ -39,6 +39,7 @@ import {
   type RequestSlot,
 } from "../../../engine/commands/cluster/request-slot.ts";
 import { slotOfTransaction } from "../../../engine/state-machine/slot-check.ts";
+import type { SubmittedTransaction } from "../transactions/transaction.ts";
 import { PausedRequests } from "./paused-requests.ts";
 
 /** Any larger write may be slow, because it can hold tens of thousands of members. */
@@ -52,6 +53,8 @@ const deferredArgv = new Argv();
 const deferredDecoder = new Decoder(LOG_LIMITS);
 
 export class Pipeline {
+  /** A transaction in flight needs `WriteClient.rehearsesTransaction`. */
+  rehearses = false;
   readonly #client: ClientStream & WriteClient;
   readonly #context: ConnectionContext;
   readonly #deferred = new DeferredQueue();
@@ -150,18 +153,19 @@ export class Pipeline {
     return this.#submitted(command, length, refusal);
   }
 
-  /** Like `submit`, for the transaction `record[0, length)`. `isBrief` covers all its commands; `spelling` is the letter case of EXEC. */
+  /** Like `submit`, for the transaction `record[0, length)`. */
   submitTransaction(
     command: RunnableCommand,
     record: Buffer,
     length: number,
-    { isBrief, spelling }: { readonly isBrief: boolean; readonly spelling: number },
+    { isBrief, spelling, rehearses }: SubmittedTransaction,
   ): number {
     const room = this.#roomFor(length);
     if (room !== TAKEN) return room;
     const { host } = this.#client;
     stampRedisVersion(record, loggedVersion(this.#client, command));
     const isTimed = !isBrief || host.watch.times(host.statistics.of(command), length);
+    this.rehearses = rehearses || (this.rehearses && !this.isEmpty);
     this.#writes.add(command, length, isTimed, spelling);
     const refusal = host.writePath.submitRecord(record, 0, length, this.#client, this.#userId());
     if (refusal !== null) this.#showExec(spelling);

@@ -147,6 +147,7 @@ export class TransactionHandler {
       if (command.grows !== undefined) pipeline.expectGrowth(command, argv);
     } else if (command.kind === "read") transaction.hasReads = true;
     else if (!letsWritesPass(command)) transaction.changesConnection = true;
+    if (command.kind === "read" && command.searches === true) transaction.searches = true;
     if (command.name === "select") {
       const database = usableDatabase(argv, 1, DATABASES_LEVEL);
       if (typeof database === "number") this.#selected = database;
@@ -200,8 +201,10 @@ export class TransactionHandler {
     const refusal = transaction.needsMemory ? memoryRefusal(host) : null;
     if (refusal !== null) return this.#refuse(command, argv, refusal);
     const length = transaction.write(host.view.replica.keyChanges(), client.database);
+    const { changesConnection, searches, hasReads } = transaction;
     const outcome = pipeline.submitTransaction(command, transaction.bytes, length, {
       isBrief: transaction.isBrief,
+      rehearses: changesConnection || searches || (hasReads && client.tracking !== null),
       spelling: execSpelling(argv),
     });
     if (outcome !== TAKEN) return outcome;

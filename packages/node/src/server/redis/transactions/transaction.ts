@@ -19,6 +19,16 @@ export interface TransactionLimits {
   readonly watchedKeysMax: number;
 }
 
+/** What the pipeline needs to know about a transaction that goes to the log. */
+export interface SubmittedTransaction {
+  /** Covers all its commands. */
+  readonly isBrief: boolean;
+  /** The letter case of EXEC. */
+  readonly spelling: number;
+  /** See `WriteClient.rehearsesTransaction`. */
+  readonly rehearses: boolean;
+}
+
 export class Transaction implements TransactionView {
   isOpen = false;
   /** Set when a command could not be queued. EXEC then runs nothing. */
@@ -30,6 +40,8 @@ export class Transaction implements TransactionView {
   hasReads = false;
   needsMemory = false;
   changesConnection = false;
+  /** A queued read uses a search index. */
+  searches = false;
   /** A queued command that must be audited, or else a script, which may run such a command. */
   auditedCommand: RunnableCommand | null = null;
   /** Whether all queued commands take a time that hardly depends on the data (monitoring/fast-commands.ts). */
@@ -144,6 +156,7 @@ export class Transaction implements TransactionView {
     this.hasReads = false;
     this.needsMemory = false;
     this.changesConnection = false;
+    this.searches = false;
     this.auditedCommand = null;
     this.isBrief = true;
     this.#used = TRANSACTION_HEADER_BYTES;

@@ -4,6 +4,7 @@ import { Computations } from "../../../../src/engine/commands/computations.ts";
 import type { CommandTable } from "../../../../src/engine/commands/registry/table.ts";
 import { SilentReply } from "../../../../src/engine/resp/encoder.ts";
 import { FEATURE_LEVEL_MAX } from "../../../../src/engine/feature-level.ts";
+import { AtomicRequests } from "../../../../src/engine/state-machine/atomic-requests.ts";
 import { ApplyContext } from "../../../../src/engine/state-machine/apply-context.ts";
 import type { ApplyListener } from "../../../../src/engine/state-machine/apply-listener.ts";
 import { BatchReader } from "../../../../src/engine/state-machine/batch.ts";
@@ -64,7 +65,9 @@ export class FakeApply {
       members: { level: FEATURE_LEVEL_MAX },
     });
     const check = { refusal: () => null, prefixRefusal: () => null } as unknown as WriteCheck;
+    const atomic = new AtomicRequests({ keyspace, changes, shards });
     this.#commands = new CommandsInApply({
+      atomic,
       keyspace,
       commands: table,
       check,
@@ -75,6 +78,7 @@ export class FakeApply {
     const { stamps } = this.changes;
     const commands = this.#commands;
     this.#transactions = new TransactionsInApply({
+      atomic,
       keyspace,
       stamps,
       lookup: table,

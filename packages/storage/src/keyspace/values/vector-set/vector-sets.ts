@@ -11,6 +11,7 @@ import type { ByteRange, EntryRef } from "../../entries/ports.ts";
 import { startAt, lengthAt } from "../../pages/prefixed.ts";
 import { TreeCursor } from "../../pages/tree-cursor.ts";
 import type { TreeElement } from "../../pages/tree-walk.ts";
+import type { Journal } from "../../journal.ts";
 import { ENCODING_PAGED, type CollectionEntries } from "../collection-entries.ts";
 import type { PagedValue } from "../paged-value.ts";
 import { ValueType } from "../value-type.ts";
@@ -60,8 +61,10 @@ export class VectorSets implements VectorForm {
   readonly #row: VectorRow = new VectorRow();
   #vectorBytes = 0;
   #isBefore = false;
+  readonly #journal: Journal;
 
-  constructor(entries: CollectionEntries) {
+  constructor(entries: CollectionEntries, journal: Journal) {
+    this.#journal = journal;
     this.#entries = entries;
     this.#trees = new VectorSetTrees(entries);
     this.paged = this.#trees;
@@ -181,7 +184,7 @@ export class VectorSets implements VectorForm {
       if (attribute === null) kept = this.#copyAttribute();
       if (this.attributeStart < this.attributeEnd) head.attributes -= 1;
       rows.removeFound(head.rows);
-      this.changeListener?.elementRemoved(head.uid, this.id);
+      this.#reportRemoval(head.uid, this.id);
     }
     if (kept.start < kept.end) head.attributes += 1;
     head.newestId += 1;
@@ -212,11 +215,16 @@ export class VectorSets implements VectorForm {
     const head = this.#head;
     if (this.attributeStart < this.attributeEnd) head.attributes -= 1;
     this.#trees.rows.removeFound(head.rows);
-    this.changeListener?.elementRemoved(head.uid, this.id);
+    this.#reportRemoval(head.uid, this.id);
     this.#trees.names.delete(head.names, name, start, end);
     head.write(this.#entries.live);
     if (head.rows.count === 0) this.#entries.remove(head.ref);
     return true;
+  }
+
+  #reportRemoval(uid: number, id: number): void {
+    const listener = this.changeListener;
+    if (listener !== null) this.#journal.afterCommit(() => listener.elementRemoved(uid, id));
   }
 
   #copyAttribute(): ByteRange {

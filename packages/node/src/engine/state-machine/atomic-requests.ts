@@ -1,0 +1,72 @@
+/** Runs a script or transaction so that it changes nothing if Ferrite stops it. See "Rollback" in DESIGN.md. */
+import type { Keyspace } from "@ferrite/storage";
+import { OverBudget } from "../commands/views/budget-view.ts";
+import type { ShardState } from "../shards/shard-state.ts";
+import type { ApplyContext } from "./apply-context.ts";
+import { isColdUnreadable } from "./errors.ts";
+import type { KeyChanges } from "./key-changes.ts";
+
+/** Ends the whole request that is running. The message is the error reply of the command or script that was stopped. */
+export class RequestStopped extends Error {
+  override readonly name: string = "RequestStopped";
+}
+
+export interface AtomicRequestsParts {
+  readonly keyspace: Keyspace;
+  readonly changes: KeyChanges;
+  readonly shards: ShardState;
+}
+
+export class AtomicRequests {
+  readonly #parts: AtomicRequestsParts;
+  #shardRecord: ShardState["record"] = null;
+  #randomState = 0;
+  #replyMark = 0;
+
+  constructor(parts: AtomicRequestsParts) {
+    this.#parts = parts;
+  }
+
+  /** `willCommit` says that a rehearsal has succeeded, so that listeners are notified at once. */
+  begin(context: ApplyContext, willCommit = false): void {
+    const { keyspace, changes, shards } = this.#parts;
+    this.#shardRecord = shards.record;
+    this.#randomState = context.entryRandom.state;
+    this.#replyMark = context.reply.mark?.() ?? 0;
+    keyspace.journal.begin(willCommit);
+    changes.begin();
+  }
+
+  commit(): void {
+    const { keyspace, changes } = this.#parts;
+    changes.commit();
+    keyspace.journal.commit();
+    // The journal keeps commands from freeing old pages and flushed keys, so the request does its share now.
+    if (keyspace.hasWaste) keyspace.makeRoom();
+  }
+
+  /** Undoes the request so that it can run again. No other node does that, so it must leave no trace in the replicated state. */
+  rewind(context: ApplyContext): void {
+    this.#rollBack(context, true);
+    context.entryRandom.state = this.#randomState;
+  }
+
+  /**
+   * Undoes the request that has thrown `error`, and returns the error reply.
+   * @throws `error`, unless it stops the request on every node
+   */
+  stop(context: ApplyContext, error: unknown): string {
+    if (isColdUnreadable(error instanceof Error ? error.cause : null)) this.rewind(context);
+    if (!(error instanceof RequestStopped || error instanceof OverBudget)) throw error;
+    this.#rollBack(context, false);
+    return error instanceof OverBudget ? error.replyText : error.message;
+  }
+
+  #rollBack({ reply }: ApplyContext, willRunAgain: boolean): void {
+    const { keyspace, changes, shards } = this.#parts;
+    keyspace.journal.rollBack(willRunAgain);
+    changes.rollBack();
+    if (shards.record !== this.#shardRecord) shards.restore(this.#shardRecord);
+    reply.truncate?.(this.#replyMark);
+  }
+}

@@ -1,0 +1,143 @@
+/** What a rollback costs, and the cases that random requests rarely reach. */
+import { describe, expect, it } from "vitest";
+import { findText } from "../../../../storage/test/keyspace/twin.ts";
+import { ColdMachine, transaction, transactionOf } from "./cold-machine.ts";
+import { encodeWords } from "./random-workload.ts";
+
+const MIB = 1024 * 1024;
+
+function evaluate(node: ColdMachine, script: string): string {
+  return node.apply([encodeWords(["EVAL", script, "0"])]);
+}
+
+/** A node on which no request may copy more than 1 MiB. */
+function nodeAfter(...scripts: readonly string[]): ColdMachine {
+  const node = new ColdMachine();
+  for (const script of scripts) expect(evaluate(node, script)).not.toMatch(/^-/);
+  node.machine.settings.change(["request-memory-limit", String(MIB)]);
+  return node;
+}
+
+describe("the memory of the journal", () => {
+  const MANY_KEYS = "for i = 1, 3000 do redis.call('SET', i, string.rep('v', 1000)) end";
+
+  it("counts against request-memory-limit", () => {
+    const node = nodeAfter(MANY_KEYS);
+    const before = node.machine.keyspace.stateHash();
+    const lines = Array.from({ length: 3000 }, (_, at) => `SET ${at + 1} short`);
+    expect(node.apply([transaction(...lines)])).toMatch(
+      /^-EXECABORT .* raise request-memory-limit/,
+    );
+    expect(node.machine.keyspace.stateHash()).toBe(before);
+  });
+
+  it.each([
+    ["a long string", "redis.call('SETRANGE', 'k', 8000000, 'x')", "DEL k"],
+    [
+      "a large hash",
+      "for i = 1, 40000 do redis.call('HSET', 'k', i, string.rep('v', 100)) end",
+      "DEL k",
+    ],
+    ["the only database", MANY_KEYS, "FLUSHDB"],
+    [
+      "one of two databases",
+      `${MANY_KEYS} redis.call('SELECT', 1) redis.call('SET', 'k', 1)`,
+      "FLUSHDB",
+    ],
+  ])("holds no copy of %s that is deleted", (_name, fill, line) => {
+    const node = nodeAfter(fill);
+    const { keyspace } = node.machine;
+    const before = keyspace.stateHash();
+    const calls = `redis.call('${line.replace(" ", "', '")}') for i = 1, 100 do redis.call('INCR', 'n') end`;
+    expect(evaluate(node, `${calls} redis.abort('no')`)).toContain("redis.abort: no");
+    expect(keyspace.stateHash()).toBe(before);
+    expect(evaluate(node, `${calls} return 1`)).toBe(":1\r\n");
+    expect(keyspace.sizeOf(0)).toBe(1);
+    keyspace.checkInvariants();
+  });
+
+  it("frees the keys of a synchronous FLUSHDB when the transaction commits", () => {
+    const node = nodeAfter(`${MANY_KEYS} redis.call('SELECT', 1) redis.call('SET', 'k', 1)`);
+    node.apply([transaction("FLUSHDB")]);
+    expect(node.machine.keyspace.sizes.totalBytes).toBeLessThan(1000);
+  });
+
+  it.each([
+    ["SETRANGE k 4000000 x", "SETBIT k 9 1"],
+    ["SETRANGE k 4000000 x", "SETRANGE k 100 abc"],
+    ["SETRANGE k 4000000 x", "BITFIELD k INCRBY u8 7 1 SET i16 30000000 5"],
+    ["SETRANGE k 4000000 x;APPEND k grown", "APPEND k more"],
+    ["SETRANGE k 4000000 x", "EXPIRE k 100"],
+    ["BF.RESERVE k 0.01 2000000", "BF.MADD k a b"],
+    ["CF.RESERVE k 2000000;CF.ADD k a", "CF.ADD k b"],
+    ["CF.RESERVE k 2000000;CF.ADD k a", "CF.DEL k a"],
+    ["CMS.INITBYDIM k 200000 4", "CMS.INCRBY k a 3"],
+  ])("holds only the changed bytes after %s for %s", (fill, line) => {
+    const node = new ColdMachine();
+    node.apply(fill.split(";"));
+    node.machine.settings.change(["request-memory-limit", String(MIB)]);
+    const { keyspace } = node.machine;
+    const bufferOf = (): Buffer => keyspace.valueBuffer(findText(keyspace, "k", 0));
+    const [buffer, before] = [bufferOf(), keyspace.stateHash()];
+    const abort = encodeWords(["EVAL", "redis.abort('no')", "0"]);
+    expect(node.apply([transactionOf([encodeWords(line.split(" ")), abort])])).toContain(
+      "redis.abort: no",
+    );
+    expect(keyspace.stateHash()).toBe(before);
+    expect(node.apply([transaction(line, "SET other 1")])).toMatch(/^\*2/);
+    expect(bufferOf() === buffer).toBe(true);
+  });
+
+  it("stops growing once the changes of a long string exceed its length", () => {
+    const node = nodeAfter("redis.call('SET', 'k', string.rep('v', 100000))");
+    const before = node.machine.keyspace.stateHash();
+    const script =
+      "for i = 1, 40 do redis.call('SETRANGE', 'k', i * 100, string.rep('w', 9000)) end";
+    expect(evaluate(node, `${script} redis.abort('no')`)).toContain("redis.abort: no");
+    expect(node.machine.keyspace.stateHash()).toBe(before);
+  });
+});
+
+describe("a script", () => {
+  it("keeps its writes after an error of its own", () => {
+    const node = new ColdMachine();
+    expect(evaluate(node, "redis.call('SET', 'k', 1) redis.call('LPOP', 'k')")).toMatch(
+      /^-WRONGTYPE/,
+    );
+    expect(evaluate(node, "redis.call('INCR', 'k') error('no')")).toMatch(/^-ERR/);
+    expect(evaluate(node, "return redis.call('GET', 'k')")).toBe("$1\r\n2\r\n");
+  });
+
+  it("stays cached after it was stopped", () => {
+    const node = new ColdMachine();
+    evaluate(node, "redis.abort('no')");
+    expect(node.machine.scripts.cache.byText("redis.abort('no')")).toBeDefined();
+  });
+
+  it("truncates a long message of redis.abort, and accepts none", () => {
+    const node = new ColdMachine();
+    expect(evaluate(node, "redis.abort(string.rep('x', 70000))")).toMatch(/: x{65536}; all its/);
+    expect(evaluate(node, "redis.abort()")).toContain("no reason given");
+  });
+
+  it("keeps its earlier writes and has no redis.abort in a log of release 0.3.0", () => {
+    const node = new ColdMachine(undefined, 11);
+    expect(evaluate(node, "redis.call('SET', 'k', 1) return string.rep('x', 1e8)")).toMatch(
+      /limit/,
+    );
+    expect(evaluate(node, "return {redis.call('GET', 'k'), type(redis.abort)}")).toBe(
+      "*2\r\n$1\r\n1\r\n$3\r\nnil\r\n",
+    );
+    node.raiseLevel(12);
+    expect(evaluate(node, "return type(redis.abort)")).toBe("$8\r\nfunction\r\n");
+  });
+});
+
+it("does not delete a list that a transaction was not allowed to read", () => {
+  const node = nodeAfter("for i = 1, 100000 do redis.call('RPUSH', 'queue', i) end");
+  node.machine.settings.change(["request-work-limit", "2"]);
+  expect(node.apply([transaction("RENAME queue taken", "LRANGE taken 0 -1", "DEL taken")])).toMatch(
+    /^-EXECABORT .* work limit/,
+  );
+  expect(findText(node.machine.keyspace, "queue", 0)).not.toBe(0);
+});
