@@ -36,7 +36,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
   ci: [
     // These start processes or wait for real timeouts.
     "packages/cli/test/{audit/audit,export/export,import/write-in-parts}",
-    "packages/cli/test/backup/{s3-credentials,s3-faults,cold-backups,cold-recovery,verified-backups}",
+    "packages/cli/test/backup/{s3-credentials,s3-faults,cold-backups,cold-recovery,invalid-values,verified-backups}",
     "packages/cli/test/{late-loading,member/change-membership,shard/shard-command}",
     "packages/node/test/{app/startup/node-access,platform/tls/presented-chain}",
     "packages/node/test/cluster/gossip/{libp2p-network,hostile-member}",

@@ -113,7 +113,8 @@ async function verify(
   const checked = (name: string, restored: Restored): ReturnType<typeof summaryOf> => {
     const { machine, header } = restored;
     const hasGoneOn = machine.appliedIndex > header.index;
-    const problem = hasGoneOn ? null : keyCountProblem(machine.keyspace, header);
+    const problem =
+      hasGoneOn || losses.count > 0 ? null : keyCountProblem(machine.keyspace, header);
     if (problem !== null) throw new CliError("refused", `${name} ${problem}`);
     return summaryOf(restored);
   };

@@ -1,4 +1,4 @@
-/** Collects and reports the keys whose cold values a backup, a restore or an export could not read. */
+/** Collects and reports the keys whose values a backup, a restore or an export could not read. */
 import type { LostKey } from "@ferrite/node/backup";
 import { keyText } from "../terminal/key-text.ts";
 import type { World } from "../world.ts";
@@ -11,6 +11,8 @@ export const PROBLEMS_MAX = 20;
 export class Losses {
   #count = 0;
   #names: string[] = [];
+  /** The number of keys that the snapshot itself has lost. They come first. */
+  #invalidCount = 0;
   readonly #problems = new Set<string>();
 
   get count(): number {
@@ -27,14 +29,20 @@ export class Losses {
       this.#names.push(`${keyText(name)} in database ${database}`);
   };
 
+  readonly onInvalid = (key: LostKey): void => {
+    this.onProblem("the snapshot holds invalid values: this is a defect, please report it");
+    this.onLost(key);
+    this.#invalidCount++;
+  };
+
   readonly onProblem = (text: string): void => {
     if (this.#problems.size < PROBLEMS_MAX) this.#problems.add(text);
   };
 
-  /** Forgets the keys but not the reasons, before the keys are determined again. */
+  /** Forgets the keys of cold values but not the reasons, before those keys are determined again. */
   clearKeys(): void {
-    this.#count = 0;
-    this.#names = [];
+    this.#count = this.#invalidCount;
+    this.#names.splice(this.#invalidCount);
   }
 
   /** Names the keys on standard error, and returns the exit status. */

@@ -155,8 +155,10 @@ export function survivorLines(survivor: Survivor): readonly string[] {
     ...salvaged.problems.map((problem) => `corrupt       ${problem}`),
     ...(salvaged.lostKeys > 0
       ? [
-          `lost          ${salvaged.lostKeys} keys, whose values on disk are unreadable: name ` +
-            "another survivor with --values-from",
+          `lost          ${salvaged.lostKeys} keys, whose values on disk are unreadable: ` +
+            (salvaged.problems.length > 0
+              ? "name another survivor with --values-from"
+              : "prefer another survivor"),
           `lost keys     ${survivor.lostKeyList}`,
         ]
       : []),

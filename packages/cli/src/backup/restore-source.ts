@@ -34,7 +34,7 @@ export interface RestoreSource {
   readonly segments: OfflineSegments;
   /** Segments are then stored only if a log is replayed, which may read them. */
   readonly onlyVerifies: boolean;
-  /** Receives the keys whose cold values are unreadable. */
+  /** Receives the keys whose values are unreadable. */
   readonly losses: Losses;
 }
 
@@ -70,8 +70,14 @@ export async function loadFile(
   { segments, losses }: { readonly segments: OfflineSegments | null; readonly losses: Losses },
 ): Promise<LoadedState> {
   const { header } = backup;
-  const { onLost, onProblem } = losses;
-  const loading = { folder: segmentFolderOf({ header, file }), segments, onLost, onProblem };
+  const { onLost, onInvalid, onProblem } = losses;
+  const loading = {
+    folder: segmentFolderOf({ header, file }),
+    segments,
+    onLost,
+    onInvalid,
+    onProblem,
+  };
   return await loadBackup(backup, await secrets.of(backup), loading);
 }
 

@@ -3,7 +3,7 @@
  * result is the cluster's state at that position.
  */
 import type { Configuration, Entry, Index, Term } from "@ferrite/raft";
-import type { ColdSegment, ColdValues } from "@ferrite/storage";
+import type { ColdSegment, ColdValues, InvalidKey } from "@ferrite/storage";
 import { createCommandTable } from "../../engine/commands/all-commands.ts";
 import type { Member } from "../../engine/membership/member.ts";
 import { accessPorts } from "../startup/boot/access-ports.ts";
@@ -67,14 +67,17 @@ export function sealedSegments({ keyspace }: StateMachine): readonly ColdSegment
   return Array.from(keyspace.cold.segments.sealed.values(), ({ segment }) => segment);
 }
 
-/** Loads a snapshot's body. @throws ReplicaError, KeyspaceError if it is invalid */
+/** Loads a snapshot's body, with `onInvalid` also if some of its values are invalid. @throws ReplicaError, KeyspaceError */
 export async function loadState(
   machine: StateMachine,
   at: StatePosition,
   pieces: AsyncIterable<Buffer>,
+  onInvalid?: (key: InvalidKey) => void,
 ): Promise<void> {
-  const reader = new SnapshotReader(machine.keyspace, (header) =>
-    machine.restoreHeader(header, at),
+  const reader = new SnapshotReader(
+    machine.keyspace,
+    (header) => machine.restoreHeader(header, at),
+    onInvalid,
   );
   for await (const piece of pieces) reader.write(piece);
   reader.end();

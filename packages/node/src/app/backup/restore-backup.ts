@@ -38,6 +38,8 @@ export interface ColdLoading {
   readonly segments: OfflineSegments | null;
   /** Receives each key whose cold value is corrupt. It stays in the state until `salvageSegments`. Default: throw. */
   readonly onLost?: OnLost;
+  /** Receives each key whose value in the snapshot is invalid, and which is therefore not loaded. Default: throw. */
+  readonly onInvalid?: OnLost;
   /** Receives the reasons why parts of segments are unreadable. */
   readonly onProblem?: (text: string) => void;
 }
@@ -46,7 +48,7 @@ export interface ColdLoading {
 export async function loadBackup(
   backup: OpenBackup,
   secret: string | null,
-  { folder, segments, onLost = refuseLost, onProblem }: ColdLoading = {
+  { folder, segments, onLost = refuseLost, onInvalid, onProblem }: ColdLoading = {
     folder: null,
     segments: null,
   },
@@ -54,7 +56,7 @@ export async function loadBackup(
   const { header } = backup;
   const { snapshot, readSegment } = await openState(backup, secret, folder, onProblem);
   const machine = emptyState(header.clusterId, header.configuration, [], segments ?? undefined);
-  await loadState(machine, header, snapshot);
+  await loadState(machine, header, snapshot, onInvalid);
   const { keyspace } = machine;
   let refs: ReadonlyMap<number, readonly EntryRef[]> | null = null;
   for await (const { segment, bytes } of readSegments(sealedSegments(machine), readSegment)) {

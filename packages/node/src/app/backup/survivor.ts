@@ -6,6 +6,7 @@ import {
   openRepair,
   SegmentedLog,
   type FileSystem,
+  type InvalidKey,
   type SnapshotStore,
 } from "@ferrite/storage";
 import type { Logger } from "pino";
@@ -20,6 +21,7 @@ import { storedIdentity } from "../startup/identity/identity.ts";
 import { prepareNodeAtRest } from "../startup/wiring/node-at-rest.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import { BackupError } from "../export/errors.ts";
+import type { OnLost } from "../export/segment-reading.ts";
 import { emptyState, loadState } from "./loaded-state.ts";
 import { entriesBefore, restOfLog, type CommandPosition, type LogRest } from "./log-rest.ts";
 import type { OfflineSegments } from "./offline-segments.ts";
@@ -58,6 +60,8 @@ export interface DiskParts {
 /** `machine` holds the snapshot, and `entries` follow it. */
 interface Disk extends Omit<Survivor, "leftOut" | "salvaged" | "lostKeyList" | "omitted"> {
   readonly entries: readonly Entry[];
+  /** The keys that `machine` lacks, because their values in the snapshot are invalid. */
+  readonly invalidKeys: readonly InvalidKey[];
 }
 
 /**
@@ -69,7 +73,7 @@ export async function readSurvivor(
   before: CommandPosition | null,
   otherDirectories: readonly string[],
 ): Promise<Survivor> {
-  const { entries, ...disk } = await readDisk(parts);
+  const { entries, invalidKeys, ...disk } = await readDisk(parts);
   for (const dataDir of otherDirectories) await useOtherSurvivor(parts, dataDir, disk.genesis);
   const { machine } = disk;
   const kept = before === null ? entries : entriesBefore(entries, before);
@@ -79,9 +83,12 @@ export async function readSurvivor(
   }
   const leftOut = before === null ? null : restOfLog(entries, before, machine.users);
   const lostKeys: { readonly key: Buffer; readonly database: number }[] = [];
-  const salvaged = salvageSegments(machine.keyspace, parts.segments, ({ name, database }) => {
+  const onLost: OnLost = ({ name, database }) => {
     if (lostKeys.length < LOST_KEYS_NAMED_MAX) lostKeys.push({ key: name, database });
-  });
+  };
+  invalidKeys.forEach(onLost);
+  const cold = salvageSegments(machine.keyspace, parts.segments, onLost);
+  const salvaged = { ...cold, lostKeys: cold.lostKeys + invalidKeys.length };
   return { ...disk, leftOut, salvaged, lostKeyList: keyList(lostKeys, salvaged.lostKeys), omitted };
 }
 
@@ -137,14 +144,16 @@ async function readDisk({ fileSystem, config, logger, segments }: DiskParts): Pr
     const { members } = genesis;
     segments.useNodeFiles(ColdFiles.open(fileSystem, { ...places.cold, keepsUnfinished: true }));
     const machine = emptyState(clusterId, initialConfiguration(genesis), members, segments);
-    if (snapshot !== null) await loadState(machine, snapshot, bodyOf(store, snapshot));
+    const invalidKeys: InvalidKey[] = [];
+    if (snapshot !== null)
+      await loadState(machine, snapshot, bodyOf(store, snapshot), (key) => invalidKeys.push(key));
     const votes = loadVotes({ fileSystem, dataDir, clusterId });
     const entries = recovered.entries
       .filter(({ index }) => index > after.index)
       .map((entry) => withoutSkipped(entry, votes));
     const commitIndex = Math.max(after.index, recovered.hardState?.commit ?? 0);
     const lacksEntries = (openRepair(fileSystem, places)?.floor ?? null) !== null;
-    return { identity, genesis, machine, entries, commitIndex, lacksEntries };
+    return { identity, genesis, machine, entries, invalidKeys, commitIndex, lacksEntries };
   } finally {
     atRest?.close();
   }

@@ -96,7 +96,7 @@ export async function* readStateKeys(
       expireAtMs: expireAtMs === 0 ? null : expireAtMs,
     });
   };
-  const reader = keyspace.restore({ takeString });
+  const reader = keyspace.restore({ takeString, onInvalid: reading.onLost });
   const onHeader = ({ hashSeed = 0, searchIndexes = [], shard, cold }: StateHeader): void => {
     slots.restore(shard ?? null);
     reading.onSearchIndexes?.(searchIndexes.length);

@@ -1,7 +1,13 @@
 /** Recovers the state on disk and creates a replica with the real clock, disk and peer links. */
 import { getHeapStatistics } from "node:v8";
 import { promisify } from "node:util";
-import type { AtRestKeys, FileSystem, UseCounting, WorkerLogWriter } from "@ferrite/storage";
+import {
+  KeyspaceError,
+  type AtRestKeys,
+  type FileSystem,
+  type UseCounting,
+  type WorkerLogWriter,
+} from "@ferrite/storage";
 import type { NodeId } from "@ferrite/raft";
 import type { Logger } from "pino";
 import type { TrackedSnapshots } from "../../../security/encryption-at-rest/tracked-snapshots.ts";
@@ -44,6 +50,7 @@ import type { NodeSafeMode } from "../safe-mode/node-safe-mode.ts";
 import { collectGarbage } from "../../../platform/os/full-gc.ts";
 import { memoryLimit } from "../../../platform/os/memory-limit.ts";
 import { replayOlderLog } from "../../../cluster/replica/backlog/older-log-replay.ts";
+import { ReplicaError } from "../../../engine/state-machine/errors.ts";
 import { restoreSnapshot } from "../../../cluster/replica/snapshots/snapshot-installer.ts";
 import type { SafeMode } from "../../../cluster/replica/safe-mode/safe-mode.ts";
 
@@ -376,7 +383,7 @@ async function loadState(
         snapshots,
         snapshot,
         machine,
-        (error) => (error === null ? resolve() : reject(error)),
+        (error) => (error === null ? resolve() : reject(withAdvice(error))),
         (readBytes) => progress.reached(readBytes, snapshot.sizeBytes),
       );
     });
@@ -393,4 +400,12 @@ async function loadState(
     commandThrew: (name, error) => events.commandThrew(name, error),
     onProgress: (appliedBytes) => progress.reached(appliedBytes, left.sizeBytes),
   });
+}
+
+function withAdvice(error: Error): Error {
+  if (!(error instanceof KeyspaceError) || error.code !== "RESTORE_INVALID_VALUES") return error;
+  const advice =
+    "If a quorum of the other members runs, delete these keys there and start this node with an empty data " +
+    "directory. Otherwise `ferrite recover --from-survivor` gets all other keys back";
+  return new ReplicaError("BAD_SNAPSHOT", `${error.message}. ${advice}`, { cause: error });
 }

@@ -1,0 +1,70 @@
+/** A defect has left one invalid value in a node's snapshot. Every tool must name its key, and all other keys must come back. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { Keyspace } from "../../../storage/src/keyspace/keyspace.ts";
+import { askNode } from "./ask-node.ts";
+import { TieredNode, writesOf } from "./tiered-node.ts";
+
+const tiered = new TieredNode();
+const KEY = Buffer.from("user:7");
+const NAMED = '"user:7" in database 0';
+let backupErrors = "";
+
+/** Makes the first field of the hash longer than the whole value, just before each snapshot. */
+function plantDefect(): void {
+  // eslint-disable-next-line typescript/unbound-method -- it is called with its receiver below.
+  const { beginSnapshot } = Keyspace.prototype;
+  vi.spyOn(Keyspace.prototype, "beginSnapshot").mockImplementation(function (this: Keyspace) {
+    const ref = this.find(KEY, 0, KEY.length, 0);
+    if (ref !== 0) this.valueBuffer(ref)[this.valueStart(ref)] = 100;
+    return beginSnapshot.call(this);
+  });
+}
+
+beforeAll(async () => {
+  await tiered.start();
+  await tiered.write(writesOf("before"));
+  await askNode(tiered.port, ["HSET", String(KEY), "name", "value"]);
+  plantDefect();
+  backupErrors = await tiered.failure(["backup", "checked.backup", "--port", tiered.port]);
+  await tiered.ferrite(["backup", "unchecked.backup", "--checksums-only", "--port", tiered.port]);
+  await tiered.write(writesOf("after"));
+  await tiered.stopNode();
+  vi.restoreAllMocks();
+});
+afterAll(() => tiered.close());
+
+it("fails the backup and names the key", () => {
+  expect(backupErrors).toContain(NAMED);
+});
+
+it("keeps the node from starting, and recovers all other keys as the message says", async () => {
+  const start = tiered.open("data");
+  await expect(start).rejects.toThrow(NAMED);
+  await expect(start).rejects.toThrow("ferrite recover --from-survivor");
+  const genesis = readFileSync(join(tiered.folder, "data/genesis.json"), "utf8");
+  const { clusterId } = JSON.parse(genesis) as { clusterId: string };
+  const world = tiered.newWorld();
+  const place = ["--dir", "data", "--node-name", "n1"];
+  await tiered.failure(
+    ["recover", "--from-survivor", ...place, "--yes-i-give-up-the-other-members", clusterId],
+    world,
+  );
+  expect(world.output).toContain("user:7");
+  expect(await tiered.contentsOf("data")).toEqual(await tiered.expected());
+});
+
+it("verifies, exports and restores a backup without the key", async () => {
+  for (const words of [
+    ["backup", "verify", "unchecked.backup"],
+    ["export", "keys.rdb", "--backup", "unchecked.backup"],
+    ["restore", "unchecked.backup", "--dir", "restored", "--node-name", "n1"],
+  ]) {
+    expect(await tiered.failure(words)).toContain(`lost key ${NAMED}`);
+  }
+  const expected = Object.entries(await tiered.expected()).filter(([key]) =>
+    key.includes("before:"),
+  );
+  expect(await tiered.contentsOf("restored")).toEqual(Object.fromEntries(expected));
+});
