@@ -104,16 +104,16 @@ export const AGREED_SETTINGS: SettingTable<Pick<AgreedSettings, AgreedField>> = 
     kind: integer({ min: SCRIPT_STEPS_MIN, max: Number.MAX_SAFE_INTEGER }),
     about:
       "A value below the default aborts a Lua script or function after that many interpreter " +
-      "steps; its earlier writes are kept. Otherwise only `request-work-limit` limits how long " +
+      "steps, and undoes its changes. Otherwise only `request-work-limit` limits how long " +
       "a script runs. Below feature level 10, the step limit applies at every value.",
   }),
   workMsMax: agreed("workMsMax", {
     kind: integer({ min: 1, max: Number.MAX_SAFE_INTEGER }),
     about:
       "Maximum work of one command, transaction or script, in milliseconds of a slow CPU core. " +
-      "The work is estimated, not timed, so all nodes reach the same verdict. A command or " +
-      "transaction above the limit is refused before it changes anything. Unlike in Redis, a " +
-      "script that reaches it is aborted; its earlier writes are kept.",
+      "The work is estimated, not timed, so all nodes reach the same verdict. A command above " +
+      "the limit is refused before it changes anything. A transaction or script that reaches it " +
+      "is stopped, and its changes are undone.",
   }),
   busyReplyThresholdMs: agreed("busyReplyThresholdMs", {
     kind: integer({ min: -INT_MAX - 1, max: Number.MAX_SAFE_INTEGER }),

@@ -43,7 +43,7 @@ export interface Estimate {
    * use it.
    */
   size(index: number): ValueSize;
-  /** Declares the key's approximate size afterwards, for the estimates of later commands in a transaction. */
+  /** Declares the key's approximate size afterwards, for the later commands of a transaction in a log below feature level 12. */
   expect(index: number, size: ValueSize): void;
 }
 
