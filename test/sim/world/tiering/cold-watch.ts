@@ -88,13 +88,17 @@ export class ColdWatch {
     return copy !== null && valueIn(copy).equals(valueIn(this.#segments.get(segmentId)!));
   }
 
+  /** Whether a fault has corrupted or deleted the segment's file on any node. */
+  isHit({ id }: ColdSegment): boolean {
+    return [...this.#nodes].some(({ cold }) => cold.damagedIds.has(id));
+  }
+
   /** A starting node has loaded a snapshot that names these segments. */
   restored(node: SimNode, segments: readonly ColdSegment[]): void {
     if (segments.length > 0) this.count("start from a snapshot with segments");
     for (const segment of segments) {
       // A follower installs a snapshot without a segment that the leader has lost.
-      const isHit = [...this.#nodes].some(({ cold }) => cold.damagedIds.has(segment.id));
-      if (isHit || this.isIntact(node, segment)) continue;
+      if (this.isHit(segment) || this.isIntact(node, segment)) continue;
       this.#problem(
         `snapshots have their segments: ${node.label} starts without an intact segment ${segment.id}`,
       );

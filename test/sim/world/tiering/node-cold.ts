@@ -97,6 +97,12 @@ export class NodeCold {
         },
       },
     });
+    // A node keeps a peer's corrupt copy if it gets no other, so that peer's fault then explains its failed reads.
+    const addImperfect = tier.files.addImperfect.bind(tier.files);
+    tier.files.addImperfect = (segment, bytes) => {
+      if (watch?.isHit(segment) === true) this.damagedIds.add(segment.id);
+      addImperfect(segment, bytes);
+    };
     this.tier = tier;
     this.values = watch?.observe(node, tier, () => this.#isPeeking) ?? tier;
   }
