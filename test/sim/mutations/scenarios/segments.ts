@@ -88,7 +88,7 @@ const segmentInScript: Scenario = {
   ...TIERED,
   name: "segment-in-script",
   about:
-    "a script reads an undeclared key whose segment is corrupt on a follower, which stops and repairs it",
+    "a script reads an undeclared key whose segment is corrupt on a follower, which undoes the script, repairs the value and runs it again",
   expectsDiskFaults: true,
   play(stage) {
     const { data, leader, follower } = fill(stage);
@@ -97,9 +97,8 @@ const segmentInScript: Scenario = {
     const [segment] = leader.cold.tier.segments();
     damageSegment(follower, segment, "corrupted", stage.prng);
     for (const key of data.keysIn(leader, segment).slice(1)) data.append(leader, key, WITHOUT_KEYS);
-    if (!stage.wait(() => stage.situations.has("node stops with OWN_DISK"), 1000))
-      stage.violated("an unreadable value stops apply", "the follower has continued");
-    stage.killProcess(follower);
+    if (stage.wait(() => stage.situations.has("node stops with OWN_DISK"), 1000))
+      stage.violated("a script runs again after a repair", "the follower has stopped");
     data.verify();
   },
 };

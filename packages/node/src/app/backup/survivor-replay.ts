@@ -7,10 +7,10 @@ import { createCommandTable } from "../../engine/commands/all-commands.ts";
 import { isSpill } from "../../engine/state-machine/batch.ts";
 import { NeededValues } from "../../engine/state-machine/needed-values.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
-import { replay, type Warn } from "./loaded-state.ts";
+import { replayListener, type Warn } from "./loaded-state.ts";
 import type { OfflineSegments } from "./offline-segments.ts";
 
-/** Returns the positions of the omitted commands. @throws ReplicaError if a script reads a lost value without declaring its key */
+/** Returns the positions of the omitted commands. @throws ReplicaError if a script in a log below feature level 12 reads a lost value without declaring its key */
 export function replayReadable(
   machine: StateMachine,
   entries: readonly Entry[],
@@ -38,7 +38,12 @@ export function replayReadable(
         entry = withoutCommand(entry, command);
       }
     }
-    replay(machine, [entry], warn);
+    while (entry.index > machine.appliedIndex) {
+      machine.apply(entry, { ...replayListener(entry, warn), awaitsValues: true });
+      if (machine.awaited === null) break;
+      omitted.push({ index: entry.index, command: machine.awaited.command });
+      entry = withoutCommand(entry, machine.awaited.command);
+    }
   }
   return omitted;
 }

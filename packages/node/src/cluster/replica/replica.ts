@@ -398,7 +398,7 @@ export class Replica implements WritePath, TransportEvents {
     if (this.service.isStopped) return;
     try {
       // The clients of a partly applied entry get their replies only if the entry is finished.
-      this.#applied.finishEntry();
+      this.#applied.endEntry();
     } catch (error) {
       return this.#fail(error as Error);
     }

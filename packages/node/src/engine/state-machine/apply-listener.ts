@@ -1,6 +1,6 @@
 /** Connects apply to the local node, which knows the clients that wait for each batch. */
 import type { UsersChange } from "@ferrite/acl";
-import type { Index, NodeId } from "@ferrite/raft";
+import type { Entry, Index, NodeId } from "@ferrite/raft";
 import type { BatchReader } from "./batch.ts";
 import type { SessionVerdict } from "./sessions.ts";
 import type { WaitingListener } from "./waiting-listener.ts";
@@ -9,6 +9,11 @@ import type { WriteClient } from "./write-client.ts";
 export interface ApplyListener {
   /** Called before a batch of commands. Returns its clients in record order if the batch is this node's and will run, else null. */
   batch(reader: BatchReader, verdict: SessionVerdict): readonly WriteClient[] | null;
+  /**
+   * The caller of `apply` can wait for a cold value that a script or transaction has failed to read (`StateMachine.awaited`).
+   * Otherwise that failure is thrown.
+   */
+  readonly awaitsValues?: boolean;
   /** A command threw because of a bug. Its effect is the same on every node, and its client gets an error. */
   commandThrew(name: string, error: unknown): void;
   /** Reports how many expired keys an entry has removed. */
@@ -27,4 +32,13 @@ export interface ApplyListener {
   readonly waiting?: WaitingListener;
   /** The members, a pending membership change, the Raft configuration or the feature level have changed. */
   membersChanged(index: Index): void;
+}
+
+/** Follows the records of a batch, counted from 1. It never influences their outcome. */
+export interface CommandObserver {
+  commandStarts(entry: Entry, command: number): void;
+  /** Called before the command's client is notified. */
+  commandFinished(command: number): void;
+  /** The command has not run after all, through no fault of its own. */
+  commandExcused?(): void;
 }

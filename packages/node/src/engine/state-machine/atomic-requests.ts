@@ -1,14 +1,27 @@
 /** Runs a script or transaction so that it changes nothing if Ferrite stops it. See "Rollback" in DESIGN.md. */
-import type { Keyspace } from "@ferrite/storage";
+import type { ColdPlace, Keyspace } from "@ferrite/storage";
 import { OverBudget } from "../commands/views/budget-view.ts";
 import type { ShardState } from "../shards/shard-state.ts";
 import type { ApplyContext } from "./apply-context.ts";
-import { isColdUnreadable } from "./errors.ts";
+import { ReplicaError } from "./errors.ts";
 import type { KeyChanges } from "./key-changes.ts";
 
 /** Ends the whole request that is running. The message is the error reply of the command or script that was stopped. */
 export class RequestStopped extends Error {
   override readonly name: string = "RequestStopped";
+}
+
+/** The request was undone on this node only, and must run again once the value at `place` can be read. */
+export class ValueAwaited extends Error {
+  override readonly name: string = "ValueAwaited";
+  readonly place: ColdPlace;
+  override readonly cause: ReplicaError;
+
+  constructor(place: ColdPlace, cause: ReplicaError) {
+    super(cause.message);
+    this.place = place;
+    this.cause = cause;
+  }
 }
 
 export interface AtomicRequestsParts {
@@ -53,10 +66,14 @@ export class AtomicRequests {
 
   /**
    * Undoes the request that has thrown `error`, and returns the error reply.
-   * @throws `error`, unless it stops the request on every node
+   * @throws ValueAwaited if this node could not read a cold value, or `error` if the node cannot continue
    */
   stop(context: ApplyContext, error: unknown): string {
-    if (isColdUnreadable(error instanceof Error ? error.cause : null)) this.rewind(context);
+    if (error instanceof ReplicaError && error.code === "OWN_DISK") {
+      const place = this.#parts.keyspace.cold.segments.lastRead!;
+      this.rewind(context);
+      throw new ValueAwaited(place, error);
+    }
     if (!(error instanceof RequestStopped || error instanceof OverBudget)) throw error;
     this.#rollBack(context, false);
     return error instanceof OverBudget ? error.replyText : error.message;

@@ -56,6 +56,8 @@ export interface AwaitedKeys {
 export interface AwaitedLines extends AwaitedKeys {
   /** A stream's or group's last ID was set, which may change the entries that are new to a group. This alone serves no client. */
   lastIdSet(buffer: Uint8Array, start: number, end: number, database: number): void;
+  /** The number of keys whose queues are served next. Lowering it forgets the keys that were added last. */
+  readyCount: number;
 }
 
 /** Blocked reads, which are local to this node. */
@@ -85,7 +87,8 @@ export class KeyChanges implements KeyObserver {
   #expiredCount = 0;
   readonly #journal: Journal;
   readonly #held: HeldEvents;
-  /** The values of `#expiredCount` and `changedKeys.length` when the open request began. */
+  /** The counts that a rollback restores. */
+  #readyBefore = 0;
   #expiredBefore = 0;
   #changedBefore = 0;
 
@@ -98,12 +101,10 @@ export class KeyChanges implements KeyObserver {
     });
   }
 
-  /**
-   * A request that can be rolled back begins. Blocked clients need nothing for that: a change only makes them check their keys, after
-   * the request has ended.
-   */
+  /** A request that can be rolled back begins. */
   begin(): void {
     this.stamps.begin();
+    this.#readyBefore = this.waiting?.readyCount ?? 0;
     this.#expiredBefore = this.#expiredCount;
     this.#changedBefore = this.changedKeys?.length ?? 0;
   }
@@ -115,6 +116,7 @@ export class KeyChanges implements KeyObserver {
 
   rollBack(): void {
     this.stamps.rollBack();
+    if (this.waiting !== null) this.waiting.readyCount = this.#readyBefore;
     this.#held.forget();
     this.#expiredCount = this.#expiredBefore;
     this.changedKeys?.splice(this.#changedBefore);

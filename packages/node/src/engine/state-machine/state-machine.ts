@@ -24,7 +24,8 @@ import type { Member } from "../membership/member.ts";
 import { SilentReply } from "../resp/encoder.ts";
 import type { Reply } from "../resp/reply.ts";
 import { Anchors } from "./anchors.ts";
-import { AtomicRequests } from "./atomic-requests.ts";
+import { AtomicRequests, ValueAwaited } from "./atomic-requests.ts";
+import { failRemainingClients, type AwaitedValue, type BegunEntry } from "./begun-entry.ts";
 import { BatchKind, BatchReader } from "./batch.ts";
 import { ClusterSettings } from "./cluster-settings.ts";
 import { CommandsInApply } from "./commands-in-apply.ts";
@@ -47,20 +48,13 @@ import { WaitingService, type ServicePlace } from "./waiting-service.ts";
 import { WriteCheck, type AccessPorts } from "./write-check.ts";
 import type { WriteClient, WriteLookup } from "./write-client.ts";
 import { ApplyContext } from "./apply-context.ts";
-import type { ApplyListener } from "./apply-listener.ts";
+import type { ApplyListener, CommandObserver } from "./apply-listener.ts";
 import type { ApplyTimeSlice } from "./apply-time-slice.ts";
 import type { Sha1 } from "../commands/views/sha1.ts";
 import { Budget, type BudgetParts } from "./budget/budget.ts";
 import { SearchIndexes } from "../commands/search-indexes.ts";
 import { ShardState } from "../shards/shard-state.ts";
 import { noteFlush } from "./slot-check.ts";
-
-/** Follows the records of a batch, counted from 1. It never influences their outcome. */
-export interface CommandObserver {
-  commandStarts(entry: Entry, command: number): void;
-  /** Called before the command's client is notified. */
-  commandFinished(command: number): void;
-}
 
 export interface StateMachineOptions {
   readonly observer?: CommandObserver;
@@ -84,17 +78,6 @@ export interface StateMachineOptions {
   readonly touchMemory?: KeyspaceOptions["touchMemory"];
   readonly coldValues?: KeyspaceOptions["coldValues"];
   readonly collectGarbage?: BudgetParts["collectGarbage"];
-}
-
-/** A partly applied entry. */
-interface BegunEntry {
-  /** The client of each command, or null if the clients are on another node. */
-  readonly clients: readonly WriteClient[] | null;
-  readonly place: ServicePlace;
-  /** False for an expiry or eviction entry, where only serving the blocked clients remains. */
-  readonly hasCommands: boolean;
-  /** The number of records that have run. */
-  ran: number;
 }
 
 export class StateMachine {
@@ -260,6 +243,17 @@ export class StateMachine {
     return this.#begun !== null;
   }
 
+  get awaited(): AwaitedValue | null {
+    return this.#begun?.awaited ?? null;
+  }
+
+  /** Gives up an entry that awaits a value. The state then corresponds to no index, so the caller must replace it or stop. */
+  abandonEntry(): void {
+    const begun = this.#begun!;
+    this.#begun = null;
+    failRemainingClients(begun);
+  }
+
   /**
    * Applies one entry, or as much of it as `throttle` allows.
    * @throws ReplicaError if the entry has a newer format, or corruption that no checksum detected
@@ -338,7 +332,7 @@ export class StateMachine {
       else this.#applyEviction(reader, listener);
       this.keyspace.database = 0;
       const place = { index: entry.index, timeMs: this.#timeMs, node: "" };
-      return { clients: null, place, hasCommands: false, ran: 0 };
+      return { clients: null, place, hasCommands: false, ran: 0, awaited: null };
     }
     if (reader.kind !== BatchKind.Commands) {
       if (reader.kind === BatchKind.UserExpiry) this.#expireUsers(entry.index, listener);
@@ -355,7 +349,7 @@ export class StateMachine {
     // A new session means that the node has restarted or abandoned its writes in flight, so its blocked clients are dropped.
     if (reader.sequence === 1) waiting.drop(place.node, waiting.clients.lastId, listener);
     this.#context.entryRandom.seed(reader.seed);
-    return { clients, place, hasCommands: true, ran: 0 };
+    return { clients, place, hasCommands: true, ran: 0, awaited: null };
   }
 
   /** Returns false if `throttle` interrupted the entry. */
@@ -369,20 +363,34 @@ export class StateMachine {
     const { waiting } = this;
     const { clients, place } = begun;
     if (!begun.hasCommands) return this.#serveWaiting(place, listener, throttle);
-    if (begun.ran > 0 && !this.#serveWaiting(place, listener, throttle)) return false;
+    if (begun.ran > 0 && begun.awaited === null && !this.#serveWaiting(place, listener, throttle))
+      return false;
     let prefetched = 0;
+    if (begun.awaited !== null) {
+      // The members may have agreed to skip the record meanwhile, which changes the entry.
+      reader.open(entry.data);
+      for (let count = 0; count < begun.ran; count++) reader.next();
+    }
     while (reader.next()) {
       if (--prefetched <= 0)
         prefetched = this.#lookahead.readRecords(this.keyspace.prefetcher, reader);
       const client = clients === null ? undefined : clients[begun.ran];
-      begun.ran++;
-      const reply = client === undefined ? this.#silent : client.replyForWrite();
-      this.#observer?.commandStarts(entry, begun.ran);
-      if (isInternalWrite(reader.buffer, reader.recordStart, reader.recordEnd)) {
-        this.#internal.run(this.#placeOf(entry), reply, listener);
-      } else {
-        this.#runCommand(reply, listener, client);
+      const reply = begun.awaited?.reply ?? client?.replyForWrite() ?? this.#silent;
+      begun.awaited = null;
+      this.#observer?.commandStarts(entry, begun.ran + 1);
+      try {
+        if (isInternalWrite(reader.buffer, reader.recordStart, reader.recordEnd)) {
+          this.#internal.run(this.#placeOf(entry), reply, listener);
+        } else this.#runCommand(reply, listener, client);
+      } catch (error) {
+        if (!(error instanceof ValueAwaited)) throw error;
+        if (listener.awaitsValues !== true) throw error.cause;
+        this.keyspace.database = 0;
+        this.#observer?.commandExcused?.();
+        begun.awaited = { place: error.place, command: begun.ran + 1, reply };
+        return false;
       }
+      begun.ran++;
       if (this.changes.changedKeys !== null) this.#spillChanged(false);
       this.#observer?.commandFinished(begun.ran);
       const joined = waiting.takeJoined();

@@ -118,6 +118,16 @@ export class WaitingService implements WaitQueues, AwaitedLines {
     return this.clients.count > 0;
   }
 
+  get readyCount(): number {
+    return this.#ready.size;
+  }
+
+  set readyCount(count: number) {
+    const kept = [...this.#ready].slice(0, count);
+    this.#ready = new NameSet();
+    for (const key of kept) this.#ready.add(key);
+  }
+
   keyChanged(
     buffer: Uint8Array,
     start: number,

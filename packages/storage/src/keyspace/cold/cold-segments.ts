@@ -32,6 +32,8 @@ export class ColdSegments implements StubOwner {
    * eligible, and that no key can be evicted. Nodes then reply OOM as without `maxdisk`.
    */
   isExhausted = false;
+  /** After COLD_UNREADABLE, this is the value that could not be read. */
+  lastRead: ColdPlace | null = null;
   readonly #values: ColdValues;
   #sealed = new Map<number, { readonly segment: ColdSegment; liveBytes: number }>();
   #openId = 1;
@@ -101,8 +103,10 @@ export class ColdSegments implements StubOwner {
 
   read(stub: Stub): Buffer {
     const place = this.placeOf(stub);
-    if (place !== null) return this.#values.read(place);
-    return this.#open.subarray(stub.offsetBytes, stub.offsetBytes + stub.lengthBytes);
+    if (place === null)
+      return this.#open.subarray(stub.offsetBytes, stub.offsetBytes + stub.lengthBytes);
+    this.lastRead = place;
+    return this.#values.read(place);
   }
 
   /** Whether a stub from a snapshot lies within a segment. */

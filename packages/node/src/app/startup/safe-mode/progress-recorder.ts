@@ -17,7 +17,7 @@ import {
   comparePositions,
   type CommandPosition,
 } from "../../../cluster/replica/safe-mode/command-position.ts";
-import type { CommandObserver } from "../../../engine/state-machine/state-machine.ts";
+import type { CommandObserver } from "../../../engine/state-machine/apply-listener.ts";
 import { SMALL_THREAD_LIMITS } from "../../../platform/os/thread-memory.ts";
 import {
   CLOSING,

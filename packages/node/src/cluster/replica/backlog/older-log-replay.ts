@@ -35,6 +35,7 @@ export function replayOlderLog(
     ends.find((end) => end.index >= index)?.term ?? null;
   const cursor = ports.logCursor(machine.appliedIndex + 1, termAt);
   const listener: ApplyListener = {
+    awaitsValues: ports.gate !== undefined,
     batch: () => null,
     commandThrew: (name, error) => ports.commandThrew(name, error),
     expired: () => undefined,
@@ -56,6 +57,7 @@ export function replayOlderLog(
         if (ports.gate?.holds(admitted, ports.safeMode, () => resume(null)) === true)
           return undefined;
         machine.apply(admitted, listener);
+        if (machine.awaited !== null) return ports.defer(() => resume(null));
         ports.gate?.passed();
         appliedBytes += entry.data.length;
       }

@@ -199,12 +199,14 @@ export class SafeMode {
   }
 
   #progress(place: CommandPosition): ReturnType<SkipVotesPorts["progress"]> {
-    const { appliedIndex, isWithinEntry } = this.#ports.machine();
+    const { appliedIndex, isWithinEntry, awaited } = this.#ports.machine();
     // This asks about the present state, whatever an earlier process has applied. See lost-values.ts.
     if (place.command === 0) return appliedIndex >= place.index ? "applied" : "pending";
     if (appliedIndex >= place.index || this.#ports.hasFinished(place)) return "applied";
     const hold = this.#hold;
     if (hold?.command.place.index === place.index && this.#hasLateWrites(hold)) return "applied";
+    // A command that awaits a value was rolled back, and every vote is considered before it runs again.
+    if (awaited?.command === place.command) return "pending";
     return isWithinEntry && appliedIndex + 1 === place.index ? null : "pending";
   }
 

@@ -49,6 +49,7 @@ export interface SnapshotManagerOptions {
     readonly reachedIndex: Index;
     readonly lacksKeys: boolean;
     finishEntry(): void;
+    endEntry(): void;
     dropKeys(): void;
   };
   /** This node's `maxmemory`; 0 means no limit. */
@@ -319,7 +320,7 @@ export class SnapshotManager {
     // Short keys take much more space in memory than in a file.
     const comingBytes = Math.max(received.sizeBytes, keyspace.dataBytes);
     if (maxMemoryBytes === 0 || keyspace.dataBytes + comingBytes <= maxMemoryBytes) return;
-    this.#entries.finishEntry();
+    this.#entries.endEntry();
     this.#giveUpTaking();
     this.#endOtherWalks();
     this.#latestKeys ??= keyspace.size;
@@ -381,7 +382,8 @@ export class SnapshotManager {
     // Pending requests are completed with the snapshot that is being loaded.
     if (this.#entries.lacksKeys) return;
     this.#entries.finishEntry();
-    this.#takesSoon = false;
+    this.#takesSoon = this.#machine().awaited !== null;
+    if (this.#takesSoon) return;
     this.#endOtherWalks();
     this.saves.began();
     const loggedBefore = this.#logBytesSince;

@@ -55,7 +55,7 @@ export interface ColdTierPorts {
     coldSegment?(event: SegmentEvent, segment: ColdSegment, error?: Error): void;
     coldDirectoryFailed?(error: Error): void;
     /**
-     * In apply, the node stops next. The next process must pass the ID to `restored`. `isLost` means that the peers have
+     * In apply, the node may stop next. The next process must pass the ID to `restored`. `isLost` means that the peers have
      * been asked for the segment in vain.
      */
     blockingReadFailed?(segment: ColdSegment, isLost: boolean): void;

@@ -2,6 +2,7 @@
 import type { Entry } from "@ferrite/raft";
 import { LEVEL_0_4 } from "../../../engine/feature-level.ts";
 import { isSpill } from "../../../engine/state-machine/batch.ts";
+import type { AwaitedValue } from "../../../engine/state-machine/begun-entry.ts";
 import { ReplicaError } from "../../../engine/state-machine/errors.ts";
 import { NeededValues } from "../../../engine/state-machine/needed-values.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
@@ -20,7 +21,10 @@ export class EntryGate {
   readonly #monotonicMs: () => number;
   #load: ColdLoad | null = null;
   /** What `#load` was started for. */
-  #needed: NeededValues | null = null;
+  #needed: Pick<NeededValues, "places" | "records"> | null = null;
+  /** The value for which the entry has paused last, and the loads from before that. */
+  #awaited: AwaitedValue | null = null;
+  readonly #earlierLoads: ColdLoad[] = [];
   #isIncomplete = false;
   #namesMore = false;
   #retryAtMs = 0;
@@ -32,7 +36,7 @@ export class EntryGate {
   }
 
   /**
-   * Whether the next entry may begin. If not, ask again when the tier wakes its owner, and at every tick.
+   * Whether the next entry may begin, or continue after it has paused for a value. If not, ask again when the tier wakes its owner, and at every tick.
    * @throws ReplicaError if a value that the entry needs will never be available
    */
   admits(entry: Entry, machine: StateMachine, safeMode?: SafeMode): boolean {
@@ -46,11 +50,19 @@ export class EntryGate {
   passed(): void {
     this.#load?.release();
     this.#load = this.#needed = null;
+    if (this.#awaited !== null) for (const load of this.#earlierLoads.splice(0)) load.release();
+    this.#awaited = null;
     this.waitingSinceMs = Infinity;
   }
 
   #isReady(entry: Entry, machine: StateMachine, safeMode: SafeMode | undefined): boolean {
     const tier = this.#tier;
+    const { awaited } = machine;
+    if (awaited !== null) {
+      if (awaited !== this.#awaited) this.#await(awaited);
+      const position = { index: entry.index, command: awaited.command };
+      if (safeMode?.votes.stateOf(position) === "skipped") return true;
+    }
     if (this.#load === null) {
       if (this.#retryAtMs > 0 && this.#monotonicMs() < this.#retryAtMs) return false;
       this.#retryAtMs = 0;
@@ -70,7 +82,7 @@ export class EntryGate {
       this.#retryAtMs = this.#monotonicMs() + RETRY_MS;
       return false;
     }
-    // A read that nothing has prepared cannot wait for a repair, and would stop the node.
+    // A read that nothing has prepared would stop the node, unless its request can be rolled back.
     if (this.#isIncomplete) {
       if (tier.repairs.isSeeking) return false;
       const dropped = tier.repairs.dropped();
@@ -80,9 +92,21 @@ export class EntryGate {
     return !(tier.isBacklogged && isSpill(entry.data));
   }
 
+  #await(awaited: AwaitedValue): void {
+    this.#awaited = awaited;
+    if (this.#load !== null) this.#earlierLoads.push(this.#load);
+    this.#load = null;
+    this.#isIncomplete = false;
+  }
+
   /** Returns whether the values name further ones. */
   #loadNeeded(entry: Entry, machine: StateMachine): boolean {
     const { loader } = this.#tier;
+    if (this.#awaited !== null) {
+      this.#needed = { places: [this.#awaited.place], records: [this.#awaited.command] };
+      this.#load = loader.load(this.#needed.places, false, () => this.#tier.owner.wake());
+      return false;
+    }
     const needed = new NeededValues(
       machine,
       this.#commands,

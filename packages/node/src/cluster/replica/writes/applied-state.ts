@@ -59,6 +59,7 @@ export class AppliedState {
     this.#ports = ports;
     this.#queue = new ApplyQueue(ports.safeMode, ports.gate);
     this.#listener = {
+      awaitsValues: ports.gate !== undefined,
       batch: (reader, verdict) => this.#batchComesUp(reader, verdict),
       commandThrew: (name, error) => {
         ports.events.commandThrew(name, error);
@@ -125,7 +126,7 @@ export class AppliedState {
 
   /**
    * Finishes a partly applied entry, so that the state corresponds to an index. Never call this while a client's command runs, because it
-   * replies to other clients, whose next commands then run.
+   * replies to other clients, whose next commands then run. An entry that awaits a cold value stays unfinished.
    */
   finishEntry(): void {
     if (!this.isWithinEntry) return;
@@ -134,6 +135,12 @@ export class AppliedState {
     this.#notify();
     // Replies are flushed only at the end of a round.
     this.#ports.plan();
+  }
+
+  /** Like `finishEntry`, for a state that is about to be replaced or dropped. */
+  endEntry(): void {
+    this.finishEntry();
+    if (this.#machine.awaited !== null) this.#machine.abandonEntry();
   }
 
   #notify(): void {
@@ -171,7 +178,7 @@ export class AppliedState {
   #replace(meta: SnapshotMeta, machine: StateMachine): void {
     const { clock, core, events, proposals } = this.#ports;
     // Only the old state can reply to the clients of a partly applied entry.
-    this.finishEntry();
+    this.endEntry();
     const { changes } = this.#machine;
     this.#machine = machine;
     this.#ports.service.lacksKeys = false;

@@ -98,7 +98,7 @@ export class ApplyQueue implements ApplyTimeSlice {
     );
   }
 
-  /** Finishes a partly applied entry. If called during apply, it only keeps the current entry from pausing. */
+  /** Finishes a partly applied entry, unless it awaits a cold value. If called during apply, it only keeps the current entry from pausing. */
   finish(machine: StateMachine, listener: ApplyListener): void {
     if (this.#isApplying) this.#isAwaited = true;
     else if (machine.isWithinEntry) this.#applyNext(machine, listener, null);
@@ -132,7 +132,8 @@ export class ApplyQueue implements ApplyTimeSlice {
     const entry = this.#safeMode === undefined ? stored : this.#safeMode.admit(stored);
     this.isHeld =
       entry === null ||
-      (!machine.isWithinEntry && this.#gate?.admits(entry, machine, this.#safeMode) === false);
+      ((!machine.isWithinEntry || machine.awaited !== null) &&
+        this.#gate?.admits(entry, machine, this.#safeMode) === false);
     if (entry === null || this.isHeld) return;
     this.#isApplying = true;
     machine.apply(entry, listener, throttle);
