@@ -138,7 +138,7 @@ export const AGREED_SETTINGS: SettingTable<Pick<AgreedSettings, AgreedField>> = 
   requestMemoryBytesMax: agreed("requestMemoryBytesMax", {
     kind: bytes({ min: 1024 * 1024, max: Number.MAX_SAFE_INTEGER }),
     about:
-      "Maximum temporary memory of one command or script, including a script's garbage. A " +
+      "Maximum temporary memory of one command or script. A script's garbage does not count. A " +
       "request gets less when the data is close to `maxmemory`. Keep it below three quarters of " +
       "the JavaScript heap limit, which is half of a container's memory limit.",
   }),

@@ -15,6 +15,7 @@ import { stringFunctions } from "./library/string.ts";
 import { structFunctions } from "./library/struct.ts";
 import { tableFunctions } from "./library/table.ts";
 import { Interpreter } from "./machine/interpreter.ts";
+import type { LuaThread } from "./machine/thread.ts";
 import { nativeFunction, type LuaFunction, type NativeFunction } from "./values/function.ts";
 import { DEFAULT_LIMITS, type LuaLimits, WORK_PER_STEP } from "./values/limits.ts";
 import { meter, spendBytes, stopMeter } from "./values/meter.ts";
@@ -24,6 +25,7 @@ import {
   HOST_IDENTITIES,
   SCRIPT_IDENTITIES,
   type LuaValue,
+  type Tracer,
 } from "./values/value.ts";
 
 const TOO_LONG_FOR_V8 = "Invalid string length";
@@ -34,6 +36,7 @@ const TOO_LONG_FOR_V8 = "Invalid string length";
  */
 export class LuaRuntime {
   readonly #machine: Interpreter;
+  readonly #mainThread: LuaThread;
   readonly #random = new ScriptRandom();
   readonly #jsonSettings: JsonSettings = { ...DEFAULT_JSON_SETTINGS };
   /** The limits for subsequent calls. */
@@ -45,7 +48,8 @@ export class LuaRuntime {
     this.limits = { ...DEFAULT_LIMITS, ...limits };
     countIdentitiesFrom(1);
     this.#machine = new Interpreter();
-    this.#machine.thread.reset();
+    this.#mainThread = this.#machine.thread;
+    this.#mainThread.reset();
     this.#install();
   }
 
@@ -110,6 +114,21 @@ export class LuaRuntime {
       machine.nestedCalls = 0;
       thread.reset();
     }
+  }
+
+  /**
+   * Reports the stack of the running script to a collection. `chargedBytes` is the allocation that is under way outside
+   * commands, or null. Returns false if the script cannot be collected.
+   */
+  trace(tracer: Tracer, chargedBytes: number | null): boolean {
+    const machine = this.#machine;
+    tracer.reach(this.#mainThread);
+    if (chargedBytes !== null) {
+      const { frames, depth } = machine.thread;
+      const isNative = depth > 0 && frames[depth].callee.prototype === null;
+      tracer.addBytes(isNative ? meter.bytesLeftAtNative - meter.bytesLeft : chargedBytes);
+    }
+    return machine.beginCollection();
   }
 
   #install(): void {

@@ -2,6 +2,7 @@ import type { Interpreter } from "../machine/interpreter.ts";
 import { textOf, toNumber } from "../machine/conversion.ts";
 import { isTrue } from "../machine/metamethods.ts";
 import { compile } from "../source/parser.ts";
+import { flatCopy } from "../values/collection.ts";
 import { LuaError } from "../values/errors.ts";
 import {
   chunkFunction,
@@ -14,6 +15,7 @@ import { STACK_VALUES_MAX } from "../values/limits.ts";
 import {
   meter,
   spendSteps,
+  spendString,
   spendWork,
   ENTRY_BYTES,
   spendUnderBudget,
@@ -21,7 +23,7 @@ import {
 } from "../values/meter.ts";
 import { LuaTable } from "../values/table.ts";
 import { NULL_POINTER, typeNameOf, type LuaValue } from "../values/value.ts";
-import { compiledBytes } from "../values/prototype.ts";
+import { compiledBytes, trackChunk } from "../values/prototype.ts";
 
 /** The base of the fake addresses that `tostring` shows, chosen to resemble those in Redis. */
 const ADDRESS_BASE = 0x7f_00_00_00_00_00;
@@ -199,8 +201,14 @@ function load(
   try {
     const source = read();
     spendSteps(source.length * STEPS_PER_CHARACTER);
-    spendUnderBudget(COMPILE_WORK, compiledBytes(source));
-    return chunkFunction(compile(source, chunkName, nestedCalls));
+    const bytes = compiledBytes(source);
+    spendUnderBudget(COMPILE_WORK, bytes);
+    if (!meter.collects) return chunkFunction(compile(source, chunkName, nestedCalls));
+    // The chunk keeps parts of both strings, where a collection does not replace them.
+    spendString(chunkName.length);
+    const chunk = compile(flatCopy(source), flatCopy(chunkName), nestedCalls);
+    trackChunk(chunk, bytes + chunkName.length);
+    return chunkFunction(chunk);
   } catch (error) {
     if (!(error instanceof LuaError) || error.limit !== null) throw error;
     machine.unwind(thread, depth, nestedCalls);
@@ -218,7 +226,10 @@ function readAll(call: LuaCall, reader: LuaValue): string {
       call.fail("reader function must return a string");
     }
     spendPieces(1);
-    source += describe(piece);
+    const text = describe(piece);
+    // A collection cannot reach `source`, so it is charged for its own copy of each piece.
+    if (meter.collects) spendString(text.length);
+    source += meter.collects ? flatCopy(text) : text;
   }
 }
 

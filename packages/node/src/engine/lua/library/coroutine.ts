@@ -2,14 +2,9 @@ import { YIELD_REFUSED } from "../machine/call-stack.ts";
 import type { Interpreter } from "../machine/interpreter.ts";
 import { LuaThread } from "../machine/thread.ts";
 import { LuaError } from "../values/errors.ts";
-import {
-  nativeFunction,
-  NOTHING,
-  type LuaCall,
-  type LuaFunction,
-  type NativeFunction,
-} from "../values/function.ts";
+import { nativeClosure, NOTHING, type LuaCall, type NativeFunction } from "../values/function.ts";
 import { NESTED_CALLS_MAX } from "../values/limits.ts";
+import { meter } from "../values/meter.ts";
 import type { LuaValue } from "../values/value.ts";
 
 /**
@@ -29,7 +24,7 @@ export function coroutineFunctions(machine: Interpreter): Readonly<Record<string
     status: (call) => threadAt(call).status,
     wrap: (call) => {
       const thread = create(call);
-      return nativeFunction((inner) => {
+      return nativeClosure([thread], (inner) => {
         const result = resume(machine, thread, inner.values());
         if (!(result instanceof LuaError)) return result;
         const { value } = result;
@@ -49,16 +44,12 @@ export function coroutineFunctions(machine: Interpreter): Readonly<Record<string
 
 function create(call: LuaCall): LuaThread {
   const callee = call.get(1);
-  if (callee === undefined || typeof callee !== "object" || !isCompiled(callee)) {
+  if (typeof callee !== "object" || !callee.isCompiled) {
     call.failArgument(1, "Lua function expected");
   }
   const thread = new LuaThread();
   thread.stack.push(callee);
   return thread;
-}
-
-function isCompiled(value: object): boolean {
-  return "prototype" in value && (value as LuaFunction).prototype !== null;
 }
 
 function threadAt(call: LuaCall): LuaThread {
@@ -79,8 +70,8 @@ function resume(
   if (nestedCalls >= NESTED_CALLS_MAX) return new LuaError("C stack overflow");
   caller.status = "normal";
   thread.status = "running";
+  machine.nest();
   machine.thread = thread;
-  machine.nestedCalls = nestedCalls + 1;
   thread.resumedAt = machine.nestedCalls;
   try {
     enter(machine, thread, values);
@@ -99,6 +90,7 @@ function resume(
     caller.status = "running";
     machine.thread = caller;
     machine.nestedCalls = nestedCalls;
+    meter.bytesLeftAtNative = meter.bytesLeft;
   }
 }
 

@@ -1,4 +1,5 @@
-import { nativeFunction, NOTHING, type LuaCall, type NativeFunction } from "../values/function.ts";
+import { flatCopy } from "../values/collection.ts";
+import { nativeClosure, NOTHING, type LuaCall, type NativeFunction } from "../values/function.ts";
 import {
   checkLength,
   spendSteps,
@@ -71,12 +72,12 @@ function placeOf(text: string, word: string, start: number): number {
 const ITERATOR_BYTES = 192;
 
 function iterate(call: LuaCall): LuaFunction {
-  const text = call.string(1);
-  const pattern = call.string(2);
+  const held = [call.string(1), call.string(2)];
   let next = 0;
   spendUnderBudget(0, ITERATOR_BYTES);
-  return nativeFunction((inner) => {
-    const matcher = matcherOf(inner, text, pattern);
+  return nativeClosure(held, (inner) => {
+    const text = held[0];
+    const matcher = matcherOf(inner, text, held[1]);
     for (let at = next; at <= text.length; at++) {
       const end = matcher.matchAt(at, 0);
       spendSteps(1);
@@ -139,7 +140,8 @@ function replacementOf(
   if (typeof value !== "string" && typeof value !== "number") {
     call.fail(`invalid replacement value (a ${typeNameOf(value)})`);
   }
-  return describe(value);
+  // A collection cannot reach the result while it is built, so its pieces must not keep other strings alive.
+  return flatCopy(describe(value));
 }
 
 /** `%0` is the match and `%1` a capture. Any other character after `%` stands for itself. */

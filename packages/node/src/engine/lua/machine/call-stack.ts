@@ -1,9 +1,9 @@
 import { shortChunkName } from "../source/chunk-name.ts";
 import { Op } from "../source/opcodes.ts";
 import { LuaError } from "../values/errors.ts";
-import { LuaFunction } from "../values/function.ts";
-import { FRAMES_MAX, NESTED_CALLS_MAX } from "../values/limits.ts";
-import { spendSteps, spendText, spendWork } from "../values/meter.ts";
+import { LuaFunction, NOTHING } from "../values/function.ts";
+import { FRAMES_MAX, NESTED_CALLS_MAX, NESTED_GENERATIONS_MAX } from "../values/limits.ts";
+import { meter, spendSteps, spendText, spendWork } from "../values/meter.ts";
 import { LuaTable } from "../values/table.ts";
 import { typeNameOf, type LuaValue } from "../values/value.ts";
 import { NativeCall, type CallHost } from "./native-call.ts";
@@ -24,6 +24,10 @@ export abstract class CallStack implements CallHost {
   /** The depth of calls made by library functions and metamethods, each of which uses JavaScript's stack. */
   nestedCalls = 0;
   readonly #calls: NativeCall[] = [new NativeCall(this)];
+  /** The lowest value of `nestedCalls` from which a nested call has begun since the last collection. */
+  #lowestNesting = 0;
+  /** That value at each earlier collection that interrupted nested calls which are still running. */
+  #generations: number[] = [];
 
   /** Runs compiled code until the frame `entry` returns. Returns false if the coroutine yielded instead. */
   abstract run(thread: LuaThread, entry: number): boolean;
@@ -36,7 +40,7 @@ export abstract class CallStack implements CallHost {
    * `thread.top`.
    */
   perform(at: number, count: number, wanted: number): void {
-    this.nestedCalls++;
+    this.nest();
     if (this.nestedCalls >= NESTED_CALLS_MAX) this.#refuseNesting();
     const { thread } = this;
     const given = thread.stack[at] instanceof LuaFunction ? count : this.insertCallable(at, count);
@@ -50,6 +54,33 @@ export abstract class CallStack implements CallHost {
       this.run(thread, thread.depth);
     }
     this.nestedCalls--;
+    meter.bytesLeftAtNative = meter.bytesLeft;
+  }
+
+  /** Begins a call from JavaScript. */
+  nest(): void {
+    const { frames, depth } = this.thread;
+    const frame = frames[depth];
+    if (depth > 0 && frame.callee.prototype === null)
+      frame.nativeBytes += meter.bytesLeftAtNative - meter.bytesLeft;
+    meter.bytesLeftAtNative = meter.bytesLeft;
+    if (this.nestedCalls < this.#lowestNesting) this.#lowestNesting = this.nestedCalls;
+    this.nestedCalls++;
+  }
+
+  /**
+   * Returns false if no further collection is allowed. The JavaScript variables of a nested call may keep any value
+   * that existed when it began, and a collection cannot see them. So only a few collections may each find new nested calls
+   * on top of those that were already running.
+   */
+  beginCollection(): boolean {
+    const { nestedCalls } = this;
+    const lowest = Math.min(this.#lowestNesting, nestedCalls);
+    this.#generations = this.#generations.filter((nesting) => nesting < lowest);
+    if (nestedCalls > lowest) this.#generations.push(lowest);
+    this.#lowestNesting = nestedCalls;
+    for (const call of this.#calls.slice(nestedCalls + 1)) call.stack = NOTHING;
+    return this.#generations.length <= NESTED_GENERATIONS_MAX;
   }
 
   callOne(callee: LuaValue, first: LuaValue, second: LuaValue): LuaValue {
@@ -116,9 +147,11 @@ export abstract class CallStack implements CallHost {
         stack[base + index] = index < count ? stack[first + index] : undefined;
       }
       frame.extraCount = Math.max(count - parameterCount, 0);
+      thread.pendingTop = base + parameterCount;
       stack[base + parameterCount] = wantsArgumentTable
         ? argumentTable(stack.slice(first + parameterCount, base))
         : undefined;
+      thread.pendingTop = 0;
     } else {
       for (let index = count; index < parameterCount; index++) stack[base + index] = undefined;
     }
@@ -141,6 +174,8 @@ export abstract class CallStack implements CallHost {
     frame.base = at + 1;
     frame.top = at + 1 + count;
     frame.tailCalls = 0;
+    frame.nativeBytes = 0;
+    meter.bytesLeftAtNative = meter.bytesLeft;
     thread.depth = depth;
     spendSteps(NATIVE_CALL_STEPS);
     const call = this.#callAt(this.nestedCalls);
@@ -253,6 +288,7 @@ export abstract class CallStack implements CallHost {
     thread.depth = depth;
     this.thread = thread;
     this.nestedCalls = nestedCalls;
+    meter.bytesLeftAtNative = meter.bytesLeft;
     spendSteps(CAUGHT_ERROR_STEPS + (frame.callee.prototype === null ? 0 : frame.pc));
   }
 

@@ -168,7 +168,9 @@ export class Interpreter extends Metamethods {
           count = ((word >>> 16) & 255) === 0 ? top - at - 1 : (word >>> 16) & 255;
           const offset = code[pc + 1];
           const table = stack[at] as LuaTable;
+          thread.pendingTop = at + count + 1;
           table.reserveArray(offset + count);
+          thread.pendingTop = 0;
           for (let index = count; index > 0; index--) table.set(offset + index, stack[at + index]);
           steps += count;
           pc += 2;

@@ -1,8 +1,16 @@
 import { FRAMES_MAX } from "../values/limits.ts";
-import { LuaFunction, nativeFunction, NOTHING, Upvalue } from "../values/function.ts";
+import {
+  CLOSURE_BYTES,
+  LuaFunction,
+  nativeFunction,
+  NOTHING,
+  PLACE_BYTES,
+  Upvalue,
+  UPVALUE_BYTES,
+} from "../values/function.ts";
 import { meter, spendBytes, spendWork } from "../values/meter.ts";
 import type { Prototype } from "../values/prototype.ts";
-import { LuaObject, type LuaTypeName, type LuaValue } from "../values/value.ts";
+import { LuaObject, type LuaTypeName, type LuaValue, type Tracer } from "../values/value.ts";
 
 /** An active call. The object is reused by the next call at the same depth. */
 export interface Frame {
@@ -21,6 +29,8 @@ export interface Frame {
   extraCount: number;
   /** The number of tail calls that reused this frame. */
   tailCalls: number;
+  /** What a library function had allocated before it called the next frame. */
+  nativeBytes: number;
 }
 
 export type ThreadStatus = "suspended" | "running" | "normal" | "dead";
@@ -29,11 +39,8 @@ const NO_FUNCTION = nativeFunction(() => NOTHING);
 /** The stack slots and frames kept between scripts. */
 const KEPT_STACK_SLOTS = 256;
 const KEPT_FRAMES = 32;
-const PLACE_BYTES = 8;
 const FRAME_BYTES = 100;
 const THREAD_BYTES = 500;
-const CLOSURE_BYTES = 48;
-const UPVALUE_BYTES = 48;
 
 /** The stack of a script, or of a coroutine in it. */
 export class LuaThread extends LuaObject {
@@ -48,6 +55,11 @@ export class LuaThread extends LuaObject {
   yielded: readonly LuaValue[] | null = null;
   /** The nested call depth at the last resume. It can yield only at that depth. */
   resumedAt = 0;
+  /**
+   * Set this to the end of any values above the current frame, such as the arguments of a call, while memory is charged.
+   * A collection would otherwise clear them.
+   */
+  pendingTop = 0;
   /** The highest `end` reserved since `reset`. */
   #used = 0;
   /** Open upvalues, sorted by stack index. */
@@ -71,17 +83,40 @@ export class LuaThread extends LuaObject {
     const { stack } = this;
     if (end > this.#used) this.#used = end;
     if (stack.length >= end) return;
-    spendBytes((end - stack.length) * PLACE_BYTES);
+    this.#spendOnGrowth((end - stack.length) * PLACE_BYTES);
     while (stack.length < end) stack.push(undefined);
   }
 
   frameAt(depth: number): Frame {
     const { frames } = this;
     if (depth === frames.length && depth < FRAMES_MAX) {
-      spendBytes(FRAME_BYTES);
+      this.#spendOnGrowth(FRAME_BYTES);
       frames.push(createFrame());
     }
     return frames[depth];
+  }
+
+  #spendOnGrowth(bytes: number): void {
+    this.pendingTop = this.stack.length;
+    spendBytes(bytes);
+    this.pendingTop = 0;
+  }
+
+  /** Also clears what finished calls have left behind, so that V8 can free it. */
+  trace(tracer: Tracer): void {
+    const { stack, frames } = this;
+    tracer.addObject(THREAD_BYTES + stack.length * PLACE_BYTES + frames.length * FRAME_BYTES);
+    const isDead = this.status === "dead";
+    const depth = isDead ? 0 : this.depth;
+    // A coroutine that has not started has only its function.
+    const top = isDead ? 0 : Math.max(frames[depth].top, this.pendingTop, 1);
+    stack.fill(undefined, top);
+    tracer.reachValues(stack, top);
+    for (let at = 1; at < frames.length; at++) {
+      const frame = frames[at];
+      if (at > depth) frame.callee = NO_FUNCTION;
+      else if (frame.callee.prototype === null) tracer.addBytes(frame.nativeBytes);
+    }
   }
 
   /** Creates a closure inside `outer`, whose registers begin at `base`. */
@@ -102,7 +137,7 @@ export class LuaThread extends LuaObject {
     let at = open.length;
     while (at > 0 && open[at - 1].index >= index) at--;
     if (at < open.length && open[at].index === index) return open[at];
-    const upvalue = new Upvalue(this.stack, index);
+    const upvalue = new Upvalue(this.stack, index, this);
     open.splice(at, 0, upvalue);
     return upvalue;
   }
@@ -122,6 +157,7 @@ export class LuaThread extends LuaObject {
       const upvalue = open.pop()!;
       upvalue.slots = [upvalue.slots[upvalue.index]];
       upvalue.index = 0;
+      upvalue.thread = null;
     }
   }
 
@@ -129,6 +165,7 @@ export class LuaThread extends LuaObject {
   reset(): void {
     this.close(0);
     this.depth = 0;
+    this.pendingTop = 0;
     const { stack, frames } = this;
     if (stack.length > KEPT_STACK_SLOTS) stack.length = KEPT_STACK_SLOTS;
     for (let at = Math.min(this.#used, stack.length) - 1; at >= 0; at--) stack[at] = undefined;
@@ -149,5 +186,6 @@ function createFrame(): Frame {
     wanted: 0,
     extraCount: 0,
     tailCalls: 0,
+    nativeBytes: 0,
   };
 }

@@ -1,6 +1,12 @@
-import type { Prototype } from "./prototype.ts";
+import { loadedChunks, type Prototype } from "./prototype.ts";
 import type { LuaTable } from "./table.ts";
-import { LuaObject, type LuaTypeName, type LuaValue } from "./value.ts";
+import {
+  LuaObject,
+  type LuaTypeName,
+  type LuaValue,
+  type Traceable,
+  type Tracer,
+} from "./value.ts";
 
 /**
  * A library function's view of its call. Arguments count from 1. The checking accessors raise Lua's own errors ("bad
@@ -48,14 +54,29 @@ export type NativeFunction = (call: LuaCall) => LuaValue | readonly LuaValue[];
 /** No results, which is not the same as nil. */
 export const NOTHING: readonly LuaValue[] = Object.freeze([]);
 
+/** Nominal sizes. */
+export const PLACE_BYTES = 8;
+export const CLOSURE_BYTES = 48;
+export const UPVALUE_BYTES = 48;
+
 /** A captured variable. It refers to a stack slot while open, and to its own array once closed. */
-export class Upvalue {
+export class Upvalue implements Traceable {
   slots: LuaValue[];
   index: number;
+  /** The owner of `slots` while the upvalue is open. */
+  thread: Traceable | null;
+  mark = 0;
 
-  constructor(slots: LuaValue[], index: number) {
+  constructor(slots: LuaValue[], index: number, thread: Traceable | null) {
     this.slots = slots;
     this.index = index;
+    this.thread = thread;
+  }
+
+  trace(tracer: Tracer): void {
+    tracer.addObject(UPVALUE_BYTES);
+    if (this.thread === null) tracer.reachValues(this.slots);
+    else tracer.reach(this.thread);
   }
 }
 
@@ -79,12 +100,30 @@ export class LuaFunction extends LuaObject {
   get typeName(): LuaTypeName {
     return "function";
   }
+
+  override get isCompiled(): boolean {
+    return this.prototype !== null;
+  }
+
+  trace(tracer: Tracer): void {
+    const { prototype, upvalues } = this;
+    // A native function also has a JavaScript closure.
+    tracer.addObject(CLOSURE_BYTES * (prototype === null ? 2 : 1) + upvalues.length * PLACE_BYTES);
+    for (const upvalue of upvalues) tracer.reach(upvalue);
+    const chunk = prototype === null ? undefined : loadedChunks.get(prototype);
+    if (chunk !== undefined) tracer.reach(chunk);
+  }
 }
 
 const NO_UPVALUES: readonly Upvalue[] = [];
 
 export function nativeFunction(native: NativeFunction): LuaFunction {
   return new LuaFunction(null, NO_UPVALUES, native);
+}
+
+/** A native function that keeps Lua values. It must read its strings from `held`, where a collection replaces them. */
+export function nativeClosure(held: LuaValue[], native: NativeFunction): LuaFunction {
+  return new LuaFunction(null, [new Upvalue(held, 0, null)], native);
 }
 
 /** A chunk has no upvalues. */

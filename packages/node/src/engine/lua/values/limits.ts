@@ -5,7 +5,7 @@ export interface LuaLimits {
    * only the most expensive functions. Every node is blocked meanwhile.
    */
   readonly stepsMax: number;
-  /** `lua-memory-limit`: bytes of all strings, tables and functions created, including garbage. */
+  /** `lua-memory-limit`: bytes of all strings, tables and functions created, including garbage. A budget replaces it. */
   readonly bytesMax: number;
   /**
    * The longest string, also reported as `lua-memory-limit`. JSON can expand a byte to six, and V8's strings end at 512
@@ -36,6 +36,8 @@ export const WORK_PER_STEP = 32;
 export const FRAMES_MAX = 20_000;
 /** Maximum depth of calls from library functions and metamethods, and of syntax levels: "C stack overflow". */
 export const NESTED_CALLS_MAX = 200;
+/** Maximum collections that have each interrupted a further nested call that is still running: the memory error. */
+export const NESTED_GENERATIONS_MAX = 4;
 /** Maximum values that a library function takes or returns: "too many results to unpack" and similar errors. */
 export const STACK_VALUES_MAX = 8000;
 /** Maximum recursion depth of a pattern match: "pattern too complex". */

@@ -11,13 +11,15 @@ const UNLIMITED = 2 ** 52;
 export const ENTRY_BYTES = 24;
 
 /** V8 takes about twice as much for tables and functions as their nominal sizes, with which old log entries are replayed. */
-const HEAP_FACTOR = 2;
+export const HEAP_FACTOR = 2;
 
 /** The budget of the request that runs the script. */
 export interface MeterBudget {
   outOfWork(): LuaError;
   outOfMemory(): LuaError;
-  /** What the script has allocated so far. */
+  /** The last charge, of `bytes`, has overdrawn the meter. Returns true if enough of the script's memory was garbage. */
+  reclaim(bytes: number): boolean;
+  /** What the script holds, plus its garbage since the last collection. */
   usedBytes(): number;
   /** The script has finished, and the meter still shows what is left. */
   stopped(): void;
@@ -28,6 +30,10 @@ export interface Meter {
   stepsLeft: number;
   workLeft: number;
   bytesLeft: number;
+  /** `bytesLeft` when a library function last gained control. What it has allocated since then may be in its variables. */
+  bytesLeftAtNative: number;
+  /** Whether garbage is refunded. It is not in old log entries, nor while a library loads. */
+  collects: boolean;
   /** The maximum length of a string. */
   stringBytesMax: number;
   countsClosures: boolean;
@@ -39,6 +45,8 @@ export const meter: Meter = {
   stepsLeft: UNLIMITED,
   workLeft: UNLIMITED,
   bytesLeft: UNLIMITED,
+  bytesLeftAtNative: UNLIMITED,
+  collects: false,
   stringBytesMax: UNLIMITED,
   countsClosures: true,
   countsWork: false,
@@ -48,6 +56,7 @@ export const meter: Meter = {
 export function stopMeter(): void {
   meter.budget?.stopped();
   meter.budget = null;
+  meter.collects = false;
   meter.stepsLeft = UNLIMITED;
   meter.countsWork = false;
   meter.bytesLeft = UNLIMITED;
@@ -76,6 +85,8 @@ export function spendText(length: number): void {
   if (!meter.countsWork || length <= FREE_TEXT_BYTES) return spendUnderBudget(0, length);
   checkLength(length);
   spendExactBytes(length);
+  // Where garbage is refunded, memory does not bound the number of such texts.
+  if (meter.collects) spendWork(length >>> 3);
 }
 
 /** For an object of this nominal size. Under a budget, allocating and collecting it is work too. */
@@ -87,7 +98,13 @@ export function spendBytes(count: number): void {
 export function spendExactBytes(count: number): void {
   if (count === Infinity) throw limitError("lua-memory-limit");
   meter.bytesLeft -= count;
-  if (meter.bytesLeft < 0) throw meter.budget?.outOfMemory() ?? limitError("lua-memory-limit");
+  if (meter.bytesLeft < 0) reclaim(count);
+}
+
+function reclaim(count: number): void {
+  const { budget } = meter;
+  if (budget === null) throw limitError("lua-memory-limit");
+  if (!meter.collects || !budget.reclaim(count)) throw budget.outOfMemory();
 }
 
 /** For costs that old log entries did not pay, because their few steps kept them small. */

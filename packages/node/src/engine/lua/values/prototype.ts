@@ -1,4 +1,4 @@
-import type { LuaValue } from "./value.ts";
+import type { LuaValue, Traceable } from "./value.ts";
 
 /** Debug information about a local variable, for error messages. */
 export interface LocalName {
@@ -28,6 +28,19 @@ export interface Prototype {
   readonly wantsArgumentTable: boolean;
   readonly registerCount: number;
   readonly chunkName: string;
+}
+
+/** The memory of the chunks that scripts have compiled, by each of their prototypes. */
+export const loadedChunks: WeakMap<Prototype, Traceable> = new WeakMap();
+
+/** Makes a chunk count as `bytes` for as long as a script holds any of its functions. */
+export function trackChunk(chunk: Prototype, bytes: number): void {
+  const memory: Traceable = { mark: 0, trace: (tracer) => tracer.addBytes(bytes) };
+  const pending = [chunk];
+  for (const prototype of pending) {
+    loadedChunks.set(prototype, memory);
+    for (const inner of prototype.prototypes) pending.push(inner);
+  }
 }
 
 const BYTES_PER_CHARACTER = 16;

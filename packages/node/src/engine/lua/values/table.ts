@@ -5,7 +5,7 @@
  */
 import { ENTRY_BYTES, spendBytes, spendSteps, spendWork } from "./meter.ts";
 import { hashString } from "./string-hash.ts";
-import { LuaObject, type LuaTypeName, type LuaValue } from "./value.ts";
+import { LuaObject, type LuaTypeName, type LuaValue, type Tracer } from "./value.ts";
 
 /** A hash entry takes three elements: key, value, and the index of the next entry in its chain or -1. */
 const ENTRY = 3;
@@ -214,6 +214,13 @@ export class LuaTable extends LuaObject {
       this.#lastFree = lastFree;
       this.#cursor = cursor;
     };
+  }
+
+  trace(tracer: Tracer): void {
+    tracer.addObject(TABLE_BYTES + this.#array.length * 8 + this.hashSize * ENTRY_BYTES);
+    tracer.reachValues(this.#array);
+    tracer.reachValues(this.#entries);
+    if (this.metatable !== null) tracer.reachValues([this.metatable]);
   }
 
   /** The key's slot if there is no collision. */

@@ -25,11 +25,35 @@ export function countIdentitiesFrom(count: number): void {
   lastIdentity = count;
 }
 
+/** Receives the sizes and references of what a script holds. See `collection.ts`. */
+export interface Tracer {
+  addBytes(bytes: number): void;
+  /** Counts an object of this nominal size, as `spendBytes` does. */
+  addObject(bytes: number): void;
+  reach(object: Traceable): void;
+  /** Visits the first `end` values, and replaces the strings among them by equal ones. */
+  reachValues(values: LuaValue[], end?: number): void;
+}
+
+/** Anything that occupies memory and may refer to other values. */
+export interface Traceable {
+  /** The number of the last collection that reached it. */
+  mark: number;
+  trace(tracer: Tracer): void;
+}
+
 /** A value compared by identity: a table, function, coroutine or userdata. */
-export abstract class LuaObject {
+export abstract class LuaObject implements Traceable {
   /** Replaces the memory address that Redis uses in `tostring` and for hashing. */
   readonly identity: number = ++lastIdentity;
+  mark = 0;
   abstract get typeName(): LuaTypeName;
+  abstract trace(tracer: Tracer): void;
+
+  /** Whether this is a function written in Lua. */
+  get isCompiled(): boolean {
+    return false;
+  }
 }
 
 /** `cjson.null`, the only userdata that scripts see. */
@@ -37,6 +61,9 @@ class NullPointer extends LuaObject {
   get typeName(): LuaTypeName {
     return "userdata";
   }
+
+  /** It has no size and no references. */
+  trace(): void {}
 }
 export const NULL_POINTER: LuaObject = new NullPointer();
 

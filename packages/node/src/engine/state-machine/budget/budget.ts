@@ -28,7 +28,7 @@ export const MEMORY_ROOM_BYTES_MIN: number = 16 * MIB;
 /** A transaction that `admitTransaction` has admitted may take this many times its budget. */
 const TRANSACTION_TOLERANCE = 2;
 /** V8's minor collections free less garbage than this, so it needs no full collection. */
-const LASTING_GARBAGE_BYTES_MIN = 8 * MIB;
+export const LASTING_GARBAGE_BYTES_MIN: number = 8 * MIB;
 
 export interface BudgetParts {
   readonly keyspace: KeyspaceApi;
@@ -46,6 +46,8 @@ export class Budget implements BudgetView {
   /** The memory of the running command: what it needs only while it runs, and what it adds to the data. */
   temporaryBytes = 0;
   storedBytes = 0;
+  /** Refunds the garbage of the running script. It is asked to before a refusal for lack of memory. */
+  collector: { collect(): void } | null = null;
   readonly #parts: BudgetParts;
   readonly #estimate: CommandEstimate;
   readonly #expected = new Map<string, ValueSize>();
@@ -148,6 +150,11 @@ export class Budget implements BudgetView {
     const bytes = this.temporaryBytes + this.storedBytes;
     this.temporaryBytes = 0;
     this.storedBytes = 0;
+    this.discard(bytes);
+  }
+
+  /** Notes that `bytes` have become garbage. */
+  discard(bytes: number): void {
     if (bytes < LASTING_GARBAGE_BYTES_MIN) return;
     this.#garbageBytes += bytes;
     if (this.#garbageBytes < this.#roomBytes() / 4) return;
@@ -210,7 +217,14 @@ export class Budget implements BudgetView {
     this.#scriptBytes += bytes;
   }
 
+  /** Takes back the charge for garbage of the script that is running or has just ended. */
+  refundScript(bytes: number): void {
+    if (this.#isInScript) this.#scriptBytes -= bytes;
+    else this.temporaryBytes -= bytes;
+  }
+
   endScript(): void {
+    this.collector = null;
     this.#isInScript = false;
     this.temporaryBytes += this.#scriptBytes;
     this.#scriptBytes = 0;
@@ -276,12 +290,16 @@ export class Budget implements BudgetView {
   }
 
   #checkRoom(bytes: number): void {
+    if (this.#scriptBytes + this.temporaryBytes + bytes > this.#roomBytes())
+      this.collector?.collect();
     const neededBytes = this.#scriptBytes + this.temporaryBytes + bytes;
     if (neededBytes > this.#roomBytes())
       throw (this.#refusal = ceilingRefusal(neededBytes, this.#roomBytes()));
   }
 
   #checkMemory(bytes: number): void {
+    if (bytes <= this.memoryLeftBytes) return;
+    this.collector?.collect();
     if (bytes > this.memoryLeftBytes) throw (this.#refusal = this.memoryRefusal(bytes));
   }
 

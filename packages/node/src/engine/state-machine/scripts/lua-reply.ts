@@ -10,6 +10,7 @@ import { ENTRY_BYTES, meter } from "../../lua/values/meter.ts";
 import { hashString } from "../../lua/values/string-hash.ts";
 import { LuaTable } from "../../lua/values/table.ts";
 import type { LuaValue } from "../../lua/values/value.ts";
+import type { Budget } from "../budget/budget.ts";
 import { REDIS_7_0 } from "../../resp/redis-versions.ts";
 
 const OK_HASH: number = hashString("ok");
@@ -38,15 +39,20 @@ export class LuaReply implements Reply {
   errorText: string | null = null;
   readonly #open: Open[] = [];
   #floorBytes = -Infinity;
+  /** What the meter showed when the reply began. */
+  #startBytes = 0;
+  #budget: Budget | undefined;
   hasOverflowed = false;
 
   /** Starts a reply that may use `bytesLeft` of the script's memory. The excess is dropped, because a command must not stop halfway. */
-  begin(bytesLeft: number): void {
+  begin(bytesLeft: number, budget?: Budget): void {
     this.value = undefined;
     this.errorText = null;
     this.hasOverflowed = false;
     if (this.#open.length > 0) this.#open.length = 0;
+    this.#startBytes = meter.bytesLeft;
     this.#floorBytes = meter.bytesLeft - bytesLeft;
+    this.#budget = budget;
   }
 
   ok(): void {
@@ -178,13 +184,23 @@ export class LuaReply implements Reply {
     if (this.hasOverflowed) return false;
     meter.bytesLeft -= bytes + ENTRY_BYTES;
     meter.stepsLeft -= 1 + (bytes >>> 6);
-    this.hasOverflowed = meter.bytesLeft < this.#floorBytes;
+    if (meter.bytesLeft < this.#floorBytes) this.#overflow();
     return !this.hasOverflowed;
+  }
+
+  /** The reply has used up its room. It goes on if the script's garbage makes more. */
+  #overflow(): void {
+    const budget = this.#budget;
+    if (!this.hasOverflowed && budget?.collector) {
+      budget.collector.collect();
+      this.#floorBytes = this.#startBytes - budget.memoryLeftBytes;
+    }
+    this.hasOverflowed ||= meter.bytesLeft < this.#floorBytes;
   }
 
   #put(value: LuaValue): void {
     meter.stepsLeft -= VALUE_STEPS;
-    if (meter.budget !== null && meter.bytesLeft < this.#floorBytes) this.hasOverflowed = true;
+    if (meter.budget !== null && meter.bytesLeft < this.#floorBytes) this.#overflow();
     const { length } = this.#open;
     if (length === 0) this.value = value;
     else if (!this.hasOverflowed) this.#fill(this.#open[length - 1], value);

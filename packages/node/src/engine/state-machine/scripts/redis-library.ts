@@ -119,6 +119,8 @@ function runCommand(commands: ScriptCommands, call: LuaCall, raises: boolean): L
   const refusal = commands.run();
   if (refusal !== null) return refuse(call, errorTable(refusal, true), raises);
   const { value, errorText } = commands.answer;
+  // The reply must become garbage when the script drops it.
+  commands.answer.value = undefined;
   return errorText === null ? value : refuse(call, value, raises);
 }
 

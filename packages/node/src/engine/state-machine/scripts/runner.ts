@@ -22,7 +22,7 @@ import type { ScriptCommands } from "./script-commands.ts";
 import { replyWithValue } from "./value-reply.ts";
 import { scriptAbort, ScriptBudget } from "./script-budget.ts";
 import { RequestStopped } from "../atomic-requests.ts";
-import type { Budget } from "../budget/budget.ts";
+import { LEVEL_0_4 } from "../../feature-level.ts";
 import { READ_NS } from "../../commands/costs.ts";
 
 const ONLY_READS = "ERR Can not execute a script with write flag using *_ro command.";
@@ -66,10 +66,12 @@ export class Runner {
     try {
       [outcome] = runtime.call(callee, () => {
         script?.start();
-        return values();
+        const given = values();
+        if (commands.runsAt(LEVEL_0_4)) script?.refundGarbage({ runtime, commands });
+        return given;
       });
       const bytes = replyBytes(outcome);
-      if (script !== null) chargeResult(script.budget, bytes);
+      if (script !== null) chargeResult(script, outcome, bytes);
       if (bytes > REPLY_BYTES_MAX) throw new LuaError(TOO_LARGE, "stop");
       replyWithValue(reply, outcome, commands.answer.protocol);
     } catch (error) {
@@ -88,7 +90,9 @@ export class Runner {
  * Charges for the reply, which can be huge even for a small table. The work is not checked, because `replyBytes` has
  * already done it.
  */
-function chargeResult(budget: Budget, bytes: number): void {
+function chargeResult(script: ScriptBudget, result: LuaValue, bytes: number): void {
+  const { budget } = script;
+  if (bytes > RESULT_BYTES_UNCHECKED && bytes > budget.memoryLeftBytes) script.keepOnly(result);
   budget.workNs += bytes * READ_NS;
   if (bytes > RESULT_BYTES_UNCHECKED && bytes > budget.memoryLeftBytes)
     throw scriptAbort(budget.memoryRefusal(bytes));

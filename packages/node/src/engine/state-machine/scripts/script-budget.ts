@@ -1,15 +1,23 @@
 /** Connects the interpreter's meter to the budget of the request, so that Lua code and the commands that it calls share one allowance. */
 import { SCRIPT_STEPS_MAX } from "../../commands/agreed-settings.ts";
 import type { BudgetView, OverBudget } from "../../commands/views/budget-view.ts";
-import { compiledBytes, LuaError } from "../../lua/index.ts";
+import { compiledBytes, LuaError, type LuaRuntime, type LuaValue } from "../../lua/index.ts";
+import { Collection } from "../../lua/values/collection.ts";
 import { meter, type MeterBudget } from "../../lua/values/meter.ts";
-import { Budget } from "../budget/budget.ts";
+import { Budget, LASTING_GARBAGE_BYTES_MIN } from "../budget/budget.ts";
 import { limitError } from "../../lua/values/errors.ts";
 import { MARGIN_BYTES_MIN } from "../budget/memory-ceiling.ts";
 
 /** The work of one step of the interpreter. */
 const STEP_NS = 30;
 const COMPILE_NS_PER_BYTE = 250;
+/** The work of filling fresh memory. Steps omit it, so it is charged when the memory is refunded. */
+const GARBAGE_NS_PER_BYTE = 0.5;
+/** The work of V8's own collection, which garbage may trigger. */
+const DISCARD_NS_PER_BYTE = 2;
+const DISCARD_NS_MAX = 30e6;
+/** A collection must leave this share of what it has visited free. Otherwise a full script would do little but collect. */
+const FREE_SHARE_MIN = 1 / 8;
 
 /** Charges the compilation of code that the cluster will keep in `bytes` of memory. */
 export function chargeCode(
@@ -28,12 +36,24 @@ export function scriptAbort({ limit, message }: OverBudget): LuaError {
   );
 }
 
+/** The owners of a script's memory. */
+export interface ScriptHeap {
+  readonly runtime: LuaRuntime;
+  /** Has the buffer for the arguments of the script's commands. */
+  readonly commands: { readonly bufferBytes: number };
+}
+
 export class ScriptBudget implements MeterBudget {
   readonly budget: Budget;
   /** What the meter showed when the budget was last charged. */
   #workLeft = 0;
   #bytesLeft = 0;
   #usedBytes = 0;
+  /** Null while garbage counts against the limit. */
+  #heap: ScriptHeap | null = null;
+  /** The script has not run since the last collection. */
+  #isCollected = false;
+  #hasCollectedTooLong = false;
 
   constructor(budget: Budget) {
     this.budget = budget;
@@ -53,10 +73,25 @@ export class ScriptBudget implements MeterBudget {
     this.resume();
   }
 
+  /** From now on, only what the script holds counts against its limit. */
+  refundGarbage(heap: ScriptHeap): void {
+    this.#heap = heap;
+    meter.collects = true;
+    this.budget.collector = this;
+  }
+
+  /** Collects for a command that the script has called. */
+  collect(): void {
+    this.#collect(null);
+  }
+
   /** Sets the interpreter's meter to the work and memory that the request has left. */
   resume(): void {
     meter.workLeft = this.#workLeft = this.budget.workLeftNs / STEP_NS;
-    meter.bytesLeft = this.#bytesLeft = this.budget.memoryLeftBytes;
+    const bytesLeft = this.budget.memoryLeftBytes;
+    meter.bytesLeftAtNative += bytesLeft - meter.bytesLeft;
+    meter.bytesLeft = this.#bytesLeft = bytesLeft;
+    this.#isCollected = false;
   }
 
   /** Charges what the interpreter has used since `resume`. */
@@ -74,14 +109,69 @@ export class ScriptBudget implements MeterBudget {
     return this.#usedBytes + this.#bytesLeft - meter.bytesLeft;
   }
 
+  reclaim(bytes: number): boolean {
+    this.pause();
+    // A command may have collected since the meter was set.
+    this.resume();
+    if (meter.bytesLeft < 0) this.#collect(bytes);
+    this.resume();
+    return meter.bytesLeft >= 0;
+  }
+
+  /** Collects for the result of a script that has ended. */
+  keepOnly(result: LuaValue): void {
+    this.#isCollected = false;
+    this.#collect(null, result);
+  }
+
+  /** Measures what the paused script holds, and refunds the rest. `LuaRuntime.trace` explains `chargedBytes`. */
+  #collect(chargedBytes: number | null, result?: LuaValue): void {
+    if (this.#heap === null || this.#isCollected) return;
+    this.#isCollected = true;
+    const { budget } = this;
+    const { runtime, commands } = this.#heap;
+    const usedBytes = this.#usedBytes;
+    const workMax = budget.workLeftNs / STEP_NS;
+    let replacedBytes = 0;
+    // The originals of copied strings are discarded in a few batches, so that a collection never doubles the memory.
+    const replaced = (bytes: number): void => {
+      replacedBytes += bytes;
+      if (replacedBytes < Math.max(usedBytes / 4, LASTING_GARBAGE_BYTES_MIN)) return;
+      this.#discard(replacedBytes);
+      replacedBytes = 0;
+    };
+    const collection = new Collection({ bytesMax: usedBytes, workMax, replaced });
+    if (!runtime.trace(collection, chargedBytes)) return;
+    collection.addBytes(commands.bufferBytes);
+    const unvisitedBytes = collection.bytes;
+    collection.reachValues([runtime.globals.get("KEYS"), runtime.globals.get("ARGV"), result]);
+    const isComplete = collection.finish();
+    budget.workNs += collection.work * STEP_NS;
+    this.#hasCollectedTooLong = collection.work > workMax;
+    const garbageBytes = usedBytes - collection.bytes;
+    const freeBytesMin = (collection.bytes - unvisitedBytes) * FREE_SHARE_MIN;
+    if (!isComplete || budget.memoryLeftBytes + garbageBytes < freeBytesMin) return;
+    budget.workNs += garbageBytes * GARBAGE_NS_PER_BYTE;
+    budget.refundScript(garbageBytes);
+    this.#usedBytes -= garbageBytes;
+    this.#discard(garbageBytes + replacedBytes);
+  }
+
+  #discard(bytes: number): void {
+    this.budget.workNs += Math.min(bytes * DISCARD_NS_PER_BYTE, DISCARD_NS_MAX);
+    this.budget.discard(bytes);
+  }
+
   outOfWork(): LuaError {
     this.pause();
     return scriptAbort(this.budget.workRefusal(0));
   }
 
-  outOfMemory(): LuaError {
+  /** `bytes` are needed beyond what has been charged. */
+  outOfMemory(bytes = 0): LuaError {
+    if (this.#hasCollectedTooLong) return this.outOfWork();
     this.pause();
-    return scriptAbort(this.budget.memoryRefusal(0));
+    return scriptAbort(this.budget.memoryRefusal(bytes));
   }
 
   stopped(): void {
@@ -123,6 +213,10 @@ export class LoadMeter implements MeterBudget {
 
   usedBytes(): number {
     return this.#bytesMax - Math.max(meter.bytesLeft, 0);
+  }
+
+  reclaim(): boolean {
+    return false;
   }
 
   outOfWork(): LuaError {

@@ -145,6 +145,11 @@ export class ScriptCommands {
     this.#lacksMemory = call.lacksMemory && (flags & ALLOW_OOM) === 0;
   }
 
+  /** The memory charged for the buffer of arguments. */
+  get bufferBytes(): number {
+    return this.#context.argv.chargedBytes;
+  }
+
   log(level: ScriptLogLevel, text: string): void {
     this.#context.outlet?.logged(level, text);
   }
@@ -287,6 +292,7 @@ export class ScriptCommands {
     }
     // Charge the reply before `settle` frees the command's memory, so that a reply that was truncated for lack of
     // memory aborts the script.
+    if (meter.collects && this.answer.hasOverflowed) throw script.outOfMemory(this.#bytes);
     spendExactBytes(this.#bytes);
     script.pause();
     budget.settle();
@@ -318,7 +324,7 @@ export class ScriptCommands {
     meter.countsWork = false;
     meter.stepsLeft = AMPLE;
     meter.bytesLeft = AMPLE;
-    this.answer.begin(bytesLeft);
+    this.answer.begin(bytesLeft, this.#budget?.budget);
     try {
       if (command.kind === "edge") command.runInScript!(context);
       else if (command.kind === "read") command.run(context);
@@ -365,6 +371,10 @@ class ScriptArgv extends Argv {
     const added = Math.max(this.#length + length - this.#longest, 0);
     this.#longest += added;
     return added * 2;
+  }
+
+  get chargedBytes(): number {
+    return this.#longest * 2;
   }
 
   add(text: string): void {

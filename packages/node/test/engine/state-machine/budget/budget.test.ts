@@ -147,7 +147,7 @@ describe("A script", () => {
 
   it.each([
     "local t = {} for i = 1, 1e9 do t[i] = {} end",
-    "for i = 1, 1e9 do redis.call('SMEMBERS', 's') end",
+    "local t = {} for i = 1, 1e9 do t[i] = redis.call('SMEMBERS', 's') end",
     "local s, t = ('x'):rep(1e5), {} for i = 1, 100 do t[i] = s end return t",
     "local s, t = ('x'):rep(1e5), {} for i = 1, 100 do t[i] = s end redis.call('DEL', unpack(t))",
   ])("stops at the memory limit: %s", (script) => {

@@ -159,10 +159,20 @@ function estimateOf(
 
 let collectedBytes = 0;
 
+/** A script whose garbage was refunded has been charged up to its limit, whatever its charge is at the end. */
+class RefundNotingBudget extends Budget {
+  peakBytes = 0;
+
+  override refundScript(bytes: number): void {
+    this.peakBytes = settings.current.requestMemoryBytesMax - this.memoryLeftBytes;
+    super.refundScript(bytes);
+  }
+}
+
 function measure(command: ReadCommand | WriteCommand, words: readonly string[], request: Buffer) {
   readCommandRecord(request, 0, request.length, node.argv);
   const { copiedBytes } = estimateOf(keyspace, command, node.argv);
-  const budget = new Budget({
+  const budget = new RefundNotingBudget({
     keyspace,
     settings,
     members: { level: node.featureLevel },
@@ -201,12 +211,13 @@ function measure(command: ReadCommand | WriteCommand, words: readonly string[], 
   const ownBytes =
     (reply.hasOverflowed ? REPLY_BYTES_MAX : reply.pendingBytes) * 4 + request.length + copiedBytes;
   const workNs = isRefused ? settings.current.workMsMax * 1e6 : budget.workNs;
+  const chargedBytes = Math.max(budget.peakBytes, budget.temporaryBytes + budget.storedBytes);
   const isChanged = keyspace.size !== size;
   const error = reply.peekPending()[0] === 0x2d ? reply.peekPending().toString() : null;
   if (command.kind === "write" && !isRefused && (error === null || isChanged)) reset(words);
   return {
     time: usedNs / (workNs + ownBytes + NOISE.ns),
-    memory: usedBytes / (budget.temporaryBytes + budget.storedBytes + ownBytes + NOISE.bytes),
+    memory: usedBytes / (chargedBytes + ownBytes + NOISE.bytes),
     succeeded: !isRefused && (error === null || error.includes("has reached its limit")),
     isUnsafe: isRefused && isChanged,
   };
