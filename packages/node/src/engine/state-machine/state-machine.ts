@@ -386,6 +386,7 @@ export class StateMachine {
         if (!(error instanceof ValueAwaited)) throw error;
         if (listener.awaitsValues !== true) throw error.cause;
         this.keyspace.database = 0;
+        this.#context.line = undefined;
         this.#observer?.commandExcused?.();
         begun.awaited = { place: error.place, command: begun.ran + 1, reply };
         return false;

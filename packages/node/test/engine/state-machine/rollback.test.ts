@@ -1,6 +1,9 @@
 /** What a rollback costs, and the cases that random requests rarely reach. */
+import { KeyspaceError } from "@ferrite/storage";
 import { describe, expect, it } from "vitest";
 import { findText } from "../../../../storage/test/keyspace/twin.ts";
+import { withoutCommand } from "../../../src/cluster/replica/safe-mode/logged-command.ts";
+import { BatchKind } from "../../../src/engine/state-machine/batch.ts";
 import { ColdMachine, transaction, transactionOf } from "./cold-machine.ts";
 import { encodeWords } from "./random-workload.ts";
 
@@ -140,4 +143,38 @@ it("does not delete a list that a transaction was not allowed to read", () => {
     /^-EXECABORT .* work limit/,
   );
   expect(findText(node.machine.keyspace, "queue", 0)).not.toBe(0);
+});
+
+it.each([
+  ["the order of the script cache", "SET k 1"],
+  ["a blocking command in the next transaction", "XREADGROUP GROUP g c BLOCK 0 STREAMS s >"],
+])("leaves no trace of a skipped script in %s", (_name, line) => {
+  const script = "return redis.call('GET', 'lost')";
+  const hashes = [true, false].map((hasTried) => {
+    const node = new ColdMachine({
+      sealed: () => undefined,
+      read: () => {
+        throw new KeyspaceError("COLD_UNREADABLE", "the value is corrupt");
+      },
+    });
+    for (const each of [script, "return 1"]) evaluate(node, each);
+    node.apply([`SET lost ${"v".repeat(1000)}`, "XGROUP CREATE s g $ MKSTREAM"]);
+    node.moveToDisk("lost");
+    const records = [encodeWords(["EVAL", script, "0"]), transaction(line)];
+    const entry = node.entry(BatchKind.Commands, records);
+    const listener = {
+      awaitsValues: true,
+      batch: () => null,
+      commandThrew: (name: string) => expect.unreachable(`${name} threw`),
+      expired: () => undefined,
+      usersChanged: () => undefined,
+      membersChanged: () => undefined,
+    };
+    if (hasTried) node.machine.apply(entry, listener);
+    expect(node.machine.awaited?.command).toBe(hasTried ? 1 : undefined);
+    node.machine.apply(withoutCommand(entry, 1), listener);
+    expect(node.machine.waiting.clients.count).toBe(0);
+    return node.machine.metadataHash();
+  });
+  expect(hashes[0]).toBe(hashes[1]);
 });

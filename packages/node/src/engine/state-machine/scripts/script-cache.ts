@@ -33,6 +33,8 @@ export class ScriptCache implements ScriptCacheView, Restorable {
   #byText = new Map<string, ScriptText>();
   #evaluated = new Stored();
   #loaded = new Stored();
+  #uses = 0;
+  #isSortDue = false;
 
   constructor(engine: ScriptEngine, journal: Journal) {
     this.#engine = engine;
@@ -85,8 +87,17 @@ export class ScriptCache implements ScriptCacheView, Restorable {
     return known;
   }
 
-  used(script: CachedScript): void {
-    this.#evaluated.used(script.hash);
+  /** A rollback restores the order, because a request that the members skip has run on only some of them. */
+  used({ hash }: CachedScript): void {
+    const script = this.#evaluated.moveToEnd(hash);
+    if (script === undefined) return;
+    const { lastUse } = script;
+    script.lastUse = ++this.#uses;
+    this.#journal.onRollBack(() => {
+      script.lastUse = lastUse;
+      if (!this.#isSortDue) this.#journal.afterEnd(() => this.#sortByUse());
+      this.#isSortDue = true;
+    });
   }
 
   clear(): void {
@@ -145,6 +156,7 @@ export class ScriptCache implements ScriptCacheView, Restorable {
   }
 
   #keep(script: ScriptText, stored: Stored): void {
+    script.lastUse = ++this.#uses;
     this.#byText.set(script.text, script);
     stored.add(script);
   }
@@ -167,6 +179,12 @@ export class ScriptCache implements ScriptCacheView, Restorable {
       evicted.push(script);
     }
     return evicted;
+  }
+
+  #sortByUse(): void {
+    const scripts = [...this.#evaluated.scripts.values()];
+    this.#evaluated = new Stored(scripts.toSorted((one, other) => one.lastUse - other.lastUse));
+    this.#isSortDue = false;
   }
 
   #takeBack(added: ScriptText, evicted: readonly ScriptText[]): void {
@@ -205,13 +223,15 @@ class Stored {
     this.memoryBytes -= compiledBytes(text);
   }
 
-  used(hash: string): void {
-    if (hash === this.#last) return;
+  /** Returns the script if it has moved. */
+  moveToEnd(hash: string): ScriptText | undefined {
+    if (hash === this.#last) return undefined;
     const script = this.scripts.get(hash);
-    if (script === undefined) return;
+    if (script === undefined) return undefined;
     this.scripts.delete(hash);
     this.scripts.set(hash, script);
     this.#last = hash;
+    return script;
   }
 
   texts(): readonly Uint8Array[] {

@@ -17,6 +17,8 @@ export interface ScriptEngine {
 
 /** A script as it came by EVAL or SCRIPT LOAD. It is compiled when it first runs on this node. */
 export class ScriptText implements CachedScript {
+  /** Orders the scripts of the cache by their last use. */
+  lastUse = 0;
   readonly hash: string;
   /** A byte string. */
   readonly text: string;
