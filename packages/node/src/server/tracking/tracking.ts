@@ -104,23 +104,33 @@ export class Tracking implements TrackingView {
     this.#ports.listens(false);
   }
 
-  /** Records the keys that a command has read, alone or in a transaction. */
-  ran(client: ClientView, command: RunnableCommand, argv: Argv): void {
+  /** Records the keys that a command has read, alone or in a transaction. They are also added to `read`. */
+  ran(client: ClientView, command: RunnableCommand, argv: Argv, read?: Set<string>): void {
     // Scripts are handled by `scriptHasRead`.
     const isScript = command.kind === "write" && command.asRead !== undefined;
     if (isScript || !command.flags.includes("readonly") || !remembers(client)) return;
     for (const { index } of extractKeys(command, argv) ?? []) {
-      this.#keys.add(argv.latin1(index), client.id);
+      const key = argv.latin1(index);
+      this.#keys.add(key, client.id);
+      read?.add(key);
     }
     this.keepWithinLimit();
   }
 
   /** Records all declared keys of a script that has read anything. */
-  scriptHasRead(client: ClientView, argv: Argv, keyCount: number): void {
+  scriptHasRead(client: ClientView, argv: Argv, keyCount: number, read?: Set<string>): void {
     if (!remembers(client)) return;
     for (let index = FIRST_KEY_OF_SCRIPT; index < FIRST_KEY_OF_SCRIPT + keyCount; index++) {
-      this.#keys.add(argv.latin1(index), client.id);
+      const key = argv.latin1(index);
+      this.#keys.add(key, client.id);
+      read?.add(key);
     }
+    this.keepWithinLimit();
+  }
+
+  /** Records keys again that `ran` or `scriptHasRead` has collected. */
+  renew(client: ClientView, read: ReadonlySet<string>): void {
+    for (const key of read) this.#keys.add(key, client.id);
     this.keepWithinLimit();
   }
 

@@ -29,6 +29,11 @@ export class ScriptOutput implements ScriptRequester, ScriptOutlet {
   #callerArgv: Argv | null = null;
   #keyCount = 0;
   #denials = 0;
+  /**
+   * The keys that the running script has read for a client with NOLOOP. The script's writes are reported at its commit, where they would
+   * silently end the tracking of a key that it has read after writing it.
+   */
+  #readKeys: Set<string> | undefined;
   /** The last error of one of the script's commands. It is counted late, so that it counts only once if the script returns it. */
   #lastErrorText: string | null = null;
 
@@ -63,8 +68,9 @@ export class ScriptOutput implements ScriptRequester, ScriptOutlet {
     const command = table.own.lookup(argv);
     if (command === null) return;
     if (this.#client.tracking !== null && command.flags.includes("readonly")) {
-      if (this.#client.redisVersion >= REDIS_7_2) tracking.ran(this.#client, command, argv);
-      else tracking.scriptHasRead(this.#client, this.#callerArgv!, this.#keyCount);
+      const read = this.#client.tracking.isNoLoop ? (this.#readKeys ??= new Set()) : undefined;
+      if (this.#client.redisVersion >= REDIS_7_2) tracking.ran(this.#client, command, argv, read);
+      else tracking.scriptHasRead(this.#client, this.#callerArgv!, this.#keyCount, read);
     }
     if (audited.has(command) && this.#isChange(command, errorText === null)) {
       countRun(this.#client, command);
@@ -102,7 +108,13 @@ export class ScriptOutput implements ScriptRequester, ScriptOutlet {
   }
 
   ended(passesErrorOn: boolean): void {
-    this.#client.scriptGrowth.ended(this.#client.host.view.replica.keyspace.dataBytes);
+    const { view, tracking } = this.#client.host;
+    const { keyspace } = view.replica;
+    this.#client.scriptGrowth.ended(keyspace.dataBytes);
+    const read = this.#readKeys;
+    this.#readKeys = undefined;
+    if (read !== undefined && keyspace.journal.holdsEffects)
+      keyspace.journal.afterCommit(() => tracking.renew(this.#client, read));
     if (passesErrorOn) this.#lastErrorText = null;
     else this.#failed(null);
   }
