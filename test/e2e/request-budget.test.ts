@@ -89,16 +89,13 @@ it.each([
   expect(await call("EXISTS", "n", "t", "u")).toBe(0);
 });
 
-it("stops a transaction that takes twice its budget although its estimate fitted", async () => {
+it("undoes a transaction whose cost shows only while it runs", async () => {
   await call("COPY", "s", "t");
   await call("CONFIG", "SET", "request-work-limit", "20");
-  const replies = (await transaction(
-    "RENAME t u",
-    ...times(100, "SUNIONSTORE t u"),
-    "INCR n",
-  )) as unknown[];
-  expect(replies.slice(0, 2)).toEqual(["OK", 5000]);
-  expect(replies.at(-1)).toMatchObject(error(/the work limit of 20 ms/));
+  expect(await transaction("RENAME t u", ...times(100, "SUNIONSTORE t u"), "INCR n")).toMatchObject(
+    error(/^EXECABORT .* the work limit of 20 ms/),
+  );
+  expect([await call("SCARD", "t"), await call("EXISTS", "u", "n")]).toEqual([5000, 0]);
 });
 
 it("refuses a reply that does not fit in memory, and keeps the connection", async () => {

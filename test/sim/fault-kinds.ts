@@ -99,7 +99,6 @@ export const TIERING_FAULTS: readonly string[] = [
   "segment file lost",
   "segment repaired",
   "replay waits for a segment",
-  "node stops with OWN_DISK",
   "node stops with STATE_INCOMPLETE",
   "incomplete state dropped",
 ];

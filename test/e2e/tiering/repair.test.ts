@@ -74,23 +74,81 @@ it("replaces a file that was deleted while the node had it open", async () => {
   await until("the file is back", async () => segmentFiles(cluster, 1).includes(path));
 });
 
-it("stops a node whose script meets a corrupt value, and repairs it at the restart without safe mode", async () => {
+/** Copies an undeclared value to the key "copy", after writes that must take effect only once. */
+const COPYING = `redis.call('INCR', 'runs') redis.call('PUBLISH', 'copies', ARGV[1])
+  return select(2, pcall(function() return redis.call('SET', 'copy', redis.call('GET', ARGV[1])) end))`;
+
+it("runs a script, a transaction and SORT again after the repair of a value that they have met", async () => {
   cluster = await startTiered(AT_ONCE);
   await fill(cluster, 0, KEYS);
+  await cluster.call(0, "RPUSH", "ids", "150");
+  await onDisk(cluster);
   const leader = await cluster.leader();
   const victim = (leader + 1) % 3;
-  const script = "pcall(function() redis.call('SET', 'copy', redis.call('GET', ARGV[1])) end)";
-  for (const key of [10, 100, 190]) {
-    await onDisk(cluster);
-    await cluster.call(victim, "SAVE");
-    corrupt(victim, key);
-    await cluster.call(leader, "EVAL", script, "0", `k${key}`);
-    expect(await cluster.ended(victim)).not.toBe(0);
-    cluster.spawn(victim);
-    await cluster.ready(victim);
-    expect(await cluster.call(victim, "GET", "copy")).toBe(valueOf(key));
-  }
+  for (const key of [10, 50, 100, 150]) corrupt(victim, key);
+  corrupt(leader, 50);
+  const [client, subscriber] = [await cluster.client(victim), await cluster.client(victim)];
+  await subscriber.call("SUBSCRIBE", "copies");
+  const messages = Promise.all([subscriber.next(), subscriber.next(), subscriber.next()]);
+  expect(await cluster.call(leader, "EVAL", COPYING, "0", "k10")).toBe("OK");
+  const replies = client.pipeline([
+    ["INCR", "runs"],
+    ["EVAL", COPYING, "0", "k50"],
+    ["MULTI"],
+    ["INCR", "runs"],
+    ["EVAL", COPYING, "0", "k100"],
+    ["EXEC"],
+    ["SORT", "ids", "GET", "k*", "STORE", "sorted"],
+    ["INCR", "runs"],
+  ]);
+  expect(await Promise.all(replies)).toEqual([2, "OK", "OK", "QUEUED", "QUEUED", [4, "OK"], 1, 6]);
+  expect(await messages).toEqual(["k10", "k50", "k100"].map((key) => ["message", "copies", key]));
+  expect(await client.call("GET", "copy")).toBe(valueOf(100));
+  expect(await client.call("LRANGE", "sorted", "0", "-1")).toEqual([valueOf(150)]);
+  await expectEqualStates(cluster);
+});
+
+it("repairs an undeclared value of a script that it replays at startup", async () => {
+  cluster = await startTiered({ ...AT_ONCE, "log-cache-bytes": "1mb" });
+  await fill(cluster, 0, KEYS);
+  await onDisk(cluster);
+  const leader = await cluster.leader();
+  const victim = (leader + 1) % 3;
+  await cluster.call(victim, "SAVE");
+  // The writes in between push the first script out of the part of the log that is replayed after Raft has started.
+  await cluster.call(leader, "EVAL", COPYING, "0", "k10");
+  await fill(cluster, leader, range(200, 1000));
+  await cluster.call(leader, "EVAL", COPYING, "0", "k100");
+  await onDisk(cluster);
+  await cluster.end(victim, "SIGKILL");
+  for (const key of [10, 100]) corrupt(victim, key);
+  cluster.spawn(victim);
+  await cluster.ready(victim);
+  expect(await cluster.call(victim, "MGET", "runs", "copy")).toEqual(["2", valueOf(100)]);
   expect(cluster.log(victim)).not.toContain("safe mode");
+  await expectEqualStates(cluster);
+});
+
+it("skips a script whose undeclared value no node has, and keeps all nodes running", async () => {
+  cluster = await startTiered(AT_ONCE);
+  await fill(cluster, 0, KEYS);
+  await onDisk(cluster);
+  for (const node of [0, 1, 2]) corrupt(node, 5);
+  for (const node of [0, 1, 2]) {
+    const client = await cluster.client(node);
+    const replies = client.pipeline([
+      ["INCR", "runs"],
+      ["EVAL", COPYING, "0", "k5"],
+      ["INCR", "runs"],
+    ]);
+    expect(await Promise.all(replies)).toEqual([2 * node + 1, expect.any(RespError), 2 * node + 2]);
+  }
+  await expectEqualStates(cluster);
+  // This node now replays the log without running the scripts.
+  await cluster.end(1, "SIGKILL");
+  cluster.spawn(1);
+  await cluster.ready(1);
+  expect(await cluster.call(1, "MGET", "runs", "copy")).toEqual(["6", null]);
   await expectEqualStates(cluster);
 });
 

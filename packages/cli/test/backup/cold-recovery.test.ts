@@ -92,6 +92,32 @@ it("restores across spills and compaction, from a backup without cold values", a
   expect(restored).toEqual(expected);
 });
 
+it("recovers without a script whose undeclared value is lost, and keeps the writes around it", async () => {
+  const tiered = await new TieredNode().start();
+  onTestFinished(() => tiered.close());
+  await tiered.write([["SET", "lost", valueOf("lost", 4096)]]);
+  await askNode(tiered.port, ["SAVE"]);
+  const script = "redis.call('INCRBY', 'n', 10) return #redis.call('GET', 'lost')";
+  await tiered.write([
+    ["INCR", "n"],
+    ["EVAL", script, "0"],
+    ["INCR", "n"],
+  ]);
+  await tiered.stopNode();
+  for (const path of filesBelow(join(tiered.folder, "data/cold"))) rmSync(path);
+  const genesis = readFileSync(join(tiered.folder, "data/genesis.json"), "utf8");
+  const { clusterId } = JSON.parse(genesis) as { clusterId: string };
+  const words = ["recover", "--from-survivor", "--dir", "data", "--node-name", "n1"];
+  const world = tiered.newWorld();
+  expect(
+    await tiered.failure([...words, "--yes-i-give-up-the-other-members", clusterId], world),
+  ).toContain("recovered, but");
+  expect(world.output).toMatch(/^omitted +the command at \d+\.\d+/m);
+  const node = await tiered.open("data", {});
+  onTestFinished(() => node.stop());
+  expect(await askNode(node.port, ["GET", "n"])).toEqual(["2"]);
+});
+
 describe("ferrite recover", () => {
   const settings = {
     "at-rest-encryption": "yes",
