@@ -19,6 +19,10 @@ const KEY = "key:{n}";
 const VALUE = "x".repeat(64);
 const SCRIPT =
   "local old = redis.call('GET', KEYS[1]) redis.call('SET', KEYS[1], ARGV[1]) return old";
+/** Changes a small hash, a long list and a large sorted set, as the script of a job queue does. */
+const QUEUE_SCRIPT =
+  "redis.call('HSET', KEYS[1], 'data', ARGV[1]) redis.call('LPUSH', 'waiting', KEYS[1]) " +
+  "redis.call('ZADD', 'delayed', redis.call('INCR', 'id'), KEYS[1]) return 1";
 const OK_BYTES = "+OK\r\n".length;
 const VALUE_REPLY_BYTES = `$${VALUE.length}\r\n${VALUE}\r\n`.length;
 const HSET = ["HSET", "hash", "field:{n}", VALUE];
@@ -65,6 +69,21 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
     prepare: ["SCRIPT", "LOAD", SCRIPT],
     replyBytes: VALUE_REPLY_BYTES,
     ...ROUNDS,
+  },
+  "multi-hset": {
+    job: job(HSET, 5, { transaction: true }),
+    fill: HSET,
+    replyBytes: OK_BYTES + 5 * "+QUEUED\r\n:0\r\n".length + "*5\r\n".length,
+    warmupRounds: 240,
+    countedRounds: 40,
+  },
+  "evalsha-queue": {
+    job: job(["EVALSHA", hash("sha1", QUEUE_SCRIPT), "1", KEY, VALUE], 1),
+    prepare: ["SCRIPT", "LOAD", QUEUE_SCRIPT],
+    fill: ["EVALSHA", hash("sha1", QUEUE_SCRIPT), "1", KEY, VALUE],
+    replyBytes: ":1\r\n".length,
+    warmupRounds: 100,
+    countedRounds: 40,
   },
   "set-100kb": {
     job: job(["SET", KEY, "x".repeat(LARGE_BYTES)], 1, {

@@ -20,8 +20,8 @@ export class Journal implements JournalSize {
   holdsEffects = false;
   readonly #keys: LiveEntries;
   readonly #pages: Pages;
-  readonly #keyImages: EntryJournal = new EntryJournal(this);
-  readonly #pageImages: EntryJournal = new EntryJournal(this);
+  readonly #keyImages: EntryJournal;
+  readonly #pageImages: EntryJournal;
   readonly #onRolledBack: () => void;
   #undos: ((willRunAgain: boolean) => void)[] | null = null;
   #captured: Set<Restorable> | null = null;
@@ -32,13 +32,15 @@ export class Journal implements JournalSize {
   constructor(keys: LiveEntries, pages: Pages, onRolledBack: () => void) {
     this.#keys = keys;
     this.#pages = pages;
+    this.#keyImages = new EntryJournal(keys, this, "keys");
+    this.#pageImages = new EntryJournal(pages.live, this, "pages");
     this.#onRolledBack = onRolledBack;
   }
 
   /** `willCommit` says that the outcome is known from an earlier run, so that effects need not wait. */
   begin(willCommit = false): void {
     this.isOpen = true;
-    this.#pages.watchers.forgetNotified();
+    this.#pages.begin();
     this.holdsEffects = !willCommit;
     this.#keys.epochs.journal = this.#keyImages;
     this.#pages.live.epochs.journal = this.#pageImages;
@@ -57,8 +59,8 @@ export class Journal implements JournalSize {
   rollBack(willRunAgain = false): void {
     this.#detach();
     for (const undo of this.#undos?.toReversed() ?? []) undo(willRunAgain);
-    this.#keyImages.rollBack(this.#keys);
-    this.#pageImages.rollBack(this.#pages.live);
+    this.#keyImages.rollBack();
+    this.#pageImages.rollBack();
     this.#pages.rolledBack();
     const cleanups = this.#cleanups;
     this.#close();

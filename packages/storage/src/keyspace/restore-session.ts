@@ -1,7 +1,6 @@
 /** Loads the entries of a snapshot atomically: a failed restore leaves the keyspace empty. */
-import { COLD_KEY_BYTES_MAX } from "./cold/cold-entries.ts";
 import type { ColdSegments } from "./cold/cold-segments.ts";
-import { readStub, STUB_BYTES, type Stub } from "./entries/cold-stub.ts";
+import { COLD_KEY_BYTES_MAX, readStub, STUB_BYTES, type Stub } from "./entries/cold-stub.ts";
 import { DATABASES } from "./entries/entry-layout.ts";
 import { KeyspaceError } from "./entries/errors.ts";
 import type { LiveEntries } from "./entries/live-entries.ts";

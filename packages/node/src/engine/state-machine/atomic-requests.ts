@@ -6,6 +6,8 @@ import type { ApplyContext } from "./apply-context.ts";
 import { ReplicaError } from "./errors.ts";
 import type { KeyChanges } from "./key-changes.ts";
 
+const UNDONE = " (all changes of the request were undone)";
+
 /** Ends the whole request that is running. The message is the error reply of the command or script that was stopped. */
 export class RequestStopped extends Error {
   override readonly name: string = "RequestStopped";
@@ -76,7 +78,7 @@ export class AtomicRequests {
     }
     if (!(error instanceof RequestStopped || error instanceof OverBudget)) throw error;
     this.#rollBack(context, false);
-    return error instanceof OverBudget ? error.replyText : error.message;
+    return `${error instanceof OverBudget ? error.replyText : error.message}${UNDONE}`;
   }
 
   #rollBack({ reply }: ApplyContext, willRunAgain: boolean): void {

@@ -188,7 +188,7 @@ function stopFor({ name }: WriteCommand, error: unknown, listener: ApplyListener
   const own = ownMemoryError(name, error);
   if (own !== null) return own;
   listener.commandThrew(name, error);
-  return new RequestStopped(`${INTERNAL_ERROR}; all its changes were undone`);
+  return new RequestStopped(INTERNAL_ERROR);
 }
 
 /** @throws ReplicaError if the failure is local to this node */

@@ -327,10 +327,7 @@ export class StateMachine {
     this.changes.changedKeys = this.settings.current.debugSpillBytes > 0 ? [] : null;
     if (reader.kind === BatchKind.Spill) return this.#applySpill(entry);
     if (reader.kind === BatchKind.Expiry || reader.kind === BatchKind.Eviction) {
-      this.keyspace.database = reader.database;
-      if (reader.kind === BatchKind.Expiry) this.#applyExpiry(reader, listener);
-      else this.#applyEviction(reader, listener);
-      this.keyspace.database = 0;
+      this.#removeKeys(reader, listener);
       const place = { index: entry.index, timeMs: this.#timeMs, node: "" };
       return { clients: null, place, hasCommands: false, ran: 0, awaited: null };
     }
@@ -441,7 +438,8 @@ export class StateMachine {
   }
 
   #followLevel(): void {
-    this.keyspace.hashes.paged.listsAll = this.members.level >= LEVEL_0_4;
+    const { hashes, cold } = this.keyspace;
+    hashes.paged.listsAll = cold.movesStubs = this.members.level >= LEVEL_0_4;
   }
 
   #placeOf({ index }: Entry): WritePlace {
@@ -479,22 +477,17 @@ export class StateMachine {
     if (seals) this.keyspace.cold.segments.seal();
   }
 
-  #applyExpiry(reader: BatchReader, listener: ApplyListener): void {
-    listener.removing?.("expire-cycle");
-    applyExpiry(this.keyspace, reader, { timeMs: this.#timeMs, changes: this.changes });
-    listener.removing?.(null);
-  }
-
-  #applyEviction(reader: BatchReader, listener: ApplyListener): void {
+  #removeKeys(reader: BatchReader, listener: ApplyListener): void {
+    const { keyspace, changes, shards, timeMs } = this;
     const { maxMemoryPolicy: policy } = this.settings.current;
-    listener.removing?.("eviction-cycle");
-    const removed = applyEviction(this.keyspace, reader, {
-      policy,
-      timeMs: this.#timeMs,
-      changes: this.changes,
-      shards: this.shards,
-    });
+    const isExpiry = reader.kind === BatchKind.Expiry;
+    let evicted = 0;
+    keyspace.database = reader.database;
+    listener.removing?.(isExpiry ? "expire-cycle" : "eviction-cycle");
+    if (isExpiry) applyExpiry(keyspace, reader, { timeMs, changes });
+    else evicted = applyEviction(keyspace, reader, { policy, timeMs, changes, shards });
     listener.removing?.(null);
-    if (removed > 0) listener.evicted?.(removed);
+    keyspace.database = 0;
+    if (evicted > 0) listener.evicted?.(evicted);
   }
 }

@@ -21,8 +21,6 @@ import { SilentReply } from "../resp/silent-reply.ts";
 import type { ShardState } from "../shards/shard-state.ts";
 import { refuseSlot, slotOfTransaction, slotRefusal } from "./slot-check.ts";
 
-const NOTHING_CHANGED = " (all changes of the transaction were undone)";
-
 export interface TransactionsInApplyParts {
   readonly keyspace: Keyspace;
   readonly stamps: ChangeStamps;
@@ -99,7 +97,7 @@ export class TransactionsInApply {
     } catch (error) {
       const reason = atomic.stop(context, error).replace(/^(?:ERR|OOM) /, "");
       context.reply = reply;
-      return reply.error(`EXECABORT Transaction discarded because of: ${reason}${NOTHING_CHANGED}`);
+      return reply.error(`EXECABORT Transaction discarded because of: ${reason}`);
     }
     atomic.commit();
   }

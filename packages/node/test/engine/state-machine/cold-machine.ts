@@ -92,6 +92,7 @@ export class ColdMachine {
   constructor(values: ColdValues = new CheckedValues(), level = FEATURE_LEVEL_MAX) {
     this.#values = values;
     this.machine = newMachine(this.#port, level);
+    if (level < FEATURE_LEVEL_MAX) this.raiseLevel(level);
   }
 
   /** Applies one entry and returns its replies. Without `hasClient`, it runs as on the other nodes. */

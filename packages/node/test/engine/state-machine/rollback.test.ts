@@ -1,6 +1,7 @@
 /** What a rollback costs, and the cases that random requests rarely reach. */
 import { KeyspaceError } from "@ferrite/storage";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
+import { CheckedValues } from "../../../../storage/test/keyspace/snapshot-taking.ts";
 import { findText } from "../../../../storage/test/keyspace/twin.ts";
 import { withoutCommand } from "../../../src/cluster/replica/safe-mode/logged-command.ts";
 import { BatchKind } from "../../../src/engine/state-machine/batch.ts";
@@ -119,7 +120,10 @@ describe("a script", () => {
 
   it("truncates a long message of redis.abort, and accepts none", () => {
     const node = new ColdMachine();
-    expect(evaluate(node, "redis.abort(string.rep('x', 70000))")).toMatch(/: x{65536}; all its/);
+    expect(evaluate(node, "redis.abort(string.rep('x', 70000))")).toMatch(/: x{65536} script/);
+    expect(evaluate(node, "redis.abort(redis.error_reply('NO funds'))")).toContain(
+      "abort: NO funds",
+    );
     expect(evaluate(node, "redis.abort()")).toContain("no reason given");
   });
 
@@ -177,4 +181,36 @@ it.each([
     return node.machine.metadataHash();
   });
   expect(hashes[0]).toBe(hashes[1]);
+});
+
+it.each([
+  [12, true],
+  [11, false],
+])("at feature level %i, a renamed cold value stays on disk: %s", (level, staysCold) => {
+  const node = new ColdMachine(undefined, level);
+  node.apply([`SET from ${"v".repeat(300)} PX 5000`]);
+  node.moveToDisk("from");
+  node.apply([transaction("RENAME from to")]);
+  const { keyspace } = node.machine;
+  expect(keyspace.cold.isCold(findText(keyspace, "to", 0))).toBe(staysCold);
+  expect(
+    evaluate(node, "return {redis.call('GETRANGE', 'to', -1, -1), redis.call('PTTL', 'to')}"),
+  ).toBe("*2\r\n$1\r\nv\r\n:5000\r\n");
+  keyspace.checkInvariants();
+});
+
+it("leaves no entry behind when a copy cannot read its cold value", () => {
+  const values = new CheckedValues();
+  const node = new ColdMachine(values);
+  node.apply([`SET from ${"v".repeat(300)} PX 5000`]);
+  node.moveToDisk("from");
+  const before = node.machine.keyspace.stateHash();
+  vi.spyOn(values, "read").mockImplementation(() => {
+    throw new KeyspaceError("COLD_UNREADABLE", "planned");
+  });
+  expect(() =>
+    evaluate(node, "redis.call('SET', 'k', 1) redis.call('COPY', 'from', 'to')"),
+  ).toThrow("planned");
+  expect(node.machine.keyspace.stateHash()).toBe(before);
+  node.machine.keyspace.checkInvariants();
 });

@@ -101,7 +101,6 @@ it.each(DEFECTS)("finds the planted defect that %s", (_name, family, message, pl
 it("keeps the replicas of a log of release 0.3.0 equal when RESTORE has left a hash out of the calendar", () => {
   const [replaying, restarted] = [0, 1].map(() => new ColdMachine(undefined, 11));
   for (const node of [replaying, restarted]) {
-    node.raiseLevel(11);
     node.apply(["HSET h b 1", "HEXPIRE h 7200 FIELDS 1 b"]);
     const script = "return redis.call('RESTORE', 'h', 0, redis.call('DUMP', 'h'), 'REPLACE')";
     expect(node.apply([encodeWords(["EVAL", script, "0"])])).toBe("+OK\r\n");

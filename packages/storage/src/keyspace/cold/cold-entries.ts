@@ -1,6 +1,5 @@
 /** Moves values into segments, and says where they are. `LiveEntries` makes a value resident again before it is modified. */
-import { STUB_BYTES } from "../entries/cold-stub.ts";
-import { WIDE_INLINE_KEY_BYTES_MAX } from "../entries/entry-layout.ts";
+import { COLD_KEY_BYTES_MAX } from "../entries/cold-stub.ts";
 import type { LiveEntries } from "../entries/live-entries.ts";
 import type { EntryRef } from "../entries/ports.ts";
 import { mayBeCold } from "../values/stored-types.ts";
@@ -9,8 +8,6 @@ import type { ColdPlace } from "./ports.ts";
 
 /** A shorter value would free little more memory than its stub takes. */
 export const COLD_VALUE_BYTES_MIN = 256;
-/** The key and the stub share the entry's block. */
-export const COLD_KEY_BYTES_MAX: number = WIDE_INLINE_KEY_BYTES_MAX - STUB_BYTES;
 
 export class ColdEntries {
   readonly segments: ColdSegments;
@@ -19,6 +16,11 @@ export class ColdEntries {
   constructor(live: LiveEntries, segments: ColdSegments) {
     this.#live = live;
     this.segments = segments;
+  }
+
+  /** See `LiveEntries.movesStubs`. */
+  set movesStubs(moves: boolean) {
+    this.#live.movesStubs = moves;
   }
 
   isCold(ref: EntryRef): boolean {

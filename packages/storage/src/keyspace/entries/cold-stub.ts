@@ -3,7 +3,11 @@
  *
  *   | length of the value u32 | segment ID u32 | offset in the segment u32 | CRC-32 of the value u32 |
  */
+import { WIDE_INLINE_KEY_BYTES_MAX } from "./entry-layout.ts";
+
 export const STUB_BYTES = 16;
+/** The key and the stub share the entry's block. */
+export const COLD_KEY_BYTES_MAX: number = WIDE_INLINE_KEY_BYTES_MAX - STUB_BYTES;
 
 export interface Stub {
   readonly lengthBytes: number;

@@ -1,19 +1,38 @@
 /**
  * Records the entries of one store as they were before a request first changed them, so that `rollBack` can restore them. Images are
- * found by key, because entries move. A value in a Buffer of its own is retained instead of copied.
+ * kept by key, because entries move. A value in a Buffer of its own is retained instead of copied.
  */
 import type { Stub } from "./cold-stub.ts";
-import { copyBytes } from "./copy-bytes.ts";
+import { CHUNK_SHIFT, UNIT_MASK } from "./arena.ts";
+import {
+  FLAG_EXPIRY,
+  FLAG_WIDE,
+  headerBytes,
+  LENGTH_BITS,
+  LENGTH_MASK,
+  PARTITION_MASK,
+  PARTITION_SHIFT,
+  WIDE_INLINE_KEY_BYTES_MAX,
+  WORD_CLOCK,
+  WORD_LENGTHS,
+} from "./entry-layout.ts";
+import type { EntryStore } from "./entry-store.ts";
 import type { EntryRef } from "./ports.ts";
 import type { Store } from "./store.ts";
+import { copyWords, wordsOf } from "./words.ts";
 
 /** About what V8 needs for an image or a patch, besides its bytes. */
 const RECORD_BYTES = 160;
 const CHUNK_BYTES: number = 64 * 1024;
-/** Up to this many images are searched one by one, which is faster than a Map. */
-const LISTED_IMAGES_MAX = 12;
+const WORD_COPIED_BYTES_MAX = 160;
+/** This many images are reused from request to request. */
+const KEPT_IMAGES_MAX = 128;
+/** Up to this many images are searched one by one, which is faster than hashing the key. */
+const LISTED_IMAGES_MAX = 16;
 /** The type byte in the image of a key that did not exist. */
 const ABSENT = -1;
+/** Before the stamps start over, all pages lose theirs. */
+const STAMP_MAX: number = 2 ** 30 - 2;
 
 /** The memory of a request's journal. Both figures follow from the replicated state and the commands, so all replicas agree on them. */
 export interface JournalSize {
@@ -33,65 +52,78 @@ interface LongValue {
   isRetired: boolean;
 }
 
-interface Image {
-  readonly hash: number;
-  readonly partition: number;
-  readonly typeByte: number;
-  readonly accessClock: number;
-  readonly expireAtMs: number;
-  /** Holds the key in `[start, keyEnd)`, followed by a short value up to `end`. */
-  readonly bytes: Buffer;
-  readonly start: number;
-  readonly keyEnd: number;
-  readonly end: number;
-  readonly stub: Stub | null;
-  readonly long: LongValue | null;
-  /** Another image with the same hash. */
-  next: Image | undefined;
+class Image {
+  partition = 0;
+  typeByte = ABSENT;
+  accessClock = 0;
+  expireAtMs = 0.5;
+  /** This chunk holds the key in `[start, keyEnd)`, followed by a short value up to `end`. */
+  chunk = 0;
+  start = 0;
+  keyEnd = 0;
+  end = 0;
+  stub: Stub | null = null;
+  long: LongValue | null = null;
 }
 
-/** What `rollBack` needs from `LiveEntries`. */
+/** What the journal needs from `LiveEntries`. */
 export interface JournaledEntries {
   readonly store: Store;
+  readonly hasher: { hash(buffer: Uint8Array, start: number, end: number): number };
   readonly epochs: { readonly current: number };
+  hashOf(ref: EntryRef): number;
   makeRoom(): void;
   forget(ref: EntryRef): void;
   putInPlace(hash: number, replaced: EntryRef, made: EntryRef): void;
 }
 
 export class EntryJournal {
+  readonly #live: JournaledEntries;
   readonly #size: JournalSize;
-  #images: Image[] = [];
-  #byHash: Map<number, Image> | null = null;
+  /**
+   * Pages have no use for their access clock, so a recorded page gets this number there, plus 1 if it is new. That spares the search
+   * for its image. It is 0 in the journal of keys.
+   */
+  #stamp: number;
+  readonly #images: Image[] = [];
+  #count = 0;
+  #byHash: Map<number, Image[]> | null = null;
   #retained: Set<Buffer> | null = null;
   /** The first chunk serves request after request. */
-  #firstChunk: Buffer | null = null;
-  #chunk: Buffer = Buffer.alloc(0);
+  readonly #chunks: Buffer[] = [];
+  #view: DataView = new DataView(new ArrayBuffer(0));
+  /** The used and the total size of the last chunk. */
   #usedBytes = 0;
+  #capacityBytes = -1;
 
-  constructor(size: JournalSize) {
+  constructor(live: JournaledEntries, size: JournalSize, kind: "keys" | "pages") {
+    this.#live = live;
     this.#size = size;
+    this.#stamp = kind === "pages" ? 2 : 0;
   }
 
   /** Call this before an entry is modified, moved or removed. */
-  preserve(store: Store, ref: EntryRef, hash: number): void {
-    const { long } = this.#find(store, ref, hash) ?? this.#add(store, ref, hash, true);
+  preserve({ entries }: Store, ref: EntryRef): void {
+    const stamp = this.#stamp;
+    if (stamp !== 0 && (entries.accessClock(ref) & ~1) === stamp) return;
+    const { long } =
+      (stamp === 0 ? this.#find(entries, ref) : undefined) ?? this.#add(entries, ref, true);
     if (long === null || long.isRetired) return;
     long.isRetired = true;
     this.#size.retainedBytes += long.length;
   }
 
   /**
-   * `preserve` for a change that keeps the value, apart from the bytes `[from, to)` and any new ones at its end. Returns whether that
-   * change may be made in the value's own Buffer.
+   * `preserve` for a change of a key that keeps its value, apart from the bytes `[from, to)` and any new ones at its end. Returns
+   * whether that change may be made in the value's own Buffer.
    */
-  preservePart(store: Store, ref: EntryRef, hash: number, from: number, to: number): boolean {
-    const { long } = this.#find(store, ref, hash) ?? this.#add(store, ref, hash, true);
-    if (!store.entries.isWide(ref) || store.entries.wide.isCold(ref)) return true;
-    const buffer = store.entries.valueBuffer(ref);
+  preservePart({ entries }: Store, ref: EntryRef, from: number, to: number): boolean {
+    const { long } = this.#find(entries, ref) ?? this.#add(entries, ref, true);
+    if (!entries.isWide(ref) || entries.wide.isCold(ref)) return true;
+    const buffer = entries.valueBuffer(ref);
     if (long === null || long.isRetired) return !this.retains(buffer);
-    if (long.patchedBytes > long.length || from >= Math.min(to, long.length)) return true;
     let [at, end] = [from, Math.min(to, long.length)];
+    if (long.patchedBytes > long.length || at >= end) return true;
     long.patchedBytes += RECORD_BYTES + end - at;
     // Once the patches would outgrow the value, a last one covers all of it.
     if (long.patchedBytes > long.length) [at, end] = [0, long.length];
@@ -102,14 +134,19 @@ export class EntryJournal {
     return true;
   }
 
-  /** Call this when an entry was created for a key that had none. */
-  noteNew(store: Store, ref: EntryRef, hash: number): void {
-    if (this.#find(store, ref, hash) === undefined) this.#add(store, ref, hash, false);
+  /** Call this when an entry was created for a key that had none. A page whose number was freed in this request gets a second image. */
+  noteNew({ entries }: Store, ref: EntryRef): void {
+    if (this.#stamp !== 0 || this.#find(entries, ref) === undefined) this.#add(entries, ref, false);
   }
 
-  /** Whether the request has created this key. */
-  isNew(store: Store, ref: EntryRef, hash: number): boolean {
-    return this.#find(store, ref, hash)?.typeByte === ABSENT;
+  /** Whether this page has an image. */
+  hasPage({ entries }: Store, ref: EntryRef): boolean {
+    return (entries.accessClock(ref) & ~1) === this.#stamp;
+  }
+
+  /** Whether the request has created this page. */
+  isNew({ entries }: Store, ref: EntryRef): boolean {
+    return entries.accessClock(ref) === this.#stamp + 1;
   }
 
   /** Whether `buffer` must not be changed in place. */
@@ -117,132 +154,167 @@ export class EntryJournal {
     return this.#retained !== null && this.#retained.has(buffer);
   }
 
-  /** Restores all recorded keys. `live` must no longer report to this journal. */
-  rollBack(live: JournaledEntries): void {
+  /** Restores all recorded keys. The entries must no longer report to this journal. */
+  rollBack(): void {
+    const live = this.#live;
     const { entries, index, volatile } = live.store;
     const selected = entries.database;
     const databases = entries.databaseOfPartition();
+    const images = this.#images.slice(0, this.#count);
     // All removals come first, so that the arena never holds more than it did before or after the request.
-    for (const { hash, partition, bytes, start, keyEnd } of this.#images) {
-      entries.database = databases[partition];
-      const ref = index.find(hash, bytes, start, keyEnd);
+    for (const image of images) {
+      entries.database = databases[image.partition];
+      const ref = index.find(
+        this.#hashOf(image),
+        this.#chunks[image.chunk],
+        image.start,
+        image.keyEnd,
+      );
       if (ref !== 0) live.forget(ref);
     }
     entries.database = selected;
-    for (const image of this.#images) {
+    for (const image of images) {
       if (image.typeByte === ABSENT) continue;
       live.makeRoom();
-      const ref = recreate(live, image, databases[image.partition]);
+      const ref = this.#recreate(image, databases[image.partition]);
       if (image.expireAtMs !== 0) volatile.add(ref, image.expireAtMs);
-      live.putInPlace(image.hash, 0, ref);
+      live.putInPlace(this.#hashOf(image), 0, ref);
     }
   }
 
   clear(): void {
-    if (this.#images.length === 0) return;
-    this.#images = [];
+    if (this.#count === 0) return;
+    if (this.#stamp !== 0) this.#nextStamp();
+    if (this.#count > KEPT_IMAGES_MAX) this.#images.length = KEPT_IMAGES_MAX;
+    if (this.#retained !== null) for (const image of this.#images) image.long = null;
     this.#byHash = this.#retained = null;
-    this.#chunk = this.#firstChunk!;
-    this.#usedBytes = 0;
+    this.#count = this.#usedBytes = 0;
+    if (this.#chunks.length === 1) return;
+    this.#chunks.length = 1;
+    this.#view = wordsOf(this.#chunks[0]);
+    this.#capacityBytes = CHUNK_BYTES;
   }
 
-  #find(store: Store, ref: EntryRef, hash: number): Image | undefined {
-    if (this.#byHash !== null) {
-      let image = this.#byHash.get(hash);
-      while (image !== undefined && !isOf(image, store, ref)) image = image.next;
-      return image;
-    }
-    const images = this.#images;
-    for (let at = images.length - 1; at >= 0; at -= 1) {
-      if (images[at].hash === hash && isOf(images[at], store, ref)) return images[at];
+  #nextStamp(): void {
+    this.#stamp = (this.#stamp % STAMP_MAX) + 2;
+    if (this.#stamp > 2) return;
+    const { index, entries } = this.#live.store;
+    index.walk(0, Infinity, (ref) => {
+      entries.setAccessClock(ref, 0);
+      return true;
+    });
+  }
+
+  #find(entries: EntryStore, ref: EntryRef): Image | undefined {
+    const images = this.#byHash === null ? this.#images : this.#byHash.get(this.#live.hashOf(ref));
+    if (this.#count === 0 || images === undefined) return undefined;
+    const partition = entries.partitionOf(ref);
+    const length = entries.keyLength(ref);
+    for (let at = (this.#byHash === null ? this.#count : images.length) - 1; at >= 0; at -= 1) {
+      const image = images[at];
+      if (image.keyEnd - image.start !== length || image.partition !== partition) continue;
+      const bytes = this.#chunks[image.chunk];
+      const key = entries.keyBuffer(ref);
+      const distance = entries.keyStart(ref) - image.start;
+      // The keys of one request tend to differ at their ends.
+      let byte = image.keyEnd - 1;
+      while (byte >= image.start && bytes[byte] === key[byte + distance]) byte -= 1;
+      if (byte < image.start) return image;
     }
     return undefined;
   }
 
-  #add({ entries }: Store, ref: EntryRef, hash: number, existed: boolean): Image {
-    const isWide = existed && entries.isWide(ref);
-    const keyLength = entries.keyLength(ref);
-    const length = keyLength + (existed && !isWide ? entries.valueLength(ref) : 0);
-    if (this.#usedBytes + length > this.#chunk.length || this.#firstChunk === null)
-      this.#nextChunk(length);
-    const start = this.#usedBytes;
-    const keyStart = entries.keyStart(ref);
-    copyBytes(entries.keyBuffer(ref), keyStart, keyStart + length, this.#chunk, start);
+  #add(entries: EntryStore, ref: EntryRef, existed: boolean): Image {
+    // The header is read once, because the accessors would each locate it again.
+    const words = entries.arena.words[ref >>> CHUNK_SHIFT];
+    const word = (ref & UNIT_MASK) << 1;
+    const flags = words[word];
+    const lengths = words[word + WORD_LENGTHS];
+    const isWide = (flags & FLAG_WIDE) !== 0;
+    const keyLength = isWide ? lengths : lengths & LENGTH_MASK;
+    const length = keyLength + (existed && !isWide ? lengths >>> LENGTH_BITS : 0);
+    if (this.#usedBytes + length > this.#capacityBytes) this.#addChunk(length);
+    if (this.#count === this.#images.length) this.#images.push(new Image());
+    const image = this.#images[this.#count++];
+    image.partition = (flags & PARTITION_MASK) >>> PARTITION_SHIFT;
+    image.typeByte = existed ? (flags >>> 8) & 0xff : ABSENT;
+    image.accessClock = words[word + WORD_CLOCK];
+    image.expireAtMs = (flags & FLAG_EXPIRY) === 0 ? 0 : entries.expireAtMs(ref);
+    image.chunk = this.#chunks.length - 1;
+    image.start = this.#usedBytes;
+    image.keyEnd = image.start + keyLength;
+    image.end = image.start + length;
+    image.stub = image.long = null;
+    this.#copy(entries, ref, (word << 2) + headerBytes(flags), length);
     this.#usedBytes += length;
     this.#size.copiedBytes += RECORD_BYTES + length;
-    const stub = isWide && entries.wide.isCold(ref) ? entries.wide.stubOf(ref) : null;
-    const image: Image = {
-      hash,
-      partition: entries.partitionOf(ref),
-      typeByte: existed ? entries.typeByte(ref) : ABSENT,
-      accessClock: entries.accessClock(ref),
-      expireAtMs: entries.expireAtMs(ref),
-      bytes: this.#chunk,
-      start,
-      keyEnd: start + keyLength,
-      end: start + length,
-      stub,
-      long:
-        isWide && stub === null
-          ? this.#retain(entries.valueBuffer(ref), entries.valueLength(ref))
-          : null,
-      next: undefined,
-    };
-    this.#images.push(image);
-    if (this.#byHash !== null) link(this.#byHash, image);
-    else if (this.#images.length > LISTED_IMAGES_MAX) {
-      this.#byHash = new Map();
-      for (const each of this.#images) link(this.#byHash, each);
-    }
+    if (isWide && existed) this.#retain(entries, ref, image);
+    if (this.#stamp !== 0) words[word + WORD_CLOCK] = this.#stamp + (existed ? 0 : 1);
+    else if (this.#count > LISTED_IMAGES_MAX) this.#index(image);
     return image;
   }
 
-  #retain(buffer: Buffer, length: number): LongValue {
+  /** Appends the entry's first `length` bytes from its key on, which is at `start` unless it is very long. `Buffer.copy` would cost more than the rest of an image. */
+  #copy(entries: EntryStore, ref: EntryRef, start: number, length: number): void {
+    const view = entries.arena.viewOf(ref);
+    if (length <= WORD_COPIED_BYTES_MAX)
+      return copyWords(view, start, length, this.#view, this.#usedBytes);
+    const bytes =
+      length > WIDE_INLINE_KEY_BYTES_MAX
+        ? entries.keyBuffer(ref).subarray(entries.keyStart(ref), entries.keyStart(ref) + length)
+        : new Uint8Array(view.buffer, view.byteOffset + start, length);
+    this.#chunks[this.#chunks.length - 1].set(bytes, this.#usedBytes);
+  }
+
+  #retain(entries: EntryStore, ref: EntryRef, image: Image): void {
+    if (entries.wide.isCold(ref)) {
+      image.stub = entries.wide.stubOf(ref);
+      return;
+    }
+    const buffer = entries.valueBuffer(ref);
     (this.#retained ??= new Set()).add(buffer);
-    return { buffer, length, patches: [], patchedBytes: 0, isRetired: false };
+    const length = entries.valueLength(ref);
+    image.long = { buffer, length, patches: [], patchedBytes: 0, isRetired: false };
   }
 
-  #nextChunk(bytesMin: number): void {
-    const isFirst = this.#firstChunk === null && bytesMin <= CHUNK_BYTES;
-    this.#firstChunk ??= Buffer.allocUnsafeSlow(CHUNK_BYTES);
-    this.#chunk = isFirst
-      ? this.#firstChunk
-      : Buffer.allocUnsafeSlow(Math.max(CHUNK_BYTES, bytesMin));
+  #index(added: Image): void {
+    const images = this.#byHash === null ? this.#images.slice(0, this.#count) : [added];
+    const byHash = (this.#byHash ??= new Map());
+    for (const image of images) {
+      const hash = this.#hashOf(image);
+      byHash.set(hash, [...(byHash.get(hash) ?? []), image]);
+    }
+  }
+
+  #hashOf({ chunk, start, keyEnd }: Image): number {
+    return this.#live.hasher.hash(this.#chunks[chunk], start, keyEnd);
+  }
+
+  #addChunk(bytesMin: number): void {
+    if (this.#chunks.length === 0 && bytesMin > CHUNK_BYTES) this.#addChunk(0);
+    const chunk = Buffer.allocUnsafeSlow(Math.max(CHUNK_BYTES, bytesMin));
+    this.#chunks.push(chunk);
+    this.#view = wordsOf(chunk);
     this.#usedBytes = 0;
+    this.#capacityBytes = chunk.length;
   }
-}
 
-function link(byHash: Map<number, Image>, image: Image): void {
-  image.next = byHash.get(image.hash);
-  byHash.set(image.hash, image);
-}
-
-function isOf(
-  { partition, bytes, start, keyEnd }: Image,
-  { entries }: Store,
-  ref: EntryRef,
-): boolean {
-  if (partition !== entries.partitionOf(ref) || keyEnd - start !== entries.keyLength(ref))
-    return false;
-  const key = entries.keyBuffer(ref);
-  const distance = entries.keyStart(ref) - start;
-  for (let at = start; at < keyEnd; at += 1) if (bytes[at] !== key[at + distance]) return false;
-  return true;
-}
-
-/** A running snapshot has saved the entry before its first change, so the new one gets the epoch that the snapshot skips. */
-function recreate({ store, epochs }: JournaledEntries, image: Image, database: number): EntryRef {
-  const { entries } = store;
-  const { typeByte, accessClock, expireAtMs, bytes, start, keyEnd, end, stub, long } = image;
-  const fields = { database, typeByte, epoch: epochs.current, accessClock, expireAtMs };
-  if (stub !== null) return entries.createWide(fields, bytes, start, keyEnd, stub);
-  if (long === null) {
-    const ref = entries.create(fields, bytes, start, keyEnd, end - keyEnd);
-    entries.writeValue(ref, bytes, keyEnd, end);
+  /** A running snapshot has saved the entry before its first change, so the new one gets the epoch that the snapshot skips. */
+  #recreate(image: Image, database: number): EntryRef {
+    const { store, epochs } = this.#live;
+    const { entries } = store;
+    const { typeByte, accessClock, expireAtMs, start, keyEnd, end, stub, long } = image;
+    const bytes = this.#chunks[image.chunk];
+    const fields = { database, typeByte, epoch: epochs.current, accessClock, expireAtMs };
+    if (stub !== null) return entries.createWide(fields, bytes, start, keyEnd, stub);
+    if (long === null) {
+      const ref = entries.create(fields, bytes, start, keyEnd, end - keyEnd);
+      entries.writeValue(ref, bytes, keyEnd, end);
+      return ref;
+    }
+    for (const patch of long.patches.toReversed()) long.buffer.set(patch.bytes, patch.at);
+    const ref = entries.createWide(fields, bytes, start, keyEnd, 0);
+    entries.wide.adoptValue(ref, long.buffer, long.length);
     return ref;
   }
-  for (const patch of long.patches.toReversed()) long.buffer.set(patch.bytes, patch.at);
-  const ref = entries.createWide(fields, bytes, start, keyEnd, 0);
-  entries.wide.adoptValue(ref, long.buffer, long.length);
-  return ref;
 }

@@ -6,7 +6,7 @@ import { AccessClock, type UseCounting } from "./access-clock.ts";
 import { Compaction } from "./compaction.ts";
 import type { ByteRange, EntryRef } from "./ports.ts";
 import type { ArenaOptions } from "./arena.ts";
-import type { Stub, StubOwner } from "./cold-stub.ts";
+import { COLD_KEY_BYTES_MAX, type Stub, type StubOwner } from "./cold-stub.ts";
 import { copyBytes } from "./copy-bytes.ts";
 import { CurrentRequest } from "./current-request.ts";
 import { type EntryFields, NARROW_CONTENT_BYTES_MAX } from "./entry-layout.ts";
@@ -45,6 +45,8 @@ export class LiveEntries {
   onPagesGone: ((ref: EntryRef) => void) | null = null;
   observer: KeyObserver | null = null;
   listener: IndexListener | null = null;
+  /** Whether `moveTo` leaves a cold value on disk. Logs up to release 0.3.0 have made it resident. */
+  movesStubs = true;
   /** Counts the bytes that `splice` has added to or moved in values that are too long for a block. */
   splicedBytes = 0;
   readonly #options: ArenaOptions;
@@ -85,14 +87,14 @@ export class LiveEntries {
     }
   }
 
-  /** Creates an entry with an uninitialized value, without adding it to the index. */
+  /** Creates an entry with an uninitialized value of this length, or with a stub, without adding it to the index. */
   // eslint-disable-next-line max-params -- on the hot path: no objects.
   make(
     typeByte: number,
     key: Uint8Array,
     keyStart: number,
     keyEnd: number,
-    valueLength: number,
+    value: number | Stub,
     expireAtMs: number,
     nowMs: number,
   ): EntryRef {
@@ -102,7 +104,11 @@ export class LiveEntries {
     fields.epoch = this.epochs.current;
     fields.accessClock = this.access.begin(nowMs);
     fields.expireAtMs = expireAtMs;
-    const made = this.store.entries.create(fields, key, keyStart, keyEnd, valueLength);
+    const { entries } = this.store;
+    const made =
+      typeof value === "number"
+        ? entries.create(fields, key, keyStart, keyEnd, value)
+        : entries.createWide(fields, key, keyStart, keyEnd, value);
     if (expireAtMs !== 0) {
       this.store.volatile.add(made, expireAtMs);
     }
@@ -146,7 +152,7 @@ export class LiveEntries {
     const { index, entries } = this.store;
     if (replaced === 0) {
       index.insert(hash, made);
-      this.epochs.journal?.noteNew(this.store, made, hash);
+      this.epochs.journal?.noteNew(this.store, made);
       this.listener?.added(made, hash);
     } else {
       if (this.access.countsUses) {
@@ -195,10 +201,11 @@ export class LiveEntries {
     let mayChange = true;
     if (!epochs.isWatched) {
       if (entries.valueLength(ref) === length) return ref;
-    } else if (to >= 0) mayChange = epochs.preservePart(store, ref, this.hashOf(ref), from, to);
+    } else if (to >= 0)
+      mayChange = epochs.preservePart(store, ref, this.#hashForSnapshot(ref), from, to);
     else {
-      epochs.preserve(store, ref, this.hashOf(ref));
-      mayChange = epochs.mayChange(entries.valueBuffer(ref));
+      epochs.preserve(store, ref, this.#hashForSnapshot(ref));
+      mayChange = !entries.isWide(ref) || epochs.mayChange(entries.valueBuffer(ref));
     }
     const moved = entries.resizeValue(ref, length, mayChange);
     if (moved !== ref) this.#follow(ref, moved);
@@ -219,7 +226,10 @@ export class LiveEntries {
 
   /** Prepares an in-place write to a resident value that keeps the length. The entry does not move, but its Buffer may be replaced. */
   prepareWrite(ref: EntryRef): void {
-    if (this.epochs.isWatched) this.resizeValue(ref, this.store.entries.valueLength(ref));
+    const { epochs, store } = this;
+    if (!epochs.isWatched) return;
+    if (store.entries.isWide(ref)) this.resizeValue(ref, store.entries.valueLength(ref));
+    else epochs.preserve(store, ref, this.#hashForSnapshot(ref));
   }
 
   /**
@@ -229,7 +239,7 @@ export class LiveEntries {
   splice(ref: EntryRef, at: number, removed: number, added: number): EntryRef {
     const { store, epochs } = this;
     const { entries } = store;
-    if (epochs.isWatched) epochs.preserve(store, ref, this.hashOf(ref));
+    if (epochs.isWatched) epochs.preserve(store, ref, this.#hashForSnapshot(ref));
     const narrow = spliceNarrow(entries.arena, ref, at, removed, added);
     if (narrow === 0) return this.#spliceWide(ref, at, removed, added);
     if (narrow !== ref) this.#follow(ref, narrow);
@@ -330,7 +340,11 @@ export class LiveEntries {
 
   /** Moves the value, expiry and access clock to the key `to`, replacing any existing value. Pages are not copied. */
   moveTo(ref: EntryRef, to: ByteRange, nowMs: number): EntryRef {
-    const moved = this.copyTo(ref, to, nowMs);
+    const staysCold =
+      this.movesStubs &&
+      this.store.entries.wide.isCold(ref) &&
+      to.end - to.start <= COLD_KEY_BYTES_MAX;
+    const moved = this.copyTo(ref, to, nowMs, staysCold);
     if (moved !== ref) {
       const { store } = this;
       store.entries.setAccessClock(moved, store.entries.accessClock(ref));
@@ -360,8 +374,8 @@ export class LiveEntries {
     this.putInPlace(this.hashOf(moved), 0, moved);
   }
 
-  /** See KeyspaceApi.copyTo. */
-  copyTo(ref: EntryRef, to: ByteRange, nowMs: number): EntryRef {
+  /** See KeyspaceApi.copyTo. With `takesStub`, the copy of a cold entry shares its stub, so the original must be removed. */
+  copyTo(ref: EntryRef, to: ByteRange, nowMs: number, takesStub = false): EntryRef {
     checkKeyLength(to.end - to.start);
     const store = this.store;
     const entries = store.entries;
@@ -378,18 +392,22 @@ export class LiveEntries {
       // As in Redis, the destination counts as deleted first, so the key is always reported as new.
       observer.keyMade(to.buffer, to.start, to.end);
     }
-    const valueStart = entries.valueStart(ref);
-    const valueEnd = valueStart + entries.valueLength(ref);
+    const length = entries.valueLength(ref);
+    const value = takesStub ? entries.wide.stubOf(ref) : length;
+    const expireAtMs = entries.expireAtMs(ref);
+    // A cold value is read first, because that may fail.
+    const bytes = takesStub ? null : entries.valueBuffer(ref);
     const made = this.make(
       entries.typeByte(ref),
       to.buffer,
       to.start,
       to.end,
-      valueEnd - valueStart,
-      entries.expireAtMs(ref),
+      value,
+      expireAtMs,
       nowMs,
     );
-    entries.writeValue(made, entries.valueBuffer(ref), valueStart, valueEnd);
+    const valueStart = entries.valueStart(ref);
+    if (bytes !== null) entries.writeValue(made, bytes, valueStart, valueStart + length);
     if (replaced !== 0) {
       this.epochs.preserve(store, replaced, hash);
     }
@@ -420,6 +438,11 @@ export class LiveEntries {
   /** See Keyspace.makeRoom. */
   makeRoom(): void {
     this.#compaction.step(this.store.entries.arena);
+  }
+
+  /** The journal needs no hash, so it is computed only while a snapshot runs. */
+  #hashForSnapshot(ref: EntryRef): number {
+    return this.epochs.isRunning ? this.hashOf(ref) : 0;
   }
 
   /** Updates the index and the volatile table after an entry has moved. */

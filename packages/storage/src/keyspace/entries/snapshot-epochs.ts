@@ -73,15 +73,15 @@ export class SnapshotEpochs {
   /** Must be called before an entry is modified, moved or removed, so that a running snapshot and the journal can save its old image. */
   preserve(store: Store, ref: number, hash: number): void {
     if (!this.isWatched) return;
-    this.#journal?.preserve(store, ref, hash);
-    this.#saveForSnapshot(store, ref, hash);
+    this.#journal?.preserve(store, ref);
+    this.saveForSnapshot(store, ref, hash);
   }
 
   /** See `EntryJournal.preservePart`. */
   preservePart(store: Store, ref: number, hash: number, from: number, to: number): boolean {
     if (!this.isWatched) return true;
-    this.#saveForSnapshot(store, ref, hash);
-    if (this.#journal?.preservePart(store, ref, hash, from, to) === false) return false;
+    this.saveForSnapshot(store, ref, hash);
+    if (this.#journal?.preservePart(store, ref, from, to) === false) return false;
     const { entries } = store;
     return (
       this.#running === null ||
@@ -96,7 +96,8 @@ export class SnapshotEpochs {
     return this.#running?.holds(buffer) !== true && this.#journal?.retains(buffer) !== true;
   }
 
-  #saveForSnapshot(store: Store, ref: number, hash: number): void {
+  /** Like `preserve`, for a change that the caller can undo by itself. */
+  saveForSnapshot(store: Store, ref: number, hash: number): void {
     const snapshot = this.#running;
     if (snapshot !== null && snapshot.mustSave(store, ref, hash)) snapshot.save(ref);
   }

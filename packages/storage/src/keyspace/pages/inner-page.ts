@@ -35,6 +35,10 @@ export function setInnerCount(buffer: Uint8Array, at: number, count: number): vo
   buffer[from + 3] = count >>> 24;
 }
 
+export function addToInnerCount(buffer: Uint8Array, at: number, change: number): void {
+  setInnerCount(buffer, at, innerCount(buffer, at) + change);
+}
+
 /** Where the next child begins. */
 export function innerEnd(buffer: Uint8Array, at: number): number {
   return endAt(buffer, at + INNER_HEAD_BYTES);

@@ -217,14 +217,9 @@ export class PageTree {
   /** Adds `change` to the counts on the cursor's path, from `fromHeight` up. Those pages must not have changed since the lookup. */
   protected addToCounts(root: TreeRoot, fromHeight: number, change: number): void {
     root.count += change;
-    const { live } = this.#pages;
-    const { entries } = live.store;
+    const { refs, ids, offsets } = this.at;
     for (let height = fromHeight; height <= root.height; height += 1) {
-      const page = this.at.refs[height];
-      live.prepareWrite(page);
-      const buffer = entries.valueBuffer(page);
-      const child = entries.valueStart(page) + this.at.offsets[height];
-      setInnerCount(buffer, child, innerCount(buffer, child) + change);
+      this.#pages.addToCount(refs[height], ids[height], offsets[height], change);
     }
   }
 

@@ -12,7 +12,7 @@ import { assertInvariant } from "../entries/errors.ts";
 import type { Hasher } from "../entries/hash.ts";
 import { LiveEntries } from "../entries/live-entries.ts";
 import type { EntryRef } from "../entries/ports.ts";
-import { innerEnd, innerPageId } from "./inner-page.ts";
+import { addToInnerCount, innerEnd, innerPageId } from "./inner-page.ts";
 import { PAGE_ID_BYTES, readPageId, TWO_32, writePageId } from "./page-id.ts";
 import { TreeWatchers } from "./tree-watcher.ts";
 
@@ -34,6 +34,8 @@ export function isCalendarPage(id: number): boolean {
 /** The size of a deleted tree's record in the metadata page. */
 export const BURIED_BYTES: number = PAGE_ID_BYTES + 1;
 
+const NOTED_COUNTS_MAX = 64;
+
 export class Pages {
   readonly live: LiveEntries;
   readonly watchers: TreeWatchers = new TreeWatchers();
@@ -44,6 +46,9 @@ export class Pages {
   madeBytes = 0;
   /** Stores the result of prefetch reads, so that the compiler cannot eliminate them. */
   fetched = 0;
+  /** The page, offset and change of each count that `addToCount` has noted in the open request. */
+  readonly #noted = new Float64Array(3 * NOTED_COUNTS_MAX);
+  #notedCount = 0;
   /** If set, `checkTree` adds the number of each page that it visits. */
   checked: number[] | null = null;
   /** Avoids reading the metadata page before each command. */
@@ -159,8 +164,43 @@ export class Pages {
     this.#mayHaveBuried = true;
   }
 
-  /** The journal has restored pages, so everything that is cached about them is void. */
+  /**
+   * Adds `change` to the count of the child at `offset` in the inner page `ref`, whose number is `id`. That is all that most writes do
+   * to an inner page, so a request notes its first such changes instead of having the journal copy those pages.
+   */
+  addToCount(ref: EntryRef, id: number, offset: number, change: number): void {
+    const { store, epochs } = this.live;
+    const { entries } = store;
+    const { journal } = epochs;
+    if (journal === null || this.#notedCount === NOTED_COUNTS_MAX || entries.isWide(ref))
+      this.live.prepareWrite(ref);
+    else if (!journal.hasPage(store, ref)) {
+      if (epochs.isRunning) epochs.saveForSnapshot(store, ref, this.live.hashOf(ref));
+      const at = 3 * this.#notedCount++;
+      this.#noted[at] = id;
+      this.#noted[at + 1] = offset;
+      this.#noted[at + 2] = change;
+    }
+    addToInnerCount(entries.valueBuffer(ref), entries.valueStart(ref) + offset, change);
+  }
+
+  /** A request that can be rolled back begins. */
+  begin(): void {
+    this.#notedCount = 0;
+    this.watchers.forgetNotified();
+  }
+
+  /** The journal has restored the pages that it had copied. Any noted change of such a page is older than its copy. */
   rolledBack(): void {
+    const { entries } = this.live.store;
+    for (let at = 0; at < 3 * this.#notedCount; at += 3) {
+      const ref = this.find(this.#noted[at]);
+      addToInnerCount(
+        entries.valueBuffer(ref),
+        entries.valueStart(ref) + this.#noted[at + 1],
+        -this.#noted[at + 2],
+      );
+    }
     this.changes += 1;
     this.#mayHaveBuried = true;
     this.watchers.dropNotified();
@@ -205,8 +245,7 @@ export class Pages {
     const id = readPageId(entries.valueBuffer(books), at);
     const height = entries.valueBuffer(books)[at + PAGE_ID_BYTES];
     const { store, epochs } = this.live;
-    if (epochs.journal?.isNew(store, this.find(id), this.live.hashOf(this.find(id))) === false)
-      return Infinity;
+    if (epochs.journal?.isNew(store, this.find(id)) === false) return Infinity;
     this.live.splice(books, last, BURIED_BYTES, 0);
     const children = this.childrenOf(id);
     this.free(id);

@@ -7,8 +7,9 @@ export function isForScripts(
   featureLevel: number = FEATURE_LEVEL_MAX,
 ): command is Exclude<RunnableCommand, TransactionCommand> {
   // Blocking pops are allowed, although COMMAND still shows their `noscript` flag from Redis 7.0.
-  if (featureLevel >= REDIS_8_LEVEL && isBlockingPop(command)) return true;
-  if (command.flags.includes("noscript") || command.isNodeSpecific === true) return false;
+  if (command.flags.includes("noscript"))
+    return featureLevel >= REDIS_8_LEVEL && isBlockingPop(command);
+  if (command.isNodeSpecific === true) return false;
   if (command.kind === "edge") return command.runInScript !== undefined;
   return command.kind !== "transaction";
 }

@@ -322,8 +322,11 @@ export class Budget implements BudgetView {
   }
 
   #roomBytes(): number {
+    const topBytes = this.#top();
+    // A script asks this several times per command, and without `maxmemory` the size of the data does not matter.
+    if (topBytes === Infinity) return topBytes;
     const { sizes, journal } = this.#parts.keyspace;
-    return this.#top() - sizes.totalBytes - journal.copiedBytes - journal.retainedBytes;
+    return topBytes - sizes.totalBytes - journal.copiedBytes - journal.retainedBytes;
   }
 }
 

@@ -135,7 +135,9 @@ function fail(call: LuaCall, text: string): never {
 
 /** Ends the script and undoes its changes. It does so whatever its argument is, because a script that got here must not commit. */
 function abort(call: LuaCall): never {
-  const text = (asText(call.get(1)) ?? "no reason given").slice(0, ABORT_TEXT_BYTES_MAX);
+  const given = call.get(1);
+  const reason = given instanceof LuaTable ? given.get("err") : given;
+  const text = (asText(reason) ?? "no reason given").slice(0, ABORT_TEXT_BYTES_MAX);
   throw new LuaError(`the script called redis.abort: ${text}`, "stop");
 }
 

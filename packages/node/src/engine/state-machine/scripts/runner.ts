@@ -26,7 +26,6 @@ import { LEVEL_0_4 } from "../../feature-level.ts";
 import { READ_NS } from "../../commands/costs.ts";
 
 const ONLY_READS = "ERR Can not execute a script with write flag using *_ro command.";
-const UNDONE = "; all its changes were undone.";
 const TOO_LARGE = "what the script returns would take more than 512 MiB";
 
 /**
@@ -78,7 +77,7 @@ export class Runner {
       if (!(error instanceof LuaError)) throw error;
       outcome = error.value;
       const isUndone = error.limit !== null && caller.keyspace.journal.isOpen;
-      if (isUndone) throw new RequestStopped(errorText(error, running.name, UNDONE));
+      if (isUndone) throw new RequestStopped(errorText(error, running.name));
       reply.error(errorText(error, running.name));
     } finally {
       commands.end(isCountedError(outcome));
@@ -122,8 +121,8 @@ function refusalOf(flags: number | null, { isReadOnly, lacksMemory }: ScriptCall
 }
 
 /** The error reply for a script that has raised `error`. */
-export function errorText(error: LuaError, name: string, consequence = ""): string {
-  const text = messageOf(error) + consequence;
+export function errorText(error: LuaError, name: string): string {
+  const text = messageOf(error);
   if (error.line < 0) return `${text} script: ${name}`;
   return `${text} script: ${name}, on ${error.source}:${error.line}.`;
 }

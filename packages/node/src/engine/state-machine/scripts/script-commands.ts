@@ -184,10 +184,11 @@ export class ScriptCommands {
     for (let index = 1; index <= count; index++) {
       const value = call.get(index);
       if (typeof value === "string") {
-        if (featureLevel >= SCRIPT_ARGUMENTS_LEVEL) {
+        if (value.length >= ARGUMENT_BYTES_PER_STEP && featureLevel >= SCRIPT_ARGUMENTS_LEVEL) {
           spendSteps(Math.floor(value.length / ARGUMENT_BYTES_PER_STEP));
         }
-        spendUnderBudget(0, argv.growthFor(value.length));
+        const growthBytes = argv.growthFor(value.length);
+        if (growthBytes > 0) spendUnderBudget(0, growthBytes);
         argv.add(value);
       } else if (typeof value === "number") {
         const text = formatDoubleAs(this.answer.redisVersion, value);
@@ -240,12 +241,11 @@ export class ScriptCommands {
     const misplaced = this.#parts.shards.isSharded ? this.#slotRefusal(command) : null;
     if (misplaced !== null) return misplaced;
     if (!isWrite) return null;
-    if (flags.includes("denyoom")) {
+    const { keyspace } = this.#context;
+    if ((this.#lacksMemory || isFull(keyspace)) && flags.includes("denyoom")) {
       if (this.#lacksMemory) return OOM;
-      const { keyspace } = this.#context;
-      if (isFull(keyspace) && keyspace.journal.isOpen)
-        throw new RequestStopped(`${KEYSPACE_FULL}; all changes of the script were undone`);
-      if (isFull(keyspace)) return KEYSPACE_FULL;
+      if (!keyspace.journal.isOpen) return KEYSPACE_FULL;
+      throw new RequestStopped(KEYSPACE_FULL);
     }
     // As in Redis, a script that has started writing is not stopped for lack of memory, which would leave its work half done.
     this.#lacksMemory = false;
