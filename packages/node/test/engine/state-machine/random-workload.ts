@@ -9,7 +9,7 @@ import type { CommandArgument, RunnableCommand } from "../../../src/engine/comma
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import { BatchKind } from "../../../src/engine/state-machine/batch.ts";
 import { inDatabase } from "../../../src/engine/state-machine/command-record.ts";
-import { ColdMachine, TABLE, transactionOf } from "./cold-machine.ts";
+import { type ColdMachine, TABLE, transactionOf } from "./cold-machine.ts";
 
 const START_MS = 1_800_000_000_000;
 const DEADLINES_MS = [START_MS + 3000, START_MS + 60_000];
