@@ -18,15 +18,23 @@ beforeEach(() => {
   vi.spyOn(blpop.waits!, "serve").mockImplementation(defect);
 });
 
-it.each([
-  ["alone", ["LPOP l 3"]],
-  ["in a transaction", ["MULTI", "LPOP l 3", "INCR n", "EXEC"]],
-  ["in a script", ["EVAL return(redis.pcall('LPOP','l',3)) 0"]],
-])("a write that throws %s ends its connection, and the node goes on", async (_how, requests) => {
+it("a write that throws ends its connection, and the node goes on", async () => {
   const [client, other] = await clientsOfLoneNode(2);
-  client.send(...requests, "ECHO later", "ECHO later");
+  client.send("LPOP l 3", "ECHO later", "ECHO later");
   expect(await client.rest()).not.toContain("later");
   expect(await other.ask("EVAL", "return redis.call('RPUSH', 'l', 'x')", "0")).toBe(":1\r\n");
+});
+
+it("undoes a transaction or script in which a write throws, and keeps the connection", async () => {
+  const [client] = await clientsOfLoneNode(1);
+  const undone = /^-[^\r]*internal error[^\r]*all changes of the request were undone\)\r\n$/;
+  await client.ask("MULTI");
+  await client.ask("INCR", "n");
+  await client.ask("LPOP", "l", "3");
+  expect(await client.ask("EXEC")).toMatch(undone);
+  const script = "redis.call('INCR', 'n') return redis.pcall('LPOP', 'l', 3)";
+  expect(await client.ask("EVAL", script, "0")).toMatch(undone);
+  expect(await client.ask("INCR", "n")).toBe(":1\r\n");
 });
 
 it.each([
@@ -36,15 +44,20 @@ it.each([
   ["a read in a transaction", ["MULTI", "INCR n", "LLEN l", "INCR n", "EXEC"], 2],
   ["a script that reads", ["EVAL_RO return(redis.call('LLEN','l')) 0"], 0],
   ["a command of the connection", ["CLIENT ID"], 0],
-])("so it is for %s, and what was agreed is done", async (_what, requests, count) => {
-  const [client, other] = await clientsOfLoneNode(2);
-  await client.ask("SCRIPT", "LOAD", "return(redis.call('LLEN','l'))");
-  client.send(...requests, "ECHO later", "ECHO later");
-  expect(await client.rest()).not.toContain("later");
-  expect(await other.ask("EVAL", "return redis.call('INCR', 'n')", "0")).toBe(`:${count + 1}\r\n`);
-});
+])(
+  "%s that throws ends its connection, and committed writes stay",
+  async (_what, requests, count) => {
+    const [client, other] = await clientsOfLoneNode(2);
+    await client.ask("SCRIPT", "LOAD", "return(redis.call('LLEN','l'))");
+    client.send(...requests, "ECHO later", "ECHO later");
+    expect(await client.rest()).not.toContain("later");
+    expect(await other.ask("EVAL", "return redis.call('INCR', 'n')", "0")).toBe(
+      `:${count + 1}\r\n`,
+    );
+  },
+);
 
-it("so it is for a client that has waited, and not for the one who woke it", async () => {
+it("a blocked command that throws ends its own connection, not that of the client who woke it", async () => {
   const [taker, giver] = await clientsOfLoneNode(2);
   taker.send("BLPOP l 0", "ECHO later", "ECHO later");
   await expect.poll(() => giver.ask("INFO", "clients")).toContain("blocked_clients:1");

@@ -96,8 +96,8 @@ describe("members whose memory came to be in different ways", () => {
 
 describe("a member that has no memory for what the others apply", () => {
   it("stops, and says what to do", () => {
-    const target = machine();
     const overfill = (): void => {
+      const target = machine();
       for (let next = 0; next < 10_000; next++) apply([target], "SET", `${next}`, "n".repeat(4000));
     };
     expect(overfill).toThrow(expect.objectContaining({ code: "OWN_MEMORY" }));
