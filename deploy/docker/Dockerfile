@@ -23,11 +23,9 @@ LABEL org.opencontainers.image.title="Ferrite" \
 COPY --from=build /image/ /
 
 # Listen on all interfaces; protected-mode decides whether clients without a password are accepted.
-# A Service keeps existing connections open to a partitioned node, so the node closes them itself.
 ENV FERRITE_DIR=/data \
     FERRITE_BIND=0.0.0.0 \
     FERRITE_HTTP_BIND=0.0.0.0 \
-    FERRITE_CUT_OFF_CLIENT_TIMEOUT_MS=10000 \
     FERRITE_LOG_FORMAT=json
 # The user is numeric so that Kubernetes can verify that it is not root.
 USER 65532:65532

@@ -87,7 +87,7 @@ directives are handled specially:
 | Directive | Behavior |
 |---|---|
 | \`user <name> <rules>\` | Defines the initial users of a new cluster, as in an [ACL file](../operating/users.md#the-acl-file). Passwords may be plain text. Make later changes with \`ACL SETUSER\`. |
-| \`rename-command FLUSHALL ""\` | Renames or disables the command on this node only, so set it on every node. [ACL rules](../operating/users.md#rules) apply cluster-wide. |
+| \`rename-command FLUSHALL ""\` | Renames or disables the command for the clients of this node and their scripts, so set it on every node. [ACL rules](../operating/users.md#rules) apply cluster-wide. |
 | \`min-replicas-to-write\` | Rejected if a quorum of \`peers\` has too few replicas to satisfy it. Every write is stored on a quorum before it is acknowledged. |
 | \`replicaof\`, \`cluster-enabled yes\`, \`loadmodule\`, \`tls-key-file-pass\` | Rejected, with a message that names the alternative. |
 

@@ -1,5 +1,5 @@
 /**
- * `rename-command`. It affects only this node's clients; the Raft log, ACL rules and the audit log use the original
+ * `rename-command`. It affects only this node's clients and their scripts; the Raft log, ACL rules and the audit log use the original
  * names.
  */
 import { UNSUPPORTED_COMMANDS } from "../../engine/commands/registry/unsupported-commands.ts";
@@ -8,6 +8,8 @@ import { didYouMean } from "../../config/did-you-mean.ts";
 import type { RenamedCommand } from "../../config/node-config.ts";
 import { RenamedWrites } from "../../cluster/replica/writes/renamed-writes.ts";
 import type { WritePath } from "../../cluster/replica/write-path.ts";
+import { encodeRenames } from "../../engine/state-machine/scripts/script-renames.ts";
+import { sha1 } from "../../platform/os/sha1.ts";
 import { StartError } from "./errors.ts";
 
 export interface ClientCommands {
@@ -24,7 +26,10 @@ export function clientCommands(
   if (newNames.size === 0) return { table, writePath: path };
   const ownNames = new Map([...newNames].map(([own, shown]) => [shown, own]));
   ownNames.delete("");
-  return { table: table.renamed(newNames), writePath: new RenamedWrites(path, ownNames) };
+  return {
+    table: table.renamed(newNames, encodeRenames(newNames, sha1)),
+    writePath: new RenamedWrites(path, ownNames),
+  };
 }
 
 /**

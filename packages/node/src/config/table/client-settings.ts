@@ -118,13 +118,13 @@ export const CLIENT_SETTINGS: SettingTable<ClientConfig> = {
     name: "cut-off-client-timeout-ms",
     group: "clients",
     kind: integer({ min: 0, max: INT_MAX }),
-    defaultText: "0",
+    defaultText: "10000",
     about:
       "How long a partitioned node waits before it closes its client connections. The time " +
       "starts when the node begins to reject requests, after acl-max-staleness-ms without " +
       "contact with a quorum, and the node repeats this at the same interval. Clients behind a " +
       "load balancer then reconnect to a healthy node. Set it longer than the balancer takes to " +
-      "notice that the node is not ready. 0 means never; the container image sets 10000.",
+      "notice that the node is not ready. 0 means never.",
     live: true,
   },
   tcpKeepaliveSeconds: {

@@ -300,6 +300,8 @@ export interface WriteContext extends KeyContext {
   readonly userId: number;
   /** The receiving node was at `maxmemory` and had nothing to evict. Set only for scripts. */
   readonly lacksMemory: boolean;
+  /** See `CommandTable.renames`. */
+  readonly renames?: string;
   /** The subscribers of the channels that a script publishes to; absent if none are known. */
   readonly audience?: AudienceView | null;
   readonly scripts: ScriptsView;

@@ -10,7 +10,7 @@ export {
 } from "./values/function.ts";
 export type { LuaLimits } from "./values/limits.ts";
 export { compiledBytes, type Prototype } from "./values/prototype.ts";
-export { saveState } from "./values/saved-state.ts";
+export { saveState, type SavedState } from "./values/saved-state.ts";
 export { LuaTable } from "./values/table.ts";
 export type { LuaTypeName, LuaValue } from "./values/value.ts";
 export { LuaRuntime } from "./runtime.ts";

@@ -14,6 +14,8 @@ import {
   hasNoMarks,
   isWithoutMemory,
   redisVersionAt,
+  renamesEnd,
+  renamesIn,
   versionMarkEnd,
 } from "./command-record.ts";
 import type { KeyChanges } from "./key-changes.ts";
@@ -68,6 +70,7 @@ export class ApplyContext implements WriteContext {
   commandStart = 0;
   redisVersion: number = REDIS_7_0;
   lacksMemory = false;
+  renames = "";
   readonly audience: Audience = new Audience(this.argv);
   /** The client that waits for the reply. Undefined on all nodes but the client's own. */
   client: WriteClient | undefined = undefined;
@@ -109,7 +112,9 @@ export class ApplyContext implements WriteContext {
     this.redisVersion = redisVersionAt(buffer, versionAt, end);
     const at = versionMarkEnd(buffer, versionAt);
     this.lacksMemory = isWithoutMemory(buffer, at);
-    this.commandStart = this.audience.take(buffer, this.lacksMemory ? at + 1 : at, end);
+    const renamesAt = this.audience.take(buffer, this.lacksMemory ? at + 1 : at, end);
+    this.commandStart = renamesEnd(buffer, renamesAt, end);
+    this.renames = renamesIn(buffer, renamesAt, this.commandStart);
     return this.commandStart;
   }
 

@@ -85,7 +85,31 @@ export function hasNoMarks(record: Buffer, start: number): boolean {
 export function commandStart(record: Buffer, start: number, end: number): number {
   if (hasNoMarks(record, start)) return start;
   const at = versionMarkEnd(record, databaseMarkEnd(record, start));
-  return audienceEnd(record, isWithoutMemory(record, at) ? at + 1 : at, end);
+  const renamesAt = audienceEnd(record, isWithoutMemory(record, at) ? at + 1 : at, end);
+  return renamesEnd(record, renamesAt, end);
+}
+
+/** The last mark of a script, from feature level 12: a u32 length, and the text of scripts/script-renames.ts. */
+const RENAMES_MARK = 6;
+const RENAMES_HEADER_BYTES = 5;
+
+export function renamesMark(renames: string): Buffer {
+  const mark = Buffer.allocUnsafe(RENAMES_HEADER_BYTES + renames.length);
+  mark[0] = RENAMES_MARK;
+  mark.write(renames, mark.writeUInt32LE(renames.length, 1), "latin1");
+  return mark;
+}
+
+/** The offset after the mark, or `start` if there is no complete mark. */
+export function renamesEnd(buffer: Buffer, start: number, end: number): number {
+  if (end - start < RENAMES_HEADER_BYTES || buffer[start] !== RENAMES_MARK) return start;
+  const behind = start + RENAMES_HEADER_BYTES + buffer.readUInt32LE(start + 1);
+  return behind <= end ? behind : start;
+}
+
+/** The text of the mark `buffer[start, end)`, which may be empty. */
+export function renamesIn(buffer: Buffer, start: number, end: number): string {
+  return start === end ? "" : buffer.toString("latin1", start + RENAMES_HEADER_BYTES, end);
 }
 
 /** Marks a command that arrived while the client's node was out of memory (see WriteContext). Clients cannot send marks. */

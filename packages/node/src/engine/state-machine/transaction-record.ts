@@ -8,13 +8,13 @@
  *    8  f64  revision of the users under which         28  u32  number of watched keys
  *            all commands were allowed
  *   32  the commands in RESP, then the watched keys, each: u32 length, u8 flags, bytes. Bit 0 of the flags says whether the key
- *       existed, and the upper four bits are its database
+ *       existed, and the upper four bits are its database. The renames mark of command-record.ts may follow
  *
  * Numbers are little-endian. Commands other than writes are included, and only the client's node runs them, at their position.
  */
 import { DATABASES } from "@ferrite/storage";
 import { Argv } from "../resp/argv.ts";
-import { readCommand } from "./command-record.ts";
+import { readCommand, renamesEnd, renamesIn } from "./command-record.ts";
 import { REDIS_7_0 } from "../resp/redis-versions.ts";
 
 const TRANSACTION_MARK = 1;
@@ -87,6 +87,7 @@ export class TransactionReader {
   redisVersion: number = REDIS_7_0;
   aclRevision = 0;
   changes = 0;
+  renames = "";
   /** Range of the current watched key, after `nextWatched`. */
   keyStart = 0;
   keyEnd = 0;
@@ -126,7 +127,9 @@ export class TransactionReader {
       if (at + WATCHED_KEY_HEADER_BYTES > this.#end) return false;
       at += WATCHED_KEY_HEADER_BYTES + this.#buffer.readUInt32LE(at);
     }
-    return at === this.#end;
+    if (renamesEnd(this.#buffer, at, this.#end) !== this.#end) return false;
+    this.renames = renamesIn(this.#buffer, at, this.#end);
+    return true;
   }
 
   /** Moves to the next watched key. Returns false after the last. */

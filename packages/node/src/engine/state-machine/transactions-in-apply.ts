@@ -69,6 +69,7 @@ export class TransactionsInApply {
     asker.aclRevision = transaction.aclRevision;
     keyspace.database = transaction.database;
     context.redisVersion = transaction.redisVersion;
+    context.renames = transaction.renames;
     if (context.featureLevel >= LEVEL_0_4) return this.#runAtomically(context, listener, client);
     const refusal = transactionRefusal(
       context,

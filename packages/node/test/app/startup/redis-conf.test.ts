@@ -98,6 +98,29 @@ describe("rename-command", () => {
     expect(await client.ask("B840", "GET", "save")).toBe("*2\r\n$4\r\nsave\r\n$0\r\n\r\n");
   });
 
+  it("applies to the commands of scripts and functions, also in transactions and local reads", async () => {
+    const node = await start(
+      'rename-command FLUSHALL ""\nrename-command GET fetch-it\nrename-command EVAL run\n',
+    );
+    const client = await connect(node);
+    const unknown = "-ERR Unknown Redis command called from script";
+    const call = "return redis.call(unpack(ARGV))";
+    await client.ask("SET", "k", "1");
+    for (const command of ["run", "EVAL_RO", "EVAL_RO"]) {
+      expect(await client.ask(command, call, "0", "flushAll")).toContain(unknown);
+      expect(await client.ask(command, call, "0", "GET", "k")).toContain(unknown);
+      expect(await client.ask(command, call, "0", "Fetch-It", "k")).toBe("$1\r\n1\r\n");
+    }
+    const library = "redis.register_function('f', function() return redis.call('FLUSHALL') end)";
+    await client.ask("FUNCTION", "LOAD", `#!lua name=l\n${library}`);
+    expect(await client.ask("FCALL", "f", "0")).toContain(unknown);
+    await client.ask("WATCH", "k");
+    await client.ask("MULTI");
+    await client.ask("run", call, "0", "FLUSHALL");
+    expect(await client.ask("EXEC")).toContain(`*1\r\n${unknown}`);
+    expect(await client.ask("DBSIZE")).toBe(":1\r\n");
+  });
+
   it.each([
     ["rename-command FLUSHAL x", 'no such command (did you mean "flushall"?)'],
     ["rename-command GET set", "another command has its new name"],

@@ -20,6 +20,7 @@ export class CommandTable {
   readonly commands: readonly CommandSpec[];
   readonly #index: NameIndex<TableEntry>;
   #own: CommandTable = this;
+  #renames = "";
 
   /**
    * `newNames` maps original names to lower-case new ones; an empty name disables the command. Throws on a duplicate
@@ -37,10 +38,16 @@ export class CommandTable {
   }
 
   /** A table of the same commands with `rename-command` applied. */
-  renamed(newNames: ReadonlyMap<string, string>): CommandTable {
+  renamed(newNames: ReadonlyMap<string, string>, renames: string = ""): CommandTable {
     const table = new CommandTable(this.commands, newNames);
     table.#own = this.#own;
+    table.#renames = renames;
     return table;
+  }
+
+  /** The new names in the form that scripts get (state-machine/scripts/script-renames.ts). Empty if there are none. */
+  get renames(): string {
+    return this.#renames;
   }
 
   /** The table with the original names. */

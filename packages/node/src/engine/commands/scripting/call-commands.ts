@@ -23,8 +23,7 @@ export const evalCommand: WriteCommand = {
   differs:
     "runs on every node at its position in the Raft log. `TIME` returns the timestamp of the " +
     "log entry, node-specific and connection-specific commands are rejected, and " +
-    "`request-work-limit` aborts a script. Scripts use the original command names " +
-    "regardless of `rename-command`",
+    "`request-work-limit` aborts a script",
   complexity: "Depends on the script",
   since: "2.6.0",
   cost: scriptCost,
@@ -79,7 +78,8 @@ export const fcall: WriteCommand = {
   kind: "write",
   name: "fcall",
   summary: "Calls a function of a library",
-  differs: "as for `EVAL`; changes to variables outside the function last for only one call",
+  differs:
+    "as for `EVAL`; a call that changes a variable or table of its library fails and is undone",
   complexity: "Depends on the function",
   since: "7.0.0",
   cost: scriptCost,

@@ -57,8 +57,8 @@ export function runFunction(context: WriteContext, isReadOnly: boolean): void {
 }
 
 function run(script: Script, context: WriteContext, keyCount: number, isReadOnly: boolean): void {
-  const { userId, lacksMemory, audience = null, outlet } = context;
-  script.run(context, { keyCount, isReadOnly, userId, lacksMemory, audience, outlet });
+  const { userId, lacksMemory, renames, audience = null, outlet } = context;
+  script.run(context, { keyCount, isReadOnly, userId, lacksMemory, renames, audience, outlet });
 }
 
 /** Caches the last digest as sent and in lower case, because consecutive calls usually run the same script. */
@@ -89,7 +89,7 @@ function isLast(buffer: Uint8Array, start: number): boolean {
 /** A read must not mark the script as used, because the cache's eviction order is replicated state. */
 function readRun(
   script: Script | undefined,
-  { userId, outlet }: ScriptRequester,
+  { userId, renames, outlet }: ScriptRequester,
   notANumber = NOT_AN_INTEGER,
 ): ReadRun | null {
   if (script === undefined) return null;
@@ -98,7 +98,14 @@ function readRun(
     run: (context: KeyContext) => {
       const keyCount = readKeyCount(context, notANumber);
       if (keyCount < 0) return;
-      script.run(context, { keyCount, isReadOnly: true, userId, lacksMemory: false, outlet });
+      script.run(context, {
+        keyCount,
+        isReadOnly: true,
+        userId,
+        lacksMemory: false,
+        renames,
+        outlet,
+      });
     },
   };
 }

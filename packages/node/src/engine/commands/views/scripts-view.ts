@@ -52,6 +52,8 @@ export type ScriptLogLevel = "debug" | "verbose" | "notice" | "warning";
 export interface ScriptRequester {
   readonly userId: number;
   readonly scripts: ScriptsView;
+  /** See `CommandTable.renames`. */
+  readonly renames?: string;
   readonly outlet: ScriptOutlet | null;
 }
 
@@ -70,6 +72,7 @@ export interface ScriptCall {
   /** See WriteContext. */
   readonly userId: number;
   readonly lacksMemory: boolean;
+  readonly renames?: string | undefined;
   readonly audience?: AudienceView | null;
   readonly outlet: ScriptOutlet | null;
 }

@@ -3,23 +3,23 @@
  * them.
  */
 import { LuaFunction, type Upvalue } from "./function.ts";
-import { LuaTable } from "./table.ts";
+import { LuaTable, type SavedValues } from "./table.ts";
 import { LuaObject, SCRIPT_IDENTITIES, type LuaValue } from "./value.ts";
 
 /** The overhead of an object, in slots of one value each. */
 const OBJECT_SLOTS = 16;
 const BYTES_PER_SLOT = 8;
 
-/**
- * Returns a function that restores the state. Returns null if the state exceeds `placesMax` slots or contains something
- * that cannot be saved, such as a `gmatch` iterator.
- */
-export function saveState(
-  functions: readonly LuaFunction[],
-  placesMax: number,
-): (() => void) | null {
+export interface SavedState extends SavedValues {
+  /** False if the state contains something that cannot be saved, such as a `gmatch` iterator. It then counts as changed. */
+  readonly isComplete: boolean;
+}
+
+/** Returns null if the state exceeds `placesMax` slots. */
+export function saveState(functions: readonly LuaFunction[], placesMax: number): SavedState | null {
   const variables = new Map<Upvalue, LuaValue>();
-  const tables: (() => void)[] = [];
+  const tables: SavedValues[] = [];
+  let isComplete = true;
   // A work list that grows during the iteration.
   const reached = new Set<LuaObject>();
   let places = 0;
@@ -37,12 +37,21 @@ export function saveState(
         variables.set(upvalue, upvalue.slots[upvalue.index]);
         reach(upvalue.slots[upvalue.index]);
       }
-    } else return null;
+    } else isComplete = false;
   }
   if (places > placesMax) return null;
-  return () => {
-    variables.forEach((value, { slots, index }) => (slots[index] = value));
-    for (const putBack of tables) putBack();
+  return {
+    isComplete,
+    hasChanged: () => {
+      for (const [{ slots, index }, value] of variables) {
+        if (!Object.is(slots[index], value)) return true;
+      }
+      return !isComplete || tables.some((table) => table.hasChanged());
+    },
+    restore: () => {
+      variables.forEach((value, { slots, index }) => (slots[index] = value));
+      for (const table of tables) table.restore();
+    },
   };
 }
 

@@ -28,6 +28,12 @@ const keyCounts = new Int32Array(ARRAY_BITS_MAX + 1);
 const double = new Float64Array(1);
 const doubleWords = new Uint32Array(double.buffer);
 
+export interface SavedValues {
+  /** Whether a script could see a different value now. It charges nothing. */
+  hasChanged(): boolean;
+  restore(): void;
+}
+
 export class LuaTable extends LuaObject {
   metatable: LuaTable | null = null;
   /** Scripts cannot change a read-only table, even with `rawset`. */
@@ -196,23 +202,24 @@ export class LuaTable extends LuaObject {
     return position < size ? this.#array[position] : this.#entries[position - size + 1];
   }
 
-  /**
-   * Returns a function that restores the table, including its layout, on which charges depend. Passes every contained
-   * value to `reach`.
-   */
-  save(reach: (value: LuaValue) => void): () => void {
+  /** Saves the table, including its layout, on which charges depend. Passes every contained value to `reach`. */
+  save(reach: (value: LuaValue) => void): SavedValues {
     const { metatable } = this;
     const array = copyOf(this.#array);
     const entries = copyOf(this.#entries);
     const [mask, lastFree, cursor] = [this.#mask, this.#lastFree, this.#cursor];
     for (const value of [...array, ...entries, metatable ?? undefined]) reach(value);
-    return () => {
-      this.metatable = metatable;
-      this.#array = copyOf(array);
-      this.#entries = copyOf(entries);
-      this.#mask = mask;
-      this.#lastFree = lastFree;
-      this.#cursor = cursor;
+    return {
+      hasChanged: () =>
+        this.metatable !== metatable || !haveSameFields(array, entries, this.#array, this.#entries),
+      restore: () => {
+        this.metatable = metatable;
+        this.#array = copyOf(array);
+        this.#entries = copyOf(entries);
+        this.#mask = mask;
+        this.#lastFree = lastFree;
+        this.#cursor = cursor;
+      },
     };
   }
 
@@ -382,6 +389,33 @@ export class LuaTable extends LuaObject {
     }
     return known;
   }
+}
+
+/** Compares two tables by their parts. A field that was added and removed again changes only the layout. */
+function haveSameFields(
+  array: LuaValue[],
+  entries: LuaValue[],
+  otherArray: LuaValue[],
+  otherEntries: LuaValue[],
+): boolean {
+  if (areEqual(array, otherArray) && areEqual(entries, otherEntries)) return true;
+  const fields = fieldsOf(array, entries);
+  const others = fieldsOf(otherArray, otherEntries);
+  if (fields.size !== others.size) return false;
+  return [...fields].every(([key, value]) => Object.is(others.get(key), value));
+}
+
+function areEqual(one: LuaValue[], other: LuaValue[]): boolean {
+  return one.length === other.length && one.every((value, at) => Object.is(value, other[at]));
+}
+
+function fieldsOf(array: LuaValue[], entries: LuaValue[]): Map<LuaValue, LuaValue> {
+  const fields = new Map<LuaValue, LuaValue>();
+  for (const [at, value] of array.entries()) if (value !== undefined) fields.set(at + 1, value);
+  for (let at = 0; at < entries.length; at += ENTRY) {
+    if (entries[at + 1] !== undefined) fields.set(entries[at], entries[at + 1]);
+  }
+  return fields;
 }
 
 function copyOf(part: LuaValue[]): LuaValue[] {

@@ -10,6 +10,7 @@ import {
   saveState,
   type LuaFunction,
   type LuaValue,
+  type SavedState,
   compiledBytes,
 } from "../../lua/index.ts";
 import type { FunctionFacts, Registered } from "./registration.ts";
@@ -24,7 +25,7 @@ const CHUNK_NAME = "@user_function";
 /** Arguments of FCALL before the keys. */
 const KEYS_AT = 3;
 /**
- * The most variables and table fields that are saved for `putBack`, per byte of code. The code size is limited, but one
+ * The most variables and table fields that are saved between calls, per byte of code. The code size is limited, but one
  * line can build a table of 100 MB.
  */
 const KEPT_PLACES_PER_BYTE = 2;
@@ -52,15 +53,15 @@ export interface LibraryEngine {
 
 interface Loaded {
   readonly functions: ReadonlyMap<string, Registered>;
-  /** Restores the functions' upvalues after a call. Null if they could not be saved. */
-  readonly putBack: (() => void) | null;
+  /** The functions' upvalues. Null if they could not be saved. */
+  readonly saved: SavedState | null;
   /** What loading has cost. Null if the cluster's feature level predates request budgets. */
   readonly cost: LoadMeter | null;
 }
 
 /**
  * A library's code and its loaded functions. After each call, the upvalues are restored or the library is reloaded. Otherwise their values
- * would depend on which calls this node has run.
+ * would depend on which calls this node has run. A call that changes them therefore fails.
  */
 export class LibraryCode {
   readonly #code: string;
@@ -102,13 +103,14 @@ export class LibraryCode {
     }
     const callbacks = Array.from(registered.values(), ({ callback }) => callback);
     const isSmall = (cost?.bytes ?? 0) <= keptBytesMax(this.#code);
-    const putBack = isSmall ? saveState(callbacks, this.#code.length * KEPT_PLACES_PER_BYTE) : null;
-    const loaded = { functions: new Map(registered), putBack, cost };
+    const state = isSmall ? saveState(callbacks, this.#code.length * KEPT_PLACES_PER_BYTE) : null;
+    const saved = state?.isComplete === true ? state : null;
+    const loaded = { functions: new Map(registered), saved, cost };
     if (cost !== null) registered.clear();
-    this.#loaded = putBack === null ? null : loaded;
+    this.#loaded = saved === null ? null : loaded;
     // Only loads that happen on all nodes may be charged: that of a new library, and of one that is reloaded for each
     // call.
-    if (cost !== null && (isFirst || putBack === null)) budget?.require(cost.workNs, cost.bytes);
+    if (cost !== null && (isFirst || saved === null)) budget?.require(cost.workNs, cost.bytes);
     return loaded;
   }
 
@@ -134,11 +136,12 @@ export class LibraryCode {
       runtime: runtimes.running("function", redisVersionOf(caller)),
       callee: found.callback,
       values,
+      outerState: loaded.saved ?? saveState([found.callback], Infinity)!,
     };
     try {
       runner.run(facts, start, caller, call);
     } finally {
-      loaded.putBack?.();
+      loaded.saved?.restore();
     }
   }
 }

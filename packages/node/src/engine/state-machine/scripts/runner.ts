@@ -13,6 +13,7 @@ import {
   type LuaFunction,
   type LuaRuntime,
   type LuaValue,
+  type SavedState,
 } from "../../lua/index.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { byteString } from "../../resp/byte-strings.ts";
@@ -26,6 +27,9 @@ import { LEVEL_0_4 } from "../../feature-level.ts";
 import { READ_NS } from "../../commands/costs.ts";
 
 const ONLY_READS = "ERR Can not execute a script with write flag using *_ro command.";
+const OUTER_STATE_CHANGED =
+  "the function changed a variable or table of its library, which cannot keep state between " +
+  "calls. Declare it inside the function, or store it in a key";
 const TOO_LARGE = "what the script returns would take more than 512 MiB";
 
 /**
@@ -51,7 +55,7 @@ export class Runner {
   /** `values` is called after the script's limits take effect. */
   run(
     running: Running,
-    { runtime, callee, values }: ScriptStart,
+    { runtime, callee, values, outerState }: ScriptStart,
     caller: ScriptCaller,
     call: ScriptCall,
   ): void {
@@ -61,6 +65,8 @@ export class Runner {
     if (refusal !== null) return reply.error(refusal);
     const script = ScriptBudget.of(caller.budget);
     commands.begin(caller, call, running.flags ?? 0, script);
+    const losesState = (): boolean =>
+      outerState !== undefined && commands.runsAt(LEVEL_0_4) && outerState.hasChanged();
     let outcome: LuaValue;
     try {
       [outcome] = runtime.call(callee, () => {
@@ -69,12 +75,15 @@ export class Runner {
         if (commands.runsAt(LEVEL_0_4)) script?.refundGarbage({ runtime, commands });
         return given;
       });
+      if (losesState()) throw new LuaError(OUTER_STATE_CHANGED, "stop");
       const bytes = replyBytes(outcome);
       if (script !== null) chargeResult(script, outcome, bytes);
       if (bytes > REPLY_BYTES_MAX) throw new LuaError(TOO_LARGE, "stop");
       replyWithValue(reply, outcome, commands.answer.protocol);
-    } catch (error) {
-      if (!(error instanceof LuaError)) throw error;
+    } catch (thrown) {
+      if (!(thrown instanceof LuaError)) throw thrown;
+      const error =
+        thrown.limit === null && losesState() ? new LuaError(OUTER_STATE_CHANGED, "stop") : thrown;
       outcome = error.value;
       const isUndone = error.limit !== null && caller.keyspace.journal.isOpen;
       if (isUndone) throw new RequestStopped(errorText(error, running.name));
@@ -102,6 +111,8 @@ export interface ScriptStart {
   readonly runtime: LuaRuntime;
   readonly callee: LuaFunction;
   readonly values: () => readonly LuaValue[];
+  /** For a function, the state of its library, which the call must leave as it is. */
+  readonly outerState?: SavedState;
 }
 
 /** Arguments `from` to `end` as a list. */

@@ -25,6 +25,7 @@ import type {
   ScriptOutlet,
   ScriptsView,
 } from "../../commands/views/scripts-view.ts";
+import type { LuaValue } from "../../lua/index.ts";
 import type { LuaCall } from "../../lua/values/function.ts";
 import {
   meter,
@@ -33,8 +34,6 @@ import {
   spendWork,
   spendUnderBudget,
 } from "../../lua/values/meter.ts";
-import { Argv } from "../../resp/argv.ts";
-import { writeByteString } from "../../resp/byte-strings.ts";
 import { formatDoubleAs } from "../../resp/double.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Computations } from "../../commands/computations.ts";
@@ -43,6 +42,9 @@ import type { WriteCheck } from "../write-check.ts";
 import type { WriteLookup } from "../write-client.ts";
 import { RequestStopped } from "../atomic-requests.ts";
 import { ColdCharges } from "./cold-charges.ts";
+import { ScriptArgv } from "./script-argv.ts";
+import { ScriptRenames } from "./script-renames.ts";
+import type { Sha1 } from "../../commands/views/sha1.ts";
 import { LuaReply } from "./lua-reply.ts";
 import { legacySteps, legacyWork } from "./legacy-charges.ts";
 import { levelInScripts } from "../../commands/registry/command-level.ts";
@@ -72,9 +74,6 @@ const EXPONENT_WORK = 512;
 const AMPLE = 2 ** 50;
 /** The first key follows the command name, the script and the number of keys. */
 const FIRST_KEY = 3;
-const BUFFER_BYTES = 4096;
-/** A larger buffer is released when the script finishes. */
-const BUFFER_BYTES_KEPT_MAX = 1024 * 1024;
 
 const NO_ARGUMENTS = "ERR Please specify at least one argument for this redis lib call";
 const WRONG_ARGUMENT = "ERR Lua redis lib command arguments must be strings or integers";
@@ -88,6 +87,7 @@ export interface ScriptCommandsParts {
   readonly scripts: ScriptsView;
   readonly commands: WriteLookup;
   readonly check: WriteCheck;
+  readonly sha1: Sha1;
   readonly changes: KeyChanges;
   readonly computations: Computations;
   readonly searchIndexes: SearchIndexes;
@@ -107,6 +107,7 @@ export class ScriptCommands {
   #budget: ScriptBudget | null = null;
   /** Null while no value is cold. */
   #coldCharges: ColdCharges | null = null;
+  #renames: ScriptRenames | null = null;
   #isRunning = false;
   #lacksMemory = false;
   /** The caller's database, restored afterwards because SELECT lasts only until the script finishes. */
@@ -136,6 +137,9 @@ export class ScriptCommands {
     const { keyspace, argv } = caller;
     const hasCold = keyspace.cold.segments.count > 0;
     this.#coldCharges = hasCold ? new ColdCharges(keyspace, argv, call.keyCount) : null;
+    const { renames = "" } = call;
+    if (renames !== (this.#renames?.text ?? ""))
+      this.#renames = renames === "" ? null : new ScriptRenames(renames, this.#parts.sha1);
     this.#context.begin(caller, call);
     call.outlet?.began(caller.argv, call.keyCount);
     this.answer.protocol = 2;
@@ -182,7 +186,8 @@ export class ScriptCommands {
     const { argv, featureLevel } = this.#context;
     argv.begin();
     for (let index = 1; index <= count; index++) {
-      const value = call.get(index);
+      let value = call.get(index);
+      if (index === 1 && this.#renames !== null) value = this.#ownName(this.#renames, value);
       if (typeof value === "string") {
         if (value.length >= ARGUMENT_BYTES_PER_STEP && featureLevel >= SCRIPT_ARGUMENTS_LEVEL) {
           spendSteps(Math.floor(value.length / ARGUMENT_BYTES_PER_STEP));
@@ -198,6 +203,13 @@ export class ScriptCommands {
       } else return WRONG_ARGUMENT;
     }
     return null;
+  }
+
+  #ownName(renames: ScriptRenames, name: LuaValue): LuaValue {
+    if (typeof name !== "string") return name;
+    // A long name is hashed at every call.
+    spendSteps(name.length >>> 2);
+    return renames.ownName(name);
   }
 
   /** Runs the command from `read`. Returns null if its reply is in `answer`, or the error that prevented it from running. */
@@ -351,54 +363,6 @@ const DENIALS: Readonly<Record<Verdict, string>> = {
   [Verdict.Database]: "has no permission to access the database",
   [Verdict.Channel]: "can't publish to the channel mentioned in the command",
 };
-
-/** Stores the arguments contiguously in its own buffer. */
-class ScriptArgv extends Argv {
-  #length = 0;
-  #longest = 0;
-
-  begin(): void {
-    if (this.buffer.length === 0) this.buffer = Buffer.allocUnsafeSlow(BUFFER_BYTES);
-    this.count = 0;
-    this.#length = 0;
-  }
-
-  /**
-   * The memory to charge for `length` more bytes: the growth beyond this script's longest request so far, doubled to
-   * cover the discarded buffers.
-   */
-  growthFor(length: number): number {
-    const added = Math.max(this.#length + length - this.#longest, 0);
-    this.#longest += added;
-    return added * 2;
-  }
-
-  get chargedBytes(): number {
-    return this.#longest * 2;
-  }
-
-  add(text: string): void {
-    const start = this.#length;
-    const end = start + text.length;
-    if (end > this.buffer.length) this.#grow(end);
-    writeByteString(text, this.buffer, start);
-    this.push(start, end);
-    this.#length = end;
-  }
-
-  forget(): void {
-    this.#longest = 0;
-    if (this.buffer.length > BUFFER_BYTES_KEPT_MAX) {
-      this.buffer = Buffer.allocUnsafeSlow(BUFFER_BYTES);
-    }
-  }
-
-  #grow(needed: number): void {
-    const grown = Buffer.allocUnsafeSlow(Math.max(needed, this.buffer.length * 2));
-    this.buffer.copy(grown, 0, 0, this.#length);
-    this.buffer = grown;
-  }
-}
 
 /** One instance serves the commands of all scripts, because scripts neither overlap nor nest. */
 class NestedContext implements ScriptContext {

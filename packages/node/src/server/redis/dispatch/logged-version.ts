@@ -1,6 +1,7 @@
 import type { CommandGroup, RunnableCommand } from "../../../engine/commands/command.ts";
-import { REDIS_8_LEVEL } from "../../../engine/feature-level.ts";
+import { LEVEL_0_4, REDIS_8_LEVEL } from "../../../engine/feature-level.ts";
 import { REDIS_7_0 } from "../../../engine/resp/redis-versions.ts";
+import { renamesMark } from "../../../engine/state-machine/command-record.ts";
 import type { ClientStream } from "../client/client-stream.ts";
 
 /** Only in these groups can the announced version change the effect of a write, and not just the form of its reply. */
@@ -14,4 +15,11 @@ export function loggedVersion(client: ClientStream, { group }: RunnableCommand):
   return client.host.view.replica.membership.featureLevel() < REDIS_8_LEVEL
     ? REDIS_7_0
     : client.redisVersion;
+}
+
+/** The mark that gives a logged script this node's `rename-command` settings, or null if it needs none. */
+export function loggedRenames({ host }: ClientStream): Buffer | null {
+  const { renames } = host.table;
+  if (renames === "" || host.view.replica.membership.featureLevel() < LEVEL_0_4) return null;
+  return renamesMark(renames);
 }

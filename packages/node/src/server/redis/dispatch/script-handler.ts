@@ -11,6 +11,7 @@ import {
 import type { ClientStream } from "../client/client-stream.ts";
 import { outOfMemory, runCommand, type ConnectionContext } from "./command-runner.ts";
 import type { Reading } from "./expiring-keys.ts";
+import { loggedRenames } from "./logged-version.ts";
 import { TAKEN } from "./outcomes.ts";
 import type { Pipeline } from "./pipeline.ts";
 import { ScriptOutput } from "./script-output.ts";
@@ -48,9 +49,11 @@ export class ScriptHandler {
     if (asRead === null) {
       const lacksMemory = outOfMemory(client.host) !== null;
       const channels = this.#subscribedChannels(argv);
-      if (!lacksMemory && channels.length === 0) return null;
+      const renames = loggedRenames(client);
+      if (!lacksMemory && channels.length === 0 && renames === null) return null;
       if (command.grows !== undefined) pipeline.expectGrowth(command, argv);
-      const request = encodeMultibulk(argv);
+      const sent = encodeMultibulk(argv);
+      const request = renames === null ? sent : Buffer.concat([renames, sent]);
       const record = channels.length === 0 ? request : withAudience(channels, request);
       return pipeline.submitMarked(command, lacksMemory ? withoutMemory(record) : record);
     }

@@ -51,6 +51,10 @@ export class ScriptOutput implements ScriptRequester, ScriptOutlet {
     return this.#client.host.view.replica.scripts;
   }
 
+  get renames(): string {
+    return this.#client.host.table.renames;
+  }
+
   began(argv: Argv, keyCount: number): void {
     // V8 makes a new table even for an empty one.
     if (this.#auditedCommands.size > 0) this.#auditedCommands.clear();

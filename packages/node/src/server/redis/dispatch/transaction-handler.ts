@@ -12,6 +12,7 @@ import { isConfirmed, letsWritesPass, memoryRefusal, outOfMemory } from "./comma
 import { Deferred } from "./deferred-queue.ts";
 import { isGathered, notInTransaction } from "./gathered-read.ts";
 import { runsScript, auditRefusal } from "./audit-refusal.ts";
+import { loggedRenames } from "./logged-version.ts";
 import { PAUSED, TAKEN } from "./outcomes.ts";
 import { neverWrites } from "./never-writes.ts";
 import type { Pipeline } from "./pipeline.ts";
@@ -38,6 +39,7 @@ export class TransactionHandler {
   holdsBack = false;
   /** The database of the last SELECT that the open transaction has queued. */
   #selected: number | null = null;
+  #hasScript = false;
   readonly #parts: TransactionHandlerParts;
 
   constructor(parts: TransactionHandlerParts) {
@@ -94,6 +96,7 @@ export class TransactionHandler {
       }
       transaction.begin();
       this.#selected = null;
+      this.#hasScript = false;
     } else {
       if (!transaction.isOpen) {
         return this.#answerError(command, `ERR ${command.name.toUpperCase()} without MULTI`);
@@ -142,6 +145,7 @@ export class TransactionHandler {
     if (!host.statistics.of(command).isBrief) transaction.isBrief = false;
     if (command.kind === "write") {
       transaction.hasWrites = true;
+      this.#hasScript ||= runsScript(command);
       transaction.changesKeys ||= !neverWrites(command, argv, client);
       if (command.flags.includes("denyoom")) transaction.needsMemory = true;
       if (command.grows !== undefined) pipeline.expectGrowth(command, argv);
@@ -202,7 +206,10 @@ export class TransactionHandler {
     if (refusal !== null) return this.#refuse(command, argv, refusal);
     const length = transaction.write(host.view.replica.keyChanges(), client.database);
     const { changesConnection, searches, hasReads } = transaction;
-    const outcome = pipeline.submitTransaction(command, transaction.bytes, length, {
+    const renames = this.#hasScript ? loggedRenames(client) : null;
+    const { bytes } = transaction;
+    const record = renames === null ? bytes : Buffer.concat([bytes.subarray(0, length), renames]);
+    const outcome = pipeline.submitTransaction(command, record, length + (renames?.length ?? 0), {
       isBrief: transaction.isBrief,
       rehearses: changesConnection || searches || (hasReads && client.tracking !== null),
       spelling: execSpelling(argv),

@@ -6,6 +6,8 @@ import { Evaluator } from "../../commands/evaluator.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
+const REFUSED: unknown = expect.stringMatching(/^-ERR the function changed a variable or table/);
+
 function load(code: string): (...words: string[]) => string {
   const node = new Evaluator({ nowMs: () => 1 });
   const run = (...words: string[]): string => node.run(encodeWords(words)).toString("latin1");
@@ -38,15 +40,26 @@ it.each([
     "local n = t.n or 1 setmetatable(t, {__index = {n = 2}}) return n",
   ],
   ["a module", "local M, n = {}, 0 function M.up() n = n + 1 return n end", "return M.up()"],
-  ["what was taken of redis", "local r, log = redis, redis.log", "return log and r.LOG_VERBOSE"],
-])("%s is put back, and the library is not loaded anew", (_what, around, body) => {
+  ["a variable before an error", "local n = 0", "n = n + 1 error('at ' .. n)"],
+])("a change of %s fails, and the library is not reloaded", (_what, around, body) => {
+  expect(callThrice(around, body)).toEqual({ replies: [REFUSED], loads: 0 });
+});
+
+it.each([
+  ["reads built-in objects", "local r, log = redis, redis.log", "return log and r.LOG_VERBOSE"],
+  ["assigns the same value", "local n, t = 0/0, {1}", "n = 0/0 t[1] = 1 return 1"],
+  ["reverts its changes", "local t = {}", "t.a = 1 t[1] = 2 t.a = nil t[1] = nil return 1"],
+  ["changes its own variables", "", "local n = 0 local function up() n = n + 1 end up() return n"],
+])("a function that %s succeeds", (_what, around, body) => {
   expect(callThrice(around, body)).toEqual({ replies: [":1\r\n"], loads: 0 });
 });
 
-it("also when the function fails", () => {
-  expect(callThrice("local n = 0", "n = n + 1 error('at ' .. n)").replies).toEqual([
-    expect.stringContaining("at 1 "),
-  ]);
+it("a call that changes its library leaves its state as it was", () => {
+  const run = load(`local n, t = 0, {0}
+redis.register_function('up', function() n = 1 t[1] = 1 end)
+redis.register_function('get', function() return n + t[1] end)`);
+  expect(run("FCALL", "up", "0")).toEqual(REFUSED);
+  expect(run("FCALL", "get", "0")).toBe(":0\r\n");
 });
 
 it.each([
@@ -56,9 +69,15 @@ it.each([
     "local t = {} for i = 1, 5000 do t[i] = i end",
     "return table.remove(t, 1)",
   ],
-  ["such a text", "local s = ('x'):rep(1e5)", "return #s / 1e5"],
+])("a change of %s fails, although the library is loaded for each call", (_what, around, body) => {
+  expect(callThrice(around, body)).toEqual({ replies: [REFUSED], loads: 3 });
+});
+
+it.each([
+  ["a large table", "local t = {} for i = 1, 5000 do t[i] = i end", "return t[1]"],
+  ["a long string", "local s = ('x'):rep(1e5)", "return #s / 1e5"],
   [
-    "such a chain of functions",
+    "a long chain of functions",
     "local f for i = 1, 5e4 do local g = f f = function() return g end end",
     "return f and 1",
   ],
