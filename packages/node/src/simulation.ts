@@ -126,7 +126,7 @@ export { RespServer } from "./server/redis/server.ts";
 export { queryAllShards, shardPart } from "./cluster/shards/all-shards-query.ts";
 export type { RequestHandler, ShardLinks, ShardRequest } from "./cluster/shards/shard-links.ts";
 export { UNREACHABLE } from "./cluster/shards/shard-links.ts";
-export { INCOMPLETE_AFTER_MS, OUT_OF_CONTACT_WAIT_MS } from "./cluster/shards/first-shard.ts";
+export { INCOMPLETE_AFTER_MS, OUT_OF_CONTACT_WAIT_MS } from "./cluster/shards/change-spreading.ts";
 export { FIRST_CONTACT_MS } from "./cluster/shards/secondary-shard.ts";
 export { BEHIND_AFTER_MS } from "./cluster/shards/shards-behind.ts";
 export { ShardService } from "./cluster/shards/shard-service.ts";

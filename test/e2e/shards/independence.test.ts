@@ -6,6 +6,7 @@ import { ShardedCluster } from "../harness/sharded-cluster.ts";
 
 const STALENESS_MS = 1500;
 const settings = { "acl-max-staleness-ms": String(STALENESS_MS) };
+const serving = { ...settings, "acl-isolated-shards": "serve" };
 const INCOMPLETE = { text: expect.stringMatching(/^INCOMPLETE .* shard 1 has/) as unknown };
 
 let cluster: ShardedCluster;
@@ -32,8 +33,70 @@ test("a shard shares the search dialect and rules with new categories", async ()
   }
 });
 
-test("another shard serves while the first one is down, also after a restart, and its users expire", async () => {
+test("CONFIG SET changes every shard, also one that joins later with another value", async () => {
   cluster = await ShardedCluster.start({ settings });
+  const values = [
+    "maxmemory-policy",
+    "allkeys-lru",
+    "hash-max-listpack-entries",
+    "1",
+    "notify-keyspace-events",
+    "gE",
+  ];
+  expect(await cluster.shards[1].call(0, "CONFIG", "SET", ...values)).toBe("OK");
+  const late = await cluster.prepareShard();
+  await cluster.call("FERRITE.SHARD", "ADD", "2", late.nodes[0].name);
+  late.spawn(0, { "maxmemory-policy": "volatile-ttl" });
+  await late.ready(0);
+  for (const shard of cluster.shards) {
+    for (let at = 0; at < values.length; at += 2) {
+      expect(await shard.call(0, "CONFIG", "GET", values[at])).toEqual(values.slice(at, at + 2));
+    }
+  }
+  await cluster.call("HSET", "{a}hash", "one", "1", "two", "2");
+  expect(await cluster.shards[1].call(0, "OBJECT", "ENCODING", "{a}hash")).toBe("hashtable");
+});
+
+test("flushing a shard keeps the search indexes", async () => {
+  cluster = await ShardedCluster.start({ settings });
+  expect(await cluster.call("FT.CREATE", "names", "SCHEMA", "name", "TAG")).toBe("OK");
+  for (const key of ["{a}", "{b}"]) await cluster.call("HSET", key, "name", "x");
+  expect(await cluster.shards[0].call(0, "FLUSHALL")).toBe("OK");
+  for (const shard of cluster.shards) {
+    expect(await shard.call(0, "FT.SEARCH", "names", "@name:{x}", "NOCONTENT")).toEqual([1, "{a}"]);
+  }
+});
+
+test("a shard serves its keys only while it is in contact with a majority of three shards", async () => {
+  cluster = await ShardedCluster.start({ shards: 3, settings });
+  const [first, second, third] = cluster.shards;
+  const keys = ["{b}", "{c}", "{a}"];
+  const owners = await Promise.all(keys.map((key) => cluster.ownerOf(key)));
+  const get = (id: number): Promise<unknown> =>
+    cluster.shards[id].call(0, "GET", keys[owners.indexOf(id)]);
+  const refuses = (id: number) => async (): Promise<boolean> => {
+    const reply = await get(id);
+    return reply instanceof RespError && /^CLUSTERDOWN .*majority of the shards/.test(reply.text);
+  };
+  expect(await second.call(0, "CONFIG", "GET", "acl-isolated-shards")).toContain("majority");
+  expect(await first.call(0, "ACL", "SETUSER", "guest", "on", "nopass", "+@all")).toBe("OK");
+  await third.end(0, "SIGKILL");
+  expect(await second.call(0, "ACL", "DELUSER", "guest")).toBe(1);
+  await first.end(0, "SIGKILL");
+  await until("shard 1 stops", refuses(1));
+  await cluster.startShard(2);
+  expect(await third.call(0, "ACL", "USERS")).toEqual(["default"]);
+  await until("shard 1 serves", async () => (await get(1)) === null);
+  await Promise.all([second.end(0, "SIGKILL"), third.end(0, "SIGKILL")]);
+  await cluster.startShard(0);
+  await until("shard 0 refuses keys", refuses(0));
+  expect(await first.call(0, "CLUSTER", "INFO")).toContain("cluster_state:fail");
+  await cluster.startShard(1);
+  await until("shard 0 serves", async () => (await get(0)) === null);
+});
+
+test("with serve, another shard serves while the first one is down, also after a restart, and its users expire", async () => {
+  cluster = await ShardedCluster.start({ settings: serving });
   const [first, second] = cluster.shards;
   expect(await second.call(0, "CONFIG", "GET", "acl-isolated-shards")).toContain("serve");
   const guest = await second.client(0);
@@ -52,8 +115,8 @@ test("another shard serves while the first one is down, also after a restart, an
   await second.says(0, "keeps serving with the users that it last knew");
 });
 
-test("a change that a shard lacks is committed, reported, and applied when the shard returns", async () => {
-  cluster = await ShardedCluster.start({ settings });
+test("with serve, a change that a shard lacks is committed, reported, and applied when the shard returns", async () => {
+  cluster = await ShardedCluster.start({ settings: serving });
   const [first, second] = cluster.shards;
   await second.end(0, "SIGKILL");
   const library = "#!lua name=late\nredis.register_function('one', function() return 1 end)";

@@ -11,10 +11,7 @@ let cluster: ShardedCluster;
 afterEach(() => cluster.close());
 
 test("an existing cluster admits an invited, empty group, restarts with it and removes it again", async () => {
-  cluster = await ShardedCluster.start({
-    shards: 1,
-    settings: { "acl-isolated-shards": "refuse" },
-  });
+  cluster = await ShardedCluster.start({ shards: 1 });
   const [first] = cluster.shards;
   const keys = Array.from({ length: 100 }, (_, index) => `key${index}`);
   expect(await cluster.call("MSET", ...keys.flatMap((key) => [key, key]))).toBe("OK");

@@ -218,8 +218,7 @@ describe("a move", () => {
   });
 });
 
-test("with acl-isolated-shards refuse and no first shard, another one refuses changes of users at once and everything after the staleness limit", async () => {
-  expect(await second.call("CONFIG", "SET", "acl-isolated-shards", "refuse")).toBe("OK");
+test("without the first of two shards, the other one refuses changes of users at once and everything after the staleness limit", async () => {
   await cluster.shards[0].end(0, "SIGKILL");
   expect(await second.call("ACL", "SETUSER", "late")).toMatchObject(
     error(/^(CLUSTERDOWN|UNKNOWNOUTCOME) /),

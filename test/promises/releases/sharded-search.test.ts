@@ -55,6 +55,6 @@ it.each([0, 1])(
     if (late === 0) return;
     const third = await cluster.prepareShard({ programOf: () => released });
     third.spawn(0);
-    await third.says(0, "the search indexes need a later release");
+    await third.says(0, "run a later release than this group");
   },
 );

@@ -1,10 +1,6 @@
 /** Two shards of a release are upgraded node by node under load, rolled back, and upgraded again (O13). */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import {
-  INDEPENDENT_SHARDS_LEVEL,
-  RELEASED_LEVEL,
-  SHARDS_LEVEL,
-} from "../../../packages/node/src/engine/feature-level.ts";
+import { RELEASED_LEVEL, SHARDS_LEVEL } from "../../../packages/node/src/engine/feature-level.ts";
 import { atDepth } from "../../depth.ts";
 import { until } from "../../e2e/harness/cluster.ts";
 import { JOIN_TOKEN, ShardedCluster } from "../../e2e/harness/sharded-cluster.ts";
@@ -90,9 +86,10 @@ describe.each(RELEASES)("Two shards of $commit", ({ commit, featureLevel }) => {
         await expectOneCluster();
         if (id === 1) await rollouts[id].expectConsistencyOfRelease(featureLevel);
       }
-      const rule = featureLevel < INDEPENDENT_SHARDS_LEVEL ? "refuse" : "serve";
       for (const shard of cluster.shards) {
-        expect(await shard.call(0, "CONFIG", "GET", "acl-isolated-shards")).toContain(rule);
+        await expect
+          .poll(() => shard.call(0, "CONFIG", "GET", "acl-isolated-shards"), { timeout: 30_000 })
+          .toContain("majority");
       }
       await switchConsistency(rollouts, featureLevel);
       await expectOneCluster();

@@ -1,14 +1,28 @@
-/** How a shard behaves without the first shard, and how the first shard reports it. */
+/** How a shard behaves without the others, and how the first shard reports it. */
 import {
   BEHIND_AFTER_MS,
   FIRST_CONTACT_MS,
   INCOMPLETE_AFTER_MS,
   OUT_OF_CONTACT_WAIT_MS,
-  type ShardChange,
+  type ShardService,
 } from "@ferrite/node/simulation";
 import { expect, it } from "vitest";
 import type { SimNode } from "../world/sim-node.ts";
-import { changeUsers, isolate, replyOf, servingNodes, setRule } from "./revocation-run.ts";
+import { ClusterClient } from "./cluster-client.ts";
+import { simulateRevocation } from "./move-run.ts";
+import {
+  changeMap,
+  changeUsers,
+  isolate,
+  isolateNodes,
+  replyOf,
+  restart,
+  SCENARIOS,
+  seedOfScenario,
+  servesKeys,
+  servingNodes,
+  setRule,
+} from "./revocation-run.ts";
 import { saveState } from "./saved-state.ts";
 import { DEFAULT_USER, firstMap, isLeaderIdle, startCluster } from "./sim-cluster.ts";
 import { STALENESS_MS, type SimShards } from "./sim-shards.ts";
@@ -19,15 +33,141 @@ function isExcluded({ replica }: SimNode): boolean {
   return replica?.machine.shards.record?.excludedIndex !== undefined;
 }
 
-function restart(nodes: readonly SimNode[]): void {
-  for (const node of nodes) node.kill();
-  for (const node of nodes) node.start();
+function startWithServe(seed: number): SimShards {
+  const shards = startCluster(seed);
+  expect(setRule(shards, "serve")).toBeNull();
+  return shards;
 }
 
-function changeMap(shards: SimShards, change: ShardChange): void {
-  const first = shards.services.get(shards.groups[0].leader)!;
-  expect(replyOf(shards, (done) => first.change(change, DEFAULT_USER, done))).toBeNull();
+function firstService(shards: SimShards): ShardService {
+  return shards.services.get(shards.groups[0].leader)!;
 }
+
+it.each(SCENARIOS)(
+  "no shard accepts a user after the acknowledged deletion: %s",
+  (scenario) => {
+    const rounds = scenario.endsWith("at random") ? 8 : 1;
+    for (let round = 0; round < rounds; round++) {
+      expect(simulateRevocation(seedOfScenario(scenario) + round * SCENARIOS.length)).toEqual([]);
+    }
+  },
+  300_000,
+);
+
+it("the other shards serve without interruption when the first one stops replying", () => {
+  const shards = startCluster(11);
+  isolate(shards, 0);
+  for (let look = 0; look < 200; look++) {
+    shards.run(STALENESS_MS / 50);
+    expect([servingNodes(shards, 1), servingNodes(shards, 2)]).toEqual([3, 3]);
+  }
+  restart([...shards.groups[1].nodes, ...shards.groups[2].nodes]);
+  shards.until("the restart", () => servingNodes(shards, 1) + servingNodes(shards, 2) === 6);
+});
+
+it("the first shard refuses keys without a majority, and accepts the commands that repair the cluster", () => {
+  const shards = startCluster(12);
+  isolate(shards, 0);
+  shards.run(STALENESS_MS);
+  expect(replyOf(shards, (done) => firstService(shards).confirmMajority(done))).toMatch(
+    /^CLUSTERDOWN .* majority of the shards/,
+  );
+  expect(firstService(shards).isMinority).toBe(true);
+  changeMap(shards, { kind: "add", id: 1, names: ["s1n1"] });
+  isolate(shards, 2);
+  shards.until("the majority", () => !firstService(shards).isMinority);
+});
+
+it("of two shards, the first serves alone and the second does not", () => {
+  const shards = startCluster(13, 2);
+  isolate(shards, 1);
+  shards.run(STALENESS_MS);
+  expect(shards.nodes.map((node) => servesKeys(shards, node))).toEqual([
+    true,
+    true,
+    true,
+    false,
+    false,
+    false,
+  ]);
+});
+
+it("a restored first shard serves its slots only after its isolated former group has stopped", () => {
+  const shards = startCluster(14);
+  const former = shards.groups[0];
+  const backup = saveState(former.leader.replica!.machine);
+  const [lost, ...others] = former.nodes;
+  lost.kill();
+  shards.run(STALENESS_MS / 2);
+  expect(others.map((node) => servesKeys(shards, node))).toEqual([true, true]);
+  isolateNodes(shards, others);
+  shards.replace(former, backup);
+  shards.until(
+    "both shards join",
+    () => firstMap(shards)?.shards.filter(({ repair }) => repair?.hasRejoined).length === 2,
+  );
+  const joinedAtMs = shards.scheduler.nowMs;
+  shards.run(STALENESS_MS / 2);
+  const giveUp = { kind: "repair", revision: firstMap(shards)!.revision } as const;
+  expect(
+    replyOf(shards, (done) => firstService(shards).change(giveUp, DEFAULT_USER, done)),
+  ).toContain("is about to report");
+  shards.until("the repair", () => isLeaderIdle(shards));
+  expect(shards.scheduler.nowMs - joinedAtMs).toBeGreaterThan(STALENESS_MS);
+  shards.links.isCut = () => false;
+  shards.run(STALENESS_MS);
+  expect(others.map((node) => servesKeys(shards, node))).toEqual([false, false]);
+});
+
+it("a restored first shard takes no write while a shard that was empty at its backup is absent", () => {
+  const shards = startCluster(15, 2);
+  const move = (slots: SimShards["groups"][number]["owned"], to: number): void => {
+    changeMap(shards, { kind: "move", slots, to });
+    shards.until("the move", () => isLeaderIdle(shards));
+  };
+  const slots = shards.groups[1].owned;
+  move(slots, 0);
+  const backup = saveState(shards.groups[0].leader.replica!.machine);
+  move(slots, 1);
+  const client = new ClusterClient(shards);
+  client.ask("SET", "{a}old", "1");
+  for (const node of shards.nodes) node.kill();
+  shards.replace(shards.groups[0], backup);
+  shards.run(15_000);
+  expect(shards.groups[0].owned).toEqual([]);
+  for (const node of shards.groups[1].nodes) node.start();
+  shards.until("the repair", () => isLeaderIdle(shards));
+  expect(shards.groups[1].owned).toEqual(slots);
+  expect(saveState(shards.groups[1].leader.replica!.machine).keys.has("{a}old")).toBe(true);
+});
+
+it("a shard that was given up does not take its slots back until an operator invites it", () => {
+  const shards = startCluster(16);
+  const [first, , absent] = shards.groups;
+  const backup = saveState(first.leader.replica!.machine);
+  for (const node of [...first.nodes, ...absent.nodes]) node.kill();
+  // Its log still owns the slots that it is about to lose.
+  const slots = absent.owned;
+  absent.owned = [];
+  shards.groups.pop();
+  shards.replace(first, backup);
+  const awaited = (): unknown =>
+    firstMap(shards)
+      ?.shards.filter(({ repair }) => repair?.claims === null)
+      .map(({ id }) => id)
+      .join();
+  shards.until("shard 1 reports", () => awaited() === "2");
+  changeMap(shards, { kind: "repair", revision: firstMap(shards)!.revision });
+  shards.until("the adoption", () => isLeaderIdle(shards));
+  new ClusterClient(shards).ask("SET", "{a}new", "1");
+  for (const node of absent.nodes) node.start();
+  shards.run(3 * STALENESS_MS);
+  expect(shards.services.get(absent.leader)!.problem).toContain("may have taken writes for them");
+  expect(absent.nodes.filter((node) => servesKeys(shards, node))).toEqual([]);
+  expect(firstMap(shards)!.shards).toHaveLength(2);
+  changeMap(shards, { kind: "add", id: 2, names: absent.nodes.map(({ member }) => member.name) });
+  shards.until("its return", () => String(firstMap(shards)!.shards.at(2)?.slots) === String(slots));
+});
 
 it("a shard serves without the first one, also after a restart, but only with its own quorum", () => {
   const shards = startCluster(1);
@@ -42,8 +182,8 @@ it("a shard serves without the first one, also after a restart, but only with it
   expect(servingNodes(shards, 1)).toBe(0);
 });
 
-it("a restarted shard waits only briefly for a first shard that does not reply", () => {
-  const shards = startCluster(8);
+it("with serve, a restarted shard waits only briefly for a first shard that does not reply", () => {
+  const shards = startWithServe(8);
   isolate(shards, 2);
   restart(shards.groups[2].nodes);
   shards.run(FIRST_CONTACT_MS);
@@ -51,14 +191,13 @@ it("a restarted shard waits only briefly for a first shard that does not reply",
   shards.until("the restart", () => servingNodes(shards, 2) === 3, 2 * FIRST_CONTACT_MS);
 });
 
-it("a group that was replaced while it was isolated stops as soon as it reaches the first shard", () => {
-  const shards = startCluster(9);
+it("with serve, a group that was replaced while it was isolated stops as soon as it reaches the first shard", () => {
+  const shards = startWithServe(9);
   const former = shards.groups[2];
   const backup = saveState(former.leader.replica!.machine);
   const [lost, ...others] = former.nodes;
   lost.kill();
-  const isFormer = (name: string): boolean => others.some(({ member }) => member.name === name);
-  shards.links.isCut = (from, to) => isFormer(from) || isFormer(to);
+  isolateNodes(shards, others);
   shards.replace(former, backup);
   changeMap(shards, { kind: "add", id: 2, names: [lost.member.name] });
   shards.until("the replacement", () => servingNodes(shards, 2) === 1 && isLeaderIdle(shards));
@@ -71,7 +210,7 @@ it("a group that was replaced while it was isolated stops as soon as it reaches 
   expect(refusals()).toEqual(["CLUSTERDOWN", "CLUSTERDOWN"]);
 });
 
-it("a restored first shard that does not know a shard yet does not stop it", () => {
+it("a restored first shard that does not know a majority of the shards yet does not stop them", () => {
   const shards = startCluster(10);
   const [first, second] = shards.groups;
   const state = saveState(first.leader.replica!.machine);
@@ -89,8 +228,8 @@ it("a restored first shard that does not know a shard yet does not stop it", () 
   expect(servingNodes(shards, 1)).toBe(3);
 });
 
-it("a user expires on an isolated shard", () => {
-  const shards = startCluster(2);
+it("with serve, a user expires on an isolated shard", () => {
+  const shards = startWithServe(2);
   const { leader } = shards.groups[2];
   const rules = [
     "on",
@@ -104,8 +243,8 @@ it("a user expires on an isolated shard", () => {
   expect([servingNodes(shards, 2), leader.honouredUsers()]).toEqual([3, []]);
 });
 
-it("a change waits only briefly for an isolated shard, which is reported as behind until it returns", () => {
-  const shards = startCluster(3);
+it("with serve, a change waits only briefly for an isolated shard, which is reported as behind until it returns", () => {
+  const shards = startWithServe(3);
   const behind = (): unknown => shards.services.get(shards.groups[0].leader)!.shardsBehind;
   const waitedMs = (): number => {
     const startMs = shards.scheduler.nowMs;
@@ -127,9 +266,8 @@ it("a change waits only briefly for an isolated shard, which is reported as behi
   expect(shards.groups[2].leader.honouredUsers()).toHaveLength(1);
 });
 
-it("the first shard remembers across a restart which shards refuse clients when isolated", () => {
+it("the first shard remembers across a restart which shards stop when isolated", () => {
   const shards = startCluster(4);
-  expect(setRule(shards, "refuse")).toBeNull();
   shards.run(STALENESS_MS);
   isolate(shards, 2);
   restart(shards.groups[0].nodes);

@@ -1,8 +1,8 @@
-/** A sample of every-step.test.ts, which runs in the long tier. */
+/** A sample of every-step.test.ts and independence.test.ts, which run in the long tier. */
 import { expect, it } from "vitest";
 import { seedOf } from "./move-faults.ts";
 import { simulateMove, simulateRevocation } from "./move-run.ts";
-import { SCENARIOS } from "./revocation-run.ts";
+import { SCENARIOS, seedOfScenario } from "./revocation-run.ts";
 
 it.each([
   ["source leader crashes", "give"],
@@ -12,6 +12,9 @@ it.each([
   expect(simulateMove(seedOf(fault, step))).toEqual([]);
 });
 
-it.each(SCENARIOS)("no shard honours a user after its deletion is acknowledged: %s", (scenario) => {
-  expect(simulateRevocation(SCENARIOS.indexOf(scenario) + 1)).toEqual([]);
-});
+it.each(SCENARIOS.slice(0, 5))(
+  "no shard accepts a user after the acknowledged deletion: %s",
+  (scenario) => {
+    expect(simulateRevocation(seedOfScenario(scenario))).toEqual([]);
+  },
+);

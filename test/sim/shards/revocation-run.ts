@@ -1,49 +1,59 @@
 /**
- * A user is deleted while shard 2 may be partitioned from the other shards. No node accepts the user after the reply
- * OK, and any other reply names shard 2. The seed chooses the scenario.
+ * A user is deleted while shards are partitioned. `SimShards` checks that no node accepts the user after the reply OK, and each
+ * scenario checks the reply and which shards keep serving. The seed chooses the scenario.
  */
+import type { ShardChange } from "@ferrite/node/simulation";
 import { Violation } from "../invariants/observer.ts";
+import type { SimNode } from "../world/sim-node.ts";
 import { saveState } from "./saved-state.ts";
-import { DEFAULT_USER, isLeaderIdle, startCluster } from "./sim-cluster.ts";
+import { DEFAULT_USER, firstMap, isLeaderIdle, startCluster } from "./sim-cluster.ts";
 import { STALENESS_MS, type SimShards } from "./sim-shards.ts";
 
-type Rule = "serve" | "refuse";
+type Rule = "serve" | "majority";
 type Proposal = Parameters<
   NonNullable<SimShards["nodes"][number]["replica"]>["access"]["propose"]
 >[0];
 
-export const SCENARIOS = [
-  "serve, connected",
-  "serve, isolated",
-  "refuse, connected",
-  "refuse, isolated",
-  "the isolated shard misses the switch to refuse",
-  "the first shard is restored from before the switch to serve",
-] as const;
-
-/** @throws Violation */
-export function runRevocation(seed: number): void {
-  const scenario = SCENARIOS[(seed - 1) % SCENARIOS.length];
-  const shards = startCluster(seed);
-  const honouring = (): number =>
-    shards.nodes.filter((node) => node.honouredUsers().length > 0).length;
-  const added = changeUsers(shards, { kind: "set", name: "shop", rules: ["on", "nopass"] }, () => {
-    if (honouring() < shards.nodes.length)
-      throw new Violation("shared users", "a node lacks a new user");
-  });
-  expectReply(added, null);
-  const isRestored = scenario.includes("restored");
-  if (scenario.startsWith("refuse") || isRestored) {
-    expectReply(setRule(shards, "refuse"), null);
-    // Let the first shard learn that the others have the rule.
-    shards.run(STALENESS_MS / 2);
-  }
-  const backup = saveState(shards.groups[0].leader.replica!.machine);
-  if (isRestored) expectReply(setRule(shards, "serve"), null);
-  const isCut = !scenario.endsWith("connected");
-  if (isCut) isolate(shards, 2);
-  if (scenario.includes("misses")) expectReply(setRule(shards, "refuse"), "shard 2");
-  if (isRestored) {
+const RUNS = {
+  "all shards are connected": (shards) => deleteUser(shards, null),
+  "a shard is isolated and restarts": (shards) => {
+    isolate(shards, 2);
+    deleteUser(shards, null);
+    restart(shards.groups[2].nodes);
+    expectServing(shards, [0, 1]);
+  },
+  "a shard reaches only a shard other than the first": (shards) => {
+    shards.links.isCut = (from, to) =>
+      [from, to].map(shardOfNode).toSorted(byValue).join() === "0,2";
+    deleteUser(shards, null);
+    expectServing(shards, [0, 1, 2]);
+  },
+  "the first shard is isolated": (shards) => {
+    isolate(shards, 0);
+    deleteUser(shards, "shards 1, 2");
+    expectServing(shards, [1, 2]);
+  },
+  "the change reaches a majority late": (shards) => {
+    isolate(shards, 0);
+    shards.scheduler.after(STALENESS_MS / 2, () => isolate(shards, 2));
+    deleteUser(shards, null);
+  },
+  "an isolated shard follows serve": (shards) => {
+    switchRule(shards, "serve");
+    isolate(shards, 2);
+    deleteUser(shards, "shard 2");
+    expectServing(shards, [0, 1, 2]);
+  },
+  "an isolated shard misses the switch from serve": (shards) => {
+    switchRule(shards, "serve");
+    isolate(shards, 2);
+    expectReply(setRule(shards, "majority"), "shard 2");
+    deleteUser(shards, "shard 2");
+  },
+  "the first shard is restored from before the switch to serve": (shards) => {
+    const backup = saveState(shards.groups[0].leader.replica!.machine);
+    switchRule(shards, "serve");
+    isolate(shards, 2);
     for (const node of shards.groups[0].nodes) node.kill();
     shards.replace(shards.groups[0], backup);
     const { clusterId } = backup.header.shard!;
@@ -52,31 +62,147 @@ export function runRevocation(seed: number): void {
         ({ replica }) => replica!.machine.shards.record!.map.shards[0].clusterId !== clusterId,
       ),
     );
-  }
-  const deleted = changeUsers(shards, { kind: "delete", names: ["shop"] }, () => {
-    if (honouring() > 0) throw new Violation("shared users", "a node honours a deleted user");
+    deleteUser(shards, "shard 2");
+  },
+  "a shard is replaced while it is isolated": (shards) => {
+    const former = shards.groups[2];
+    const backup = saveState(former.leader.replica!.machine);
+    const [lost, ...others] = former.nodes;
+    lost.kill();
+    shards.run(STALENESS_MS / 2);
+    isolateNodes(shards, others);
+    shards.replace(former, backup);
+    changeMap(shards, { kind: "add", id: 2, names: [lost.member.name] });
+    shards.until("the replacement", () => isLeaderIdle(shards));
+    deleteUser(shards, null);
+  },
+  "two of five shards are isolated together": (shards) => {
+    isolate(shards, 3, 4);
+    deleteUser(shards, null);
+    expectServing(shards, [0, 1, 2]);
+  },
+  "the first of five shards reaches only one other": (shards) => {
+    isolate(shards, 0, 1);
+    deleteUser(shards, "shards 2, 3, 4");
+    expectServing(shards, [2, 3, 4]);
+  },
+  "two of five shards miss that they are no longer a majority": (shards) => {
+    for (const id of [3, 4]) {
+      changeMap(shards, { kind: "move", slots: shards.groups[id].owned, to: 0 });
+      shards.until("the move", () => isLeaderIdle(shards));
+    }
+    shards.run(STALENESS_MS);
+    isolate(shards, 1, 2);
+    for (const id of [3, 4]) {
+      changeMap(shards, { kind: "move", slots: [[id, id]], to: id });
+      shards.until("the move", () => firstMap(shards)!.shards[id].slots.length > 0);
+    }
+    deleteUser(shards, "shards 1, 2");
+  },
+  "links between five shards fail at random": (shards) => {
+    const { prng, scheduler, links } = shards;
+    const endMs = scheduler.nowMs + 5 * STALENESS_MS;
+    const change = (): void => {
+      if (scheduler.nowMs >= endMs) return;
+      const isCut = Array.from({ length: 25 }, () => prng.next() < 0.3);
+      links.isCut = (from, to) => isCut[5 * shardOfNode(from) + shardOfNode(to)];
+      scheduler.after(prng.next() * 2 * STALENESS_MS, change);
+    };
+    change();
+    shards.run(prng.next() * STALENESS_MS);
+    deleteUser(shards, undefined);
+    shards.run(Math.max(endMs - scheduler.nowMs, 1));
+  },
+} satisfies Record<string, (shards: SimShards) => void>;
+
+type Scenario = keyof typeof RUNS;
+export const SCENARIOS = Object.keys(RUNS) as readonly Scenario[];
+
+export function seedOfScenario(scenario: Scenario): number {
+  return SCENARIOS.indexOf(scenario) + 1;
+}
+
+/** @throws Violation */
+export function runRevocation(seed: number): void {
+  const scenario = SCENARIOS[(seed - 1) % SCENARIOS.length];
+  const shards = startCluster(seed, scenario.includes("five shards") ? 5 : 3);
+  const honouring = (): number =>
+    shards.nodes.filter((node) => node.honouredUsers().length > 0).length;
+  const added = changeUsers(shards, { kind: "set", name: "shop", rules: ["on", "nopass"] }, () => {
+    if (honouring() < shards.nodes.length)
+      throw new Violation("shared users", "a node lacks a new user");
   });
-  const isLacking = isCut && scenario !== "refuse, isolated";
-  expectReply(deleted, isLacking ? "shard 2" : null);
-  if (isLacking) {
-    shards.run(2 * STALENESS_MS);
-    if (servingNodes(shards, 2) < 3)
-      throw new Violation("liveness", "an isolated shard has stopped serving");
-  }
+  expectReply(added, null);
+  RUNS[scenario](shards);
   shards.links.isCut = () => false;
   shards.until("the deletion everywhere", () => isLeaderIdle(shards) && honouring() === 0);
+}
+
+/** `lacking` names the shards that the reply must list. It is null for OK, and undefined for any reply. */
+function deleteUser(shards: SimShards, lacking: string | null | undefined): void {
+  const { replica } = shards.prng.pick(shards.groups[0].nodes);
+  const reply = replyOf(shards, (done) =>
+    replica!.access.propose({ kind: "delete", names: ["shop"] }, 0, (outcome) => {
+      if (outcome.ok) shards.deletedUsers.add("shop");
+      shards.checkDeletedUsers();
+      done(outcome.ok ? null : outcome.errorText);
+    }),
+  );
+  if (lacking !== undefined) expectReply(reply, lacking);
 }
 
 function expectReply(errorText: string | null, lacking: string | null): void {
   const isRight =
     lacking === null
       ? errorText === null
-      : errorText?.startsWith(`INCOMPLETE the change is committed, but ${lacking} has`);
+      : errorText?.startsWith(`INCOMPLETE the change is committed, but ${lacking} ha`);
   if (isRight !== true) throw new Violation("shared users", `the reply is ${errorText ?? "OK"}`);
 }
 
-export function isolate({ links }: SimShards, shardId: number): void {
-  links.isCut = (from, to) => from.startsWith(`s${shardId}`) !== to.startsWith(`s${shardId}`);
+/** After the staleness limit, all nodes of these shards serve keys, and no other node does. */
+function expectServing(shards: SimShards, shardIds: readonly number[]): void {
+  shards.run(3 * STALENESS_MS);
+  for (const node of shards.nodes) {
+    const { name } = node.member;
+    if (servesKeys(shards, node) === shardIds.includes(shardOfNode(name))) continue;
+    throw new Violation(
+      "liveness",
+      `${name} ${servesKeys(shards, node) ? "serves" : "has stopped"}`,
+    );
+  }
+}
+
+export function servesKeys({ services }: SimShards, node: SimNode): boolean {
+  return node.replica?.access.credentialsRefusal() === null && !services.get(node)!.isMinority;
+}
+
+function switchRule(shards: SimShards, rule: Rule): void {
+  expectReply(setRule(shards, rule), null);
+}
+
+const shardOfNode = (name: string): number => Number(name[1]);
+const byValue = (one: number, other: number): number => one - other;
+
+/** Cuts the links between these shards and the others. */
+export function isolate({ links }: SimShards, ...shardIds: readonly number[]): void {
+  links.isCut = (from, to) =>
+    shardIds.includes(shardOfNode(from)) !== shardIds.includes(shardOfNode(to));
+}
+
+export function isolateNodes({ links }: SimShards, nodes: readonly SimNode[]): void {
+  const names = new Set(nodes.map(({ member }) => member.name));
+  links.isCut = (from, to) => names.has(from) || names.has(to);
+}
+
+export function restart(nodes: readonly SimNode[]): void {
+  for (const node of nodes) node.kill();
+  for (const node of nodes) node.start();
+}
+
+export function changeMap(shards: SimShards, change: ShardChange): void {
+  const first = shards.services.get(shards.groups[0].leader)!;
+  const errorText = replyOf(shards, (done) => first.change(change, DEFAULT_USER, done));
+  if (errorText !== null) throw new Violation("liveness", `the map is unchanged: ${errorText}`);
 }
 
 export function servingNodes({ groups }: SimShards, shardId: number): number {

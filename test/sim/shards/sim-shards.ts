@@ -84,6 +84,9 @@ export class SimShards {
   memoryRefusal: string | null = null;
   /** Options for nodes that start from now on. */
   options: Partial<ShardOptions> = {};
+  /** Users whose deletion has been acknowledged. No node may accept one, not even a node of a replaced group. */
+  readonly deletedUsers = new Set<string>();
+  readonly #replacedNodes: SimNode[] = [];
   readonly #watches: Watch[] = [];
 
   constructor(seed: number, shardCount: number) {
@@ -103,10 +106,27 @@ export class SimShards {
     for (let looksAtMs = 0; scheduler.nowMs < endMs && scheduler.step();) {
       for (const watch of this.#watches) watch.stepped(scheduler.nowMs);
       if (scheduler.nowMs < looksAtMs) continue;
+      this.checkDeletedUsers();
       if (isSo()) return;
       looksAtMs = scheduler.nowMs + 1;
     }
     throw new Violation("liveness", `${what} took more than ${withinMs} ms: ${this.#describe()}`);
+  }
+
+  /** @throws Violation */
+  checkDeletedUsers(): void {
+    for (const name of this.deletedUsers) {
+      const node = [...this.nodes, ...this.#replacedNodes].find(
+        ({ replica }) =>
+          replica?.access.credentialsRefusal() === null &&
+          replica.machine.users.get(name) !== undefined,
+      );
+      if (node === undefined) continue;
+      throw new Violation(
+        "shared users",
+        `${node.member.name} accepts a user after the acknowledged deletion`,
+      );
+    }
   }
 
   run(ms: number): void {
@@ -136,6 +156,7 @@ export class SimShards {
 
   /** A new group of one node, with the name of a former member, starts from this state in place of a group that is down. */
   replace({ id }: SimGroup, state: SavedState): void {
+    this.#replacedNodes.push(...this.groups[id].nodes);
     this.groups[id] = this.#makeGroup(id, state);
     const [node] = this.groups[id].nodes;
     this.booting.add(node);

@@ -140,8 +140,7 @@ export function joinCheck(symptom: string): CheckResult {
     symptom,
     cause:
       "the first shard must admit a shard by an invitation, join-token or member-join auto; after " +
-      "that, a shard that cannot reach it misses changes of users, and with acl-isolated-shards " +
-      "refuse, it rejects clients",
+      "that, a shard that cannot reach it serves only while it reaches a majority of the shards",
     command: "ferrite doctor --host OTHER   # a node of the first shard, with the same options",
   });
 }

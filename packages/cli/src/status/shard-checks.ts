@@ -63,7 +63,7 @@ function ownerChecks(shard: ListedShard, reports: ShardReports): CheckResult[] {
   if (outage === null) return [];
   const consequence =
     id === 0
-      ? "; users cannot be changed, and with acl-isolated-shards refuse, the other shards reject requests"
+      ? "; users cannot be changed, and the other shards serve only if they are a majority"
       : "";
   return [
     {

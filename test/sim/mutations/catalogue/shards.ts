@@ -1,5 +1,6 @@
 /** Defects in slot migration that lose, duplicate or orphan keys. The first seven are bugs of other systems. */
 import { seedOf, type MoveFault, type Step } from "../../shards/move-faults.ts";
+import { seedOfScenario } from "../../shards/revocation-run.ts";
 import type { Hunt, Mutation } from "../mutation.ts";
 
 const MOVES = "packages/node/src/engine/state-machine/shards/moves-in-apply.ts";
@@ -10,6 +11,23 @@ const SERVICES = "packages/node/src/cluster/shards";
 
 function inMoves(fault: MoveFault["fault"], step: Step): Hunt[] {
   return [{ in: "moves", firstSeed: seedOf(fault, step), seedsMax: 10 }];
+}
+
+/** A defect that lets a shard accept a deleted user, or stops a shard needlessly. */
+function ofRevocation(
+  id: string,
+  title: string,
+  patch: Mutation["patches"][number],
+  scenario: Parameters<typeof seedOfScenario>[0],
+): Mutation {
+  return {
+    id,
+    bugs: [],
+    title,
+    source: "No shard accepts a user after the acknowledged deletion",
+    patches: [patch],
+    hunts: [{ in: "revocations", firstSeed: seedOfScenario(scenario), seedsMax: 1 }],
+  };
 }
 
 export const shards: readonly Mutation[] = [
@@ -201,9 +219,9 @@ export const shards: readonly Mutation[] = [
     source: "One set of users for the whole cluster",
     patches: [
       {
-        file: `${SERVICES}/first-shard.ts`,
-        find: "if (left === 0) return done(null);",
-        replace: "if (left >= 0) return done(null);",
+        file: `${SERVICES}/change-spreading.ts`,
+        find: "others.length === 0) return done(null);",
+        replace: "others.length >= 0) return done(null);",
       },
     ],
     hunts: [{ in: "revocations", seedsMax: 4 }],
@@ -278,74 +296,110 @@ export const shards: readonly Mutation[] = [
     ],
     hunts: inMoves("target is restored from a backup", "give"),
   },
-  {
-    id: "shards-serve-ok",
-    bugs: [],
-    title: "A change of users is acknowledged although an isolated shard serves without it",
-    source: "A change of users is acknowledged only when no shard serves without it",
-    patches: [
-      {
-        file: `${SERVICES}/first-shard.ts`,
-        find: "clusterId === null || replica.machine.settings.servesIsolated",
-        replace: "clusterId === null",
-      },
-    ],
-    hunts: [{ in: "revocations", firstSeed: 2, seedsMax: 1 }],
-  },
-  {
-    id: "shards-serve-stops",
-    bugs: [],
-    title: "An isolated shard stops serving although the rule is serve",
-    source: "A change of users is acknowledged only when no shard serves without it",
-    patches: [
-      {
-        file: `${SERVICES}/secondary-shard.ts`,
-        find: "return !replica.machine.settings.servesIsolated;",
-        replace: "return true;",
-      },
-    ],
-    hunts: [{ in: "revocations", firstSeed: 2, seedsMax: 1 }],
-  },
-  {
-    id: "shards-refuse-serves",
-    bugs: [],
-    title: "An isolated shard keeps serving although the rule is refuse",
-    source: "A change of users is acknowledged only when no shard serves without it",
-    patches: [
-      {
-        file: `${SERVICES}/secondary-shard.ts`,
-        find: "return !replica.machine.settings.servesIsolated;",
-        replace: "return false;",
-      },
-    ],
-    hunts: [{ in: "revocations", firstSeed: 4, seedsMax: 1 }],
-  },
-  {
-    id: "shards-rule-unconfirmed",
-    bugs: [],
-    title: "The first shard assumes that an isolated shard has the switch to refuse",
-    source: "A change of users is acknowledged only when no shard serves without it",
-    patches: [
-      {
-        file: `${SERVICES}/first-shard.ts`,
-        find: "record!.strictRule?.confirmed.includes(clusterId) ?? true",
-        replace: "true",
-      },
-    ],
-    hunts: [{ in: "revocations", firstSeed: 5, seedsMax: 1 }],
-  },
-  {
-    id: "shards-unjoined",
-    bugs: [],
-    title: "A restored first shard ignores the shards that have not joined it again",
-    source: "A change of users is acknowledged only when no shard serves without it",
-    patches: [
-      {
-        file: "packages/node/src/engine/commands/cluster/shared-level.ts",
-        find: " || slots.length > 0 || repair !== undefined",
-        replace: "",
-      },
-    ],
-    hunts: [{ in: "revocations", firstSeed: 6, seedsMax: 1 }],
-  },
+  ofRevocation(
+    "shards-serve-ok",
+    "A change of users is acknowledged although an isolated shard serves without it",
+    {
+      file: `${SERVICES}/change-spreading.ts`,
+      find: 'if (clusterId === null || node.isolationRule === "serve") return false;',
+      replace: "if (clusterId === null) return false;",
+    },
+    "an isolated shard follows serve",
+  ),
+  ofRevocation(
+    "shards-serve-stops",
+    "An isolated shard stops serving although the rule is serve",
+    {
+      file: `${SERVICES}/secondary-shard.ts`,
+      find: 'this.#node.isolationRule !== "serve";',
+      replace: "true;",
+    },
+    "an isolated shard follows serve",
+  ),
+  ofRevocation(
+    "shards-minority-serves",
+    "An isolated shard keeps serving without a majority",
+    {
+      file: `${SERVICES}/secondary-shard.ts`,
+      find: 'this.#node.isolationRule !== "serve";',
+      replace: "false;",
+    },
+    "a shard is isolated and restarts",
+  ),
+  ofRevocation(
+    "shards-vote-uncopied",
+    "A shard counts a vote without copying the newer users that came with it",
+    {
+      file: `${SERVICES}/majority-contact.ts`,
+      find: "if (Object.keys(parts).length === 0) return true;",
+      replace: "if (parts !== null) return true;",
+    },
+    "a shard reaches only a shard other than the first",
+  ),
+  ofRevocation(
+    "shards-no-majority",
+    "A change of users is acknowledged although no majority has it",
+    {
+      file: `${SERVICES}/change-spreading.ts`,
+      find: "if (!needsMajority || isMajority(map, holders)) {",
+      replace: "if (needsMajority || isMajority(map, holders)) {",
+    },
+    "the first shard is isolated",
+  ),
+  ofRevocation(
+    "shards-early-wait",
+    "The wait for an isolated shard begins before a majority has the change",
+    {
+      file: `${SERVICES}/change-spreading.ts`,
+      find: "stoppedAtMs ??= nowMs +",
+      replace: "stoppedAtMs ??= startMs +",
+    },
+    "the change reaches a majority late",
+  ),
+  ofRevocation(
+    "shards-small-majority",
+    "Two of five shards count as a majority",
+    { file: `${MAPS}/majority.ts`, find: "> voting.length;", replace: ">= voting.length - 1;" },
+    "two of five shards are isolated together",
+  ),
+  ofRevocation(
+    "shards-old-voters",
+    "The first shard assumes that isolated shards know which shards vote",
+    {
+      file: "packages/node/src/engine/state-machine/shards/isolation-in-apply.ts",
+      find: 'rule === "majority" ? votingShards(record!.map) : [];',
+      replace: "votingShards(record!.map).slice(0, 1);",
+    },
+    "two of five shards miss that they are no longer a majority",
+  ),
+  ofRevocation(
+    "shards-former-group",
+    "A replacement joins while its isolated former group still serves",
+    {
+      file: `${SERVICES}/first-shard.ts`,
+      find: "this.#formerGroups.delaysJoin(id)",
+      replace: "id < 0",
+    },
+    "a shard is replaced while it is isolated",
+  ),
+  ofRevocation(
+    "shards-rule-unconfirmed",
+    "The first shard assumes that an isolated shard has the switch from serve",
+    {
+      file: `${SERVICES}/change-spreading.ts`,
+      find: "node.record!.strictRule?.confirmed.includes(clusterId) ?? true",
+      replace: "true",
+    },
+    "an isolated shard misses the switch from serve",
+  ),
+  ofRevocation(
+    "shards-unjoined",
+    "A restored first shard ignores the shards that have not joined it again",
+    {
+      file: "packages/node/src/engine/commands/cluster/shared-level.ts",
+      find: " || slots.length > 0 || repair !== undefined",
+      replace: "",
+    },
+    "the first shard is restored from before the switch to serve",
+  ),
 ];

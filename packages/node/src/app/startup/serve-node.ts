@@ -9,6 +9,7 @@ import { SemanticCacheIndex } from "../../search/semantic-cache/cache-index.ts";
 import type { AtRestService } from "../../security/encryption-at-rest/at-rest-service.ts";
 import type { AuditService } from "../../security/audit/audit-service.ts";
 import { AGREED_FIELDS } from "../../engine/commands/agreed-settings.ts";
+import { isolationRule } from "../../engine/shards/majority.ts";
 import type { ShutdownView } from "../../engine/commands/views/shutdown-view.ts";
 import type { CommandTable } from "../../engine/commands/registry/table.ts";
 import { ElementIndex } from "../../search/vector-set-index/element-index.ts";
@@ -302,8 +303,9 @@ function followSettings(
   settings.showAgreed("defaultReadConsistency", () => view.settings.defaultConsistency);
   settings.showAgreed("isolatedShards", () => {
     const { isolatedShards } = view.settings.current;
-    if (isolatedShards !== "unset") return isolatedShards;
-    return running.replica.machine.shards.isSharded ? "refuse" : "serve";
+    const { record } = running.replica.machine.shards;
+    if (record !== null) return isolationRule(record.map, isolatedShards);
+    return isolatedShards === "serve" ? "serve" : "majority";
   });
   settings.showAutomatic("readConsistency", () => view.settings.defaultConsistency);
   settings.showAutomatic("leaseReads", () =>

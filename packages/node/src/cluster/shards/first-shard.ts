@@ -4,14 +4,13 @@
  */
 import type { UsersOutcome, UsersProposal } from "../../engine/commands/views/access-state.ts";
 import {
-  incompleteText,
   isIncomplete,
   type CallOutcome,
   type ShardActor,
   type SharedCommand,
 } from "../../engine/commands/views/shards-view.ts";
 import type { AgreedChange } from "../../engine/commands/views/cluster-settings-view.ts";
-import { SHARDS_LEVEL } from "../../engine/feature-level.ts";
+import { LEVEL_0_4, SHARDS_LEVEL } from "../../engine/feature-level.ts";
 import { encodeRequest } from "../../engine/resp/multibulk.ts";
 import {
   haveSameMembers,
@@ -19,20 +18,17 @@ import {
   withGroup,
   type GroupReport,
 } from "../../engine/shards/map-changes.ts";
-import { waitsOnlyForEmptyShards } from "../../engine/shards/repair.ts";
-import { copyHolders } from "../../engine/commands/cluster/shared-level.ts";
-import {
-  FIRST_SHARD,
-  joinedShards,
-  shardOf,
-  type Shard,
-  type SlotMap,
-} from "../../engine/shards/slot-map.ts";
+import { sharedLevel } from "../../engine/commands/cluster/shared-level.ts";
+import { FIRST_SHARD, joinedShards, shardOf, type SlotMap } from "../../engine/shards/slot-map.ts";
+import { commonSlots } from "../../engine/shards/slots.ts";
 import { withRedisVersion } from "../../engine/state-machine/command-record.ts";
-import { reportAtLevel, type SharedParts } from "../../engine/state-machine/shards/shard-writes.ts";
+import { coversRule } from "../../engine/state-machine/shards/isolation-in-apply.ts";
+import { reportAtLevel } from "../../engine/state-machine/shards/shard-writes.ts";
 import type { InternalOutcome } from "../replica/internal-client.ts";
-import { STOPPED_BEFORE_SETTLED } from "../replica/users/users-access.ts";
+import { SETTLE_TIMEOUT_MS, spreadChange, type SpreadingParts } from "./change-spreading.ts";
+import { FormerGroups } from "./former-groups.ts";
 import { refused, unsent, type LinkedCalls } from "./linked-calls.ts";
+import type { MajorityContact } from "./majority-contact.ts";
 import type { LinkedNode, ShardRequest } from "./shard-links.ts";
 import { errorOf, type ShardNode } from "./shard-node.ts";
 import {
@@ -45,31 +41,25 @@ import {
   type SyncReply,
   type SyncRequest,
 } from "./shard-requests.ts";
+import { partsFor } from "./shared-parts.ts";
 import { wait, type Task } from "./task.ts";
 
-/** The timeout of one request that asks another shard to fetch a change. The next member is then asked. */
-const SETTLE_TIMEOUT_MS = 3000;
-const SETTLE_RETRY_MS = 50;
-/** How long a change waits for a shard that may serve without it. It covers an election, or one member that does not reply. */
-export const INCOMPLETE_AFTER_MS = 5000;
-/** The same wait for a shard that is already known to be out of contact, in case it has just returned. */
-export const OUT_OF_CONTACT_WAIT_MS = 1000;
-/**
- * After a restore from backups, how long the repair of the slot map waits for shards that had no slots. A running one
- * calls in every second.
- */
-export const EMPTY_SHARDS_WAIT_MS = 10_000;
+const FORMER_GROUP =
+  "CLUSTERDOWN this group joins after acl-max-staleness-ms, when the group that it replaces has stopped serving";
 
 export class FirstShard {
   readonly #node: ShardNode;
   readonly #calls: LinkedCalls;
-  readonly #isInContact: (shardId: number) => boolean;
-  #skipEmptyAtMs = Infinity;
+  readonly #spreading: SpreadingParts;
+  readonly #majority: MajorityContact;
+  readonly #formerGroups: FormerGroups;
 
-  constructor(node: ShardNode, calls: LinkedCalls, isInContact: (shardId: number) => boolean) {
-    this.#isInContact = isInContact;
-    this.#node = node;
-    this.#calls = calls;
+  constructor(spreading: SpreadingParts, majority: MajorityContact) {
+    this.#node = spreading.node;
+    this.#calls = spreading.calls;
+    this.#spreading = spreading;
+    this.#majority = majority;
+    this.#formerGroups = new FormerGroups(spreading);
   }
 
   /** Turns sharding on, claims a restored map, and keeps this shard's members and the `shards` setting in the map. Returns an error. */
@@ -90,11 +80,11 @@ export class FirstShard {
     if (map === undefined || !haveSameMembers(map.shards[0], first)) {
       return errorOf(yield* node.propose({ kind: "first", first }));
     }
-    const nowMs = node.ports.monotonicMs();
-    this.#skipEmptyAtMs = waitsOnlyForEmptyShards(map)
-      ? Math.min(this.#skipEmptyAtMs, nowMs + EMPTY_SHARDS_WAIT_MS)
-      : Infinity;
-    if (nowMs >= this.#skipEmptyAtMs) return errorOf(yield* node.propose({ kind: "skipEmpty" }));
+    const level = Math.min(node.replica.members.featureLevel(), sharedLevel(map));
+    if (map.sharedSettings === undefined && level >= LEVEL_0_4) {
+      const keepsServe = node.options.choosesServe === true;
+      return errorOf(yield* node.propose({ kind: "upgrade", keepsServe }));
+    }
     if (!isDeclarationDue(map, shards)) return null;
     return errorOf(yield* node.propose({ kind: "declare", count: shards }));
   }
@@ -120,7 +110,12 @@ export class FirstShard {
     if (node.shardId !== FIRST_SHARD) return unsent("this is not the first shard");
     const refusal = (yield* this.#admit(request, body, from)) ?? (yield* this.#confirmRule(body));
     if (refusal !== null) return refused(refusal);
-    const reply: SyncReply = { first: node.options.clusterId, parts: this.#partsFor(body) };
+    const first = node.options.clusterId;
+    const { id } = body.group;
+    if (body.known?.first !== first && this.#formerGroups.delaysJoin(id))
+      return refused(FORMER_GROUP);
+    const { isMinority } = this.#majority;
+    const reply: SyncReply = { first, parts: partsFor(node, id, body), isMinority };
     return { ok: true, body: reply };
   }
 
@@ -140,20 +135,40 @@ export class FirstShard {
     const isAdmitted = isKnown || isInvited || from.hasJoinToken || node.ports.joinsAnybody();
     const exclusion = isInvited || body.known === null ? null : exclusionOf(map, group, isAdmitted);
     if (exclusion !== null) return EXCLUDED + exclusion;
+    const rival = isKnown || isInvited ? undefined : this.#rivalOf(map, group);
+    if (rival !== undefined) {
+      return (
+        `ERR shard ${rival} serves slots of this group and may have taken writes for them; to discard ` +
+        `those writes and give the slots back, ${invitation}`
+      );
+    }
     if (!isAdmitted && !map.removed.includes(group.clusterId)) {
       return `ERR the first shard has not invited this node; ${invitation}`;
     }
-    const changed = withGroup(map, group, isInvited);
+    if (map.sharedSettings !== undefined && (group.status?.level ?? 0) < LEVEL_0_4) {
+      return "ERR the other shards run a later release than this group; upgrade all its members";
+    }
+    const report = this.#formerGroups.withoutEarlyClaims(group);
+    const changed = withGroup(map, report, isInvited);
     if (typeof changed === "string") return changed;
     if (changed === map) return null;
-    const error = errorOf(yield* node.propose({ kind: "group", group, isInvited }));
+    const error = errorOf(yield* node.propose({ kind: "group", group: report, isInvited }));
     if (error === null && shardOf(map, group.id)?.clusterId !== group.clusterId) {
       node.ports.shardJoined(group.id, from.name);
     }
     return error;
   }
 
-  /** Records that the group follows `acl-isolated-shards refuse`, so that a change need not reach it while it is isolated. */
+  /** The shard that serves slots of an intact group that the map does not list. A repair would give them back to that group. */
+  #rivalOf(map: SlotMap, { id, lineage, owned, status }: GroupReport): number | undefined {
+    const isIntact = status?.isRestored === false && lineage === map.lineage;
+    // A restored first shard has served no slot until its repair has ended.
+    if (!isIntact || this.#node.record!.repair?.isRestored === true) return undefined;
+    return map.shards.find((shard) => shard.id !== id && commonSlots(shard.slots, owned).length > 0)
+      ?.id;
+  }
+
+  /** Records that the group follows the current rule, so that a change need not reach it while it is isolated. */
   *#confirmRule({
     group: { clusterId },
     known,
@@ -161,43 +176,15 @@ export class FirstShard {
   }: SyncRequest): Task<string | null> {
     const node = this.#node;
     const rule = node.record!.strictRule;
+    if (rule === undefined || known?.first !== node.options.clusterId) return null;
+    const copied = { revision, mapRevision: known.map };
     const isDue =
-      rule !== undefined &&
-      !node.replica.machine.settings.servesIsolated &&
-      known?.first === node.options.clusterId &&
-      revision >= rule.revision &&
+      node.isolationRule !== "serve" &&
+      coversRule(copied, rule) &&
       !rule.confirmed.includes(clusterId);
     return isDue
-      ? errorOf(yield* node.propose({ kind: "confirmRule", clusterId, revision }))
+      ? errorOf(yield* node.propose({ kind: "confirmRule", clusterId, ...copied }))
       : null;
-  }
-
-  #partsFor({ group, known: claimed, settingsRevision }: SyncRequest): SharedParts {
-    const { users, scripts, searchIndexes, settings } = this.#node.replica.machine;
-    const { map, definitionsRevision: revision, clusterId } = this.#node.record!;
-    const known = claimed?.first === clusterId ? claimed : { map: -1, users: -1, definitions: -1 };
-    const lacksSettings =
-      settingsRevision !== undefined &&
-      // The map records a shard's feature level only once that shard and this one are at level 11. `#stopsWhenIsolated`
-      // relies on that.
-      shardOf(map, group.id)?.level !== undefined &&
-      (known !== claimed || settings.revision > settingsRevision);
-    return {
-      ...(lacksSettings
-        ? { settings: { revision: settings.revision, words: settings.sharedWords() } }
-        : {}),
-      ...(map.revision > known.map ? { map } : {}),
-      ...(users.revision > known.users ? { users: users.record() } : {}),
-      ...(revision > known.definitions
-        ? {
-            definitions: {
-              revision,
-              libraries: scripts.libraries.record(),
-              searchIndexes: searchIndexes.record(),
-            },
-          }
-        : {}),
-    };
   }
 
   *change(change: SharedChange): Task<SharedOutcome> {
@@ -222,6 +209,8 @@ export class FirstShard {
         errorText: "ERR shards use mutual TLS; set peer-tls-cert-file on this node",
       };
     }
+    const refusal = change.change.kind === "repair" ? this.#formerGroups.repairRefusal() : null;
+    if (refusal !== null) return { ok: false, errorText: refusal };
     return yield* node.propose(
       { kind: "change", first: node.report(), change: change.change },
       change.actor,
@@ -236,7 +225,7 @@ export class FirstShard {
     this.#node.replica.access.proposeHere(proposal, actor, (outcome) => {
       if (!outcome.ok) return done(outcome);
       // Propagate even if nothing has changed, because an earlier attempt may have made the change and lost its reply.
-      return this.#spread((errorText) => {
+      return spreadChange(this.#spreading, (errorText) => {
         if (errorText === null) return done(outcome);
         return done({
           ok: false,
@@ -270,80 +259,10 @@ export class FirstShard {
     const { access } = this.#node.replica;
     return (
       (yield* wait<string | null>((done) => access.settle(index, done))) ??
-      (yield* wait<string | null>((done) => this.#spread(done)))
+      (yield* wait<string | null>((done) => spreadChange(this.#spreading, done)))
     );
   }
-
-  /** Calls `done(null)` when each other shard has the current shared state, or can no longer serve without it. */
-  #spread(done: (errorText: string | null) => void): void {
-    const node = this.#node;
-    const map = node.linkedRecord?.map;
-    const others = map === undefined ? [] : copyHolders(map);
-    let left = others.length;
-    if (left === 0) return done(null);
-    const lacking: number[] = [];
-    for (const shard of others) {
-      const stops = this.#stopsWhenIsolated(shard);
-      const incompleteAfterMs = this.#isInContact(shard.id)
-        ? INCOMPLETE_AFTER_MS
-        : OUT_OF_CONTACT_WAIT_MS;
-      this.#settle(
-        shard.id,
-        stops ? node.replica.access.staleAfterMs : incompleteAfterMs,
-        (result) => {
-          if (result === "stopped" || (result === "late" && !stops)) lacking.push(shard.id);
-          if (--left > 0) return;
-          if (lacking.length === 0) done(null);
-          else
-            done(
-              node.isStopped
-                ? STOPPED_BEFORE_SETTLED
-                : incompleteText(lacking.toSorted((one, other) => one - other)),
-            );
-        },
-      );
-    }
-    return undefined;
-  }
-
-  /** Whether the shard is known to refuse clients once it has not reached this one for the staleness limit. */
-  #stopsWhenIsolated({ clusterId, level }: Shard): boolean {
-    const { record, replica } = this.#node;
-    if (clusterId === null || replica.machine.settings.servesIsolated) return false;
-    // A shard without a level has never received the setting.
-    return level === undefined || (record!.strictRule?.confirmed.includes(clusterId) ?? true);
-  }
-
-  /** Asks the shard to fetch the shared state until it has, `waitMs` have passed, or this node stops. */
-  #settle(shardId: number, waitMs: number, done: (result: Settling) => void): void {
-    const node = this.#node;
-    const deadlineMs = node.ports.monotonicMs() + waitMs;
-    let isOver = false;
-    const finish = (result: Settling): void => {
-      if (isOver) return;
-      isOver = true;
-      cancel();
-      done(result);
-    };
-    // A timer can fire early, and one call can outlast the deadline because it tries several members.
-    const expire = (): void => {
-      const leftMs = deadlineMs - node.ports.monotonicMs();
-      if (leftMs > 0) cancel = node.ports.after(Math.ceil(leftMs), expire);
-      else finish("late");
-    };
-    let cancel = node.ports.after(waitMs, expire);
-    const ask = (): void => {
-      if (isOver || node.isStopped) return finish("stopped");
-      const call = { kind: Request.Settle, body: null, timeoutMs: SETTLE_TIMEOUT_MS };
-      return this.#calls.call(shardId, call, ({ ok }) =>
-        ok ? finish("confirmed") : void node.ports.after(SETTLE_RETRY_MS, ask),
-      );
-    };
-    node.ports.defer(ask);
-  }
 }
-
-type Settling = "confirmed" | "late" | "stopped";
 
 /** Why a group that has been a shard is no longer one. Null if it still is, or if this map may be too old to know it. */
 function exclusionOf(map: SlotMap, group: GroupReport, isAdmitted: boolean): string | null {

@@ -9,6 +9,7 @@ import { shardOf, type ShardMember } from "../../engine/shards/slot-map.ts";
 import { FailureReasons, UNAVAILABLE } from "./failure-reasons.ts";
 import type { LinkedNode, RequestHandler, ShardRequest } from "./shard-links.ts";
 import type { ShardNode } from "./shard-node.ts";
+import { Request } from "./shard-requests.ts";
 
 /** The one request that nodes outside the slot map may send. Its handler decides whether they are admitted. */
 export const SYNC = "sync";
@@ -110,7 +111,9 @@ export class LinkedCalls implements ShardCalls {
 
   #receive(request: ShardRequest, from: LinkedNode, reply: (outcome: CallOutcome) => void): void {
     const node = this.#node;
-    if (!node.isServing || node.isStopped) return reply(unsent("the node is starting or stopping"));
+    // Shards that restart together can serve only after they have voted for each other.
+    const isReady = node.isServing || request.kind === Request.Vote;
+    if (!isReady || node.isStopped) return reply(unsent("the node is starting or stopping"));
     if (request.to !== null && request.to !== node.options.clusterId) {
       return reply(unsent("the node at this address belongs to another group"));
     }

@@ -19,6 +19,7 @@ import { NOT_EMPTY, usersDifference } from "../../engine/state-machine/shards/sh
 import type { Confirmation } from "../replica/users/freshness.ts";
 import { FailureReasons, weightOf } from "./failure-reasons.ts";
 import { refused, SYNC, type LinkedCalls } from "./linked-calls.ts";
+import type { MajorityContact } from "./majority-contact.ts";
 import { errorOf, type ShardNode } from "./shard-node.ts";
 import {
   EXCLUDED,
@@ -34,7 +35,9 @@ import { wait, type Task } from "./task.ts";
 const SYNC_TIMEOUT_MS = 2000;
 const SYNC_TIMEOUT_MS_MAX = 8000;
 const SYNC_RETRY_MS = 100;
-/** After a start, a node serves without the first shard once it has asked each of its nodes, or has kept asking for this long. */
+/** If the first shard has not confirmed the users within this time, the other shards are asked too. */
+const ASK_OTHERS_AFTER_MS = 250;
+/** With `acl-isolated-shards serve`, a starting node serves without the first shard once it has asked each of its nodes, or has kept asking for this long. */
 export const FIRST_CONTACT_MS = 3000;
 /**
  * The time for the first shard to commit a forwarded change. Spreading ("settling") it to all shards may take up to
@@ -45,12 +48,20 @@ const REPORT_TIMEOUT_MS = 2000;
 /** A failure is logged once it has lasted this long, and then at this interval or when a better reason is known. */
 const QUIET_MS = 2000;
 const WARNING_INTERVAL_MS = 60_000;
+const CONSEQUENCES = {
+  majority: "this node serves only while it reaches a majority of the shards",
+  refuse: "this node refuses clients until it has joined, and after acl-max-staleness-ms",
+  serve: "this node keeps serving with the users that it last knew",
+} as const;
 
 export class SecondaryShard {
   /** Why the requests to the first shard fail, or null. */
   problem: string | null = null;
   readonly #node: ShardNode;
   readonly #calls: LinkedCalls;
+  readonly #majority: MajorityContact;
+  /** According to its latest reply. */
+  #isFirstInMinority = false;
   /** Callers of `refresh`. Each needs a request that begins after its call. */
   #waiting: Confirmation[] = [];
   #isSyncing = false;
@@ -68,28 +79,42 @@ export class SecondaryShard {
   /** The reason that was last logged since the requests began to fail. */
   #logged: string | null = null;
 
-  constructor(node: ShardNode, calls: LinkedCalls) {
+  constructor(node: ShardNode, calls: LinkedCalls, majority: MajorityContact) {
+    this.#majority = majority;
     this.#node = node;
     this.#calls = calls;
   }
 
-  /** See `SharedUsers.needsFirstShard`. */
-  get needsFirstShard(): boolean {
-    return !this.#hasAsked || this.#isDependent();
+  /** See `SharedUsers.needsOtherShards`. */
+  get needsOtherShards(): boolean {
+    return !this.#hasAsked || this.#node.isolationRule !== "serve";
   }
 
-  #isDependent(): boolean {
-    const { linkedRecord: record, replica } = this.#node;
-    if (record === null || record.id === FIRST_SHARD || record.excludedIndex !== undefined)
-      return true;
-    return !replica.machine.settings.servesIsolated;
+  /** See `SharedUsers.confirm`. */
+  confirm(done: Confirmation): void {
+    const node = this.#node;
+    if (node.isolationRule !== "majority") return this.refresh(done);
+    let isOver = false;
+    const finish: Confirmation = (errorText) => {
+      if (isOver) return;
+      isOver = true;
+      cancel();
+      done(errorText);
+    };
+    const isFirstInDoubt = this.problem !== null || this.#isFirstInMinority;
+    const cancel = node.ports.after(isFirstInDoubt ? 0 : ASK_OTHERS_AFTER_MS, () =>
+      node.run(this.#majority.ask(), finish),
+    );
+    return this.refresh((errorText) => {
+      if (errorText === null && !this.#isFirstInMinority) finish(null);
+    });
   }
 
   poll(): void {
     if (!this.#isSyncing) this.refresh(() => undefined);
   }
 
-  /** See `SharedUsers.refresh`. */
+  /** Calls `done(null)` when this node has applied everything that the first shard had committed before the call. */
   refresh(done: Confirmation): void {
     this.#waiting.push(done);
     if (this.#isSyncing) return;
@@ -124,10 +149,7 @@ export class SecondaryShard {
     this.#logged = errorText;
     ports.logger.warn(
       { reason: errorText },
-      this.#isDependent()
-        ? "the first shard does not confirm the users; this node refuses clients until it has joined, " +
-            "and after acl-max-staleness-ms"
-        : "the first shard does not confirm the users; this node keeps serving with the users that it last knew",
+      `the first shard does not confirm the users; ${CONSEQUENCES[this.#node.isolationRule]}`,
     );
   }
 
@@ -139,7 +161,7 @@ export class SecondaryShard {
 
   *#sync(): Task<string | null> {
     const node = this.#node;
-    const { replica, record, linkedRecord } = node;
+    const { replica, record } = node;
     const { keyspace, users } = replica.machine;
     if (node.isStopped) return "CLUSTERDOWN this node is stopping";
     if (
@@ -151,18 +173,7 @@ export class SecondaryShard {
     }
     if (record === null && (keyspace.size > 0 || users.revision > 0)) return NOT_EMPTY;
     if (record?.id === FIRST_SHARD) return "ERR this group is a first shard; remove its shard-id";
-    const request: SyncRequest = {
-      group: node.report(),
-      known: linkedRecord && {
-        first: linkedRecord.map.shards[0].clusterId!,
-        map: linkedRecord.map.revision,
-        users: users.revision,
-        definitions: linkedRecord.definitionsRevision,
-      },
-      ...(replica.members.featureLevel() >= DEFAULT_CONSISTENCY_LEVEL
-        ? { settingsRevision: linkedRecord?.settingsRevision ?? -1 }
-        : {}),
-    };
+    const request: SyncRequest = { group: node.report(), ...node.knownState() };
     const nodes = this.#firstNodes();
     if (nodes.length === 0) return "ERR this restored shard needs the first-shard setting";
     this.#firstAskedAtMs = Math.min(this.#firstAskedAtMs, node.ports.monotonicMs());
@@ -186,7 +197,9 @@ export class SecondaryShard {
       return reason;
     }
     this.#reasons.clear();
-    const error = yield* this.#copy(request, record, outcome.body as SyncReply);
+    const reply = outcome.body as SyncReply;
+    this.#isFirstInMinority = reply.isMinority === true;
+    const error = yield* this.#copy(request, record, reply);
     this.#hasAsked ||= error === null;
     const excludedIndex = record?.excludedIndex;
     if (error !== null || excludedIndex === undefined) return error;
@@ -217,11 +230,9 @@ export class SecondaryShard {
     const error = errorOf(
       yield* node.propose({ kind: "copy", id, clusterId, knownFirst, first, parts }),
     );
-    // During a repair after a restore, slots are unavailable until the first shard knows which ones this shard holds,
-    // so sync again at once.
-    const hasNewClaims =
-      node.record?.repair !== undefined && node.record.repair.id !== record?.repair?.id;
-    if (error === null && hasNewClaims) this.#waiting.push(() => undefined);
+    // The first shard waits to learn that this one has the new rule or, in a repair, which slots it holds. So sync again at once.
+    const isAwaited = parts.map !== undefined || parts.settings !== undefined;
+    if (error === null && isAwaited) this.#waiting.push(() => undefined);
     return error;
   }
 

@@ -1,6 +1,7 @@
 /** The context that all parts of the shard service share: this node's replica, settings and ports. */
 import type { ShardActor } from "../../engine/commands/views/shards-view.ts";
-import { SHARD_REPAIR_LEVEL } from "../../engine/feature-level.ts";
+import { DEFAULT_CONSISTENCY_LEVEL, SHARD_REPAIR_LEVEL } from "../../engine/feature-level.ts";
+import { isolationRule, type IsolationRule } from "../../engine/shards/majority.ts";
 import type { GroupReport, GroupStatus } from "../../engine/shards/map-changes.ts";
 import { claimsOf, type ShardRecord } from "../../engine/shards/shard-state.ts";
 import { FIRST_SHARD, joinedShards, type ShardMember } from "../../engine/shards/slot-map.ts";
@@ -13,6 +14,7 @@ import type { InternalOutcome } from "../replica/internal-client.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { HintPorts, SharedRevisions } from "./leader-hints.ts";
 import type { ShardLinks } from "./shard-links.ts";
+import type { KnownState } from "./shard-requests.ts";
 import { runTask, wait, type Task } from "./task.ts";
 
 export interface ShardOptions {
@@ -22,6 +24,8 @@ export interface ShardOptions {
   readonly shardId: number;
   readonly firstShard: readonly { readonly name: string; readonly address: string }[];
   readonly shards: number;
+  /** This node's configuration has `acl-isolated-shards serve`. */
+  readonly choosesServe?: boolean;
   /** The largest record that fits into a log entry and into a frame between nodes. */
   readonly recordBytesMax: number;
   /** By default `CHANGED_KEYS_MAX`. */
@@ -58,7 +62,7 @@ export class ShardNode {
   readonly replica: Replica;
   readonly options: ShardOptions;
   readonly ports: ShardPorts;
-  /** The node has its first users and has caught up once. Until then it replies to no other shard. */
+  /** The node has its first users and has caught up once. Until then it replies to other shards only with votes. */
   isServing = false;
 
   constructor(replica: Replica, options: ShardOptions, ports: ShardPorts) {
@@ -84,6 +88,29 @@ export class ShardNode {
   get shardId(): number {
     const id = this.record?.id ?? FIRST_SHARD;
     return id === FIRST_SHARD ? this.options.shardId : id;
+  }
+
+  /** A group that has not joined, or has been excluded, depends on the first shard. */
+  get isolationRule(): IsolationRule {
+    const { linkedRecord: record, replica } = this;
+    if (record === null || record.id !== this.shardId || record.excludedIndex !== undefined)
+      return "refuse";
+    return isolationRule(record.map, replica.machine.settings.current.isolatedShards);
+  }
+
+  knownState(): KnownState {
+    const { linkedRecord: record, replica } = this;
+    return {
+      known: record && {
+        first: record.map.shards[0].clusterId!,
+        map: record.map.revision,
+        users: replica.machine.users.revision,
+        definitions: record.definitionsRevision,
+      },
+      ...(replica.members.featureLevel() >= DEFAULT_CONSISTENCY_LEVEL
+        ? { settingsRevision: record?.settingsRevision ?? -1 }
+        : {}),
+    };
   }
 
   get isStopped(): boolean {

@@ -1,5 +1,5 @@
 /** The bodies of the requests between shards, and their validation. Each kind has one handler on the receiving node. */
-import { SHARED_FIELDS } from "../../engine/commands/agreed-settings.ts";
+import { AGREED_FIELDS } from "../../engine/commands/agreed-settings.ts";
 import type { AgreedChange } from "../../engine/commands/views/cluster-settings-view.ts";
 import type { UsersProposal } from "../../engine/commands/views/access-state.ts";
 import type { ShardActor, SharedCommand } from "../../engine/commands/views/shards-view.ts";
@@ -13,8 +13,11 @@ import type { SharedParts, TargetWrite } from "../../engine/state-machine/shards
  * Sent to the first shard (shard 0), which holds the state that all shards share: the slot map, users, function libraries, index
  * definitions and settings. It asks to accept the sender's Raft group as a shard, and to return the parts that the sender lacks.
  */
-export interface SyncRequest {
+export interface SyncRequest extends KnownState {
   readonly group: GroupReport;
+}
+
+export interface KnownState {
   /**
    * The revisions of the shared state that the sender has, and the cluster ID (`first`) of the first shard that they were copied from. Null
    * asks for everything.
@@ -32,6 +35,8 @@ export interface SyncRequest {
 export interface SyncReply {
   readonly first: string;
   readonly parts: SharedParts;
+  /** The first shard is not in contact with a majority of the shards, so its reply does not let the receiver serve. */
+  readonly isMinority?: boolean;
 }
 
 /** To the first shard: change the shared state. */
@@ -62,6 +67,8 @@ export const Request = {
   Change: "change",
   /** From the first shard, without a body: fetch the shared state, and reply when your members have it. */
   Settle: "settle",
+  /** `KnownState`, to any shard: confirm that the sender is a shard, and return a `SyncReply` with the parts that it lacks. */
+  Vote: "vote",
   /** `TargetWrite` */
   Step: "step",
 } as const;
@@ -117,7 +124,8 @@ const member = withFields({
   tlsAddress: (address) => address === undefined || isText(address),
 });
 const isSharedSetting: Check = (change) =>
-  listOf(isText)(change) && SHARED_FIELDS.some((field) => field === (change as string[])[0]);
+  listOf(isText)(change) &&
+  [...AGREED_FIELDS, "keyspaceEvents"].some((field) => field === (change as string[])[0]);
 const optional =
   (check: Check): Check =>
   (value) =>
@@ -148,6 +156,13 @@ const groupStatus = withFields({
 });
 const attempt = { moveId: isCount, attempt: isCount };
 
+const knownState = {
+  known: orNull(withFields({ first: isText, map: isCount, users: isCount, definitions: isCount })),
+  settingsRevision: optional(Number.isSafeInteger),
+};
+
+export const isKnownState = withFields(knownState) as (value: unknown) => value is KnownState;
+
 export const isSyncRequest = withFields({
   group: withFields({
     id: (id) => isShardId(id) && id !== 0,
@@ -158,8 +173,7 @@ export const isSyncRequest = withFields({
     owned: isSlotRanges,
     status: optional(groupStatus),
   }),
-  known: orNull(withFields({ first: isText, map: isCount, users: isCount, definitions: isCount })),
-  settingsRevision: (revision) => revision === undefined || Number.isSafeInteger(revision),
+  ...knownState,
 }) as (value: unknown) => value is SyncRequest;
 
 export const isSharedChange = ofKind({

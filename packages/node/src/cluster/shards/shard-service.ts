@@ -19,6 +19,7 @@ import type { SharedUsers } from "../replica/users/users-access.ts";
 import { FirstShard } from "./first-shard.ts";
 import { LeaderHints } from "./leader-hints.ts";
 import { LinkedCalls, refused } from "./linked-calls.ts";
+import { MajorityContact } from "./majority-contact.ts";
 import { SecondaryShard } from "./secondary-shard.ts";
 import { errorOf, ShardNode, type ShardOptions, type ShardPorts } from "./shard-node.ts";
 import {
@@ -56,6 +57,7 @@ export class ShardService implements ShardsView, SharedUsers {
   readonly #node: ShardNode;
   readonly #first: FirstShard;
   readonly #secondary: SecondaryShard;
+  readonly #majority: MajorityContact;
   readonly #hints: LeaderHints;
   readonly #behind: ShardsBehind;
   readonly #listeners = new Set<() => void>();
@@ -72,8 +74,10 @@ export class ShardService implements ShardsView, SharedUsers {
     const node = new ShardNode(replica, options, ports);
     this.#node = node;
     this.calls = new LinkedCalls(node);
-    this.#first = new FirstShard(node, this.calls, (id) => this.statusOf(id).isInContact);
-    this.#secondary = new SecondaryShard(node, this.calls);
+    this.#majority = new MajorityContact(node, this.calls);
+    const isInContact = (id: number): boolean => this.statusOf(id).isInContact;
+    this.#first = new FirstShard({ node, calls: this.calls, isInContact }, this.#majority);
+    this.#secondary = new SecondaryShard(node, this.calls, this.#majority);
     this.mover = new SlotMover(node, this.calls, (change) => this.#changeShared(change));
     this.#hints = new LeaderHints({
       shards: this,
@@ -109,8 +113,16 @@ export class ShardService implements ShardsView, SharedUsers {
     return this.#node.shardId !== FIRST_SHARD;
   }
 
-  get needsFirstShard(): boolean {
-    return this.isSecondary && this.#secondary.needsFirstShard;
+  get needsOtherShards(): boolean {
+    return this.isSecondary && this.#secondary.needsOtherShards;
+  }
+
+  get isMinority(): boolean {
+    return this.#majority.isMinority;
+  }
+
+  confirmMajority(done: Confirmation): void {
+    this.#majority.renew(done);
   }
 
   get shardsBehind(): readonly number[] {
@@ -130,6 +142,7 @@ export class ShardService implements ShardsView, SharedUsers {
     const node = this.#node;
     const serve = (): void => {
       node.isServing = true;
+      this.#majority.check();
       if (this.isSharded || node.options.shards > 1) this.#planTick();
       done();
     };
@@ -184,7 +197,12 @@ export class ShardService implements ShardsView, SharedUsers {
     actor: ShardActor,
     done: (errorText: string | null) => void,
   ): void {
-    this.#node.run(this.#changeShared({ kind: "settings", actor, changes }), (outcome) =>
+    // Members of release 0.3.0 know the rule only by its former name.
+    const stored = changes.map(([field, text]): AgreedChange => [
+      field,
+      field === "isolatedShards" && text === "majority" ? "refuse" : text,
+    ]);
+    this.#node.run(this.#changeShared({ kind: "settings", actor, changes: stored }), (outcome) =>
       done(errorOf(outcome)),
     );
   }
@@ -201,8 +219,8 @@ export class ShardService implements ShardsView, SharedUsers {
     this.#secondary.poll();
   }
 
-  refresh(done: Confirmation): void {
-    this.#secondary.refresh(done);
+  confirm(done: Confirmation): void {
+    this.#secondary.confirm(done);
   }
 
   propose(proposal: UsersProposal, actor: ShardActor, done: (outcome: UsersOutcome) => void): void {
@@ -228,6 +246,7 @@ export class ShardService implements ShardsView, SharedUsers {
     for (const listener of this.#listeners) listener();
     if (!this.isSharded || !node.isServing) return;
     this.#planTick();
+    this.#majority.check();
     // Resumed clients run commands, which must not happen while the replica is applying entries.
     if (this.#paused.length > 0) node.ports.defer(() => this.#resume());
     this.#lead();
@@ -238,6 +257,7 @@ export class ShardService implements ShardsView, SharedUsers {
       this.#cancelTick = null;
       if (this.#node.isStopped) return this.stop();
       this.#resume();
+      this.#majority.check();
       this.#hints.check();
       this.#checkBehind();
       this.#lead();

@@ -87,18 +87,15 @@ export const AGREED_SETTINGS: SettingTable<Pick<AgreedSettings, AgreedField>> = 
       "shards and to open connections.",
   }),
   isolatedShards: agreed("isolatedShards", {
-    kind: choice<AgreedSettings["isolatedShards"]>(ISOLATION_RULES),
+    kind: choice<AgreedSettings["isolatedShards"]>(ISOLATION_RULES, { refuse: "majority" }),
     about:
-      "What a shard does while it cannot reach the first shard, which holds the users. serve: it " +
-      "keeps serving with the users that it last knew, and changes of users reply INCOMPLETE. " +
-      "refuse: it rejects all clients after `acl-max-staleness-ms`. A cluster that was sharded " +
-      "before release 0.3.0 keeps refuse until this is changed. A change applies to all shards.",
+      "What a shard does while it cannot reach a majority of the shards. majority: it stops " +
+      "serving after `acl-max-staleness-ms`. serve: it keeps serving with the users that it last " +
+      "knew, so a deleted user keeps access there, and changes of users reply INCOMPLETE.",
   }),
   searchDialect: agreed("searchDialect", {
     kind: integer({ min: 1, max: 4 }),
-    about:
-      "Dialect of a search query that has no `DIALECT` option, from 1 to 4. A change applies to " +
-      "all shards.",
+    about: "Dialect of a search query that has no `DIALECT` option, from 1 to 4.",
   }),
   scriptStepsMax: agreed("scriptStepsMax", {
     kind: integer({ min: SCRIPT_STEPS_MIN, max: Number.MAX_SAFE_INTEGER }),

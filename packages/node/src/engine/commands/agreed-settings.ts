@@ -29,12 +29,8 @@ export const EVICTION_POLICIES = [
 ] as const;
 export type EvictionPolicy = (typeof EVICTION_POLICIES)[number];
 
-/**
- * Whether a shard serves its clients while it cannot reach the first shard, from which it copies the ACL users and
- * shared settings.
- */
-export const ISOLATION_RULES = ["serve", "refuse"] as const;
-export type IsolationRule = (typeof ISOLATION_RULES)[number];
+/** The values of `acl-isolated-shards` (engine/shards/majority.ts). */
+export const ISOLATION_RULES = ["majority", "serve"] as const;
 
 export interface AgreedSettings extends Readonly<CollectionLimits> {
   /** Stored and reported only: lists are never compressed. */
@@ -49,8 +45,8 @@ export interface AgreedSettings extends Readonly<CollectionLimits> {
    * forming.
    */
   readonly defaultReadConsistency: DefaultConsistency;
-  /** `unset` becomes `serve` when sharding is turned on. In a cluster that release 0.2.0 has sharded, it stays and means `refuse`. */
-  readonly isolatedShards: IsolationRule | "unset";
+  /** The state holds `majority` under its former name `refuse`, or as `unset`. Read it with `isolationRule`. */
+  readonly isolatedShards: (typeof ISOLATION_RULES)[number] | "refuse" | "unset";
   /** The dialect of a search query that has no DIALECT option. */
   readonly searchDialect: number;
   /** The limit for one script, in steps of the Lua engine. */
@@ -91,7 +87,7 @@ export function defaultAgreedSettings(): AgreedSettings {
     maxDiskBytes: 0,
     debugSpillBytes: 0,
     defaultReadConsistency: "lease",
-    isolatedShards: "serve",
+    isolatedShards: "majority",
     searchDialect: 1,
     scriptStepsMax: SCRIPT_STEPS_MAX,
     workMsMax: WORK_MS_MAX,
@@ -127,7 +123,7 @@ const NAMES: Readonly<Record<AgreedField, readonly [name: string, former?: strin
 };
 export const AGREED_FIELDS: readonly AgreedField[] = Object.keys(NAMES) as AgreedField[];
 
-/** In a sharded cluster the first shard decides these, and the other shards copy them. Each shard has its own value of the rest. */
+/** The shards have shared these since feature level 11. They share the others once all are at level 12 (`SlotMap.sharedSettings`). */
 export const SHARED_FIELDS: readonly AgreedField[] = [
   "defaultReadConsistency",
   "isolatedShards",

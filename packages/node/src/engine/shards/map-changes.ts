@@ -113,8 +113,9 @@ export function restoredMap(map: SlotMap, first: GroupReport): SlotMap {
   if (first.status === undefined) return restored;
   // Any shard may have moved slots since the backup, which only its own log records.
   const mayOwn = ({ id }: Shard): boolean => {
-    const { clusterId: before, repair, slots: owned } = shardOf(map, id)!;
-    return before !== null || repair !== undefined || owned.length > 0;
+    const { clusterId: before, repair, slots: owned, invited } = shardOf(map, id)!;
+    const mayHaveJoined = map.sharedSettings !== undefined && invited.length > 0;
+    return before !== null || repair !== undefined || owned.length > 0 || mayHaveJoined;
   };
   return {
     ...restored,
@@ -280,6 +281,14 @@ function withInvitation(map: SlotMap, id: number, names: readonly string[]): Slo
   }
   const shard = shardOf(map, id) ?? emptyShard(id);
   return nameConflict(map, id, names) ?? withShard(map, { ...shard, invited: names });
+}
+
+/** Records that all shards copy these settings. See `SlotMap.sharedSettings`. */
+export function withSharedSettings(map: SlotMap, names: readonly string[]): SlotMap {
+  const sharedSettings = [...new Set([...(map.sharedSettings ?? []), ...names])];
+  return sharedSettings.length === map.sharedSettings?.length
+    ? map
+    : revised(map, { sharedSettings });
 }
 
 /** Whether to divide the slots now, because the `shards` setting has risen to `count`. */

@@ -90,8 +90,7 @@ export function silentShards(map: SlotMap): readonly Shard[] {
   return map.shards.filter(({ repair }) => repair?.claims === null);
 }
 
-/** A set of backups has no file for a shard without slots, so such a shard may never come back. */
-export function waitsOnlyForEmptyShards(map: SlotMap): boolean {
+function waitsOnlyForEmptyShards(map: SlotMap): boolean {
   const silent = silentShards(map);
   return (
     silent.length > 0 &&
@@ -100,7 +99,10 @@ export function waitsOnlyForEmptyShards(map: SlotMap): boolean {
   );
 }
 
-/** Ends a repair that waits only for empty shards. They stay invited. */
+/**
+ * Ends a repair that waits only for shards that were empty at the backup. Only logs of release 0.3.0 contain this step, because
+ * such a shard may have gained slots since.
+ */
 export function withoutEmptyParticipants(map: SlotMap): SlotMap {
   if (!waitsOnlyForEmptyShards(map)) return map;
   const silent = silentShards(map);

@@ -53,11 +53,13 @@ export interface IncomingMove extends MoveAttempt {
   readonly epoch?: number;
 }
 
-/** Which groups are known to follow `acl-isolated-shards refuse`. */
+/** Which groups are known to follow the current rule that stops an isolated shard (majority.ts). */
 export interface StrictRule {
-  /** The revision of the settings at which the first shard's `acl-isolated-shards` got its current value. */
+  /** The revision of the settings when the rule or the voting shards last changed. */
   readonly revision: number;
-  /** The cluster IDs of the groups that have copied that revision. */
+  /** The revision of the map at that time. Absent until every shard is at feature level 12. */
+  readonly mapRevision?: number;
+  /** The cluster IDs of the groups that have copied those revisions. */
   readonly confirmed: readonly string[];
 }
 
@@ -76,7 +78,7 @@ export interface ShardRecord {
    * cluster.
    */
   readonly excludedIndex?: number;
-  /** On the first shard, present once another shard may have a value of `acl-isolated-shards` other than `refuse`. */
+  /** On the first shard, present once another shard may follow an outdated rule. */
   readonly strictRule?: StrictRule;
   readonly owned: SlotRanges;
   /**

@@ -106,6 +106,11 @@ export interface SlotMap {
   readonly declaredCount: number;
   /** Cluster IDs of removed shards, which cannot join again. */
   readonly removed: readonly string[];
+  /**
+   * Present once every shard is at feature level 12. It names the cluster-wide settings that were set since, which all shards
+   * copy. A shard from an earlier release keeps its own value of the others.
+   */
+  readonly sharedSettings?: readonly string[];
 }
 
 /** A change that an operator can request. */

@@ -9,7 +9,6 @@ import {
   agreedName,
   defaultAgreedSettings,
   EVICTION_POLICIES,
-  ISOLATION_RULES,
   levelOfField,
   type AgreedField,
   type AgreedSettings,
@@ -30,7 +29,7 @@ const DEFAULTS: AgreedSettings = {
 const CHOICES: Partial<Record<keyof AgreedSettings, readonly string[]>> = {
   maxMemoryPolicy: EVICTION_POLICIES,
   defaultReadConsistency: DEFAULT_CONSISTENCY_LEVELS,
-  isolatedShards: [...ISOLATION_RULES, "unset"],
+  isolatedShards: ["serve", "refuse", "unset"],
 };
 
 /** The form for snapshots and the state hash. `values` is keyed by setting name. */
@@ -64,13 +63,17 @@ export class ClusterSettings {
   change(words: readonly string[]): string | null {
     const changes = readChanges(words);
     if (typeof changes === "string") return changes;
+    this.#change(changes);
+    this.#revision++;
+    return null;
+  }
+
+  #change(changes: readonly Change[]): void {
     const { maxDiskBytes } = this.#current;
     this.#take(changes);
     // Writes must not get OOM between a rise of the quota and the leader's next move.
     if (this.#current.maxDiskBytes !== maxDiskBytes)
       this.#keyspace.cold.segments.isExhausted = false;
-    this.#revision++;
-    return null;
   }
 
   /**
@@ -82,22 +85,17 @@ export class ClusterSettings {
     this.#take([["defaultReadConsistency", defaultAgreedSettings().defaultReadConsistency]]);
   }
 
-  /**
-   * Whether a shard serves clients while it cannot reach the first shard, which owns the slot map, the users and the
-   * shared settings.
-   */
-  get servesIsolated(): boolean {
-    return this.#current.isolatedShards === "serve";
-  }
-
-  /** Called when sharding is turned on. Sets `isolatedShards` to its default, unless the operator has chosen a value. */
+  /** Called when sharding is turned on at feature level 11. Sets the default of release 0.3.0, unless the operator has chosen a value. */
   adoptIsolationDefault(): void {
     if (this.#current.isolatedShards === "unset") this.#take([["isolatedShards", "serve"]]);
   }
 
-  /** The settings that all shards share, as alternating names and values. */
-  sharedWords(): readonly string[] {
-    return SHARED_FIELDS.flatMap((field) => [agreedName(field), String(this.#current[field])]);
+  /** The settings that other shards copy, as alternating names and values: all, or only `SHARED_FIELDS`. */
+  sharedWords(all = false): readonly string[] {
+    const fields = all ? ([...AGREED_FIELDS, "keyspaceEvents"] as const) : SHARED_FIELDS;
+    return fields.flatMap((field) =>
+      this.#current[field] === undefined ? [] : [agreedName(field), String(this.#current[field])],
+    );
   }
 
   /**
@@ -108,7 +106,7 @@ export class ClusterSettings {
     for (let at = 0; at < words.length; at += 2) {
       // A first shard of a later release may share settings that this one does not know.
       const changes = readChanges(words.slice(at, at + 2));
-      if (typeof changes !== "string") this.#take(changes);
+      if (typeof changes !== "string") this.#change(changes);
     }
   }
 
@@ -123,7 +121,9 @@ export class ClusterSettings {
 
   /** Null until settings are committed, so that the state equals that of versions without cluster-wide settings. */
   record(): ClusterSettingsRecord | null {
-    const isUntouched = SHARED_FIELDS.every((field) => this.#current[field] === DEFAULTS[field]);
+    const isUntouched =
+      this.#current.keyspaceEvents === undefined &&
+      AGREED_FIELDS.every((field) => this.#current[field] === DEFAULTS[field]);
     if (this.#revision === 0 && isUntouched) return null;
     const fields = AGREED_FIELDS.filter((field) => this.#isReported(field));
     const values = fields.map((field) => [agreedName(field), String(this.#current[field])]);

@@ -17,7 +17,8 @@ import { applyUsersWrite, usersWriteKind, type UsersWriteKind } from "./users-wr
 import type { WaitingService } from "./waiting-service.ts";
 import { applyWaitingWrite } from "./waiting-writes.ts";
 import { NODE_ONLY, type WriteCheck } from "./write-check.ts";
-import { forgetConfirmedRules } from "./shards/isolation-in-apply.ts";
+import { withSharedSettings } from "../shards/map-changes.ts";
+import { watchingRule } from "./shards/isolation-in-apply.ts";
 import { applyShardWrite, type ShardParts } from "./shards/shards-in-apply.ts";
 
 export interface InternalWritesParts {
@@ -116,21 +117,27 @@ export class InternalWritesInApply {
 
   #changeSettings({ timeMs }: WritePlace, [name, ...words]: readonly string[], reply: Reply): void {
     const { settings, keyspace, check, shardParts } = this.#parts;
-    // Only the first shard, which coordinates the cluster, decides the settings that all shards share. Other shards
-    // ignore changes to them.
-    const changes = shardParts.shards.isSecondary
-      ? words.filter((_word, at) => !isSharedSetting(words[at - (at % 2)]))
-      : words;
+    const { shards } = shardParts;
     const isFirst = name === InternalWrite.FirstSettings;
+    const sharesAll = shards.record?.map.sharedSettings !== undefined;
+    // Only the first shard decides the shared settings, and a new shard's configuration does not override them.
+    const changes = shards.isSecondary
+      ? words.filter(
+          (_word, at) => !(isFirst && sharesAll) && !isSharedSetting(words[at - (at % 2)]),
+        )
+      : words;
     const refusal =
       isFirst && this.#reader.recordUserId !== NODE_ACTOR_ID
         ? NODE_ONLY
         : check.commandRefusal(this.#reader, timeMs, "config|set");
-    const { servesIsolated } = settings;
-    const error =
-      refusal ?? (isFirst ? settings.begin(changes, keyspace.size > 0) : settings.change(changes));
-    if (servesIsolated && !settings.servesIsolated)
-      forgetConfirmedRules(shardParts.shards, settings);
+    const change = (): string | null => {
+      const error = isFirst ? settings.begin(changes, keyspace.size > 0) : settings.change(changes);
+      if (error !== null || isFirst || !sharesAll || shards.isSecondary) return error;
+      const names = changes.filter((_word, at) => at % 2 === 0);
+      shards.update({ map: withSharedSettings(shards.record!.map, names) });
+      return null;
+    };
+    const error = refusal ?? watchingRule(shards, settings, change);
     return error === null ? reply.ok() : reply.error(error);
   }
 

@@ -95,7 +95,7 @@ export function noteFlush(shards: ShardState): void {
     incoming: incoming?.phase === "importing" ? { ...incoming, phase: "discarded" } : incoming,
     hiddenKeys: 0,
   });
-  // A flush also drops the search indexes, which the other shards copy from the first one.
+  // Before feature level 12, a flush also drops the search indexes, which the other shards copy from the first one.
   if (!shards.isSecondary) definitionsChange(shards);
 }
 

@@ -75,12 +75,14 @@ describe("settings of the cluster", () => {
     expect(after.current).toEqual({ ...defaultAgreedSettings(), isolatedShards: "unset" });
   });
 
-  it("let isolated shards serve once this release turns sharding on, unless the operator has chosen", () => {
+  it("let isolated shards serve once sharding is turned on at level 11, unless the operator has chosen", () => {
     const [untouched, chosen] = [0, 1].map(() => fresh().settings);
-    expect(untouched.servesIsolated).toBe(false);
     chosen.change(["acl-isolated-shards", "refuse"]);
     for (const settings of [untouched, chosen]) settings.adoptIsolationDefault();
-    expect([untouched.servesIsolated, chosen.servesIsolated]).toEqual([true, false]);
+    expect([untouched, chosen].map(({ current }) => current.isolatedShards)).toEqual([
+      "serve",
+      "refuse",
+    ]);
   });
 
   it("keep session reads in a cluster that has its first settings already", () => {

@@ -41,6 +41,7 @@ export function createShards(
         return [...firstShard, ...(file?.nodes() ?? [])];
       },
       shards,
+      choosesServe: settings.current().isolatedShards === "serve",
       recordBytesMax,
     },
     {

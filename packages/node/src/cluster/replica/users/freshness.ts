@@ -24,8 +24,8 @@ export interface FreshnessPorts {
   isAlone(): boolean;
   /** A leader is known, so any staleness is due to a missing confirmation or to this node's own lag, such as a full disk. */
   knowsLeader(): boolean;
-  /** This node's users are a copy of shard 0's (the "first shard"), which must confirm them too. */
-  needsFirstShard?(): boolean;
+  /** This node's users are a copy of shard 0's (the "first shard"), so other shards must confirm them too. */
+  needsOtherShards?(): boolean;
   /** Runs soon, after the I/O that is ready now. */
   defer(run: () => void): void;
 }
@@ -160,13 +160,13 @@ export class Freshness {
       QUESTION_INTERVAL_MS_MAX,
     );
     if (this.#question !== null || nowMs - this.#freshAsOfMs < intervalMs) return;
-    const asksFirstShard = this.#ports.needsFirstShard?.() === true;
+    const asksOtherShards = this.#ports.needsOtherShards?.() === true;
     const done: Confirmation = (errorText) => {
       if (this.#question !== question) return;
       this.#question = null;
       if (errorText !== null) return;
-      // The entries that this request waited for may have made the first shard's confirmation necessary.
-      if (!asksFirstShard && this.#ports.needsFirstShard?.() === true) return;
+      // The entries that this request waited for may have made the other shards' confirmation necessary.
+      if (!asksOtherShards && this.#ports.needsOtherShards?.() === true) return;
       this.#freshAsOfMs = question.askedAtMs;
       this.#confirmed = question;
     };
@@ -181,8 +181,8 @@ function refusalText(stalenessMs: number, ports: FreshnessPorts): string {
     ? `for ${Math.floor(stalenessMs)} ms`
     : "since it was started";
   const unconfirmed =
-    ports.needsFirstShard?.() === true
-      ? "has had no confirmation from the first shard"
+    ports.needsOtherShards?.() === true
+      ? "has had no confirmation from the first shard or a majority of the shards"
       : "hears the leader, but has not been confirmed up to date";
   const what = ports.knowsLeader()
     ? `${unconfirmed} ${since}`

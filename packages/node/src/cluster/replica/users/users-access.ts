@@ -61,12 +61,12 @@ export interface UsersAccessPorts {
 export interface SharedUsers {
   /** This group's users are a copy, or will be once it has joined. */
   readonly isSecondary: boolean;
-  /** This node accepts credentials only while the first shard confirms its users. */
-  readonly needsFirstShard: boolean;
+  /** This node accepts credentials only while other shards confirm its users. */
+  readonly needsOtherShards: boolean;
   /** Starts to fetch the first shard's changes, unless that is under way. */
   poll(): void;
-  /** Calls `done(null)` when this node has applied everything that the first shard had committed before the call. */
-  refresh(done: Confirmation): void;
+  /** Calls `done(null)` when this group has every change that the first shard, or a majority of the shards, had before the call. */
+  confirm(done: Confirmation): void;
   /** Calls `done` when no shard serves with the former users, or with an error that names the shards that may. */
   propose(proposal: UsersProposal, actor: ShardActor, done: (outcome: UsersOutcome) => void): void;
 }
@@ -95,8 +95,8 @@ export class UsersAccess implements AccessState {
         busyMs: () => ports.busyMs(),
         confirm: (done) => {
           const { shared } = this;
-          if (shared?.needsFirstShard === true) {
-            return shared.refresh((errorText) =>
+          if (shared?.needsOtherShards === true) {
+            return shared.confirm((errorText) =>
               errorText === null ? ports.confirm(done) : done(errorText),
             );
           }
@@ -105,7 +105,7 @@ export class UsersAccess implements AccessState {
         },
         isAlone: () => ports.isAlone() && this.shared?.isSecondary !== true,
         knowsLeader: () => ports.core.leader() !== null,
-        needsFirstShard: () => this.shared?.needsFirstShard === true,
+        needsOtherShards: () => this.shared?.needsOtherShards === true,
         defer: (run) => ports.defer(run),
       },
       options.maxStalenessMs,
@@ -136,6 +136,10 @@ export class UsersAccess implements AccessState {
     this.#reports = new AppliedReports((to, index) =>
       ports.send(to, { kind: "appliedAnswer", index }),
     );
+  }
+
+  get maxStalenessMs(): number {
+    return this.#freshness.maxStalenessMs;
   }
 
   /** `acl-max-staleness-ms`, which takes effect at once. */

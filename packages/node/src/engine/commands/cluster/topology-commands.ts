@@ -30,7 +30,7 @@ export const clusterInfo: EdgeCommand = edge("cluster|info", "cluster", {
 function infoLines(context: EdgeContext): readonly (readonly [string, string | number])[] {
   const { replica, shards: view } = context.server;
   const shards = listShards(context);
-  const writable = replica.writeRefusal() === null;
+  const writable = replica.writeRefusal() === null && !view.isMinority;
   const slotsOf = (some: readonly ListedShard[]): number =>
     countSlots(some.flatMap(({ slots }) => slots));
   const own = shards.filter(({ nodes }) => !view.isSharded || nodes.some(({ isSelf }) => isSelf));

@@ -1,6 +1,6 @@
 /** The commands on whole databases. */
 import { ALL_DATABASES } from "@ferrite/acl";
-import { BASE_LEVEL, BUDGET_LEVEL, DATABASES_LEVEL } from "../../feature-level.ts";
+import { BASE_LEVEL, BUDGET_LEVEL, DATABASES_LEVEL, LEVEL_0_4 } from "../../feature-level.ts";
 import { databaseBit, readDatabase, usableDatabase } from "../arguments/database.ts";
 import { arg, oneOf, optional, read, word, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
@@ -22,8 +22,12 @@ function flushKeyspace(context: WriteContext, database: number | null): void {
   if (database === null) keyspace.clear();
   else if (isAsync && (context.featureLevel ?? 0) >= BUDGET_LEVEL) keyspace.clearDatabaseLazily();
   else keyspace.clearDatabase();
-  // Search index definitions are removed only when the first shard is flushed.
-  if ((database ?? 0) === 0 && context.slots?.isSecondary !== true) context.searchIndexes.clear();
+  // Shards share the index definitions, and the other shards still have keys. Before level 12, the first shard dropped them.
+  const keepsIndexes =
+    (context.featureLevel ?? 0) >= LEVEL_0_4
+      ? context.slots?.isSharded
+      : context.slots?.isSecondary;
+  if ((database ?? 0) === 0 && keepsIndexes !== true) context.searchIndexes.clear();
   context.allChanged(database);
   reply.ok();
 }

@@ -135,6 +135,10 @@ export interface ShardsView {
    * aborted, or with an error when that takes too long.
    */
   afterPause(slot: number, done: (errorText: string | null) => void): void;
+  /** This is the first shard, and a majority of the shards has not confirmed it lately. Its keys are not served then. */
+  readonly isMinority: boolean;
+  /** Asks the other shards to confirm the first one, and calls `done(null)` if a majority does. */
+  confirmMajority(done: (errorText: string | null) => void): void;
   /** On any shard but the first, why the latest request to the first shard failed; otherwise null. */
   readonly problem: string | null;
   /** On the first shard, the shards that are not known to have its users, definitions and settings; otherwise empty. */
@@ -165,6 +169,8 @@ export const NO_SHARDS: ShardsView = {
   changeSettings: (_changes, _actor, done) => done(NOT_SHARDED),
   runShared: refuse,
   afterPause: refuse,
+  isMinority: false,
+  confirmMajority: refuse,
   problem: null,
   shardsBehind: [],
   moveProblem: null,

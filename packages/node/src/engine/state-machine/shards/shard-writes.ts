@@ -35,6 +35,8 @@ export type MapWrite =
   | { readonly kind: "change"; readonly first: GroupReport; readonly change: ShardChange }
   | { readonly kind: "group"; readonly group: GroupReport; readonly isInvited: boolean }
   | { readonly kind: "declare"; readonly count: number }
+  /** Every shard is at feature level 12. `keepsServe`: the proposer's configuration has `acl-isolated-shards serve`. */
+  | { readonly kind: "upgrade"; readonly keepsServe: boolean }
   /** See `withoutEmptyParticipants`. */
   | { readonly kind: "skipEmpty" }
   | { readonly kind: "ended"; readonly moveId: number; readonly failure: string | null };
@@ -58,8 +60,13 @@ export interface CopyWrite {
  * on.
  */
 export type IsolationWrite =
-  /** In the first shard's log: this group has copied this revision of the settings. */
-  | { readonly kind: "confirmRule"; readonly clusterId: string; readonly revision: number }
+  /** In the first shard's log: this group has copied these revisions of the settings and the map. */
+  | {
+      readonly kind: "confirmRule";
+      readonly clusterId: string;
+      readonly revision: number;
+      readonly mapRevision?: number;
+    }
   /** In another shard's log: the first shard has excluded it, or has admitted it after the exclusion at `excludedIndex`. */
   | { readonly kind: "exclude" }
   | { readonly kind: "readmit"; readonly excludedIndex: number };

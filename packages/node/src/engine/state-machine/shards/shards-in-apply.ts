@@ -4,10 +4,13 @@
  * slots that each shard claims to hold, for example after a restore from a backup.
  */
 import type { User, UsersChange, UserTable, UserTableRecord } from "@ferrite/acl";
+import { isSharedSetting } from "../../commands/agreed-settings.ts";
+import { sharedLevel } from "../../commands/cluster/shared-level.ts";
 import type { SearchIndexes } from "../../commands/search-indexes.ts";
 import {
   DEFAULT_CONSISTENCY_LEVEL,
   INDEPENDENT_SHARDS_LEVEL,
+  LEVEL_0_4,
   SHARD_REPAIR_LEVEL,
   SHARDS_LEVEL,
 } from "../../feature-level.ts";
@@ -18,8 +21,10 @@ import {
   withDeclaration,
   withEndedMove,
   withGroup,
+  withSharedSettings,
   type GroupReport,
 } from "../../shards/map-changes.ts";
+import { ISOLATION_SETTING } from "../../shards/majority.ts";
 import { withClaims, withoutEmptyParticipants } from "../../shards/repair.ts";
 import { claimsOf, isSending, SlotState, type ShardRecord } from "../../shards/shard-state.ts";
 import { FIRST_SHARD, hasEnded, shardOf, type SlotMap } from "../../shards/slot-map.ts";
@@ -32,6 +37,7 @@ import {
   applyIsolationWrite,
   forgetConfirmedRules,
   isIsolationWrite,
+  watchingRule,
 } from "./isolation-in-apply.ts";
 import {
   applyLoneTargetWrite,
@@ -106,7 +112,8 @@ function run(parts: ShardParts, write: ShardWrite, place: ShardWritePlace): Step
     if (!shards.isSharded) return enable(parts, write, listener);
   } else if (!shards.isSharded) return NOT_SHARDED;
   if (isMapWrite(write)) {
-    return shards.isSecondary ? "ERR this is not the first shard" : changeMap(parts, write, place);
+    if (shards.isSecondary) return "ERR this is not the first shard";
+    return watchingRule(shards, parts.settings, () => changeMap(parts, write, place));
   }
   if (isIsolationWrite(write)) return applyIsolationWrite(shards, write, index);
   // The slots that this shard has claimed in a repair must not change until the repair ends.
@@ -140,7 +147,9 @@ function run(parts: ShardParts, write: ShardWrite, place: ShardWritePlace): Step
 }
 
 function isMapWrite(write: ShardWrite): write is MapWrite {
-  return ["first", "change", "group", "declare", "skipEmpty", "ended"].includes(write.kind);
+  return ["first", "change", "group", "declare", "upgrade", "skipEmpty", "ended"].includes(
+    write.kind,
+  );
 }
 
 function commandOf(write: ShardWrite): string | null {
@@ -159,11 +168,15 @@ function enable(
   if (keyspace.sizeOf(0) !== keyspace.size) {
     return "ERR a sharded cluster has only database 0, and other databases hold keys";
   }
-  const first = firstMap(write.first);
+  const isServeChosen = settings.current.isolatedShards === "serve";
+  const first = {
+    ...firstMap(write.first),
+    ...(members.level >= LEVEL_0_4 && { sharedSettings: isServeChosen ? [ISOLATION_SETTING] : [] }),
+  };
   const map = write.kind === "change" ? withChange(first, write.change) : first;
   if (typeof map === "string") return map;
   shards.restore({ id: FIRST_SHARD, clusterId: map.lineage, map, owned: ALL_SLOTS, ...UNUSED });
-  if (members.level >= INDEPENDENT_SHARDS_LEVEL) settings.adoptIsolationDefault();
+  if (members.level === INDEPENDENT_SHARDS_LEVEL) settings.adoptIsolationDefault();
   // The keys of a blocked client may span slots, so its node must submit the request again to have it checked.
   waiting.dropWhere(() => true, listener);
   return 0;
@@ -206,6 +219,10 @@ function changedMap(map: SlotMap, write: MapWrite, level: number): SlotMap | str
       return withChange(map, write.change);
     case "declare":
       return withDeclaration(map, write.count);
+    case "upgrade":
+      if (Math.min(level, sharedLevel(map)) < LEVEL_0_4 || map.sharedSettings !== undefined)
+        return map;
+      return withSharedSettings(map, write.keepsServe ? [ISOLATION_SETTING] : []);
     case "skipEmpty":
       return withoutEmptyParticipants(map);
     case "ended":
@@ -287,7 +304,11 @@ function copy(parts: ShardParts, write: CopyWrite, place: ShardWritePlace): Step
     parts.members.level >= DEFAULT_CONSISTENCY_LEVEL &&
     (joins || settings.revision > (shards.record!.settingsRevision ?? -1))
   ) {
-    parts.settings.copyShared(settings.words);
+    const { sharedSettings = [] } = shards.record!.map;
+    const isCopied = (name: string): boolean =>
+      joins || isSharedSetting(name) || sharedSettings.includes(name);
+    const { words } = settings;
+    parts.settings.copyShared(words.filter((_word, at) => isCopied(words[at - (at % 2)])));
     shards.update({ settingsRevision: settings.revision });
   }
   if (

@@ -37,10 +37,12 @@ export class SlotRouter {
     if (typeof slot === "string") return slot;
     const client = this.#client;
     const { view, writePath } = client.host;
-    const state = slot <= NO_SLOT ? SlotState.Owned : view.shards.slots.stateOf(slot);
-    if (state <= SlotState.Copying) return null;
+    if (slot <= NO_SLOT) return null;
+    const state = view.shards.slots.stateOf(slot);
+    if (state <= SlotState.Copying && !view.shards.isMinority) return null;
     if (typeof waited === "string") return waited;
-    if (isPaused(state)) view.shards.afterPause(slot, this.#hold());
+    if (state <= SlotState.Copying) view.shards.confirmMajority(this.#hold());
+    else if (isPaused(state)) view.shards.afterPause(slot, this.#hold());
     // The source may have sent the client here because this shard owns the slot by now. Catching up avoids sending it back.
     else if (state === SlotState.Importing && waited === undefined)
       writePath.confirmRead(this.#hold());

@@ -18,7 +18,7 @@ export const configSet: EdgeCommand = edge("config|set", "server", {
   answersLater: true,
   summary: "Changes settings",
   differs:
-    "cluster-wide settings change on all nodes " +
+    "cluster-wide settings change on all nodes of all shards " +
     "([configuration.md](configuration.md#collections-and-eviction)); a setting that would have " +
     "no effect in Ferrite is rejected with an explanation",
   complexity: "O(N) where N is the number of settings given",
@@ -149,7 +149,10 @@ async function replicateSettings(
     // Replicate the canonical text, with units and case normalized by this node.
     return field === undefined ? [] : [[field, server.settings.printed(name, text)]];
   });
-  const shared = changes.filter(([field]) => SHARED_FIELDS.some((other) => other === field));
+  const sharesAll = server.shards.slots.record?.map.sharedSettings !== undefined;
+  const shared = changes.filter(
+    ([field]) => sharesAll || SHARED_FIELDS.some((other) => other === field),
+  );
   const actor = { userId: user.id, aclRevision: server.access.users().revision };
   const sharedError =
     shared.length === 0
