@@ -51,8 +51,8 @@ function lossLines(list: ShardList, moves: readonly ListedMove[]): string[] {
     ...awaitedShards(list).map(({ id, members, invited }) => {
       const names = [...members.map(({ name }) => name), ...invited].join(", ");
       return (
-        `Shard ${id} (${names}) has not reported its slots. It will be removed with all its keys, and its ` +
-        "nodes must stay stopped. To keep it, start or recover it instead."
+        `Shard ${id} (${names}) has not reported its slots. It will be removed with all its keys. ` +
+        "To keep it, start or recover it instead."
       );
     }),
     ...moves.map(

@@ -82,7 +82,7 @@ function behindChecks(reports: ShardReports): CheckResult[] {
     state: "error",
     symptom: `shard ${id} is behind: it has not confirmed the latest users, functions, indexes or settings`,
     cause:
-      "it has no quorum or cannot reach the first shard; with acl-isolated-shards serve, it may " +
+      "it has no quorum or cannot reach the first shard; if a change replied INCOMPLETE, it may " +
       "still accept revoked users",
     command: `ferrite doctor --host HOST   # a node of shard ${id}; stop its nodes if a revocation cannot wait`,
   }));
