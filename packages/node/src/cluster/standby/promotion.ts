@@ -3,6 +3,7 @@ import type { ReplicaView } from "../../engine/commands/views/replica-view.ts";
 import type { CallOutcome } from "../../engine/commands/views/shards-view.ts";
 import type { Genesis } from "../../engine/membership/member.ts";
 import { standbyMembers } from "../../engine/membership/regions.ts";
+import { mayOwnSlots } from "../../engine/shards/map-changes.ts";
 import type { ShardRecord } from "../../engine/shards/shard-state.ts";
 import { FIRST_SHARD, isRepairing, lostSlots } from "../../engine/shards/slot-map.ts";
 import { countSlots } from "../../engine/shards/slots.ts";
@@ -270,7 +271,7 @@ export class Promotion {
         .filter((one) => one !== self && one.learner && (one.location?.region ?? region) === region)
         .map(({ name, peerAddress }) => ({ name, peerAddress })),
       shardIds: (record?.map.shards ?? [])
-        .filter(({ clusterId, slots }) => clusterId !== null || slots.length > 0)
+        .filter((shard) => mayOwnSlots(record!.map, shard))
         .map(({ id }) => id),
       isRepairing:
         !isLinked || (record !== null && (record.repair !== undefined || isRepairing(record.map))),

@@ -111,17 +111,18 @@ export function restoredMap(map: SlotMap, first: GroupReport): SlotMap {
   });
   const restored = revised(map, { shards, moves: [], isCancelling: false });
   if (first.status === undefined) return restored;
-  // Any shard may have moved slots since the backup, which only its own log records.
-  const mayOwn = ({ id }: Shard): boolean => {
-    const { clusterId: before, repair, slots: owned, invited } = shardOf(map, id)!;
-    const mayHaveJoined = map.sharedSettings !== undefined && invited.length > 0;
-    return before !== null || repair !== undefined || owned.length > 0 || mayHaveJoined;
-  };
+  const mayOwn = ({ id }: Shard): boolean => mayOwnSlots(map, shardOf(map, id)!);
   return {
     ...restored,
     shards: shards.map((shard) => (mayOwn(shard) ? asParticipant(restored, shard, false) : shard)),
     failure: map.moves.length > 0 ? "the first shard was restored" : map.failure,
   };
+}
+
+/** Whether the shard may have slots in a later map. After a restore of the first shard, only the shard's own log can tell. */
+export function mayOwnSlots(map: SlotMap, { clusterId, repair, slots, invited }: Shard): boolean {
+  const mayHaveJoined = map.sharedSettings !== undefined && invited.length > 0;
+  return clusterId !== null || repair !== undefined || slots.length > 0 || mayHaveJoined;
 }
 
 /** A group joins, or reports a change. `isInvited`: the reporting node is named in the shard's invitation. */

@@ -134,7 +134,7 @@ export class InternalWritesInApply {
       const error = isFirst ? settings.begin(changes, keyspace.size > 0) : settings.change(changes);
       if (error !== null || isFirst || !sharesAll || shards.isSecondary) return error;
       const names = changes.filter((_word, at) => at % 2 === 0);
-      shards.update({ map: withSharedSettings(shards.record!.map, names) });
+      shards.update({ map: withSharedSettings(shards.record.map, names) });
       return null;
     };
     const error = refusal ?? watchingRule(shards, settings, change);
