@@ -12,6 +12,7 @@ export { checkListening } from "./app/startup/listen-check.ts";
 export { recoverUser } from "./security/user-recovery/recovery-client.ts";
 export { startNode } from "./app/promotion/start-node.ts";
 export { LEADER_SILENCE_MS } from "./cluster/standby/promotion.ts";
+export { isOrderedSource, missingVoters } from "./cluster/standby/promotion-messages.ts";
 export { requestPromotion } from "./app/startup/wiring/node-standby.ts";
 export type {
   NodeState,

@@ -216,4 +216,6 @@ export interface RaftCoreApi {
   commitIndex(): Index;
   durableIndex(): Index;
   lastIndex(): Index;
+  /** The term of the entry at `lastIndex`. */
+  lastTerm(): Term;
 }

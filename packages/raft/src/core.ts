@@ -266,6 +266,10 @@ export class RaftCore implements RaftCoreApi {
   lastIndex(): Index {
     return this.#state.log.lastIndex;
   }
+
+  lastTerm(): Term {
+    return this.#state.log.lastTerm;
+  }
 }
 
 function validateOptions(options: RaftOptions): void {

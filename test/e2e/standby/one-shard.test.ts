@@ -151,7 +151,10 @@ describe("a standby", () => {
     await call(east[0], "SET", "last", "write");
     expect(await call(west[1], "GET", "last")).toBe("write");
     await regions.destroy("east");
+    const alone = await regions.promote(west[1], ...yes);
+    expect(alone.errorOutput).toMatch(/only 1 of 3 standby nodes respond.* --without s0n4 s0n6/);
     regions.spawn(west[0]);
+    await shard.answers(west[0].index);
     await until(
       "the standby rejects clients",
       async () => (await call(west[1], "PING")) instanceof RespError,
@@ -165,17 +168,18 @@ describe("a standby", () => {
 
     const promoted = await regions.promote(west[0], ...yes);
     expect(promoted.output, promoted.errorOutput).toContain(
-      "with the voters s0n4, s0n5\nonce s0n6 runs again",
+      "with the voters s0n4, s0n5\ns0n6 joins by itself",
     );
     expect(await call(west[0], "GET", "last")).toBe("write");
     expect(await call(west[0], "SET", "last", "new")).toBe("OK");
 
-    // The old region returns, and the remaining standby node follows it until the command is repeated.
+    // The old region returns and stops. The remaining standby node joins the new cluster.
     for (const node of [...east, west[2]]) regions.spawn(node);
-    await Promise.all([...east, west[2]].map(({ index }) => shard.ready(index)));
-    expect(await call(east[0], "SET", "last", "old")).toBe("OK");
-    const repeated = await regions.promote(west[0], ...yes);
-    expect(repeated.output, repeated.errorOutput).toContain("with the voters s0n4, s0n5, s0n6\n");
+    await until("the old members have stopped", () =>
+      east.every(({ index }) => shard.log(index).includes("has been promoted in place of")),
+    );
+    await until("s0n6 votes", async () => (await votersAt(west[0])).length === 3);
+    await shard.ready(west[2].index);
     expect(await votersAt(west[2])).toEqual(namesOf(west));
     expect((await status(west[2])).clusterId).not.toBe(yes[1]);
     for (const node of west) expect(await call(node, "GET", "last")).toBe("new");

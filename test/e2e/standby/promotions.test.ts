@@ -12,6 +12,7 @@ let regions: TwoRegions;
 afterEach(() => regions?.close());
 
 const call = ({ shard, index }: RegionNode, ...words: string[]) => shard.call(index, ...words);
+const isSuperseded = ({ dataDir }: RegionNode) => existsSync(join(dataDir, "superseded.json"));
 const ready = (nodes: readonly RegionNode[]) =>
   Promise.all(nodes.map(({ shard, index }) => shard.ready(index)));
 
@@ -58,13 +59,14 @@ it("keeps encrypted cold values and users, survives a restart with the old seeds
   expect(promoted.output, promoted.errorOutput).toContain("with the voters s0n3, s0n4");
   await expectData(west);
 
-  for (const node of east) regions.spawn(node);
   await regions.destroy("west");
+  for (const node of east) regions.spawn(node);
   await ready(east);
   await call(east[0], "SET", "cold", "old");
   spawn(west, "west");
   await ready(west);
   await expectData(west);
+  await until("the old members have stopped", () => east.every(isSuperseded));
 
   await regions.destroy("east");
   for (const { dataDir } of east) rmSync(dataDir, { recursive: true });
@@ -125,7 +127,7 @@ it.each([
   120_000,
 );
 
-it("adds a shard whose standby was down, when the command is repeated", async () => {
+it("waits for a shard whose standby is down", async () => {
   regions = await TwoRegions.start({ shards: 2, nodes: 1 });
   const [east, west] = [regions.nodesOf("east"), regions.nodesOf("west")];
   const writers = new Writers(east[0], 2);
@@ -136,17 +138,34 @@ it("adds a shard whose standby was down, when the command is repeated", async ()
   await west[1].shard.end(west[1].index, "SIGKILL");
   await regions.destroy("east");
   const partial = await regions.promote(west[0], ...yes);
-  expect(partial.output).toMatch(/lost +shard 1/);
-  expect(partial.errorOutput).toContain("some slots have no data");
+  expect(partial.errorOutput).toContain("nothing was changed: no standby node of shard 1 responds");
   regions.spawn(west[1]);
   await west[1].shard.answers(west[1].index);
-  // The new first shard has no address of that node, and must not wait for it.
-  expect((await regions.promote(west[0], ...yes)).output).toContain(
-    "run the command again on that node",
-  );
   const whole = await regions.promote(west[1], ...yes);
   expect(whole.output, whole.errorOutput).toContain("with the voters s0n2, s1n2");
   expect(await writers.missingAt(west[0])).toEqual([]);
+}, 150_000);
+
+it("stops the nodes of a shard that was given up, also at their next start", async () => {
+  regions = await TwoRegions.start({ shards: 2, nodes: 1 });
+  const [east, west] = [regions.nodesOf("east"), regions.nodesOf("west")];
+  const yes = await regions.confirmation();
+  const lost = [east[1], west[1]];
+  await west[1].shard.end(west[1].index, "SIGKILL");
+  await regions.destroy("east");
+  const partial = await regions.promote(west[0], ...yes, "--without", "s1n1", "s1n2");
+  expect(partial.output, partial.errorOutput).toMatch(/lost +shard 1/);
+  expect(partial.errorOutput).toContain("some slots have no data");
+  for (const node of lost) regions.spawn(node);
+  await until("both nodes have stopped", () => lost.every(isSuperseded));
+  const [, { shard, index }] = west;
+  await shard.end(index, "SIGKILL");
+  await regions.destroy("west");
+  const loggedBefore = shard.log(index).length;
+  regions.spawn(west[1]);
+  await until("the node refuses to start", () =>
+    shard.log(index).slice(loggedBefore).includes("s0n2 has been promoted in place of"),
+  );
 }, 150_000);
 
 it("continues after the source and then the other node were killed partway", async () => {

@@ -84,9 +84,8 @@ it("a promotion during a move keeps the keys, and the old shards cannot interfer
   expect(await writers.missingAt(west[0])).toEqual([]);
 
   // The old first shard returns while the new one is down, so the new second shard asks it.
-  for (const node of east) regions.spawn(node);
-  await Promise.all(east.map(({ shard, index }) => shard.ready(index)));
   await Promise.all(west.slice(0, 2).map(({ shard, index }) => shard.end(index, "SIGKILL")));
+  for (const node of east.slice(0, 2)) regions.spawn(node);
   const [, , { shard, index }] = west;
   await until("the old first shard has refused the new second shard", async () =>
     /another group is shard 1|another sharded cluster/.test(
@@ -97,6 +96,10 @@ it("a promotion during a move keeps the keys, and the old shards cannot interfer
   expect(await regions.cluster.shards[1].call(index, "DBSIZE")).toBeGreaterThan(0);
   for (const node of west.slice(0, 2)) regions.spawn(node);
   await Promise.all(west.map((node) => node.shard.ready(node.index)));
+  for (const node of east.slice(2)) regions.spawn(node);
+  await until("all old members have stopped", () =>
+    east.every((node) => node.shard.log(node.index).includes("has been promoted in place of")),
+  );
   expect(await client.call("SET", "after", "promotion")).toBe("OK");
   await client.close();
   expect(await writers.missingAt(west[0])).toEqual([]);

@@ -19,7 +19,12 @@ try {
   await shard.caughtUp();
   for (const { index } of west) await shard.end(index, "SIGTERM");
   const nodes = west.map(({ name, peerPort }) => ({ name, peerAddress: `127.0.0.1:${peerPort}` }));
-  const plan = { region: "west", shards: [{ id: 0, clusterId, source: west[0].name, nodes }] };
+  const plan = {
+    id: "recorded",
+    without: [],
+    region: "west",
+    shards: [{ id: 0, clusterId, source: west[0].name, nodes }],
+  };
   for (const { dataDir } of west) {
     storeOrder(new NodeFileSystem(), dataDir, { plan, orderedAtMs: Date.now(), genesis: null });
   }

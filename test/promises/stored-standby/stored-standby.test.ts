@@ -18,7 +18,7 @@ let folder: string;
 const stored = (name: string, file: string) =>
   JSON.parse(readFileSync(join(folder, name, file), "utf8"));
 const configOf = (name: string) => embeddedConfig({ "node-name": name, dir: join(folder, name) });
-const orderOf = (name: string) => loadOrder(new NodeFileSystem(), join(folder, name));
+const orderOf = (name: string) => loadOrder(new NodeFileSystem(), join(folder, name), name);
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), "ferrite-stored-standby-"));
@@ -68,9 +68,10 @@ it("another node keeps its files until it knows the new cluster, and completes a
   ]).toEqual([false, true]);
 });
 
-it("an order is void after ORDER_LIFETIME_MS", () => {
+it("the source's order is void after ORDER_LIFETIME_MS, but a vote is not", () => {
   vi.spyOn(Date, "now").mockReturnValue(
-    stored(SOURCE, "promotion.json").orderedAtMs + ORDER_LIFETIME_MS + 1,
+    stored(SOURCE, "promotion.json").orderedAtMs + ORDER_LIFETIME_MS + 60_000,
   );
   expect(orderOf(SOURCE)).toBeNull();
+  expect(orderOf(OTHER)).not.toBeNull();
 });

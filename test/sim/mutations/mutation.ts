@@ -11,7 +11,7 @@ export interface Patch {
 /** A range of seeds for one kind of run. */
 export interface Hunt {
   /**
-   * "faults" (ordinary random runs), "answers" (random runs that all use the semantic cache), "bootstraps", "moves" or
+   * "faults" (ordinary random runs), "answers" (random runs that all use the semantic cache), "bootstraps", "promotions", "moves" or
    * "revocations" (several shards), "segment-steps" (tiering/step-crashes.ts), or the name of a scripted scenario.
    */
   readonly in: string;

@@ -1,5 +1,6 @@
-/** The kinds of seeded run: random simulations, bootstraps, shard simulations, crashes at every step of a segment, and scripted scenarios. */
+/** The kinds of seeded run: random simulations, bootstraps, promotions, shard simulations, crashes at every step of a segment, and scripted scenarios. */
 import { simulateMove, simulateRevocation } from "../shards/move-run.ts";
+import { simulatePromotions } from "../standby/promotion-run.ts";
 import { crashAtEveryStep } from "../tiering/step-crashes.ts";
 import { simulate } from "../world/world.ts";
 import { bootstrapProblems } from "./bootstraps.ts";
@@ -17,6 +18,7 @@ export function runOf(name: string): Run {
   }
   if (name === "bootstraps") return bootstrapProblems;
   if (name === "segment-steps") return (seed) => crashAtEveryStep(seed).problems;
+  if (name === "promotions") return simulatePromotions;
   if (name === "moves") return simulateMove;
   if (name === "revocations") return simulateRevocation;
   const scenario = SCENARIOS.get(name);

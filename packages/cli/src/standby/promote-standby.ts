@@ -1,6 +1,13 @@
 /** `ferrite standby promote`: surveys the standby nodes, has the operator confirm the plan, and waits for the new cluster. */
+import { randomUUID } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
-import type { NodeState, PromotionPlan, Survey } from "@ferrite/node";
+import {
+  LEADER_SILENCE_MS,
+  requestPromotion,
+  type NodeState,
+  type PromotionPlan,
+  type Survey,
+} from "@ferrite/node";
 import { confirmClusterId } from "../backup/recover-command.ts";
 import { CliError } from "../errors.ts";
 import { readSettings } from "../start/given-settings.ts";
@@ -28,12 +35,12 @@ export async function promoteStandby(world: World, flags: PromoteFlags): Promise
       "these settings have no region; pass those of a standby node",
     );
   }
-  const { LEADER_SILENCE_MS, requestPromotion } = await import("@ferrite/node");
   const ask: Ask = (plan) =>
     requestPromotion(config.dataDir, { plan }).catch((error: Error) => {
       throw new CliError("dataDirectory", error.message, { cause: error });
     });
   const { without = [], yesIGiveUpTheOtherMembers: given } = flags;
+  const newId = randomUUID();
   const prepare = async (): Promise<{ survey: Survey; plan: PromotionPlan }> => {
     let survey = await ask(null);
     if (typeof survey !== "string" && survey.states.some(({ hasLeader }) => hasLeader)) {
@@ -43,7 +50,7 @@ export async function promoteStandby(world: World, flags: PromoteFlags): Promise
     }
     if (typeof survey === "string")
       throw new CliError("unreachable", `nothing was changed: ${survey}`);
-    return { survey, plan: planPromotion(survey, without) };
+    return { survey, plan: planPromotion(survey, without, newId) };
   };
   const { survey, plan } = await prepare();
   for (const line of planLines(plan, survey)) world.print(line);
@@ -57,20 +64,18 @@ export async function promoteStandby(world: World, flags: PromoteFlags): Promise
   }
   const ordered = await ask(plan);
   if (typeof ordered === "string") throw new CliError("unreachable", `${ordered}; ${RESUME}`);
-  for (const { name, reason } of ordered.silent)
-    world.complain(`${name} has not taken the order: ${reason}`);
-  const hasOrder = (name: string): boolean =>
-    ordered.states.some((state) => state.name === name) &&
-    !ordered.silent.some((one) => one.name === name);
-  const missed = plan.shards.find(({ source }) => !hasOrder(source));
-  if (missed !== undefined) {
-    const other = `if it cannot return, keep it stopped and add --without ${missed.source}`;
-    throw new CliError("unreachable", `the source ${missed.source} is needed: ${RESUME}; ${other}`);
+  if (ordered.silent.length > 0) {
+    const reasons = ordered.silent.map(
+      ({ name, reason }) => `the source ${name} has not taken the order: ${reason}`,
+    );
+    throw new CliError("refused", `${reasons.join("; ")}; ${RESUME}`);
   }
+  const hasResponded = (name: string): boolean =>
+    survey.states.some((state) => state.name === name);
   const lostShards = shardsWithoutStandby(plan, survey.states);
   const states = await awaitCluster(world, ask, {
     plan,
-    hasOrder,
+    hasResponded,
     waitsForRepair: lostShards.length === 0,
   });
   const [first] = states.toSorted((one, other) => one.shardId - other.shardId);
@@ -78,10 +83,11 @@ export async function promoteStandby(world: World, flags: PromoteFlags): Promise
   world.print(
     `${plan.region} is the new cluster ${first.genesis.clusterId}, with the voters ${voters.join(", ")}`,
   );
-  const absent = plan.shards.flatMap(({ nodes }) => nodes).filter(({ name }) => !hasOrder(name));
-  for (const { name } of absent) world.print(`once ${name} runs again, ${RESUME}`);
-  for (const id of lostShards)
-    world.print(`if a standby node of shard ${id} returns, run the command again on that node`);
+  const absent = plan.shards
+    .flatMap(({ nodes }) => nodes)
+    .filter(({ name }) => !hasResponded(name));
+  for (const { name } of absent)
+    world.print(`${name} joins by itself if it starts within 24 hours`);
   const lossy = states.filter(({ loss }) => loss !== undefined);
   for (const { name, loss } of lossy) world.complain(`${name} has lost ${loss}`);
   if (lostShards.length > 0 || first.lostSlots > 0) {
@@ -100,20 +106,22 @@ export async function promoteStandby(world: World, flags: PromoteFlags): Promise
 
 interface Awaited {
   readonly plan: PromotionPlan;
-  readonly hasOrder: (name: string) => boolean;
+  readonly hasResponded: (name: string) => boolean;
   /** False if a shard is lost, because the repair of the slot map then needs the operator. */
   readonly waitsForRepair: boolean;
 }
 
-/** Returns the states of the nodes that took the order, once all of them are voters of the new cluster. @throws CliError */
+/** Returns the states of the nodes that responded to the survey, once all of them are voters of the new cluster. @throws CliError */
 async function awaitCluster(
   world: World,
   ask: Ask,
   awaited: Awaited,
 ): Promise<readonly NodeState[]> {
-  const { plan, hasOrder, waitsForRepair } = awaited;
+  const { plan, hasResponded, waitsForRepair } = awaited;
   const formerIds = new Set(plan.shards.map(({ clusterId }) => clusterId));
-  const names = plan.shards.flatMap(({ nodes }) => nodes.map(({ name }) => name)).filter(hasOrder);
+  const names = plan.shards
+    .flatMap(({ nodes }) => nodes.map(({ name }) => name))
+    .filter(hasResponded);
   const isServing = (state: NodeState): boolean => state.problem === null && !state.isRepairing;
   const printed = new Set<string>();
   const printOnce = (line: string): void => {

@@ -1,50 +1,53 @@
 /** Decides from the states of the standby nodes how they are promoted, and describes that. It has no I/O. */
-import type { NodeState, PlannedShard, PromotionPlan, Survey } from "@ferrite/node";
+import {
+  isOrderedSource,
+  missingVoters,
+  type NodeState,
+  type PlannedShard,
+  type PromotionPlan,
+  type Survey,
+} from "@ferrite/node";
 import { CliError } from "../errors.ts";
 
 const FIRST_SHARD = 0;
 
-/** Keeps the plan of an interrupted promotion, so that no shard gets two sources. @throws CliError */
-export function planPromotion({ states }: Survey, without: readonly string[]): PromotionPlan {
-  const [{ region }] = states;
-  const standbys = states.filter(
-    (state) => state.region === region && !without.includes(state.name),
-  );
-  const begun = standbys.find(({ plan }) => plan !== null && mayHaveBegun(plan, states))?.plan;
-  if (begun === undefined) refuseLivePrimary(states, region);
-  const running = states.find((state) => without.includes(state.name) && isOrderedSource(state));
+/**
+ * Continues an interrupted promotion, and otherwise plans one with the ID `newId`. The sources repeat these checks, but
+ * only the command sees all shards before the first one changes. @throws CliError
+ */
+export function planPromotion(
+  { states }: Survey,
+  givenUp: readonly string[],
+  newId: string,
+): PromotionPlan {
+  const [self] = states;
+  const { region } = self;
+  if (isVoter(self) && !hasLeft(self)) throw refusal(`${self.name} is a voter, not a standby`);
+  const running = states.find((state) => givenUp.includes(state.name) && isOrderedSource(state));
   if (running !== undefined) {
     throw refusal(`the source ${running.name} is running; omit --without, or stop it first`);
   }
-  const ids = new Set([
-    ...standbys.map(({ shardId }) => shardId),
-    ...(begun?.shards.map(({ id }) => id) ?? []),
-  ]);
-  if (!ids.has(FIRST_SHARD)) throw refusal("no standby node of the first shard responds");
+  const left = states.filter(hasLeft);
+  const without = [...new Set([...givenUp, ...left.flatMap(({ plan }) => plan!.without)])];
+  const id = [...left, ...states].find(({ plan }) => plan !== null)?.plan?.id ?? newId;
+  const ids = new Set([FIRST_SHARD, ...states.flatMap(shardIdsOf)]);
   const shards = [...ids]
     .toSorted((one, other) => one - other)
-    .flatMap((id) => {
-      const own = standbys.filter(({ shardId }) => shardId === id);
-      // A node that was down may have missed a change of the source, so the new cluster's plan counts.
-      const planned = (own.find(hasLeft)?.plan ?? begun)?.shards.find((shard) => shard.id === id);
-      return planShard(own, planned, without) ?? [];
+    .flatMap((shardId) => {
+      const own = states.filter((state) => state.shardId === shardId);
+      const formed = own.filter(hasLeft);
+      refuseTwoClusters(formed);
+      if (formed.length > 0) return formed[0].plan!.shards.filter((one) => one.id === shardId);
+      refuseLivePrimary(own, region);
+      const shard = planShard(own, region, without);
+      if (shard === null) refuseSilentShard(shardId, states, without);
+      return shard ?? [];
     });
-  return { region, shards };
+  return { id, region, without, shards };
 }
 
-/** False if every source responds and has missed the order. Such a plan has changed nothing and may be out of date. */
-function mayHaveBegun({ shards }: PromotionPlan, states: readonly NodeState[]): boolean {
-  return (
-    states.some(hasLeft) ||
-    shards.some(({ source, clusterId }) => {
-      const state = states.find(({ name }) => name === source);
-      return state === undefined || isOrderedSource(state) || state.genesis.clusterId !== clusterId;
-    })
-  );
-}
-
-function isOrderedSource({ name, plan }: NodeState): boolean {
-  return plan?.shards.some(({ source }) => source === name) ?? false;
+function shardIdsOf({ shardId, shards, plan }: NodeState): readonly number[] {
+  return [shardId, ...[...shards, ...(plan?.shards ?? [])].map(({ id }) => id)];
 }
 
 /** Whether the node has followed its order into a new cluster. */
@@ -53,8 +56,6 @@ function hasLeft({ plan, genesis }: NodeState): boolean {
 }
 
 function refuseLivePrimary(states: readonly NodeState[], region: string): void {
-  const [self] = states;
-  if (isVoter(self)) throw refusal(`${self.name} is a voter, not a standby`);
   const advice = `use \`ferrite standby switch ${region}\`, which loses nothing, or stop the old members first`;
   const voter = states.find(isVoter);
   if (voter !== undefined) throw refusal(`the voter ${voter.name} is running; ${advice}`);
@@ -62,30 +63,68 @@ function refuseLivePrimary(states: readonly NodeState[], region: string): void {
   if (following !== undefined) throw refusal(`${following.name} still has a leader; ${advice}`);
 }
 
+/** Returns null if no node of the shard responds in the region. */
 function planShard(
-  states: readonly NodeState[],
-  begun: PlannedShard | undefined,
+  responding: readonly NodeState[],
+  region: string,
   without: readonly string[],
 ): PlannedShard | null {
   const isKept = ({ name }: { readonly name: string }): boolean => !without.includes(name);
-  refuseTwoClusters(states.filter(hasLeft));
-  const hasBegun = states.some(({ genesis }) => genesis.clusterId !== begun?.clusterId);
-  if (begun !== undefined && (hasBegun || !without.includes(begun.source))) {
-    return { ...begun, nodes: begun.nodes.filter(isKept) };
-  }
-  const source = states
-    .toSorted(
-      (a, b) =>
-        Number(a.isIncomplete) - Number(b.isIncomplete) || b.term - a.term || b.index - a.index,
-    )
-    .at(0);
+  const present = responding.filter(isKept);
+  const states = present.filter((state) => state.region === region);
+  const source =
+    states.find(isOrderedSource) ??
+    states
+      .toSorted(
+        (a, b) =>
+          Number(a.isIncomplete) - Number(b.isIncomplete) || b.term - a.term || b.index - a.index,
+      )
+      .at(0);
   if (source === undefined) return null;
+  refuseTwoClusters(present);
   const { clusterId } = source.genesis;
-  refuseTwoClusters(states);
+  const names = present.map(({ name }) => name);
+  const earlier = present
+    .flatMap(({ plan }) => plan?.shards.find((shard) => shard.clusterId === clusterId) ?? [])
+    .find((shard) => !names.includes(shard.source) && !without.includes(shard.source));
+  if (earlier !== undefined) {
+    throw refusal(
+      `the source ${earlier.source} does not respond, and may be forming the new cluster; run the ` +
+        `command again once it has started, or keep it stopped and add --without ${earlier.source}`,
+    );
+  }
+  const missing = missingVoters(source.electorate, names, without);
+  if (missing.length > 0) {
+    const count = `only ${names.length} of ${source.electorate.length} standby nodes respond`;
+    throw refusal(`${count}, and a promotion needs a majority; ${startOrGiveUp(missing)}`);
+  }
   const known = [...states.flatMap(({ standbys }) => standbys), ...states].filter(isKept);
+  const elsewhere = present.filter((state) => state.region !== region).map(({ name }) => name);
   const nodes = new Map(known.map(({ name, peerAddress }) => [name, { name, peerAddress }]));
-  const sorted = [...nodes.values()].toSorted((a, b) => a.name.localeCompare(b.name));
+  const sorted = [...nodes.values()]
+    .filter(({ name }) => !elsewhere.includes(name))
+    .toSorted((a, b) => a.name.localeCompare(b.name));
   return { id: source.shardId, clusterId, source: source.name, nodes: sorted };
+}
+
+/** The slot map does not say which members are standby nodes, so the operator must give up all of them. */
+function refuseSilentShard(
+  id: number,
+  states: readonly NodeState[],
+  without: readonly string[],
+): void {
+  if (id === FIRST_SHARD) throw refusal("no standby node of the first shard responds");
+  const names = states.flatMap(({ shards, plan }) => [
+    ...(shards.find((shard) => shard.id === id)?.names ?? []),
+    ...(plan?.shards.find((shard) => shard.id === id)?.nodes.map(({ name }) => name) ?? []),
+  ]);
+  const missing = missingVoters([...new Set(names)], [], without);
+  if (missing.length === 0) return;
+  throw refusal(`no standby node of shard ${id} responds; ${startOrGiveUp(missing)}`);
+}
+
+function startOrGiveUp(names: readonly string[]): string {
+  return `start the absent nodes, or give them up for good with --without ${names.join(" ")}`;
 }
 
 function refuseTwoClusters([first, ...others]: readonly NodeState[]): void {
@@ -98,10 +137,10 @@ function refuseTwoClusters([first, ...others]: readonly NodeState[]): void {
 
 /** What the operator confirms. */
 export function planLines(plan: PromotionPlan, { states, silent }: Survey): readonly string[] {
-  const shardIds = new Set(states.flatMap((state) => state.shardIds));
+  const isSharded = states.some(({ shards }) => shards.length > 0);
   const lines = [`cluster       ${plan.shards[0].clusterId}`, `region        ${plan.region}`];
   for (const { id, clusterId, source, nodes } of plan.shards) {
-    if (shardIds.size > 0) lines.push(`shard ${id}`);
+    if (isSharded) lines.push(`shard ${id}`);
     for (const { name } of nodes) {
       const state = states.find((one) => one.name === name);
       const reason =
@@ -111,6 +150,7 @@ export function planLines(plan: PromotionPlan, { states, silent }: Survey): read
       lines.push(`${name === source ? "source " : "standby"}       ${name}: ${text}`);
     }
   }
+  if (plan.without.length > 0) lines.push(`given up      ${plan.without.join(", ")}`);
   for (const id of shardsWithoutStandby(plan, states)) {
     lines.push(`lost          shard ${id}, of which no standby node responds`);
   }
@@ -121,7 +161,7 @@ export function shardsWithoutStandby(
   plan: PromotionPlan,
   states: readonly NodeState[],
 ): readonly number[] {
-  const ids = new Set(states.flatMap(({ shardIds }) => shardIds));
+  const ids = new Set(states.flatMap(({ shards }) => shards.map(({ id }) => id)));
   return [...ids].filter((id) => !plan.shards.some((shard) => shard.id === id));
 }
 

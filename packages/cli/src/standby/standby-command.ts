@@ -3,7 +3,7 @@ import { Command } from "commander";
 import { withChange, type ChangeFlags } from "../member/change-membership.ts";
 import { addSettingOptions } from "../start/setting-options.ts";
 import type { World } from "../world.ts";
-import { promoteStandby, type PromoteFlags } from "./promote-standby.ts";
+import type { PromoteFlags } from "./promote-standby.ts";
 import { switchRegion } from "./switch-region.ts";
 
 const NOTES = `
@@ -16,9 +16,9 @@ Examples:
 
 const PROMOTE_NOTES = `
 Run it on the machine of any running standby node, as the node's operating system user or as root, with that node's
-settings. It needs no login. It shows the most advanced standby node of each shard and asks for a confirmation. The
-standby nodes then restart as a new cluster, which the old members can never rejoin. Writes that had not reached the
-standby are lost. If the command is interrupted, run it again.`;
+settings. It needs no login. It needs a majority of each shard's standby nodes, shows the most advanced one and asks
+for a confirmation. The standby nodes then restart as a new cluster, and the old members stop when they learn of it.
+Writes that had not reached the standby are lost. If the command is interrupted, run it again.`;
 
 export function standbyCommand(world: World): Command {
   const promote = new Command("promote")
@@ -28,11 +28,12 @@ export function standbyCommand(world: World): Command {
       "--yes-i-give-up-the-other-members <cluster-id>",
       "confirm without a prompt, for scripts",
     )
-    .option("--without <names...>", "leave out these standby nodes");
+    .option("--without <names...>", "give up these nodes for good, when no majority responds");
   addSettingOptions(promote);
-  promote
-    .addHelpText("after", PROMOTE_NOTES)
-    .action((flags: PromoteFlags) => promoteStandby(world, flags));
+  promote.addHelpText("after", PROMOTE_NOTES).action(async (flags: PromoteFlags) => {
+    const { promoteStandby } = await import("./promote-standby.ts");
+    await promoteStandby(world, flags);
+  });
   const planned = withChange(
     new Command("switch").argument("<region>", "the future primary region"),
   )

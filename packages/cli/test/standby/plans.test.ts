@@ -21,16 +21,18 @@ function state(name: string, more: Partial<NodeState> = {}): NodeState {
     keys: 1,
     isIncomplete: false,
     standbys: [],
-    shardIds: [],
+    electorate: ["a", "b", "c"],
+    shards: [],
     isRepairing: false,
     lostSlots: 0,
     plan: null,
+    promoted: null,
     ...more,
   };
 }
 
-const plan = (states: NodeState[], without: string[] = []) =>
-  planPromotion({ states, silent: [] }, without);
+const plan = (states: NodeState[], without: string[] = [], id = "first") =>
+  planPromotion({ states, silent: [] }, without, id);
 
 describe("the plan of a promotion", () => {
   it("prefers intact data, then the higher term, then the longer log", () => {
@@ -45,11 +47,22 @@ describe("the plan of a promotion", () => {
     expect(plan(states, ["b"]).shards).toMatchObject([{ source: "a", nodes: { length: 3 } }]);
   });
 
-  it("keeps a source that is restarting, unless it is left out before any node has joined it", () => {
+  it("needs a majority, or the name of each absent node", () => {
+    expect(() => plan([state("a")])).toThrow(/only 1 of 3 .* --without b c$/);
+    expect(() => plan([state("a")], ["b"])).toThrow(/--without c$/);
+    expect(plan([state("a")], ["b", "c"]).without).toEqual(["b", "c"]);
+    expect(plan([state("a"), state("b")]).without).toEqual([]);
+    expect(() => plan([state("a", { electorate: ["a", "b"] })])).toThrow("only 1 of 2");
+  });
+
+  it("waits for a source that is restarting, unless it is given up before any node has joined it", () => {
     const begun = plan([state("a"), state("b", { index: 11 }), state("c")]);
-    const waiting = [state("a", { plan: begun, hasLeader: true }), state("c")];
-    expect(plan(waiting)).toEqual(begun);
-    expect(plan(waiting, ["b"]).shards[0].source).toBe("a");
+    const waiting = [state("a", { plan: begun }), state("c")];
+    expect(() => plan(waiting)).toThrow("the source b does not respond");
+    expect(plan(waiting, ["b"], "second")).toMatchObject({
+      id: "first",
+      shards: [{ source: "a" }],
+    });
     const joined = state("c", { plan: begun, genesis: { clusterId: "new", members: [] } });
     expect(plan([waiting[0], joined], ["b"]).shards[0].source).toBe("b");
   });
@@ -62,6 +75,12 @@ describe("the plan of a promotion", () => {
 
     it("does not choose a second source while the first one runs", () => {
       expect(() => plan([waiting, source], ["b"])).toThrow("the source b is running");
+    });
+
+    it("checks for a live primary again when the source is given up", () => {
+      const leader = state("e1", { region: "east" });
+      expect(() => plan([waiting, state("c"), leader], ["b"])).toThrow("the voter e1 is running");
+      expect(() => plan([waiting, state("c", { hasLeader: true })], ["b"])).toThrow("has a leader");
     });
 
     it("starts afresh if the source has missed the order", () => {
@@ -90,9 +109,12 @@ describe("the plan of a promotion", () => {
     expect(() => plan(states)).toThrow(text);
   });
 
-  it("names a shard that has no standby as lost", () => {
-    const states = [state("a", { shardIds: [0, 1] })];
-    expect(planLines(plan(states), { states, silent: [] }).at(-1)).toMatch(/^lost +shard 1/);
+  it("names a shard as lost once all its silent nodes are given up", () => {
+    const shards = [{ id: 1, names: ["e2", "d"] }];
+    const states = [state("a", { shards }), state("b", { shards })];
+    expect(() => plan(states)).toThrow(/shard 1 responds; .* --without e2 d$/);
+    const lines = planLines(plan(states, ["e2", "d"]), { states, silent: [] });
+    expect(lines.at(-1)).toMatch(/^lost +shard 1/);
   });
 });
 

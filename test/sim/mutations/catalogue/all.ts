@@ -12,6 +12,7 @@ import { followerLeases } from "./follower-leases.ts";
 import { members } from "./members.ts";
 import { messages } from "./messages.ts";
 import { leadership } from "./leadership.ts";
+import { promotions } from "./promotions.ts";
 import { reads } from "./reads.ts";
 import { replication } from "./replication.ts";
 import { shards } from "./shards.ts";
@@ -37,6 +38,7 @@ export const MUTATIONS: readonly Mutation[] = [
   ...followerLeases,
   ...members,
   ...messages,
+  ...promotions,
   ...leadership,
   ...collections,
   ...transactions,

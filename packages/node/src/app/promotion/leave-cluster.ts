@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { NodeFileSystem } from "@ferrite/storage";
 import type { Logger } from "pino";
-import { shardIn } from "../../cluster/standby/promotion-messages.ts";
+import { shardIn, type PromotionPlan } from "../../cluster/standby/promotion-messages.ts";
 import type { PromotionOrder } from "../../cluster/standby/promotion.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { Recovery } from "../backup/recover-survivor.ts";
@@ -41,7 +41,7 @@ export async function leaveCluster(
     const { shards, appliedIndex: index, timeMs } = survivor.machine;
     if (shards.record !== null) {
       const { map } = shards.record;
-      shards.update({ map: { ...map, lineage: newLineage(map.lineage, plan.region) } });
+      shards.update({ map: { ...map, lineage: newLineage(map.lineage, plan) } });
     }
     const losses = [
       ...(survivor.omitted.length > 0 ? [`${survivor.omitted.length} commands`] : []),
@@ -60,7 +60,7 @@ export async function leaveCluster(
   }
 }
 
-/** Shards accept each other only within one lineage. All promoted shards derive the same new one, which the old shards lack. */
-function newLineage(lineage: string, region: string): string {
-  return createHash("sha256").update(`${lineage} ${region}`).digest("hex").slice(0, 32);
+/** Shards accept each other only within one lineage. All shards of one promotion derive the same new one, which no other shard has. */
+export function newLineage(lineage: string, { region, id }: PromotionPlan): string {
+  return createHash("sha256").update(`${lineage} ${region}${id}`).digest("hex").slice(0, 32);
 }

@@ -9,7 +9,7 @@ const PROGRESS_INTERVAL_MS = 1000;
 /** See `startNode` in app/startup. */
 export async function startNode(options: StartNodeOptions): Promise<NodeHandle> {
   const { config, logger = silentLogger() } = options;
-  const order = loadOrder(new NodeFileSystem(), config.dataDir);
+  const order = loadOrder(new NodeFileSystem(), config.dataDir, config.nodeName);
   let lostKeyList = "";
   if (order !== null) {
     // Other nodes do not load the recovery code.

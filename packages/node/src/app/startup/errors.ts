@@ -10,6 +10,8 @@ export type StartErrorCode =
   | "REMOVED"
   /** The standby node has stopped for its promotion, which its next start carries out. */
   | "PROMOTED"
+  /** A standby has been promoted in place of this node's cluster. */
+  | "SUPERSEDED"
   /** The configuration does not match the cluster in the data directory. */
   | "WRONG_CLUSTER"
   /** A listen address or port is unavailable. */

@@ -23,8 +23,20 @@ export interface PlannedShard {
 }
 
 export interface PromotionPlan {
+  /** Random, and kept when the command is repeated. It is empty in an order of release 0.3.0. */
+  readonly id: string;
   readonly region: string;
+  /** The nodes that the operator has given up. */
+  readonly without: readonly string[];
+  /** The first shard comes first. */
   readonly shards: readonly PlannedShard[];
+}
+
+/** What a promoted node reports about its promotion, for as long as it exists. */
+export interface Promoted extends Pick<PromotionPlan, "id" | "without"> {
+  readonly source: string;
+  /** The cluster ID of the Raft group that it has left, followed by those of the shards that had no standby. */
+  readonly formerIds: readonly string[];
 }
 
 export interface NodeState {
@@ -38,10 +50,11 @@ export interface NodeState {
   readonly hasLeader: boolean;
   /** Why it does not serve reads and writes, or null. */
   readonly problem: string | null;
-  /** The term and the time (Unix ms) of the last applied entry, and the index of the last stored one. */
+  /** The term and the index of the last stored entry. */
   readonly term: number;
-  readonly timeMs: number;
   readonly index: number;
+  /** The time of the last applied entry, in Unix ms. */
+  readonly timeMs: number;
   readonly keys: number;
   /** It is loading a snapshot, or has lost entries to corruption. */
   readonly isIncomplete: boolean;
@@ -49,12 +62,16 @@ export interface NodeState {
   readonly loss?: string | undefined;
   /** The other learners of its group that are in its region, or whose region it does not know. */
   readonly standbys: readonly NamedAddress[];
-  /** The shards in its copy of the slot map. */
-  readonly shardIds: readonly number[];
+  /** The standby nodes of its group in all regions, of which a promotion needs a majority. */
+  readonly electorate: readonly string[];
+  /** The shards in its copy of the slot map, with the names of their members. */
+  readonly shards: readonly { readonly id: number; readonly names: readonly string[] }[];
   readonly isRepairing: boolean;
   readonly lostSlots: number;
   /** The promotion that it takes part in, or null. */
   readonly plan: PromotionPlan | null;
+  /** Null unless the node has left a cluster in a promotion. */
+  readonly promoted: Promoted | null;
 }
 
 /** The states of all nodes that one node knows and can reach. Its own comes first. */
@@ -64,22 +81,36 @@ export interface Survey {
   readonly silent: readonly { readonly name: string; readonly reason: string }[];
 }
 
-/** With a plan, it is an order. Without one, it only asks for the state. */
+/** A plan is an order for its sources, and asks any other node for its vote. Every reply is the receiver's state. */
 export interface PromotionRequest {
   readonly plan: PromotionPlan | null;
+  /** The sender's state, if it reports its promotion to a former member. */
+  readonly sender?: NodeState | undefined;
 }
 
 const count = z.int().min(0);
-const nodes = z.array(z.object({ name: nameSchema, peerAddress: addressSchema })).max(MEMBERS_MAX);
+const names = z.array(nameSchema).max(MEMBERS_MAX * SHARDS_MAX);
+export const namedAddressSchema: z.ZodType<NamedAddress> = z.object({
+  name: nameSchema,
+  peerAddress: addressSchema,
+});
+const nodes = z.array(namedAddressSchema).max(MEMBERS_MAX);
 
 export const planSchema: z.ZodType<PromotionPlan> = z.object({
+  id: z.string().default(""),
   region: z.string().min(1),
+  without: names.default([]),
   shards: z
     .array(z.object({ id: count, clusterId: z.uuid(), source: nameSchema, nodes }))
     .max(SHARDS_MAX),
 });
 
-export const requestSchema: z.ZodType<PromotionRequest> = z.object({ plan: planSchema.nullable() });
+export const promotedSchema: z.ZodType<Promoted> = z.object({
+  id: z.string(),
+  without: names,
+  source: nameSchema,
+  formerIds: z.array(z.uuid()).min(1).max(SHARDS_MAX),
+});
 
 export const stateSchema: z.ZodType<NodeState> = z.object({
   name: nameSchema,
@@ -97,10 +128,17 @@ export const stateSchema: z.ZodType<NodeState> = z.object({
   isIncomplete: z.boolean(),
   loss: z.string().optional(),
   standbys: nodes,
-  shardIds: z.array(count),
+  electorate: names,
+  shards: z.array(z.object({ id: count, names })),
   isRepairing: z.boolean(),
   lostSlots: count,
   plan: planSchema.nullable(),
+  promoted: promotedSchema.nullable(),
+});
+
+export const requestSchema: z.ZodType<PromotionRequest> = z.object({
+  plan: planSchema.nullable(),
+  sender: stateSchema.optional(),
 });
 
 export const surveySchema: z.ZodType<Survey> = z.object({
@@ -111,4 +149,20 @@ export const surveySchema: z.ZodType<Survey> = z.object({
 /** The part of the plan that names this node. */
 export function shardIn({ shards }: PromotionPlan, name: string): PlannedShard | undefined {
   return shards.find((shard) => shard.nodes.some((node) => node.name === name));
+}
+
+/** Whether the node holds an order to form a new cluster, or has formed it. */
+export function isOrderedSource({ name, plan }: Pick<NodeState, "name" | "plan">): boolean {
+  return plan?.shards.some(({ source }) => source === name) ?? false;
+}
+
+/** Returns the nodes that prevent a promotion: none if a majority is present, and otherwise each absent one that is not given up. */
+export function missingVoters(
+  electorate: readonly string[],
+  present: readonly string[],
+  without: readonly string[],
+): readonly string[] {
+  const absent = electorate.filter((name) => !present.includes(name));
+  const hasMajority = 2 * absent.length < electorate.length;
+  return hasMajority ? [] : absent.filter((name) => !without.includes(name));
 }

@@ -10,23 +10,36 @@ import { countSlots } from "../../engine/shards/slots.ts";
 import { refused } from "../shards/linked-calls.ts";
 import type { ShardLinks } from "../shards/shard-links.ts";
 import {
+  isOrderedSource,
+  missingVoters,
   requestSchema,
   shardIn,
   stateSchema,
   type NamedAddress,
   type NodeState,
+  type PlannedShard,
   type PromotionPlan,
   type PromotionRequest,
   type Survey,
 } from "./promotion-messages.ts";
+import { formerCluster, isSupersededBy, type FormerCluster } from "./supersession.ts";
 
 const KIND = "promotion";
+const HAS_LEADER = "the node still has a leader";
 const CALL_TIMEOUT_MS = 2000;
+/** A source replies to its order after it has asked for the votes. */
+const ORDER_TIMEOUT_MS = 3 * CALL_TIMEOUT_MS;
+/** A promoted node reports to the members of its former cluster at this interval. */
+export const REPORT_INTERVAL_MS = 2000;
 /** A node that has heard from a leader within this time reports that it has one. */
 export const LEADER_SILENCE_MS = 2000;
-/** An older order is void, so that a node that was down does not leave a cluster that has been repaired since. */
+/**
+ * A source's older order is void, so that a node that was down does not leave a cluster that has been repaired since. The
+ * new cluster admits the plan's nodes for as long.
+ */
 export const ORDER_LIFETIME_MS: number = 24 * 3_600_000;
 
+/** On a node other than the source, it is also that node's vote for the source. */
 export interface PromotionOrder {
   readonly plan: PromotionPlan;
   /** In Unix ms. */
@@ -38,21 +51,34 @@ export interface PromotionOrder {
 }
 
 export interface PromotionPorts {
-  readonly view: ReplicaView;
+  readonly view: Pick<
+    ReplicaView,
+    "nodeName" | "members" | "leaderSilenceMs" | "writeRefusal" | "lastIndex"
+  > & {
+    readonly keyspace: { readonly size: number };
+    disk(): { readonly missingUpTo: unknown };
+  };
   readonly genesis: Genesis;
   readonly region: string;
   readonly peerAddress: string;
   readonly links: ShardLinks;
   machine(): {
-    readonly appliedTerm: number;
     readonly timeMs: number;
     readonly shards: { readonly record: ShardRecord | null };
   };
+  /** The term of the last stored entry. */
+  lastTerm(): number;
+  /** The IDs of the learners in the last stored configuration, which may not be applied yet. */
+  storedLearners(): readonly string[];
   /** Whether the keys were dropped to make room for a snapshot. */
   lacksKeys(): boolean;
   nowMs(): number;
   /** Stores the order durably, or deletes it. */
   store(order: PromotionOrder | null): void;
+  /** Stores durably which cluster the node is about to leave. */
+  storeFormer(former: FormerCluster): void;
+  /** Stops the node at once, and for good, because the named node has been promoted in place of its cluster. */
+  supersede(by: string): void;
   /**
    * Repairs this node's cold values from the other standby nodes, and makes the result durable. It calls `done` at once
    * if there are none.
@@ -69,16 +95,24 @@ export class Promotion {
   problem: () => string | null = () => "the node is starting";
   readonly #ports: PromotionPorts;
   #order: PromotionOrder | null;
-  #isAskingSource = false;
-  #isRepairingValues = false;
+  /** Null unless the node has left a cluster in a promotion. */
+  readonly #former: FormerCluster | null;
+  /** The nodes that have not yet replied to a request of `tick`. */
+  readonly #polled = new Set<string>();
+  #reportedAtMs = -Infinity;
+  /** The node does not restart while it passes on a request of the operator. */
+  #relays = 0;
+  #mustRestart = false;
+  #isSuperseded = false;
   /** Why this node has given up its order as the source, or null. */
   #failure: string | null = null;
   /** It outlasts the order, so that the command learns of it however soon the promotion is complete. */
   readonly #loss: string | null;
 
-  constructor(ports: PromotionPorts, order: PromotionOrder | null) {
+  constructor(ports: PromotionPorts, order: PromotionOrder | null, former: FormerCluster | null) {
     this.#ports = ports;
     this.#order = order;
+    this.#former = former?.promoted.formerIds[0] === ports.genesis.clusterId ? null : former;
     const names = ports.lostKeyList === "" ? [] : [ports.lostKeyList];
     this.#loss = order?.loss === undefined ? null : [order.loss, ...names].join(": ");
   }
@@ -91,7 +125,7 @@ export class Promotion {
       listen: (handler) =>
         links.listen((request, from, reply) =>
           request.kind === KIND
-            ? reply(this.#serve(request.body, from.name))
+            ? void this.#serve(request.body, from.name).then(reply)
             : handler(request, from, reply),
         ),
     };
@@ -109,114 +143,237 @@ export class Promotion {
     return this.#order?.plan.shards.find(({ id }) => id === FIRST_SHARD)?.nodes ?? [];
   }
 
-  /** Passes the operator's request to the other nodes. This node obeys an order last, because it may restart for it. */
-  async relay(request: PromotionRequest): Promise<Survey> {
+  /** Surveys all nodes for the operator, or passes the order to its sources. */
+  async relay({ plan }: PromotionRequest): Promise<Survey> {
     const { nodeName } = this.#ports.view;
-    const targets = request.plan?.shards.flatMap(({ nodes }) => nodes) ?? this.#known();
-    const others = new Map(targets.map((node) => [node.name, node]));
-    others.delete(nodeName);
     const states: NodeState[] = [];
     const silent: Survey["silent"][number][] = [];
-    await Promise.all(
-      Array.from(others.values(), async (node) => {
-        const outcome = await this.#ask(node, request);
-        if (typeof outcome === "string") silent.push({ name: node.name, reason: outcome });
-        else states.push(outcome);
-      }),
-    );
-    const reason = request.plan && this.#obey(request.plan);
-    if (reason !== null) silent.push({ name: nodeName, reason });
+    const ask = async (node: NamedAddress): Promise<void> => {
+      const outcome =
+        node.name === nodeName
+          ? plan && (await this.#obey(plan, nodeName))
+          : await this.#ask(node, { plan }, plan === null ? CALL_TIMEOUT_MS : ORDER_TIMEOUT_MS);
+      if (typeof outcome === "string") silent.push({ name: node.name, reason: outcome });
+      else if (outcome !== null) states.push(outcome);
+    };
+    this.#relays++;
+    try {
+      if (plan === null) {
+        await Promise.all(unique(this.#known()).map(ask));
+      } else {
+        // The first shard decides between concurrent plans, so that all shards follow the same one.
+        const sources = plan.shards.flatMap((shard) => sourceOf(shard) ?? []);
+        await Promise.all(sources.slice(0, 1).map(ask));
+        if (silent.length === 0) await Promise.all(sources.slice(1).map(ask));
+      }
+    } finally {
+      this.#relays--;
+      if (this.#mustRestart) this.#restart();
+    }
     return { states: [this.#state(), ...states], silent };
   }
 
   /** Call about twice a second. */
   async tick(): Promise<void> {
-    const order = this.#order;
-    if (order === null || this.#isAskingSource) return;
-    const { view, genesis } = this.#ports;
-    const shard = shardIn(order.plan, view.nodeName);
-    if (shard === undefined || this.#ports.nowMs() - order.orderedAtMs > ORDER_LIFETIME_MS) {
-      return this.#store(null);
-    }
-    if (shard.clusterId !== genesis.clusterId) {
-      if (this.#isOver(shard.nodes)) this.#store(null);
-      return;
-    }
-    const source = shard.nodes.find(({ name }) => name === shard.source);
-    if (source === undefined || source.name === view.nodeName) return;
-    this.#isAskingSource = true;
-    const state = await this.#ask(source, { plan: null });
-    this.#isAskingSource = false;
-    if (typeof state === "string" || state.plan === null || order !== this.#order) return;
-    const hasLeft = state.genesis.clusterId !== shard.clusterId;
-    if (!hasLeft || shardIn(state.plan, source.name)?.clusterId !== shard.clusterId) return;
-    this.#store({ ...order, genesis: state.genesis });
-    this.#ports.restart();
+    const members = this.#ports.view.members();
+    // A promoted standby refuses this node's links. Asking it is faster than its report, and works from a new address.
+    const unlinked = standbyMembers(members).filter(({ connected }) => !connected);
+    await Promise.all([
+      this.#followOrder(),
+      this.#report(members),
+      ...unlinked.map((node) => this.#poll(node, { plan: null })),
+    ]);
   }
 
-  #serve(body: unknown, sender: string): CallOutcome {
+  async #followOrder(): Promise<void> {
+    const order = this.#order;
+    if (order === null || this.#mustRestart) return;
+    const { view, genesis } = this.#ports;
+    const shard = this.#shardToLeave(order.plan);
+    if (shard === undefined) {
+      const isExpired = this.#ports.nowMs() - order.orderedAtMs > ORDER_LIFETIME_MS;
+      const nodes = shardIn(order.plan, view.nodeName)?.nodes ?? [];
+      if (isExpired || this.#isOver(nodes)) this.#store(null);
+      return;
+    }
+    const source = sourceOf(shard);
+    if (source === undefined || source.name === view.nodeName) return;
+    const state = await this.#poll(source, { plan: null });
+    // A vote that was renewed meanwhile is newer than the reply.
+    if (state === null || order !== this.#order) return;
+    const hasGivenUp = state.genesis.clusterId === genesis.clusterId && !isOrderedSource(state);
+    if (hasGivenUp) this.#store(null);
+  }
+
+  async #report(members: readonly NamedAddress[]): Promise<void> {
+    const nowMs = this.#ports.nowMs();
+    if (this.#former === null || Math.abs(nowMs - this.#reportedAtMs) < REPORT_INTERVAL_MS) return;
+    this.#reportedAtMs = nowMs;
+    const outside = this.#former.members.filter(({ name }) =>
+      members.every((member) => member.name !== name),
+    );
+    if (outside.length === 0) return;
+    const request = { plan: null, sender: this.#state() };
+    await Promise.all(outside.map((node) => this.#poll(node, request)));
+  }
+
+  /** Resolves with null if the node gives no state, or if it has not yet replied to the previous request. */
+  async #poll(node: NamedAddress, request: PromotionRequest): Promise<NodeState | null> {
+    if (this.#polled.has(node.name)) return null;
+    this.#polled.add(node.name);
+    const state = await this.#ask(node, request, CALL_TIMEOUT_MS);
+    this.#polled.delete(node.name);
+    return typeof state === "string" ? null : state;
+  }
+
+  async #serve(body: unknown, sender: string): Promise<CallOutcome> {
     // A promoted first shard keeps only the names of the shards that have not joined it again.
     const shards = this.#ports.machine().shards.record?.map.shards ?? [];
     const isInvited = shards.some(({ invited }) => invited.includes(sender));
-    if (!isInvited && !this.#known().some(({ name }) => name === sender)) {
+    const known = [...this.#known(), ...(this.#former?.members ?? [])];
+    if (!isInvited && !known.some(({ name }) => name === sender)) {
       return refused(`ERR ${sender} is not a member of this node's cluster`);
     }
     const request = requestSchema.safeParse(body);
     if (!request.success) return refused("ERR the request is malformed");
-    const refusal = request.data.plan && this.#obey(request.data.plan);
+    const { plan, sender: state } = request.data;
+    if (state !== undefined) this.#hear(state);
+    const refusal = plan && (await this.#obey(plan, sender));
     return refusal === null ? { ok: true, body: this.#state() } : refused(`ERR ${refusal}`);
   }
 
-  /** Returns the reason for a refusal, or null. */
-  #obey(plan: PromotionPlan): string | null {
+  /** Another node's state may show that this node's cluster has a successor. The node then joins it or stops. */
+  #hear(other: NodeState): void {
+    if (this.#isSuperseded) return;
     const { view, genesis, region } = this.#ports;
-    const shard = shardIn(plan, view.nodeName);
-    if (shard === undefined) return null;
-    if (plan.region !== region) return `the node is not in the region ${plan.region}`;
-    const hasLeft = shard.clusterId !== genesis.clusterId;
-    if (!hasLeft && !this.#isStandby()) return "the node is not a standby";
-    const known = this.#order && shardIn(this.#order.plan, view.nodeName);
-    // A node that has finished its part needs no order, and one of an unrelated cluster must not act on it.
-    if (hasLeft && known?.clusterId !== shard.clusterId) return null;
-    const order = {
-      plan,
-      orderedAtMs: this.#ports.nowMs(),
-      genesis: null,
-      loss: this.#order?.loss,
-    };
-    if (hasLeft || shard.source !== view.nodeName) return this.#tryToStore(order);
-    this.#prepareSource(order);
-    return this.#failure;
+    const { plan, promoted } = other;
+    const shard = plan && this.#shardToLeave(plan);
+    const hasLeft =
+      other.genesis.clusterId !== genesis.clusterId &&
+      (other.name === shard?.source || promoted?.formerIds[0] === genesis.clusterId);
+    const isInvited =
+      plan?.region === region &&
+      shardIn(plan, view.nodeName) === shard &&
+      shard?.source !== view.nodeName;
+    if (isInvited && shard && hasLeft) {
+      if (this.#order?.genesis?.clusterId === other.genesis.clusterId) return;
+      const order = { plan, orderedAtMs: this.#ports.nowMs(), genesis: other.genesis };
+      this.#failure = this.#leave(order, shard);
+    } else if (isSupersededBy(promoted, genesis.clusterId, this.#former)) {
+      this.#isSuperseded = true;
+      this.#ports.supersede(other.name);
+    }
+  }
+
+  /** Resolves with the reason for a refusal, or null. */
+  async #obey(plan: PromotionPlan, sender: string): Promise<string | null> {
+    const { nodeName } = this.#ports.view;
+    if (this.#isSuperseded) return "another node has been promoted";
+    const shard = this.#shardToLeave(plan);
+    const held = this.#order?.plan ?? null;
+    if (
+      shard === undefined ||
+      this.#mustRestart ||
+      isOrderedSource({ name: nodeName, plan: held })
+    ) {
+      // Only a repetition of its own order succeeds, so this node never votes for a second source.
+      const isSource = isOrderedSource({ name: nodeName, plan });
+      const isRepeated = isSource && plan.id === (held ?? this.#former?.promoted)?.id;
+      return isRepeated ? null : "the node takes part in another promotion";
+    }
+    if (!this.#isStandby()) return "the node is not a standby";
+    if (this.#hasLeader()) return HAS_LEADER;
+    const votedFor = held && this.#shardToLeave(held)?.source;
+    if (votedFor && votedFor !== shard.source && !plan.without.includes(votedFor)) {
+      return `the node has voted for the source ${votedFor}`;
+    }
+    const order = { plan, orderedAtMs: this.#ports.nowMs(), genesis: null };
+    if (shard.source === nodeName) return await this.#becomeSource(order, shard);
+    return sender === shard.source ? this.#tryToStore(order) : "only the source asks for votes";
   }
 
   /**
-   * The other nodes discard their data once the source has left, so it first takes every cold value that it lacks from
-   * them. A start with a stored order leaves the cluster at once, so the order is stored only after that.
+   * A start with a stored order leaves the cluster at once, so the source stores it last. It first collects the votes, and
+   * takes every cold value that it lacks from the other nodes, which discard their data once it has left.
    */
-  #prepareSource(order: PromotionOrder): void {
+  async #becomeSource(order: PromotionOrder, shard: PlannedShard): Promise<string | null> {
+    const { plan } = order;
+    if (plan.region !== this.#ports.region) return `the node is not in the region ${plan.region}`;
+    const giveUp = (reason: string | null): void => {
+      this.#failure = reason;
+      if (reason !== null && this.#order === order) this.#order = null;
+    };
     this.#order = order;
-    if (this.#isRepairingValues) return;
-    this.#isRepairingValues = true;
-    this.#failure = null;
+    giveUp(await this.#collectVotes(plan));
+    if (this.#failure !== null) return this.#failure;
     this.#ports.repairColdValues((error) => {
-      this.#isRepairingValues = false;
-      if (
-        this.#order === null ||
-        shardIn(this.#order.plan, this.#ports.view.nodeName)?.source !== this.#ports.view.nodeName
-      )
-        return;
-      this.#failure =
-        error === null
-          ? this.#tryToStore(this.#order)
-          : `its cold values cannot be repaired: ${error.message}`;
-      if (this.#failure === null) this.#ports.restart();
-      else this.#order = null;
+      if (this.#order !== order || this.#isSuperseded) return;
+      if (error !== null) giveUp(`its cold values cannot be repaired: ${error.message}`);
+      else giveUp(this.#hasLeader() ? HAS_LEADER : this.#leave(order, shard));
     });
+    return this.#failure;
+  }
+
+  /** Resolves with the reason why this node may not form the new cluster, or null. */
+  async #collectVotes(plan: PromotionPlan): Promise<string | null> {
+    const asked = standbyMembers(this.#ports.view.members()).filter(
+      ({ name, isSelf }) => !isSelf && !plan.without.includes(name),
+    );
+    const replies = await Promise.all(
+      asked.map((node) => this.#ask(node, { plan }, CALL_TIMEOUT_MS)),
+    );
+    const following = asked.find((_node, at) => replies[at] === HAS_LEADER);
+    if (following !== undefined) return `${following.name} still has a leader`;
+    const votes = replies.flatMap((reply) => (typeof reply === "string" ? [] : reply.name));
+    const missing = missingVoters(
+      this.#electorate(),
+      [this.#ports.view.nodeName, ...votes],
+      plan.without,
+    );
+    if (missing.length === 0) return null;
+    const reasons = asked.flatMap(({ name }, at) => {
+      const reply = replies[at];
+      return typeof reply === "string" ? `${name}: ${reply}` : [];
+    });
+    return `it lacks the votes of a majority (${reasons.join("; ")})`;
+  }
+
+  /** Stores the order that the next start carries out, and restarts. Returns the reason for a failure, or null. */
+  #leave(order: PromotionOrder, shard: PlannedShard): string | null {
+    const map = this.#ports.machine().shards.record?.map;
+    const former = formerCluster(order.plan, shard, this.#ports.view.members(), map?.shards ?? []);
+    const failure = this.#tryToStore(order, former);
+    if (failure === null) this.#restart();
+    return failure;
+  }
+
+  #restart(): void {
+    this.#mustRestart = true;
+    if (this.#relays === 0) this.#ports.restart();
+  }
+
+  /** The part of the plan that replaces this node's present Raft group. */
+  #shardToLeave({ shards }: PromotionPlan): PlannedShard | undefined {
+    return shards.find(({ clusterId }) => clusterId === this.#ports.genesis.clusterId);
+  }
+
+  /** A learner whose admission is not applied yet, as during a start, counts too, and has its ID for a name. */
+  #electorate(): readonly string[] {
+    const members = this.#ports.view.members();
+    return [
+      ...standbyMembers(members).map(({ name }) => name),
+      ...this.#ports.storedLearners().filter((id) => members.every((member) => member.id !== id)),
+    ];
+  }
+
+  #hasLeader(): boolean {
+    return this.#ports.view.leaderSilenceMs() < LEADER_SILENCE_MS;
   }
 
   /** Returns the reason for a failure, or null. */
-  #tryToStore(order: PromotionOrder): string | null {
+  #tryToStore(order: PromotionOrder, former?: FormerCluster): string | null {
     try {
+      if (former !== undefined) this.#ports.storeFormer(former);
       this.#store(order);
       return null;
     } catch (error) {
@@ -246,7 +403,7 @@ export class Promotion {
 
   #state(): NodeState {
     const { view, genesis, region } = this.#ports;
-    const { appliedTerm, timeMs, shards } = this.#ports.machine();
+    const { timeMs, shards } = this.#ports.machine();
     const { record } = shards;
     const members = view.members();
     const self = members.find(({ isSelf }) => isSelf);
@@ -259,9 +416,9 @@ export class Promotion {
       shardId: record?.id ?? planned?.id ?? FIRST_SHARD,
       genesis,
       voters: members.flatMap(({ name, learner }) => (learner ? [] : name)),
-      hasLeader: view.leaderSilenceMs() < LEADER_SILENCE_MS,
+      hasLeader: this.#hasLeader(),
       problem: this.#failure ?? this.problem() ?? view.writeRefusal(),
-      term: appliedTerm,
+      term: this.#ports.lastTerm(),
       timeMs,
       index: view.lastIndex(),
       keys: view.keyspace.size,
@@ -270,24 +427,31 @@ export class Promotion {
       standbys: members
         .filter((one) => one !== self && one.learner && (one.location?.region ?? region) === region)
         .map(({ name, peerAddress }) => ({ name, peerAddress })),
-      shardIds: (record?.map.shards ?? [])
+      electorate: this.#electorate(),
+      shards: (record?.map.shards ?? [])
         .filter((shard) => mayOwnSlots(record!.map, shard))
-        .map(({ id }) => id),
+        .map((shard) => ({
+          id: shard.id,
+          names: [...shard.members.map(({ name }) => name), ...shard.invited],
+        })),
       isRepairing:
         !isLinked || (record !== null && (record.repair !== undefined || isRepairing(record.map))),
       lostSlots: record === null ? 0 : countSlots(lostSlots(record.map)),
       plan: this.#order?.plan ?? null,
+      promoted: this.#former?.promoted ?? null,
     };
   }
 
   /** Resolves with the node's state, or with the reason why there is none. */
-  #ask(node: NamedAddress, body: PromotionRequest): Promise<NodeState | string> {
+  #ask(node: NamedAddress, body: PromotionRequest, timeoutMs: number): Promise<NodeState | string> {
     const { links, genesis } = this.#ports;
     const request = { kind: KIND, shardId: 0, clusterId: genesis.clusterId, to: null, body };
     return new Promise((resolve) => {
-      links.send(node, request, CALL_TIMEOUT_MS, (outcome) => {
+      links.send(node, request, timeoutMs, (outcome) => {
         if (!outcome.ok) return resolve(outcome.errorText.replace(/^[A-Z]+ /, ""));
-        resolve(stateSchema.safeParse(outcome.body).data ?? "its reply is malformed");
+        const state = stateSchema.safeParse(outcome.body).data;
+        if (state !== undefined) this.#hear(state);
+        resolve(state ?? "its reply is malformed, or it runs an older release");
       });
     });
   }
@@ -296,4 +460,13 @@ export class Promotion {
     this.#ports.store(order);
     this.#order = order;
   }
+}
+
+function sourceOf({ nodes, source }: PlannedShard): NamedAddress | undefined {
+  return nodes.find(({ name }) => name === source);
+}
+
+/** Of the entries with one name, the last has the newest address. */
+function unique(nodes: readonly NamedAddress[]): readonly NamedAddress[] {
+  return [...new Map(nodes.map((node) => [node.name, node])).values()];
 }

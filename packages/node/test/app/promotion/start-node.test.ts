@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { NodeFileSystem } from "@ferrite/storage";
 import { expect, it, onTestFinished } from "vitest";
+import { newLineage } from "../../../src/app/promotion/leave-cluster.ts";
 import { startNode } from "../../../src/app/promotion/start-node.ts";
 import { storeOrder } from "../../../src/app/startup/identity/promotion-file.ts";
 import { parseConfig } from "../../../src/config/index.ts";
@@ -25,11 +26,22 @@ it("a source reports its recovery as progress, so that a service manager waits f
   await first.stop();
   const source = config.nodeName;
   const nodes = [{ name: source, peerAddress: "127.0.0.1:1" }];
-  const plan = { region: "west", shards: [{ id: 0, clusterId, source, nodes }] };
+  const plan = {
+    id: "a",
+    without: [],
+    region: "west",
+    shards: [{ id: 0, clusterId, source, nodes }],
+  };
   storeOrder(new NodeFileSystem(), directory, { plan, orderedAtMs: Date.now(), genesis: null });
   const steps: (string | null)[] = [];
   const second = await startNode({ config, onProgress: (step) => steps.push(step) });
   onTestFinished(() => second.stop());
   expect(second.replica.clusterId).not.toBe(clusterId);
   expect(steps[0]).toBe("promoting the standby");
+});
+
+it("a rehearsal and a later promotion of the same region get different lineages", () => {
+  const lineageOf = (id: string) =>
+    newLineage("old", { id, region: "west", without: [], shards: [] });
+  expect(lineageOf("rehearsal")).not.toBe(lineageOf("disaster"));
 });

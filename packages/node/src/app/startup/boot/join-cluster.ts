@@ -34,6 +34,7 @@ import type { ShardLinks } from "../../../cluster/shards/shard-links.ts";
 import { FERRITE_VERSION } from "../../../engine/commands/ferrite-version.ts";
 import { loadGenesis, persistGenesis, type GenesisOwner } from "../identity/genesis-file.ts";
 import { checkGenesisFits } from "../identity/settings-fit.ts";
+import { refuseSuperseded } from "../identity/supersession-files.ts";
 
 export interface ClusterLinks {
   readonly genesis: Genesis;
@@ -92,6 +93,7 @@ export async function joinCluster(options: JoinClusterOptions): Promise<ClusterL
   const identity = { id: options.identity.id, name: options.identity.name };
   const known = loadGenesis(fileSystem, config.dataDir, options.identity);
   if (known !== null) {
+    refuseSuperseded(fileSystem, config.dataDir, known.clusterId);
     const hasPeerCertificates = options.credentials !== null;
     checkGenesisFits({ config, hasPeerCertificates, nodeId: identity.id, genesis: known });
   }

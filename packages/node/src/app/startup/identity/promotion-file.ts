@@ -1,7 +1,7 @@
 /** `promotion.json` holds the order to promote a standby, from `ferrite standby promote` until the new cluster is complete. */
 import { writeFileDurably, type FileSystem } from "@ferrite/storage";
 import { z } from "zod";
-import { planSchema } from "../../../cluster/standby/promotion-messages.ts";
+import { isOrderedSource, planSchema } from "../../../cluster/standby/promotion-messages.ts";
 import { ORDER_LIFETIME_MS, type PromotionOrder } from "../../../cluster/standby/promotion.ts";
 import { genesisSchema } from "../../../cluster/transport/codec/hello.ts";
 import { readJsonFile } from "./json-file.ts";
@@ -18,12 +18,17 @@ function pathIn(dataDirectory: string): string {
   return `${dataDirectory}/promotion.json`;
 }
 
-/** Returns null if there is no order, or if it has expired. @throws StartError DAMAGED_FILE */
-export function loadOrder(fileSystem: FileSystem, dataDirectory: string): PromotionOrder | null {
+/** Returns null if there is no order, or if it has expired. Another node's vote for a source never expires. @throws StartError DAMAGED_FILE */
+export function loadOrder(
+  fileSystem: FileSystem,
+  dataDirectory: string,
+  name: string,
+): PromotionOrder | null {
   const path = pathIn(dataDirectory);
   if (!fileSystem.exists(path)) return null;
   const { format: _format, ...order } = readJsonFile(fileSystem, path, orderSchema);
-  return Date.now() - order.orderedAtMs > ORDER_LIFETIME_MS ? null : order;
+  const isOld = Date.now() - order.orderedAtMs > ORDER_LIFETIME_MS;
+  return isOld && isOrderedSource({ name, plan: order.plan }) ? null : order;
 }
 
 /** Durable when it returns. Null deletes the file. */

@@ -21,6 +21,12 @@ import {
 import type { ClusterLinks } from "../boot/join-cluster.ts";
 import { StartError } from "../errors.ts";
 import { loadOrder, storeOrder } from "../identity/promotion-file.ts";
+import {
+  loadFormer,
+  storeFormer,
+  storeSuperseded,
+  supersededError,
+} from "../identity/supersession-files.ts";
 import type { NodeShutdown } from "../shutdown/node-shutdown.ts";
 import type { Parts } from "../shutdown/parts.ts";
 import type { LiveReplicaView } from "./live-replica-view.ts";
@@ -32,7 +38,7 @@ const RESTART_DELAY_MS = 250;
 const CHANNEL: RequestChannel = {
   kind: "promotion",
   command: "ferrite standby promote",
-  requirement: "version 0.3.0 or later and the region setting",
+  requirement: "version 0.4.0 or later and the region setting",
   // Enough for the states of three nodes in each of 256 shards, each with the whole plan.
   bytesMax: 128 * 1024 * 1024,
 };
@@ -52,7 +58,7 @@ export interface StandbyParts {
   readonly lostKeyList: string;
 }
 
-/** A node without a `region` only reports its state to others, and runs no timer. */
+/** A node without a `region` only replies to the requests of others, and runs no timer. */
 export function runStandby(node: StandbyParts, parts: Parts): Promotion {
   const { config, fileSystem, links, replica, view, ending, logger } = node;
   const { dataDir, region } = config;
@@ -64,9 +70,23 @@ export function runStandby(node: StandbyParts, parts: Parts): Promotion {
       peerAddress: links.self.peerAddress,
       links: links.shards,
       machine: () => replica.machine,
+      lastTerm: () => replica.core.lastTerm(),
+      storedLearners: () => replica.core.status().configuration.learners,
       lacksKeys: () => replica.service.lacksKeys,
       nowMs: Date.now,
       store: (order) => storeOrder(fileSystem, dataDir, order),
+      storeFormer: (former) => storeFormer(fileSystem, dataDir, former),
+      supersede: (by) => {
+        try {
+          storeSuperseded(fileSystem, dataDir, { clusterId: links.genesis.clusterId, by });
+        } catch (err) {
+          logger.error(
+            { err },
+            "the standby's promotion cannot be recorded; keep this node stopped",
+          );
+        }
+        ending.fail(supersededError(by));
+      },
       lostKeyList: node.lostKeyList,
       repairColdValues: (done) => {
         if (replica.tiering?.isInUse !== true) return done(null);
@@ -84,7 +104,8 @@ export function runStandby(node: StandbyParts, parts: Parts): Promotion {
         setTimeout(() => ending.stopFor(cause), RESTART_DELAY_MS);
       },
     },
-    loadOrder(fileSystem, dataDir),
+    loadOrder(fileSystem, dataDir, config.nodeName),
+    loadFormer(fileSystem, dataDir),
   );
   if (region === "") return promotion;
   const requests = new RequestPoller(CHANNEL, {

@@ -1,0 +1,78 @@
+/**
+ * The lasting records of a standby's promotion. `promoted.json` on a promoted node lists the members of its former cluster.
+ * `superseded.json` on such a member keeps it from starting.
+ */
+import { writeFileDurably, type FileSystem } from "@ferrite/storage";
+import { z } from "zod";
+import { namedAddressSchema, promotedSchema } from "../../../cluster/standby/promotion-messages.ts";
+import type { FormerCluster } from "../../../cluster/standby/supersession.ts";
+import { StartError } from "../errors.ts";
+import { readJsonFile } from "./json-file.ts";
+import { storeOrder } from "./promotion-file.ts";
+
+const PROMOTED = "promoted.json";
+const SUPERSEDED = "superseded.json";
+
+const formerSchema = z.strictObject({
+  format: z.literal(1),
+  promoted: promotedSchema,
+  members: z.array(namedAddressSchema),
+});
+const supersededSchema = z.strictObject({
+  format: z.literal(1),
+  clusterId: z.uuid(),
+  by: z.string(),
+});
+
+/** @throws StartError DAMAGED_FILE */
+export function loadFormer(fileSystem: FileSystem, dataDirectory: string): FormerCluster | null {
+  const path = `${dataDirectory}/${PROMOTED}`;
+  return fileSystem.exists(path) ? readJsonFile(fileSystem, path, formerSchema) : null;
+}
+
+export function storeFormer(
+  fileSystem: FileSystem,
+  dataDirectory: string,
+  former: FormerCluster,
+): void {
+  write(fileSystem, `${dataDirectory}/${PROMOTED}`, former);
+}
+
+/** Also deletes the node's own order and promotion, so that it neither forms a cluster nor stops another. */
+export function storeSuperseded(
+  fileSystem: FileSystem,
+  dataDirectory: string,
+  record: { readonly clusterId: string; readonly by: string },
+): void {
+  const promoted = `${dataDirectory}/${PROMOTED}`;
+  storeOrder(fileSystem, dataDirectory, null);
+  write(fileSystem, `${dataDirectory}/${SUPERSEDED}`, record);
+  if (fileSystem.exists(promoted)) fileSystem.remove(promoted);
+  fileSystem.syncDirectory(dataDirectory);
+}
+
+/** `ferrite recover` gives the node a new cluster ID, to which the record does not apply. @throws StartError SUPERSEDED */
+export function refuseSuperseded(
+  fileSystem: FileSystem,
+  dataDirectory: string,
+  clusterId: string,
+): void {
+  const path = `${dataDirectory}/${SUPERSEDED}`;
+  if (!fileSystem.exists(path)) return;
+  const record = readJsonFile(fileSystem, path, supersededSchema);
+  if (record.clusterId === clusterId) throw supersededError(record.by);
+}
+
+export function supersededError(by: string): StartError {
+  return new StartError(
+    "SUPERSEDED",
+    `The standby node ${by} has been promoted in place of this node's cluster, so this node no ` +
+      "longer serves. Empty its data directory and add it to the new cluster. To read its data " +
+      "first, run `ferrite recover --from-survivor` where no client can reach it",
+  );
+}
+
+function write(fileSystem: FileSystem, path: string, record: object): void {
+  const text = `${JSON.stringify({ format: 1, ...record })}\n`;
+  writeFileDurably(fileSystem, path, Buffer.from(text));
+}
