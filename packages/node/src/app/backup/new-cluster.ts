@@ -63,6 +63,7 @@ export async function writeNewCluster(
     peerAddress: config.peerAnnounce,
     clientAddress: config.clientAnnounce,
   };
+  machine.changes.stamps.skipLostHistory(Math.max(Date.now(), machine.timeMs));
   const settings = new Settings(config);
   const prepared = await prepareNodeAtRest({ settings, fileSystem, logger });
   const atRest = (await prepared?.begin({ nodeId, clusterId })) ?? null;

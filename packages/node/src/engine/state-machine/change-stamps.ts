@@ -17,6 +17,8 @@ const RECORD_BYTES = 6;
 const ALL_KEYS = -1;
 /** A longer list of held changes is released after its request. */
 const HELD_KEPT_MAX = 1024;
+/** Above the rate that a shard sustains on average. The counter stays a safe integer until the year 2112. */
+const CHANGES_PER_MS_MAX = 2000;
 const NOTHING = new Float64Array(0);
 
 /** The snapshot form. For each used cell, `ages` holds its number (u16) and its age in changes (u32). */
@@ -80,6 +82,14 @@ export class ChangeStamps {
    */
   advanceTo(count: number): void {
     this.#count = Math.max(this.#count, count);
+  }
+
+  /**
+   * Raises the counter above every number that a lost history can have reached by `timeMs` (Unix ms), so that no fencing
+   * token repeats. That history began at 0 or with an earlier call, and cannot have outrun the clock since.
+   */
+  skipLostHistory(timeMs: number): void {
+    this.advanceTo(Math.floor(timeMs) * CHANGES_PER_MS_MAX);
   }
 
   /** Marks every key as changed. */

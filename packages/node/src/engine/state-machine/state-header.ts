@@ -84,7 +84,8 @@ export function headerOf(parts: StateParts): StateHeader {
     ...(parts.shards.record === null ? {} : { shard: parts.shards.record }),
     ...(cold === null ? {} : { cold }),
     ...(parts.members.level < COLLECTIONS_LEVEL ? {} : { hashSeed: parts.keyspace.hashSeed }),
-    ...(parts.members.level < APPLICATIONS_LEVEL ? {} : { changes: parts.changes.stamps.record() }),
+    // Below that level nothing is counted, but a restore has raised the counter.
+    ...(parts.members.level < APPLICATIONS_LEVEL && parts.changes.stamps.count === 0 ? {} : { changes: parts.changes.stamps.record() }),
   };
 }
 

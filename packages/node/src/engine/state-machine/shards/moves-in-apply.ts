@@ -5,7 +5,7 @@
  */
 import { KeyspaceError, type Keyspace } from "@ferrite/storage";
 import { isFull, KEYSPACE_FULL } from "../../commands/memory-refusals.ts";
-import { CHUNKED_MOVES_LEVEL, SHARD_REPAIR_LEVEL } from "../../feature-level.ts";
+import { CHUNKED_MOVES_LEVEL, LEVEL_0_4, SHARD_REPAIR_LEVEL } from "../../feature-level.ts";
 import { RdbValueError } from "../../rdb/errors.ts";
 import {
   isReceiving,
@@ -39,6 +39,11 @@ export interface MoveParts {
   readonly settings: ClusterSettings;
   readonly timeMs: number;
   advanceTime(timeMs: number): void;
+}
+
+/** Call when the shard gets slots without a move, because their former owner may have issued higher fencing tokens. */
+export function skipLostTokens({ changes, members, timeMs }: MoveParts): void {
+  if (members.level >= LEVEL_0_4) changes.stamps.skipLostHistory(timeMs);
 }
 
 /** An error reply, or a count. Errors that begin with `RETRY` end only the attempt; all others end the move. */
@@ -123,6 +128,7 @@ export function applyLoneTargetWrite(
     if (move.from !== move.to) return OUTDATED;
     // Keys that are left from a partial copy must not appear.
     if (record.cleanupIndex !== 0) return CLEANING;
+    skipLostTokens(parts);
     parts.shards.update({ ...nextEpoch(parts), owned: joinSlots(record.owned, slots) });
     return 0;
   }

@@ -43,6 +43,7 @@ import {
   applyLoneTargetWrite,
   applyPurge,
   nextEpoch,
+  skipLostTokens,
   applySourceWrite,
   applyTargetWrite,
   withoutImport,
@@ -245,6 +246,7 @@ function adoptMap(parts: ShardParts, map: SlotMap, place: ShardWritePlace): void
     if (claimed !== map) adoptMap(parts, claimed, place);
   } else if (entry !== undefined && record.repair !== undefined) {
     const { repair: _repair, ...rest } = record;
+    skipLostTokens(parts);
     const idle = { outgoing: null, incoming: null, cleanupIndex: place.index };
     shards.restore({ ...rest, ...nextEpoch(parts), ...idle, map, owned: entry.slots });
     const isLost = (key: string): boolean =>
