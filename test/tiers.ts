@@ -70,7 +70,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/e2e/{clients,held-memory,lagging-follower,large-values,long-log,small-heap}",
     "test/security/{three-nodes/auth-flood,tls-rotation/rotation}",
     // These wait for timeouts under load.
-    "packages/cli/test/backup/archive",
+    "packages/cli/test/backup/{archive,safe-defaults}",
     "test/e2e/{broken-output,liveness,log-output,resting-memory,slow-writes}",
     "test/security/three-nodes/revocation-partition",
     "test/e2e/shards/{joining,independence,announcing}",

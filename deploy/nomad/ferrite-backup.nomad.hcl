@@ -23,6 +23,12 @@ variable "keep" {
   default     = 28
 }
 
+variable "allow_plaintext" {
+  description = "Whether to write unencrypted backups if FERRITE_BACKUP_KEY is not set."
+  type        = bool
+  default     = false
+}
+
 variable "memory" {
   description = "Memory for the job, in MB. It loads each backup to verify it, so give it as much as a node."
   type        = number
@@ -68,14 +74,14 @@ job "ferrite-backup" {
 
       config {
         command = var.command
-        args = [
+        args = concat([
           "backup", var.s3_url,
           "--keep=${var.keep}",
           "--host=rediss://${NODE_ADDRESS}",
           "--cacert=${NOMAD_SECRETS_DIR}/ca.pem",
           "--cert=${NOMAD_SECRETS_DIR}/backup.pem",
           "--key=${NOMAD_SECRETS_DIR}/backup.pem",
-        ]
+        ], var.allow_plaintext ? ["--allow-plaintext"] : [])
         cap_drop = ["all"]
       }
 

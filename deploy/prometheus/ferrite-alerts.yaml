@@ -260,3 +260,10 @@ groups:
         annotations:
           summary: "No backup of {{ $labels.job }} has been recorded"
           description: Schedule backups or repair the backup job. Silence this alert for a cluster that needs no backups.
+      - alert: FerriteArchiveStalled
+        expr: time() - (max by (job) (max_over_time(ferrite_backup_archive_due_timestamp_seconds[7d])) > 0) > 600 and on (job) ferrite_backup_archive_due_timestamp_seconds
+        labels:
+          severity: warning
+        annotations:
+          summary: "The log archive of {{ $labels.job }} is {{ $value | humanizeDuration }} overdue"
+          description: Check that `ferrite backup --archive` runs, and read its errors. A restore would lose all writes since it stalled.

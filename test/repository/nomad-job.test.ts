@@ -171,6 +171,9 @@ describe.skipIf(nomad === null)("The job for Nomad", () => {
         TaskGroups: [{ Tasks: [{ Config: { args } }] }],
       },
     });
+    expect(output).not.toContain("--allow-plaintext");
+    const allowing = [...words, "s3_url=s3://bucket/", "-var", "allow_plaintext=true", BACKUP_JOB];
+    expect((await runProgram(nomad!, allowing)).output).toContain("--allow-plaintext");
     const { errorOutput } = await runProgram(nomad!, [...words, "s3_url=/backups/", BACKUP_JOB]);
     expect(errorOutput).toContain("must start with s3://");
   });

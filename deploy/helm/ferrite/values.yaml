@@ -108,6 +108,8 @@ backup:
   timeoutSeconds: 18000
   # Secret with environment variables: FERRITE_BACKUP_KEY to encrypt the backups, and AWS_* for S3.
   existingSecret: ""
+  # With atRest, the job fails without FERRITE_BACKUP_KEY unless this is true.
+  allowPlaintext: false
   # A user whose password is FERRITE_PASSWORD in that Secret. If empty, auth.user is used.
   user: ""
   # An existing service account, such as one with a role for S3.

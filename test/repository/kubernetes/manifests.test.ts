@@ -204,6 +204,12 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
     expect(JSON.stringify(spec)).not.toContain("ferrite-auth");
   });
 
+  test("the backup job writes plaintext of an encrypted cluster only on request", () => {
+    const jobOf = (...values: string[]) => JSON.stringify(backupPodOf(renderChart(...values)));
+    expect(jobOf(...COMPLETE)).not.toContain("--allow-plaintext");
+    expect(jobOf(...COMPLETE, "backup.allowPlaintext=true")).toContain("--allow-plaintext");
+  });
+
   test("the Sentinel component defines its variables before the address that uses them", () => {
     const names = containerOf(renderFolder("overlays/complete")).env.map(({ name }) => name);
     expect(names.slice(0, names.indexOf("FERRITE_CLIENT_ANNOUNCE"))).toEqual(
@@ -313,6 +319,7 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
     ["semanticCache.enabled=true", "needs http.tokensSecret"],
     ["backup.enabled=true", "exactly one of"],
     ["backup.enabled=true,backup.s3Url=s3://b,backup.user=backup", "needs backup.existingSecret"],
+    ["backup.enabled=true,backup.s3Url=s3://b,atRest.existingSecret=kek", "FERRITE_BACKUP_KEY"],
     ["backup.s3Url=/backups", "s3Url"],
     ["shards=0", "shards"],
     ["shards=2,sentinel.enabled=true", "cannot be combined with shards"],

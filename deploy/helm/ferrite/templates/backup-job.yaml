@@ -8,6 +8,9 @@
 {{- if and $backup.user (not $backup.existingSecret) }}
 {{- fail "backup.user needs backup.existingSecret with the key FERRITE_PASSWORD" }}
 {{- end }}
+{{- if and .Values.atRest.existingSecret (not $backup.existingSecret) (not $backup.allowPlaintext) }}
+{{- fail "the backups of an encrypted cluster need backup.existingSecret with the key FERRITE_BACKUP_KEY, or backup.allowPlaintext" }}
+{{- end }}
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -50,6 +53,9 @@ spec:
                 - --keep={{ $backup.keep | default 28 | int }}
                 - --host=rediss://{{ $backup.user | default .Values.auth.user }}@{{ $name }}:6380
                 - --cacert=/etc/ferrite/tls/ca.crt
+                {{- if $backup.allowPlaintext }}
+                - --allow-plaintext
+                {{- end }}
               {{- if not $backup.user }}
               env:
                 - name: FERRITE_PASSWORD

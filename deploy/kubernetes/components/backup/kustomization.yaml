@@ -1,5 +1,5 @@
 # Writes a backup every six hours to the PersistentVolumeClaim ferrite-backups. The Secret ferrite-backup supplies
-# environment variables, such as FERRITE_BACKUP_KEY.
+# environment variables, such as FERRITE_BACKUP_KEY, without which the job refuses to back up an encrypted cluster.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources: [cron-job.yaml]

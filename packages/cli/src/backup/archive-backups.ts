@@ -42,6 +42,11 @@ export class ArchiveBackups {
     return this.#plan.everyMs === null && !this.#hasTaken;
   }
 
+  /** False while the entries that are being archived cannot be restored for lack of a backup. */
+  get hasBase(): boolean {
+    return this.#lackingAt === null;
+  }
+
   /** Requests a backup at this index or later. Null withdraws the request. */
   need(index: number | null): void {
     this.#lackingAt = index;

@@ -15,9 +15,10 @@ import { CliError } from "../errors.ts";
 import { number, readFields, text } from "../connection/reply-fields.ts";
 import type { World } from "../world.ts";
 import type { ArchiveBackups } from "./archive-backups.ts";
+import { refusePlaintext, type Protection } from "./backup-secret.ts";
 import type { BackupSources } from "./backup-source.ts";
 import type { BackupStore, StoredFile } from "./backup-store.ts";
-import { releaseBackup } from "./held-backup.ts";
+import { releaseBackup, reportStored } from "./held-backup.ts";
 import { succeeds, type Pause } from "./backup-schedule.ts";
 import { partName, namedParts, type NamedPart } from "./log-names.ts";
 import { namedBackups } from "./backup-names.ts";
@@ -28,14 +29,15 @@ const PART_BYTES: number = 16 * 1024 * 1024;
 const POLL_MS = 500;
 /** After a reply of this size, more entries are probably waiting. */
 const BEHIND_BYTES: number = 1024 * 1024;
+/** While there are no new entries, the archiver reports at this interval that it is up to date. */
+const IDLE_REPORT_MS = 30_000;
 /** The delay after a failure. The node may be shutting down, in which case the next attempt uses another. */
 const RETRY_MS = 2000;
 
-export interface ArchiveOptions {
+export interface ArchiveOptions extends Protection {
   readonly sources: BackupSources;
   /** Called again after each failure, because credentials may have been renewed. */
   openStore(): Promise<BackupStore>;
-  readonly secret: string | null;
   /** The time after which entries that were read are stored. */
   readonly intervalMs: number;
   /** Read from the named node even if it has no leader. */
@@ -66,6 +68,7 @@ interface Followed extends Pick<BackupFacts, "clusterId" | "node"> {
   readonly name: string;
   /** The node's log index when reading began. Null if its version does not report it. */
   readonly index: number | null;
+  readonly isEncryptedAtRest: boolean;
 }
 
 /** Runs until a stop signal. It then stores all entries that it has read and completes a running backup. */
@@ -99,6 +102,7 @@ function endIfSharded(error: unknown): never {
 async function follow(session: NodeSession, world: World, options: OpenArchive): Promise<boolean> {
   const followed = await beginToFollow(session);
   try {
+    refusePlaintext(options, followed.isEncryptedAtRest);
     const after = await findStart(followed, world, options);
     if (after !== null) return await storeLog(followed, world, options, after);
     await options.backups.look();
@@ -118,7 +122,8 @@ async function beginToFollow(session: NodeSession): Promise<Followed> {
   if (fields === null || !name || !clusterId || !node) {
     throw unsupportedReply(session);
   }
-  return { session, name, clusterId, node, index: number(fields, "index") };
+  const isEncryptedAtRest = number(fields, "encrypted_at_rest") === 1;
+  return { session, name, clusterId, node, index: number(fields, "index"), isEncryptedAtRest };
 }
 
 /** The index after which to read the log. Null if only a new backup can determine it. */
@@ -179,10 +184,19 @@ async function storeLog(
   const { clusterId, node } = followed;
   let after = start;
   let pending: Pending | null = null;
+  // An archiver that stores parts but never reaches the end of the log must raise the alert too.
+  let hasCaughtUp = false;
+  let reportedMs = -Infinity;
   const store = async (): Promise<void> => {
     if (pending !== null)
       await storePart(options, pending, { clusterId, node, version: world.version });
     pending = null;
+  };
+  const report = async (): Promise<void> => {
+    if (!hasCaughtUp || !options.backups.hasBase) return;
+    hasCaughtUp = false;
+    reportedMs = Date.now();
+    await reportStored(world, followed.session, followed.name, options.intervalMs);
   };
   try {
     for (;;) {
@@ -192,10 +206,18 @@ async function storeLog(
       pending = added(pending, bytes, after + 1);
       after = pending === null ? after : pending.next - 1;
       const isDue = pending !== null && Date.now() - pending.sinceMs >= options.intervalMs;
-      if (isDue || (pending?.sizeBytes ?? 0) >= PART_BYTES) await store();
       const isBehind = bytes.length >= BEHIND_BYTES;
-      if (await options.pause(isBehind ? 0 : POLL_MS)) return true;
+      hasCaughtUp ||= !isBehind;
+      const isIdle = pending === null && Date.now() - reportedMs >= IDLE_REPORT_MS;
+      if (isDue || isIdle || (pending?.sizeBytes ?? 0) >= PART_BYTES) {
+        await store();
+        await report();
+      }
+      if (await options.pause(isBehind ? 0 : POLL_MS)) break;
     }
+    await store();
+    await report();
+    return true;
   } finally {
     await store();
   }

@@ -11,27 +11,34 @@ import type { ReadingKeyFlags } from "./source-options.ts";
 export class ArchiveSecrets {
   readonly #world: World;
   readonly #keyFiles: readonly string[];
-  readonly #requiresEncryption: boolean;
-  /** Whether an unencrypted file deserves a warning. Only the first of a consecutive run gets one. */
+  readonly #allowsPlaintext: boolean;
+  /** True once a key was given or needed. An unencrypted file could then be a forgery. */
   #expectsEncryption: boolean;
+  /** The name of an unencrypted file that was read, or null. */
+  #plaintext: string | null = null;
   /** Loaded when the first file needs a key. */
   #given: readonly string[] | null = null;
   readonly #typed: string[] = [];
 
-  constructor(world: World, { keyFile = [], requireEncryption }: ReadingKeyFlags) {
+  constructor(world: World, { keyFile = [], requireEncryption, allowPlaintext }: ReadingKeyFlags) {
     this.#world = world;
     this.#keyFiles = keyFile;
-    this.#requiresEncryption = requireEncryption;
-    this.#expectsEncryption = keyFile.length > 0 || (world.environment[KEY_VARIABLE] ?? "") !== "";
+    this.#allowsPlaintext = allowPlaintext;
+    this.#expectsEncryption =
+      requireEncryption || keyFile.length > 0 || (world.environment[KEY_VARIABLE] ?? "") !== "";
   }
 
   /** If no key matches, returns a wrong key or null, so that reading the file reports the problem. @throws CliError */
   async of({ header, name }: OpenBackup): Promise<string | null> {
-    if (header.encryption === null) {
-      this.#notePlain(name);
-      return null;
+    if (header.encryption === null) this.#plaintext = name;
+    else this.#expectsEncryption = true;
+    if (this.#expectsEncryption && this.#plaintext !== null && !this.#allowsPlaintext) {
+      throw new CliError(
+        "refused",
+        `${this.#plaintext} is not encrypted, so its origin cannot be verified; if you trust it, pass --allow-plaintext`,
+      );
     }
-    this.#expectsEncryption = true;
+    if (header.encryption === null) return null;
     this.#given ??= await givenSecrets(this.#world, this.#keyFiles);
     for (const secret of [...this.#given, ...this.#typed]) {
       if (await isEncryptedWith(header, secret)) return secret;
@@ -41,13 +48,5 @@ export class ArchiveSecrets {
     const typed = await askedSecret(this.#world, name);
     if (typed !== null) this.#typed.push(typed);
     return typed;
-  }
-
-  #notePlain(name: string): void {
-    const text = `${name} is not encrypted, so its origin cannot be verified`;
-    if (this.#requiresEncryption) throw new CliError("refused", text);
-    if (!this.#expectsEncryption) return;
-    this.#expectsEncryption = false;
-    this.#world.complain(`ferrite: ${text}; --require-encryption refuses such files`);
   }
 }

@@ -24,6 +24,7 @@ const ARCHIVE_INTERVAL_MS = 60_000;
 const NOTES = `
 Every backup contains the users, their ACL rules and their password hashes, so protect it like the cluster itself. It is
 encrypted if you supply a passphrase or key with --key-file, in ${KEY_VARIABLE}, or at the --encrypt prompt.
+A cluster that is encrypted at rest needs such a key, or --allow-plaintext.
 
 The new backup is loaded, and read back from its destination. Only then does the command succeed and --keep delete
 older backups. If a value on disk is lost, the backup has all other keys, and the exit status is 1.
@@ -41,6 +42,7 @@ Examples:
 
 interface BackupFlags extends ConnectionFlags, KeyFlags {
   readonly encrypt: boolean;
+  readonly allowPlaintext: boolean;
   readonly keep?: number;
   readonly every?: number;
   /** True if the option was given without an interval. */
@@ -56,6 +58,7 @@ export function backupCommand(world: World, finish: (code: number) => void): Com
       .argument("[target]", "a file, a folder, s3://bucket/prefix/, or - for standard output", ".")
       .option("--key-file <file>", "encrypt the backup with the passphrase or key in this file")
       .option("--encrypt", "prompt for a passphrase and encrypt the backup", false)
+      .option("--allow-plaintext", "back up an encrypted cluster without a key", false)
       .option(
         "--keep <number>",
         "keep this many backups of the cluster and delete older ones",
@@ -109,6 +112,7 @@ async function keepLog(world: World, target: string, request: Request): Promise<
       sources: request.sources,
       openStore,
       secret: request.secret,
+      allowPlaintext: request.allowPlaintext,
       intervalMs: typeof intervalMs === "number" ? intervalMs : ARCHIVE_INTERVAL_MS,
       stale: request.stale,
       backups: new ArchiveBackups(world, { everyMs: every, take }),
@@ -141,7 +145,7 @@ async function folderFor(world: World, target: string): Promise<BackupStore> {
 }
 
 async function backUp(world: World, target: string, flags: Request): Promise<TakenBackup> {
-  const { secret, stale, checksumsOnly, keep, every, sources } = flags;
+  const { secret, allowPlaintext, stale, checksumsOnly, keep, every, sources } = flags;
   const place = await locationFor(world, target, flags);
   if (place.kind === "stream" && world.isTerminal) {
     throw new CliError(
@@ -155,6 +159,7 @@ async function backUp(world: World, target: string, flags: Request): Promise<Tak
     sources,
     place,
     secret,
+    allowPlaintext,
     stale,
     retention,
     checksumsOnly,

@@ -34,6 +34,24 @@ export async function secretForWriting(
   throw new CliError("badArgument", "the passphrases do not match");
 }
 
+export interface Protection {
+  readonly secret: string | null;
+  readonly allowPlaintext: boolean;
+}
+
+/** Call before anything is written. @throws CliError badArgument, which also ends a schedule */
+export function refusePlaintext(
+  { secret, allowPlaintext }: Protection,
+  isEncryptedAtRest: boolean,
+): void {
+  if (!isEncryptedAtRest || secret !== null || allowPlaintext) return;
+  throw new CliError(
+    "badArgument",
+    "the cluster is encrypted at rest, but the backup would be plaintext: supply a key with " +
+      `--key-file, --encrypt or ${KEY_VARIABLE}, or pass --allow-plaintext`,
+  );
+}
+
 /** The secrets in the key files or, if there are no files, the one in the environment. */
 export async function givenSecrets(
   world: World,

@@ -16,6 +16,7 @@ export interface HeldBackup {
   readonly term: number;
   readonly sizeBytes: number;
   readonly configuration: BackupFacts["configuration"];
+  readonly isEncryptedAtRest: boolean;
 }
 
 /** Releases the snapshot. A failure is ignored, because the node releases it by itself after a while. */
@@ -25,14 +26,16 @@ export async function releaseBackup(session: NodeSession, name: string): Promise
   });
 }
 
-/** Updates the node's backup metric. The backup is good even if this fails, so a failure is only a warning. */
+/** Updates the node's backup metric, or with an interval that of the archive. The backup is good even if this fails, so a failure is only a warning. */
 export async function reportStored(
   world: World,
   session: NodeSession,
   name: string,
+  intervalMs?: number,
 ): Promise<void> {
   try {
-    await session.askOne("FERRITE.BACKUP", "STORED", name);
+    const interval = intervalMs === undefined ? [] : [String(intervalMs)];
+    await session.askOne("FERRITE.BACKUP", "STORED", name, ...interval);
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
     // Release 0.1.0 has neither the command nor the metric.
@@ -64,6 +67,7 @@ export async function holdBackup(session: NodeSession, isStale: boolean): Promis
     name,
     clusterId,
     node: text(fields, "node") ?? "",
+    isEncryptedAtRest: number(fields, "encrypted_at_rest") === 1,
     index: number(fields, "index") ?? 0,
     term: number(fields, "term") ?? 0,
     sizeBytes: number(fields, "size_bytes") ?? 0,

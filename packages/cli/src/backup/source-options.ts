@@ -1,10 +1,11 @@
 /** Options shared by all commands that read backups, so that `backup verify` predicts what the others will do. */
-import type { Command } from "commander";
+import { Option, type Command } from "commander";
 import { readCluster } from "./cluster-choice.ts";
 
 export interface ReadingKeyFlags {
   readonly keyFile?: readonly string[];
   readonly requireEncryption: boolean;
+  readonly allowPlaintext: boolean;
 }
 
 export interface SourceFlags extends ReadingKeyFlags {
@@ -21,7 +22,12 @@ export function withSourceOptions(command: Command): Command {
       "file with the passphrase or key of an encrypted backup (repeatable)",
       (file, before?: readonly string[]) => [...(before ?? []), file],
     )
-    .option("--require-encryption", "reject files that are not encrypted", false)
+    .option("--allow-plaintext", "accept unencrypted files although a key is given", false)
+    .addOption(
+      new Option("--require-encryption", "reject unencrypted files even if no key is given")
+        .default(false)
+        .conflicts("allowPlaintext"),
+    )
     .option(
       "--from-cluster <id>",
       "the cluster to use if the folder has backups of several",

@@ -14,6 +14,7 @@ import type { World } from "../world.ts";
 import { backupName, namedBackups, siblingName, type NamedBackup } from "./backup-names.ts";
 import { withCliErrors } from "./backup-problem.ts";
 import type { BackupLocation } from "./backup-location.ts";
+import { refusePlaintext, type Protection } from "./backup-secret.ts";
 import type { BackupSources } from "./backup-source.ts";
 import type { BackupStore } from "./backup-store.ts";
 import { writePart, type BackupFile } from "./backup-writer.ts";
@@ -23,10 +24,9 @@ import { namedParts } from "./log-names.ts";
 import { Losses } from "./losses.ts";
 import { pruneSegments } from "./segment-store.ts";
 
-export interface BackupRequest {
+export interface BackupRequest extends Protection {
   readonly sources: BackupSources;
   readonly place: BackupLocation;
-  readonly secret: string | null;
   /** Use the contacted node's local state, even without a leader. */
   readonly stale: boolean;
   /** Which of the cluster's backups stay in the folder. Null keeps all. */
@@ -57,6 +57,10 @@ type Removed = Pick<TakenBackup, "removed" | "removedSegments">;
 export function takeBackup(world: World, request: BackupRequest): Promise<TakenBackup> {
   const { place, secret, retention, stale } = request;
   return withHeldParts(world, request, async (parts) => {
+    refusePlaintext(
+      request,
+      parts.some(({ held }) => held.isEncryptedAtRest),
+    );
     const losses = new Losses();
     const memoryBytesMax = request.checksumsOnly ? null : verificationBytesMax();
     const files = await withCliErrors(() =>

@@ -287,9 +287,8 @@ describe("an archive whose key changes", () => {
 
   it("has the moments in an encrypted log on a plain backup", async () => {
     const words = ["--to-index", indexes.get("old") ?? "", ...keyFile("old")];
-    expect((await restored("plain", ...words)).errors).toMatch(
-      /^[^\n]*\.backup is not encrypted[^\n]*$/,
-    );
+    expect((await restored("plain", ...words)).errors).toContain(".backup is not encrypted");
+    expect((await restored("plain", ...words, "--allow-plaintext")).errors).toBe("");
     expect(await valueIn("plain")).toBe("before old");
   });
 

@@ -56,11 +56,8 @@ async function makePlain(path: string): Promise<void> {
   await writeFile(path, writeBackup(file.header, { pieces: file.body(KEY), secret: null }));
 }
 
-function warningOf(path: string): string {
-  return (
-    `ferrite: ${path} is not encrypted, so its origin cannot be verified; --require-encryption ` +
-    "refuses such files"
-  );
+function refusalOf(path: string): { status: number; output: string; errors: unknown } {
+  return { status: 1, output: "", errors: expect.stringContaining(`${path} is not encrypted`) };
 }
 
 beforeAll(async () => {
@@ -114,34 +111,39 @@ it.each([
   [".part", "restore"],
   [".part", "verify"],
   [".backup", "export"],
-] as const)("a plain %s is told by %s, and refused on demand", async (ending, command) => {
-  const path = files(ending).at(-1)!;
-  await makePlain(path);
-  const words = { restore: RESTORE, verify: VERIFY, export: ["export", "made", "--backup", path] }[
-    command
-  ];
-  const errors = expect.stringContaining(`${path} is not encrypted`);
-  expect(await ferrite([...words, "--require-encryption"])).toEqual({
-    status: 1,
-    output: "",
-    errors,
-  });
-  expect(existsSync(join(folder, "made"))).toBe(false);
-  expect(await ferrite(words)).toMatchObject({ status: 0, errors: warningOf(path) });
-});
+] as const)(
+  "a plaintext %s is refused by %s without --allow-plaintext",
+  async (ending, command) => {
+    const path = files(ending).at(-1)!;
+    await makePlain(path);
+    const words = {
+      restore: RESTORE,
+      verify: VERIFY,
+      export: ["export", "made", "--backup", path],
+    }[command];
+    expect(await ferrite(words)).toEqual(refusalOf(path));
+    expect(existsSync(join(folder, "made"))).toBe(false);
+    expect(await ferrite([...words, "--allow-plaintext"])).toMatchObject({ status: 0, errors: "" });
+  },
+);
 
-it("tells of a plain part behind a backup whose passphrase was typed", async () => {
-  const path = files(".part").at(-1)!;
-  await makePlain(path);
-  const world = worldWith("");
-  world.typed = [KEY];
-  expect((await ferrite(VERIFY, world)).errors).toBe(warningOf(path));
-});
+it.each([".backup", ".part"])(
+  "refuses a plaintext %s if the passphrase is typed",
+  async (ending) => {
+    const path = files(ending).at(-1)!;
+    await makePlain(path);
+    const world = worldWith("");
+    world.typed = [KEY];
+    expect(await ferrite(VERIFY, world)).toEqual(refusalOf(path));
+  },
+);
 
-it("tells of a plain archive once, and only who has a key", async () => {
+it("reads a plaintext archive without a key, unless encryption is required", async () => {
   for (const path of files("")) await makePlain(path);
-  expect((await ferrite(VERIFY)).errors).toBe(warningOf(files(".backup")[0]));
   expect(await ferrite(VERIFY, worldWith(""))).toMatchObject({ status: 0, errors: "" });
+  expect(await ferrite([...VERIFY, "--require-encryption"], worldWith(""))).toEqual(
+    refusalOf(files(".backup")[0]),
+  );
 });
 
 it("refuses the demand where it would prove nothing", async () => {

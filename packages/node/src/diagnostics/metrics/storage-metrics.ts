@@ -124,6 +124,7 @@ class DiskSpaceQuery {
 
 export interface BackupMetricsSource {
   lastStoredMs(): number;
+  archiveDueMs(): number;
 }
 
 export function backupMetrics(source: BackupMetricsSource): Metric[] {
@@ -132,6 +133,11 @@ export function backupMetrics(source: BackupMetricsSource): Metric[] {
       "ferrite_backup_last_success_timestamp_seconds",
       "Unix time when a backup read from this node was last stored; 0 if none since it started.",
       () => source.lastStoredMs() / 1000,
+    ),
+    gauge(
+      "ferrite_backup_archive_due_timestamp_seconds",
+      "Unix time by which the log archiver that last read from this node must store the log again; 0 if none has since it started.",
+      () => source.archiveDueMs() / 1000,
     ),
   ];
 }

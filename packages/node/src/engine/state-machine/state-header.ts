@@ -85,7 +85,9 @@ export function headerOf(parts: StateParts): StateHeader {
     ...(cold === null ? {} : { cold }),
     ...(parts.members.level < COLLECTIONS_LEVEL ? {} : { hashSeed: parts.keyspace.hashSeed }),
     // Below that level nothing is counted, but a restore has raised the counter.
-    ...(parts.members.level < APPLICATIONS_LEVEL && parts.changes.stamps.count === 0 ? {} : { changes: parts.changes.stamps.record() }),
+    ...(parts.members.level < APPLICATIONS_LEVEL && parts.changes.stamps.count === 0
+      ? {}
+      : { changes: parts.changes.stamps.record() }),
   };
 }
 

@@ -180,7 +180,7 @@ export class FakeNode {
       http: { refusals: noRefusals(), tokenFileRefusal: () => null },
       latency: { writes: this.writes, commands: new DurationCounts() },
       disk: { space: this.space, isShort: () => this.diskFull },
-      backups: { lastStoredMs: () => 0 },
+      backups: { lastStoredMs: () => 0, archiveDueMs: () => 0 },
     };
   }
 

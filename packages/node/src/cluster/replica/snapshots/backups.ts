@@ -68,6 +68,7 @@ export class Backups implements BackupsView {
   /** The number of backups whose snapshot is still being written. */
   #beginning = 0;
   #lastStoredMs = 0;
+  #archiveDueMs = 0;
 
   constructor(ports: BackupsPorts) {
     this.#ports = ports;
@@ -160,6 +161,17 @@ export class Backups implements BackupsView {
   /** Unix time, or 0 if no backup was stored since this node started. */
   lastStoredMs(): number {
     return this.#lastStoredMs;
+  }
+
+  markArchived(name: string, dueMs: number): string | null {
+    if (!this.#followers.has(name)) return GONE;
+    this.#archiveDueMs = dueMs;
+    return null;
+  }
+
+  /** Unix time, or 0 if no archiver has reported to this node since it started. */
+  archiveDueMs(): number {
+    return this.#archiveDueMs;
   }
 
   end(name: string): void {

@@ -32,6 +32,8 @@ export interface BackupsView {
   ): void;
   /** Records that the client has stored this backup. Returns an error if it is not held, otherwise null. */
   markStored(name: string, nowMs: number): string | null;
+  /** Records that the client has archived the log, and when it will do so again. Returns an error if it does not follow the log. */
+  markArchived(name: string, dueMs: number): string | null;
   /** Releases the backup. */
   end(name: string): void;
   /** Registers `name` for `log`. Returns an error text or null. */

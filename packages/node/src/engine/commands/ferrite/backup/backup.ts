@@ -19,6 +19,16 @@ function newBackupName(server: ServerView): string {
   return server.randomBytes(NAME_BYTES).toString("hex");
 }
 
+/** The client refuses to store the data of an encrypted node as plaintext. */
+function nodeFacts({ replica, atRest }: ServerView): Readonly<Record<string, string | number>> {
+  const { clusterId, nodeName } = replica;
+  return {
+    cluster_id: clusterId,
+    node: nodeName,
+    encrypted_at_rest: Number(atRest.status().enabled),
+  };
+}
+
 /** Shards restored to one time could lose or repeat the slots that were moving then. The CLI looks for "sharded cluster". */
 const NO_ARCHIVE_OF_SHARDS =
   "ERR log archiving (--archive) is not supported in a sharded cluster; take periodic backups instead";
@@ -51,12 +61,12 @@ const backupBegin: EdgeCommand = edge("ferrite.backup|begin", "ferrite", {
     if (argv.count !== 2 + Number(isStale) + Number(withSegments)) return reply.error(SYNTAX_ERROR);
     const answer = answerLater(context);
     const name = newBackupName(server);
-    const { clusterId, nodeName, backups } = server.replica;
+    const { backups } = server.replica;
     const request = { isFresh: !isStale, withSegments, reader: readerOf(context) };
     return backups.begin(name, request, (held) => {
       answer((later) => {
         if (typeof held === "string") later.error(held);
-        else writeHeld(later, held, { backup: name, cluster_id: clusterId, node: nodeName });
+        else writeHeld(later, held, { backup: name, ...nodeFacts(server) });
       });
     });
   },
@@ -65,7 +75,7 @@ const backupBegin: EdgeCommand = edge("ferrite.backup|begin", "ferrite", {
 function writeHeld(
   reply: Reply,
   { index, term, sizeBytes, configuration }: SnapshotMeta,
-  names: Readonly<Record<string, string>>,
+  names: Readonly<Record<string, string | number>>,
 ): void {
   const facts = {
     ...names,
@@ -169,32 +179,41 @@ const backupFollow: EdgeCommand = edge("ferrite.backup|follow", "ferrite", {
   run(context) {
     const { reply, server } = context;
     if (server.shards.isSharded) return reply.error(NO_ARCHIVE_OF_SHARDS);
-    const { clusterId, nodeName, backups } = server.replica;
+    const { backups } = server.replica;
     const name = newBackupName(server);
     const refusal = backups.follow(name, readerOf(context));
     if (refusal !== null) return reply.error(refusal);
     const index = server.replica.appliedIndex();
-    replyFacts(
-      reply,
-      Object.entries({ backup: name, cluster_id: clusterId, node: nodeName, index }),
-    );
+    replyFacts(reply, Object.entries({ backup: name, ...nodeFacts(server), index }));
     return undefined;
   },
 });
 
-/** FERRITE.BACKUP STORED backup: only the client knows whether the snapshot that it read has reached its destination. */
+const ARCHIVE_INTERVAL_MS = { min: 1, max: 2 ** 31 };
+
+/**
+ * FERRITE.BACKUP STORED backup [interval]: only the client knows whether what it read has reached its destination. With
+ * an interval in ms, it has archived the log, and will report again within that time.
+ */
 const backupStored: EdgeCommand = edge("ferrite.backup|stored", "ferrite", {
-  summary: "Reports that a backup was stored, for monitoring",
+  summary: "Reports that a backup or the archived log was stored, for monitoring",
   complexity: "O(1)",
   since: "0.2.0",
-  arity: 3,
+  arity: -3,
   needsLevel: BACKUP_STORED_LEVEL,
   flags: ["admin", "noscript", "stale"],
-  arguments: [arg("backup", "string")],
-  run: ({ argv, reply, server }) => {
-    const refusal = server.replica.backups.markStored(argv.latin1(2), server.nowMs());
-    if (refusal === null) reply.ok();
-    else reply.error(refusal);
+  arguments: [arg("backup", "string"), optional(arg("interval", "integer"))],
+  run(context) {
+    const { argv, reply, server } = context;
+    if (argv.count > 4) return reply.error(SYNTAX_ERROR);
+    const { backups } = server.replica;
+    const intervalMs = argv.count === 4 ? readCount(context, 3, ARCHIVE_INTERVAL_MS) : 0;
+    if (intervalMs === null) return undefined;
+    const refusal =
+      intervalMs === 0
+        ? backups.markStored(argv.latin1(2), server.nowMs())
+        : backups.markArchived(argv.latin1(2), server.nowMs() + intervalMs);
+    return refusal === null ? reply.ok() : reply.error(refusal);
   },
 });
 
@@ -205,8 +224,9 @@ const LINES: readonly string[] = [
   "    SEGMENTS: also retain the segments of cold values. Required if there are any.",
   "READ <backup> <offset> <length>",
   "    Return a byte range of the snapshot. Its segments follow it, in the order of their IDs.",
-  "STORED <backup>",
+  "STORED <backup> [<interval>]",
   "    Report that the snapshot was stored. This updates the metric for the last backup.",
+  "    With a name from FOLLOW: the log is archived, and the next report is due in <interval> ms.",
   "END <backup>",
   "    Release the snapshot. It is released automatically after ten minutes without a read.",
   "FOLLOW",
