@@ -118,13 +118,13 @@ backup:
   resources: {}
 
 rolloutGuard:
-  # Pauses a rollout while a pod is down. Recommended; it needs Kubernetes 1.30 and permission to create admission policies.
-  enabled: false
+  # Pauses a rollout while a pod is down. It needs Kubernetes 1.30 and permission to create admission policies.
+  enabled: true
 # With OnDelete, a pod is updated only when you delete it.
 updateStrategy: RollingUpdate
 
 # With `required`, two nodes never share a machine. With `preferred`, they can, as in a development cluster.
-podAntiAffinity: preferred
+podAntiAffinity: required
 # Lets the platform assign the user and group, as OpenShift requires.
 arbitraryUser: false
 

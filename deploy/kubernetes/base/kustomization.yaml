@@ -14,3 +14,5 @@ resources:
   - stateful-set.yaml
   - disruption-budget.yaml
   - network-policies.yaml
+  # It needs Kubernetes 1.30 and permission to create admission policies.
+  - rollout-guard.yaml

@@ -39,12 +39,11 @@ spec:
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
           labelSelector: *nodes
-      # The scheduler skips both spread constraints on machines without a zone label.
+      # A machine with two of three voters would take the quorum with it.
       affinity:
         podAntiAffinity:
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm: { topologyKey: kubernetes.io/hostname, labelSelector: *nodes }
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - { topologyKey: kubernetes.io/hostname, labelSelector: *nodes }
       containers:
         - name: ferrite
           image: ferrite

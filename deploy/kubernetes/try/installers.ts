@@ -29,6 +29,7 @@ async function withHelm({ tag, replicas, storage = "10Gi" }: Wanted): Promise<vo
     replicas,
     "storage.size": storage,
     "resources.requests.cpu": "50m",
+    podAntiAffinity: "preferred",
   };
   const flags = Object.entries(values).flatMap(([name, value]) => ["--set", `${name}=${value}`]);
   await run(
@@ -72,6 +73,7 @@ async function withKustomize(
     mkdirSync(folder);
   }
   const wishes = {
+    "/spec/template/spec/affinity": {},
     "/spec/template/spec/containers/0/resources/requests/cpu": "50m",
     "/spec/volumeClaimTemplates/0/spec/resources/requests/storage": storage,
   };

@@ -41,7 +41,7 @@ const startMs = performance.now();
 await helm(
   "tls.existingSecret=ferrite-tls",
   "resources.requests.cpu=50m",
-  "rolloutGuard.enabled=true",
+  "podAntiAffinity=preferred",
   `clusterDomain=${DOMAIN}`,
 );
 await serving(3);

@@ -263,6 +263,8 @@ it("A backup from before a move loses only the slots that the shard has gained, 
     await cluster.settled();
   }
   await cluster.call("SET", given, "newer");
+  const token = (owner: string) => cluster.call("LOCK", `{${gained}}lock`, owner, "1", "FENCING");
+  const lostToken = (await token("former")) as number;
   await second.end(0, "SIGKILL");
   rmSync(second.nodes[0].dataDir, { recursive: true });
   await ferrite("restore", folder, ...second.flags(0));
@@ -280,6 +282,8 @@ it("A backup from before a move loses only the slots that the shard has gained, 
   const confirmation = /--yes-i-give-up-the-keys \d+/.exec(refusal)![0].split(" ");
   expect(await ferrite("shard", "repair", ...confirmation, ...to(second))).toContain("done");
   await until("the slot is served", async () => (await cluster.call("GET", gained)) === null);
+  expect(await token("next")).toBeGreaterThan(lostToken);
+  await cluster.call("DEL", `{${gained}}lock`);
   const isKept = (key: string): boolean => slotOf(Buffer.from(key)) !== slotOf(Buffer.from(gained));
   expect(await keysOf(cluster)).toEqual(keys.filter(isKept));
 });

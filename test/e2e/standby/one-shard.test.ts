@@ -150,7 +150,12 @@ describe("a standby", () => {
     for (const { index } of [west[0], west[2]]) await shard.end(index, "SIGKILL");
     await call(east[0], "SET", "last", "write");
     expect(await call(west[1], "GET", "last")).toBe("write");
+    await shard.end(west[1].index, "SIGKILL");
+    const token = () => call(east[0], "LOCK", "lock", "owner", "1000", "FENCING");
+    const lostToken = Math.max(Number(await token()), Number(await token()));
     await regions.destroy("east");
+    regions.spawn(west[1]);
+    await shard.answers(west[1].index);
     const alone = await regions.promote(west[1], ...yes);
     expect(alone.errorOutput).toMatch(/only 1 of 3 standby nodes respond.* --without s0n4 s0n6/);
     regions.spawn(west[0]);
@@ -171,6 +176,9 @@ describe("a standby", () => {
       "with the voters s0n4, s0n5\ns0n6 joins by itself",
     );
     expect(await call(west[0], "GET", "last")).toBe("write");
+    expect(await call(west[0], "LOCK", "lock", "next", "1000", "FENCING")).toBeGreaterThan(
+      lostToken,
+    );
     expect(await call(west[0], "SET", "last", "new")).toBe("OK");
 
     // The old region returns and stops. The remaining standby node joins the new cluster.

@@ -106,8 +106,8 @@ describe.skipIf(canNotRun)("Kubernetes controllers", () => {
     server = await ApiServer.start();
     server.startControllers();
     // The API server loads policies once a second, so these releases are installed well before their tests.
-    await evicted.install(ROOT, "rolloutGuard.enabled=true");
-    await guarded.install(ROOT, "rolloutGuard.enabled=true");
+    await evicted.install(ROOT);
+    await guarded.install(ROOT);
     // The machines have no zone labels, and the scheduler favours the large one.
     for (const [name, size] of Object.entries({ large: 256, small: 4, tiny: 3 })) {
       await server.call("POST", "/api/v1/nodes", {
@@ -120,7 +120,7 @@ describe.skipIf(canNotRun)("Kubernetes controllers", () => {
 
   test("canary: without a guard, the controller deletes a ready pod while another is down", async () => {
     const release = new Release("unguarded");
-    await release.install(ROOT);
+    await release.install(ROOT, "rolloutGuard.enabled=false");
     await server.call("PATCH", "/apis/apps/v1/namespaces/unguarded/statefulsets/ferrite", {
       spec: { template: { metadata: { annotations: { restarted: "now" } } } },
     });

@@ -17,7 +17,7 @@ const ELSEWHERE = /cert-manager\.io|monitoring\.coreos\.com/;
 
 /** With the Secrets that people bring. */
 const BASE = ["auth.existingSecret=ferrite-auth", "tls.existingSecret=ferrite-tls"];
-const STANDARD = ["auth.existingSecret=ferrite-auth", "rolloutGuard.enabled=true"];
+const STANDARD = ["auth.existingSecret=ferrite-auth"];
 const COMPLETE = [
   ...STANDARD,
   "backup.enabled=true",
@@ -159,6 +159,20 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
     const ids = /"(?:runAsUser|runAsGroup|fsGroup)"/;
     expect(JSON.stringify(renderChart(...COMPLETE))).toMatch(ids);
     expect(JSON.stringify(renderChart(...COMPLETE, "arbitraryUser=true"))).not.toMatch(ids);
+  });
+
+  test("by default, no two voters share a machine and rollouts are guarded", () => {
+    for (const manifests of [renderChart(), renderFolder("base")]) {
+      expect(podOf(manifests).spec["affinity"]).toMatchObject({
+        podAntiAffinity: {
+          requiredDuringSchedulingIgnoredDuringExecution: [
+            { topologyKey: "kubernetes.io/hostname" },
+          ],
+        },
+      });
+      const bindings = manifests.filter(({ kind }) => kind === "ValidatingAdmissionPolicyBinding");
+      expect(bindings).toHaveLength(2);
+    }
   });
 
   test("anti-affinity is added to the rules in `affinity`", () => {

@@ -12,5 +12,4 @@ components:
   - ../../components/at-rest
   - ../../components/http-tokens
   - ../../components/acl-file
-  - ../../components/rollout-guard
   - ../../components/backup

@@ -3,4 +3,4 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: ferrite
 resources: [../../base]
-components: [../../components/cert-manager, ../../components/rollout-guard]
+components: [../../components/cert-manager]
