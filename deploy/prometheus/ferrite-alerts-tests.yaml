@@ -154,7 +154,30 @@ tests:
           - exp_labels: { severity: critical, job: kv }
             exp_annotations:
               summary: A member of kv has data that differs from the other members
-              description: The divergent member stops serving automatically. `ferrite status` identifies it.
+              description: A member that differs from the majority stops serving. `FERRITE.STATE CHECK` shows the result of each member.
+
+  - name: data that differs without a majority, and a refused token file
+    interval: 30s
+    input_series:
+      - { series: 'ferrite_state_check_undecided{job="kv", instance="a"}', values: 0 0 1x10 }
+      - { series: 'ferrite_http_token_file_refused{job="kv", instance="a"}', values: 0 0 1x10 }
+    alert_rule_test:
+      - { eval_time: 30s, alertname: FerriteDataDiffers }
+      - { eval_time: 30s, alertname: FerriteTokenFileRefused }
+      - eval_time: 3m
+        alertname: FerriteDataDiffers
+        exp_alerts:
+          - exp_labels: { severity: critical, job: kv }
+            exp_annotations:
+              summary: A member of kv has data that differs from the other members
+              description: A member that differs from the majority stops serving. `FERRITE.STATE CHECK` shows the result of each member.
+      - eval_time: 3m
+        alertname: FerriteTokenFileRefused
+        exp_alerts:
+          - exp_labels: { severity: warning, job: kv, instance: a }
+            exp_annotations:
+              summary: a cannot use its HTTP token file
+              description: The previous tokens stay valid, including those that you have removed from the file.
 
   - name: clocks
     interval: 30s

@@ -71,12 +71,12 @@ spec:
             summary: Shard {{ $labels.shard_id }} of {{ $labels.job }} lacks a change of users, functions, indexes or settings
             description: The shard may still accept revoked users. Restore its contact with the first shard, or stop its nodes.
         - alert: FerriteDataDiffers
-          expr: max by (job) (ferrite_state_check_members{state="different"}) > 0
+          expr: max by (job) (ferrite_state_check_members{state="different"}) > 0 or max by (job) (ferrite_state_check_undecided) > 0
           labels:
             severity: critical
           annotations:
             summary: A member of {{ $labels.job }} has data that differs from the other members
-            description: The divergent member stops serving automatically. `ferrite status` identifies it.
+            description: A member that differs from the majority stops serving. `FERRITE.STATE CHECK` shows the result of each member.
     - name: ferrite-node
       rules:
         - alert: FerriteLagging
@@ -217,6 +217,14 @@ spec:
             description: The key-encryption key that protects its data files is unavailable.
     - name: ferrite-security
       rules:
+        - alert: FerriteTokenFileRefused
+          expr: ferrite_http_token_file_refused == 1
+          for: 1m
+          labels:
+            severity: warning
+          annotations:
+            summary: "{{ $labels.instance }} cannot use its HTTP token file"
+            description: The previous tokens stay valid, including those that you have removed from the file.
         - alert: FerriteLoginsFail
           expr: sum by (job) (increase(ferrite_auth_failures_total[5m])) + sum by (job) (increase(ferrite_http_refused_requests_total{reason=~"token|throttled"}[5m])) > 50
           labels:

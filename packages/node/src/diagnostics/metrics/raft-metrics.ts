@@ -181,6 +181,11 @@ function stateCheckMetrics(replica: RaftMetricsSource): Metric[] {
       },
     ),
     gauge(
+      "ferrite_state_check_undecided",
+      "1 if the members' data differed in the latest comparison and no version had a majority.",
+      () => Number(replica.checks.verdict?.outcome === "undecided"),
+    ),
+    gauge(
       "ferrite_state_check_index",
       "Log index of the latest data comparison between members; 0 before the first.",
       () => replica.checks.verdict?.index ?? 0,
