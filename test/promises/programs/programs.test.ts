@@ -23,6 +23,8 @@ const CORRECTED: Readonly<Record<string, string>> = {
   'the command "zrank" has arity "-3" and not "3"':
     "it takes WITHSCORE too, as later versions of Redis do, and all that it took then",
   'the command "zrevrank" has arity "-3" and not "3"': "the same",
+  'the command "ferrite.backup|stored" has arity "-3" and not "3"':
+    "it also takes the interval of a log archive",
   'the settings "node.conf" has client-output-buffer-limit "normal 67108864 0 0 slave 0 0 0 pubsub 33554432 8388608 60" and not "normal 67108864 0 0 slave 0 0 0 pubsub 0 0 0"':
     "nobody could subscribe then; now the class has Redis' default",
   'the command line "ferrite backup verify" has arguments "<backup...>" and not "<backup>"':

@@ -331,6 +331,7 @@ export class FakeReplica implements WritePath, ReplicaView {
   readonly sendRdb: ReplicaView["sendRdb"] = (_, done) => done("ERR there are no snapshots here");
   readonly backups: ReplicaView["backups"] = {
     markStored: () => "ERR there are no snapshots here",
+    markArchived: () => "ERR there are no snapshots here",
     begin: (_name, _how, done) => done("ERR there are no snapshots here"),
     read: (_name, _range, done) => done("ERR there are no snapshots here"),
     end: () => undefined,

@@ -32,7 +32,7 @@ function writePage({ reply }: LaterContext, page: AuditPage): void {
 
 /** Returns argument `index` as an integer within `range`, or null after an error reply. */
 export function readCount(
-  { argv, reply }: LaterContext,
+  { argv, reply }: Pick<LaterContext, "argv" | "reply">,
   index: number,
   range: { readonly min: number; readonly max: number },
 ): number | null {
