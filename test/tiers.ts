@@ -78,6 +78,8 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/e2e/{console-data,shards/console}",
     // It builds release 0.2.0. The CI tier builds only the latest release.
     "test/promises/releases/sharded-search",
+    // It restarts a released program several times.
+    "test/promises/releases/chosen-consistency",
     // It needs SeaweedFS.
     "test/e2e/backup-s3",
     // These start or restart many processes.

@@ -345,7 +345,7 @@ job "ferrite" {
             tls-auth-clients-user CN
             ${var.sentinel_port == 0 || var.shards > 1 ? "" : "sentinel-tls-port ${var.sentinel_port}"}
             ${var.sentinel_port == 0 || var.shards > 1 ? "" : "sentinel-master-name ${var.sentinel_master_name}"}
-            # The initial users of a new cluster. `admin` has no password and can log in only with a certificate.
+            # `admin` has no password and can log in only with a certificate.
             user default off
             user admin on ~* &* +@all
 

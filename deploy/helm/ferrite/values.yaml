@@ -15,9 +15,9 @@ replicas: 3
 foundingMembers: 3
 
 auth:
-  # Secret with `password` (of the default user in a new cluster) and `join-token`. If empty, one is generated and kept.
+  # Secret with `password` (of the default user) and `join-token`. If empty, one is generated and kept.
   existingSecret: ""
-  # Secret with `users.acl`, the initial users of a new cluster. They replace the password.
+  # Secret with `users.acl`, the users of the cluster. They replace the password.
   aclSecret: ""
   # The user that removes members before a scale-down. It logs in with `password`.
   user: default

@@ -57,7 +57,7 @@ spec:
             # Nodes with this token join without an invitation, so raising replicas grows the cluster.
             - name: FERRITE_JOIN_TOKEN
               valueFrom: { secretKeyRef: { name: ferrite-auth, key: join-token } }
-            # The default user's password in a new cluster.
+            # The default user's password.
             - name: FERRITE_REQUIREPASS
               valueFrom: { secretKeyRef: { name: ferrite-auth, key: password } }
             # For the CLI in the container: kubectl exec ferrite-0 -- ferrite status

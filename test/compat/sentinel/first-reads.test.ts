@@ -16,12 +16,12 @@ if (INSTALLED === "") process.stderr.write("skipped: SENTINEL_CLIENTS is not set
 const KILLS = Number(process.env["LEADER_KILLS"] ?? scaled(15));
 
 it.skipIf(INSTALLED === "").for([
-  { origin: "a new cluster", release: null, level: "lease" },
-  { origin: "a cluster upgraded from 0.2.0", release: "1e3d5e2", level: "session" },
+  { origin: "a new cluster", release: null },
+  { origin: "a cluster upgraded from 0.2.0", release: "1e3d5e2" },
 ])(
   "the first read after a leader kill returns the last acknowledged write in $origin",
   { timeout: 400_000 + KILLS * 30_000 },
-  async ({ origin, release, level }) => {
+  async ({ origin, release }) => {
     let program = release === null ? FERRITE : releasedProgram(release);
     const cluster = await TestCluster.prepare({ programOf: () => program });
     onTestFinished(() => cluster.close());
@@ -65,6 +65,6 @@ it.skipIf(INSTALLED === "").for([
     }
     report(`${origin}: ${KILLS} leader kills, ${stale.length} of ${2 * KILLS} first reads stale`);
     expect(stale).toEqual([]);
-    expect(await cluster.call(0, "FERRITE.CONSISTENCY")).toBe(level);
+    expect(await cluster.call(0, "FERRITE.CONSISTENCY")).toBe("lease");
   },
 );

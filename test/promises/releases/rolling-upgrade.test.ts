@@ -263,7 +263,7 @@ describe.each(atDepth(RELEASES.slice(-1), RELEASES))("A cluster of $commit", (re
     await rollout.expectEqualStates();
     for (const index of [0, 1, 2]) await rollout.exchange(index, "today's");
     await reach(FEATURE_LEVEL_MAX);
-    await switchConsistency([rollout], featureLevel);
+    await switchConsistency([rollout]);
     expect(await cluster.call(0, "CONFIG", "SET", "maxdisk", "1gb")).toBe("OK");
     for (const { index, name } of cluster.nodes) {
       expect(await cluster.call(index, "HSET", "hash", name, "value")).toBe(1);

@@ -41,25 +41,26 @@ export async function underLoad(
 }
 
 /**
- * Checks that an upgraded cluster has kept the default read consistency of the release that created it. Then it switches to the other
- * one and back under load, once through the last group and once through the first.
+ * Checks that an upgraded cluster has linearizable reads, whichever release created it. Then it switches to `session` and back under
+ * load, once through the last group and once through the first.
  */
-export async function switchConsistency(
-  rollouts: readonly Rollout[],
-  createdAtLevel: number,
-): Promise<void> {
-  const [kept, other] =
-    createdAtLevel < DEFAULT_CONSISTENCY_LEVEL ? ["session", "lease"] : ["lease", "session"];
+export async function switchConsistency(rollouts: readonly Rollout[]): Promise<void> {
   const switchAt =
     ({ cluster }: Rollout, level: string) =>
     async (): Promise<void> => {
       expect(await cluster.call(1, "CONFIG", "SET", "default-read-consistency", level)).toBe("OK");
       for (const rollout of rollouts) await rollout.expectConsistency(level);
     };
-  for (const rollout of rollouts) await rollout.expectConsistency(kept);
+  for (const { cluster } of rollouts) {
+    for (const { index } of cluster.nodes)
+      await until(
+        "reads use leases",
+        async () => (await cluster.call(index, "FERRITE.CONSISTENCY")) === "lease",
+      );
+  }
   await underLoad(
     rollouts.map((rollout) => rollout.load()),
-    [switchAt(rollouts.at(-1)!, other), switchAt(rollouts[0], kept)],
+    [switchAt(rollouts.at(-1)!, "session"), switchAt(rollouts[0], "lease")],
   );
 }
 

@@ -91,7 +91,7 @@ describe.each(RELEASES)("Two shards of $commit", ({ commit, featureLevel }) => {
           .poll(() => shard.call(0, "CONFIG", "GET", "acl-isolated-shards"), { timeout: 30_000 })
           .toContain("majority");
       }
-      await switchConsistency(rollouts, featureLevel);
+      await switchConsistency(rollouts);
       await expectOneCluster();
     },
   );

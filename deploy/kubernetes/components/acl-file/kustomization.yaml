@@ -1,4 +1,4 @@
-# The initial users of a new cluster, from the Secret ferrite-acl (users.acl): docs/operating/users.md. They replace the password.
+# The users of the cluster, from the Secret ferrite-acl (users.acl): docs/operating/users.md. They replace the password.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

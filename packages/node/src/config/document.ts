@@ -26,7 +26,7 @@ const GROUP_TITLES: Readonly<Record<SettingGroup, string>> = {
 
 const AGREED_INTRODUCTION = `These settings are cluster-wide: they are replicated and have the same value on all members. A new cluster takes them from
 the configuration of the first node to start. After that, \`CONFIG SET\` on any node changes them everywhere, and \`CONFIG GET\`
-shows the cluster's value. A node whose configuration differs logs this at startup and uses the cluster's value.
+shows the cluster's value. A restart [applies the values that you have edited](../operating/running.md#changing-cluster-wide-values).
 `;
 
 function introduction(): string {
@@ -86,7 +86,7 @@ directives are handled specially:
 
 | Directive | Behavior |
 |---|---|
-| \`user <name> <rules>\` | Defines the initial users of a new cluster, as in an [ACL file](../operating/users.md#the-acl-file). Passwords may be plain text. Make later changes with \`ACL SETUSER\`. |
+| \`user <name> <rules>\` | Defines a user of the cluster, as in an [ACL file](../operating/users.md#the-acl-file). Passwords may be plain text. |
 | \`rename-command FLUSHALL ""\` | Renames or disables the command for the clients of this node and their scripts, so set it on every node. [ACL rules](../operating/users.md#rules) apply cluster-wide. |
 | \`min-replicas-to-write\` | Rejected if a quorum of \`peers\` has too few replicas to satisfy it. Every write is stored on a quorum before it is acknowledged. |
 | \`replicaof\`, \`cluster-enabled yes\`, \`loadmodule\`, \`tls-key-file-pass\` | Rejected, with a message that names the alternative. |

@@ -46,7 +46,7 @@ export interface SettingsOrigin {
   readonly host: HostFacts;
 }
 
-/** A `user <name> <rules>` line, which defines an initial user of a new cluster. Contains secrets. */
+/** A `user <name> <rules>` line, which defines a user of the cluster. Contains secrets. */
 export interface UserLine {
   readonly name: string;
   readonly rules: readonly string[];

@@ -69,7 +69,10 @@ export const defaultReads: readonly Mutation[] = [
     ...ORIGIN,
     id: "C32-default",
     title: "A new cluster starts with session reads",
-    patches: [{ file: APPLY, find: "settings.adoptNewDefaults();", replace: "void settings;" }],
+    patches: [
+      { file: APPLY, find: "settings.adoptNewDefaults();", replace: "void settings;" },
+      { file: APPLY, find: "settings.replaceSessionDefault();", replace: "void settings;" },
+    ],
     hunts: [inFaults(20)],
   },
 ];

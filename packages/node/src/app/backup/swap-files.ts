@@ -26,6 +26,8 @@ const PARTS = [
   "genesis.json",
   "identity.json",
 ];
+/** These stay unless they are encrypted. */
+const SEALED_PARTS = ["acl.conf", "applied-config.json"];
 /** Enough to hold the magic bytes of an encrypted ("sealed") file. */
 const HEAD_BYTES = 64;
 
@@ -44,11 +46,11 @@ export function finishSwap(fileSystem: FileSystem, dataDirectory: string): strin
     fileSystem.makeDirectory(`${aside}/cold`);
     fileSystem.syncDirectory(aside);
   }
-  for (const name of [...PARTS.slice(0, -1), "acl.conf", ...PARTS.slice(-1)]) {
+  for (const name of [...PARTS.slice(0, -1), ...SEALED_PARTS, ...PARTS.slice(-1)]) {
     const [fresh, current] = [`${from}/${name}`, `${dataDirectory}/${name}`];
     const isOld = fileSystem.exists(current) && !fileSystem.exists(`${aside}/${name}`);
-    // A plaintext ACL file stays. One encrypted with the old node's keys would be unreadable, so it is moved.
-    const stays = name === "acl.conf" && !isSealedFile(fileSystem, current);
+    // A file that is encrypted with the old node's keys would be unreadable, so it is moved.
+    const stays = SEALED_PARTS.includes(name) && !isSealedFile(fileSystem, current);
     if (isOld && !stays) fileSystem.rename(current, `${aside}/${name}`);
     if (fileSystem.exists(fresh)) fileSystem.rename(fresh, current);
     for (const each of [aside, from, dataDirectory]) fileSystem.syncDirectory(each);

@@ -34,7 +34,14 @@ import { clientLimitProblem } from "./wiring/client-limits.ts";
 import { clientTls } from "./wiring/client-tls.ts";
 import { CLOCK_NOTICE_INTERVAL_MS, ClockNotice } from "./log-notices.ts";
 import { firstLevelRaised } from "./first-level.ts";
-import { beginSettings } from "./first-settings.ts";
+import {
+  applyChangedSettings,
+  beginSettings,
+  type ConfiguredSettingsParts,
+} from "./configured-settings.ts";
+import type { AppliedConfig } from "./identity/applied-config-file.ts";
+import { changeClusterSettings } from "../../engine/commands/server/config/config-set.ts";
+import { NODE_ACTOR_ID } from "../../engine/state-machine/batch.ts";
 import { pauseAtDeparture, waitForReturnedElements, type Draining } from "./shutdown/draining.ts";
 import type { ClusterLinks } from "./boot/join-cluster.ts";
 import type { LiveReplicaView } from "./wiring/live-replica-view.ts";
@@ -104,6 +111,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
   parts.add("shards", () => shards.stop());
   const access = new NodeAccess({
     config: () => settings.current(),
+    fileSystem: core.fileSystem,
     replica: view,
     table,
     audit,
@@ -117,7 +125,15 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
   if (atRest !== null) {
     const aclFile = access.file.path;
     const { fileSystem } = core;
-    attachAtRest(atRest, { settings, fileSystem, running, audit, aclFile, logger });
+    attachAtRest(atRest, {
+      settings,
+      fileSystem,
+      running,
+      audit,
+      aclFile,
+      appliedConfigFile: access.applied.path,
+      logger,
+    });
     parts.add("encryption keys", () => atRest.close());
   }
   // Invalid user settings fail the start before any client is served.
@@ -248,23 +264,30 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
   parts.add("user recovery", everyInterval(RECOVERY_POLL_INTERVAL_MS, pollRecovery));
   const booting = new AbortController();
   parts.add("first users", () => booting.abort());
-  const clusterReady = async (signal: AbortSignal): Promise<void> => {
+  const { signal } = booting;
+  const configured: ConfiguredSettingsParts = {
+    settings: running.replica.settings,
+    change: (changes) => changeClusterSettings(server, changes, NODE_ACTOR_ID),
+    changeNewCommands: (policy) => access.access.view.setNewCommandsPolicy(policy, null),
+    onMembersChanged: (listener) => running.replica.members.onChanged(listener),
+    configured: config,
+    logger,
+    signal,
+  };
+  const applySettings = async (
+    last: AppliedConfig["settings"] | null,
+  ): Promise<AppliedConfig["settings"]> => {
     await firstLevelRaised({
       level: () => view.membership.featureLevel(),
       supportedLevels: () => view.members().map(({ id }) => links.members.featureLevelOf(id)),
       monotonicNowMs: () => performance.now(),
       signal,
     });
-    await beginSettings({
-      settings: running.replica.settings,
-      onMembersChanged: (listener) => running.replica.members.onChanged(listener),
-      configured: config,
-      logger,
-      signal,
-    });
+    await beginSettings(configured);
     if (!signal.aborted) await new Promise<void>((resolve) => shards.start(resolve));
+    return applyChangedSettings(configured, last);
   };
-  const booted = access.boot(booting.signal, clusterReady).then(
+  const booted = access.boot(signal, applySettings).then(
     () => null,
     (error: Error) => error,
   );

@@ -49,7 +49,7 @@ export function finishRenewal(
   const marker = markerPath(dataDirectory);
   if (!fileSystem.exists(marker)) return null;
   const keyring = keyringPath(dataDirectory);
-  const otherFiles = [keyring, places.aclFile]
+  const otherFiles = [keyring, places.aclFile, `${dataDirectory}/applied-config.json`]
     .filter((path) => path !== null)
     .filter((path) => isBoundToId(fileSystem, path, keyring));
   quarantineAll(fileSystem, places, otherFiles);

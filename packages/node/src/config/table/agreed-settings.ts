@@ -82,8 +82,7 @@ export const AGREED_SETTINGS: SettingTable<Pick<AgreedSettings, AgreedField>> = 
   defaultReadConsistency: agreed("defaultReadConsistency", {
     kind: choice(DEFAULT_CONSISTENCY_LEVELS),
     about:
-      "Read consistency of every node that does not set `read-consistency`. A cluster that was " +
-      "created before release 0.3.0 keeps session until this is changed. A change applies to all " +
+      "Read consistency of every node that does not set `read-consistency`. A change applies to all " +
       "shards and to open connections.",
   }),
   isolatedShards: agreed("isolatedShards", {

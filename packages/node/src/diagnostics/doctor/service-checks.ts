@@ -14,7 +14,7 @@ export function serviceChecks(node: CheckedNode): readonly CheckResult[] {
   ];
 }
 
-/** An operator may have chosen `session`, so this is no warning. */
+/** An operator has chosen `session`, or an upgrade is under way, so this is no warning. */
 function consistencyChecks({ config, live }: CheckedNode): readonly CheckResult[] {
   if (live?.defaultConsistency !== "session" || config.readConsistency !== "auto") return [];
   return [

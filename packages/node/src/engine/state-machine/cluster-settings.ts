@@ -44,6 +44,9 @@ export class ClusterSettings {
   readonly #keyspace: Pick<KeyspaceApi, "limits" | "countsUses" | "cold">;
   #current: AgreedSettings = DEFAULTS;
   #revision = 0;
+  /** Not part of the replicated state, because snapshots below feature level 12 do not record it. */
+  #isConsistencyChosen = false;
+  #hasReplacedSession = false;
 
   constructor(keyspace: Pick<KeyspaceApi, "limits" | "countsUses" | "cold">) {
     this.#keyspace = keyspace;
@@ -71,18 +74,37 @@ export class ClusterSettings {
   #change(changes: readonly Change[]): void {
     const { maxDiskBytes } = this.#current;
     this.#take(changes);
+    if (changes.some(([field]) => field === "defaultReadConsistency")) {
+      this.#isConsistencyChosen = true;
+      this.#hasReplacedSession = false;
+    }
     // Writes must not get OOM between a rise of the quota and the leader's next move.
     if (this.#current.maxDiskBytes !== maxDiskBytes)
       this.#keyspace.cold.segments.isExhausted = false;
   }
 
-  /**
-   * Sets the defaults that differ from those of earlier releases. Called only for a newly formed cluster, so upgraded
-   * ones keep theirs.
-   */
+  /** Sets the default read consistency of a newly formed cluster. */
   adoptNewDefaults(): void {
     if (this.#revision > 0) return;
     this.#take([["defaultReadConsistency", defaultAgreedSettings().defaultReadConsistency]]);
+  }
+
+  /**
+   * Called when the feature level rises to 12. Earlier snapshots do not record whether an operator chose `session`, so
+   * every member replaces it, and a node that knows of the choice proposes it again.
+   */
+  replaceSessionDefault(): void {
+    if (this.#current.defaultReadConsistency !== "session") return;
+    this.#take([["defaultReadConsistency", "lease"]]);
+    this.#hasReplacedSession = true;
+    // The other shards copy the settings when the revision rises. At 0, `begin` must still accept the initial ones.
+    if (this.#revision > 0) this.#revision++;
+  }
+
+  /** Not null from `replaceSessionDefault` until the next change of that setting. It is `chosen` if this node's log had the choice. */
+  get replacedSession(): "chosen" | "unknown" | null {
+    if (!this.#hasReplacedSession) return null;
+    return this.#isConsistencyChosen ? "chosen" : "unknown";
   }
 
   /** Called when sharding is turned on at feature level 11. Sets the default of release 0.3.0, unless the operator has chosen a value. */
@@ -151,6 +173,7 @@ export class ClusterSettings {
     this.#current = DEFAULTS;
     this.#take(changes);
     this.#revision = revision;
+    this.#hasReplacedSession = false;
   }
 
   #take(changes: readonly Change[]): void {

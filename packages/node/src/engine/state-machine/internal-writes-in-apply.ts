@@ -4,7 +4,7 @@ import type { Configuration, Index } from "@ferrite/raft";
 import type { KeyspaceApi } from "@ferrite/storage";
 import type { Argv } from "../resp/argv.ts";
 import { isSharedSetting } from "../commands/agreed-settings.ts";
-import { DEFAULT_CONSISTENCY_LEVEL, FEATURE_LEVEL_MIN } from "../feature-level.ts";
+import { DEFAULT_CONSISTENCY_LEVEL, FEATURE_LEVEL_MIN, LEVEL_0_4 } from "../feature-level.ts";
 import type { Reply } from "../resp/reply.ts";
 import type { Anchors } from "./anchors.ts";
 import type { ApplyListener } from "./apply-listener.ts";
@@ -191,10 +191,13 @@ export class InternalWritesInApply {
    */
   #raise(words: readonly string[]): void {
     const { membership, settings, shardParts } = this.#parts;
-    const isFirst = shardParts.members.level === FEATURE_LEVEL_MIN;
+    const before = shardParts.members.level;
     membership.raise(words);
-    if (isFirst && shardParts.members.level >= DEFAULT_CONSISTENCY_LEVEL)
+    const { level } = shardParts.members;
+    if (before === FEATURE_LEVEL_MIN && level >= DEFAULT_CONSISTENCY_LEVEL)
       settings.adoptNewDefaults();
+    if (before < LEVEL_0_4 && level >= LEVEL_0_4 && !shardParts.shards.isSecondary)
+      settings.replaceSessionDefault();
   }
 }
 

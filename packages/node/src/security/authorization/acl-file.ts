@@ -37,6 +37,8 @@ export interface AclFileParts {
   readonly sealing: FileSealing;
   /** The Ferrite version, for the file header. */
   readonly version: string;
+  /** Called when ACL SAVE has written the file or ACL LOAD has read it, so that the next start does not apply it again. */
+  readonly onUsed?: (users: readonly AclFileUser[]) => void;
 }
 
 export class AclFile implements AclFileView {
@@ -63,7 +65,9 @@ export class AclFile implements AclFileView {
         const text = `There is no ACL file to load: ${this.path} does not exist; ACL SAVE makes it`;
         return { ok: false, errorText: wireError(text) };
       }
-      return { ok: true, lines: await this.hashed(users) };
+      const lines = await this.hashed(users);
+      this.#parts.onUsed?.(users);
+      return { ok: true, lines };
     } catch (error) {
       return { ok: false, errorText: wireError(`${messageOf(error)}. The users were not changed`) };
     }
@@ -140,6 +144,8 @@ export class AclFile implements AclFileView {
     try {
       const contents = formatAclFile(users().all(), { generatedAt });
       await replaceFile(this.path, sealing.seal(contents));
+      const parsed = parseAclFile(contents, this.#parts.catalogue);
+      if (parsed.ok) this.#parts.onUsed?.(parsed.users);
       return null;
     } catch (error) {
       return wireError(messageOf(error));

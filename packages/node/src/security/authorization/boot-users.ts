@@ -1,10 +1,6 @@
 /**
  * Sets up users at node startup. A cluster whose users have never changed takes its initial users from the ACL file or the
- * settings. Otherwise the replicated state wins, and differences are only reported.
- *
- *   invalid file --------------------------------------------> startup fails
- *   revision 0, file or settings --> propose users (seed) ---> done when applied
- *   revision > 0 --------------------------------------------> compare, warn
+ * settings. Later edits of those are applied by changed-users.ts.
  */
 import type { AclFileUser, PasswordWork } from "@ferrite/acl";
 import {
@@ -14,7 +10,7 @@ import {
 } from "../../engine/commands/views/access-state.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import type { AclFile } from "./acl-file.ts";
-import { reportDifferences, type ComparisonParts } from "./compare-users.ts";
+import type { ComparisonParts } from "./compare-users.ts";
 import { AccessError } from "./errors.ts";
 import { linesOfSettings } from "./settings-users.ts";
 
@@ -33,16 +29,14 @@ export interface BootUsersParts extends Omit<ComparisonParts, "fileUsers"> {
 
 /**
  * Must be awaited before the node accepts any credentials. Waits for a leader if the cluster has no users yet and this node
- * has some to propose.
+ * has some to propose. Resolves with whether the cluster's users came from elsewhere.
  * @throws AccessError ACL_FILE_REFUSED or USERS_NOT_SEEDED; the reason of `signal` when it is aborted
  */
-export async function bootUsers(parts: BootUsersParts): Promise<void> {
+export async function bootUsers(parts: BootUsersParts): Promise<boolean> {
   const fileUsers = await parts.file.parse();
   await stateKnown(parts);
   const isSeeded = parts.state.users().revision === 0 && (await seedUsers(parts, fileUsers));
-  if (isSeeded || parts.state.users().revision === 0) return;
-  // The comparison runs in the background: verifying passwords is slow, and nothing depends on the result.
-  void reportDifferences({ ...parts, fileUsers });
+  return !isSeeded && parts.state.users().revision > 0;
 }
 
 /** Waits until this node's ACL state is current. */

@@ -102,9 +102,14 @@ async function compareUsers(
     const [theirs, ours] = [inFile.get(name), users.get(name)];
     if (ours === undefined) onlyInFile.push(name);
     else if (theirs === undefined) onlyInCluster.push(name);
-    else if (theirs.describe() !== ours.describe()) different.push(name);
+    else if (rulesOf(theirs) !== rulesOf(ours)) different.push(name);
   }
   return { different, onlyInFile, onlyInCluster };
+}
+
+/** Omits the flag that `reset` adds, which has no effect. */
+function rulesOf(user: User): string {
+  return user.describe().replace(" sanitize-payload", "");
 }
 
 /** Loads the users into a scratch table, which normalizes equivalent spellings of the same rules. */

@@ -55,15 +55,19 @@ export function checkUserLines(
 /** Returns all users that the settings define, with names and rules as byte strings. */
 export function namedUsers({ requirepass, userLines }: SettingsUsers): readonly NamedUser[] {
   if (requirepass === "" && userLines.length === 0) return [];
-  const users = userLines.map((line) => ({
-    name: byteString(line.name),
-    rules: freshRules(line),
-    source: line.source,
-  }));
+  const users = usersOfLines(userLines);
   if (users.some(({ name }) => name === DEFAULT_USER)) return users;
   // As in Redis, `requirepass` applies only if no `user` line defines the default user.
   const rules = [...DEFAULT_USER_RULES, ...requirepassRules(requirepass)];
   return [...users, { name: DEFAULT_USER, rules, source: "requirepass" }];
+}
+
+export function usersOfLines(userLines: readonly UserLine[]): readonly NamedUser[] {
+  return userLines.map((line) => ({
+    name: byteString(line.name),
+    rules: freshRules(line),
+    source: line.source,
+  }));
 }
 
 /**

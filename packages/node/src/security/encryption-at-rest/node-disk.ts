@@ -15,7 +15,7 @@ import type { TrackedSnapshots } from "./tracked-snapshots.ts";
 export interface NodeDiskParts {
   readonly fileSystem: FileSystem;
   readonly dataDirectory: string;
-  /** Files that this node seals: the ACL file. */
+  /** Files that this node seals: the ACL file and `applied-config.json`. */
   readonly sealedFiles: readonly string[];
   readonly log: {
     useKeys(keys: AtRestKeys): void;

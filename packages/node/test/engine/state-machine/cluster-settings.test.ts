@@ -93,6 +93,20 @@ describe("settings of the cluster", () => {
     expect(settings.record()!.values).not.toHaveProperty("default-read-consistency");
   });
 
+  it("replace session reads at feature level 12, and remember whether the log had an operator's choice", () => {
+    const [inherited, chosen] = [fresh().settings, fresh().settings];
+    inherited.begin([], false);
+    chosen.begin(["default-read-consistency", "session"], false);
+    for (const settings of [inherited, chosen]) settings.replaceSessionDefault();
+    expect(inherited.current.defaultReadConsistency).toBe("lease");
+    expect(chosen.record()).toEqual(inherited.record());
+    expect([inherited.replacedSession, chosen.replacedSession]).toEqual(["unknown", "chosen"]);
+    chosen.change(["default-read-consistency", "linearizable"]);
+    chosen.replaceSessionDefault();
+    expect(chosen.current.defaultReadConsistency).toBe("linearizable");
+    expect(chosen.replacedSession).toBeNull();
+  });
+
   it("share the search dialect with other shards, and omit its default as release 0.2.0 does", () => {
     const [first, other] = [fresh().settings, fresh()];
     first.begin([], false);

@@ -2,6 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { bootUsers } from "../../../src/security/authorization/boot-users.ts";
+import { reportDifferences } from "../../../src/security/authorization/compare-users.ts";
 import { HashingUnavailable } from "../../../src/security/authorization/password-work.ts";
 import {
   aclFile,
@@ -39,8 +40,8 @@ class Boot {
     return this;
   }
 
-  run(): Promise<void> {
-    return bootUsers({
+  async run(): Promise<void> {
+    const parts = {
       state: this.state,
       file: aclFile(this.path, this.state.table, this.passwords),
       catalogue,
@@ -48,7 +49,9 @@ class Boot {
       settings: { requirepass: this.requirepass, userLines: [] },
       logger: this.logger,
       signal: this.stop.signal,
-    });
+    };
+    if (await bootUsers(parts))
+      void reportDifferences({ ...parts, fileUsers: await parts.file.parse() });
   }
 
   /** Resolves when the comparison that goes on behind the start has ended. */

@@ -15,7 +15,7 @@ export function readJsonFile<T>(fileSystem: FileSystem, path: string, schema: z.
     if (sizeBytes > JSON_FILE_BYTES_MAX) throw damaged(path, `it has ${sizeBytes} bytes`);
     const bytes = Buffer.alloc(sizeBytes);
     handle.read(bytes, 0);
-    return parse(path, textOf(path, bytes), schema);
+    return parseJsonFile(path, bytes, schema);
   } finally {
     handle.close();
   }
@@ -31,7 +31,9 @@ function textOf(path: string, bytes: Buffer): string {
   }
 }
 
-function parse<T>(path: string, text: string, schema: z.ZodType<T>): T {
+/** @throws StartError DAMAGED_FILE */
+export function parseJsonFile<T>(path: string, bytes: Buffer, schema: z.ZodType<T>): T {
+  const text = textOf(path, bytes);
   let value: unknown;
   try {
     value = JSON.parse(text);

@@ -1,7 +1,8 @@
 /** Assembles authentication and authorization on top of the replicated users, and applies changes of their settings. */
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { PasswordWork, User, UsersChange, UserTable } from "@ferrite/acl";
+import type { FileSystem } from "@ferrite/storage";
+import type { AclFileUser, PasswordWork, User, UsersChange, UserTable } from "@ferrite/acl";
 import { createAccess, type Access } from "../../../security/authorization/create-access.ts";
 import { EarlyLogins } from "../../../security/authorization/early-logins.ts";
 import { AclLog } from "../../../security/authorization/acl-log.ts";
@@ -10,6 +11,12 @@ import {
   checkUserLines,
   type SettingsUsers,
 } from "../../../security/authorization/settings-users.ts";
+import {
+  applyChangedUsers,
+  fileFingerprints,
+} from "../../../security/authorization/changed-users.ts";
+import { reportDifferences } from "../../../security/authorization/compare-users.ts";
+import { AppliedConfigFile, type AppliedConfig } from "../identity/applied-config-file.ts";
 import { AclFile } from "../../../security/authorization/acl-file.ts";
 import { fileSealing, type SealingKeys } from "../../../security/authorization/file-sealing.ts";
 import { passwordWork } from "../../../security/authorization/password-work.ts";
@@ -49,6 +56,7 @@ const AUTO_SAVE_DELAY_MS = 200;
 export interface NodeAccessOptions {
   /** The current configuration. */
   readonly config: () => NodeConfig;
+  readonly fileSystem: FileSystem;
   readonly replica: ReplicaView;
   readonly table: CommandTable;
   readonly audit: AuditTrail;
@@ -67,6 +75,7 @@ export class NodeAccess {
   readonly authenticator: Authenticator;
   readonly hashing: HashingService;
   readonly file: AclFile;
+  readonly applied: AppliedConfigFile;
   readonly throttle: AuthThrottle;
   readonly recovery: RecoveryService;
   readonly #gate: BootGate;
@@ -80,6 +89,8 @@ export class NodeAccess {
   constructor(options: NodeAccessOptions) {
     const { config, replica, logger } = options;
     this.#options = options;
+    const sealing = fileSealing(options.atRest, logger);
+    this.applied = new AppliedConfigFile(options.fileSystem, config().dataDir, sealing);
     this.#gate = new BootGate(replica.access);
     const policyIterations = (): number => config().passwordHashIterations;
     this.hashing = new HashingService({ logger, queueMax: config().authQueueMax });
@@ -108,8 +119,9 @@ export class NodeAccess {
       users: () => replica.access.users(),
       passwords: this.#passwords,
       nowMs: () => Date.now(),
-      sealing: fileSealing(options.atRest, logger),
+      sealing,
       version: FERRITE_VERSION,
+      onUsed: (users) => this.#noteFileUsers(users),
     });
     this.recovery = new RecoveryService({
       dataDirectory: config().dataDir,
@@ -164,34 +176,50 @@ export class NodeAccess {
   }
 
   /**
-   * Seeds the users of a new cluster, waits for `clusterReady`, then starts accepting credentials. Resolves early if
-   * `signal` aborts. @throws AccessError that names the file and line, or the setting
+   * Seeds the users of a new cluster, waits for `applySettings`, applies changed users, and then starts accepting credentials.
+   * Resolves early if `signal` aborts. @throws AccessError that names the file and line, or the setting
    */
   async boot(
     signal: AbortSignal,
-    clusterReady: (signal: AbortSignal) => Promise<void> = () => Promise.resolve(),
+    applySettings: (last: AppliedConfig["settings"] | null) => Promise<AppliedConfig["settings"]>,
   ): Promise<void> {
-    const { replica, logger } = this.#options;
+    const { config, replica, logger } = this.#options;
+    const parts = {
+      state: replica.access,
+      file: this.file,
+      catalogue: this.#catalogue,
+      passwords: this.#passwords,
+      settings: this.#settingsUsers(),
+      logger,
+      signal,
+    };
     try {
-      await bootUsers({
-        state: replica.access,
-        file: this.file,
-        catalogue: this.#catalogue,
-        passwords: this.#passwords,
-        settings: this.#settingsUsers(),
-        logger,
-        signal,
-      });
+      const mayDiffer = await bootUsers(parts);
+      const last = this.applied.current;
+      const settings = await applySettings(last?.settings ?? null);
+      const fileUsers = await this.file.parse();
+      // Without `aclfile`, the file is only the copy that ACL SAVE has made.
+      const configured = config().aclFile === null ? [] : (fileUsers ?? []);
+      const users = await applyChangedUsers(parts, configured, last?.users ?? null);
+      signal.throwIfAborted();
+      this.applied.save({ settings, users });
+      // The comparison runs in the background: verifying passwords is slow, and nothing depends on the result.
+      if (mayDiffer) void reportDifferences({ ...parts, fileUsers });
     } catch (error) {
       this.#earlyLogins.end();
       if (signal.aborted) return;
       throw error;
     }
-    await clusterReady(signal);
     this.#gate.open();
     this.#earlyLogins.end();
     this.#warnIfNoAdministrator();
     await this.#applyNewCommandsPolicy();
+  }
+
+  #noteFileUsers(fileUsers: readonly AclFileUser[]): void {
+    const last = this.applied.current;
+    if (last === null || this.#options.config().aclFile === null) return;
+    this.applied.save({ ...last, users: { ...last.users, aclFile: fileFingerprints(fileUsers) } });
   }
 
   /** Proposes the configured `acl-new-commands` only if the cluster has no policy yet. */

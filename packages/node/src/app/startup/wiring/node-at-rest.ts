@@ -59,6 +59,7 @@ export function attachAtRest(
     readonly audit: AuditTrail;
     /** Path of the ACL file. */
     readonly aclFile: string;
+    readonly appliedConfigFile: string;
     readonly logger: ServerLogger;
   },
 ): void {
@@ -71,7 +72,7 @@ export function attachAtRest(
       dataDirectory: settings.current().dataDir,
       // A symbolic link, as Kubernetes mounts the file, is never encrypted.
       get sealedFiles() {
-        return isLink(aclFile) ? [] : [aclFile];
+        return [...(isLink(aclFile) ? [] : [aclFile]), parts.appliedConfigFile];
       },
       ...disk,
       state: {

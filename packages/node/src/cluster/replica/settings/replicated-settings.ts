@@ -48,6 +48,10 @@ export class ReplicatedSettings implements ClusterSettingsView {
     return (isForming ? NEW_CLUSTER : settings.current).defaultReadConsistency;
   }
 
+  get replacedSession(): ClusterSettings["replacedSession"] {
+    return this.#ports.machine().settings.replacedSession;
+  }
+
   /** Whether the cluster supports cluster-wide settings but has not committed any yet. */
   get isOpen(): boolean {
     const { settings, members } = this.#ports.machine();

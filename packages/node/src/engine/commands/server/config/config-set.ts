@@ -149,11 +149,20 @@ async function replicateSettings(
     // Replicate the canonical text, with units and case normalized by this node.
     return field === undefined ? [] : [[field, server.settings.printed(name, text)]];
   });
+  return changeClusterSettings(server, changes, user.id);
+}
+
+/** Commits cluster-wide settings, for CONFIG SET and for a node whose configuration has changed. */
+export async function changeClusterSettings(
+  server: LaterContext["server"],
+  changes: readonly AgreedChange[],
+  userId: number,
+): Promise<string | null> {
   const sharesAll = server.shards.slots.record?.map.sharedSettings !== undefined;
   const shared = changes.filter(
     ([field]) => sharesAll || SHARED_FIELDS.some((other) => other === field),
   );
-  const actor = { userId: user.id, aclRevision: server.access.users().revision };
+  const actor = { userId, aclRevision: server.access.users().revision };
   const sharedError =
     shared.length === 0
       ? null
@@ -163,7 +172,7 @@ async function replicateSettings(
   const own = changes.filter((change) => !shared.includes(change));
   if (own.length === 0 || (sharedError !== null && !isIncomplete(sharedError))) return sharedError;
   const ownError = await new Promise<string | null>((resolve) =>
-    server.replica.settings.propose(own, user.id, resolve),
+    server.replica.settings.propose(own, userId, resolve),
   );
   return ownError ?? sharedError;
 }

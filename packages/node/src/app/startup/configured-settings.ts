@@ -1,0 +1,149 @@
+/**
+ * Brings this node's configuration into the cluster-wide settings: all of it in a new cluster, and otherwise the values
+ * that have changed since the node's last start.
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import {
+  AGREED_FIELDS,
+  agreedName,
+  defaultAgreedSettings,
+  KEYSPACE_EVENTS,
+  type AgreedSettings,
+} from "../../engine/commands/agreed-settings.ts";
+import type { AgreedChange } from "../../engine/commands/views/cluster-settings-view.ts";
+import { isIncomplete } from "../../engine/commands/views/shards-view.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import type { ServerLogger } from "../../platform/logging/server-logger.ts";
+import type { ReplicatedSettings } from "../../cluster/replica/settings/replicated-settings.ts";
+import type { AppliedConfig } from "./identity/applied-config-file.ts";
+
+const RETRY_DELAY_MS = 100;
+const NEW_COMMANDS = "acl-new-commands";
+const DEFAULTS: AgreedSettings = defaultAgreedSettings();
+
+export interface ConfiguredSettingsParts {
+  readonly settings: Pick<ReplicatedSettings, "isOpen" | "begin" | "current" | "replacedSession">;
+  /** These change all shards, as CONFIG SET does, and resolve with an error reply or null. */
+  readonly change: (changes: readonly AgreedChange[]) => Promise<string | null>;
+  readonly changeNewCommands: (policy: NodeConfig["aclNewCommands"]) => Promise<string | null>;
+  /** The listener runs whenever the feature level may have changed. Returns a function that unsubscribes. */
+  readonly onMembersChanged: (listener: () => void) => () => void;
+  readonly configured: NodeConfig;
+  readonly logger: ServerLogger;
+  /** Aborted when the node stops. */
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Resolves when the cluster has its settings, so that they apply to the first writes. If the feature level does not
+ * support them yet, resolves at once and proposes them when it does.
+ */
+export async function beginSettings(parts: ConfiguredSettingsParts): Promise<void> {
+  const { settings, configured, signal } = parts;
+  // Default values are not proposed, so that a cluster created by an older release keeps that release's defaults.
+  const given = AGREED_FIELDS.filter((field) => configured[field] !== DEFAULTS[field]);
+  const changes = given.map((field) => [field, String(configured[field])] as const);
+  const propose = async (): Promise<void> => {
+    if (settings.isOpen)
+      await commit(parts, () => new Promise((done) => settings.begin(changes, done)));
+    const { replacedSession } = settings;
+    if (replacedSession === null) return;
+    if (replacedSession === "chosen" || configured.defaultReadConsistency === "session")
+      await commit(parts, () => parts.change([["defaultReadConsistency", "session"]]));
+  };
+  // The listener runs inside apply, which must not propose.
+  const end = parts.onMembersChanged(() => void setImmediate(() => void propose()));
+  signal.addEventListener("abort", end, { once: true });
+  await propose();
+}
+
+/**
+ * Applies each value that differs from `last`, and returns the values for the next start. `last` is null for a new node,
+ * which changes nothing, because its configuration may be older than the cluster's values.
+ */
+export async function applyChangedSettings(
+  parts: ConfiguredSettingsParts,
+  last: AppliedConfig["settings"] | null,
+): Promise<AppliedConfig["settings"]> {
+  const applied: Record<string, string> = {};
+  for (const { name, text, defaultText, apply } of configuredValues(parts)) {
+    const before = last === null ? text : (last[name] ?? defaultText);
+    // A value that could not be applied is tried again at the next start.
+    const kept = before === text || (await commit(parts, apply)) ? text : before;
+    if (kept !== defaultText) applied[name] = kept;
+    if (kept !== before)
+      parts.logger.info({ setting: name, value: text }, "applied a changed cluster-wide setting");
+  }
+  if (!parts.signal.aborted) reportDifferences(parts);
+  return applied;
+}
+
+interface ConfiguredValue {
+  readonly name: string;
+  readonly text: string;
+  readonly defaultText: string;
+  readonly apply: () => Promise<string | null>;
+}
+
+function configuredValues(parts: ConfiguredSettingsParts): readonly ConfiguredValue[] {
+  const { configured, settings, change } = parts;
+  const events = String(configured.notifyKeyspaceEvents);
+  return [
+    ...AGREED_FIELDS.map((field) => ({
+      name: agreedName(field),
+      text: String(configured[field]),
+      defaultText: String(DEFAULTS[field]),
+      apply: () => change([[field, String(configured[field])]]),
+    })),
+    {
+      name: KEYSPACE_EVENTS,
+      text: events,
+      defaultText: "0",
+      // Until the cluster has a value, each node follows its own.
+      apply: async () =>
+        settings.current.keyspaceEvents === undefined
+          ? null
+          : await change([["keyspaceEvents", events]]),
+    },
+    {
+      name: NEW_COMMANDS,
+      text: configured.aclNewCommands,
+      defaultText: "allow",
+      apply: () => parts.changeNewCommands(configured.aclNewCommands),
+    },
+  ];
+}
+
+/** Repeats a proposal until it is committed, the cluster rejects it or the node stops. Resolves with whether it was committed. */
+async function commit(
+  { logger, signal }: ConfiguredSettingsParts,
+  propose: () => Promise<string | null>,
+): Promise<boolean> {
+  while (!signal.aborted) {
+    const reason = await propose();
+    if (reason === null || isIncomplete(reason)) return true;
+    if (/^(?:ERR|REFUSED) /.test(reason)) {
+      logger.error(
+        { reason },
+        "the cluster rejected a configured setting and keeps its value; use CONFIG SET once the cause is removed",
+      );
+      break;
+    }
+    logger.info({ reason }, "waiting for the cluster to commit the configured settings");
+    await sleep(RETRY_DELAY_MS);
+  }
+  return false;
+}
+
+/** Ignores default values, because they may not have been configured at all. */
+function reportDifferences({ settings, configured, logger }: ConfiguredSettingsParts): void {
+  for (const field of AGREED_FIELDS) {
+    const agreed = settings.current[field];
+    if (configured[field] === agreed || configured[field] === DEFAULTS[field]) continue;
+    logger.warn(
+      { setting: agreedName(field), configured: configured[field], agreed },
+      "a cluster-wide setting differs from this node's configuration; the cluster's value " +
+        "applies, and CONFIG SET changes it on all nodes",
+    );
+  }
+}
