@@ -91,6 +91,48 @@ it("A search returns and counts only the keys that the user may read", async () 
   client.close();
 });
 
+it("No reply depends on documents that the user may not read", async () => {
+  const admin = await cluster.client(await follower());
+  const tenant = await cluster.client(await follower());
+  const run = (client: typeof admin, line: string) => client.call(...line.split(" "));
+  const schema = "SCHEMA text TEXT n NUMERIC";
+  await run(admin, `FT.CREATE shared PREFIX 1 doc: ${schema}`);
+  await run(admin, `FT.CREATE own PREFIX 2 doc:one: doc:x:public ${schema}`);
+  await run(admin, "FT.CREATE payroll PREFIX 1 pay: SCHEMA salary NUMERIC");
+  await run(
+    admin,
+    "ACL SETUSER one on >a-long-password +@search +@transaction ~doc:one:* ~doc:one:a* %R~doc:*:public",
+  );
+  await run(tenant, "AUTH one a-long-password");
+  await admin.call("HSET", "doc:one:a", "text", "merger planned for next year");
+  await admin.call("HSET", "doc:x:public", "text", "mergers and merger");
+  await run(admin, "HSET doc:one:bad n seven");
+  const queries = (index: string): string[] => [
+    ...["BM25STD", "BM25", "TFIDF"].map(
+      (scorer) => `FT.SEARCH ${index} merger|plan* WITHSCORES SCORER ${scorer}`,
+    ),
+    `FT.AGGREGATE ${index} merger ADDSCORES`,
+  ];
+  const ask = (client: typeof admin, lines: readonly string[]) =>
+    Promise.all(lines.map((line) => run(client, line)));
+  const lines = [...queries("shared"), "FT.INFO shared", "FT._LIST"];
+  const before = await ask(tenant, lines);
+  expect(before.at(-2)).toEqual(expect.arrayContaining([expect.arrayContaining(["doc:one:bad"])]));
+  expect(before.at(-1)).toEqual(["shared", "own"]);
+
+  await admin.call("HSET", "doc:two:a", "text", "merger planned");
+  await admin.call("HSET", "doc:two:b", "text", "a very different and much longer text");
+  await run(admin, "HSET doc:two:bad n secret");
+  expect(await ask(tenant, lines)).toEqual(before);
+  expect(await ask(admin, queries("own"))).toEqual(before.slice(0, -2));
+  for (const line of ["FT.INFO payroll", "FT.SEARCH payroll @salary:[0", "FT.AGGREGATE payroll *"])
+    expect(await run(tenant, line)).toMatchObject({ text: expect.stringMatching(/^NOPERM /) });
+  const inTransaction = await ask(tenant, ["MULTI", "FT._LIST", "FT.INFO payroll", "EXEC"]);
+  expect(inTransaction.at(-1)).toEqual([["shared", "own"], expect.any(RespError)]);
+  for (const name of ["shared", "own", "payroll"]) await run(admin, `FT.DROPINDEX ${name}`);
+  for (const client of [admin, tenant]) client.close();
+});
+
 it("Every node rebuilds an index after a received snapshot and after a crash", async () => {
   const vectorOf = (n: number): number[] =>
     Array.from({ length: DIMENSIONS }, (_, at) =>

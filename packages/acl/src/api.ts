@@ -37,6 +37,11 @@ export interface User {
   mayRun(commandId: number): boolean;
   /** Whether one selector allows the command and this access to every possible key of database 0 with one of these prefixes. */
   mayUsePrefixes(commandId: number, prefixes: readonly string[], access: KeyAccess): boolean;
+  /**
+   * For a request that names no key: returns null if it may read every key with one of these prefixes. Otherwise returns the prefixes,
+   * as narrow as the patterns allow, under which it may read some.
+   */
+  readablePrefixes(request: AccessRequest, prefixes: readonly string[]): readonly string[] | null;
   /** Whether a subscription to this channel (or, literally, pattern) is allowed. */
   maySubscribe(channel: Uint8Array, isPattern: boolean): boolean;
 }

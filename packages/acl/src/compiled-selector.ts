@@ -97,6 +97,13 @@ export class CompiledSelector {
     );
   }
 
+  /** Narrows `prefix` to each pattern that lets some key with that prefix be read. */
+  readablePrefixes(prefix: string): readonly string[] {
+    return this.#keys.flatMap((glob, rule) =>
+      (this.#keyAccess[rule] & KeyAccess.Read) === 0 ? [] : (glob.narrow(prefix) ?? []),
+    );
+  }
+
   maySubscribe(channel: Uint8Array, isPattern: boolean): boolean {
     return this.#allowsAllChannels || this.channelRule(channel, 0, channel.length, isPattern) >= 0;
   }

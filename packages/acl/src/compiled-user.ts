@@ -1,5 +1,5 @@
 /** The implementation of `User`, with its selectors compiled for checking. */
-import { Verdict, type AccessRequest, type KeyAccess } from "./access-request.ts";
+import { KeyAccess, Verdict, type AccessRequest } from "./access-request.ts";
 import type { SelectorDescription, User } from "./api.ts";
 import type { CatalogueIndex } from "./catalogue-index.ts";
 import { CompiledSelector } from "./compiled-selector.ts";
@@ -90,6 +90,18 @@ export class CompiledUser implements User {
       (selector) =>
         selector.mayRun(commandId) &&
         prefixes.every((prefix) => selector.coversPrefix(prefix, access)),
+    );
+  }
+
+  readablePrefixes(request: AccessRequest, prefixes: readonly string[]): readonly string[] | null {
+    const selectors = this.compiled.filter(
+      (selector) => selector.check(request) === Verdict.Allowed,
+    );
+    const isCovered = (prefix: string): boolean =>
+      selectors.some((selector) => selector.coversPrefix(prefix, KeyAccess.Read));
+    if (prefixes.every(isCovered)) return null;
+    return prefixes.flatMap((prefix) =>
+      selectors.flatMap((selector) => selector.readablePrefixes(prefix)),
     );
   }
 

@@ -63,6 +63,18 @@ export class Glob {
     return this.#pattern.length === 1 && this.#pattern[0] === STAR;
   }
 
+  /** Returns a prefix that all matching texts with the given one share, or null if no such text matches. Texts are byte strings. */
+  narrow(prefix: string): string | null {
+    const pattern = this.#pattern;
+    let at = 0;
+    for (let position = 0; position < prefix.length && pattern[at] !== STAR; position++) {
+      if (at === pattern.length || !this.#matchesOne(at, prefix.charCodeAt(position))) return null;
+      at = this.#next;
+    }
+    if (this.#headBytes <= prefix.length) return prefix;
+    return String.fromCharCode(...pattern.subarray(0, this.#headBytes));
+  }
+
   /** An upper bound of `looks` for a text of this length. */
   looksMax(textBytes: number): number {
     return this.#pattern.length + (this.#pattern.length - this.#headBytes) * textBytes;

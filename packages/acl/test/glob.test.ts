@@ -118,3 +118,16 @@ test("A glob pattern of stars, marks and letters matches what the slow matcher m
     { numRuns: scaled(3000) },
   );
 });
+
+test.each([
+  ["doc:one:*", "doc:", "doc:one:"],
+  ["doc:*", "doc:one:", "doc:one:"],
+  ["*:one", "doc:", "doc:"],
+  ["d?c:[ab]*", "doc:a", "doc:a"],
+  ["d?c:[ab]*", "doc:c", null],
+  ["doc:one:*", "pay:", null],
+  ["do", "doc:", null],
+  ["doc:1", "", "doc:1"],
+])("the pattern %s narrows the prefix %s to %s", (pattern, prefix, narrowed) => {
+  expect(new Glob(Buffer.from(pattern)).narrow(prefix)).toBe(narrowed);
+});

@@ -51,10 +51,15 @@ export class CommandsInApply {
     else this.runWrite(command, context, listener, client, reader);
   }
 
-  /** Other commands are refused before they change anything, and their cold values are loaded first. SORT finds its keys as it runs. */
-  #mayStopMidway({ group, unnamedKeysOf: ofSort }: WriteCommand, context: ApplyContext): boolean {
+  /** Other commands are refused before they change anything, and their cold values are loaded first. SORT and FT.DROPINDEX find their keys as they run. */
+  #mayStopMidway(
+    { name, group, unnamedKeysOf: ofSort }: WriteCommand,
+    context: ApplyContext,
+  ): boolean {
     const isCandidate =
-      group === "scripting" || (ofSort !== undefined && context.keyspace.cold.segments.count > 0);
+      group === "scripting" ||
+      (context.keyspace.cold.segments.count > 0 &&
+        (ofSort !== undefined || name === "ft.dropindex"));
     return isCandidate && context.featureLevel >= LEVEL_0_4;
   }
 

@@ -22,6 +22,7 @@ import { COLD_READ_NS } from "../../engine/commands/costs.ts";
 import { AwaitedValues, type ColdKeys } from "../../engine/commands/views/cold-keys.ts";
 import { ColdDocuments } from "./cold-documents.ts";
 import { FollowedIndex } from "./followed-index.ts";
+import { IndexAccess } from "./index-access.ts";
 import type { IndexContents } from "./index-contents.ts";
 import { DEFAULT_DOCUMENT_INDEX_LIMITS, type DocumentIndexLimits } from "./limits.ts";
 import { PrefixRouter } from "./prefix-router.ts";
@@ -37,6 +38,8 @@ export interface DocumentIndexesOptions {
   readonly state: {
     readonly keyspace: KeyspaceApi;
     definitions(): readonly IndexDefinition[];
+    /** False while the node replays its log after a start. */
+    isCaughtUp(): boolean;
     /** The memory limit for data and indexes together. */
     ceilingBytes(): number;
     /** Announces that the event loop may block, so that peers do not take the pause for a failure. */
@@ -80,6 +83,10 @@ export class DocumentIndexes implements DocumentSearchView {
   #offered: { readonly progress: SearchProgress; readonly isFirstRun: boolean } | null = null;
   /** The definitions for which `refresh` last had nothing left to do. */
   #settledDefinitions: readonly IndexDefinition[] | null = null;
+  /** The names at the last `refresh`, or null if the node had not caught up by then. */
+  #knownNames: ReadonlySet<string> | null = null;
+  /** The indexes that were created while this node served, and whose build has not begun. */
+  readonly #created = new WeakSet<IndexDefinition>();
   /** Memory that all small indexes share. */
   #host: OrderedMaps | null = null;
   #lastSpace = 0;
@@ -121,7 +128,11 @@ export class DocumentIndexes implements DocumentSearchView {
   refresh(): void {
     const definitions = this.#isClosed ? [] : this.#options.state.definitions();
     // The array stays the same until a definition changes.
-    if (definitions === this.#settledDefinitions) return;
+    if (definitions === this.#settledDefinitions && this.#knownNames !== null) return;
+    for (const one of definitions)
+      if (this.#knownNames?.has(one.name) === false) this.#created.add(one);
+    if (this.#options.state.isCaughtUp())
+      this.#knownNames = new Set(definitions.map(({ name }) => name));
     const current = new Set(definitions);
     let isBuilding = false;
     for (const [definition, index] of this.#indexes) {
@@ -181,9 +192,7 @@ export class DocumentIndexes implements DocumentSearchView {
     definition: IndexDefinition,
     request: MatchRequest,
   ): SearchOutcome<TextStatistics> {
-    return this.#run(context, definition, request, (scope) =>
-      statisticsOf(scope, request, context.slots),
-    );
+    return this.#run(context, definition, request, (scope) => statisticsOf(scope, request));
   }
 
   lacksValue({ budget }: SearchContext, key: string): boolean {
@@ -205,47 +214,19 @@ export class DocumentIndexes implements DocumentSearchView {
     throw new AwaitedValues();
   }
 
-  awaitsWrites(context: SearchContext, definition: IndexDefinition): boolean {
+  facts(context: SearchContext, definition: IndexDefinition): SearchOutcome<IndexFacts> {
     if (this.#offered !== null) this.#offered.progress.isTimed = false;
     const index = this.#indexOf(definition);
-    if (index === null) return false;
-    const isLongBuild =
-      index.follower.isWalking && this.#backlog(index) > this.#limits.inlineBuildKeysMax;
-    if (isLongBuild) return false;
-    return withDatabase(context.keyspace, 0, () => this.#catchUp(context, index)) === "later";
-  }
-
-  facts(definition: IndexDefinition, context?: SearchContext): IndexFacts {
-    const index = this.#indexOf(definition);
-    if (index === null) {
-      const lastFailure = { key: null, reason: OUT_OF_MEMORY };
-      return {
-        documentCount: 0,
-        postingCount: 0,
-        failureCount: 0,
-        lastFailure,
-        builtShare: 0,
-        usedBytes: 0,
-      };
-    }
-    if (this.#backlog(index) <= this.#limits.inlineKeysMax) {
-      withDatabase(this.#options.state.keyspace, 0, () =>
-        index.follower.drain(() => undefined, false),
-      );
-    }
-    const { documentCount, postingCount, failureCount, lastFailure, usedBytes } = index.contents;
-    const counts = {
-      documentCount,
-      postingCount,
-      failureCount,
-      usedBytes,
-      builtShare: index.builtShare,
-    };
-    if (lastFailure === null) return { ...counts, lastFailure };
-    const { key, error } = lastFailure;
-    const isShown = readableKeys(context, "ft.search", definition)?.(key) ?? true;
-    const value = isShown && error.value !== null ? `: ${error.value}` : "";
-    return { ...counts, lastFailure: { key: isShown ? key : null, reason: error.message + value } };
+    if (index === null) return { errorText: OUT_OF_MEMORY };
+    // As in Redis, clients poll the progress of a new index. A rebuild must not show fewer documents than they have seen.
+    const showsProgress =
+      index.isFirstBuild &&
+      index.follower.isWalking &&
+      this.#backlog(index) > this.#limits.inlineBuildKeysMax;
+    const obstacle = showsProgress
+      ? null
+      : withDatabase(context.keyspace, 0, () => this.#catchUp(context, index));
+    return obstacle ?? index.facts(new IndexAccess(context, "ft.info", definition));
   }
 
   async close(): Promise<void> {
@@ -303,10 +284,10 @@ export class DocumentIndexes implements DocumentSearchView {
         progress.contents = contents;
         progress.replies.clear();
       }
-      const mayRead = readableKeys(context, command, definition);
+      const access = new IndexAccess(context, command, definition);
       const replies = progress?.replies ?? null;
       try {
-        return run(new SearchScope({ context, contents, reader, mayRead, replies }));
+        return run(new SearchScope({ context, contents, reader, access, replies }));
       } catch (error) {
         if (!(error instanceof AwaitedReply)) throw error;
         progress!.awaited = error.replied;
@@ -348,6 +329,7 @@ export class DocumentIndexes implements DocumentSearchView {
         this.refresh();
       },
     });
+    index.isFirstBuild = this.#created.delete(definition);
     this.#indexes.set(definition, index);
     index.follower.begin();
     return index;
@@ -403,14 +385,4 @@ export class DocumentIndexes implements DocumentSearchView {
     for (const { contents } of this.#indexes.values()) sum += amountOf(contents);
     return sum;
   }
-}
-
-/** Returns null if the user may read every key. A context without a user may read none. */
-function readableKeys(
-  context: SearchContext | undefined,
-  command: string,
-  { name }: IndexDefinition,
-): ((key: string) => boolean) | null {
-  const reader = context?.reader;
-  return reader?.searchableKeys === undefined ? () => false : reader.searchableKeys(command, name);
 }

@@ -5,8 +5,10 @@ import type { IndexDefinition } from "../../engine/search/index-definition.ts";
 import type { EventLoop } from "../../platform/os/event-loop.ts";
 import type { ColdKeys } from "../../engine/commands/views/cold-keys.ts";
 import { KeyFollower } from "../follower/key-follower.ts";
-import { DocumentReader } from "./document-reader.ts";
+import { DocumentReader } from "../../engine/commands/search/document-reader.ts";
 import type { VectorPorts } from "./field-vectors.ts";
+import type { IndexFacts } from "../../engine/commands/views/document-search-view.ts";
+import type { IndexAccess } from "./index-access.ts";
 import { IndexContents } from "./index-contents.ts";
 import type { DocumentIndexLimits } from "./limits.ts";
 import { comparePrefix, type PrefixRouter } from "./prefix-router.ts";
@@ -36,6 +38,8 @@ export class FollowedIndex {
   readonly reader: DocumentReader;
   readonly follower: KeyFollower;
   contents: IndexContents;
+  /** Whether the index is new, and not being built again after a start, a snapshot or FT.ALTER. */
+  isFirstBuild = false;
   readonly #ports: FollowedIndexPorts;
   #walkedKeys = 0;
 
@@ -63,6 +67,7 @@ export class FollowedIndex {
         this.contents.close();
         this.contents = new IndexContents(definition, ports.vectors, ports.host);
         this.#walkedKeys = 0;
+        this.isFirstBuild = false;
       },
       paused: () => ports.paused(),
     });
@@ -72,6 +77,31 @@ export class FollowedIndex {
   get builtShare(): number {
     if (!this.follower.isWalking) return 1;
     return Math.min(this.#walkedKeys / (this.#ports.keyspace().sizeOf(0) || 1), 0.99);
+  }
+
+  facts(access: IndexAccess): IndexFacts {
+    const { contents, builtShare } = this;
+    let failureCount = contents.failed.size;
+    let { lastFailure } = contents;
+    if (access.mayRead !== null) {
+      failureCount = 0;
+      lastFailure = null;
+      access.forEachReadable(
+        contents.failed,
+        ({ buffer, keyStart, keyEnd, valueStart, valueEnd }) => {
+          failureCount++;
+          lastFailure = {
+            key: byteString(buffer, keyStart, keyEnd),
+            reason: byteString(buffer, valueStart, valueEnd),
+          };
+        },
+      );
+    }
+    const { documentCount } = access.documentsOf(contents);
+    const { postingCount, usedBytes } = access.isRestricted
+      ? { postingCount: 0, usedBytes: 0 }
+      : contents;
+    return { documentCount, postingCount, failureCount, lastFailure, builtShare, usedBytes };
   }
 
   close(): void {

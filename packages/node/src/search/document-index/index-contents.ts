@@ -13,7 +13,7 @@ import {
   parsePosition,
   type Document,
   type FieldValues,
-} from "./document-reader.ts";
+} from "../../engine/commands/search/document-reader.ts";
 import { DocumentWords } from "./document-words.ts";
 import { FieldVectors, type VectorPorts } from "./field-vectors.ts";
 import { idAt, idKey, Postings, type IdRun } from "./postings.ts";
@@ -33,7 +33,7 @@ export class IndexContents {
   /** The tags, numbers and positions, by field position. */
   readonly postings: readonly Postings[];
   readonly vectors: ReadonlyMap<number, FieldVectors>;
-  lastFailure: { readonly key: string; readonly error: InvalidDocument } | null = null;
+  lastFailure: { readonly key: string; readonly reason: string } | null = null;
   /** The factor of each document's score, by ID. It is NaN for an ID that is not in use. */
   factors: Float32Array = new Float32Array(0);
   /** See `WordCounts`. */
@@ -41,9 +41,11 @@ export class IndexContents {
   frequencyMaxima: Uint32Array = new Uint32Array(0);
   totalLength = 0;
   readonly #maps: OrderedMaps;
-  readonly #ids: OrderedMap;
+  /** The ID of each document, by key. */
+  readonly ids: OrderedMap;
   readonly #records: OrderedMap;
-  readonly #failed: OrderedMap;
+  /** The reason for each key that could not be indexed. */
+  readonly failed: OrderedMap;
   readonly words: Postings;
   readonly stems: Postings;
   readonly #deadlines: Postings;
@@ -52,9 +54,9 @@ export class IndexContents {
   /** A small index lives in the memory of `host`, so that a thousand of them take little. */
   constructor(definition: IndexDefinition, ports: VectorPorts, host: OrderedMaps) {
     this.#maps = new OrderedMaps(host);
-    this.#ids = this.#maps.newMap({ element: "pair", leafBytesMax: LEAF_BYTES });
+    this.ids = this.#maps.newMap({ element: "pair", leafBytesMax: LEAF_BYTES });
     this.#records = this.#maps.newMap({ element: "pair", leafBytesMax: LEAF_BYTES });
-    this.#failed = this.#maps.newMap({ element: "key", leafBytesMax: LEAF_BYTES });
+    this.failed = this.#maps.newMap({ element: "pair", leafBytesMax: LEAF_BYTES });
     this.words = new Postings(this.#maps, "pair");
     this.stems = new Postings(this.#maps, "pair");
     this.#deadlines = new Postings(this.#maps);
@@ -70,10 +72,6 @@ export class IndexContents {
 
   get documentCount(): number {
     return this.#records.size;
-  }
-
-  get failureCount(): number {
-    return this.#failed.size;
   }
 
   /** Excludes the memory of the vector thread. */
@@ -100,13 +98,13 @@ export class IndexContents {
 
   /** Visits the documents in key order for as long as `visit` returns true. It must not use any map of the index. */
   walkByKey(visit: (id: number, key: MapEntry) => boolean): void {
-    let entry = this.#ids.at(0);
+    let entry = this.ids.at(0);
     while (entry !== null && visit(idAt(entry.buffer, entry.valueStart), entry))
-      entry = this.#ids.next();
+      entry = this.ids.next();
   }
 
   idOfKey(key: string): number | null {
-    const entry = this.#ids.get(key);
+    const entry = this.ids.get(key);
     return entry && idAt(entry.buffer, entry.valueStart);
   }
 
@@ -136,9 +134,9 @@ export class IndexContents {
   update(key: string, read: Document | InvalidDocument | null): void {
     const isInvalid = read instanceof InvalidDocument;
     if (isInvalid) {
-      this.#failed.set(key);
-      this.lastFailure = { key, error: read };
-    } else this.#failed.delete(key);
+      this.failed.set(key, Buffer.from(read.message, "latin1"));
+      this.lastFailure = { key, reason: read.message };
+    } else this.failed.delete(key);
     const after = isInvalid ? null : read;
     const known = this.idOfKey(key);
     if (known === null && after === null) return;
@@ -147,7 +145,7 @@ export class IndexContents {
     this.factors[id] = after?.factor ?? NaN;
     if (after !== null) return this.#records.set(idKey(id), encodeRecord(key, after));
     this.#records.delete(idKey(id));
-    this.#ids.delete(key);
+    this.ids.delete(key);
     this.#freeIds.push(id);
     if (this.documentCount > 0) return;
     this.#freeIds.length = 0;
@@ -162,7 +160,7 @@ export class IndexContents {
   /** If no ID is free, exactly the IDs below the document count are in use. */
   #newId(key: string): number {
     const id = this.#freeIds.pop() ?? this.documentCount;
-    this.#ids.set(key, Buffer.from(idKey(id), "latin1"));
+    this.ids.set(key, Buffer.from(idKey(id), "latin1"));
     if (id === this.factors.length) this.#resize(id + (id >>> 2) + 16);
     return id;
   }

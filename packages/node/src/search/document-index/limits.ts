@@ -1,7 +1,11 @@
+import {
+  DOCUMENT_LIMITS,
+  type DocumentLimits,
+} from "../../engine/commands/search/document-reader.ts";
 import type { ThreadLimits } from "../worker/limits.ts";
 
 /** Limits of FT indexes. */
-export interface DocumentIndexLimits extends ThreadLimits {
+export interface DocumentIndexLimits extends ThreadLimits, DocumentLimits {
   /** Time per event loop tick that an index may spend reading documents. */
   readonly sliceMs: number;
   /** With more changed keys than this waiting, an index is rebuilt instead. */
@@ -15,10 +19,6 @@ export interface DocumentIndexLimits extends ThreadLimits {
   readonly inlineBuildKeysMax: number;
   /** A search waits this long for an index that is being built. */
   readonly waitMsMax: number;
-  /** Maximum size of the TAG, TEXT and NUMERIC values of one document. A larger document is not indexed. */
-  readonly documentBytesMax: number;
-  /** Maximum steps of all JSONPaths over one document. A document that needs more is not indexed. */
-  readonly pathStepsMax: number;
   /** Vectors times dimensions, up to which a search compares every matching vector instead of asking the thread. */
   readonly scannedNumbersMax: number;
   /** Indexes may take this much memory together even on a node that is above its memory limit. */
@@ -33,8 +33,7 @@ export const DEFAULT_DOCUMENT_INDEX_LIMITS: DocumentIndexLimits = {
   inlineKeysMax: 256,
   inlineBuildKeysMax: 10_000,
   waitMsMax: 10_000,
-  documentBytesMax: 4 * 1024 * 1024,
-  pathStepsMax: 10_000_000,
+  ...DOCUMENT_LIMITS,
   // 2,730 vectors of 384 dimensions, which take about as long as a search of the graph.
   scannedNumbersMax: 2 ** 20,
   guaranteedBytes: 16 * 1024 * 1024,

@@ -53,8 +53,9 @@ function fromThread(
 ): readonly Match[] | null {
   const near = fromGraph(scope, filter, query);
   const vectors = scope.contents.vectors.get(query.field)!;
-  if (near === null || (vectors.field.algorithm === "HNSW" && vectors.isOrderedByAngle))
-    return near;
+  // An approximate result depends on all vectors of the graph, including those that the user may not read.
+  const mayApproximate = vectors.field.algorithm === "HNSW" && !scope.access.isRestricted;
+  if (near === null || (mayApproximate && vectors.isOrderedByAngle)) return near;
   const bound = near.at(-1)!.value as number;
   const rivals = scope.askWithin("rivals", query, bound);
   if (rivals === null) return null;

@@ -37,6 +37,15 @@ export interface TermRun extends IdRun {
   readonly term: string;
 }
 
+export function runWithPrefix(map: OrderedMap, prefix: string): IdRun {
+  const start = map.rank(prefix);
+  let last = prefix.length - 1;
+  while (last >= 0 && prefix.charCodeAt(last) === 0xff) last--;
+  if (last < 0) return { map, start, end: map.size };
+  const next = prefix.slice(0, last) + String.fromCharCode(prefix.charCodeAt(last) + 1);
+  return { map, start, end: map.rank(next) };
+}
+
 export function idKey(id: number): string {
   return String.fromCharCode(id >>> 24, (id >>> 16) & 0xff, (id >>> 8) & 0xff, id & 0xff);
 }
@@ -113,15 +122,7 @@ export class Postings {
 
   /** The postings of all terms that start with `text`. */
   withPrefix(text: string): IdRun {
-    const map = this.#map;
-    const prefix = escaped(text);
-    let last = prefix.length - 1;
-    while (last >= 0 && prefix.charCodeAt(last) === 0xff) last--;
-    if (last < 0) return { map, start: map.rank(prefix), end: map.size };
-    return this.#run(
-      prefix,
-      prefix.slice(0, last) + String.fromCharCode(prefix.charCodeAt(last) + 1),
-    );
+    return runWithPrefix(this.#map, escaped(text));
   }
 
   #run(from: string, to: string): IdRun {

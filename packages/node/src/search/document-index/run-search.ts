@@ -1,5 +1,4 @@
 /** Runs one request against an index that is up to date: filter, nearest vectors, sort order and page. */
-import { WALK_NS } from "../../engine/commands/costs.ts";
 import type {
   ScannedDocument,
   SearchResult,
@@ -12,7 +11,7 @@ import type {
   VectorQuery,
 } from "../../engine/search/query.ts";
 import { foldCase } from "../../engine/search/terms.ts";
-import type { SlotOwnership } from "../../engine/shards/shard-state.ts";
+import { hasWords } from "../../engine/search/match-options.ts";
 import { BestMatches, contenders, type Match } from "./best-matches.ts";
 import { FilterPlan } from "./filter-plan.ts";
 import { seek, type Matches } from "./id-sets.ts";
@@ -85,27 +84,12 @@ export function runScan(
   return { total: ids.length };
 }
 
-/** While slots move, two shards store the same documents. Only the owner counts them. */
-export function statisticsOf(
-  scope: SearchScope,
-  request: MatchRequest,
-  slots: SlotOwnership | undefined,
-): TextStatistics {
-  const { contents } = scope;
-  let { documentCount, totalLength } = contents;
-  let countIn = ({ start, end }: IdRun): number => end - start;
-  if (slots?.hasHiddenKeys === true) {
-    scope.charge(documentCount * 2 * WALK_NS, contents.factors.length);
-    const isHidden = new Uint8Array(contents.factors.length);
-    contents.walkByKey((id, { buffer, keyStart, keyEnd }) => {
-      if (!slots.hides(buffer, keyStart, keyEnd)) return true;
-      isHidden[id] = 1;
-      documentCount--;
-      totalLength -= contents.lengths[id];
-      return true;
-    });
-    countIn = (run) => scope.idsIn([run], (entry) => isHidden[idOf(entry)] === 0).length;
-  }
+export function statisticsOf(scope: SearchScope, request: MatchRequest): TextStatistics {
+  const { isCounted, documentCount, totalLength } = scope.access.documentsOf(scope.contents);
+  const countIn = (run: IdRun): number =>
+    isCounted === null
+      ? run.end - run.start
+      : scope.idsIn([run], (entry) => isCounted[idOf(entry)] === 1).length;
   const { scoredTerms } = new FilterPlan(scope, request);
   const frequencies = [...scoredTerms].map(([term, run]) => [term, countIn(run)] as const);
   return { documentCount, totalLength, frequencies };
@@ -125,7 +109,15 @@ class Found {
 
   constructor(scope: SearchScope, request: MatchRequest) {
     const { nearest, scorer } = request;
-    const filter = new FilterPlan(scope, request);
+    const needsStatistics =
+      scorer !== null &&
+      request.statistics === undefined &&
+      scope.access.isRestricted &&
+      hasWords(request.filter);
+    const filter = new FilterPlan(
+      scope,
+      needsStatistics ? { ...request, statistics: statisticsOf(scope, request) } : request,
+    );
     this.#scope = scope;
     this.nearest = nearest && nearestDocuments(scope, filter, nearest);
     const ids = this.nearest && scope.idsIn([this.nearest.map(({ id }) => id)]);

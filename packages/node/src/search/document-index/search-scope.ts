@@ -7,9 +7,14 @@ import type { MapEntry } from "@ferrite/storage";
 import { SEEK_NS, WALK_NS } from "../../engine/commands/costs.ts";
 import type { SearchContext } from "../../engine/commands/views/document-search-view.ts";
 import type { TermMatch, VectorQuery } from "../../engine/search/query.ts";
-import { InvalidDocument, type DocumentReader, type FieldValues } from "./document-reader.ts";
+import {
+  InvalidDocument,
+  type DocumentReader,
+  type FieldValues,
+} from "../../engine/commands/search/document-reader.ts";
 import { hasAngle, lengthOf, type Candidates, type ThreadQuestion } from "./field-vectors.ts";
 import { distinct, kept, scored, unionOf, type Matches } from "./id-sets.ts";
+import type { IndexAccess } from "./index-access.ts";
 import { termsOf, type IndexContents } from "./index-contents.ts";
 import { idOf, type IdRun } from "./postings.ts";
 import { patternOf, type TermPattern } from "./term-patterns.ts";
@@ -49,8 +54,7 @@ export interface ScopeParts {
   readonly context: SearchContext;
   readonly contents: IndexContents;
   readonly reader: DocumentReader;
-  /** Null: the user may read every key. */
-  readonly mayRead: ((key: string) => boolean) | null;
+  readonly access: IndexAccess;
   /** Kept between the runs of one search. Null: the search cannot wait. */
   readonly replies: Map<string, ThreadReply> | null;
 }
@@ -65,6 +69,7 @@ interface Word {
 
 export class SearchScope {
   readonly contents: IndexContents;
+  readonly access: IndexAccess;
   readonly #parts: ScopeParts;
   /** The current values of documents whose key or an indexed field has expired; null if the document is gone. */
   readonly #due = new Map<number, FieldValues | null>();
@@ -80,6 +85,7 @@ export class SearchScope {
   constructor(parts: ScopeParts) {
     const { contents, context, reader } = parts;
     this.contents = contents;
+    this.access = parts.access;
     this.#parts = parts;
     for (const id of this.idsIn([contents.due(context.nowMs)])) {
       this.charge(4 * SEEK_NS);
@@ -168,7 +174,7 @@ export class SearchScope {
 
   /** Leaves out the documents that have expired, or that the user may not read. */
   visible(ids: Uint32Array): Uint32Array {
-    const { mayRead } = this.#parts;
+    const { mayRead } = this.access;
     if (mayRead === null && this.#due.size === 0) return ids;
     this.chargeIds(2 * ids.length);
     return kept(ids, (id) => this.#due.get(id) !== null && (mayRead?.(this.keyOf(id)) ?? true));

@@ -168,11 +168,9 @@ export class AccessControl {
 
   searchableKeysOf(user: User, command: string, index: string): ((key: string) => boolean) | null {
     if (user.isUnrestricted) return null;
-    const request = newAccessRequest();
-    request.commandId = this.#parts.catalogue.find(command)!.id;
-    request.databases = 1;
+    const request = this.#indexRequest(command, index);
     request.keyCount = 1;
-    request.firstArgumentEnd = request.keyStarts[0] = index.length;
+    request.keyStarts[0] = index.length;
     const allows = (key: string, access: KeyAccess): boolean => {
       request.buffer = Buffer.from(index + key, "latin1");
       request.keyEnds[0] = request.buffer.length;
@@ -180,6 +178,37 @@ export class AccessControl {
       return user.check(request) === Verdict.Allowed;
     };
     return allows("", KeyAccess.ReadAll) ? null : (key) => allows(key, KeyAccess.Read);
+  }
+
+  /** See SearchReader. */
+  searchablePrefixes(
+    client: AccessSubject,
+    command: string,
+    index: string,
+    prefixes: readonly string[],
+  ): readonly string[] | null {
+    const user = client.access.userIn(this.#parts.state.users());
+    return user === null ? [] : this.searchablePrefixesOf(user, command, index, prefixes);
+  }
+
+  searchablePrefixesOf(
+    user: User,
+    command: string,
+    index: string,
+    prefixes: readonly string[],
+  ): readonly string[] | null {
+    return user.isUnrestricted
+      ? null
+      : user.readablePrefixes(this.#indexRequest(command, index), prefixes);
+  }
+
+  #indexRequest(command: string, index: string): AccessRequest {
+    const request = newAccessRequest();
+    request.commandId = this.#parts.catalogue.find(command)!.id;
+    request.databases = 1;
+    request.buffer = Buffer.from(index, "latin1");
+    request.firstArgumentEnd = index.length;
+    return request;
   }
 
   /** Authorizes part of a read that another node requests for a user. That node has already counted and logged the request. */

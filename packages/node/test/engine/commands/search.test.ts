@@ -154,6 +154,20 @@ describe("an index", () => {
     expect((node.ask("KEYS *") as string[]).toSorted()).toEqual(["a", "a:string", "c:1"]);
   });
 
+  it("keeps the keys that it could not index", () => {
+    node.ask("FT.CREATE hashes PREFIX 1 h: SCHEMA n NUMERIC");
+    node.ask("FT.CREATE json ON JSON PREFIX 1 j: SCHEMA $.n AS n NUMERIC");
+    for (const [name, value] of [
+      ["valid", "1"],
+      ["invalid", '"one"'],
+    ]) {
+      node.ask(`HSET h:${name} n ${value}`);
+      node.ask(`JSON.SET j:${name} $ {"n":${value}}`);
+    }
+    for (const name of ["hashes", "json"]) expect(node.ask(`FT.DROPINDEX ${name} DD`)).toBe("OK");
+    expect((node.ask("KEYS *") as string[]).toSorted()).toEqual(["h:invalid", "j:invalid"]);
+  });
+
   it("stays, with all its documents, if DD exceeds the budget", () => {
     for (let at = 0; at < 1000; at++) node.ask(`HSET a:${at} g x`);
     const { settings } = node.evaluator;

@@ -15,13 +15,12 @@ function fill(node: SearchedDocuments, count: number): void {
 }
 
 const factsOf = (node: SearchedDocuments) =>
-  node.indexes.facts(node.evaluator.searchIndexes.get("i")!, node.evaluator.context());
+  node.indexes.facts(node.evaluator.context(), node.evaluator.searchIndexes.get("i")!);
 
 describe("An index that is being built", () => {
   it("makes a search wait for all documents", async () => {
     const node = indexed("SCHEMA n NUMERIC");
     fill(node, 2000);
-    expect(factsOf(node).builtShare).toBeLessThan(1);
     expect(await node.keys("*", "LIMIT", "0", "0")).toEqual([2000]);
     expect(factsOf(node)).toMatchObject({ builtShare: 1, documentCount: 2000 });
   });
@@ -82,10 +81,26 @@ describe("FT.INFO", () => {
     expect(await infoOf(node, "num_docs")).toBe(3000);
   });
 
-  it("reports the progress of a long build instead of waiting for it", async () => {
-    const node = indexed("SCHEMA n NUMERIC", { inlineBuildKeysMax: 500 });
-    fill(node, 501);
+  it("reports the progress of a new index, but waits for one that is built again", async () => {
+    const node = new SearchedDocuments({ inlineBuildKeysMax: 500 });
+    onTestFinished(() => node.indexes.close());
+    node.indexes.refresh();
+    fill(node, 2000);
+    node.ask("FT.CREATE i SCHEMA n NUMERIC");
     expect(await infoOf(node, "indexing")).toBe(1);
+    await node.keys("*");
+    node.ask("FT.ALTER i SCHEMA ADD t TAG");
+    expect(await infoOf(node, "num_docs")).toBe(2000);
+  });
+
+  it("waits for an index that the node finds at its start, and never reports too few documents", async () => {
+    const loop = new SlowLoop();
+    const node = indexed("SCHEMA n NUMERIC", {}, loop);
+    fill(node, 11_000);
+    const late = node.awaited("FT.INFO", "i");
+    loop.pass(10_000);
+    expect(await late).toMatch(/^-TRYAGAIN this node is still building the index/);
+    expect(await infoOf(node, "num_docs")).toBe(11_000);
   });
 });
 
@@ -106,12 +121,10 @@ describe("A document is left out and reported", () => {
     const lastFailure = { key: "d", reason: expect.stringMatching(reason) };
     expect(factsOf(node)).toMatchObject({ failureCount: 1, lastFailure });
     node.evaluator.reader = { searchableKeys: () => () => false };
-    expect(factsOf(node).lastFailure).toEqual({
-      key: null,
-      reason: expect.not.stringContaining(": "),
-    });
+    expect(factsOf(node)).toMatchObject({ failureCount: 0, lastFailure: null });
+    node.evaluator.reader = { searchableKeys: () => null };
     node.ask("DEL d");
-    expect(factsOf(node).failureCount).toBe(0);
+    expect(factsOf(node)).toMatchObject({ failureCount: 0 });
   });
 });
 
@@ -204,6 +217,7 @@ describe("The memory of an index", () => {
     fill(node, 3000);
     node.ceilingBytes = node.evaluator.keyspace.dataBytes;
     expect(await node.keys("*")).toMatch(/^-OOM the index does not fit/);
+    expect(await node.awaited("FT.INFO", "i")).toMatch(/^-OOM the index does not fit/);
     expect(node.indexes.usedBytes).toBe(0);
     node.ceilingBytes = Infinity;
     expect(await node.keys("*")).toMatch(/^-OOM/);

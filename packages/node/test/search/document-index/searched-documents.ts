@@ -30,6 +30,7 @@ export class SearchedDocuments extends Asked {
       state: {
         keyspace: evaluator.keyspace,
         definitions: () => evaluator.searchIndexes.all(),
+        isCaughtUp: () => true,
         ceilingBytes: () => this.ceilingBytes,
         mayBlock: () => undefined,
       },

@@ -24,6 +24,7 @@ export function startDocumentIndexes(
         return replica.keyspace;
       },
       definitions: () => replica.machine.searchIndexes.all(),
+      isCaughtUp: () => replica.service.isCaughtUp,
       ceilingBytes: () => writeCeiling(replica.eviction.limits.own, memory),
       mayBlock: () => replica.busy.commandBegins(),
     },

@@ -19,7 +19,7 @@ import {
   chargeQuery,
   documentsOf,
   INDEX_ARGUMENT,
-  namedIndex,
+  readableIndex,
   queryCost,
   refusing,
   requireUnsharded,
@@ -76,7 +76,7 @@ class Aggregation {
   constructor(context: KeyContext) {
     const words = argumentsFrom(context.argv, 2);
     this.#context = context;
-    this.#index = namedIndex(context);
+    this.#index = readableIndex(context, "ft.aggregate");
     this.#parsed = parseAggregate(words, this.#index, context.searchDialect ?? 1);
     const { query, request, plan } = this.#parsed;
     chargeQuery(context, query);

@@ -6,8 +6,12 @@ import { SearchError } from "../../search/errors.ts";
 import type { IndexDefinition } from "../../search/index-definition.ts";
 import { optional, word } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
-import { READ_NS, SEEK_NS } from "../costs.ts";
+import { coldReadNs, READ_NS, SEEK_NS } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
+import { DECLARED_BYTE_NS } from "../json/request.ts";
+import { STEP_NS } from "../../json/limits.ts";
+import { LEVEL_0_4 } from "../../feature-level.ts";
+import { DOCUMENT_LIMITS, DocumentReader, InvalidDocument } from "./document-reader.ts";
 import { KeyEvent } from "../key-event.ts";
 import {
   INDEX_ARGUMENT,
@@ -29,7 +33,6 @@ export const ftDropindex: WriteCommand = {
   kind: "write",
   name: "ft.dropindex",
   summary: "Deletes a search index, and with DD its documents",
-  differs: "`DD` also deletes the documents that could not be indexed",
   complexity: "O(1), or with DD O(N) where N is the number of keys",
   arity: -2,
   flags: ["write", "noscript"],
@@ -80,7 +83,28 @@ function documentKeys(context: WriteContext, index: IndexDefinition): string[] {
   budget?.require(count * 2 * SEEK_NS + bytes * 4 * READ_NS, count * LISTED_BYTES + 2 * bytes);
   const keys: string[] = [];
   visitDocuments(context, index, (buffer, start, end) => keys.push(byteString(buffer, start, end)));
-  return keys.sort();
+  keys.sort();
+  if (context.featureLevel < LEVEL_0_4) return keys;
+  const reader = new DocumentReader(index, DOCUMENT_LIMITS);
+  return keys.filter((key) => isIndexed(context, index, reader, key));
+}
+
+/** A key with a value of the wrong kind was never a document of the index, so DD keeps it. */
+function isIndexed(
+  { budget, keyspace, nowMs }: WriteContext,
+  { keyType, fields }: IndexDefinition,
+  reader: DocumentReader,
+  key: string,
+): boolean {
+  const ref = keyspace.find(Buffer.from(key, "latin1"), 0, key.length, nowMs);
+  const coldNs = keyspace.cold.isCold(ref) ? coldReadNs(keyspace.valueLength(ref)) : 0;
+  const readNs =
+    keyType === "JSON" ? keyspace.valueLength(ref) * DECLARED_BYTE_NS : fields.length * SEEK_NS;
+  budget?.require(coldNs + readNs, 0);
+  const { steps, bytes } = reader;
+  const document = reader.read(keyspace, key, nowMs);
+  budget?.require((reader.steps - steps) * STEP_NS + (reader.bytes - bytes) * READ_NS, 0);
+  return !(document instanceof InvalidDocument);
 }
 
 function visitDocuments(

@@ -27,7 +27,7 @@ import {
   costOfQueries,
   documentsOf,
   INDEX_ARGUMENT,
-  namedIndex,
+  readableIndex,
   refusing,
   requireUnsharded,
   resultOf,
@@ -101,7 +101,7 @@ class HybridSearch {
   constructor(context: KeyContext) {
     const words = argumentsFrom(context.argv, 2);
     this.#context = context;
-    this.#index = namedIndex(context);
+    this.#index = readableIndex(context, "ft.hybrid");
     this.#parsed = parseHybrid(words, this.#index, context.searchDialect ?? 1);
     for (const query of this.#parsed.queries) chargeQuery(context, query);
     this.#pipeline = new Pipeline(context, this.#parsed.plan);

@@ -9,10 +9,12 @@ import {
   definitionDigest,
   documentsOf,
   INDEX_ARGUMENT,
-  namedIndex,
+  readableIndex,
   refusing,
   replyBytes,
   requireUnsharded,
+  resultOf,
+  isVisible,
   SEARCH_FACTS,
 } from "./search-command.ts";
 import { LEGACY_INDEXES_MAX } from "../search-indexes.ts";
@@ -52,13 +54,15 @@ export const ftList: ReadCommand = {
   categories: ["read", "slow", "search"],
   arguments: [],
   cost: (estimate) => estimate.work(LEGACY_INDEXES_MAX * NAME_NS),
-  run: ({ budget, keyspace, reply, searchIndexes }) => {
+  run: (context) => {
+    const { budget, keyspace, reply, searchIndexes } = context;
     const indexes = keyspace.database === 0 ? searchIndexes.all() : [];
     // The estimate in `cost` must stay as in release 0.2.0, or members of that release would charge a transaction
     // differently. So more indexes than that release allows are charged here.
     if (indexes.length > LEGACY_INDEXES_MAX) budget?.require(indexes.length * NAME_NS, 0);
-    reply.set(indexes.length);
-    for (const { name } of indexes) replyBytes(reply, name);
+    const visible = indexes.filter((index) => isVisible(context, "ft._list", index));
+    reply.set(visible.length);
+    for (const { name } of visible) replyBytes(reply, name);
   },
 };
 
@@ -74,10 +78,9 @@ const HNSW_DEFAULTS: Pairs = { M: 16, ef_construction: 200 };
 
 function runInfo(context: KeyContext): void {
   requireUnsharded(context);
-  const index = namedIndex(context);
-  if (documentsOf(context).awaitsWrites(context, index)) return;
-  const facts = documentsOf(context).facts(index, context);
-  writeInfo(context, index, facts);
+  const index = readableIndex(context, "ft.info");
+  const facts = resultOf(documentsOf(context).facts(context, index));
+  if (facts !== undefined) writeInfo(context, index, facts);
 }
 
 interface InfoPart extends IndexFacts {
@@ -85,14 +88,13 @@ interface InfoPart extends IndexFacts {
 }
 
 function infoPart(context: KeyContext): InfoPart | undefined {
-  const index = namedIndex(context);
-  if (documentsOf(context).awaitsWrites(context, index)) return undefined;
-  const facts = documentsOf(context).facts(index, context);
-  return { ...facts, digest: definitionDigest(context) };
+  const index = readableIndex(context, "ft.info");
+  const facts = resultOf(documentsOf(context).facts(context, index));
+  return facts && { ...facts, digest: definitionDigest(context) };
 }
 
 function mergeInfo(context: KeyContext, given: readonly unknown[]): void {
-  const index = namedIndex(context);
+  const index = readableIndex(context, "ft.info");
   const parts = checkedParts<InfoPart>(context, given, (part) =>
     [part.documentCount, part.failureCount, part.builtShare, part.usedBytes].every(Number.isFinite),
   );

@@ -8,7 +8,7 @@ import {
   chargeQuery,
   documentsOf,
   INDEX_ARGUMENT,
-  namedIndex,
+  readableIndex,
   queryCost,
   refusing,
   requireUnsharded,
@@ -102,7 +102,7 @@ function mergeParts(context: KeyContext, parts: readonly unknown[]): unknown {
 }
 
 function parsed(context: KeyContext): { index: IndexDefinition; search: ParsedSearch } {
-  const index = namedIndex(context);
+  const index = readableIndex(context, "ft.search");
   const search = parseSearch(argumentsFrom(context.argv, 2), index, context.searchDialect ?? 1);
   chargeQuery(context, search.query);
   return { index, search };

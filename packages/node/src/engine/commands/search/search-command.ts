@@ -99,6 +99,23 @@ export function namedIndex(
   return index;
 }
 
+/** Like `namedIndex`, for a read. The schema of an index is hidden from a user who may read none of its keys. */
+export function readableIndex(context: KeyContext, command: string): IndexDefinition {
+  const index = namedIndex(context);
+  if (isVisible(context, command, index)) return index;
+  throw new SearchError(
+    "NOPERM this user has no permissions to read any key with the prefixes of the index",
+  );
+}
+
+export function isVisible(
+  { reader }: KeyContext,
+  command: string,
+  { name, prefixes }: IndexDefinition,
+): boolean {
+  return reader?.searchablePrefixes?.(command, name, prefixes)?.length !== 0;
+}
+
 /**
  * Whether index definitions must stay readable by release 0.2.0, because a member of this shard, or of a shard that
  * copies the definitions, may still run that release.

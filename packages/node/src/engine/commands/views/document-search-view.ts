@@ -18,6 +18,12 @@ export interface SearchContext {
 export interface SearchReader {
   /** Tests whether the user may read a key, given as a byte string, through this index. Null: it may read every key. */
   searchableKeys?(command: string, index: string): ((key: string) => boolean) | null;
+  /** Null: the user may read every key with these prefixes. Otherwise the prefixes under which it may read some keys. */
+  searchablePrefixes?(
+    command: string,
+    index: string,
+    prefixes: readonly string[],
+  ): readonly string[] | null;
 }
 
 export interface SearchHit {
@@ -48,14 +54,14 @@ export interface SearchResult {
   readonly scoreMax: number;
 }
 
+/** The counts cover the documents that the user may read. Postings and memory are 0 unless it may read all. */
 export interface IndexFacts {
   readonly documentCount: number;
   /** The number of pairs of a document and a word, tag, number or position that it contains. */
   readonly postingCount: number;
   /** Documents that are left out because a field has a value of the wrong kind. */
   readonly failureCount: number;
-  /** `key` is null if there was no failure or the user may not read that key. */
-  readonly lastFailure: { readonly key: string | null; readonly reason: string } | null;
+  readonly lastFailure: { readonly key: string; readonly reason: string } | null;
   /** The build progress, from 0 to 1. */
   readonly builtShare: number;
   readonly usedBytes: number;
@@ -64,7 +70,7 @@ export interface IndexFacts {
 /** "later" means that the index is not ready: the command must not reply, and runs again. */
 export type SearchOutcome<Result> = Result | "later" | { readonly errorText: string };
 
-/** Every method but `facts` may throw `OverBudget`. */
+/** Every method may throw `OverBudget`. */
 export interface DocumentSearchView {
   search(
     context: SearchContext,
@@ -83,14 +89,10 @@ export interface DocumentSearchView {
     index: IndexDefinition,
     request: MatchRequest,
   ): SearchOutcome<TextStatistics>;
-  /**
-   * Brings the index up to date for `facts`. If it returns true, the command must not reply, and runs again. It does not wait for a
-   * long build, whose progress `facts` reports.
-   */
-  awaitsWrites(context: SearchContext, index: IndexDefinition): boolean;
   /** Whether the document's value is on disk. The command must then skip it, and call `awaitValues` before it replies. */
   lacksValue?(context: SearchContext, key: string): boolean;
   /** @throws AwaitedValues if `lacksValue` has returned true */
   awaitValues?(): void;
-  facts(index: IndexDefinition, context?: SearchContext): IndexFacts;
+  /** Waits for the index as a search does, except during a long first build, whose progress it reports. */
+  facts(context: SearchContext, index: IndexDefinition): SearchOutcome<IndexFacts>;
 }

@@ -138,6 +138,14 @@ export abstract class ClientStream extends ClientState implements Guest, Notifie
     return this.host.guard.searchableKeys(this, command, index);
   }
 
+  searchablePrefixes(
+    command: string,
+    index: string,
+    prefixes: readonly string[],
+  ): readonly string[] | null {
+    return this.host.guard.searchablePrefixes(this, command, index, prefixes);
+  }
+
   /** See Guest. */
   abstract readonly waitsInCommand: boolean;
   /** No request is waiting for an earlier one. */

@@ -179,7 +179,12 @@ function readerFor({ guard, view }: ConnectionHost, user: User): Reader {
     return (key) =>
       !slots.hides(Buffer.from(key, "latin1"), 0, key.length) && (mayRead?.(key) ?? true);
   };
-  return { noTouch: false, database: 0, searchableKeys };
+  return {
+    noTouch: false,
+    database: 0,
+    searchableKeys,
+    searchablePrefixes: (...question) => guard.searchablePrefixesOf(user, ...question),
+  };
 }
 
 function argumentsOf({ buffer, starts, ends, count }: Argv): Uint8Array[] {

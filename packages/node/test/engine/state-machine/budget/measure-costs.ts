@@ -105,7 +105,6 @@ node.documents = {
     return { total: keysOf("hash").length };
   },
   statistics: () => ({ documentCount: 1, totalLength: 0, frequencies: [] }),
-  awaitsWrites: () => false,
   facts: () => ({
     documentCount: 1,
     postingCount: 0,

@@ -1,7 +1,7 @@
 /** Reads the indexed fields of a hash or a JSON document from the keyspace. */
 import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
-import { parseDouble } from "../../engine/commands/arguments/double.ts";
-import type { Position } from "../../engine/commands/geo/cells.ts";
+import { parseDouble } from "../arguments/double.ts";
+import type { Position } from "../geo/cells.ts";
 import {
   JsonError,
   numberOf,
@@ -12,19 +12,27 @@ import {
   stringBytesOf,
   type JsonPath,
   type JsonValue,
-} from "../../engine/json/index.ts";
-import { byteString } from "../../engine/resp/byte-strings.ts";
-import { numberOf as numberOfText } from "../../engine/search/argument-reader.ts";
-import { quoted } from "../../engine/search/errors.ts";
-import type {
-  IndexDefinition,
-  IndexField,
-  VectorField,
-} from "../../engine/search/index-definition.ts";
-import type { Vector } from "../../engine/search/query.ts";
-import { isPosition } from "../../engine/search/query-terms.ts";
-import { vectorOfBlob, vectorTypeOf } from "../../engine/search/terms.ts";
-import type { DocumentIndexLimits } from "./limits.ts";
+} from "../../json/index.ts";
+import { byteString } from "../../resp/byte-strings.ts";
+import { numberOf as numberOfText } from "../../search/argument-reader.ts";
+import { quoted } from "../../search/errors.ts";
+import type { IndexDefinition, IndexField, VectorField } from "../../search/index-definition.ts";
+import type { Vector } from "../../search/query.ts";
+import { isPosition } from "../../search/query-terms.ts";
+import { vectorOfBlob, vectorTypeOf } from "../../search/terms.ts";
+
+/** A document that exceeds one of these is not indexed. FT.DROPINDEX DD depends on them, so a change needs a feature level. */
+export interface DocumentLimits {
+  /** Maximum size of the TAG, TEXT and NUMERIC values of one document. */
+  readonly documentBytesMax: number;
+  /** Maximum steps of all JSONPaths over one document. */
+  readonly pathStepsMax: number;
+}
+
+export const DOCUMENT_LIMITS: DocumentLimits = {
+  documentBytesMax: 4 * 1024 * 1024,
+  pathStepsMax: 10_000_000,
+};
 
 /** The values of each field as byte strings, or null if it is missing. Numbers are in decimal, and a vector is an empty list. */
 export type FieldValues = readonly (readonly string[] | null)[];
@@ -39,16 +47,8 @@ export interface Document {
   readonly deadlineMs: number;
 }
 
-/** The document cannot be indexed. The message contains none of its data. */
-export class InvalidDocument extends Error {
-  /** The start of the offending value in quotes, or its size. Only a user who may read the key may see it. */
-  readonly value: string | null;
-
-  constructor(message: string, value: string | null = null) {
-    super(message);
-    this.value = value;
-  }
-}
+/** The document cannot be indexed. The message may quote its data, so only a user who may read the key may see it. */
+export class InvalidDocument extends Error {}
 
 const EXPECTED: Readonly<Record<IndexField["type"], string>> = {
   TAG: "a string, a boolean or an array of them",
@@ -59,13 +59,16 @@ const EXPECTED: Readonly<Record<IndexField["type"], string>> = {
 };
 
 export class DocumentReader {
+  /** The JSONPath steps and the bytes of hash values that all reads so far have taken. */
+  steps = 0;
+  bytes = 0;
   readonly #index: IndexDefinition;
-  readonly #limits: DocumentIndexLimits;
+  readonly #limits: DocumentLimits;
   readonly #hashFields: readonly Buffer[];
   readonly #paths: readonly JsonPath[];
   readonly #scorePath: JsonPath | null;
 
-  constructor(index: IndexDefinition, limits: DocumentIndexLimits) {
+  constructor(index: IndexDefinition, limits: DocumentLimits) {
     this.#index = index;
     this.#limits = limits;
     const identifiers = index.fields.map(({ identifier }) => identifier);
@@ -104,6 +107,7 @@ export class DocumentReader {
         continue;
       }
       const { buffer, valueStart, valueEnd } = hashes;
+      this.bytes += valueEnd - valueStart;
       if (field.type === "VECTOR") {
         const blob = buffer.subarray(valueStart, valueEnd);
         draft.addVector(vectorOfBlob(blob, field) ?? refuse(field, `${blob.length} bytes`));
@@ -135,6 +139,7 @@ export class DocumentReader {
     let steps = 0;
     const charge = (count: number): void => {
       steps += count;
+      this.steps += count;
       if (steps > pathStepsMax) {
         throw new InvalidDocument(`the paths of the index take more than ${pathStepsMax} steps`);
       }
@@ -199,7 +204,7 @@ class Draft implements Document {
 }
 
 function refuse(field: IndexField, value: string): never {
-  throw new InvalidDocument(`field ${field.name} is not ${EXPECTED[field.type]}`, value);
+  throw new InvalidDocument(`field ${field.name} is not ${EXPECTED[field.type]}: ${value}`);
 }
 
 function quotedJson(value: JsonValue): string {
