@@ -33,7 +33,7 @@ x-settings: &settings
   FERRITE_PEER_TLS_CA_CERT_FILE: /certs/ca.pem
   FERRITE_REQUIREPASS: ${FERRITE_PASSWORD:?set it to a password for the default user}
   FERRITE_MAXMEMORY: 512mb
-  # The quota for values that move to disk at maxmemory. It applies when the cluster is formed; later, use CONFIG SET maxdisk.
+  # The quota for values that move to disk at maxmemory.
   # FERRITE_MAXDISK: 4gb
 
 services:

@@ -96,7 +96,7 @@ variable "maxmemory" {
 }
 
 variable "maxdisk" {
-  description = "Quota for the values that move to disk at maxmemory, such as 20gb. If empty, all data stays in memory. It applies when the cluster is formed; on an existing cluster, use CONFIG SET maxdisk."
+  description = "Quota for the values that move to disk at maxmemory, such as 20gb. If empty, all data stays in memory."
   type        = string
   default     = ""
 }

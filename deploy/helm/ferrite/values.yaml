@@ -62,8 +62,7 @@ resources:
   limits: { memory: 1Gi }
 # If empty, half of the memory limit. Use a third for a semantic cache, because its index is not counted.
 maxmemory: ""
-# The quota for values that move to disk at maxmemory, such as 4gb. If empty, all data stays in memory. It applies when the
-# cluster is formed; on an existing cluster, also run CONFIG SET maxdisk.
+# The quota for values that move to disk at maxmemory, such as 4gb. If empty, all data stays in memory.
 maxdisk: ""
 
 # Any other setting from docs/reference/configuration.md, such as loglevel: debug

@@ -49,6 +49,10 @@ it("finds cold entries by embedding, question and ID, also after a restart", asy
     }
   };
   await expectFound(0);
+  const memory = (await cluster.call(0, "INFO", "memory")) as string;
+  expect(Number(/used_memory_search_indexes:(\d+)/.exec(memory)![1])).toBeGreaterThan(
+    ENTRIES * DIMENSIONS,
+  );
   // An insert checks the dimension against the namespace's newest entry.
   await insert(1, { model_id: "idle" });
   expect(await blockingReads(cluster)).toBe(0);

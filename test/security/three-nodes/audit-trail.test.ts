@@ -2,6 +2,7 @@
  * What happens on any node is found from every one of them, each node's chain is witnessed by the others, and the files
  * of a node prove themselves when it is stopped: a changed byte is named (S50, S51, F94).
  */
+import { createHmac } from "node:crypto";
 import { cpSync, readdirSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -191,6 +192,48 @@ describe("the trail of a cluster", () => {
     expect(await bob.call("ACL", "LOG", "100")).toHaveLength(16);
     expect(await bob.call("INFO")).toContain("acl_access_denied_key:18\r");
     bob.close();
+  });
+
+  it("hashes a key name equally on all nodes, but not with anything that a record contains", async () => {
+    await cluster.newestLevel();
+    await cluster.call(0, "ACL", "SETUSER", "nokeys", "on", ">a-long-password", "+get");
+    const hashes = new Set<string>();
+    for (const node of NODES) {
+      const client = await cluster.client(node);
+      await client.call("AUTH", "nokeys", "a-long-password");
+      await client.call("GET", "user:1");
+      client.close();
+      const records = (await cluster.call(node, "FERRITE.AUDIT", "RECENT", "5")) as string[];
+      const denial = records.find(
+        (line) => line.includes("denied.key") && line.includes("nokeys"),
+      )!;
+      hashes.add(/hmac:([0-9a-f]{32})/.exec(denial)![1]);
+    }
+    expect(hashes.size).toBe(1);
+    const clusterId = (await cluster.status(0)).get("cluster_id") as string;
+    expect(clusterId).toHaveLength(36);
+    const guess = createHmac("sha256", `ferrite audit key names 1 ${clusterId}`).update("user:1");
+    expect(hashes).not.toContain(guess.digest("hex").slice(0, 32));
+  });
+
+  it("records no credentials of a URL, and neither does the slow log", async () => {
+    await cluster.call(0, "CONFIG", "SET", "slowlog-log-slower-than", "0");
+    for (const url of [
+      "https://user:canary@host/",
+      "https://host/?token=canary",
+      "user:canary@host",
+    ]) {
+      for (const name of ["audit-webhook-url", "at-rest-vault-address", "maxmemory"])
+        await cluster.call(0, "CONFIG", "SET", name, url);
+    }
+    for (const command of [
+      ["SLOWLOG", "GET", "100"],
+      ["FERRITE.AUDIT", "RECENT", "100"],
+    ]) {
+      const text = JSON.stringify(await cluster.call(0, ...command));
+      expect(text).toContain("audit-webhook-url");
+      expect(text).not.toContain("canary");
+    }
   });
 
   it("is witnessed: every node knows an anchor of every other's chain, and the same (S51)", async () => {

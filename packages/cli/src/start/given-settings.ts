@@ -9,6 +9,7 @@ import {
   type NodeConfig,
   type HostFacts,
 } from "@ferrite/node/config";
+import { memoryLimit } from "@ferrite/node/machine";
 import { isThere } from "@ferrite/node/text-files";
 import type { World } from "../world.ts";
 import type { GivenStart } from "./other-ports.ts";
@@ -44,5 +45,14 @@ export function readSettings(
 export function hostFacts(world: World): HostFacts {
   const { hostname, workingDirectory, isTerminal, environment } = world;
   const { HOME: homeDirectory = "" } = environment;
-  return { hostname, workingDirectory, isTerminal, homeDirectory, exists: isThere };
+  const { bytes, isOfGroup } = memoryLimit();
+  const memoryLimitBytes = isOfGroup ? bytes : undefined;
+  return {
+    hostname,
+    workingDirectory,
+    isTerminal,
+    homeDirectory,
+    memoryLimitBytes,
+    exists: isThere,
+  };
 }

@@ -69,6 +69,8 @@ export interface HostFacts {
   readonly isTerminal: boolean;
   /** The expansion of `~`. If absent, `~` is rejected. */
   readonly homeDirectory?: string;
+  /** The memory limit of the process's container or systemd unit, if it has one. */
+  readonly memoryLimitBytes?: number | undefined;
   /** If absent, a relative path resolves against the first candidate directory. */
   readonly exists?: (path: string) => boolean;
 }

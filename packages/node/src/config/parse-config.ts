@@ -103,6 +103,7 @@ function build(building: Building): NodeConfig {
     tlsBindOptional: tlsBind.filter((entry) => entry.optional).map((entry) => entry.address),
     peers,
     ...limitsForArguments(collected),
+    maxMemoryBytes: maxMemoryOf(collected, host),
     ...outputBufferFields(clientOutputBufferLimits, defaultOf("clientOutputBufferLimits")),
     logFormat:
       values.logFormat === "auto" ? (host.isTerminal ? "pretty" : "json") : values.logFormat,
@@ -123,6 +124,16 @@ function limitsForArguments({ values, originOf }: CollectedSettings): Partial<No
       clientQueryBufferBytesMax: Math.max(clientQueryBufferBytesMax, protoMaxBulkBytes),
     }),
   };
+}
+
+/** All nodes hold the same data, so without a limit the kernel would kill all of them at about the same time. */
+function maxMemoryOf(
+  { values, originOf }: CollectedSettings,
+  { memoryLimitBytes }: HostFacts,
+): number {
+  const isDerived = originOf("maxMemoryBytes") === "default" && memoryLimitBytes !== undefined;
+  // Node.js may take the other half for its heap.
+  return isDerived ? Math.floor(memoryLimitBytes / 2) : values.maxMemoryBytes;
 }
 
 /** A host name may be invalid in a certificate. Such a machine needs `node-name` to join a cluster. */

@@ -1,4 +1,5 @@
 /** Formats settings for logs and CONFIG GET, with secrets hidden. */
+import { hasCredentials } from "../engine/commands/secret-arguments.ts";
 import type { NodeConfig } from "./node-config.ts";
 import { outputBufferLimitsOf } from "./output-buffers.ts";
 import {
@@ -32,7 +33,8 @@ export function changedSettings(config: NodeConfig): Record<string, string> {
   for (const field of SETTING_FIELDS) {
     const setting = SETTINGS[field] as Setting<unknown>;
     const value = shownValue(config, field);
-    if (setting.kind.print(defaultOf(field)) !== value) shown[setting.name] = value;
+    if (setting.kind.print(defaultOf(field)) !== value)
+      shown[setting.name] = hasCredentials(value) ? REDACTED : value;
   }
   return shown;
 }

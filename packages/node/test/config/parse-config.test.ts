@@ -398,3 +398,15 @@ describe("settings that must fit together", () => {
     expect(parse({ flags: flags({ "http-port": "no" }) }).config.httpPort).toBeNull();
   });
 });
+
+describe("maxmemory", () => {
+  const limited = { ...HOST, memoryLimitBytes: 2 ** 31 };
+  it.each([
+    ["is half of a container's limit", limited, {}, 2 ** 30],
+    ["has no limit outside a container", HOST, {}, 0],
+    ["can be turned off in a container", limited, { FERRITE_MAXMEMORY: "0" }, 0],
+    ["can be set in a container", limited, { FERRITE_MAXMEMORY: "1500mb" }, 1500 * 2 ** 20],
+  ])("%s", (_name, host, environment, bytes) => {
+    expect(parse({ environment }, host).config.maxMemoryBytes).toBe(bytes);
+  });
+});

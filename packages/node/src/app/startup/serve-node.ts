@@ -157,7 +157,6 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
   parts.add("vector set index", () => elements.close());
   const documents = startDocumentIndexes(running.replica, keyEvents, logger, parts);
   running.replica.searchWith(elements, documents);
-  running.replica.eviction.indexBytes = () => documents.usedBytes;
   const server: RespServer = new RespServer({
     config,
     checkup: createCheckup(core, () => ({
@@ -210,6 +209,8 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     cold: running.replica.tiering,
     logger,
   });
+  running.replica.eviction.indexBytes = () =>
+    documents.usedBytes + elements.vectorBytes + answers.vectorBytes;
   serveAnswerParts(server, answers);
   serveConsoleData(server);
   parts.add("semantic cache index", () => answers.close());

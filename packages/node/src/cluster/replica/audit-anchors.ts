@@ -33,6 +33,10 @@ export class ReplicatedAnchors implements AuditAnchors {
     if (this.#ports.submit(encodeAnchor(anchor), NODE_ACTOR_ID, client) !== null) done(false);
   }
 
+  nameKey(): string | undefined {
+    return this.#ports.anchors().nameKey;
+  }
+
   latest(): ReadonlyMap<string, Anchor> {
     return this.#ports.anchors().all;
   }

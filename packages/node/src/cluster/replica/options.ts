@@ -174,6 +174,8 @@ export interface ReplicaPorts {
   readonly clock: WatchedClock;
   /** In [0, 1). */
   random(): number;
+  /** Returns unguessable text. Without it, this node never gives the cluster a key for hashing names in audit logs. */
+  readonly newSecret?: (() => string) | undefined;
   /** Runs soon, after the I/O that is ready now. */
   defer(run: () => void): void;
   /** A timer for delays shorter than a tick. */

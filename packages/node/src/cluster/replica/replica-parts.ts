@@ -419,6 +419,7 @@ export class ReplicaParts {
       connected: (peer) => ports.transport.connected(peer),
       featureLevelOf: (peer) => ports.featureLevelOf(peer),
       append: (kind, record) => this.entries.lead(kind, record),
+      newSecret: ports.newSecret,
       submit,
     });
     this.settings = new ReplicatedSettings({ machine: () => this.machine, submit });

@@ -64,7 +64,7 @@ export const AUDIT_SETTINGS: SettingTable<AuditSettings> = {
     defaultMeaning: "none",
     about:
       "File with a secret of at least 16 bytes. With it, only holders of the secret can create " +
-      "or verify the hash chain, and hashed key names cannot be guessed. Use the same secret on " +
+      "or verify the hash chain. It also replaces the cluster's key for hashing key names. Use the same secret on " +
       "all nodes.",
   },
   auditOnFailure: {

@@ -66,8 +66,7 @@ export function memoryCheck(
       symptom: `${seen}; the node uses ${sizeText(residentBytes)}`,
       cause:
         "the kernel will kill the node if it needs slightly more. maxmemory counts keys and " +
-        `values (now ${sizeText(usedBytes)}) and search indexes, but not client buffers or the ` +
-        "semantic cache index",
+        `values (now ${sizeText(usedBytes)}) and indexes, but not client buffers`,
       command: toSet(node, "maxMemoryBytes", `${Math.ceil(lessBytes / MEBIBYTE)}mb`),
     });
   }

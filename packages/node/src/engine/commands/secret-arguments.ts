@@ -25,11 +25,22 @@ export const secretsAfterAuth: SecretsOf = (argv) => {
   return secrets;
 };
 
-/** Selects CONFIG SET's values for secret settings, and for unknown names, which may be misspelled secret settings. */
+/**
+ * Selects CONFIG SET's values for secret settings, and for unknown names, which may be misspelled secret settings. It also selects
+ * every argument with credentials.
+ */
 export const secretSettings: SecretsOf = (argv, isSecretSetting) =>
-  range(3, argv.count).filter(
-    (index) => index % 2 === 1 && isSecretSetting(argv.latin1(index - 1)),
+  range(2, argv.count).filter(
+    (index) =>
+      (index % 2 === 1 && isSecretSetting(argv.latin1(index - 1))) ||
+      hasCredentials(argv.latin1(index)),
   );
+
+/** Whether the text may be a URL with a password, or with a token in its query. It need not be a valid URL. */
+export function hasCredentials(text: string): boolean {
+  const colon = text.indexOf(":");
+  return colon >= 0 && (text.includes("@", colon) || text.includes("?", colon));
+}
 
 /** For commands that quote another request at argument `at`: selects its arguments if that command can carry secrets. */
 export function secretsOfQuoted(at: number): SecretsOf {

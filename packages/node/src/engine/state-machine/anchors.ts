@@ -25,6 +25,8 @@ export function encodeAnchor(anchor: Anchor): Buffer {
 }
 
 export class Anchors {
+  /** The random key with which all members hash key names in their audit logs. It exists from feature level 12. */
+  nameKey: string | undefined = undefined;
   readonly #anchors: Map<string, Anchor> = new Map();
 
   /** By node id. */

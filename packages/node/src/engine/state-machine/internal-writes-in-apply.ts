@@ -193,6 +193,7 @@ export class InternalWritesInApply {
     const { membership, settings, shardParts } = this.#parts;
     const before = shardParts.members.level;
     membership.raise(words);
+    this.#parts.anchors.nameKey ??= words.at(3);
     const { level } = shardParts.members;
     if (before === FEATURE_LEVEL_MIN && level >= DEFAULT_CONSISTENCY_LEVEL)
       settings.adoptNewDefaults();

@@ -44,7 +44,7 @@ export const InternalWrite = {
   Members: "members",
   /** A membership write from the leader, valid only in batches of kind "leader". */
   LeadMembers: "members.lead",
-  /** The new feature level and the version that raises it, valid only in batches of kind "raise". */
+  /** The new feature level, the version that raises it and, from level 12, `Anchors.nameKey`. It is valid only in batches of kind "raise". */
   RaiseLevel: "cluster.level",
 } as const;
 export type InternalWrite = (typeof InternalWrite)[keyof typeof InternalWrite];

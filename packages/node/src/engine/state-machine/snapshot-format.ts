@@ -100,7 +100,7 @@ function checkHeader(value: unknown): StateHeader {
       "the snapshot's header has a format this version does not know; run the version that wrote it",
     );
   }
-  const { sessions, timeMs, users, anchors, members, settings, hashSeed } = header;
+  const { sessions, timeMs, users, anchors, members, settings, hashSeed, auditNameKey } = header;
   const { waiting, scripts, computations, searchIndexes, shard, changes, cold } = header;
   if (!Array.isArray(sessions) || typeof timeMs !== "number" || !Number.isFinite(timeMs)) {
     throw new ReplicaError("BAD_SNAPSHOT", "the snapshot's header lacks sessions or time");
@@ -125,6 +125,7 @@ function checkHeader(value: unknown): StateHeader {
   // Each optional part is validated by the module that restores it (see `restoreParts` in state-header.ts).
   return {
     ...parts,
+    ...(typeof auditNameKey === "string" ? { auditNameKey } : {}),
     ...(members === undefined ? {} : { members }),
     ...(settings === undefined ? {} : { settings }),
     ...(waiting === undefined ? {} : { waiting }),

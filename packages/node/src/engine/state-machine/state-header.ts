@@ -24,6 +24,8 @@ export interface StateHeader {
   readonly timeMs: number;
   readonly users: UserTableRecord;
   readonly anchors: readonly AnchorRecord[];
+  /** See `Anchors.nameKey`. */
+  readonly auditNameKey?: string;
   /** Absent in snapshots of versions without a members table. */
   readonly members?: MembersSnapshot;
   /** Absent until settings are committed. */
@@ -75,6 +77,7 @@ export function headerOf(parts: StateParts): StateHeader {
     timeMs: parts.timeMs,
     users: parts.users.record(),
     anchors: parts.anchors.records(),
+    ...(parts.anchors.nameKey === undefined ? {} : { auditNameKey: parts.anchors.nameKey }),
     members: parts.members.record(),
     ...(settings === null ? {} : { settings }),
     ...(waiting === null ? {} : { waiting }),
@@ -111,6 +114,7 @@ export function restoreParts(parts: StateParts, header: StateHeader): void {
   if (header.hashSeed !== undefined) parts.keyspace.hashSeed = header.hashSeed;
   parts.sessions.restore(header.sessions);
   parts.anchors.restore(header.anchors);
+  parts.anchors.nameKey = header.auditNameKey;
 }
 
 export function partsHash(parts: StateParts): string {

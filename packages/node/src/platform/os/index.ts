@@ -2,3 +2,4 @@
 export { dataDirectoryOwner } from "@ferrite/storage/data-directory";
 export { listenProblem, type WantedPort } from "./listen-trial.ts";
 export { describeHolder, portHolder } from "./port-holder.ts";
+export { memoryLimit } from "./memory-limit.ts";

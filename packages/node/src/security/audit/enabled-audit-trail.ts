@@ -72,6 +72,7 @@ export class EnabledAuditTrail implements AuditService {
   readonly #readers = new Readers();
   #onFailure: AuditSettings["auditOnFailure"];
   #keyNames: KeyNames | null = null;
+  #anchors: AuditAnchors | null = null;
   /** Null before the start. */
   #chain: Chain | null = null;
   readonly #early: AuditEvent[] = [];
@@ -123,7 +124,7 @@ export class EnabledAuditTrail implements AuditService {
     await fileSystem.prepareDirectory(directory);
     const recovered = await recoverAuditLog(fileSystem, directory, key);
     if (recovered.kind === "resumed") await this.#files.resume(recovered.file, recovered.start);
-    this.#keyNames = new KeyNames(settings.auditKeys, key, this.#parts.identity.clusterId);
+    this.#keyNames = new KeyNames(settings.auditKeys, key, () => this.#anchors?.nameKey?.());
     const { identity, clock } = this.#parts;
     const keyNames = this.#keyNames;
     this.#chain = new Chain({ identity, key, clock, keyNames, start: startOf(recovered) });
@@ -139,6 +140,7 @@ export class EnabledAuditTrail implements AuditService {
   }
 
   attachAnchors(anchors: AuditAnchors, isCaughtUp: () => boolean): void {
+    this.#anchors = anchors;
     this.#anchoring.attach(anchors, isCaughtUp);
   }
 

@@ -1,6 +1,7 @@
 /**
  * One constructor for each kind of audit event. Secrets are redacted here, so that callers cannot forget to do it.
  */
+import { hasCredentials } from "../../engine/commands/secret-arguments.ts";
 import { fieldOfName, SETTINGS, type Setting } from "../../config/schema.ts";
 import type { AuditClient, AuditEvent, AuditSeverity } from "./audit-trail.ts";
 import { redactUserLine } from "./redaction.ts";
@@ -135,8 +136,9 @@ export function settingChanged(
   },
 ): AuditEvent {
   const shown = (value: string): string =>
-    isSecretSetting(change.name) && value !== "" ? REDACTED : value;
+    (isSecretSetting(change.name) && value !== "") || hasCredentials(value) ? REDACTED : value;
   const { refusal } = change;
+  const name = hasCredentials(change.name) ? REDACTED : change.name;
   return {
     category: "config",
     action: "config.set",
@@ -144,11 +146,16 @@ export function settingChanged(
     outcome: refusal === undefined ? "success" : "failure",
     client,
     command: "config|set",
-    before: `${change.name} ${shown(change.before)}`,
-    after: `${change.name} ${shown(change.after)}`,
+    before: `${name} ${shown(change.before)}`,
+    after: `${name} ${shown(change.after)}`,
     ...(refusal === undefined
       ? {}
-      : { reason: isSecretSetting(change.name) ? "the value is refused" : refusal }),
+      : {
+          reason:
+            isSecretSetting(change.name) || hasCredentials(change.after)
+              ? "the value is refused"
+              : refusal,
+        }),
   };
 }
 

@@ -2,11 +2,11 @@
  * Formats key names for audit records. Names can contain sensitive data such as email addresses or session IDs, so they are hashed by
  * default. Equal names have equal hashes on all nodes, which allows searching for a key.
  *
- * The hash is an HMAC, because plain SHA-256 hashes of guessable names ("user:1") can be precomputed. With `audit-key-file`, guessing
- * requires that key. Otherwise the HMAC key comes from the public cluster ID, which only prevents reusing a table across clusters.
+ * The hash is an HMAC, because anyone could test guessable names ("user:1") against a plain hash. Its key is in no record: it comes
+ * from `audit-key-file`, or from the replicated state, which holds the names anyway. Until the cluster has one, each process has its own.
  * Truncating to 128 bits keeps records short and collisions negligible.
  */
-import { createHmac } from "node:crypto";
+import { createHmac, randomBytes } from "node:crypto";
 import type { AuditKeyPolicy } from "../../config/table/audit-settings.ts";
 import type { ChainKey } from "./chain-key.ts";
 import { KEYS_PER_RECORD_MAX, TEXT_LIMITS } from "./limits.ts";
@@ -21,12 +21,12 @@ export interface ShownKeys {
 
 export class KeyNames {
   policy: AuditKeyPolicy;
-  readonly #secret: Uint8Array;
+  readonly #secret: () => Uint8Array | string;
 
-  constructor(policy: AuditKeyPolicy, key: ChainKey | null, clusterId: string) {
+  constructor(policy: AuditKeyPolicy, key: ChainKey | null, clusterKey: () => string | undefined) {
+    const ownKey = randomBytes(32);
     this.policy = policy;
-    this.#secret =
-      key === null ? Buffer.from(`ferrite audit key names 1 ${clusterId}`) : key.keyNames;
+    this.#secret = () => key?.keyNames ?? clusterKey() ?? ownKey;
   }
 
   show(names: readonly string[] | undefined): ShownKeys {
@@ -37,7 +37,7 @@ export class KeyNames {
 
   /** Returns the form of `name`, a byte string, that records contain under the "hash" policy. */
   hash(name: string): string {
-    const digest = createHmac("sha256", this.#secret).update(Buffer.from(name, "latin1"));
+    const digest = createHmac("sha256", this.#secret()).update(Buffer.from(name, "latin1"));
     return `hmac:${digest.digest("hex").slice(0, HASH_DIGITS)}`;
   }
 

@@ -25,7 +25,7 @@ function newChain(policy: "none" | "hash" | "names" = "names"): Chain {
     identity: { nodeId: NODE_ID, nodeName: "node-a", clusterId: CLUSTER_ID },
     key: null,
     clock: new ManualAuditClock(),
-    keyNames: new KeyNames(policy, null, CLUSTER_ID),
+    keyNames: new KeyNames(policy, null, () => CLUSTER_ID),
     start: { sequence: 0, hash: NO_HASH, chain: "00112233aabbccdd" },
   });
 }
@@ -256,14 +256,14 @@ describe("Names of keys (audit-keys)", () => {
     expect(first).toMatch(/^hmac:[0-9a-f]{32}$/);
     expect(second).not.toBe(first);
     expect(newChain("hash").seal(denied(["user:1"])).record.keys).toEqual([first]);
-    const elsewhere = new KeyNames("hash", null, "another cluster");
+    const elsewhere = new KeyNames("hash", null, () => "another cluster");
     expect(elsewhere.hash("user:1")).not.toBe(first);
   });
 
   it("can not be guessed without the key where there is one", () => {
-    const guess = new KeyNames("hash", null, CLUSTER_ID).hash("user:1");
+    const guess = new KeyNames("hash", null, () => CLUSTER_ID).hash("user:1");
     const key = deriveChainKey(Buffer.from("0123456789abcdef"));
-    expect(new KeyNames("hash", key, CLUSTER_ID).hash("user:1")).not.toBe(guess);
+    expect(new KeyNames("hash", key, () => CLUSTER_ID).hash("user:1")).not.toBe(guess);
   });
 
   it("are left out, or shown, when that was set", () => {

@@ -28,7 +28,7 @@ function sealed(count: number): SealedRecord[] {
     identity: { nodeId: NODE_ID, nodeName: "node-a", clusterId: CLUSTER_ID },
     key: null,
     clock: new ManualAuditClock(),
-    keyNames: new KeyNames("hash", null, CLUSTER_ID),
+    keyNames: new KeyNames("hash", null, () => CLUSTER_ID),
     start: { sequence: 0, hash: NO_HASH, chain: "00112233aabbccdd" },
   });
   return Array.from({ length: count }, (_, at) => chain.seal(note(String(at))));

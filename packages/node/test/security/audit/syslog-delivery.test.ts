@@ -30,7 +30,7 @@ function sealed(): SealedRecord[] {
     identity: { nodeId: NODE_ID, nodeName: "node-a", clusterId: CLUSTER_ID },
     key: null,
     clock: new ManualAuditClock(),
-    keyNames: new KeyNames("hash", null, CLUSTER_ID),
+    keyNames: new KeyNames("hash", null, () => CLUSTER_ID),
     start: { sequence: 0, hash: NO_HASH, chain: "00112233aabbccdd" },
   });
   return Array.from({ length: COUNT }, (_, at) => chain.seal(note(String(at))));

@@ -1,4 +1,5 @@
 /** Recovers the state on disk and creates a replica with the real clock, disk and peer links. */
+import { randomBytes } from "node:crypto";
 import { getHeapStatistics } from "node:v8";
 import { promisify } from "node:util";
 import {
@@ -182,6 +183,7 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
     {
       clock: new ContinuousClock(machineTime, (suspendedMs) => signals.suspended(suspendedMs)),
       random: () => Math.random(),
+      newSecret: () => randomBytes(32).toString("hex"),
       defer: (run) => void setImmediate(() => failStop.run(() => ticker.run(run))),
       after: (delayMs, run) => void setTimeout(run, delayMs),
       touchMemory,

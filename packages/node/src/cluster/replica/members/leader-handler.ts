@@ -22,6 +22,7 @@ import type { MembersTable } from "../../../engine/membership/members-table.ts";
 
 /** The interval at which the leader polls the driver. */
 const LOOK_MS = 50;
+import { LEVEL_0_4 } from "../../../engine/feature-level.ts";
 
 export interface LeaderHandlerPorts {
   readonly core: RaftCoreApi;
@@ -29,6 +30,7 @@ export interface LeaderHandlerPorts {
   /** The feature level this node supports, and the version that it runs. */
   readonly supportedLevel: number;
   readonly version: string;
+  readonly newSecret?: (() => string) | undefined;
   table(): MembersTable;
   appliedIndex(): Index;
   monotonicMs(): number;
@@ -99,12 +101,16 @@ export class LeaderHandler {
         this.#await(result.accepted ? result.index : null);
         return;
       }
-      case "raise":
+      case "raise": {
+        const { version, newSecret } = this.#ports;
+        const nameKey = step.level >= LEVEL_0_4 && newSecret !== undefined ? [newSecret()] : [];
         this.#append(BatchKind.Raise, InternalWrite.RaiseLevel, [
           String(step.level),
-          this.#ports.version,
+          version,
+          ...nameKey,
         ]);
         return;
+      }
       default:
         this.#append(BatchKind.Leader, InternalWrite.LeadMembers, [memberWriteText(step.write)]);
     }

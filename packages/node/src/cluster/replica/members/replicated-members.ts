@@ -47,6 +47,7 @@ export interface ReplicatedMembersPorts extends Pick<
   | "connected"
   | "featureLevelOf"
   | "append"
+  | "newSecret"
 > {
   readonly nodeId: NodeId;
   /** The applied state. Installing a snapshot replaces it. */

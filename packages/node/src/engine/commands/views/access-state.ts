@@ -82,6 +82,8 @@ export interface AuditAnchors {
     anchor: { readonly sequence: number; readonly head: string },
     done: (applied: boolean) => void,
   ): void;
+  /** The cluster's key for hashing key names, once it has one. */
+  nameKey?(): string | undefined;
   /** The newest applied anchor of each node, by node ID. */
   latest(): ReadonlyMap<string, { readonly sequence: number; readonly head: string }>;
 }
