@@ -19,6 +19,7 @@ interface AuditRecord {
   readonly action: string;
   readonly outcome: string;
   readonly user: string | null;
+  readonly keys: readonly string[] | null;
   readonly index: number | null;
   readonly before: unknown;
   readonly after: unknown;
@@ -197,23 +198,22 @@ describe("the trail of a cluster", () => {
   it("hashes a key name equally on all nodes, but not with anything that a record contains", async () => {
     await cluster.newestLevel();
     await cluster.call(0, "ACL", "SETUSER", "nokeys", "on", ">a-long-password", "+get");
-    const hashes = new Set<string>();
     for (const node of NODES) {
       const client = await cluster.client(node);
-      await client.call("AUTH", "nokeys", "a-long-password");
+      expect(await client.call("AUTH", "nokeys", "a-long-password")).toBe("OK");
       await client.call("GET", "user:1");
       client.close();
-      const records = (await cluster.call(node, "FERRITE.AUDIT", "RECENT", "5")) as string[];
-      const denial = records.find(
-        (line) => line.includes("denied.key") && line.includes("nokeys"),
-      )!;
-      hashes.add(/hmac:([0-9a-f]{32})/.exec(denial)![1]);
     }
-    expect(hashes.size).toBe(1);
+    const denials = (await search(0)).filter(
+      ({ action, user }) => action === "denied.key" && user === "nokeys",
+    );
+    const hashes = denials.flatMap(({ keys }) => keys);
+    expect(hashes).toEqual(NODES.map(() => hashes[0]));
+    expect(hashes[0]).toMatch(/^hmac:[0-9a-f]{32}$/);
     const clusterId = (await cluster.status(0)).get("cluster_id") as string;
     expect(clusterId).toHaveLength(36);
     const guess = createHmac("sha256", `ferrite audit key names 1 ${clusterId}`).update("user:1");
-    expect(hashes).not.toContain(guess.digest("hex").slice(0, 32));
+    expect(hashes[0]).not.toContain(guess.digest("hex").slice(0, 32));
   });
 
   it("records no credentials of a URL, and neither does the slow log", async () => {
