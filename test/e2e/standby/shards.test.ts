@@ -100,7 +100,11 @@ it("a promotion during a move keeps the keys, and the old shards cannot interfer
   await until("all old members have stopped", () =>
     east.every((node) => node.shard.log(node.index).includes("has been promoted in place of")),
   );
-  expect(await client.call("SET", "after", "promotion")).toBe("OK");
+  // The second shard serves again once it has reached its own first shard.
+  await until(
+    "a write succeeds",
+    async () => (await client.call("SET", "after", "promotion")) === "OK",
+  );
   await client.close();
   expect(await writers.missingAt(west[0])).toEqual([]);
 });
