@@ -17,12 +17,11 @@ import {
   isolateNodes,
   replyOf,
   restart,
-  SCENARIOS,
-  seedOfScenario,
   servesKeys,
   servingNodes,
   setRule,
 } from "./revocation-run.ts";
+import { SCENARIOS, seedOfScenario } from "./revocation-scenarios.ts";
 import { saveState } from "./saved-state.ts";
 import { DEFAULT_USER, firstMap, isLeaderIdle, startCluster } from "./sim-cluster.ts";
 import { STALENESS_MS, type SimShards } from "./sim-shards.ts";

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { seedOf } from "./move-faults.ts";
 import { simulateMove, simulateRevocation } from "./move-run.ts";
-import { SCENARIOS, seedOfScenario } from "./revocation-run.ts";
+import { SCENARIOS, seedOfScenario } from "./revocation-scenarios.ts";
 
 it.each([
   ["source leader crashes", "give"],

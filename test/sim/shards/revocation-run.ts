@@ -5,6 +5,7 @@
 import type { ShardChange } from "@ferrite/node/simulation";
 import { Violation } from "../invariants/observer.ts";
 import type { SimNode } from "../world/sim-node.ts";
+import { SCENARIOS, type Scenario } from "./revocation-scenarios.ts";
 import { saveState } from "./saved-state.ts";
 import { DEFAULT_USER, firstMap, isLeaderIdle, startCluster } from "./sim-cluster.ts";
 import { STALENESS_MS, type SimShards } from "./sim-shards.ts";
@@ -14,7 +15,7 @@ type Proposal = Parameters<
   NonNullable<SimShards["nodes"][number]["replica"]>["access"]["propose"]
 >[0];
 
-const RUNS = {
+const RUNS: Record<Scenario, (shards: SimShards) => void> = {
   "all shards are connected": (shards) => deleteUser(shards, null),
   "a shard is isolated and restarts": (shards) => {
     isolate(shards, 2);
@@ -113,14 +114,7 @@ const RUNS = {
     deleteUser(shards, undefined);
     shards.run(Math.max(endMs - scheduler.nowMs, 1));
   },
-} satisfies Record<string, (shards: SimShards) => void>;
-
-type Scenario = keyof typeof RUNS;
-export const SCENARIOS = Object.keys(RUNS) as readonly Scenario[];
-
-export function seedOfScenario(scenario: Scenario): number {
-  return SCENARIOS.indexOf(scenario) + 1;
-}
+};
 
 /** @throws Violation */
 export function runRevocation(seed: number): void {

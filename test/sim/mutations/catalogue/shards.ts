@@ -1,6 +1,6 @@
 /** Defects in slot migration that lose, duplicate or orphan keys. The first seven are bugs of other systems. */
 import { seedOf, type MoveFault, type Step } from "../../shards/move-faults.ts";
-import { seedOfScenario } from "../../shards/revocation-run.ts";
+import { seedOfScenario, type Scenario } from "../../shards/revocation-scenarios.ts";
 import type { Hunt, Mutation } from "../mutation.ts";
 
 const MOVES = "packages/node/src/engine/state-machine/shards/moves-in-apply.ts";
@@ -18,7 +18,7 @@ function ofRevocation(
   id: string,
   title: string,
   patch: Mutation["patches"][number],
-  scenario: Parameters<typeof seedOfScenario>[0],
+  scenario: Scenario,
 ): Mutation {
   return {
     id,
