@@ -71,6 +71,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/security/{three-nodes/auth-flood,tls-rotation/rotation}",
     // These wait for timeouts under load.
     "packages/cli/test/backup/{archive,safe-defaults}",
+    "test/e2e/clients/cluster-wide",
     "test/e2e/{broken-output,liveness,log-output,resting-memory,slow-writes}",
     "test/security/three-nodes/revocation-partition",
     "test/e2e/shards/{joining,independence,announcing}",

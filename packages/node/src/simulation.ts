@@ -184,3 +184,4 @@ export function decodePayload(
   if (payload === undefined) throw new RangeError("these bytes are not one frame");
   return payload;
 }
+export { readEventClasses } from "./engine/commands/key-event.ts";

@@ -31,7 +31,6 @@ it("names no stranger by the id of a connection at another node", async () => {
     expect(await here.call("CLIENT", "TRACKING", "ON", "REDIRECT", id)).toMatchObject({
       text: "ERR The client ID you want redirect to does not exist",
     });
-    expect(await here.call("CLIENT", "KILL", "ID", id)).toBe(0);
     expect(await here.call("CLIENT", "LIST", "ID", id)).toBe("");
   }
 });

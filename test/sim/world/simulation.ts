@@ -22,6 +22,11 @@ export function usesSemanticCache({ seed, hasAnswers }: SimulationOptions): bool
   return hasAnswers ?? (seed % 3 === 2 && seed <= TIERING_SEEDS_FROM);
 }
 
+/** Every seventh seed without tiering has publishers and subscribers. */
+export function usesPubSub({ seed }: SimulationOptions): boolean {
+  return seed % 7 === 6 && seed <= TIERING_SEEDS_FROM;
+}
+
 export interface SimulationResult {
   readonly seed: number;
   /** Empty if the run passed. */

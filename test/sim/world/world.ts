@@ -16,10 +16,16 @@ import { Faults } from "./faults/faults.ts";
 import { Prng } from "./prng.ts";
 import { lateReplies } from "./late-replies.ts";
 import { differences, hasConverged, hasLeader, isCaughtUp, isWhole, statesOf } from "./progress.ts";
+import { PubSubWorkload } from "./pubsub-clients.ts";
 import { QueueWorkers } from "./queue-workers.ts";
 import { ReadLevels } from "./read-levels.ts";
 import { Scheduler } from "./scheduler.ts";
-import { usesSemanticCache, type SimulationOptions, type SimulationResult } from "./simulation.ts";
+import {
+  usesPubSub,
+  usesSemanticCache,
+  type SimulationOptions,
+  type SimulationResult,
+} from "./simulation.ts";
 import { checkDisks } from "./final-disks.ts";
 import { finalValues } from "./final-values.ts";
 import { SimClient } from "./sim-client.ts";
@@ -63,6 +69,7 @@ const QUEUE_STREAM = 0x90b5;
 const ANSWERS_STREAM = 0xa45e;
 const LEVELS_STREAM = 0x1e7e;
 const TIERING_STREAM = 0xc01d;
+const PUBSUB_STREAM = 0x5b5c;
 
 /** Only one simulation may run at a time in a process. */
 export function simulate(options: SimulationOptions): Promise<SimulationResult> {
@@ -91,6 +98,7 @@ class World {
   readonly #evictions: Evictions;
   readonly #bank: Bank;
   readonly #queue: QueueWorkers;
+  readonly #pubsub: PubSubWorkload;
   readonly #answers: CacheClients;
   readonly #states: StateChecker;
   readonly #tiering: TieringPart | null;
@@ -210,6 +218,7 @@ class World {
       tiering && cold ? new TieringPart(tiering, cold.watch, apart(TIERING_STREAM)) : null;
     this.#bank = new Bank(apart(BANK_STREAM));
     this.#queue = new QueueWorkers(apart(QUEUE_STREAM));
+    this.#pubsub = new PubSubWorkload(apart(PUBSUB_STREAM));
     this.#answers = new CacheClients({ ...apart(ANSWERS_STREAM), levels: this.#levels });
     this.#versions = new Versions({
       nodes: this.#nodes,
@@ -251,6 +260,7 @@ class World {
       if (!this.#shape.shortLivedLeaders)
         (this.#options.seed % 2 === 0 ? this.#bank : this.#queue).start();
       if (!this.#shape.shortLivedLeaders && usesSemanticCache(this.#options)) this.#answers.start();
+      if (usesPubSub(this.#options) && !this.#shape.mixesVersions) this.#pubsub.start();
       this.#faults.start();
       await this.#runUntil(this.#safetyMs, () => false);
       this.#atRest.heal();
@@ -273,6 +283,7 @@ class World {
       await this.#runLiveness();
       await this.#settleTiering();
       await this.#auditAnswers();
+      await this.#checkSubscribers();
       this.#checkHistory();
       this.#checkDisks();
     } catch (error) {
@@ -341,6 +352,7 @@ class World {
     this.#bank.stop();
     this.#tiering?.stop();
     this.#queue.stop();
+    this.#pubsub.stop();
     this.#answers.stop();
     for (const client of this.#clients) client.stop();
   }
@@ -457,6 +469,13 @@ class World {
     await this.#runUntil(this.#scheduler.nowMs + LIVENESS_MS, () => this.#answers.isAudited);
     if (this.#answers.isAudited || this.#problems.length > 0) return;
     this.#problems.push("liveness: an index of answers does not say what it knows");
+  }
+
+  async #checkSubscribers(): Promise<void> {
+    const { gaps } = this.#pubsub;
+    if (this.#problems.length > 0) return;
+    await this.#runUntil(this.#scheduler.nowMs + LIVENESS_MS, () => gaps.outstanding() === null);
+    if (this.#problems.length === 0) gaps.finish();
   }
 
   #checkHistory(): void {

@@ -5,6 +5,7 @@ import type { SimNode } from "../../world/sim-node.ts";
 import { messageOf } from "./message-of.ts";
 import type { Scenario } from "./scenario.ts";
 import type { Stage } from "./stage.ts";
+import { subscriberGapScenarios } from "./subscriber-gaps.ts";
 
 const ROUNDS = 12;
 
@@ -88,4 +89,4 @@ const toldOfAWrite: Scenario = {
   },
 };
 
-export const messageScenarios: readonly Scenario[] = [toldOfAWrite];
+export const messageScenarios: readonly Scenario[] = [toldOfAWrite, ...subscriberGapScenarios];

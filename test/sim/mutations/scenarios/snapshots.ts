@@ -8,7 +8,7 @@ import type { Stage } from "./stage.ts";
 const ROUNDS = 6;
 const LARGE_BYTES = 2000;
 
-function writeMuch(stage: Stage, leader: SimNode, valueBytes = LARGE_BYTES): void {
+export function writeMuch(stage: Stage, leader: SimNode, valueBytes = LARGE_BYTES): void {
   for (let round = 0; round < ROUNDS; round++) {
     stage.client.writeLarge(leader, valueBytes, round);
     stage.write(leader);
@@ -16,7 +16,7 @@ function writeMuch(stage: Stage, leader: SimNode, valueBytes = LARGE_BYTES): voi
 }
 
 /** Takes a snapshot and compacts the node's log up to it. */
-function compactAt(stage: Stage, node: SimNode): void {
+export function compactAt(stage: Stage, node: SimNode): void {
   const { replica } = node;
   const { appliedIndex } = replica!.machine;
   replica!.snapshots.takeNow();

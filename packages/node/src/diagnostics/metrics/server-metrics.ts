@@ -147,6 +147,11 @@ const PUBSUB_COUNTERS: readonly (readonly [keyof PubSubCounters, string, string]
       "counted per receiver.",
   ],
   [
+    "interruptedClients",
+    "interrupted_clients",
+    "Subscribers disconnected because they may have missed a message or keyspace notification.",
+  ],
+  [
     "droppedClients",
     "dropped_clients",
     "Subscribers disconnected for exceeding client-output-buffer-limit.",

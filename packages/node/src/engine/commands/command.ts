@@ -9,12 +9,8 @@ import type { SlotOwnership } from "../shards/shard-state.ts";
 import type { AgreedSettings } from "./agreed-settings.ts";
 import type { Computations } from "./computations.ts";
 import type { KeyEvent } from "./key-event.ts";
-import type {
-  AudienceView,
-  ScriptRequester,
-  ScriptOutlet,
-  ScriptsView,
-} from "./views/scripts-view.ts";
+import type { AudienceView, SubscribersView } from "./views/pubsub-view.ts";
+import type { ScriptRequester, ScriptOutlet, ScriptsView } from "./views/scripts-view.ts";
 import type { SecretsOf } from "./secret-arguments.ts";
 import type { ClientView, Unblock } from "./views/client-view.ts";
 import type { DocumentSearchView, SearchReader } from "./views/document-search-view.ts";
@@ -302,7 +298,6 @@ export interface WriteContext extends KeyContext {
   readonly lacksMemory: boolean;
   /** See `CommandTable.renames`. */
   readonly renames?: string;
-  /** The subscribers of the channels that a script publishes to; absent if none are known. */
   readonly audience?: AudienceView | null;
   readonly scripts: ScriptsView;
   readonly computations: Computations;
@@ -467,6 +462,7 @@ export interface PromptCommand extends CommandFacts {
 
 /** The context of a command that a script calls. */
 export interface ScriptContext extends WriteContext {
+  readonly subscribers: SubscribersView;
   readonly settings: AgreedSettings;
   readonly isReadOnly: boolean;
 }

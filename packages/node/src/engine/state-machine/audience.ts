@@ -1,13 +1,15 @@
 /**
  * The subscriber counts for channels that a script publishes to, as the client's node saw them when it proposed the script. They are part
- * of the record (command-record.ts), so PUBLISH returns the same count on all nodes.
+ * of the record (command-record.ts) below feature level 12, which replicates the counts instead (subscriber-table.ts).
  */
-import type { Publication } from "../commands/views/pubsub-view.ts";
-import type { AudienceView } from "../commands/views/scripts-view.ts";
+import type { AudienceView, Publication } from "../commands/views/pubsub-view.ts";
 import type { Argv } from "../resp/argv.ts";
+import type { ApplyListener } from "./apply-listener.ts";
 import { AUDIENCE_HEADER_BYTES, audienceEnd, SUBSCRIBED_CHANNEL_BYTES } from "./command-record.ts";
 
 export class Audience implements AudienceView {
+  /** Whether the record has published a message that this node does not send. */
+  awaitsMessage = false;
   readonly #argv: Argv;
   #buffer: Buffer = EMPTY;
   #start = 0;
@@ -38,6 +40,15 @@ export class Audience implements AudienceView {
       }
     }
     return 0;
+  }
+
+  publishedElsewhere(): void {
+    this.awaitsMessage = true;
+  }
+
+  report(listener: ApplyListener, originKey: string): void {
+    this.awaitsMessage = false;
+    listener.awaitsMessage?.(originKey);
   }
 
   #isArgument(index: number, channel: Uint8Array): boolean {

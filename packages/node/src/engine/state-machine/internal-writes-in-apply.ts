@@ -14,6 +14,7 @@ import { unreadableEntry } from "./errors.ts";
 import { InternalWrite, readInternalWrite } from "./internal-writes.ts";
 import type { MembersInApply } from "./members-in-apply.ts";
 import { applyUsersWrite, usersWriteKind, type UsersWriteKind } from "./users-writes.ts";
+import type { SubscriberTable } from "./subscriber-table.ts";
 import type { WaitingService } from "./waiting-service.ts";
 import { applyWaitingWrite } from "./waiting-writes.ts";
 import { NODE_ONLY, type WriteCheck } from "./write-check.ts";
@@ -29,6 +30,7 @@ export interface InternalWritesParts {
   readonly keyspace: Pick<KeyspaceApi, "size">;
   readonly check: WriteCheck;
   readonly waiting: WaitingService;
+  readonly subscribers: SubscriberTable;
   readonly shardParts: ShardParts;
 }
 
@@ -76,7 +78,9 @@ export class InternalWritesInApply {
       return reply.ok();
     }
     if (reader.recordUserId === NODE_ACTOR_ID) {
-      const { waiting } = this.#parts;
+      const { waiting, subscribers } = this.#parts;
+      if (words[0] === InternalWrite.Subscribers)
+        return replyCount(reply, subscribers.apply(words.slice(1)));
       const waiters = applyWaitingWrite(waiting, words, reader.originKey, listener);
       if (waiters !== null) return replyCount(reply, waiters);
     }

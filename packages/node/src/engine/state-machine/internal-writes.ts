@@ -35,6 +35,8 @@ export const InternalWrite = {
   CancelWaiter: "waiting.cancel",
   DropWaiters: "waiting.drop",
   GiveBack: "waiting.return",
+  /** The subscriber counts of a node (subscriber-table.ts), from feature level 12. */
+  Subscribers: "subscribers",
   /** Writes of a sharded cluster (shards/shard-writes.ts). */
   Shard: "shard",
   CopyShared: "shard.copy",

@@ -19,7 +19,7 @@ const FORMAT = 2;
 const FORMAT_WITH_MEMBERS = 3;
 /**
  * A header holds a few records per node, up to 8 MiB of users (AclLimits.tableBytesMax, at most 16 MiB encoded), 20 MiB of scripts and
- * functions (scripts/), and 9 MiB of index definitions and aliases (at most 18 MiB encoded), and the open segment of up to 16 MiB
+ * functions (scripts/), 8 MiB of subscriber counts (at most 16 MiB encoded), 9 MiB of index definitions and aliases (at most 18 MiB encoded), and the open segment of up to 16 MiB
  * of cold values with the table of the sealed ones. A larger header is invalid.
  */
 export const SNAPSHOT_HEADER_BYTES_MAX: number = 96 * 1024 * 1024;
@@ -130,6 +130,7 @@ function checkHeader(value: unknown): StateHeader {
     ...(settings === undefined ? {} : { settings }),
     ...(waiting === undefined ? {} : { waiting }),
     ...(scripts === undefined ? {} : { scripts }),
+    ...(header.subscribers === undefined ? {} : { subscribers: header.subscribers }),
     ...(computations === undefined ? {} : { computations }),
     ...(searchIndexes === undefined ? {} : { searchIndexes }),
     ...(shard === undefined ? {} : { shard }),

@@ -14,6 +14,7 @@ import type { KeyChanges } from "./key-changes.ts";
 import { checkLevel } from "./members-in-apply.ts";
 import type { Scripts, ScriptsRecord } from "./scripts/scripts.ts";
 import type { Sessions } from "./sessions.ts";
+import type { SubscribersRecord } from "./subscriber-table.ts";
 import type { WaitingClientsRecord } from "./waiting-clients.ts";
 import type { WaitingService } from "./waiting-service.ts";
 import type { SearchIndexes, SearchIndexesRecord } from "../commands/search-indexes.ts";
@@ -34,6 +35,8 @@ export interface StateHeader {
   readonly waiting?: WaitingClientsRecord;
   /** Absent if there are no scripts or functions. */
   readonly scripts?: ScriptsRecord;
+  /** Absent if no node has subscribers. */
+  readonly subscribers?: SubscribersRecord;
   /** The keyspace's hash seed, which determines the order of large collections. Absent in snapshots of earlier versions. */
   readonly hashSeed?: number;
   /** Locks of clients that are computing a missing cache value. Absent if there are none. */
@@ -69,6 +72,7 @@ export function headerOf(parts: StateParts): StateHeader {
   const settings = parts.settings.record();
   const waiting = parts.waiting.clients.record();
   const scripts = parts.scripts.record();
+  const subscribers = parts.scripts.subscribers.record();
   const computations = parts.computations.record();
   const searchIndexes = parts.searchIndexes.record();
   const cold = parts.keyspace.cold.segments.record();
@@ -82,6 +86,7 @@ export function headerOf(parts: StateParts): StateHeader {
     ...(settings === null ? {} : { settings }),
     ...(waiting === null ? {} : { waiting }),
     ...(scripts === null ? {} : { scripts }),
+    ...(subscribers === null ? {} : { subscribers }),
     ...(computations === null ? {} : { computations }),
     ...(searchIndexes === null ? {} : { searchIndexes }),
     ...(parts.shards.record === null ? {} : { shard: parts.shards.record }),
@@ -105,6 +110,7 @@ export function restoreParts(parts: StateParts, header: StateHeader): void {
   readable("changes", () => parts.changes.stamps.restore(header.changes ?? null));
   readable("waiting clients", () => parts.waiting.clients.restore(header.waiting ?? null));
   readable("scripts", () => parts.scripts.restore(header.scripts ?? null));
+  readable("subscribers", () => parts.scripts.subscribers.restore(header.subscribers ?? null));
   readable("computations", () => parts.computations.restore(header.computations ?? null));
   readable("search indexes", () => parts.searchIndexes.restore(header.searchIndexes ?? null));
   readable("slots", () => parts.shards.restore(header.shard ?? null));
@@ -121,6 +127,7 @@ export function partsHash(parts: StateParts): string {
   const settings = parts.settings.record();
   const waiting = parts.waiting.clients.record();
   const scripts = parts.scripts.digest();
+  const subscribers = parts.scripts.subscribersDigest();
   const computations = parts.computations.record();
   const searchIndexes = parts.searchIndexes.digest();
   const cold = parts.keyspace.cold.segments.digest();
@@ -133,6 +140,7 @@ export function partsHash(parts: StateParts): string {
     ...(parts.members.level < APPLICATIONS_LEVEL ? [] : [parts.changes.stamps.digest()]),
     ...(waiting === null ? [] : [waiting]),
     ...(scripts === null ? [] : [scripts]),
+    ...(subscribers === null ? [] : [{ subscribers }]),
     ...(computations === null ? [] : [computations]),
     ...(searchIndexes === null ? [] : [{ searchIndexes }]),
     ...(parts.shards.record === null ? [] : [{ shard: parts.shards.record }]),

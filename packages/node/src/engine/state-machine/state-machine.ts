@@ -26,7 +26,7 @@ import type { Reply } from "../resp/reply.ts";
 import { Anchors } from "./anchors.ts";
 import { AtomicRequests, ValueAwaited } from "./atomic-requests.ts";
 import { failRemainingClients, type AwaitedValue, type BegunEntry } from "./begun-entry.ts";
-import { BatchKind, BatchReader } from "./batch.ts";
+import { BatchKind, BatchReader, uuidText } from "./batch.ts";
 import { ClusterSettings } from "./cluster-settings.ts";
 import { CommandsInApply } from "./commands-in-apply.ts";
 import { readCommandRecord } from "./command-record.ts";
@@ -195,6 +195,7 @@ export class StateMachine {
         keyspace: this.keyspace,
         check,
         waiting: this.waiting,
+        subscribers: this.scripts.subscribers,
         shardParts: this,
       },
       this.#reader,
@@ -343,8 +344,11 @@ export class StateMachine {
     if (verdict !== "next") return null;
     const { waiting } = this;
     const place = { index: entry.index, timeMs: this.#timeMs, node: reader.originKey };
-    // A new session means that the node has restarted or abandoned its writes in flight, so its blocked clients are dropped.
-    if (reader.sequence === 1) waiting.drop(place.node, waiting.clients.lastId, listener);
+    // A new session means that the node has restarted or abandoned its writes in flight, so its clients are dropped.
+    if (reader.sequence === 1) {
+      waiting.drop(place.node, waiting.clients.lastId, listener);
+      this.scripts.subscribers.drop(uuidText(place.node));
+    }
     this.#context.entryRandom.seed(reader.seed);
     return { clients, place, hasCommands: true, ran: 0, awaited: null };
   }
@@ -389,6 +393,7 @@ export class StateMachine {
         return false;
       }
       begun.ran++;
+      if (this.#context.audience.awaitsMessage) this.#context.audience.report(listener, place.node);
       if (this.changes.changedKeys !== null) this.#spillChanged(false);
       this.#observer?.commandFinished(begun.ran);
       const joined = waiting.takeJoined();

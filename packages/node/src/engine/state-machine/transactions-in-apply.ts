@@ -5,6 +5,7 @@
 import type { Keyspace } from "@ferrite/storage";
 import { selectedDatabase } from "../commands/arguments/database.ts";
 import { lateDenialText } from "../commands/denial.ts";
+import type { RunnableCommand } from "../commands/command.ts";
 import type { Argv } from "../resp/argv.ts";
 import type { ApplyContext } from "./apply-context.ts";
 import type { ApplyListener } from "./apply-listener.ts";
@@ -139,6 +140,7 @@ export class TransactionsInApply {
         if (keyspace.journal.isOpen) admitRead(budget!, lookup.lookup(argv), context);
         const selected = selectedDatabase(argv, context.featureLevel);
         if (selected !== null && this.#isAllowed(argv, nowMs)) keyspace.database = selected;
+        if (client === undefined && isPublish(lookup.lookup(argv))) this.#awaitMessage(context);
         // The command changes no replicated state, so only the client's node runs it.
         client?.runInTransaction?.(argv, nowMs, hasRead ? "next" : "first");
         hasRead ||= client !== undefined && lookup.lookup(argv)?.kind === "read";
@@ -149,7 +151,12 @@ export class TransactionsInApply {
     }
   }
 
-  /** Whether the user may run this SELECT. The client's node checks it too, and reaches the same verdict. */
+  #awaitMessage({ argv, audience, nowMs }: ApplyContext): void {
+    if (!this.#isAllowed(argv, nowMs)) return;
+    this.#parts.keyspace.journal.afterCommit(() => audience.publishedElsewhere());
+  }
+
+  /** Whether the user may run this command. The client's node checks it too, and reaches the same verdict. */
   #isAllowed(argv: Argv, nowMs: number): boolean {
     const { check, lookup } = this.#parts;
     const command = lookup.resolve(argv);
@@ -169,4 +176,8 @@ export class TransactionsInApply {
     }
     return false;
   }
+}
+
+function isPublish(command: RunnableCommand | null): boolean {
+  return command?.group === "pubsub" && command.mayReplicate === true;
 }

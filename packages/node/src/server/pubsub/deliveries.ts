@@ -1,5 +1,6 @@
 /** Delivers messages to this node's subscribers. */
 import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
+import type { ClientView } from "../../engine/commands/views/client-view.ts";
 import { encodeReply } from "../../engine/resp/encoded-reply.ts";
 import { DELIVERIES_PER_TICK_MAX } from "./limits.ts";
 import type { SubscriptionTarget, Subscriptions } from "./subscriptions.ts";
@@ -14,8 +15,8 @@ export interface DeliveryPorts {
    * have lost its permission without this node knowing.
    */
   knowsUsers(): boolean;
-  /** Counts withheld deliveries. */
-  withheld(count: number): void;
+  /** Gets the number of withheld deliveries, and the clients that have missed them. */
+  withheld(count: number, clients: ReadonlySet<ClientView>): void;
 }
 
 export class Deliveries {
@@ -35,7 +36,7 @@ export class Deliveries {
   /** Returns the number of receivers. */
   deliver(publication: Publication): number {
     if (!this.#ports.knowsUsers()) {
-      this.#withhold(publication, 1);
+      this.withhold(publication, 1);
       return 0;
     }
     return this.#subscriptions.each(publication, (listened) => this.#give(listened, [publication]));
@@ -49,7 +50,7 @@ export class Deliveries {
     const first = publications[receivers.length];
     if (!this.#ports.knowsUsers()) {
       const { length } = runFrom(publications, receivers.length, Infinity);
-      this.#withhold(first, length);
+      this.withhold(first, length);
       for (let left = length; left > 0; left--) receivers.push(0);
       return 0;
     }
@@ -65,9 +66,13 @@ export class Deliveries {
     return count * parts.length;
   }
 
-  /** Counts `length` messages on this channel as withheld. */
-  #withhold(publication: Publication, length: number): void {
-    this.#ports.withheld(length * this.#subscriptions.each(publication, () => undefined));
+  /** Reports `length` messages on this channel as withheld. */
+  withhold(publication: Publication, length: number): void {
+    const clients = new Set<ClientView>();
+    const count = this.#subscriptions.each(publication, (listened) => {
+      for (const client of listened.clients) clients.add(client);
+    });
+    if (count > 0) this.#ports.withheld(length * count, clients);
   }
 
   #give(listened: SubscriptionTarget, run: readonly Publication[]): void {

@@ -30,6 +30,8 @@ export interface InboxPorts {
   readonly due: DueBatches;
   /** Counts the receivers of a message. */
   delivered(count: number): void;
+  /** See GapWatch.arrived. */
+  arrived(batch: Buffer, from: NodeId): void;
   nowMs(): number;
 }
 
@@ -48,6 +50,7 @@ export class Inbox {
     const { afterIndex } = head;
     const sender = this.#senderOf(from);
     if (!isNext(sender, head.incarnation, requestId)) return;
+    this.#ports.arrived(bytes, from);
     if (sender.held.length === 0 && this.#mayDeliver(afterIndex)) {
       this.#deliver(from, requestId, bytes);
       return;

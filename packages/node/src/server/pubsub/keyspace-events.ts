@@ -1,19 +1,37 @@
 /** Publishes keyspace notifications (`notify-keyspace-events`) to this node's clients. */
 import { EventChannels, KeyEvent } from "../../engine/commands/key-event.ts";
+import type { ClientSubscriptions } from "../../engine/commands/views/client-subscriptions.ts";
 import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
 import type { ShardsView } from "../../engine/commands/views/shards-view.ts";
+
+const PREFIXES = ["__keyspace@", "__keyevent@"];
+
+/** Whether a keyspace event may match these subscriptions. A pattern is judged by its text before the first special character. */
+export function mayGetKeyspaceEvents({ channel, pattern }: ClientSubscriptions): boolean {
+  const isEvent = (name: string): boolean => PREFIXES.some((prefix) => name.startsWith(prefix));
+  const mayMatch = (text: string): boolean => {
+    const specialAt = text.search(/[*?[\\]/);
+    const isOpen =
+      specialAt >= 0 && PREFIXES.some((each) => each.startsWith(text.slice(0, specialAt)));
+    return isOpen || isEvent(text);
+  };
+  return [...channel].some(isEvent) || [...pattern].some(mayMatch);
+}
 
 export class KeyspaceEvents {
   /** The enabled events and channels, as bits of `KeyEvent` and `EventChannels`. */
   readonly #classes: () => number;
   readonly #shards: Pick<ShardsView, "slots">;
   readonly #deliver: (publication: Publication) => void;
+  readonly #missed: () => void;
 
   constructor(
     classes: () => number,
     shards: Pick<ShardsView, "slots">,
     deliver: (publication: Publication) => void,
+    missed: () => void,
   ) {
+    this.#missed = missed;
     this.#shards = shards;
     this.#classes = classes;
     this.#deliver = deliver;
@@ -58,7 +76,7 @@ export class KeyspaceEvents {
 
   /** Changes that arrive in a snapshot send no events. */
   stateReplaced(): void {
-    return undefined;
+    if ((this.#classes() & (EventChannels.Keyspace | EventChannels.Keyevent)) !== 0) this.#missed();
   }
 
   #notify(prefix: string, channel: Buffer, message: Buffer): void {

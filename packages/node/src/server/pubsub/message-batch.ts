@@ -1,17 +1,35 @@
 /**
  * The wire format of a batch of published messages:
  *
- *   incarnation f64 | after f64 | messages
+ *   incarnation f64 | after f64 | messages | origin
  *   message:  kind u8 | channel length u32 | message length u32 | channel | message
+ *   origin:   2 u8 | 0xffffffff | 0 u32 | for PUBLISH and for SPUBLISH: count f64, age f64 | node ID
  *
  * `incarnation` increases with every start of the sender. The receiver must apply the log up to `after` before
- * delivering.
+ * delivering. The origin says what the sender published before this batch (gap-watch.ts). Earlier releases take it for a
+ * truncated message, and send none.
  */
 import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
 
 const HEAD_BYTES = 16;
 const MESSAGE_HEAD_BYTES = 9;
 const FIRST_BYTES = 512;
+const ORIGIN_MARK = 2;
+const NO_LENGTH = 0xffffffff;
+const POSITION_BYTES = 16;
+const ORIGIN_BYTES = MESSAGE_HEAD_BYTES + 2 * POSITION_BYTES;
+
+/** The number of messages that one run of a node has published, and the time since the last one. */
+export interface Position {
+  readonly count: number;
+  readonly ageMs: number;
+}
+
+export interface BatchOrigin {
+  readonly nodeId: string;
+  /** For PUBLISH and for SPUBLISH. */
+  readonly before: readonly Position[];
+}
 
 export interface BatchHead {
   readonly incarnation: number;
@@ -23,6 +41,8 @@ export class MessageBatch {
   #length = 0;
   #afterIndex = 0;
   count = 0;
+  /** Set it before the first message is added. */
+  origin: BatchOrigin | null = null;
 
   get sizeBytes(): number {
     return this.#length;
@@ -31,7 +51,8 @@ export class MessageBatch {
   add({ isShard, channel, message }: Publication, afterIndex: number): void {
     const start = Math.max(this.#length, HEAD_BYTES);
     const end = start + MESSAGE_HEAD_BYTES + channel.length + message.length;
-    if (end > this.#buffer.length) this.#grow(end);
+    if (end > this.#buffer.length)
+      this.#grow(end + ORIGIN_BYTES + (this.origin?.nodeId.length ?? 0));
     const buffer = this.#buffer;
     buffer[start] = isShard ? 1 : 0;
     buffer.writeUInt32LE(channel.length, start + 1);
@@ -45,6 +66,7 @@ export class MessageBatch {
 
   /** Empties the batch and returns its bytes, which the caller owns. `afterIndex` can raise the batch's `after`. */
   take(incarnation: number, afterIndex = 0): Buffer {
+    if (this.origin !== null) this.#addOrigin(this.origin);
     const bytes = this.#buffer.subarray(0, this.#length);
     bytes.writeDoubleLE(incarnation, 0);
     bytes.writeDoubleLE(Math.max(this.#afterIndex, afterIndex), 8);
@@ -53,6 +75,19 @@ export class MessageBatch {
     this.#afterIndex = 0;
     this.count = 0;
     return bytes;
+  }
+
+  #addOrigin({ nodeId, before }: BatchOrigin): void {
+    const end = this.#length + ORIGIN_BYTES + nodeId.length;
+    if (end > this.#buffer.length) this.#grow(end);
+    const buffer = this.#buffer;
+    let at = buffer.writeUInt8(ORIGIN_MARK, this.#length);
+    at = buffer.writeUInt32LE(0, buffer.writeUInt32LE(NO_LENGTH, at));
+    for (const { count, ageMs } of before) {
+      at = buffer.writeDoubleLE(ageMs, buffer.writeDoubleLE(count, at));
+    }
+    buffer.write(nodeId, at, "latin1");
+    this.#length = end;
   }
 
   #grow(needed: number): void {
@@ -77,6 +112,23 @@ export function readHead(bytes: Buffer): BatchHead | null {
   const afterIndex = bytes.readDoubleLE(8);
   const areCounts = Number.isSafeInteger(incarnation) && Number.isSafeInteger(afterIndex);
   return areCounts ? { incarnation, afterIndex } : null;
+}
+
+/** The origin, if the batch has one, and the number of its messages of PUBLISH and of SPUBLISH. */
+export function readOrigin(bytes: Buffer): { origin: BatchOrigin | null; counts: number[] } {
+  const counts = [0, 0];
+  let at = HEAD_BYTES;
+  while (at + MESSAGE_HEAD_BYTES <= bytes.length && bytes[at] < ORIGIN_MARK) {
+    counts[bytes[at]]++;
+    at += MESSAGE_HEAD_BYTES + bytes.readUInt32LE(at + 1) + bytes.readUInt32LE(at + 5);
+  }
+  if (at + ORIGIN_BYTES > bytes.length || bytes[at] !== ORIGIN_MARK)
+    return { origin: null, counts };
+  const before = counts.map((_count, kind) => {
+    const from = at + MESSAGE_HEAD_BYTES + kind * POSITION_BYTES;
+    return { count: bytes.readDoubleLE(from), ageMs: bytes.readDoubleLE(from + 8) };
+  });
+  return { origin: { nodeId: bytes.toString("latin1", at + ORIGIN_BYTES), before }, counts };
 }
 
 /** Returns views into `bytes`. Parsing stops at a truncated message. */

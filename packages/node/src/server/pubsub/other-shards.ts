@@ -5,48 +5,66 @@
 import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
 import type { ShardsView } from "../../engine/commands/views/shards-view.ts";
 import { joinedShards, type ShardMember, type SlotMap } from "../../engine/shards/slot-map.ts";
+import type { MessageWord } from "../../cluster/replica/transport.ts";
+import { asBuffer } from "../../engine/state-machine/batch.ts";
 import type { DueBatches } from "./due-batches.ts";
 import { PEER_REPLY_BYTES_PER_MS, SHARD_BATCH_TIMEOUT_MS } from "./limits.ts";
+import type { Peer, PeerGroup } from "./node-requests.ts";
 import { countsOf, Outbox, type OutboxPorts } from "./outbox.ts";
 import { PeerQuestions } from "./peer-questions.ts";
 import { relayWithoutPeers, type PubSubTransport } from "./transport.ts";
 
 const KIND = "publish";
+/** A request of node-requests.ts. */
+const REQUEST_KIND = "node";
 
-export interface OtherShardsPorts extends Pick<OutboxPorts, "after" | "unconfirmed"> {
+export interface OtherShardsPorts extends Pick<OutboxPorts, "after" | "unconfirmed" | "origin"> {
+  readonly incarnation: number;
   readonly shards: ShardsView;
   readonly due: DueBatches;
   readonly soon: PubSubTransport["soon"];
   readonly nowMs: () => number;
   /** Counts the local receivers of a message from another shard. */
   delivered(count: number): void;
+  /** See GapWatch.arrived. */
+  arrived(batch: Buffer): void;
+  /** See NodeRequests.answer. */
+  answer(request: Buffer): Buffer | null;
 }
 
-export class OtherShards {
+export class OtherShards implements PeerGroup {
   readonly #shards: ShardsView;
-  readonly #questions: PeerQuestions;
+  readonly questions: PeerQuestions;
   readonly #outbox: Outbox;
   /** The nodes of the other shards by name, according to `#map`. */
   #nodes = new Map<string, { readonly shardId: number; readonly member: ShardMember }>();
   #map: SlotMap | null = null;
 
   constructor(ports: OtherShardsPorts) {
-    const { shards, due, soon, after, unconfirmed } = ports;
+    const { shards, due, soon, after, unconfirmed, origin, incarnation } = ports;
     this.#shards = shards;
     const post: PubSubTransport = {
       ...relayWithoutPeers(),
       soon,
+      incarnation,
       peers: () => [...this.#currentNodes().keys()],
-      othersCount: () => this.#currentNodes().size,
-      send: (name, word) => this.#send(name, word.requestId, word.bytes),
+      others: () => [...this.#currentNodes().keys()],
+      send: (name, word) => this.#send(name, word),
     };
-    this.#questions = new PeerQuestions(post, ports.nowMs);
-    this.#outbox = new Outbox({ post, questions: this.#questions, after, unconfirmed });
+    this.questions = new PeerQuestions(post, ports.nowMs);
+    this.#outbox = new Outbox({ post, questions: this.questions, after, unconfirmed, origin });
+    shards.calls.serve(REQUEST_KIND, (body, reply) => {
+      const answer = body instanceof Uint8Array ? ports.answer(asBuffer(body)) : null;
+      if (answer === null) reply({ ok: false, errorText: "ERR malformed request", isSent: true });
+      else reply({ ok: true, body: answer });
+    });
     shards.calls.serve(KIND, (body, reply) => {
       if (!(body instanceof Uint8Array)) {
         return reply({ ok: false, errorText: "ERR malformed batch of messages", isSent: true });
       }
-      due.add(Buffer.from(body.buffer, body.byteOffset, body.length), (receivers) => {
+      const batch = asBuffer(body);
+      ports.arrived(batch);
+      due.add(batch, (receivers) => {
         for (const count of receivers) ports.delivered(count);
         reply({ ok: true, body: countsOf(receivers) });
       });
@@ -59,11 +77,17 @@ export class OtherShards {
   }
 
   runMaintenance(): void {
-    this.#questions.giveUpLate();
+    this.questions.giveUpLate();
+  }
+
+  peers(): readonly Peer[] {
+    return [...this.#currentNodes()].map(([name, { shardId }]) => ({ name, shardId }));
   }
 
   #currentNodes(): ReadonlyMap<string, { shardId: number; member: ShardMember }> {
-    const { id, map } = this.#shards.slots.record!;
+    const { record } = this.#shards.slots;
+    if (record === null) return this.#nodes;
+    const { id, map } = record;
     if (map !== this.#map) {
       this.#map = map;
       this.#nodes = new Map();
@@ -75,14 +99,14 @@ export class OtherShards {
     return this.#nodes;
   }
 
-  #send(name: string, requestId: number, batch: Uint8Array): boolean {
+  #send(name: string, { kind, requestId, bytes }: MessageWord): boolean {
     const { shardId, member } = this.#nodes.get(name)!;
-    const timeoutMs = SHARD_BATCH_TIMEOUT_MS + Math.ceil(batch.length / PEER_REPLY_BYTES_PER_MS);
-    const call = { kind: KIND, body: batch, timeoutMs };
+    const timeoutMs = SHARD_BATCH_TIMEOUT_MS + Math.ceil(bytes.length / PEER_REPLY_BYTES_PER_MS);
+    const call = { kind: kind === "messages" ? KIND : REQUEST_KIND, body: bytes, timeoutMs };
     this.#shards.calls.callMember(shardId, member, call, (outcome) => {
       if (outcome.ok && outcome.body instanceof Uint8Array) {
-        this.#questions.answered(name, { kind: "receivers", requestId, bytes: outcome.body });
-      } else this.#questions.failed(name, requestId);
+        this.questions.answered(name, { kind: "receivers", requestId, bytes: outcome.body });
+      } else this.questions.failed(name, requestId);
     });
     return true;
   }

@@ -10,12 +10,12 @@ import {
   GATHER_MS_MAX,
   GATHER_PAUSE_BATCHES,
 } from "./limits.ts";
-import { MessageBatch } from "./message-batch.ts";
+import { MessageBatch, type BatchOrigin } from "./message-batch.ts";
 import type { PeerQuestions } from "./peer-questions.ts";
 import type { PubSubTransport } from "./transport.ts";
 
-/** Gets the number of receivers on other nodes. */
-type Done = (receivers: number) => void;
+/** Gets the number of receivers on other nodes. `isAlone` means that there are other nodes, and that none has confirmed the message. */
+export type Done = (receivers: number, isAlone: boolean) => void;
 
 const COUNT_BYTES = 4;
 
@@ -25,11 +25,14 @@ export interface OutboxPorts {
   readonly after: GatheringPorts["after"];
   /** Counts messages that may be lost, once for each member that did not acknowledge them in time. */
   readonly unconfirmed: (count: number) => void;
+  /** What this node has published before the message that is being added. */
+  readonly origin: () => BatchOrigin;
 }
 
 export class Outbox {
   readonly #post: PubSubTransport;
   readonly #unconfirmed: OutboxPorts["unconfirmed"];
+  readonly #origin: OutboxPorts["origin"];
   readonly #questions: PeerQuestions;
   readonly #batch = new MessageBatch();
   #waiting: Done[] = [];
@@ -46,7 +49,8 @@ export class Outbox {
     if (!this.#isOnItsWay && !this.#gathering.isOn) this.#sendBatch();
   };
 
-  constructor({ post, questions, after, unconfirmed }: OutboxPorts) {
+  constructor({ post, questions, after, unconfirmed, origin }: OutboxPorts) {
+    this.#origin = origin;
     this.#post = post;
     this.#unconfirmed = unconfirmed;
     this.#questions = questions;
@@ -56,9 +60,11 @@ export class Outbox {
   add(publication: Publication, afterIndex: number | null, done: Done): void {
     if (this.#batch.count === 0) {
       if (this.#post.peers().length === 0) {
-        this.#unconfirmed(this.#post.othersCount());
-        return done(0);
+        const others = this.#post.others().length;
+        this.#unconfirmed(others);
+        return done(0, others > 0);
       }
+      this.#batch.origin = this.#origin();
       this.#post.soon(this.#send);
     }
     this.#followsApplied ||= afterIndex === null;
@@ -90,7 +96,8 @@ export class Outbox {
     const batch = ++this.#sent;
     const reachedIndex = this.#followsApplied ? this.#post.reachedIndex() : 0;
     this.#followsApplied = false;
-    let silent = this.#post.othersCount();
+    const others = this.#post.others().length;
+    let silent = others;
     this.#questions.ask({
       kind: "messages",
       bytes: this.#batch.take(this.#post.incarnation, reachedIndex),
@@ -101,7 +108,8 @@ export class Outbox {
       },
       over: () => {
         this.#unconfirmed(silent * waiting.length);
-        for (let index = 0; index < waiting.length; index++) waiting[index](receivers[index]);
+        const isAlone = others > 0 && silent === others;
+        for (let at = 0; at < waiting.length; at++) waiting[at](receivers[at], isAlone);
         this.#arrived(batch, waiting.length);
       },
     });

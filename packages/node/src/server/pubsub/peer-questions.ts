@@ -11,8 +11,10 @@ import type { PubSubTransport } from "./transport.ts";
 export interface Question {
   readonly kind: "messages" | "subscriptionsAsk";
   readonly bytes: Uint8Array;
+  /** Selects the peers to ask. Defaults to all. */
+  isFor?(peer: NodeId): boolean;
   /** Called at most once per peer, with its reply. */
-  answered(bytes: Buffer): void;
+  answered(bytes: Buffer, from: NodeId): void;
   /** Called once when no reply is outstanding, possibly synchronously. */
   over(): void;
 }
@@ -41,6 +43,7 @@ export class PeerQuestions {
     const requestId = ++this.#lastId;
     const waitsFor = new Set<NodeId>();
     for (const peer of this.#post.peers()) {
+      if (question.isFor?.(peer) === false) continue;
       const isSent = this.#post.send(peer, { kind, requestId, bytes });
       if (isSent && !this.#mute.has(peer)) waitsFor.add(peer);
     }
@@ -54,7 +57,7 @@ export class PeerQuestions {
     this.#mute.delete(from);
     const open = this.#open.get(requestId);
     if (open?.waitsFor.has(from) !== true) return;
-    open.question.answered(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
+    open.question.answered(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), from);
     this.#waitNoMore(requestId, open, from);
   }
 

@@ -1,7 +1,10 @@
 /** Publish and subscribe: connects local subscriptions with the other nodes. */
 import type { NodeId } from "@ferrite/raft";
 import type { ClientView } from "../../engine/commands/views/client-view.ts";
-import type { SubscriptionKind } from "../../engine/commands/views/client-subscriptions.ts";
+import type {
+  ClientSubscriptions,
+  SubscriptionKind,
+} from "../../engine/commands/views/client-subscriptions.ts";
 import type { Publication, PubSubView } from "../../engine/commands/views/pubsub-view.ts";
 import type { ShardsView } from "../../engine/commands/views/shards-view.ts";
 import { encodeReply } from "../../engine/resp/encoded-reply.ts";
@@ -10,15 +13,33 @@ import type { MessageReceiver } from "../../cluster/replica/pubsub-relay.ts";
 import type { MessageWord } from "../../cluster/replica/transport.ts";
 import { Deliveries } from "./deliveries.ts";
 import { DueBatches } from "./due-batches.ts";
+import { LogLimiter } from "../../platform/logging/log-limiter.ts";
+import type { ServerLogger } from "../../platform/logging/server-logger.ts";
+import { NameSet } from "../../engine/commands/registry/name-map.ts";
+import { GapWatch, type MessageKind } from "./gap-watch.ts";
+import { mayGetKeyspaceEvents } from "./keyspace-events.ts";
+import { NodeRequests } from "./node-requests.ts";
+import { ReplicatedCounts } from "./replicated-counts.ts";
 import { Inbox } from "./inbox.ts";
 import { PEER_REPLY_MS_MAX } from "./limits.ts";
 import { emptyBatch } from "./message-batch.ts";
 import { OtherShards } from "./other-shards.ts";
-import { Outbox } from "./outbox.ts";
+import { Outbox, type Done } from "./outbox.ts";
 import { PeerQuestions } from "./peer-questions.ts";
 import type { PubSubTransport } from "./transport.ts";
 import { Subscriptions } from "./subscriptions.ts";
 import { SubscriptionQuery } from "./subscription-query.ts";
+
+const KINDS: readonly SubscriptionKind[] = ["channel", "pattern", "shard"];
+const LOG_INTERVAL_MS = 10_000;
+const UNCONFIRMED =
+  "UNKNOWNOUTCOME this node cannot reach a quorum, so the message may have reached only its own subscribers";
+
+const RECEIVES: Readonly<Record<MessageKind, (own: ClientSubscriptions) => boolean>> = {
+  plain: ({ channel, pattern }) => channel.size + pattern.size > 0,
+  shard: ({ shard }) => shard.size > 0,
+  any: () => true,
+};
 
 /** Counted since the node started. */
 export interface PubSubCounters {
@@ -32,11 +53,14 @@ export interface PubSubCounters {
   withheld: number;
   /** Subscribers disconnected for not reading their messages. */
   droppedClients: number;
+  /** Subscribers disconnected because they may have missed a message. */
+  interruptedClients: number;
 }
 
 export interface PubSubPorts {
   readonly post: PubSubTransport;
   readonly shards: ShardsView;
+  readonly logger: Pick<ServerLogger, "warn">;
   nowMs(): number;
   after(milliseconds: number, run: () => void): void;
   publicationBytesMax(): number;
@@ -55,12 +79,16 @@ export class PubSub implements PubSubView, MessageReceiver {
     unconfirmed: 0,
     withheld: 0,
     droppedClients: 0,
+    interruptedClients: 0,
   };
   readonly #ports: PubSubPorts;
   readonly #subscriptions = new Subscriptions();
   readonly #deliveries = new Deliveries(this.#subscriptions, {
     knowsUsers: () => this.#ports.knowsUsers(),
-    withheld: (count) => void (this.counters.withheld += count),
+    withheld: (count, clients) => {
+      this.counters.withheld += count;
+      this.#interrupt([...clients]);
+    },
   });
   readonly #questions: PeerQuestions;
   readonly #survey: SubscriptionQuery;
@@ -68,6 +96,10 @@ export class PubSub implements PubSubView, MessageReceiver {
   readonly #due: DueBatches;
   readonly #inbox: Inbox;
   readonly #otherShards: OtherShards;
+  readonly requests: NodeRequests;
+  readonly #gaps: GapWatch;
+  readonly #counts: ReplicatedCounts;
+  readonly #logLimiter = new LogLimiter(LOG_INTERVAL_MS);
 
   constructor(ports: PubSubPorts) {
     const { post } = ports;
@@ -79,16 +111,44 @@ export class PubSub implements PubSubView, MessageReceiver {
     const soon = (run: () => void): void => post.soon(run);
     const unconfirmed = (count: number): void => void (this.counters.unconfirmed += count);
     const delivered = (count: number): void => void (this.counters.delivered += count);
-    this.#outbox = new Outbox({ post, questions: this.#questions, after, unconfirmed });
+    const outbound = { after, unconfirmed, origin: () => this.#gaps.origin() };
+    this.#outbox = new Outbox({ post, questions: this.#questions, ...outbound });
     this.#due = new DueBatches({
       deliverRun: (publications, receivers) => this.#deliveries.deliverRun(publications, receivers),
       isSendingBehind: () => ports.isSendingBehind(),
       soon,
     });
     const inbound = { nowMs, due: this.#due, delivered };
-    this.#inbox = new Inbox({ post, ...inbound });
+    this.#inbox = new Inbox({
+      post,
+      ...inbound,
+      arrived: (batch, from) => this.#gaps.arrived(batch, from),
+    });
     const { shards } = ports;
-    this.#otherShards = new OtherShards({ shards, soon, after, unconfirmed, ...inbound });
+    this.#otherShards = new OtherShards({
+      shards,
+      soon,
+      incarnation: post.incarnation,
+      arrived: (batch) => this.#gaps.arrived(batch, null),
+      answer: (request) => this.requests.answer(request, false),
+      ...outbound,
+      ...inbound,
+    });
+    const peers = () => post.others().map((name) => ({ name, shardId: null }));
+    const requests = new NodeRequests([{ questions: this.#questions, peers }, this.#otherShards]);
+    const subscriptions = this.#subscriptions;
+    this.requests = requests;
+    this.#gaps = new GapWatch({
+      post,
+      requests,
+      hasSubscribers: () => !subscriptions.isEmpty,
+      missed: (kind, atMs) => this.#interrupt(subscriptions.clientsSince(atMs, RECEIVES[kind])),
+    });
+    const overflowed = (): void =>
+      this.#warn(
+        "too many channels have subscribers, so scripts and transactions do not count them all",
+      );
+    this.#counts = new ReplicatedCounts({ post, shards, requests, subscriptions, overflowed });
     post.receiver = this;
   }
 
@@ -96,16 +156,50 @@ export class PubSub implements PubSubView, MessageReceiver {
 
   subscribe(client: ClientView, kind: SubscriptionKind, name: string): void {
     const wasEmpty = this.#subscriptions.isEmpty;
-    this.#subscriptions.add(client, kind, name);
+    this.#subscriptions.add(client, kind, name, this.#ports.post.monotonicMs());
+    this.#counts.changed(kind, name);
     if (wasEmpty) this.#ports.audienceChanged(true);
   }
 
   unsubscribe(client: ClientView, kind: SubscriptionKind, name: string): void {
     this.#less(() => this.#subscriptions.remove(client, kind, name));
+    this.#counts.changed(kind, name);
   }
 
   forget(client: ClientView): void {
-    if (client.subscriptions !== null) this.#less(() => this.#subscriptions.removeAll(client));
+    const own = client.subscriptions;
+    if (own === null) return;
+    this.#less(() => this.#subscriptions.removeAll(client));
+    for (const kind of KINDS) for (const name of own[kind]) this.#counts.changed(kind, name);
+  }
+
+  get replicatesCounts(): boolean {
+    return this.#counts.isOn;
+  }
+
+  whenCounted(done: () => void): void {
+    this.#counts.whenCurrent(done);
+  }
+
+  /** A snapshot has replaced the keys, without events for its changes. */
+  missedKeyspaceEvents(): void {
+    this.#interrupt(this.#subscriptions.clientsSince(Infinity, mayGetKeyspaceEvents));
+  }
+
+  /** As with Redis, only a closed connection tells a subscriber that it has missed messages. */
+  #interrupt(clients: readonly ClientView[]): void {
+    if (clients.length === 0) return;
+    this.counters.interruptedClients += clients.length;
+    this.#warn("closing subscribers that may have missed messages, so that they subscribe again");
+    for (const client of clients) {
+      client.close(true);
+      this.forget(client);
+    }
+  }
+
+  #warn(message: string): void {
+    const passed = this.#logLimiter.pass(message, this.#ports.nowMs());
+    if (passed !== null) this.#ports.logger.warn(passed, message);
   }
 
   /** Ends the subscriptions to shard channels in slots that have moved. Cluster clients then subscribe at the new owner. */
@@ -135,11 +229,18 @@ export class PubSub implements PubSubView, MessageReceiver {
   }
 
   names(kind: SubscriptionKind, pattern: string | null): readonly string[] {
-    return this.#subscriptions.names(kind, pattern);
+    const { post } = this.#ports;
+    const elsewhere = post.subscribers()?.names(kind, pattern, post.nodeId) ?? [];
+    return [...new NameSet([...this.#subscriptions.names(kind, pattern), ...elsewhere])];
   }
 
   counts(kind: SubscriptionKind, names: readonly string[]): readonly number[] {
-    return names.map((name) => this.#subscriptions.count(kind, name));
+    const { post } = this.#ports;
+    const table = post.subscribers();
+    return names.map(
+      (name) =>
+        this.#subscriptions.count(kind, name) + (table?.count(kind, name, post.nodeId) ?? 0),
+    );
   }
 
   #less(remove: () => void): void {
@@ -160,6 +261,16 @@ export class PubSub implements PubSubView, MessageReceiver {
     return receivers;
   }
 
+  /** Delivers nothing, and closes the subscribers that would have received the message. */
+  withhold(publication: Publication): void {
+    this.#deliveries.withhold(publication, 1);
+  }
+
+  discard(publication: Publication): void {
+    this.withhold(publication);
+    this.#gaps.published(publication.isShard);
+  }
+
   /** See DueBatches.goOn. */
   goOn(): void {
     this.#due.goOn();
@@ -169,22 +280,35 @@ export class PubSub implements PubSubView, MessageReceiver {
     return this.#subscriptions.each(publication, () => undefined);
   }
 
+  allReceivers(publication: Pick<Publication, "isShard" | "channel">): number {
+    const { post } = this.#ports;
+    return (
+      this.receivers(publication) + (post.subscribers()?.receivers(publication, post.nodeId) ?? 0)
+    );
+  }
+
   relay(
     publication: Publication,
     afterIndex: number | null,
-    done: (receivers: number) => void,
+    done?: (receivers: number | string) => void,
   ): void {
     this.counters.published++;
-    if (publication.isShard || !this.#ports.shards.isSharded) {
-      return this.#outbox.add(publication, afterIndex, done);
-    }
-    let first: number | null = null;
-    const add = (receivers: number): void => {
-      if (first === null) first = receivers;
-      else done(first + receivers);
+    const crossesShards = !publication.isShard && this.#ports.shards.isSharded;
+    let open = crossesShards ? 3 : 2;
+    let total = 0;
+    let lacksWitness = false;
+    const add: Done = (receivers, isAlone) => {
+      total += receivers;
+      lacksWitness ||= isAlone;
+      if (--open > 0 || done === undefined) return;
+      if (!lacksWitness) return done(total);
+      return this.#gaps.findWitness((isFound) => done(isFound ? total : UNCONFIRMED));
     };
     this.#outbox.add(publication, afterIndex, add);
-    this.#otherShards.relay(publication, add);
+    if (crossesShards) this.#otherShards.relay(publication, (receivers) => add(receivers, false));
+    // A batch notes the position before its first message, and a witness must get the one after it.
+    this.#gaps.published(publication.isShard);
+    add(0, false);
   }
 
   /** See Outbox.accompany. */
@@ -242,11 +366,17 @@ export class PubSub implements PubSubView, MessageReceiver {
     this.#questions.disconnected(peer);
   }
 
-  /** Call a few times per second to enforce timeouts. */
+  logged(origin: NodeId, index: number): void {
+    if (!this.#subscriptions.isEmpty) this.#gaps.logged(origin, index);
+  }
+
+  /** Call every 250 ms. */
   runMaintenance(): void {
     this.#questions.giveUpLate();
     this.#inbox.releaseLate();
     this.#otherShards.runMaintenance();
+    this.#gaps.tick();
+    this.#counts.tick();
   }
 
   #notify(from: NodeId, { requestId, bytes }: MessageWord): void {
@@ -255,7 +385,7 @@ export class PubSub implements PubSubView, MessageReceiver {
     post.send(from, {
       kind: "subscriptionsTell",
       requestId,
-      bytes: this.#survey.answer(question),
+      bytes: this.requests.answer(question, true) ?? this.#survey.answer(question),
     });
     post.flush();
   }

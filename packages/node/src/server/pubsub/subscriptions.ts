@@ -25,6 +25,8 @@ class OwnSubscriptions implements ClientSubscriptions {
   readonly channel: NameSet = new NameSet();
   readonly pattern: NameSet = new NameSet();
   readonly shard: NameSet = new NameSet();
+  /** When the first of them began. */
+  sinceMs = 0;
 
   get isEmpty(): boolean {
     return this.channel.size + this.pattern.size + this.shard.size === 0;
@@ -48,7 +50,7 @@ export class Subscriptions {
   }
 
   /** Throws RangeError for a pattern of more than GLOB_BYTES_MAX. */
-  add(client: ClientView, kind: SubscriptionKind, name: string): void {
+  add(client: ClientView, kind: SubscriptionKind, name: string, nowMs: number = 0): void {
     const listened = this.#listened[kind];
     let found = listened.get(name);
     if (found === undefined) {
@@ -60,6 +62,7 @@ export class Subscriptions {
     let own = this.#ofClients.get(client);
     if (own === undefined) {
       own = new OwnSubscriptions();
+      own.sinceMs = nowMs;
       this.#ofClients.set(client, own);
       client.subscriptions = own;
     }
@@ -117,6 +120,13 @@ export class Subscriptions {
       const bytes = Buffer.from(name, "latin1");
       return glob.matches(bytes, 0, bytes.length);
     });
+  }
+
+  /** The clients that had subscribed by this time, and whose subscriptions pass the test. */
+  clientsSince(atMs: number, test: (own: ClientSubscriptions) => boolean): readonly ClientView[] {
+    return [...this.#ofClients]
+      .filter(([, own]) => own.sinceMs <= atMs && test(own))
+      .map(([client]) => client);
   }
 
   clientsOf(kind: SubscriptionKind, name: string): readonly ClientView[] {

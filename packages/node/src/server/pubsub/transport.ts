@@ -6,7 +6,12 @@ export type PubSubTransport = Pick<
   | "incarnation"
   | "receiver"
   | "peers"
-  | "othersCount"
+  | "nodeId"
+  | "monotonicMs"
+  | "others"
+  | "leads"
+  | "subscribers"
+  | "writeSubscribers"
   | "send"
   | "flush"
   | "soon"
@@ -21,7 +26,12 @@ export function relayWithoutPeers(): PubSubTransport {
     incarnation: 0,
     receiver: null,
     peers: () => [],
-    othersCount: () => 0,
+    nodeId: "",
+    monotonicMs: () => 0,
+    others: () => [],
+    leads: () => false,
+    subscribers: () => null,
+    writeSubscribers: (_words, done) => done("ERR this server has no log"),
     send: () => false,
     flush: () => undefined,
     soon: (run) => run(),

@@ -27,6 +27,7 @@ import { ChunkPool } from "../../engine/resp/chunk-pool.ts";
 import { DEFAULT_LIMITS, type DecoderLimits } from "../../engine/resp/limits.ts";
 import type { ServerClock } from "./clock.ts";
 import type { ClientEndpoints } from "../../security/authentication/client-endpoints.ts";
+import { OtherNodes } from "./connection/other-nodes.ts";
 import { PartitionedClients } from "./connection/partitioned-clients.ts";
 import { AdmissionControl } from "./client/admission-control.ts";
 import type { ByteStream } from "./sockets/byte-stream.ts";
@@ -113,6 +114,7 @@ export class RespServer implements ServerView, ConnectionHost {
   readonly levels: LevelGate;
   readonly keyEvents: KeyEvents;
   readonly pubsub: PubSub;
+  readonly otherNodes: OtherNodes;
   readonly lookups: KeyspaceLookups;
   readonly tracking: Tracking;
   writer: ClientView | null = null;
@@ -196,6 +198,7 @@ export class RespServer implements ServerView, ConnectionHost {
       options.after ?? ((milliseconds, run) => void setTimeout(run, milliseconds)),
     );
     this.pubsub = listening.pubsub;
+    this.otherNodes = new OtherNodes(this, this.pubsub.requests);
     this.lookups = new KeyspaceLookups(this.counters, listening.keyspaceEvents);
     this.tracking = listening.tracking;
     this.#randomBytes = options.randomBytes ?? ((count) => randomBytes(count));
@@ -378,6 +381,7 @@ export class RespServer implements ServerView, ConnectionHost {
     this.#cutOffClients.look();
     this.sentinel.runMaintenance(HOUSEKEEPING_INTERVAL_MS);
     this.pubsub.runMaintenance();
+    this.otherNodes.runMaintenance();
     this.#acceptor.runMaintenance();
   }
 

@@ -118,7 +118,14 @@ export class FakeNode {
         counters: this.counters,
         tls: this.tls,
         pubsub: {
-          counters: { published: 1, delivered: 2, unconfirmed: 0, withheld: 0, droppedClients: 0 },
+          counters: {
+            published: 1,
+            delivered: 2,
+            unconfirmed: 0,
+            withheld: 0,
+            droppedClients: 0,
+            interruptedClients: 0,
+          },
           size: () => 3,
         },
         clientCount: 2,

@@ -1,6 +1,11 @@
 /** Servers whose messages go to each other, without a log between them. */
 import { expect, it } from "vitest";
+import {
+  CLIENT_ORDER_RETRY_MS,
+  CLIENT_ORDERS_MAX,
+} from "../../../src/server/redis/connection/other-nodes.ts";
 import { PEER_REPLY_MS_MAX, HELD_MS_MAX } from "../../../src/server/pubsub/limits.ts";
+import { MessageBatch } from "../../../src/server/pubsub/message-batch.ts";
 import type { RawClient } from "../redis/support/raw-client.ts";
 import {
   startTestServer,
@@ -137,17 +142,21 @@ it("messages that a member may have missed are counted, for each such member", a
   await one.client.ask("PUBLISH", "c", "for one");
   expect(counters.unconfirmed).toBe(3);
   one.post.breakWith(third.post);
-  await one.client.ask("PUBLISH", "c", "for none");
+  // No other node has this one, so it is acknowledged only with a quorum.
+  one.client.send("PUBLISH c alone");
+  await expect.poll(() => one.post.catchUps.length).toBe(1);
+  one.post.catchUps[0](false);
+  expect(await one.client.reply()).toMatch(/^-UNKNOWNOUTCOME this node cannot reach a quorum/);
   expect(counters.unconfirmed).toBe(5);
 });
 
 it(`a node that stands still holds nobody up for more than ${PEER_REPLY_MS_MAX} ms, and only once`, async () => {
-  const [one, other] = await startNodes(2);
+  const [one, other] = await startNodes(3);
   const heard = await subscriber(other, "SUBSCRIBE", "c");
   other.post.isStill = true;
   one.client.send("PUBLISH c first");
   await expect.poll(() => one.test.server.pubsub.counters.published).toBe(1);
-  await new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
+  for (let turn = 0; turn < 4; turn++) await new Promise((resolve) => setImmediate(resolve));
   one.test.clock.time += PEER_REPLY_MS_MAX + 1;
   one.test.server.runMaintenance();
   expect(await one.client.reply()).toBe(":0\r\n");
@@ -170,8 +179,10 @@ it("what a broken link still brings after the next one is dropped, and a node th
   await one.client.ask("PUBLISH", "c", "new");
   expect(await heard.expectBytes(message("c", "old") + message("c", "new"))).not.toBe("");
   other.post.receiver?.received("node-0", sent[0]);
-  one.post.incarnation = 2;
-  await one.client.ask("PUBLISH", "c", "again");
+  const batch = new MessageBatch();
+  batch.origin = { nodeId: "node-0", before: [0, 0].map((count) => ({ count, ageMs: 0 })) };
+  batch.add({ isShard: false, channel: Buffer.from("c"), message: Buffer.from("again") }, 0);
+  other.post.receiver?.received("node-0", { kind: "messages", requestId: 1, bytes: batch.take(2) });
   expect(await heard.reply()).toBe(message("c", "again"));
 });
 
@@ -282,7 +293,7 @@ it("WAIT that is ended meanwhile is answered once", async () => {
   expect(await one.client.ask("PUBLISH", "c", "x")).toBe(":0\r\n");
 });
 
-it("a node that does not know the users counts what its subscribers miss", async () => {
+it("a node that does not know the users closes the subscribers that miss a message", async () => {
   const [one, other] = await startNodes(2);
   await subscriber(other, "SUBSCRIBE", "news");
   await subscriber(other, "PSUBSCRIBE", "n*");
@@ -291,5 +302,54 @@ it("a node that does not know the users counts what its subscribers miss", async
   one.client.send(...channels.map((channel) => `PUBLISH ${channel} m`));
   const answers = ":0\r\n".repeat(channels.length);
   expect(await one.client.expectBytes(answers)).toBe(answers);
-  expect(other.test.server.pubsub.counters).toMatchObject({ withheld: 7, delivered: 0 });
+  expect(other.test.server.pubsub.counters).toMatchObject({
+    withheld: 6,
+    delivered: 0,
+    interruptedClients: 2,
+  });
+});
+
+it("a gap closes the subscribers of that kind of message, unless they subscribed after it", async () => {
+  const [one, other] = await startNodes(3);
+  const early = await subscriber(other, "PSUBSCRIBE", "c*");
+  const ofShard = await subscriber(other, "SSUBSCRIBE", "c");
+  one.post.breakWith(other.post);
+  await one.client.ask("PUBLISH", "c", "lost");
+  for (const { post } of [one, other]) post.skippedMs += 1_000_000;
+  const late = await subscriber(other, "SUBSCRIBE", "c");
+  one.post.reconnect(other.post);
+  expect(await one.client.ask("PUBLISH", "c", "next")).toBe(":1\r\n");
+  expect(await early.rest()).toBe("");
+  expect(await late.reply()).toBe(message("c", "next"));
+  expect(await ofShard.ask("SUNSUBSCRIBE")).toContain("sunsubscribe");
+});
+
+it.each([
+  ["is repeated", 1000, 0, 1],
+  [`is given up after ${CLIENT_ORDER_RETRY_MS} ms`, CLIENT_ORDER_RETRY_MS, 0, 0],
+  [`is given up after ${CLIENT_ORDERS_MAX} later ones`, 1000, CLIENT_ORDERS_MAX, 0],
+])("CLIENT KILL for an unreachable node %s", async (_what, laterMs, laterKills, closed) => {
+  const [one, other] = await startNodes(2);
+  await subscriber(other, "SUBSCRIBE", "c");
+  one.post.breakWith(other.post);
+  expect(await one.client.ask("CLIENT", "KILL", "TYPE", "pubsub")).toBe(":0\r\n");
+  for (let count = 0; count < laterKills; count++)
+    await one.client.ask("CLIENT", "KILL", "ID", "999");
+  for (const { test } of [one, other]) test.clock.time += laterMs;
+  await subscriber(other, "SUBSCRIBE", "c");
+  one.post.reconnect(other.post);
+  one.test.server.runMaintenance();
+  expect(await one.client.ask("PUBLISH", "c", "x")).toBe(`:${2 - closed}\r\n`);
+});
+
+it("CLIENT PAUSE reaches a node that was unreachable, and UNPAUSE there ends it everywhere", async () => {
+  const nodes = await startNodes(2);
+  const [one, other] = nodes;
+  one.post.breakWith(other.post);
+  expect(await one.client.ask("CLIENT", "PAUSE", "60000", "WRITE")).toBe("+OK\r\n");
+  one.post.reconnect(other.post);
+  one.test.clock.time += 1000;
+  await expect.poll(() => other.test.server.pause.isOn).toBe(true);
+  expect(await other.client.ask("CLIENT", "UNPAUSE")).toBe("+OK\r\n");
+  expect(nodes.map(({ test }) => test.server.pause.isOn)).toEqual([false, false]);
 });

@@ -84,6 +84,7 @@ it("those who have got their answers together publish the next batch together, a
     questions,
     after: () => undefined,
     unconfirmed: () => undefined,
+    origin: () => ({ nodeId: "own", before: [0, 0].map((count) => ({ count, ageMs: 0 })) }),
   });
   let answered = 0;
   const publish = (): void => {

@@ -17,7 +17,11 @@ beforeEach(() => {
 async function start(name: string) {
   const shards = network.node(name);
   const config = { notifyKeyspaceEvents: readEventClasses("EA")! };
-  const messages = { ...relayWithoutPeers(), soon: (run: () => void) => void setImmediate(run) };
+  const messages = {
+    ...relayWithoutPeers(),
+    nodeId: name,
+    soon: (run: () => void) => void setImmediate(run),
+  };
   const test = await startTestServer({ shards, config, messages });
   const clientAfter = async (...words: string[]): Promise<RawClient> => {
     const client = await test.connect();
@@ -38,6 +42,30 @@ describe("In a sharded cluster", () => {
     const expected = texts.map((text) => request("message", "c", text)).join("");
     for (const listener of listeners) expect(await listener.read(expected.length)).toBe(expected);
     expect(network.callCount).toBeLessThan(texts.length / 10);
+  });
+
+  it.each([
+    ["the next message", "a1"],
+    ["a witness in a third shard", "none"],
+  ])("%s reveals a gap between shards", async (_cause, publishesAgain) => {
+    network = new FakeShards(["a1", "a2", "b1", "c1"]);
+    const [a1, b1] = [await start("a1"), await start("b1"), await start("a2"), await start("c1")];
+    const subscriber = await b1.clientAfter("SUBSCRIBE", "c");
+    network.dead.add("b1");
+    const publisher = await a1.clientAfter("PUBLISH", "c", "lost");
+    network.dead.delete("b1");
+    if (publishesAgain === "a1") await publisher.ask("PUBLISH", "c", "next");
+    else network.dead.add("a1");
+    await expect
+      .poll(
+        () => {
+          b1.test.server.runMaintenance();
+          return b1.test.server.pubsub.counters.interruptedClients;
+        },
+        { interval: 10 },
+      )
+      .toBe(1);
+    expect(await subscriber.rest()).toBe("");
   });
 
   it("SPUBLISH stays in its shard", async () => {

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { CORRECTIONS_LEVEL } from "../../../src/engine/feature-level.ts";
+import { CORRECTIONS_LEVEL, LEVEL_0_4 } from "../../../src/engine/feature-level.ts";
 import { startTestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
 
@@ -38,8 +38,9 @@ describe("A script", () => {
     expect(await client.ask("EVAL", "return redis.call('DEL', KEYS[1])", "1", "k")).toBe(":1\r\n");
   });
 
-  it("is told who listens to the channels that it was given, at the node of its client", async () => {
+  it("below feature level 12 counts the subscribers of its arguments on its client's node", async () => {
     const test = await startTestServer();
+    test.replica.runAtLevel(LEVEL_0_4 - 1);
     const client = await test.connect();
     const publish = "return redis.call(ARGV[1], KEYS[1], 'x')";
     const asked = (channel: string, command = "PUBLISH", ...more: string[]): Promise<string> =>
@@ -63,8 +64,9 @@ describe("A script", () => {
     );
   });
 
-  it("is told of nobody where it has made up the channel, or in a cluster with older members", async () => {
+  it("below feature level 12 counts no subscribers of a computed channel", async () => {
     const test = await startTestServer();
+    test.replica.runAtLevel(LEVEL_0_4 - 1);
     const client = await test.connect();
     const listener = await test.connect();
     await listener.ask("SUBSCRIBE", "news");
@@ -80,8 +82,9 @@ describe("A script", () => {
     expect(await client.ask("EVAL", last, "0", "news")).toBe(":0\r\n");
   });
 
-  it("is told of fewer channels the more patterns there are to compare them with", async () => {
+  it("below feature level 12 counts fewer channels if there are many patterns", async () => {
     const test = await startTestServer();
+    test.replica.runAtLevel(LEVEL_0_4 - 1);
     const client = await test.connect();
     const listener = await test.connect();
     await listener.ask("SUBSCRIBE", "news");

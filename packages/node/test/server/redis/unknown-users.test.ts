@@ -23,9 +23,10 @@ describe.each([LOADING, CUT_OFF])("%s", (refusal) => {
     },
   );
 
-  it("takes subscriptions, which hear something once the users are known", async () => {
+  it("accepts subscriptions, and closes those that miss a message", async () => {
     const test = await startTestServer();
     const client = await test.connect();
+    const [missing, other] = [await test.connect(), await test.connect()];
     const deliver = (text: string): number =>
       test.server.pubsub.deliver({
         isShard: false,
@@ -33,8 +34,12 @@ describe.each([LOADING, CUT_OFF])("%s", (refusal) => {
         message: Buffer.from(text),
       });
     test.access.state.refusal = refusal;
-    expect(await client.ask("SUBSCRIBE", "c")).toContain("subscribe");
+    await missing.ask("SUBSCRIBE", "c");
+    await other.ask("SUBSCRIBE", "other");
     expect(deliver("1")).toBe(0);
+    expect(await missing.rest()).toBe("");
+    expect(await other.ask("UNSUBSCRIBE")).toContain("unsubscribe");
+    expect(await client.ask("SUBSCRIBE", "c")).toContain("subscribe");
     test.access.state.refusal = null;
     expect(deliver("2")).toBe(1);
     const heard = "*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\n2\r\n";

@@ -39,6 +39,8 @@ export interface AppliedStatePorts {
   /** A command has thrown in apply, possibly on this node only. */
   doubtState(): void;
   /** This node's blocked clients. */
+  /** See ApplyListener. */
+  awaitsMessage(originKey: string): void;
   readonly waiting: WaitingListener & { stateReplaced(): void };
   /** A new state machine has replaced the old one. */
   keyspaceReplaced(): void;
@@ -72,6 +74,7 @@ export class AppliedState {
       stateWrite: (words, origin, index) => ports.stateWrite(words, origin, index),
       membersChanged: () => ports.membersChanged(),
       waiting: ports.waiting,
+      awaitsMessage: (originKey) => ports.awaitsMessage(originKey),
     };
   }
 

@@ -2,14 +2,18 @@ import { BASE_LEVEL } from "../../feature-level.ts";
 import { arg, edge, multiple, oneOf, optional, word } from "../builders.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import type { ClientView } from "../views/client-view.ts";
+import type { KillFilter } from "../views/other-nodes-view.ts";
+import type { ServerView } from "../views/server-view.ts";
+import type { Reply } from "../../resp/reply.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { quotedArgument } from "../registry/refusal.ts";
-import { clientTypeOf, readClientType, unknownClientType, type ClientType } from "./client-type.ts";
+import { clientTypeOf, readClientType, unknownClientType } from "./client-type.ts";
 
 /** CLIENT KILL ip:port, and CLIENT KILL with filters. */
 export const clientKill: EdgeCommand = edge("client|kill", "connection", {
-  summary: "Closes connections",
+  summary: "Closes connections on all nodes",
+  differs: "in a transaction, the reply counts only the connections of this node",
   complexity: "O(N) where N is the number of connections",
   since: "2.4.0",
   arity: -3,
@@ -57,12 +61,12 @@ export const clientKill: EdgeCommand = edge("client|kill", "connection", {
   run(context) {
     const { argv, reply } = context;
     if (argv.count === 3) {
-      const killed = killMatching(context, { address: argv.latin1(2), skipSelf: false });
-      if (killed === 0) reply.error("ERR No such client");
-      else reply.ok();
+      killEverywhere(context, { address: argv.latin1(2), skipSelf: false }, (to, count) =>
+        count === 0 ? to.error("ERR No such client") : to.ok(),
+      );
       return;
     }
-    const filter: KillFilter = { skipSelf: true };
+    const filter: OwnFilter = { skipSelf: true };
     for (let index = 2; index < argv.count; index += 2) {
       const problem = index + 1 < argv.count ? readFilter(context, index, filter) : SYNTAX_ERROR;
       if (problem !== null) {
@@ -70,23 +74,16 @@ export const clientKill: EdgeCommand = edge("client|kill", "connection", {
         return;
       }
     }
-    reply.integer(killMatching(context, filter));
+    killEverywhere(context, filter, (to, count) => to.integer(count));
   },
 });
 
-interface KillFilter {
-  id?: number;
-  type?: ClientType;
-  address?: string;
-  localAddress?: string;
-  user?: string;
-  /** Younger connections do not match. */
-  leastAgeSeconds?: number;
+interface OwnFilter extends KillFilter {
   skipSelf: boolean;
 }
 
 /** Parses the filter at `index` and its value into `filter`. Returns an error text or null. */
-function readFilter(context: EdgeContext, index: number, filter: KillFilter): string | null {
+function readFilter(context: EdgeContext, index: number, filter: OwnFilter): string | null {
   const { argv } = context;
   const value = index + 1;
   if (argv.isWord(index, "ID")) {
@@ -110,7 +107,7 @@ function readFilter(context: EdgeContext, index: number, filter: KillFilter): st
     const seconds = parseInteger(argv.buffer, argv.starts[value], argv.ends[value]);
     if (seconds === null) return "ERR maxage is not an integer or out of range";
     if (seconds < 1) return "ERR maxage should be greater than 0";
-    filter.leastAgeSeconds = Number(seconds);
+    filter.leastAgeMs = Number(seconds) * 1000;
   } else if (argv.isWord(index, "SKIPME")) {
     const yes = argv.isWord(value, "YES");
     if (!yes && !argv.isWord(value, "NO")) return SYNTAX_ERROR;
@@ -121,24 +118,42 @@ function readFilter(context: EdgeContext, index: number, filter: KillFilter): st
   return null;
 }
 
-/** Closes the matching connections. The requesting client receives its reply first. */
-function killMatching(context: EdgeContext, filter: KillFilter): number {
-  const matching: ClientView[] = [];
-  for (const client of context.server.clients()) {
-    const spared =
-      (filter.skipSelf && client === context.client) || isYounger(context, client, filter);
-    if (!spared && matches(client, filter)) matching.push(client);
+/**
+ * IDs and addresses are unique only on one node, so a match here ends the search. A transaction cannot wait for the other nodes, and
+ * counts only the connections of this one.
+ */
+function killEverywhere(
+  context: EdgeContext,
+  { skipSelf, ...filter }: OwnFilter,
+  write: (reply: Reply, count: number) => void,
+): void {
+  const { server, client } = context;
+  const here = killMatching(server, filter, { client, skipSelf });
+  if (here > 0 && (filter.id !== undefined || filter.address !== undefined))
+    return write(context.reply, here);
+  if (context.answersNow) {
+    server.otherNodes.kill(filter, () => undefined);
+    return write(context.reply, here);
   }
-  for (const client of matching) client.close(client === context.client);
-  return matching.length;
+  const answer = context.answerLater();
+  return server.otherNodes.kill(filter, (there) => answer((reply) => write(reply, here + there)));
 }
 
-function isYounger(
-  { server }: EdgeContext,
-  { connectedAtMs }: ClientView,
-  { leastAgeSeconds }: KillFilter,
-): boolean {
-  return leastAgeSeconds !== undefined && server.nowMs() - connectedAtMs < leastAgeSeconds * 1000;
+/** Closes the matching connections of this node. The requesting client receives its reply first. */
+export function killMatching(
+  server: ServerView,
+  filter: KillFilter,
+  asker?: { readonly client: ClientView; readonly skipSelf: boolean },
+): number {
+  const { leastAgeMs = 0 } = filter;
+  const matching: ClientView[] = [];
+  for (const client of server.clients()) {
+    const isYounger = leastAgeMs > 0 && server.nowMs() - client.connectedAtMs < leastAgeMs;
+    const isSpared = isYounger || (client === asker?.client && asker.skipSelf);
+    if (!isSpared && matches(client, filter)) matching.push(client);
+  }
+  for (const client of matching) client.close(client === asker?.client);
+  return matching.length;
 }
 
 function matches(client: ClientView, filter: KillFilter): boolean {

@@ -2,14 +2,14 @@
 import { BASE_LEVEL } from "../../feature-level.ts";
 import { parseInt64, parseInteger } from "../arguments/integer.ts";
 import { arg, edge, oneOf, optional, word } from "../builders.ts";
-import type { EdgeCommand, LaterContext } from "../command.ts";
+import type { EdgeCommand, EdgeContext, LaterContext } from "../command.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { subcommandSyntaxText } from "../registry/refusal.ts";
 
 /** CLIENT PAUSE timeout [WRITE | ALL] */
 export const clientPause: EdgeCommand = edge("client|pause", "connection", {
-  summary: "Suspends command processing for a given time",
-  differs: "pauses only the clients of this node; `CLIENT UNPAUSE` is served during the pause",
+  summary: "Suspends command processing on all nodes for a given time",
+  differs: "`CLIENT UNPAUSE` is served during the pause",
   complexity: "O(1)",
   since: "2.9.50",
   arity: -3,
@@ -20,7 +20,8 @@ export const clientPause: EdgeCommand = edge("client|pause", "connection", {
     { ...optional(oneOf("mode", word("WRITE"), word("ALL"))), since: "6.2.0" },
   ],
   history: [["6.2.0", "Added the `WRITE` mode."]],
-  run({ argv, reply, server }) {
+  run(context) {
+    const { argv, reply, server } = context;
     if (argv.count > 4) return reply.error(subcommandSyntaxText(argv, "CLIENT"));
     const isForWrites = argv.count === 4 && argv.isWord(3, "WRITE");
     if (argv.count === 4 && !isForWrites && !argv.isWord(3, "ALL")) {
@@ -29,23 +30,33 @@ export const clientPause: EdgeCommand = edge("client|pause", "connection", {
     const milliseconds = parseInt64(argv.buffer, argv.starts[2], argv.ends[2]);
     if (milliseconds === null) return reply.error("ERR timeout is not an integer or out of range");
     if (milliseconds < 0n) return reply.error("ERR timeout is negative");
-    server.pause.begin(isForWrites ? "writes" : "all", Number(milliseconds));
-    return reply.ok();
+    const held = isForWrites ? "writes" : "all";
+    server.pause.begin(held, Number(milliseconds));
+    return server.otherNodes.pause(held, Number(milliseconds), okWhenDone(context));
   },
 });
 
+/** Returns a function that replies OK. A transaction cannot wait, so it gets the reply at once. */
+function okWhenDone(context: EdgeContext): () => void {
+  if (context.answersNow) {
+    context.reply.ok();
+    return () => undefined;
+  }
+  const answer = context.answerLater();
+  return () => answer((reply) => reply.ok());
+}
+
 /** CLIENT UNPAUSE */
 export const clientUnpause: EdgeCommand = edge("client|unpause", "connection", {
-  summary: "Resumes command processing for paused clients",
-  differs: "resumes only the clients of this node",
+  summary: "Resumes command processing on all nodes",
   complexity: "O(N) where N is the number of paused connections",
   since: "6.2.0",
   arity: 2,
   needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
-  run: ({ reply, server }) => {
-    server.pause.end();
-    reply.ok();
+  run: (context) => {
+    context.server.pause.end();
+    context.server.otherNodes.unpause(okWhenDone(context));
   },
 });
 

@@ -2,15 +2,14 @@
 import { GLOB_BYTES_MAX } from "@ferrite/acl";
 import type { Journal } from "@ferrite/storage";
 import type { Publication } from "../views/pubsub-view.ts";
-import { BASE_LEVEL } from "../../feature-level.ts";
+import { BASE_LEVEL, LEVEL_0_4 } from "../../feature-level.ts";
 import { arg, block, edge, keyRange, multiple, optional } from "../builders.ts";
-import type { EdgeCommand, EdgeContext, KeySpec, WriteContext } from "../command.ts";
+import type { EdgeCommand, EdgeContext, KeySpec, ScriptContext } from "../command.ts";
 import { runSubscribe, runUnsubscribe } from "./subscriptions.ts";
 
 /**
  * It runs after the connection's earlier writes are acknowledged, so a subscriber can read what they wrote. The reply waits for the
- * other nodes' receiver counts without blocking the connection. In a transaction, the reply counts only this node's receivers,
- * although the other nodes get the message too.
+ * other nodes' receiver counts without blocking the connection. A transaction cannot wait, so it uses the replicated counts.
  */
 function runPublish(context: EdgeContext, isShard: boolean): void {
   const { argv, reply, client, server } = context;
@@ -25,34 +24,36 @@ function runPublish(context: EdgeContext, isShard: boolean): void {
   if (journal.holdsEffects) {
     sendAfterCommit(journal, publication, (held) => {
       pubsub.deliver(held);
-      pubsub.relay(held, null, () => undefined);
+      pubsub.relay(held, null);
     });
-    return reply.integer(pubsub.receivers(publication));
+    return reply.integer(pubsub.allReceivers(publication));
   }
   // Deliver first, so that a publisher that is also subscribed gets the message before the reply.
   const here = pubsub.deliver(publication);
   if (context.answersNow) {
-    pubsub.relay(publication, null, () => undefined);
-    return reply.integer(here);
+    pubsub.relay(publication, null);
+    return reply.integer(pubsub.allReceivers(publication));
   }
   const answer = context.answerLater(sizeBytes);
   pubsub.relay(publication, client.lastWriteIndex, (elsewhere) => {
-    answer((later) => later.integer(here + elsewhere));
+    answer((later) =>
+      typeof elsewhere === "string" ? later.error(elsewhere) : later.integer(here + elsewhere),
+    );
   });
 }
 
-/**
- * Only the node of the script's client sends the message. The reply must be identical on all nodes, so it counts the
- * subscribers that this node had when the script was proposed.
- */
-function publishInScript(context: WriteContext, isShard: boolean): void {
-  const { argv, reply, audience, outlet, keyspace } = context;
+/** Only the node of the script's client sends the message. The reply must be identical on all nodes, so it uses replicated counts. */
+function publishInScript(context: ScriptContext, isShard: boolean): void {
+  const { argv, reply, audience, outlet, keyspace, subscribers } = context;
+  const isReplicated = context.featureLevel >= LEVEL_0_4;
+  if (isReplicated) context.budget?.require(subscribers.matchingNs(argv.length(1)), 0);
   const { journal } = keyspace;
   const publication = { isShard, channel: argv.bytes(1), message: argv.bytes(2) };
   // Every node charges the memory of the held message, so that all reach the same verdict.
   if (journal.isOpen) journal.copiedBytes += HELD_MESSAGE_BYTES + argv.length(1) + argv.length(2);
   if (outlet !== null) sendAfterCommit(journal, publication, (held) => outlet.published(held));
-  reply.integer(audience?.receivers(publication) ?? 0);
+  else journal.afterCommit(() => audience?.publishedElsewhere());
+  reply.integer((isReplicated ? subscribers : audience)?.receivers(publication) ?? 0);
 }
 
 /** The memory of a message that waits for its request to commit, besides its bytes. */

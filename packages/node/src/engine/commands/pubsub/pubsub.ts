@@ -1,10 +1,10 @@
 /** PUBSUB and its subcommands. */
 import { GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
-import { BASE_LEVEL } from "../../feature-level.ts";
+import { BASE_LEVEL, LEVEL_0_4 } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { arg, container, edge, multiple, optional } from "../builders.ts";
-import type { ContainerCommand, EdgeCommand, EdgeContext } from "../command.ts";
+import type { ContainerCommand, EdgeCommand, EdgeContext, ScriptContext } from "../command.ts";
 import { replyHelp } from "../registry/help.ts";
 import { quotedArgument } from "../registry/refusal.ts";
 import type { SubscriptionKind } from "../views/client-subscriptions.ts";
@@ -24,12 +24,35 @@ const pubsubChannels: EdgeCommand = edge("pubsub|channels", "pubsub", {
   flags: ["pubsub", "loading", "stale"],
   arguments: [optional(arg("pattern", "pattern"))],
   run: (context) => runChannels(context, "channel"),
+  scriptsNeedLevel: LEVEL_0_4,
+  runInScript: (context) => channelsInScript(context, "channel"),
 });
+
+function patternRefusal(argv: Argv): string | null {
+  if (argv.count > 3) return wrongCountText(argv);
+  return argv.count === 3 && argv.length(2) > GLOB_BYTES_MAX ? PATTERN_TOO_LONG : null;
+}
+
+function channelsInScript(context: ScriptContext, kind: SubscriptionKind): void {
+  const { argv, reply } = context;
+  const refusal = patternRefusal(argv);
+  if (refusal !== null) return reply.error(refusal);
+  return replyNames(reply, namesInScript(context, kind, argv.count === 3 ? argv.latin1(2) : null));
+}
+
+function namesInScript(
+  { subscribers, budget }: ScriptContext,
+  kind: SubscriptionKind,
+  pattern: string | null,
+): readonly string[] {
+  budget?.require(subscribers.listingNs(pattern?.length ?? 0), 0);
+  return subscribers.names(kind, pattern);
+}
 
 function runChannels(context: EdgeContext, kind: SubscriptionKind): void {
   const { argv, reply, server } = context;
-  if (argv.count > 3) return reply.error(wrongCountText(argv));
-  if (argv.count === 3 && argv.length(2) > GLOB_BYTES_MAX) return reply.error(PATTERN_TOO_LONG);
+  const refusal = patternRefusal(argv);
+  if (refusal !== null) return reply.error(refusal);
   const pattern = argv.count === 3 ? argv.latin1(2) : null;
   if (context.answersNow) return replyNames(reply, server.pubsub.names(kind, pattern));
   const answer = context.answerLater();
@@ -51,6 +74,8 @@ const pubsubShardchannels: EdgeCommand = edge("pubsub|shardchannels", "pubsub", 
   flags: ["pubsub", "loading", "stale"],
   arguments: [optional(arg("pattern", "pattern"))],
   run: (context) => runChannels(context, "shard"),
+  scriptsNeedLevel: LEVEL_0_4,
+  runInScript: (context) => channelsInScript(context, "shard"),
 });
 
 /** PUBSUB NUMSUB [channel [channel ...]] */
@@ -65,7 +90,19 @@ const pubsubNumsub: EdgeCommand = edge("pubsub|numsub", "pubsub", {
   flags: ["pubsub", "loading", "stale"],
   arguments: [optional(multiple(arg("channel", "string")))],
   run: (context) => runNumsub(context, "channel"),
+  scriptsNeedLevel: LEVEL_0_4,
+  runInScript: (context) => numsubInScript(context, "channel"),
 });
+
+function numsubInScript(context: ScriptContext, kind: SubscriptionKind): void {
+  const { argv, reply, subscribers, budget } = context;
+  reply.array((argv.count - 2) * 2);
+  for (let index = 2; index < argv.count; index++) {
+    budget?.require(subscribers.lookupNs(argv.length(index)), 0);
+    reply.bulk(argv.bytes(index));
+    reply.integer(subscribers.count(kind, argv.latin1(index)));
+  }
+}
 
 function runNumsub(context: EdgeContext, kind: SubscriptionKind): void {
   const { argv, server } = context;
@@ -92,6 +129,8 @@ const pubsubShardnumsub: EdgeCommand = edge("pubsub|shardnumsub", "pubsub", {
   flags: ["pubsub", "loading", "stale"],
   arguments: [optional(multiple(arg("shardchannel", "string")))],
   run: (context) => runNumsub(context, "shard"),
+  scriptsNeedLevel: LEVEL_0_4,
+  runInScript: (context) => numsubInScript(context, "shard"),
 });
 
 /** PUBSUB NUMPAT */
@@ -104,10 +143,12 @@ const pubsubNumpat: EdgeCommand = edge("pubsub|numpat", "pubsub", {
   flags: ["pubsub", "loading", "stale"],
   run: (context) => {
     const { pubsub } = context.server;
-    if (context.answersNow) return context.reply.integer(pubsub.size("pattern"));
+    if (context.answersNow) return context.reply.integer(pubsub.names("pattern", null).length);
     const answer = context.answerLater();
     pubsub.allNames("pattern", null, (names) => answer((reply) => reply.integer(names.length)));
   },
+  scriptsNeedLevel: LEVEL_0_4,
+  runInScript: (context) => context.reply.integer(namesInScript(context, "pattern", null).length),
 });
 
 const LINES: readonly string[] = [

@@ -16,22 +16,34 @@ export function runSubscribe(context: EdgeContext, kind: SubscriptionKind): void
     const isTooLong = kind === "pattern" && argv.length(index) > GLOB_BYTES_MAX;
     if (isTooLong) return reply.error(PATTERN_TOO_LONG);
   }
+  const release = holdConfirmations(context);
   for (let index = 1; index < argv.count; index++) {
     const name = argv.latin1(index);
     (client.sentinel ?? server.pubsub).subscribe(client, kind, name);
     confirm(context, BEGUN, kind, name);
   }
+  if (release !== null) server.pubsub.whenCounted(release);
 }
 
 export function runUnsubscribe(context: EdgeContext, kind: SubscriptionKind): void {
   const { argv, client, server } = context;
   const given = Array.from({ length: argv.count - 1 }, (_, index) => argv.latin1(index + 1));
   const names = given.length > 0 ? given : [...(client.subscriptions?.[kind] ?? [])];
+  const release = holdConfirmations(context);
   for (const name of names) {
     (client.sentinel ?? server.pubsub).unsubscribe(client, kind, name);
     confirm(context, ENDED, kind, name);
   }
   if (names.length === 0) confirm(context, ENDED, kind, null);
+  if (release !== null) server.pubsub.whenCounted(release);
+}
+
+/** An empty pending reply holds back the confirmations, so that a script that a client starts after them sees the new counts. */
+function holdConfirmations(context: EdgeContext): (() => void) | null {
+  const { answersNow, client, server } = context;
+  if (answersNow || client.sentinel !== null || !server.pubsub.replicatesCounts) return null;
+  const answer = context.answerLater();
+  return () => answer(() => undefined);
 }
 
 /**

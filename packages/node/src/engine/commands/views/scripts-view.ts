@@ -3,7 +3,7 @@ import type { User, Verdict } from "@ferrite/acl";
 import type { KeyspaceApi } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
-import type { Publication } from "./pubsub-view.ts";
+import type { AudienceView, Publication } from "./pubsub-view.ts";
 import type { BudgetView } from "./budget-view.ts";
 
 /** The part of the calling command's context that the script's own commands inherit. */
@@ -38,12 +38,6 @@ export interface ScriptOutlet {
   logged(level: ScriptLogLevel, text: string): void;
   /** PUBLISH or SPUBLISH */
   published(publication: Publication): void;
-}
-
-/** Subscriber counts that are equal on all nodes. */
-export interface AudienceView {
-  /** Returns 0 for a channel that is not among the script's arguments. */
-  receivers(publication: Pick<Publication, "isShard" | "channel">): number;
 }
 
 export type ScriptLogLevel = "debug" | "verbose" | "notice" | "warning";

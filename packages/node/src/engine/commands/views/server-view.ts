@@ -8,6 +8,7 @@ import type { CheckupView } from "./checkup-view.ts";
 import type { ReplicaView } from "./replica-view.ts";
 import type { Consistency } from "../arguments/consistency-levels.ts";
 import type { ClientView } from "./client-view.ts";
+import type { OtherNodesView } from "./other-nodes-view.ts";
 import type { PubSubView } from "./pubsub-view.ts";
 import type { ShardsView } from "./shards-view.ts";
 import type { SettingsView } from "./settings-view.ts";
@@ -107,6 +108,7 @@ export interface ServerView {
   readonly latency: LatencyView;
   readonly hotKeys: HotKeysView;
   readonly pause: ClientPauseView;
+  readonly otherNodes: OtherNodesView;
   readonly process: ProcessFacts;
   readonly access: AccessView;
   readonly audit: AuditView;

@@ -17,8 +17,8 @@ import type { KeyEvent } from "../../commands/key-event.ts";
 import { isForScripts, isBlockingPop } from "../../commands/scripting/for-scripts.ts";
 import { ALLOW_OOM, NO_WRITES } from "../../commands/scripting/script-flags.ts";
 import { FEATURE_LEVEL_MAX, SCRIPT_ARGUMENTS_LEVEL, REDIS_8_LEVEL } from "../../feature-level.ts";
+import type { AudienceView, SubscribersView } from "../../commands/views/pubsub-view.ts";
 import type {
-  AudienceView,
   ScriptCall,
   ScriptCaller,
   ScriptLogLevel,
@@ -88,6 +88,7 @@ export interface ScriptCommandsParts {
   readonly commands: WriteLookup;
   readonly check: WriteCheck;
   readonly sha1: Sha1;
+  readonly subscribers: SubscribersView;
   readonly changes: KeyChanges;
   readonly computations: Computations;
   readonly searchIndexes: SearchIndexes;
@@ -386,6 +387,7 @@ class NestedContext implements ScriptContext {
   readonly computations: Computations;
   readonly searchIndexes: SearchIndexes;
   readonly slots: ShardState;
+  readonly subscribers: SubscribersView;
   #caller: ScriptCaller | null = null;
 
   constructor(reply: Reply, parts: ScriptCommandsParts) {
@@ -393,6 +395,7 @@ class NestedContext implements ScriptContext {
     this.computations = computations;
     this.searchIndexes = parts.searchIndexes;
     this.slots = parts.shards;
+    this.subscribers = parts.subscribers;
     this.reply = reply;
     this.keyspace = keyspace;
     this.scripts = scripts;

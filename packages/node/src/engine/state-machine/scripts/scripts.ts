@@ -13,6 +13,7 @@ import { Runner } from "./runner.ts";
 import { Runtimes } from "./runtimes.ts";
 import { ScriptCache, type ScriptCacheRecord } from "./script-cache.ts";
 import { ScriptCommands } from "./script-commands.ts";
+import { SubscriberTable } from "../subscriber-table.ts";
 import type { Sha1 } from "../../commands/views/sha1.ts";
 import type { SearchIndexes } from "../../commands/search-indexes.ts";
 import type { ShardState } from "../../shards/shard-state.ts";
@@ -43,13 +44,15 @@ export const UNCOUNTED_BYTES: number = 16 * 1024 * 1024;
 export class Scripts implements ScriptsView {
   readonly cache: ScriptCache;
   readonly libraries: Libraries;
+  /** Only scripts and transactions read it. */
+  readonly subscribers: SubscriberTable = new SubscriberTable();
   readonly #sha1: Sha1;
   readonly #runtimes: Runtimes;
 
   constructor(parts: ScriptsParts) {
     const { sha1 } = parts;
     this.#sha1 = sha1;
-    const commands = new ScriptCommands({ ...parts, scripts: this });
+    const commands = new ScriptCommands({ ...parts, scripts: this, subscribers: this.subscribers });
     const registered = new Map<string, Registered>();
     const runtimes = new Runtimes({
       commands,
@@ -91,6 +94,10 @@ export class Scripts implements ScriptsView {
     if (this.#isEmpty()) return null;
     const hashes = [...this.cache.hashes(), this.libraries.hashes()];
     return this.#sha1(Buffer.from(hashes.map(String).join(";"))).toString("hex");
+  }
+
+  subscribersDigest(): string | null {
+    return this.subscribers.digest(this.#sha1);
   }
 
   #isEmpty(): boolean {

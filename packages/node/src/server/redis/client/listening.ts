@@ -22,10 +22,16 @@ export function listeningOf(
   const knowsUsers = (): boolean => host.guard.credentialsRefusal() === null;
   const classes = (): number =>
     host.view.replica.settings.current.keyspaceEvents ?? host.config().notifyKeyspaceEvents;
-  const keyspaceEvents = new KeyspaceEvents(classes, shards, (publication) => {
-    // Entries that are replayed after a start describe old events.
-    if (!host.view.replica.isCatchingUp()) pubsub.deliver(publication);
-  });
+  const keyspaceEvents = new KeyspaceEvents(
+    classes,
+    shards,
+    (publication) => {
+      // Entries that are replayed after a start may describe old events or new ones.
+      if (host.view.replica.isCatchingUp()) pubsub.withhold(publication);
+      else pubsub.deliver(publication);
+    },
+    () => pubsub.missedKeyspaceEvents(),
+  );
   const pubsub: PubSub = new PubSub({
     post,
     shards,
@@ -34,6 +40,7 @@ export function listeningOf(
     publicationBytesMax: () => host.config().peerFrameBytesMax - PEER_FRAME_OVERHEAD_BYTES,
     isSendingBehind: () => host.isSendingBehind,
     knowsUsers,
+    logger: host.logger,
     audienceChanged: (hasAny) => {
       if (hasAny) host.keyEvents.listen(keyspaceEvents);
       else host.keyEvents.leave(keyspaceEvents);

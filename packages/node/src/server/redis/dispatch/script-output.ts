@@ -137,13 +137,13 @@ export class ScriptOutput implements ScriptRequester, ScriptOutlet {
     if (bytes > pubsub.publicationBytesMax) {
       logger.warn(
         { bytes },
-        "a script published a message that is too large to replicate: no subscriber receives it",
+        "a script published a message that is too large to replicate: its subscribers are closed",
       );
-      return;
+      return pubsub.discard(publication);
     }
     pubsub.deliver(publication);
     // Relay the message after the script's writes, if any. A read-only script may run outside the log.
-    pubsub.relay(publication, null, () => undefined);
+    pubsub.relay(publication, null);
   }
 
   #failed(errorText: string | null): void {

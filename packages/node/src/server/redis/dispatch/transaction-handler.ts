@@ -156,7 +156,7 @@ export class TransactionHandler {
       const database = usableDatabase(argv, 1, DATABASES_LEVEL);
       if (typeof database === "number") this.#selected = database;
     }
-    if (isConfirmed(command)) transaction.hasReads = true;
+    if (isConfirmed(command) || readsSubscriberCounts(command)) transaction.hasReads = true;
     if (host.audited.has(command)) transaction.auditedCommand = command;
     else if (runsScript(command)) transaction.auditedCommand ??= command;
     pipeline.answerSimple("QUEUED");
@@ -272,4 +272,9 @@ function answersLater(command: RunnableCommand, argv: Argv): boolean {
   if (command.kind !== "edge") return false;
   const { answersLater: later = false } = command;
   return typeof later === "boolean" ? later : later(argv);
+}
+
+/** In a transaction, PUBLISH and PUBSUB read the same replicated counts as in a script. */
+function readsSubscriberCounts(command: RunnableCommand): boolean {
+  return command.group === "pubsub" && command.kind === "edge" && command.runInScript !== undefined;
 }

@@ -30,8 +30,28 @@ export class TestPubSubTransport implements PubSubTransport {
       .map(({ id }) => id);
   }
 
-  othersCount(): number {
-    return this.#others.length - 1;
+  others(): readonly string[] {
+    return this.#others.filter((other) => other !== this).map(({ id }) => id);
+  }
+
+  get nodeId(): string {
+    return this.id;
+  }
+
+  /** Added to the clock. */
+  skippedMs = 0;
+  readonly monotonicMs = (): number => performance.now() + this.skippedMs;
+  readonly leads = (): boolean => false;
+  readonly subscribers = (): null => null;
+
+  writeSubscribers(): void {
+    throw new Error("there is no subscriber table to write to");
+  }
+
+  /** Restores a link that `breakWith` has broken. */
+  reconnect(other: TestPubSubTransport): void {
+    this.#broken.delete(other);
+    other.#broken.delete(this);
   }
 
   send(to: string, word: MessageWord): boolean {

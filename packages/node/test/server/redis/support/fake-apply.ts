@@ -37,6 +37,8 @@ export class FakeApply {
   readonly changes: KeyChanges;
   readonly scripts: Scripts;
   readonly searchIndexes = new SearchIndexes(sha1);
+  /** The feature level at which records run. */
+  readonly members = { level: FEATURE_LEVEL_MAX };
   readonly #reader = new BatchReader();
   readonly #context: ApplyContext;
   readonly #commands: CommandsInApply;
@@ -62,7 +64,7 @@ export class FakeApply {
         members: { level: FEATURE_LEVEL_MAX },
         ceilingBytes: () => Infinity,
       }),
-      members: { level: FEATURE_LEVEL_MAX },
+      members: this.members,
     });
     const check = { refusal: () => null, prefixRefusal: () => null } as unknown as WriteCheck;
     const atomic = new AtomicRequests({ keyspace, changes, shards });

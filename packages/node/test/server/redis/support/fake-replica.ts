@@ -125,6 +125,11 @@ export class FakeReplica implements WritePath, ReplicaView {
     return this.#apply.changes;
   }
 
+  /** Sets the feature level of the cluster and of apply. */
+  runAtLevel(level: number): void {
+    this.membership.level = this.#apply.members.level = level;
+  }
+
   get scripts(): Scripts {
     return this.#apply.scripts;
   }

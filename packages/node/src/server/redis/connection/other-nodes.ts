@@ -1,0 +1,127 @@
+/** Carries CLIENT KILL, PAUSE and UNPAUSE to the other nodes of all shards, and repeats them for a node that has not confirmed them. */
+import { z } from "zod";
+import { killMatching } from "../../../engine/commands/connection/client-kill.ts";
+import type {
+  KillFilter,
+  OtherNodesView,
+} from "../../../engine/commands/views/other-nodes-view.ts";
+import type { ServerView } from "../../../engine/commands/views/server-view.ts";
+import type { NodeRequests, Peer } from "../../pubsub/node-requests.ts";
+
+const RETRY_INTERVAL_MS = 1000;
+/** How long KILL and UNPAUSE are repeated. By default, a node that is partitioned for that long has closed its clients. */
+export const CLIENT_ORDER_RETRY_MS = 30_000;
+/** The most commands that are being repeated. Beyond it, the oldest is given up. */
+export const CLIENT_ORDERS_MAX = 256;
+
+const filterSchema = z.object({
+  id: z.number().optional(),
+  type: z.string().optional(),
+  address: z.string().optional(),
+  localAddress: z.string().optional(),
+  user: z.string().optional(),
+  leastAgeMs: z.number().optional(),
+});
+const pauseSchema = z.tuple([z.enum(["all", "writes"]), z.number()]);
+
+interface Order {
+  readonly name: "kill" | "pause" | "unpause";
+  readonly lastsMs: number;
+  /** The request as of this long after the command. */
+  body(elapsedMs: number): unknown;
+}
+
+interface Retry {
+  readonly order: Order;
+  readonly givenAtMs: number;
+  sentAtMs: number;
+  /** The nodes that have not confirmed it. Null while a request is in flight. */
+  to: readonly Peer[] | null;
+}
+
+export class OtherNodes implements OtherNodesView {
+  readonly #server: ServerView;
+  readonly #requests: NodeRequests;
+  readonly #retries = new Set<Retry>();
+
+  constructor(server: ServerView, requests: NodeRequests) {
+    this.#server = server;
+    this.#requests = requests;
+    requests.serve("kill", (body) => {
+      const filter = filterSchema.safeParse(body).data;
+      return filter === undefined ? 0 : killMatching(server, filter);
+    });
+    requests.serve("pause", (body) => {
+      const pause = pauseSchema.safeParse(body).data;
+      if (pause === undefined) return;
+      this.#forget("unpause");
+      server.pause.begin(...pause);
+    });
+    requests.serve("unpause", () => {
+      this.#forget("pause");
+      server.pause.end();
+    });
+  }
+
+  kill(filter: KillFilter, done: (count: number) => void): void {
+    // A repetition spares the connections that were opened after the command.
+    const body = (elapsedMs: number): KillFilter => ({
+      ...filter,
+      leastAgeMs: (filter.leastAgeMs ?? 0) + elapsedMs,
+    });
+    this.#give({ name: "kill", lastsMs: CLIENT_ORDER_RETRY_MS, body }, done);
+  }
+
+  pause(held: "all" | "writes", milliseconds: number, done: () => void): void {
+    this.#forget("unpause");
+    const body = (elapsedMs: number): unknown => [held, milliseconds - elapsedMs];
+    this.#give({ name: "pause", lastsMs: milliseconds, body }, done);
+  }
+
+  unpause(done: () => void): void {
+    this.#forget("pause");
+    this.#give({ name: "unpause", lastsMs: CLIENT_ORDER_RETRY_MS, body: () => null }, done);
+  }
+
+  runMaintenance(): void {
+    const nowMs = this.#server.nowMs();
+    for (const retry of this.#retries) {
+      if (nowMs - retry.givenAtMs >= retry.order.lastsMs) this.#retries.delete(retry);
+      else if (retry.to !== null && nowMs - retry.sentAtMs >= RETRY_INTERVAL_MS) {
+        retry.sentAtMs = nowMs;
+        this.#send(retry, retry.to, () => undefined);
+      }
+    }
+  }
+
+  #give(order: Order, done: (count: number) => void): void {
+    const nowMs = this.#server.nowMs();
+    const retry = { order, givenAtMs: nowMs, sentAtMs: nowMs, to: null };
+    if (this.#retries.size === CLIENT_ORDERS_MAX)
+      this.#retries.delete(this.#retries.values().next().value!);
+    this.#retries.add(retry);
+    this.#send(retry, this.#requests.peers(), done);
+  }
+
+  #send(retry: Retry, to: readonly Peer[], done: (count: number) => void): void {
+    let count = 0;
+    retry.to = null;
+    this.#requests.ask({
+      name: retry.order.name,
+      body: retry.order.body(retry.sentAtMs - retry.givenAtMs),
+      to,
+      answered: (_peer, closed) => {
+        if (Number.isSafeInteger(closed)) count += closed as number;
+      },
+      over: (silent) => {
+        retry.to = silent;
+        if (silent.length === 0) this.#retries.delete(retry);
+        done(count);
+      },
+    });
+  }
+
+  #forget(name: Order["name"]): void {
+    for (const retry of this.#retries) if (retry.order.name === name) this.#retries.delete(retry);
+  }
+}
