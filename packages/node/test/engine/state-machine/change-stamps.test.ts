@@ -71,3 +71,15 @@ test("a record that is none is refused", () => {
     expect(() => stamps.restore({ count, ages } as never)).toThrow("no changes of keys");
   }
 });
+
+test("skips a lost history that made up to 2,000 changes in each millisecond", () => {
+  const [lost, restored] = [new ChangeStamps(), new ChangeStamps()];
+  const timeMs = Date.UTC(2111, 0);
+  lost.skipLostHistory(timeMs);
+  for (let count = 0; count < 2000; count++) lost.note(Buffer.from("k"), 0, 1);
+  restored.skipLostHistory(timeMs + 1);
+  expect(restored.count).toBe(lost.count);
+  expect(Number.isSafeInteger(restored.count)).toBe(true);
+  restored.skipLostHistory(0);
+  expect(restored.count).toBe(lost.count);
+});
