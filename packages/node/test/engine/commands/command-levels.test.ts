@@ -29,11 +29,17 @@ const RELEASED = readFileSync(new URL("released-levels.txt", import.meta.url), "
   });
 const RELEASED_NAMES = new Set(RELEASED.map(({ name }) => name));
 
+/** The latest release refuses these in scripts at every level, although the file lists their `script-call` as 0. */
+const NEW_IN_SCRIPTS = ["channels", "numpat", "numsub", "shardchannels", "shardnumsub"].map(
+  (name) => `pubsub|${name}`,
+);
+
 function levelsOf(spec: CommandSpec): string {
+  const scriptsNeedLevel = NEW_IN_SCRIPTS.includes(spec.name) ? undefined : spec.scriptsNeedLevel;
   return [
     `client=${spec.kind === "container" ? "-" : spec.needsLevel}`,
     `script-lookup=${spec.wasNotForScripts === true ? 0 : levelInScripts(spec)}`,
-    `script-call=${spec.scriptsNeedLevel ?? levelInScripts(spec)}`,
+    `script-call=${scriptsNeedLevel ?? levelInScripts(spec)}`,
     `acl=${CATALOGUE.find(spec.name)?.needsLevel}`,
   ].join(" ");
 }
@@ -51,6 +57,10 @@ describe("the feature level of a command", () => {
       ({ needsLevel }) => needsLevel <= RELEASED_LEVEL || needsLevel > FEATURE_LEVEL_MAX,
     );
     expect(wrong.map(({ name }) => name)).toEqual([]);
+  });
+
+  it.each(NEW_IN_SCRIPTS)("is above the released level for %s in a script", (name) => {
+    expect(TABLE.byName(name)?.scriptsNeedLevel).toBeGreaterThan(RELEASED_LEVEL);
   });
 
   it("also holds in scripts and ACL rules if the command is new, whatever its group", () => {
