@@ -33,6 +33,8 @@ export interface NodeRequest {
 type Handler = (body: unknown, isOfOwnShard: boolean) => unknown;
 
 export class NodeRequests {
+  /** Called when the link to a member of this shard breaks. */
+  onDisconnected: (peer: Peer) => void = () => undefined;
   readonly #groups: readonly PeerGroup[];
   readonly #handlers = new Map<string, Handler>();
 

@@ -364,6 +364,7 @@ export class PubSub implements PubSubView, MessageReceiver {
 
   disconnected(peer: NodeId): void {
     this.#questions.disconnected(peer);
+    this.requests.onDisconnected({ name: peer, shardId: null });
   }
 
   logged(origin: NodeId, index: number): void {

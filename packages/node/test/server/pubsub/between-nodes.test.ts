@@ -342,7 +342,7 @@ it.each([
   expect(await one.client.ask("PUBLISH", "c", "x")).toBe(`:${2 - closed}\r\n`);
 });
 
-it("CLIENT PAUSE reaches a node that was unreachable, and UNPAUSE there ends it everywhere", async () => {
+it("CLIENT PAUSE reaches a node that was unreachable or has restarted, and UNPAUSE there ends it everywhere", async () => {
   const nodes = await startNodes(2);
   const [one, other] = nodes;
   one.post.breakWith(other.post);
@@ -350,6 +350,27 @@ it("CLIENT PAUSE reaches a node that was unreachable, and UNPAUSE there ends it 
   one.post.reconnect(other.post);
   one.test.clock.time += 1000;
   await expect.poll(() => other.test.server.pause.isOn).toBe(true);
+  await one.client.ask("PUBSUB", "NUMPAT");
+  other.test.server.pause.end();
+  one.post.breakWith(other.post);
+  one.post.reconnect(other.post);
+  one.test.clock.time += 1000;
+  await expect.poll(() => other.test.server.pause.isOn).toBe(true);
   expect(await other.client.ask("CLIENT", "UNPAUSE")).toBe("+OK\r\n");
   expect(nodes.map(({ test }) => test.server.pause.isOn)).toEqual([false, false]);
+});
+
+it("a repeated CLIENT PAUSE does not overrule a later UNPAUSE", async () => {
+  const nodes = await startNodes(2);
+  const [one, other] = nodes;
+  await one.client.ask("CLIENT", "PAUSE", "60000", "WRITE");
+  one.post.breakWith(other.post);
+  for (const { test } of nodes) test.clock.time += 500;
+  await other.client.ask("CLIENT", "UNPAUSE");
+  one.post.reconnect(other.post);
+  for (const { test } of nodes) test.clock.time += 1000;
+  one.test.server.runMaintenance();
+  await one.client.ask("PUBSUB", "NUMPAT");
+  expect(other.test.server.pause.isOn).toBe(false);
+  await expect.poll(() => one.test.server.pause.isOn).toBe(false);
 });

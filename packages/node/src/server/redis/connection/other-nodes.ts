@@ -22,7 +22,7 @@ const filterSchema = z.object({
   user: z.string().optional(),
   leastAgeMs: z.number().optional(),
 });
-const pauseSchema = z.tuple([z.enum(["all", "writes"]), z.number()]);
+const pauseSchema = z.tuple([z.enum(["all", "writes"]), z.number(), z.number()]);
 
 interface Order {
   readonly name: "kill" | "pause" | "unpause";
@@ -35,31 +35,37 @@ interface Retry {
   readonly order: Order;
   readonly givenAtMs: number;
   sentAtMs: number;
-  /** The nodes that have not confirmed it. Null while a request is in flight. */
-  to: readonly Peer[] | null;
+  /** By name, the nodes that get it again. */
+  readonly to: Map<string, Peer>;
 }
 
 export class OtherNodes implements OtherNodesView {
   readonly #server: ServerView;
   readonly #requests: NodeRequests;
   readonly #retries = new Set<Retry>();
+  /** When the latest command of each kind was given, on any node. */
+  readonly #givenAtMs = { pause: -Infinity, unpause: -Infinity };
 
   constructor(server: ServerView, requests: NodeRequests) {
     this.#server = server;
     this.#requests = requests;
+    // The node may be restarting, and would then have forgotten the pause.
+    requests.onDisconnected = (peer) => {
+      for (const { order, to } of this.#retries)
+        if (order.name === "pause") to.set(peer.name, peer);
+    };
     requests.serve("kill", (body) => {
       const filter = filterSchema.safeParse(body).data;
       return filter === undefined ? 0 : killMatching(server, filter);
     });
     requests.serve("pause", (body) => {
       const pause = pauseSchema.safeParse(body).data;
-      if (pause === undefined) return;
-      this.#forget("unpause");
-      server.pause.begin(...pause);
+      if (pause !== undefined && this.#takesEffect("pause", pause[2]))
+        server.pause.begin(pause[0], pause[1]);
     });
-    requests.serve("unpause", () => {
-      this.#forget("pause");
-      server.pause.end();
+    requests.serve("unpause", (elapsedMs) => {
+      if (typeof elapsedMs === "number" && this.#takesEffect("unpause", elapsedMs))
+        server.pause.end();
     });
   }
 
@@ -73,30 +79,33 @@ export class OtherNodes implements OtherNodesView {
   }
 
   pause(held: "all" | "writes", milliseconds: number, done: () => void): void {
-    this.#forget("unpause");
-    const body = (elapsedMs: number): unknown => [held, milliseconds - elapsedMs];
+    this.#takesEffect("pause", 0);
+    const body = (elapsedMs: number): unknown => [held, milliseconds - elapsedMs, elapsedMs];
     this.#give({ name: "pause", lastsMs: milliseconds, body }, done);
   }
 
   unpause(done: () => void): void {
-    this.#forget("pause");
-    this.#give({ name: "unpause", lastsMs: CLIENT_ORDER_RETRY_MS, body: () => null }, done);
+    this.#takesEffect("unpause", 0);
+    this.#give(
+      { name: "unpause", lastsMs: CLIENT_ORDER_RETRY_MS, body: (elapsedMs) => elapsedMs },
+      done,
+    );
   }
 
   runMaintenance(): void {
     const nowMs = this.#server.nowMs();
     for (const retry of this.#retries) {
       if (nowMs - retry.givenAtMs >= retry.order.lastsMs) this.#retries.delete(retry);
-      else if (retry.to !== null && nowMs - retry.sentAtMs >= RETRY_INTERVAL_MS) {
+      else if (retry.to.size > 0 && nowMs - retry.sentAtMs >= RETRY_INTERVAL_MS) {
         retry.sentAtMs = nowMs;
-        this.#send(retry, retry.to, () => undefined);
+        this.#send(retry, [...retry.to.values()], () => undefined);
       }
     }
   }
 
   #give(order: Order, done: (count: number) => void): void {
     const nowMs = this.#server.nowMs();
-    const retry = { order, givenAtMs: nowMs, sentAtMs: nowMs, to: null };
+    const retry = { order, givenAtMs: nowMs, sentAtMs: nowMs, to: new Map<string, Peer>() };
     if (this.#retries.size === CLIENT_ORDERS_MAX)
       this.#retries.delete(this.#retries.values().next().value!);
     this.#retries.add(retry);
@@ -105,7 +114,7 @@ export class OtherNodes implements OtherNodesView {
 
   #send(retry: Retry, to: readonly Peer[], done: (count: number) => void): void {
     let count = 0;
-    retry.to = null;
+    retry.to.clear();
     this.#requests.ask({
       name: retry.order.name,
       body: retry.order.body(retry.sentAtMs - retry.givenAtMs),
@@ -114,14 +123,21 @@ export class OtherNodes implements OtherNodesView {
         if (Number.isSafeInteger(closed)) count += closed as number;
       },
       over: (silent) => {
-        retry.to = silent;
-        if (silent.length === 0) this.#retries.delete(retry);
+        for (const peer of silent) retry.to.set(peer.name, peer);
+        if (silent.length === 0 && retry.order.name !== "pause") this.#retries.delete(retry);
         done(count);
       },
     });
   }
 
-  #forget(name: Order["name"]): void {
-    for (const retry of this.#retries) if (retry.order.name === name) this.#retries.delete(retry);
+  /** Records a command, which ends the repetitions of its opposite. Returns false for a repetition that a later command has overruled. */
+  #takesEffect(name: "pause" | "unpause", elapsedMs: number): boolean {
+    const opposite = name === "pause" ? "unpause" : "pause";
+    const atMs = this.#server.nowMs() - elapsedMs;
+    if (elapsedMs > 0 && atMs < this.#givenAtMs[opposite]) return false;
+    this.#givenAtMs[name] = Math.max(this.#givenAtMs[name], atMs);
+    for (const retry of this.#retries)
+      if (retry.order.name === opposite) this.#retries.delete(retry);
+    return true;
   }
 }
