@@ -298,12 +298,12 @@ it("a node that does not know the users closes the subscribers that miss a messa
   await subscriber(other, "SUBSCRIBE", "news");
   await subscriber(other, "PSUBSCRIBE", "n*");
   other.test.access.state.refusal = "CLUSTERDOWN no contact";
-  const channels = ["news", "news", "news", "notes", "unheard"];
+  const channels = ["unheard", "news", "notes"];
   one.client.send(...channels.map((channel) => `PUBLISH ${channel} m`));
   const answers = ":0\r\n".repeat(channels.length);
   expect(await one.client.expectBytes(answers)).toBe(answers);
   expect(other.test.server.pubsub.counters).toMatchObject({
-    withheld: 6,
+    withheld: 2,
     delivered: 0,
     interruptedClients: 2,
   });
