@@ -260,7 +260,9 @@ class World {
       if (!this.#shape.shortLivedLeaders)
         (this.#options.seed % 2 === 0 ? this.#bank : this.#queue).start();
       if (!this.#shape.shortLivedLeaders && usesSemanticCache(this.#options)) this.#answers.start();
-      if (usesPubSub(this.#options) && !this.#shape.mixesVersions) this.#pubsub.start();
+      // Further writes would leave a follower that barely keeps up behind for good.
+      const { mixesVersions, barelyKeepsUp } = this.#shape;
+      if (usesPubSub(this.#options) && !mixesVersions && !barelyKeepsUp) this.#pubsub.start();
       this.#faults.start();
       await this.#runUntil(this.#safetyMs, () => false);
       this.#atRest.heal();
