@@ -93,7 +93,6 @@ it("a promotion during a move keeps the keys, and the old shards cannot interfer
     ),
   );
   const client = new RoutingClient(west[2]);
-  expect(await regions.cluster.shards[1].call(index, "DBSIZE")).toBeGreaterThan(0);
   for (const node of west.slice(0, 2)) regions.spawn(node);
   await Promise.all(west.map((node) => node.shard.ready(node.index)));
   for (const node of east.slice(2)) regions.spawn(node);
@@ -106,5 +105,6 @@ it("a promotion during a move keeps the keys, and the old shards cannot interfer
     async () => (await client.call("SET", "after", "promotion")) === "OK",
   );
   await client.close();
+  expect(await regions.cluster.shards[1].call(index, "DBSIZE")).toBeGreaterThan(0);
   expect(await writers.missingAt(west[0])).toEqual([]);
 });
