@@ -114,6 +114,8 @@ export const READERS: Readonly<Record<string, Reader>> = {
   "docs/operating/standby.md": {
     has: `begin '${DEV_IS_UP}' 'ferrite dev --set region=east'${SHARD_NODE}
       for n in 1 2 3; do shard_node west$n 710$n --region west --seeds 127.0.0.1:16379; done`,
+    // On a busy machine, the new nodes are still starting.
+    scenes: { "ferrite status": { before: "eventually 'ferrite status > /dev/null'" } },
   },
   "docs/reference/benchmarks.md": {
     scenes: {
