@@ -89,6 +89,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "packages/cli/test/dev/{run-cluster,drill-control}",
     "packages/node/test/cluster/gossip/gossip-service",
     "test/e2e/{archive-cut-off,backup,cold-backups,damage,disk-full,disk-stall,drills,membership}",
+    "test/e2e/edited-configuration",
     "test/e2e/{bench-leader,planned-stop,refusals,restarts,state-check,embedding/cluster}",
     "test/e2e/shards/{large-values,operating,local-clusters,backup,semantic-cache}",
     "test/e2e/standby/{promotions,shards}",

@@ -3,6 +3,7 @@
  * that have changed since the node's last start.
  */
 import { setTimeout as sleep } from "node:timers/promises";
+import { fastDigest, type PasswordWork } from "@ferrite/acl";
 import {
   AGREED_FIELDS,
   agreedName,
@@ -12,6 +13,7 @@ import {
 } from "../../engine/commands/agreed-settings.ts";
 import type { AgreedChange } from "../../engine/commands/views/cluster-settings-view.ts";
 import { isIncomplete } from "../../engine/commands/views/shards-view.ts";
+import { LEVEL_0_4 } from "../../engine/feature-level.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import type { ReplicatedSettings } from "../../cluster/replica/settings/replicated-settings.ts";
@@ -28,6 +30,7 @@ export interface ConfiguredSettingsParts {
   readonly changeNewCommands: (policy: NodeConfig["aclNewCommands"]) => Promise<string | null>;
   /** The listener runs whenever the feature level may have changed. Returns a function that unsubscribes. */
   readonly onMembersChanged: (listener: () => void) => () => void;
+  readonly featureLevel: () => number;
   readonly configured: NodeConfig;
   readonly logger: ServerLogger;
   /** Aborted when the node stops. */
@@ -57,25 +60,69 @@ export async function beginSettings(parts: ConfiguredSettingsParts): Promise<voi
   await propose();
 }
 
+/** What applying the configured users needs from the node's access control. */
+export interface ConfiguredUsersPort {
+  readonly passwords: PasswordWork;
+  /** Everything that the configuration says about users, including plaintext passwords. */
+  readonly definitions: unknown;
+  apply(isNewEdit: () => Promise<boolean>): Promise<AppliedConfig["users"]>;
+}
+
 /**
- * Applies each value that differs from `last`, and returns the values for the next start. `last` is null for a new node,
- * which changes nothing, because its configuration may be older than the cluster's values.
+ * Applies what differs from `last`, and returns the record for the next start. The cluster remembers the last edit, so that a node
+ * which restarts later with the same one does not undo what commands have changed in between.
  */
-export async function applyChangedSettings(
+export async function applyEdits(
+  parts: ConfiguredSettingsParts,
+  users: ConfiguredUsersPort,
+  last: AppliedConfig | null,
+): Promise<AppliedConfig> {
+  const { passwords, definitions } = users;
+  const texts = configuredValues(parts).map(({ text }) => text);
+  const digest = (): Buffer =>
+    Buffer.from(fastDigest(Buffer.from(JSON.stringify([texts, definitions]))));
+  let edit = parts.settings.current.appliedEdit;
+  const known = edit === last?.edit ? undefined : edit;
+  let isNew: Promise<boolean> | undefined;
+  const isNewEdit = (): Promise<boolean> =>
+    (isNew ??=
+      known === undefined
+        ? Promise.resolve(true)
+        : passwords.verify(digest(), known).then((isSame) => !isSame));
+  const { settings, isComplete } = await applyChangedSettings(
+    parts,
+    last?.settings ?? null,
+    isNewEdit,
+  );
+  const applied = { settings, users: await users.apply(isNewEdit) };
+  if (isComplete && (await isNew) === true && parts.featureLevel() >= LEVEL_0_4) {
+    const hash = await passwords.hash(digest());
+    if (await commit(parts, () => parts.change([["appliedEdit", hash]]))) edit = hash;
+  }
+  return { ...applied, edit };
+}
+
+/** `last` is null for a new node, which changes nothing, because its configuration may be older than the cluster's values. */
+async function applyChangedSettings(
   parts: ConfiguredSettingsParts,
   last: AppliedConfig["settings"] | null,
-): Promise<AppliedConfig["settings"]> {
+  isNewEdit: () => Promise<boolean>,
+): Promise<{ readonly settings: AppliedConfig["settings"]; readonly isComplete: boolean }> {
+  let isComplete = true;
   const applied: Record<string, string> = {};
   for (const { name, text, defaultText, apply } of configuredValues(parts)) {
     const before = last === null ? text : (last[name] ?? defaultText);
+    const isDue = before !== text && (await isNewEdit());
+    const hasFailed = isDue && !(await commit(parts, apply));
     // A value that could not be applied is tried again at the next start.
-    const kept = before === text || (await commit(parts, apply)) ? text : before;
+    const kept = hasFailed ? before : text;
     if (kept !== defaultText) applied[name] = kept;
-    if (kept !== before)
+    if (hasFailed) isComplete = false;
+    else if (isDue)
       parts.logger.info({ setting: name, value: text }, "applied a changed cluster-wide setting");
   }
   if (!parts.signal.aborted) reportDifferences(parts);
-  return applied;
+  return { settings: applied, isComplete };
 }
 
 interface ConfiguredValue {

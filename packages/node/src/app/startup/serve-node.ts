@@ -35,7 +35,8 @@ import { clientTls } from "./wiring/client-tls.ts";
 import { CLOCK_NOTICE_INTERVAL_MS, ClockNotice } from "./log-notices.ts";
 import { firstLevelRaised } from "./first-level.ts";
 import {
-  applyChangedSettings,
+  applyEdits,
+  type ConfiguredUsersPort,
   beginSettings,
   type ConfiguredSettingsParts,
 } from "./configured-settings.ts";
@@ -271,13 +272,15 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     change: (changes) => changeClusterSettings(server, changes, NODE_ACTOR_ID),
     changeNewCommands: (policy) => access.access.view.setNewCommandsPolicy(policy, null),
     onMembersChanged: (listener) => running.replica.members.onChanged(listener),
+    featureLevel: () => view.membership.featureLevel(),
     configured: config,
     logger,
     signal,
   };
-  const applySettings = async (
-    last: AppliedConfig["settings"] | null,
-  ): Promise<AppliedConfig["settings"]> => {
+  const applyConfig = async (
+    users: ConfiguredUsersPort,
+    last: AppliedConfig | null,
+  ): Promise<AppliedConfig> => {
     await firstLevelRaised({
       level: () => view.membership.featureLevel(),
       supportedLevels: () => view.members().map(({ id }) => links.members.featureLevelOf(id)),
@@ -286,9 +289,9 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     });
     await beginSettings(configured);
     if (!signal.aborted) await new Promise<void>((resolve) => shards.start(resolve));
-    return applyChangedSettings(configured, last);
+    return applyEdits(configured, users, last);
   };
-  const booted = access.boot(signal, applySettings).then(
+  const booted = access.boot(signal, applyConfig).then(
     () => null,
     (error: Error) => error,
   );

@@ -1,5 +1,5 @@
 /** The bodies of the requests between shards, and their validation. Each kind has one handler on the receiving node. */
-import { AGREED_FIELDS } from "../../engine/commands/agreed-settings.ts";
+import { AGREED_FIELDS, OPTIONAL_FIELDS } from "../../engine/commands/agreed-settings.ts";
 import type { AgreedChange } from "../../engine/commands/views/cluster-settings-view.ts";
 import type { UsersProposal } from "../../engine/commands/views/access-state.ts";
 import type { ShardActor, SharedCommand } from "../../engine/commands/views/shards-view.ts";
@@ -125,7 +125,7 @@ const member = withFields({
 });
 const isSharedSetting: Check = (change) =>
   listOf(isText)(change) &&
-  [...AGREED_FIELDS, "keyspaceEvents"].some((field) => field === (change as string[])[0]);
+  [...AGREED_FIELDS, ...OPTIONAL_FIELDS].some((field) => field === (change as string[])[0]);
 const optional =
   (check: Check): Check =>
   (value) =>

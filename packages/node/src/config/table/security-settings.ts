@@ -150,8 +150,8 @@ export const SECURITY_SETTINGS: SettingTable<SecurityConfig> = {
     defaultText: "",
     defaultMeaning: "`acl.conf` in `dir`",
     about:
-      "File of users that ACL SAVE writes and ACL LOAD reads. At startup it only seeds a " +
-      "cluster whose users have never been changed; it never overrides existing users.",
+      "File of users that ACL SAVE writes and ACL LOAD reads. A restart applies the lines that " +
+      "have changed since the node's last start.",
   },
   aclNewCommands: {
     name: "acl-new-commands",

@@ -9,6 +9,7 @@ import {
   BUDGET_LEVEL,
   DEFAULT_CONSISTENCY_LEVEL,
   INDEPENDENT_SHARDS_LEVEL,
+  LEVEL_0_4,
   RANKED_SEARCH_LEVEL,
   REDIS_8_LEVEL,
   TIERING_LEVEL,
@@ -59,8 +60,13 @@ export interface AgreedSettings extends Readonly<CollectionLimits> {
   readonly requestMemoryBytesMax: number;
   /** The bits of `KEYSPACE_EVENTS`, once the cluster has a value. */
   readonly keyspaceEvents?: number;
+  /** No command shows or sets this. It is the slow hash of the last edited configuration that a starting node has applied. */
+  readonly appliedEdit?: string;
 }
-export type AgreedField = Exclude<keyof AgreedSettings, "keyspaceEvents">;
+export type AgreedField = Exclude<keyof AgreedSettings, (typeof OPTIONAL_FIELDS)[number]>;
+
+/** The fields that have no default. */
+export const OPTIONAL_FIELDS = ["keyspaceEvents", "appliedEdit"] as const;
 
 /** Unlike the other settings, each node follows its own configuration for this one until CONFIG SET gives the cluster a value. */
 export const KEYSPACE_EVENTS = "notify-keyspace-events";
@@ -139,11 +145,13 @@ const FIELD_BY_NAME: ReadonlyMap<string, AgreedField> = new Map(
 );
 
 export function agreedName(field: keyof AgreedSettings): string {
+  if (field === "appliedEdit") return "applied-edit";
   return field === "keyspaceEvents" ? KEYSPACE_EVENTS : NAMES[field][0];
 }
 
 /** Returns the feature level that the cluster needs to replicate this setting. */
 export function levelOfField(field: keyof AgreedSettings): number {
+  if (field === "appliedEdit") return LEVEL_0_4;
   if (field === "keyspaceEvents") return REDIS_8_LEVEL;
   if (field === "defaultReadConsistency") return DEFAULT_CONSISTENCY_LEVEL;
   if (field === "isolatedShards") return INDEPENDENT_SHARDS_LEVEL;

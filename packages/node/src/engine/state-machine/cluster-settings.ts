@@ -10,10 +10,9 @@ import {
   defaultAgreedSettings,
   EVICTION_POLICIES,
   levelOfField,
-  type AgreedField,
   type AgreedSettings,
   SHARED_FIELDS,
-  KEYSPACE_EVENTS,
+  OPTIONAL_FIELDS,
 } from "../commands/agreed-settings.ts";
 import { DEFAULT_CONSISTENCY_LEVELS } from "../commands/arguments/consistency-levels.ts";
 import { COLLECTIONS_LEVEL } from "../feature-level.ts";
@@ -114,7 +113,7 @@ export class ClusterSettings {
 
   /** The settings that other shards copy, as alternating names and values: all, or only `SHARED_FIELDS`. */
   sharedWords(all = false): readonly string[] {
-    const fields = all ? ([...AGREED_FIELDS, "keyspaceEvents"] as const) : SHARED_FIELDS;
+    const fields = all ? [...AGREED_FIELDS, ...OPTIONAL_FIELDS] : SHARED_FIELDS;
     return fields.flatMap((field) =>
       this.#current[field] === undefined ? [] : [agreedName(field), String(this.#current[field])],
     );
@@ -144,13 +143,13 @@ export class ClusterSettings {
   /** Null until settings are committed, so that the state equals that of versions without cluster-wide settings. */
   record(): ClusterSettingsRecord | null {
     const isUntouched =
-      this.#current.keyspaceEvents === undefined &&
+      OPTIONAL_FIELDS.every((field) => this.#current[field] === undefined) &&
       AGREED_FIELDS.every((field) => this.#current[field] === DEFAULTS[field]);
     if (this.#revision === 0 && isUntouched) return null;
-    const fields = AGREED_FIELDS.filter((field) => this.#isReported(field));
+    const fields = [...AGREED_FIELDS, ...OPTIONAL_FIELDS].filter((field) =>
+      this.#isReported(field),
+    );
     const values = fields.map((field) => [agreedName(field), String(this.#current[field])]);
-    const { keyspaceEvents } = this.#current;
-    if (keyspaceEvents !== undefined) values.push([KEYSPACE_EVENTS, String(keyspaceEvents)]);
     return {
       revision: this.#revision,
       values: Object.fromEntries(values) as Record<string, string>,
@@ -158,7 +157,7 @@ export class ClusterSettings {
   }
 
   /** Newer settings are omitted while they have their default, so that the state equals that of versions without them. */
-  #isReported(field: AgreedField): boolean {
+  #isReported(field: keyof AgreedSettings): boolean {
     return levelOfField(field) === COLLECTIONS_LEVEL || this.#current[field] !== DEFAULTS[field];
   }
 
@@ -188,6 +187,7 @@ export class ClusterSettings {
       busyReplyThresholdMs: _threshold,
       requestMemoryBytesMax: _memory,
       keyspaceEvents: _events,
+      appliedEdit: _edit,
       maxDiskBytes: _quota,
       debugSpillBytes: _spilled,
       maxMemoryPolicy: policy,
@@ -201,7 +201,8 @@ export class ClusterSettings {
 function readChanges(words: readonly string[]): readonly Change[] | string {
   const changes: Change[] = [];
   for (let at = 0; at < words.length; at += 2) {
-    const field = words[at] === KEYSPACE_EVENTS ? "keyspaceEvents" : agreedField(words[at]);
+    const field =
+      OPTIONAL_FIELDS.find((one) => agreedName(one) === words[at]) ?? agreedField(words[at]);
     const value = field === undefined ? null : readValue(field, words[at + 1]);
     if (field === undefined || value === null) {
       return `ERR the cluster can not agree on ${words[at]} ${words[at + 1]}`;
@@ -213,6 +214,7 @@ function readChanges(words: readonly string[]): readonly Change[] | string {
 
 /** The client's node has validated the range. Apply only has to parse the value identically on all nodes. */
 function readValue(field: keyof AgreedSettings, text: string | undefined): number | string | null {
+  if (field === "appliedEdit") return text ?? null;
   const choices = CHOICES[field];
   if (choices !== undefined) return choices.find((choice) => choice === text) ?? null;
   const value = /^-?\d{1,16}$/.test(text ?? "") ? Number(text) : NaN;

@@ -218,15 +218,11 @@ export class DocumentIndexes implements DocumentSearchView {
     if (this.#offered !== null) this.#offered.progress.isTimed = false;
     const index = this.#indexOf(definition);
     if (index === null) return { errorText: OUT_OF_MEMORY };
+    const obstacle = withDatabase(context.keyspace, 0, () => this.#catchUp(context, index));
     // As in Redis, clients poll the progress of a new index. A rebuild must not show fewer documents than they have seen.
-    const showsProgress =
-      index.isFirstBuild &&
-      index.follower.isWalking &&
-      this.#backlog(index) > this.#limits.inlineBuildKeysMax;
-    const obstacle = showsProgress
-      ? null
-      : withDatabase(context.keyspace, 0, () => this.#catchUp(context, index));
-    return obstacle ?? index.facts(new IndexAccess(context, "ft.info", definition));
+    const showsProgress = obstacle !== "later" && index.isFirstBuild && index.follower.isWalking;
+    if (obstacle !== null && !showsProgress) return obstacle;
+    return index.facts(new IndexAccess(context, "ft.info", definition));
   }
 
   async close(): Promise<void> {

@@ -31,7 +31,10 @@ export interface ConfiguredUsers {
 }
 
 type Definition = Pick<AclFileUser, "name" | "rules">;
-type Parts = Omit<BootUsersParts, "catalogue">;
+interface Parts extends Omit<BootUsersParts, "catalogue"> {
+  /** Called before each change. False if another node has already applied the same edit. */
+  readonly isNewEdit: () => Promise<boolean>;
+}
 
 /**
  * Returns the fingerprints for the next start. `last` is null for a new node, whose configuration may be older than the
@@ -78,14 +81,14 @@ async function applySource(
     const hash = await fingerprint(parts.passwords, rules, known);
     removed.delete(name);
     fingerprints.push([name, hash]);
-    if (last === undefined || hash === known) continue;
+    if (last === undefined || hash === known || !(await parts.isNewEdit())) continue;
     const prepared = await prepareRules(rules, undefined, parts.passwords);
     if (!prepared.ok) throw refused(source, prepared.errorText);
     await commit(parts, source, { kind: "set", name, rules: prepared.rules });
   }
   removed.delete(DEFAULT_USER);
   // An operator who removes a whole source has stopped managing the users there, and does not mean to delete them.
-  if (definitions.length > 0 && removed.size > 0)
+  if (definitions.length > 0 && removed.size > 0 && (await parts.isNewEdit()))
     await commit(parts, source, { kind: "delete", names: [...removed.keys()] });
   return fingerprints;
 }

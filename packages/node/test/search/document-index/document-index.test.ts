@@ -81,16 +81,21 @@ describe("FT.INFO", () => {
     expect(await infoOf(node, "num_docs")).toBe(3000);
   });
 
-  it("reports the progress of a new index, but waits for one that is built again", async () => {
-    const node = new SearchedDocuments({ inlineBuildKeysMax: 500 });
+  it("reports the progress of a new index only after a long wait, and never that of a rebuild", async () => {
+    const loop = new SlowLoop();
+    const node = new SearchedDocuments({ inlineBuildKeysMax: 500 }, loop);
     onTestFinished(() => node.indexes.close());
     node.indexes.refresh();
     fill(node, 2000);
     node.ask("FT.CREATE i SCHEMA n NUMERIC");
-    expect(await infoOf(node, "indexing")).toBe(1);
-    await node.keys("*");
-    node.ask("FT.ALTER i SCHEMA ADD t TAG");
+    const indexing = infoOf(node, "indexing");
+    loop.pass(10_000);
+    expect(await indexing).toBe(1);
     expect(await infoOf(node, "num_docs")).toBe(2000);
+    node.ask("FT.ALTER i SCHEMA ADD t TAG");
+    const late = node.awaited("FT.INFO", "i");
+    loop.pass(10_000);
+    expect(await late).toMatch(/^-TRYAGAIN/);
   });
 
   it("waits for an index that the node finds at its start, and never reports too few documents", async () => {

@@ -14,11 +14,14 @@ export interface AppliedConfig {
   /** The settings that differ from their defaults, by name. */
   readonly settings: Readonly<Record<string, string>>;
   readonly users: ConfiguredUsers;
+  /** The cluster's `appliedEdit` at that start. */
+  readonly edit?: string | undefined;
 }
 
 const fingerprints = z.array(z.tuple([z.string(), z.string()]));
 const appliedSchema = z.strictObject({
   format: z.literal(1),
+  edit: z.string().optional(),
   settings: z.record(z.string(), z.string()),
   users: z.strictObject({
     aclFile: fingerprints,
@@ -42,8 +45,8 @@ export class AppliedConfigFile {
     if (!fileSystem.exists(path)) return;
     const stored = readFileSync(path);
     const bytes = isSealed(stored) ? Buffer.from(sealing.open(path, stored)) : stored;
-    const { settings, users } = parseJsonFile(path, bytes, appliedSchema);
-    this.#current = { settings, users };
+    const { settings, users, edit } = parseJsonFile(path, bytes, appliedSchema);
+    this.#current = { settings, users, edit };
     if (sealing.headerBytes > 0 && !isSealed(stored)) this.#write(this.#current);
   }
 

@@ -16,6 +16,7 @@ import {
   fileFingerprints,
 } from "../../../security/authorization/changed-users.ts";
 import { reportDifferences } from "../../../security/authorization/compare-users.ts";
+import type { ConfiguredUsersPort } from "../configured-settings.ts";
 import { AppliedConfigFile, type AppliedConfig } from "../identity/applied-config-file.ts";
 import { AclFile } from "../../../security/authorization/acl-file.ts";
 import { fileSealing, type SealingKeys } from "../../../security/authorization/file-sealing.ts";
@@ -176,12 +177,12 @@ export class NodeAccess {
   }
 
   /**
-   * Seeds the users of a new cluster, waits for `applySettings`, applies changed users, and then starts accepting credentials.
+   * Seeds the users of a new cluster, waits for `applyConfig`, and then starts accepting credentials.
    * Resolves early if `signal` aborts. @throws AccessError that names the file and line, or the setting
    */
   async boot(
     signal: AbortSignal,
-    applySettings: (last: AppliedConfig["settings"] | null) => Promise<AppliedConfig["settings"]>,
+    applyConfig: (users: ConfiguredUsersPort, last: AppliedConfig | null) => Promise<AppliedConfig>,
   ): Promise<void> {
     const { config, replica, logger } = this.#options;
     const parts = {
@@ -196,13 +197,19 @@ export class NodeAccess {
     try {
       const mayDiffer = await bootUsers(parts);
       const last = this.applied.current;
-      const settings = await applySettings(last?.settings ?? null);
       const fileUsers = await this.file.parse();
       // Without `aclfile`, the file is only the copy that ACL SAVE has made.
       const configured = config().aclFile === null ? [] : (fileUsers ?? []);
-      const users = await applyChangedUsers(parts, configured, last?.users ?? null);
+      const { requirepass, userLines } = parts.settings;
+      const definitions = [
+        requirepass,
+        ...[userLines, configured].map((users) => users.map(({ name, rules }) => [name, rules])),
+      ];
+      const apply: ConfiguredUsersPort["apply"] = (isNewEdit) =>
+        applyChangedUsers({ ...parts, isNewEdit }, configured, last?.users ?? null);
+      const applied = await applyConfig({ passwords: this.#passwords, definitions, apply }, last);
       signal.throwIfAborted();
-      this.applied.save({ settings, users });
+      this.applied.save(applied);
       // The comparison runs in the background: verifying passwords is slow, and nothing depends on the result.
       if (mayDiffer) void reportDifferences({ ...parts, fileUsers });
     } catch (error) {

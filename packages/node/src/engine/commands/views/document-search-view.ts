@@ -93,6 +93,6 @@ export interface DocumentSearchView {
   lacksValue?(context: SearchContext, key: string): boolean;
   /** @throws AwaitedValues if `lacksValue` has returned true */
   awaitValues?(): void;
-  /** Waits for the index as a search does, except during a long first build, whose progress it reports. */
+  /** Waits for the index as a search does. If a first build takes longer, it reports the progress. */
   facts(context: SearchContext, index: IndexDefinition): SearchOutcome<IndexFacts>;
 }

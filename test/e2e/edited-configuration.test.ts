@@ -1,0 +1,34 @@
+/** A rolling restart applies an edited configuration to the cluster once. */
+import { expect, it, onTestFinished } from "vitest";
+import { TestCluster } from "./harness/cluster.ts";
+
+it("does not undo later commands when the last node restarts with the same edit", async () => {
+  const cluster = await TestCluster.start({ settings: { "password-hash-iterations": "1000" } });
+  onTestFinished(() => cluster.close());
+  await cluster.newestLevel();
+  const restart = async (index: number, requirepass: string): Promise<void> => {
+    await cluster.end(index, "SIGTERM");
+    cluster.spawn(index, { requirepass, "maxmemory-policy": "allkeys-lru" });
+    await cluster.ready(index);
+  };
+  const policy = async (index: number, password: string): Promise<unknown> => {
+    const client = await cluster.client(index);
+    onTestFinished(() => client.close());
+    expect(await client.call("AUTH", password)).toBe("OK");
+    return await client.call("CONFIG", "GET", "maxmemory-policy");
+  };
+  await restart(0, "edited");
+  expect(await policy(2, "edited")).toContain("allkeys-lru");
+
+  const client = await cluster.client(0);
+  await client.call("AUTH", "edited");
+  expect(
+    await client.call("CONFIG", "SET", "maxmemory-policy", "noeviction", "requirepass", "rotated"),
+  ).toBe("OK");
+  client.close();
+  await restart(1, "edited");
+  expect(await policy(1, "rotated")).toContain("noeviction");
+
+  await restart(1, "edited-again");
+  expect(await policy(2, "edited-again")).toContain("noeviction");
+});
