@@ -198,16 +198,21 @@ describe("the trail of a cluster", () => {
   it("hashes a key name equally on all nodes, but not with anything that a record contains", async () => {
     await cluster.newestLevel();
     await cluster.call(0, "ACL", "SETUSER", "nokeys", "on", ">a-long-password", "+get");
-    for (const node of NODES) {
-      const client = await cluster.client(node);
-      expect(await client.call("AUTH", "nokeys", "a-long-password")).toBe("OK");
-      await client.call("GET", "user:1");
-      client.close();
-    }
-    const denials = (await search(0)).filter(
-      ({ action, user }) => action === "denied.key" && user === "nokeys",
-    );
-    const hashes = denials.flatMap(({ keys }) => keys);
+    const hashOfNode = new Map<string, string>();
+    // A node that has just recorded many denials from this address only counts further ones for some seconds.
+    await until("every node has recorded a denial", async () => {
+      for (const node of NODES) {
+        const client = await cluster.client(node);
+        expect(await client.call("AUTH", "nokeys", "a-long-password")).toBe("OK");
+        await client.call("GET", "user:1");
+        client.close();
+      }
+      for (const { action, user, node, keys } of await search(0, "--user", "nokeys"))
+        if (action === "denied.key" && user === "nokeys" && keys)
+          hashOfNode.set(node.name, keys[0]);
+      return hashOfNode.size === NODES.length;
+    });
+    const hashes = [...hashOfNode.values()];
     expect(hashes).toEqual(NODES.map(() => hashes[0]));
     expect(hashes[0]).toMatch(/^hmac:[0-9a-f]{32}$/);
     const clusterId = (await cluster.status(0)).get("cluster_id") as string;

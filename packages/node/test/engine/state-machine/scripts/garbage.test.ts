@@ -212,7 +212,7 @@ describe("A collection", () => {
     const body = "local t = {} for i = 1, 30 do t[i] = text(20, i) waste(1) end";
     const count = "return tostring(collectgarbage('count'))";
     const library = `#!lua name=l\n${HELPERS} local kept = { 'a string of the library' }
-      redis.register_function('f', function() kept[2] = text(50, 1) ${body} ${count} end)`;
+      redis.register_function('f', function() local both = { kept, text(50, 1) } ${body} ${count} end)`;
     const { node, run, evaluate } = prepared(4 * MIB);
     run("FUNCTION", "LOAD", library);
     const hash = run("SCRIPT", "LOAD", `${HELPERS} ${body} ${count}`).split("\r\n")[1];
