@@ -106,6 +106,8 @@ describe("a request for a cold value", () => {
     client.send(last("large"));
     await finish();
     await until(() => test.replica.confirmations.length === 1);
+    // After a stall, the request resumes later than `finish` ends its round.
+    cold.tiering.work();
     test.replica.confirm();
     await finish();
     expect(await client.reply()).toBe(V);
