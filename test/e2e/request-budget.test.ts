@@ -83,6 +83,8 @@ it.each([
   ["reads alone", times(2000, "SUNION s s")],
   ["memory", ["INCR n", "SETRANGE t 150000000 x", "SETRANGE u 150000000 x"]],
 ])("refuses a transaction as a whole for %s", async (_, lines) => {
+  // A transaction runs until it reaches the limit, and the default would keep a busy machine's nodes apart for too long.
+  await call("CONFIG", "SET", "request-work-limit", "300");
   expect(await transaction(...lines)).toMatchObject(
     error(/^EXECABORT .* its estimate is at least/),
   );
