@@ -1,6 +1,6 @@
 /** How the configuration of a single running node changes the cluster-wide settings and users at each start. */
 import { createHash } from "node:crypto";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
@@ -205,3 +205,17 @@ it.each(["SAVE", "LOAD"])(
     expect(await validPasswords("former", "secret")).toEqual([]);
   },
 );
+
+it("recognizes an unchanged configuration from a recorded file of format 1", async () => {
+  await start("requirepass rotated");
+  const recorded = join(import.meta.dirname, "recorded-applied-config.json");
+  copyFileSync(recorded, join(directory, "data/applied-config.json"));
+  await start(
+    "requirepass recorded",
+    "maxmemory-policy allkeys-lru",
+    "user app on >recorded ~* +@all",
+  );
+  expect(await validPasswords("app", "recorded")).toEqual([]);
+  expect(await validPasswords("default", "recorded", "rotated")).toEqual(["rotated"]);
+  expect(await setting("maxmemory-policy")).toBe("noeviction");
+});

@@ -1,0 +1,34 @@
+/** The files of format 1 that a promotion leaves behind must open in every later release. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { NodeFileSystem } from "@ferrite/storage";
+import { expect, it } from "vitest";
+import {
+  loadFormer,
+  refuseSuperseded,
+} from "../../../src/app/startup/identity/supersession-files.ts";
+import { temporaryDirectory } from "../../security/authorization/temporary-directory.ts";
+
+const CLUSTER_ID = "ef838089-57c2-82bf-83cd-25808ac150f5";
+
+it("reads the former members from promoted.json", () => {
+  const directory = temporaryDirectory();
+  const former = {
+    promoted: { id: "plan", without: ["west3"], source: "west1", formerIds: [CLUSTER_ID] },
+    members: [{ name: "east1", peerAddress: "127.0.0.1:16379" }],
+  };
+  writeFileSync(join(directory, "promoted.json"), JSON.stringify({ format: 1, ...former }));
+  expect(loadFormer(new NodeFileSystem(), directory)).toMatchObject(former);
+});
+
+it("refuses a start only for the cluster that superseded.json names", () => {
+  const directory = temporaryDirectory();
+  writeFileSync(
+    join(directory, "superseded.json"),
+    `{"format":1,"clusterId":"${CLUSTER_ID}","by":"west1"}\n`,
+  );
+  const start = (clusterId: string) => () =>
+    refuseSuperseded(new NodeFileSystem(), directory, clusterId);
+  expect(start(CLUSTER_ID)).toThrow("west1 has been promoted");
+  expect(start("b5d15df8-9d2a-4c30-8d34-83105b710837")).not.toThrow();
+});
