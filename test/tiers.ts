@@ -36,7 +36,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
   ci: [
     // These start processes or wait for real timeouts.
     "packages/cli/test/{audit/audit,export/export,import/write-in-parts}",
-    "packages/cli/test/backup/{s3-credentials,s3-faults,cold-backups,cold-recovery,invalid-values,verified-backups}",
+    "packages/cli/test/backup/{s3-credentials,s3-faults,cold-backups,cold-recovery,invalid-values}",
     "packages/cli/test/{late-loading,member/change-membership,shard/shard-command}",
     "packages/node/test/{app/startup/node-access,platform/tls/presented-chain}",
     "packages/node/test/cluster/gossip/{libp2p-network,hostile-member}",
@@ -70,7 +70,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/e2e/{clients,held-memory,lagging-follower,large-values,long-log,small-heap}",
     "test/security/{three-nodes/auth-flood,tls-rotation/rotation}",
     // These wait for timeouts under load.
-    "packages/cli/test/backup/{archive,safe-defaults}",
+    "packages/cli/test/backup/{archive,safe-defaults,verified-backups}",
     "test/e2e/clients/cluster-wide",
     "test/e2e/{broken-output,liveness,log-output,resting-memory,slow-writes}",
     "test/security/three-nodes/revocation-partition",
@@ -79,8 +79,8 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/e2e/{console-data,shards/console}",
     // It builds release 0.2.0. The CI tier builds only the latest release.
     "test/promises/releases/sharded-search",
-    // It restarts a released program several times.
-    "test/promises/releases/chosen-consistency",
+    // These restart a released program many times.
+    "test/promises/releases/{chosen-consistency,sharded-upgrade}",
     // It needs SeaweedFS.
     "test/e2e/backup-s3",
     // These start or restart many processes.
@@ -92,7 +92,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/e2e/edited-configuration",
     "test/e2e/{bench-leader,planned-stop,refusals,restarts,state-check,embedding/cluster}",
     "test/e2e/shards/{large-values,operating,local-clusters,backup,semantic-cache}",
-    "test/e2e/standby/{promotions,shards}",
+    "test/e2e/standby/{one-shard,promotions,shards}",
     "test/e2e/tiering/{repair,semantic-cache,shards,spilling}",
     "test/e2e/peers/{discovery,joining-node,peer-rotation}",
     "test/security/at-rest/cold-values",

@@ -1,7 +1,6 @@
 /** Two shards of a release are upgraded node by node under load, rolled back, and upgraded again (O13). */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { RELEASED_LEVEL, SHARDS_LEVEL } from "../../../packages/node/src/engine/feature-level.ts";
-import { atDepth } from "../../depth.ts";
 import { until } from "../../e2e/harness/cluster.ts";
 import { JOIN_TOKEN, ShardedCluster } from "../../e2e/harness/sharded-cluster.ts";
 import { LATEST_RELEASE, releasedProgram } from "./released-program.ts";
@@ -10,11 +9,11 @@ import { programsOf, Rollout, switchConsistency, type Version } from "./rollout.
 /** A hash tag of each shard. */
 const TAGS = ["{b}", "{a}"];
 /** The nodes of each shard that are upgraded and then rolled back. */
-const ROLLED_BACK = atDepth([0], [0, 1]);
+const ROLLED_BACK = [0, 1];
 const TIMEOUT_MS = 600_000;
 
 const LATEST = { commit: LATEST_RELEASE, featureLevel: RELEASED_LEVEL };
-const RELEASES = atDepth([LATEST], [{ commit: "1e3d5e2", featureLevel: SHARDS_LEVEL }, LATEST]);
+const RELEASES = [{ commit: "1e3d5e2", featureLevel: SHARDS_LEVEL }, LATEST];
 
 const OPTIONS = {
   nodes: 3,
@@ -96,8 +95,7 @@ describe.each(RELEASES)("Two shards of $commit", ({ commit, featureLevel }) => {
     },
   );
 
-  // The CI tier has time for one upgrade of shards.
-  it.runIf(atDepth(false, true))(
+  it(
     "survives the first shard's upgrade before the other's, and restarts in both at once",
     { timeout: TIMEOUT_MS },
     async () => {

@@ -51,7 +51,7 @@ async function connect(node: NodeHandle): Promise<RawClient> {
 }
 
 describe("a node that starts", () => {
-  it("gives a new cluster the password of its configuration, and keeps the cluster's afterwards", async () => {
+  it("gives a new cluster the password of its configuration, and replaces it when that is edited", async () => {
     const first = await start({ requirepass: "one" });
     const client = await connect(first);
     expect(await client.ask("GET", "a")).toBe("-NOAUTH Authentication required.\r\n");
@@ -59,8 +59,8 @@ describe("a node that starts", () => {
     await first.stop();
     running.length = 0;
     const second = await connect(await start({ requirepass: "two" }));
-    expect(await second.ask("AUTH", "two")).toMatch(/^-WRONGPASS/);
-    expect(await second.ask("AUTH", "one")).toBe("+OK\r\n");
+    expect(await second.ask("AUTH", "one")).toMatch(/^-WRONGPASS/);
+    expect(await second.ask("AUTH", "two")).toBe("+OK\r\n");
   });
 
   it("does not start with an ACL file that it does not understand, and names the line (D6, F64)", async () => {
