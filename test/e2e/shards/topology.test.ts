@@ -111,9 +111,8 @@ test("redirects follow the leader, and a shard without a quorum is reported", as
     (await metrics()).includes('in_contact{shard_id="1"} 0'),
   );
   expect(await metrics()).toContain('ferrite_shard_behind{shard_id="1"} 0');
-  expect(await plain.call("ACL", "SETUSER", "late")).toMatchObject({
-    text: expect.stringMatching(/^INCOMPLETE /) as unknown,
-  });
+  // The first shard breaks the tie, and replies once the other one must have stopped serving.
+  expect(await plain.call("ACL", "SETUSER", "late")).toBe("OK");
   expect(await metrics()).toContain('ferrite_shard_behind{shard_id="1"} 1');
   expect(await plain.call("CLUSTER", "INFO")).toMatch(/state:ok[^]*slots_pfail:8192/);
   const survivor = second.nodes.find(({ index }) => second.isRunning(index))!;
