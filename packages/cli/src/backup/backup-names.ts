@@ -42,5 +42,10 @@ export function namedBackups(files: readonly StoredFile[]): readonly NamedBackup
       const timeMs = Date.parse(time.replace(/(....)(..)(..T..)(..)/, "$1-$2-$3:$4:"));
       return [{ ...file, cluster, index: Number(index), timeMs }];
     })
-    .toSorted((left, right) => (left.name < right.name ? -1 : 1));
+    .toSorted(byAge);
+}
+
+/** Oldest first. Names do not sort correctly within one second, because the index has no fixed width. */
+export function byAge(left: NamedBackup, right: NamedBackup): number {
+  return left.timeMs - right.timeMs || left.index - right.index;
 }

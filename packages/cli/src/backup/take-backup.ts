@@ -11,7 +11,7 @@ import {
 import { CliError } from "../errors.ts";
 import { bytesText, ProgressLine } from "../terminal/progress-line.ts";
 import type { World } from "../world.ts";
-import { backupName, namedBackups, siblingName, type NamedBackup } from "./backup-names.ts";
+import { backupName, byAge, namedBackups, siblingName, type NamedBackup } from "./backup-names.ts";
 import { withCliErrors } from "./backup-problem.ts";
 import type { BackupLocation } from "./backup-location.ts";
 import { refusePlaintext, type Protection } from "./backup-secret.ts";
@@ -153,7 +153,7 @@ async function removeOutdated(
   const otherShards = files.filter((file) => {
     const set = namedBackups([{ ...file, name: siblingName(file.name, 0) ?? "" }]).at(0);
     if (set?.cluster !== cluster || set.name === file.name) return false;
-    return kept.every(({ name }) => name !== set.name) && kept.some(({ name }) => name > set.name);
+    return kept.every(({ name }) => name !== set.name) && kept.some((one) => byAge(one, set) > 0);
   });
   const removed = [...outdated, ...otherShards, ...parts].map(({ name }) => name);
   const openIds = new Map(heldParts.map(({ held, cold }) => [held.clusterId, cold?.openId]));

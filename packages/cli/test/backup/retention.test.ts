@@ -41,3 +41,11 @@ it("a program that takes one each hour for days keeps those days, and less than 
 it("without an interval all count alike", () => {
   expect(left(BAD_HOUR, null)).toEqual([50.2, 50.3, 50.4]);
 });
+
+it("orders the backups of one second by their index", () => {
+  const files = [10, 9, 100].map((index) => ({
+    name: backupName("0123abcd", index, 0),
+    sizeBytes: 1,
+  }));
+  expect(namedBackups(files).map(({ index }) => index)).toEqual([9, 10, 100]);
+});
