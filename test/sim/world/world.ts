@@ -260,7 +260,7 @@ class World {
       if (!this.#shape.shortLivedLeaders)
         (this.#options.seed % 2 === 0 ? this.#bank : this.#queue).start();
       if (!this.#shape.shortLivedLeaders && usesSemanticCache(this.#options)) this.#answers.start();
-      // Further writes would leave a follower that barely keeps up behind for good.
+      // With further writes, a follower that barely keeps up would never catch up.
       const { mixesVersions, barelyKeepsUp } = this.#shape;
       if (usesPubSub(this.#options) && !mixesVersions && !barelyKeepsUp) this.#pubsub.start();
       this.#faults.start();

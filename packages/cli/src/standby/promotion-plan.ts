@@ -124,7 +124,7 @@ function refuseSilentShard(
 }
 
 function startOrGiveUp(names: readonly string[]): string {
-  return `start the absent nodes, or give them up for good with --without ${names.join(" ")}`;
+  return `start the absent nodes, or give them up permanently with --without ${names.join(" ")}`;
 }
 
 function refuseTwoClusters([first, ...others]: readonly NodeState[]): void {

@@ -28,7 +28,7 @@ export function standbyCommand(world: World): Command {
       "--yes-i-give-up-the-other-members <cluster-id>",
       "confirm without a prompt, for scripts",
     )
-    .option("--without <names...>", "give up these nodes for good, when no majority responds");
+    .option("--without <names...>", "permanently give up these nodes when no majority responds");
   addSettingOptions(promote);
   promote.addHelpText("after", PROMOTE_NOTES).action(async (flags: PromoteFlags) => {
     const { promoteStandby } = await import("./promote-standby.ts");

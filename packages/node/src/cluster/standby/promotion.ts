@@ -77,7 +77,7 @@ export interface PromotionPorts {
   store(order: PromotionOrder | null): void;
   /** Stores durably which cluster the node is about to leave. */
   storeFormer(former: FormerCluster): void;
-  /** Stops the node at once, and for good, because the named node has been promoted in place of its cluster. */
+  /** Stops the node at once and permanently, because the named node has been promoted in place of its cluster. */
   supersede(by: string): void;
   /**
    * Repairs this node's cold values from the other standby nodes, and makes the result durable. It calls `done` at once

@@ -30,7 +30,7 @@ async function start(...lines: readonly string[]): Promise<void> {
   client?.destroy();
   await node?.stop();
   const path = join(directory, "redis.conf");
-  // That the machine's disk stood still is no word about settings.
+  // A disk stall would log a warning that has nothing to do with settings.
   const quiet = "disk-stall-timeout-ms 0";
   const ports = [
     "port auto",
@@ -48,7 +48,7 @@ async function start(...lines: readonly string[]): Promise<void> {
   client = await RawClient.connect(Number(node.addresses.resp[0].split(":").at(-1)));
 }
 
-/** That a busy machine has let the node stand still is none of them either. */
+/** The warnings, without those about event loop stalls on a busy machine. */
 function aboutSettings(): readonly string[] {
   return warnings.filter((text) => !text.startsWith("the event loop stalled"));
 }

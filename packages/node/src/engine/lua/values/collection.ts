@@ -10,7 +10,7 @@ export interface CollectionLimits {
   /** The collection gives up beyond either of these. */
   readonly bytesMax: number;
   readonly workMax: number;
-  /** Is told the length of each string that a copy has replaced. */
+  /** Receives the length of each string that a copy has replaced. */
   readonly replaced: (bytes: number) => void;
 }
 
