@@ -11,7 +11,7 @@ import { encodeWords } from "./requests.ts";
 import { TableTarget } from "./table-target.ts";
 import { CORRECTED_LAG } from "./explained.ts";
 import { REDIS_7_0 } from "../../packages/node/src/engine/resp/redis-versions.ts";
-import { REDIS_8_LEVEL } from "../../packages/node/src/engine/feature-level.ts";
+import { LEVEL_0_2 } from "../../packages/node/src/engine/feature-level.ts";
 
 const missing = missingRedis();
 /** Of each profile; when nothing is asked for, those that try what all commands share have more. */
@@ -77,7 +77,7 @@ describe.skipIf(missing !== null)("redis-server and Ferrite", () => {
 
   test("agree on the lag of groups, and refuse newer stream options, below feature level 10", async () => {
     const theirs = await redis.target.open(2);
-    const ours = await new TableTarget(REDIS_7_0, REDIS_8_LEVEL - 1).open(2);
+    const ours = await new TableTarget(REDIS_7_0, LEVEL_0_2 - 1).open(2);
     const result = await compareSessions(theirs, ours, {
       profile: "streams",
       firstSeed,

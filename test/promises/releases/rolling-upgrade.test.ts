@@ -4,10 +4,9 @@
  */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import {
-  BUDGET_LEVEL,
   FEATURE_LEVEL_MAX,
-  TIERING_LEVEL,
-  WORK_LIMIT_LEVEL,
+  LEVEL_0_2,
+  LEVEL_0_3,
 } from "../../../packages/node/src/engine/feature-level.ts";
 import { atDepth } from "../../depth.ts";
 import { TestCluster, until } from "../../e2e/harness/cluster.ts";
@@ -160,10 +159,10 @@ describe.each(atDepth(RELEASES.slice(-1), RELEASES))("A cluster of $commit", (re
         expect(await cluster.call(index, ...words), words[0]).not.toBeInstanceOf(RespError);
       }
     }
-    await (featureLevel < TIERING_LEVEL ? expectNoTiering() : useColdValues());
+    await (featureLevel < LEVEL_0_3 ? expectNoTiering() : useColdValues());
     // This follows other scripts, because release 0.2.0 itself overcharges the first script after a restart.
-    if (featureLevel === BUDGET_LEVEL) await reachOldWorkLimit();
-    if (featureLevel === WORK_LIMIT_LEVEL) await reachWorkLimit();
+    if (featureLevel === LEVEL_0_2) await reachOldWorkLimit();
+    if (featureLevel === LEVEL_0_3) await reachWorkLimit();
     await rollout.expectEqualStates();
   }
 

@@ -1,6 +1,6 @@
 /** The nodes of one Raft group, each of which runs either a released program or today's. */
 import { expect } from "vitest";
-import { DEFAULT_CONSISTENCY_LEVEL } from "../../../packages/node/src/engine/feature-level.ts";
+import { LEVEL_0_3 } from "../../../packages/node/src/engine/feature-level.ts";
 import {
   FERRITE,
   report,
@@ -112,7 +112,7 @@ export class Rollout {
 
   /** Upgraded nodes use the release's default read consistency. Beside release 0.2.0 or an earlier one, it cannot be changed. */
   async expectConsistencyOfRelease(featureLevel: number): Promise<void> {
-    if (featureLevel >= DEFAULT_CONSISTENCY_LEVEL) return await this.expectConsistency("lease");
+    if (featureLevel >= LEVEL_0_3) return await this.expectConsistency("lease");
     for (const { index } of this.#upgradedNodes()) {
       expect(
         await this.cluster.call(index, "CONFIG", "SET", "default-read-consistency", "lease"),

@@ -1,6 +1,6 @@
 /** Two shards of a release are upgraded node by node under load, rolled back, and upgraded again (O13). */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { RELEASED_LEVEL, SHARDS_LEVEL } from "../../../packages/node/src/engine/feature-level.ts";
+import { LEVEL_0_2, RELEASED_LEVEL } from "../../../packages/node/src/engine/feature-level.ts";
 import { until } from "../../e2e/harness/cluster.ts";
 import { JOIN_TOKEN, ShardedCluster } from "../../e2e/harness/sharded-cluster.ts";
 import { LATEST_RELEASE, releasedProgram } from "./released-program.ts";
@@ -13,7 +13,7 @@ const ROLLED_BACK = [0, 1];
 const TIMEOUT_MS = 600_000;
 
 const LATEST = { commit: LATEST_RELEASE, featureLevel: RELEASED_LEVEL };
-const RELEASES = [{ commit: "1e3d5e2", featureLevel: SHARDS_LEVEL }, LATEST];
+const RELEASES = [{ commit: "1e3d5e2", featureLevel: LEVEL_0_2 }, LATEST];
 
 const OPTIONS = {
   nodes: 3,

@@ -6,7 +6,7 @@
  * Every script writes before it is stopped, and later commands copy what it left. A version that stops a script at another step, lets it
  * finish or undoes its writes therefore replays the log to other contents.
  */
-import { BUDGET_LEVEL, WORK_LIMIT_LEVEL } from "../../../packages/node/src/engine/feature-level.ts";
+import { LEVEL_0_2, LEVEL_0_3 } from "../../../packages/node/src/engine/feature-level.ts";
 import { pause, until } from "../../e2e/harness/cluster.ts";
 import { RespError, type RespValue } from "../../e2e/harness/resp-client.ts";
 import { RELEASE_LEVELS, releasedProgram } from "../releases/released-program.ts";
@@ -31,8 +31,8 @@ const SYNC_MS = 500;
 const [commit = ""] = process.argv.slice(2);
 const level = RELEASE_LEVELS[commit];
 if (level === undefined) throw new Error("name a release: record-stopped-scripts.ts COMMIT");
-const WORK = level < BUDGET_LEVEL ? "lua-step-limit" : "work limit";
-const MEMORY = level < BUDGET_LEVEL ? "lua-memory-limit" : "request-memory-limit";
+const WORK = level < LEVEL_0_2 ? "lua-step-limit" : "work limit";
+const MEMORY = level < LEVEL_0_2 ? "lua-memory-limit" : "request-memory-limit";
 
 function expectStopped(reply: RespValue, limit: string): void {
   if (reply instanceof RespError && reply.text.includes(limit)) return;
@@ -41,8 +41,8 @@ function expectStopped(reply: RespValue, limit: string): void {
 
 /** Low limits keep the replay short. Release 0.1.0 has a fixed memory limit. */
 function lowLimits(): string[] {
-  if (level < BUDGET_LEVEL) return ["lua-step-limit", "200000"];
-  const work = level < WORK_LIMIT_LEVEL ? "busy-reply-threshold" : "request-work-limit";
+  if (level < LEVEL_0_2) return ["lua-step-limit", "200000"];
+  const work = level < LEVEL_0_3 ? "busy-reply-threshold" : "request-work-limit";
   return [work, "200", "request-memory-limit", "8mb"];
 }
 
@@ -79,9 +79,9 @@ async function runScripts(): Promise<void> {
   await nodes.run("EVAL", METER, "1", "meter");
   expectStopped(await cluster.call(0, "EVAL", GARBAGE, "1", "default"), MEMORY);
   await nodes.run("LTRIM", "default", "-1", "-1");
-  if (level < BUDGET_LEVEL) await stopAtMemoryLimit();
+  if (level < LEVEL_0_2) await stopAtMemoryLimit();
   await nodes.run("CONFIG", "SET", ...lowLimits());
-  if (level >= BUDGET_LEVEL) await stopAtMemoryLimit();
+  if (level >= LEVEL_0_2) await stopAtMemoryLimit();
   expectStopped(await cluster.call(1, "EVAL", DESTRUCTIVE, "3", "work", "deleted", "queue"), WORK);
   expectStopped(await cluster.call(2, "FCALL", "endless", "1", "function"), WORK);
 

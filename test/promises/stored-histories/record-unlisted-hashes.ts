@@ -5,7 +5,7 @@
  *     node --conditions=@ferrite/source test/promises/stored-histories/record-unlisted-hashes.ts
  */
 import type { Redis } from "ioredis";
-import { TIERING_LEVEL } from "../../../packages/node/src/engine/feature-level.ts";
+import { LEVEL_0_3 } from "../../../packages/node/src/engine/feature-level.ts";
 import { until } from "../../e2e/harness/cluster.ts";
 import { runProgram } from "../../e2e/harness/program.ts";
 import { releasedProgram } from "../releases/released-program.ts";
@@ -54,7 +54,7 @@ nodes.program = releasedProgram("efd6799");
 try {
   await nodes.start();
   await until("the feature level has risen", async () => {
-    return (await cluster.status(0)).get("feature_level") === TIERING_LEVEL;
+    return (await cluster.status(0)).get("feature_level") === LEVEL_0_3;
   });
   await nodes.withClient(0, write);
   const contents = await nodes.contents();

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Redis } from "ioredis";
 import { expect, it, onTestFinished } from "vitest";
-import { RANKED_SEARCH_LEVEL } from "../../../packages/node/src/engine/feature-level.ts";
+import { LEVEL_0_3 } from "../../../packages/node/src/engine/feature-level.ts";
 import { FERRITE } from "../../e2e/harness/cluster.ts";
 import { unpack } from "../stored-data/unpack.ts";
 import { reachLevel, SCHEMA, withNode } from "./sample.ts";
@@ -37,7 +37,7 @@ async function behaviourOf(client: Redis, index: string): Promise<unknown> {
 it("keeps the defaults of an index of release 0.2.0 until it is created again", async () => {
   const folder = unpacked("1e3d5e2");
   await withNode(FERRITE, folder, async (ask, client) => {
-    await reachLevel(ask, RANKED_SEARCH_LEVEL);
+    await reachLevel(ask, LEVEL_0_3);
     for (const index of INDEXES) expect(await behaviourOf(client, index)).toEqual(LEGACY);
     await ask("FT.ALTER saved SCHEMA ADD at GEO");
     expect(await behaviourOf(client, "saved")).toEqual(LEGACY);

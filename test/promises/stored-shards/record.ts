@@ -8,7 +8,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { SHARDS_LEVEL } from "../../../packages/node/src/engine/feature-level.ts";
+import { LEVEL_0_2 } from "../../../packages/node/src/engine/feature-level.ts";
 import { until } from "../../e2e/harness/cluster.ts";
 import { RespError } from "../../e2e/harness/resp-client.ts";
 import { pack } from "../stored-data/pack.ts";
@@ -26,7 +26,7 @@ try {
   await cluster.prepareShard();
   await cluster.startShard(0);
   await until("the feature level allows shards", async () => {
-    return Number((await cluster.shards[0].status(0)).get("feature_level")) >= SHARDS_LEVEL;
+    return Number((await cluster.shards[0].status(0)).get("feature_level")) >= LEVEL_0_2;
   });
   for (const key of KEYS) {
     await run("SET", key, key);

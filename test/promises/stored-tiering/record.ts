@@ -9,7 +9,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { TIERING_LEVEL } from "../../../packages/node/src/engine/feature-level.ts";
+import { LEVEL_0_3 } from "../../../packages/node/src/engine/feature-level.ts";
 import { FERRITE, until } from "../../e2e/harness/cluster.ts";
 import { pack } from "../stored-data/pack.ts";
 import { reachLevel, withNode } from "../stored-search/sample.ts";
@@ -20,7 +20,7 @@ if (!/^[\w.-]+$/.test(name)) throw new Error("name the commit: record.ts COMMIT 
 const folder = mkdtempSync(join(tmpdir(), "ferrite-record-"));
 try {
   await withNode(program, folder, async (ask) => {
-    await reachLevel(ask, TIERING_LEVEL);
+    await reachLevel(ask, LEVEL_0_3);
     await ask("CONFIG SET maxmemory 256kb maxdisk 1gb");
     for (let key = 0; key < KEY_COUNT; key++) {
       await ask(sampleOf(key)[0]);

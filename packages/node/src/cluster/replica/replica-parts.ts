@@ -22,7 +22,7 @@ import { DiskStepDowns } from "./disk/disk-step-downs.ts";
 import { DiskWatch, diskWatchOptions } from "./disk/disk-watch.ts";
 import { EntryWriter } from "./writes/entry-writer.ts";
 import { TransferRequests } from "./transfer-requests.ts";
-import { FOLLOWER_LEASES_LEVEL } from "../../engine/feature-level.ts";
+import { LEVEL_0_2 } from "../../engine/feature-level.ts";
 import { FollowerLease } from "./reads/follower-lease.ts";
 import { LeaseGrants } from "./reads/lease-grants.ts";
 import { LeaseReads } from "./reads/lease-reads.ts";
@@ -349,7 +349,7 @@ export class ReplicaParts {
         clock: ports.clock,
         incarnation: options.incarnation,
         mayHold: () => leaseReads === true || (isEnabled() && this.core.role() !== "learner"),
-        grantsLeases: (leader) => (ports.featureLevelOf(leader) ?? 0) >= FOLLOWER_LEASES_LEVEL,
+        grantsLeases: (leader) => (ports.featureLevelOf(leader) ?? 0) >= LEVEL_0_2,
         send,
       },
       followerLeaseMs,

@@ -10,7 +10,7 @@ import {
   type SharedCommand,
 } from "../../engine/commands/views/shards-view.ts";
 import type { AgreedChange } from "../../engine/commands/views/cluster-settings-view.ts";
-import { LEVEL_0_4, SHARDS_LEVEL } from "../../engine/feature-level.ts";
+import { LEVEL_0_2, LEVEL_0_4 } from "../../engine/feature-level.ts";
 import { encodeRequest } from "../../engine/resp/multibulk.ts";
 import {
   haveSameMembers,
@@ -68,10 +68,7 @@ export class FirstShard {
     const { shards } = node.options;
     const map = node.linkedRecord?.map;
     const first = node.report();
-    if (
-      node.record === null &&
-      (shards === 1 || node.replica.members.featureLevel() < SHARDS_LEVEL)
-    ) {
+    if (node.record === null && (shards === 1 || node.replica.members.featureLevel() < LEVEL_0_2)) {
       return null;
     }
     const refusal = node.sentinelRefusal();

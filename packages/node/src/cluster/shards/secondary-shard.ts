@@ -8,11 +8,7 @@ import {
   type CallOutcome,
   type ShardActor,
 } from "../../engine/commands/views/shards-view.ts";
-import {
-  DEFAULT_CONSISTENCY_LEVEL,
-  INDEPENDENT_SHARDS_LEVEL,
-  SHARDS_LEVEL,
-} from "../../engine/feature-level.ts";
+import { LEVEL_0_2, LEVEL_0_3 } from "../../engine/feature-level.ts";
 import type { ShardRecord } from "../../engine/shards/shard-state.ts";
 import { FIRST_SHARD } from "../../engine/shards/slot-map.ts";
 import { NOT_EMPTY, usersDifference } from "../../engine/state-machine/shards/shards-in-apply.ts";
@@ -166,7 +162,7 @@ export class SecondaryShard {
     if (node.isStopped) return "CLUSTERDOWN this node is stopping";
     if (
       !replica.service.isCaughtUp ||
-      replica.members.featureLevel() < SHARDS_LEVEL ||
+      replica.members.featureLevel() < LEVEL_0_2 ||
       node.isAwaitingRepairLevel
     ) {
       return "CLUSTERDOWN this node's own group is not ready";
@@ -207,13 +203,13 @@ export class SecondaryShard {
   }
 
   /**
-   * Records that this group was removed or replaced. Below `INDEPENDENT_SHARDS_LEVEL` that is needless, because the
+   * Records that this group was removed or replaced. Below `LEVEL_0_3` that is needless, because the
    * group serves only while the first shard confirms it.
    */
   *#exclude(): Task<string | null> {
     const { linkedRecord: record, replica } = this.#node;
     const isDue = record !== null && record.excludedIndex === undefined;
-    if (!isDue || replica.members.featureLevel() < INDEPENDENT_SHARDS_LEVEL) return null;
+    if (!isDue || replica.members.featureLevel() < LEVEL_0_3) return null;
     return errorOf(yield* this.#node.propose({ kind: "exclude" }));
   }
 
@@ -286,7 +282,7 @@ export class SecondaryShard {
     const errorText = yield* wait<string | null>((done) => this.refresh(done));
     if (errorText !== null || hasCopy()) return errorText;
     return (
-      `REFUSED this setting needs feature level ${DEFAULT_CONSISTENCY_LEVEL} on this shard and on the first ` +
+      `REFUSED this setting needs feature level ${LEVEL_0_3} on this shard and on the first ` +
       "shard: upgrade all their members"
     );
   }

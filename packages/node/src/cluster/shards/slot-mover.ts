@@ -3,7 +3,7 @@
  * continues where the previous one stopped.
  */
 import type { CallOutcome, ShardCalls } from "../../engine/commands/views/shards-view.ts";
-import { SHARD_REPAIR_LEVEL } from "../../engine/feature-level.ts";
+import { LEVEL_0_3 } from "../../engine/feature-level.ts";
 import { CANCELLED } from "../../engine/shards/map-changes.ts";
 import { isSending, SlotState, type OutgoingMove } from "../../engine/shards/shard-state.ts";
 import { moveOf, type SlotMove } from "../../engine/shards/slot-map.ts";
@@ -121,7 +121,7 @@ export class SlotMover {
     if (move === undefined || move.id === this.#reportedMoveId) return null;
     if (move.to !== id) return isDecided ? null : this.#attempt(move);
     if (move.from === id) return this.#endAlone("adopt", move.id);
-    const canDecline = this.#node.replica.members.featureLevel() >= SHARD_REPAIR_LEVEL;
+    const canDecline = this.#node.replica.members.featureLevel() >= LEVEL_0_3;
     return map.isCancelling && canDecline && mayDecline(record, move.id)
       ? this.#endAlone("decline", move.id)
       : null;

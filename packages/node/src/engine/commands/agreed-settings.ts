@@ -3,18 +3,7 @@
  * the replicated state (engine/state-machine/cluster-settings.ts).
  */
 import { defaultCollectionLimits, type CollectionLimits } from "@ferrite/storage/collection-limits";
-import {
-  APPLICATIONS_LEVEL,
-  COLLECTIONS_LEVEL,
-  BUDGET_LEVEL,
-  DEFAULT_CONSISTENCY_LEVEL,
-  INDEPENDENT_SHARDS_LEVEL,
-  LEVEL_0_4,
-  RANKED_SEARCH_LEVEL,
-  REDIS_8_LEVEL,
-  TIERING_LEVEL,
-  WORK_LIMIT_LEVEL,
-} from "../feature-level.ts";
+import { LEVEL_0_1, LEVEL_0_2, LEVEL_0_3, LEVEL_0_4 } from "../feature-level.ts";
 import type { DefaultConsistency } from "./arguments/consistency-levels.ts";
 
 /** In the order in which Redis lists them. */
@@ -81,7 +70,7 @@ const REQUEST_MEMORY_BYTES_MAX = 384 * 1024 * 1024;
  */
 export function workLimitMs(settings: AgreedSettings, featureLevel: number): number {
   const { workMsMax, busyReplyThresholdMs: thresholdMs } = settings;
-  if (featureLevel < WORK_LIMIT_LEVEL) return thresholdMs > 0 ? thresholdMs : WORK_MS_MAX;
+  if (featureLevel < LEVEL_0_3) return thresholdMs > 0 ? thresholdMs : WORK_MS_MAX;
   return thresholdMs > WORK_MS_MAX ? Math.max(thresholdMs, workMsMax) : workMsMax;
 }
 
@@ -152,15 +141,15 @@ export function agreedName(field: keyof AgreedSettings): string {
 /** Returns the feature level that the cluster needs to replicate this setting. */
 export function levelOfField(field: keyof AgreedSettings): number {
   if (field === "appliedEdit") return LEVEL_0_4;
-  if (field === "keyspaceEvents") return REDIS_8_LEVEL;
-  if (field === "defaultReadConsistency") return DEFAULT_CONSISTENCY_LEVEL;
-  if (field === "isolatedShards") return INDEPENDENT_SHARDS_LEVEL;
-  if (field === "searchDialect") return RANKED_SEARCH_LEVEL;
-  if (field === "maxDiskBytes" || field === "debugSpillBytes") return TIERING_LEVEL;
-  if (field === "workMsMax") return WORK_LIMIT_LEVEL;
-  if (field === "busyReplyThresholdMs" || field === "requestMemoryBytesMax") return BUDGET_LEVEL;
-  if (field === "setPackedEntriesMax" || field === "setPackedValueBytesMax") return REDIS_8_LEVEL;
-  return field === "scriptStepsMax" ? APPLICATIONS_LEVEL : COLLECTIONS_LEVEL;
+  if (field === "keyspaceEvents") return LEVEL_0_2;
+  if (field === "defaultReadConsistency") return LEVEL_0_3;
+  if (field === "isolatedShards") return LEVEL_0_3;
+  if (field === "searchDialect") return LEVEL_0_3;
+  if (field === "maxDiskBytes" || field === "debugSpillBytes") return LEVEL_0_3;
+  if (field === "workMsMax") return LEVEL_0_3;
+  if (field === "busyReplyThresholdMs" || field === "requestMemoryBytesMax") return LEVEL_0_2;
+  if (field === "setPackedEntriesMax" || field === "setPackedValueBytesMax") return LEVEL_0_2;
+  return field === "scriptStepsMax" ? LEVEL_0_1 : LEVEL_0_1;
 }
 
 export function formerNames(field: AgreedField): readonly string[] {

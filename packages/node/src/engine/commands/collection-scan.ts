@@ -11,7 +11,7 @@ import {
   type ScanExtra,
 } from "./arguments/scan-options.ts";
 import { COPY_NS } from "./costs.ts";
-import { REDIS_8_LEVEL } from "../feature-level.ts";
+import { LEVEL_0_2 } from "../feature-level.ts";
 
 export interface ScannedRange {
   /** The hash at which the scan resumes; 0 starts it. */
@@ -60,9 +60,9 @@ export function scanCollection(context: KeyContext, type: ValueType, scan: ScanE
 }
 
 function extraOption(
-  { featureLevel = REDIS_8_LEVEL }: KeyContext,
+  { featureLevel = LEVEL_0_2 }: KeyContext,
   type: ValueType,
 ): ScanExtra | undefined {
   if (type === ValueType.Hash) return "noValues";
-  return type === ValueType.SortedSet && featureLevel >= REDIS_8_LEVEL ? "noScores" : undefined;
+  return type === ValueType.SortedSet && featureLevel >= LEVEL_0_2 ? "noScores" : undefined;
 }

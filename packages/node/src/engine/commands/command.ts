@@ -206,9 +206,9 @@ export interface CommandFacts {
   readonly tips?: readonly string[];
   /**
    * The lowest feature level of the cluster (engine/feature-level.ts) at which the command may run. A new command needs a level above
-   * `RELEASED_LEVEL`, so that it never reaches a member that does not know it.
+   * `RELEASED_LEVEL`, so that it never reaches a member that does not know it. The commands of release 0.1.0 have none.
    */
-  readonly needsLevel: number;
+  readonly needsLevel?: number;
   /** Members below `needsLevel` already know the command's name, and reject it in scripts. */
   readonly wasNotForScripts?: true;
   /** Like `needsLevel`, but only for calls from scripts. */
@@ -269,7 +269,7 @@ export interface KeyContext {
    * members would reject.
    */
   readonly featureLevel?: number;
-  /** The request's limits on work and memory. Absent for writes while the cluster is below `BUDGET_LEVEL`. */
+  /** The request's limits on work and memory. Absent for writes while the cluster is below `LEVEL_0_2`. */
   readonly budget?: BudgetView | undefined;
   /** The nearest-neighbour index, for reads that declare `searches`; absent in writes and scripts. */
   readonly elements?: ElementSearchView | undefined;

@@ -4,7 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import type { Journal, Restorable } from "@ferrite/storage";
-import { DOCUMENTS_LEVEL, RANKED_SEARCH_LEVEL } from "../feature-level.ts";
+import { LEVEL_0_2, LEVEL_0_3 } from "../feature-level.ts";
 import { JsonError, parsePath } from "../json/index.ts";
 import {
   checkDefinitionBytes,
@@ -88,7 +88,7 @@ export class SearchIndexes implements Restorable {
 
   /** The feature level that a shard needs to restore `record`. */
   neededLevel(): number {
-    return [...this.#byName.values()].every(isPlain) ? DOCUMENTS_LEVEL : RANKED_SEARCH_LEVEL;
+    return [...this.#byName.values()].every(isPlain) ? LEVEL_0_2 : LEVEL_0_3;
   }
 
   /** `words` are the arguments of FT.CREATE. `check` can refuse the definition by throwing. */

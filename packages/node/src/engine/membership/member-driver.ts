@@ -7,7 +7,7 @@
 import { isJoint, type NodeId, type Index } from "@ferrite/raft";
 import { isVoterIn, namedIn } from "./configuration-roles.ts";
 import { DriverView, type DriverFacts, type DriverStep } from "./driver-view.ts";
-import { MEMBER_WRITES_LEVEL } from "../feature-level.ts";
+import { LEVEL_FIRST_RELEASE } from "../feature-level.ts";
 import {
   ABSENT_JOINER_MS,
   DEPARTURE_NOTICE_MS,
@@ -51,7 +51,7 @@ export class MemberDriver {
     // The Raft core leaves a joint configuration by itself, and nothing else may happen meanwhile.
     if (isJoint(view.configuration)) return null;
     const raise = raiseLevel(view);
-    if (raise !== null || view.members.level < MEMBER_WRITES_LEVEL) return raise;
+    if (raise !== null || view.members.level < LEVEL_FIRST_RELEASE) return raise;
     const leftover = clearLeftovers(view);
     if (leftover !== null) return leftover;
     const change = underWay(view.members.change);

@@ -21,7 +21,7 @@ import {
 import type { KeyChanges } from "./key-changes.ts";
 import type { WriteClient } from "./write-client.ts";
 import type { Budget } from "./budget/budget.ts";
-import { BUDGET_LEVEL } from "../feature-level.ts";
+import { LEVEL_0_2 } from "../feature-level.ts";
 import { REDIS_7_0 } from "../resp/redis-versions.ts";
 import type { SearchIndexes } from "../commands/search-indexes.ts";
 import type { UnnamedKeysView } from "../commands/views/unnamed-keys-view.ts";
@@ -100,7 +100,7 @@ export class ApplyContext implements WriteContext {
   }
 
   get budget(): Budget | undefined {
-    return this.#members.level >= BUDGET_LEVEL ? this.#budget : undefined;
+    return this.#members.level >= LEVEL_0_2 ? this.#budget : undefined;
   }
 
   /** Reads the marks that the origin node put before the command (command-record.ts). Returns the offset of the command. */

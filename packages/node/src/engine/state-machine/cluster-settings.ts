@@ -15,7 +15,7 @@ import {
   OPTIONAL_FIELDS,
 } from "../commands/agreed-settings.ts";
 import { DEFAULT_CONSISTENCY_LEVELS } from "../commands/arguments/consistency-levels.ts";
-import { COLLECTIONS_LEVEL } from "../feature-level.ts";
+import { LEVEL_0_1 } from "../feature-level.ts";
 
 /** What the state holds until an entry changes it. Clusters of earlier releases have no entry for their read consistency. */
 const DEFAULTS: AgreedSettings = {
@@ -158,7 +158,7 @@ export class ClusterSettings {
 
   /** Newer settings are omitted while they have their default, so that the state equals that of versions without them. */
   #isReported(field: keyof AgreedSettings): boolean {
-    return levelOfField(field) === COLLECTIONS_LEVEL || this.#current[field] !== DEFAULTS[field];
+    return levelOfField(field) === LEVEL_0_1 || this.#current[field] !== DEFAULTS[field];
   }
 
   /** @throws RangeError if this version cannot read the record */

@@ -4,7 +4,7 @@ import type { Configuration, Index } from "@ferrite/raft";
 import type { KeyspaceApi } from "@ferrite/storage";
 import type { Argv } from "../resp/argv.ts";
 import { isSharedSetting } from "../commands/agreed-settings.ts";
-import { DEFAULT_CONSISTENCY_LEVEL, FEATURE_LEVEL_MIN, LEVEL_0_4 } from "../feature-level.ts";
+import { FEATURE_LEVEL_MIN, LEVEL_0_3, LEVEL_0_4 } from "../feature-level.ts";
 import type { Reply } from "../resp/reply.ts";
 import type { Anchors } from "./anchors.ts";
 import type { ApplyListener } from "./apply-listener.ts";
@@ -199,8 +199,7 @@ export class InternalWritesInApply {
     membership.raise(words);
     this.#parts.anchors.nameKey ??= words.at(3);
     const { level } = shardParts.members;
-    if (before === FEATURE_LEVEL_MIN && level >= DEFAULT_CONSISTENCY_LEVEL)
-      settings.adoptNewDefaults();
+    if (before === FEATURE_LEVEL_MIN && level >= LEVEL_0_3) settings.adoptNewDefaults();
     if (before < LEVEL_0_4 && level >= LEVEL_0_4 && !shardParts.shards.isSecondary)
       settings.replaceSessionDefault();
   }

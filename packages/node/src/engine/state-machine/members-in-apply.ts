@@ -3,7 +3,7 @@
  * (sessions.ts) and its audit log hash (anchors.ts) at the same log position on every node.
  */
 import type { Configuration, NodeId } from "@ferrite/raft";
-import { MEMBER_WRITES_LEVEL } from "../feature-level.ts";
+import { LEVEL_FIRST_RELEASE } from "../feature-level.ts";
 import type { MembersTable } from "../membership/members-table.ts";
 import {
   commandOf,
@@ -52,9 +52,9 @@ export class MembersInApply {
       reply.error("ERR this is no write of the membership");
       return false;
     }
-    if (members.level < MEMBER_WRITES_LEVEL) {
+    if (members.level < LEVEL_FIRST_RELEASE) {
       reply.error(
-        `REFUSED the cluster is at feature level ${members.level}, changes of members need ${MEMBER_WRITES_LEVEL}: ` +
+        `REFUSED the cluster is at feature level ${members.level}, changes of members need ${LEVEL_FIRST_RELEASE}: ` +
           "it is reached when every member runs a version that supports it and is connected to the leader",
       );
       return false;
@@ -92,7 +92,7 @@ export class MembersInApply {
     const write = readLeaderWrite(words[1] ?? "");
     if (write === null) throw unknownWrite(words[1]);
     // Such a write cannot precede the entry that raises the cluster to this level.
-    if (members.level < MEMBER_WRITES_LEVEL) return;
+    if (members.level < LEVEL_FIRST_RELEASE) return;
     this.#depart(members.lead(write, configuration, timeMs));
   }
 

@@ -2,7 +2,7 @@
 import type { UserTable, UserTableRecord } from "@ferrite/acl";
 import type { ColdRecord, Keyspace } from "@ferrite/storage";
 import type { ComputationRecord, Computations } from "../commands/computations.ts";
-import { APPLICATIONS_LEVEL, COLLECTIONS_LEVEL } from "../feature-level.ts";
+import { LEVEL_0_1 } from "../feature-level.ts";
 import type { MembersSnapshot } from "../membership/member-schema.ts";
 import type { MembersTable } from "../membership/members-table.ts";
 import type { AnchorRecord, Anchors } from "./anchors.ts";
@@ -47,7 +47,7 @@ export interface StateHeader {
   readonly shard?: ShardRecord;
   /** The segments of cold values. Absent until tiering is used. */
   readonly cold?: ColdRecord;
-  /** When keys changed last, for WATCH. Absent below `APPLICATIONS_LEVEL`. */
+  /** When keys changed last, for WATCH. Absent below `LEVEL_0_1`. */
   readonly changes?: ChangeStampsRecord;
 }
 
@@ -91,9 +91,9 @@ export function headerOf(parts: StateParts): StateHeader {
     ...(searchIndexes === null ? {} : { searchIndexes }),
     ...(parts.shards.record === null ? {} : { shard: parts.shards.record }),
     ...(cold === null ? {} : { cold }),
-    ...(parts.members.level < COLLECTIONS_LEVEL ? {} : { hashSeed: parts.keyspace.hashSeed }),
+    ...(parts.members.level < LEVEL_0_1 ? {} : { hashSeed: parts.keyspace.hashSeed }),
     // Below that level nothing is counted, but a restore has raised the counter.
-    ...(parts.members.level < APPLICATIONS_LEVEL && parts.changes.stamps.count === 0
+    ...(parts.members.level < LEVEL_0_1 && parts.changes.stamps.count === 0
       ? {}
       : { changes: parts.changes.stamps.record() }),
   };
@@ -137,7 +137,7 @@ export function partsHash(parts: StateParts): string {
     parts.members.record(),
     // Empty parts are omitted, so that the hash matches that of versions without them.
     ...(settings === null ? [] : [settings]),
-    ...(parts.members.level < APPLICATIONS_LEVEL ? [] : [parts.changes.stamps.digest()]),
+    ...(parts.members.level < LEVEL_0_1 ? [] : [parts.changes.stamps.digest()]),
     ...(waiting === null ? [] : [waiting]),
     ...(scripts === null ? [] : [scripts]),
     ...(subscribers === null ? [] : [{ subscribers }]),

@@ -12,12 +12,7 @@ import {
   type Index,
 } from "@ferrite/raft";
 import { Keyspace, type KeyspaceOptions } from "@ferrite/storage";
-import {
-  APPLICATIONS_LEVEL,
-  COLLECTIONS_LEVEL,
-  FEATURE_LEVEL_MAX,
-  LEVEL_0_4,
-} from "../feature-level.ts";
+import { FEATURE_LEVEL_MAX, LEVEL_0_1, LEVEL_0_4 } from "../feature-level.ts";
 import { Computations } from "../commands/computations.ts";
 import { MembersTable } from "../membership/members-table.ts";
 import type { Member } from "../membership/member.ts";
@@ -217,11 +212,11 @@ export class StateMachine {
   }
 
   /**
-   * Whether `denyoom` commands are rejected when the keyspace is full. Versions that predate `COLLECTIONS_LEVEL` run
+   * Whether `denyoom` commands are rejected when the keyspace is full. Versions that predate `LEVEL_0_1` run
    * them.
    */
   get refusesWhenFull(): boolean {
-    return this.members.level >= COLLECTIONS_LEVEL;
+    return this.members.level >= LEVEL_0_1;
   }
 
   /** Time of the newest applied batch, in Unix ms. */
@@ -324,7 +319,7 @@ export class StateMachine {
     }
     if (reader.timeMs > this.#timeMs) this.#timeMs = reader.timeMs;
     this.#context.nowMs = this.#timeMs;
-    this.changes.isCounting = this.members.level >= APPLICATIONS_LEVEL;
+    this.changes.isCounting = this.members.level >= LEVEL_0_1;
     this.changes.changedKeys = this.settings.current.debugSpillBytes > 0 ? [] : null;
     if (reader.kind === BatchKind.Spill) return this.#applySpill(entry);
     if (reader.kind === BatchKind.Expiry || reader.kind === BatchKind.Eviction) {
@@ -338,7 +333,7 @@ export class StateMachine {
       this.#followLevel();
       return null;
     }
-    this.keyspace.marksChangedStrings = this.members.level >= COLLECTIONS_LEVEL;
+    this.keyspace.marksChangedStrings = this.members.level >= LEVEL_0_1;
     const verdict = this.sessions.advance(reader.originKey, reader.incarnation, reader.sequence);
     const clients = listener.batch(reader, verdict);
     if (verdict !== "next") return null;
@@ -423,7 +418,7 @@ export class StateMachine {
       reply.error("ERR Protocol error: the record is not a command");
       return;
     }
-    context.line = this.members.level >= APPLICATIONS_LEVEL ? this.waiting : undefined;
+    context.line = this.members.level >= LEVEL_0_1 ? this.waiting : undefined;
     this.keyspace.database = context.database;
     this.#commands.run(context, listener, client);
     this.keyspace.database = 0;

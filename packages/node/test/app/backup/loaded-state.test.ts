@@ -2,7 +2,7 @@ import { EntryKind } from "@ferrite/raft";
 import { expect, it } from "vitest";
 import { snapshotOf } from "../../../../storage/test/keyspace/snapshot-taking.ts";
 import { emptyState, loadState, replay } from "../../../src/app/backup/loaded-state.ts";
-import { COLLECTIONS_LEVEL } from "../../../src/engine/feature-level.ts";
+import { LEVEL_0_1 } from "../../../src/engine/feature-level.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
 import {
   BatchBuilder,
@@ -28,7 +28,7 @@ const TIME_MS = 1000;
 
 function raise(machine: StateMachine): void {
   const builder = new BatchBuilder(BatchKind.Raise);
-  const record = encodeInternalWrite(InternalWrite.RaiseLevel, [`${COLLECTIONS_LEVEL}`, "1.2.3"]);
+  const record = encodeInternalWrite(InternalWrite.RaiseLevel, [`${LEVEL_0_1}`, "1.2.3"]);
   builder.add(record, 0, record.length, NODE_ACTOR_ID);
   const data = builder.seal(NO_ORIGIN);
   stamp(data, { timeMs: TIME_MS, seed: 0 });

@@ -1,6 +1,6 @@
 /** The time of the log, by which linearizable reads know what has expired for good. */
 import { expect, it } from "vitest";
-import { APPLICATIONS_LEVEL } from "../../../src/engine/feature-level.ts";
+import { LEVEL_0_1 } from "../../../src/engine/feature-level.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
 
 function confirmTime(cluster: TestCluster, node: TestNode): string | null {
@@ -38,7 +38,7 @@ it("is not asked for while a member could not read the write", () => {
   const cluster = new TestCluster(3);
   const [old] = cluster.nodes;
   old.kill();
-  old.supportedLevel = APPLICATIONS_LEVEL - 1;
+  old.supportedLevel = LEVEL_0_1 - 1;
   old.start();
   cluster.settle();
   cluster.run(1000);

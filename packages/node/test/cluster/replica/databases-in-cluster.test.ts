@@ -1,12 +1,12 @@
 /** Keys of several databases on three replicas: the same names, and nothing in common. */
 import { describe, expect, it } from "vitest";
-import { BUDGET_LEVEL, DATABASES_LEVEL } from "../../../src/engine/feature-level.ts";
+import { LEVEL_0_1, LEVEL_0_2 } from "../../../src/engine/feature-level.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
 import { pair, waitAt } from "./waiting-client.ts";
 
 function readyCluster(limits: ConstructorParameters<typeof TestCluster>[1] = {}): TestCluster {
   const cluster = new TestCluster(3, { timeoutMs: 2000, ...limits });
-  cluster.settleAtLevel(DATABASES_LEVEL);
+  cluster.settleAtLevel(LEVEL_0_1);
   return cluster;
 }
 
@@ -32,7 +32,7 @@ function agree(cluster: TestCluster): void {
 describe("keys in several databases", () => {
   it("vanish at once with FLUSHDB ASYNC, and an idle cluster frees their memory", () => {
     const cluster = readyCluster();
-    cluster.settleAtLevel(BUDGET_LEVEL);
+    cluster.settleAtLevel(LEVEL_0_2);
     const [node] = cluster.followers();
     const pairs = Array.from({ length: 20_000 }, (_, at) => String(at));
     done(

@@ -2,7 +2,7 @@
 import * as fc from "fast-check";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
-import { BUILT_COLLECTIONS_LEVEL } from "../../../src/engine/feature-level.ts";
+import { LEVEL_0_1 } from "../../../src/engine/feature-level.ts";
 import { checkedContent, payloadFooter, REDIS_8_6 } from "../../../src/engine/rdb/payload.ts";
 import { Asked, type Answer } from "./asked.ts";
 
@@ -65,9 +65,9 @@ function named(count: number, stem = "member "): string[] {
 }
 
 function expectSameAtBothLevels(members: readonly string[]): void {
-  const built = seen(BUILT_COLLECTIONS_LEVEL, members);
+  const built = seen(LEVEL_0_1, members);
   expect(built.filter((answer) => typeof answer === "string" && answer[0] === "-")).toEqual([]);
-  expect(built).toEqual(seen(BUILT_COLLECTIONS_LEVEL - 1, members));
+  expect(built).toEqual(seen(LEVEL_0_1 - 1, members));
 }
 
 describe("What is built looks to clients like what was added member by member", () => {
@@ -109,7 +109,7 @@ describe.each([
   }
 
   it("is refused when it has a member twice, or is cut, and the key keeps its value", () => {
-    const { content, restore } = prepared(BUILT_COLLECTIONS_LEVEL);
+    const { content, restore } = prepared(LEVEL_0_1);
     const twice = content.toString("latin1").replace("member 598", "member 597");
     for (const forged of [Buffer.from(twice, "latin1"), content.subarray(0, -3)]) {
       expect(restore(forged)).toEqual(["-ERR Bad data format", "before"]);
@@ -117,8 +117,8 @@ describe.each([
   });
 
   it("comes to the same as member by member, whichever byte is changed", () => {
-    const built = prepared(BUILT_COLLECTIONS_LEVEL);
-    const added = prepared(BUILT_COLLECTIONS_LEVEL - 1);
+    const built = prepared(LEVEL_0_1);
+    const added = prepared(LEVEL_0_1 - 1);
     const change = fc.tuple(fc.integer({ min: 1, max: built.content.length - 1 }), fc.nat(255));
     fc.assert(
       fc.property(change, ([at, byte]) => {
@@ -132,8 +132,8 @@ describe.each([
 
 // Members of two versions compare these hashes: another layout needs another feature level.
 it.each([
-  { level: BUILT_COLLECTIONS_LEVEL - 1, hash: "9d63892f382026c33f3b6e5dc1130e26" },
-  { level: BUILT_COLLECTIONS_LEVEL, hash: "33e4049459bdd741576fed62e7fff00f" },
+  { level: LEVEL_0_1 - 1, hash: "9d63892f382026c33f3b6e5dc1130e26" },
+  { level: LEVEL_0_1, hash: "33e4049459bdd741576fed62e7fff00f" },
 ])("At feature level $level the pages are what they were when it came", ({ level, hash }) => {
   const asked = filled(level, named(2000));
   for (const [at, [line]] of STORES.entries()) {

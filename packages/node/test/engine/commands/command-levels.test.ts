@@ -54,7 +54,7 @@ describe("the feature level of a command", () => {
 
   it("is above the released level, and supported by this version, if the command is new", () => {
     const wrong = COMMANDS.filter(({ name }) => !RELEASED_NAMES.has(name)).filter(
-      ({ needsLevel }) => needsLevel <= RELEASED_LEVEL || needsLevel > FEATURE_LEVEL_MAX,
+      ({ needsLevel = 0 }) => needsLevel <= RELEASED_LEVEL || needsLevel > FEATURE_LEVEL_MAX,
     );
     expect(wrong.map(({ name }) => name)).toEqual([]);
   });

@@ -13,7 +13,7 @@ import type {
 } from "../../../src/engine/commands/command.ts";
 import type { ElementSearchView } from "../../../src/engine/commands/views/element-search-view.ts";
 import type { CommandTable } from "../../../src/engine/commands/registry/table.ts";
-import { FEATURE_LEVEL_MAX, BUDGET_LEVEL } from "../../../src/engine/feature-level.ts";
+import { FEATURE_LEVEL_MAX, LEVEL_0_2 } from "../../../src/engine/feature-level.ts";
 import { Argv } from "../../../src/engine/resp/argv.ts";
 import { Decoder } from "../../../src/engine/resp/decoder.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
@@ -139,7 +139,7 @@ export class Evaluator {
       members: { level: this.featureLevel },
       ceilingBytes: () => this.ceilingBytes,
     });
-    const budget = this.featureLevel >= BUDGET_LEVEL ? this.budget : undefined;
+    const budget = this.featureLevel >= LEVEL_0_2 ? this.budget : undefined;
     const context = { ...this.context(), budget };
     try {
       budget?.admit(command.cost, this.argv, context.nowMs);

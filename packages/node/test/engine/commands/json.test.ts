@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { DOCUMENTS_LEVEL, JSON_CORRECTIONS_LEVEL } from "../../../src/engine/feature-level.ts";
+import { LEVEL_0_2, LEVEL_0_3 } from "../../../src/engine/feature-level.ts";
 import { payloadFooter } from "../../../src/engine/rdb/payload.ts";
 import { Asked, type Answer } from "./asked.ts";
 
@@ -172,7 +172,7 @@ describe("a path that matches values inside other matches", () => {
 
   it("is edited as by release 0.2.0 until all members have the correction", () => {
     const asked = withDocument('{"m":[[1],[2],[3]]}');
-    asked.evaluator.featureLevel = JSON_CORRECTIONS_LEVEL - 1;
+    asked.evaluator.featureLevel = LEVEL_0_3 - 1;
     asked.ask("JSON.ARRINSERT k $..* 0 0");
     expect(asked.ask("JSON.GET k")).toBe('{"m":[0,[0,1],[0,2],[3]]}');
   });
@@ -198,7 +198,7 @@ describe.each([
       const inScript = ["EVAL", "return redis.pcall(unpack(ARGV)).err", "0", ...request];
       expect(asked.send(request)).toContain(cause);
       expect(asked.send(inScript)).toContain(cause);
-      asked.evaluator.featureLevel = JSON_CORRECTIONS_LEVEL - 1;
+      asked.evaluator.featureLevel = LEVEL_0_3 - 1;
       expect(asked.send(inScript)).toBe(`ERR ${former}`);
     },
   );
@@ -312,7 +312,7 @@ describe("RESTORE", () => {
 
   it("refuses a document until all members know the type", () => {
     const asked = new Asked();
-    asked.evaluator.featureLevel = DOCUMENTS_LEVEL - 1;
+    asked.evaluator.featureLevel = LEVEL_0_2 - 1;
     expect(asked.send(["RESTORE", "k", "0", payload(3, "1")])).toBe("-ERR Bad data format");
   });
 });

@@ -6,7 +6,7 @@ import {
   DEFINITIONS_BYTES_MAX,
   LEGACY_INDEXES_MAX,
 } from "../../../src/engine/commands/search-indexes.ts";
-import { FEATURE_LEVEL_MAX, RANKED_SEARCH_LEVEL } from "../../../src/engine/feature-level.ts";
+import { FEATURE_LEVEL_MAX, LEVEL_0_3 } from "../../../src/engine/feature-level.ts";
 import { DEFINITION_BYTES_MAX, FIELDS_MAX } from "../../../src/engine/search/definition-parser.ts";
 import { SearchedDocuments } from "../../search/document-index/searched-documents.ts";
 import type { Answer } from "./asked.ts";
@@ -18,7 +18,7 @@ beforeEach(() => {
 });
 
 function askAsLegacy(line: string): Answer {
-  node.evaluator.featureLevel = RANKED_SEARCH_LEVEL - 1;
+  node.evaluator.featureLevel = LEVEL_0_3 - 1;
   const reply = node.ask(line);
   node.evaluator.featureLevel = FEATURE_LEVEL_MAX;
   return reply;

@@ -4,14 +4,14 @@ import {
   SORT_COPIES_BYTES_MAX,
   TOO_MUCH_TO_COPY,
 } from "../../../src/engine/commands/generic/sort-copies.ts";
-import { SORT_COPIES_LEVEL } from "../../../src/engine/feature-level.ts";
+import { LEVEL_0_1 } from "../../../src/engine/feature-level.ts";
 import { Asked } from "./asked.ts";
 
 const FITTING = 256;
 const VALUE_BYTES = SORT_COPIES_BYTES_MAX / FITTING - COPY_OVERHEAD_BYTES;
 
 /** A list of elements that all name one long value. */
-function withElements(count: number, featureLevel: number = SORT_COPIES_LEVEL): Asked {
+function withElements(count: number, featureLevel: number = LEVEL_0_1): Asked {
   const asked = new Asked();
   asked.evaluator.featureLevel = featureLevel;
   asked.send(["SET", "long:1", Buffer.alloc(VALUE_BYTES)]);
@@ -37,7 +37,7 @@ describe("What SORT copies for BY and GET (limit: SORT_COPIES_BYTES_MAX)", () =>
   });
 
   it("has no limit beside members that know none", () => {
-    const asked = withElements(FITTING + 1, SORT_COPIES_LEVEL - 1);
+    const asked = withElements(FITTING + 1, LEVEL_0_1 - 1);
     expect(asked.ask("SORT list GET long:* STORE to")).toBe(FITTING + 1);
   });
 });

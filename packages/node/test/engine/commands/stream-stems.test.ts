@@ -1,6 +1,6 @@
 /** Values of a stream that begin alike: kept with a stem, or below that feature level as they are. */
 import { expect, it } from "vitest";
-import { STREAM_STEMS_LEVEL } from "../../../src/engine/feature-level.ts";
+import { LEVEL_0_1 } from "../../../src/engine/feature-level.ts";
 import { Asked } from "./asked.ts";
 
 const ENTRIES = 1000;
@@ -25,9 +25,9 @@ function filled(featureLevel: number, laterLevel = featureLevel): Asked {
 }
 
 it.each(["added", "restored"])("Stems save a third and nobody sees them: %s", (key) => {
-  const plain = filled(STREAM_STEMS_LEVEL - 1);
-  const stemmed = filled(STREAM_STEMS_LEVEL);
-  const upgraded = filled(STREAM_STEMS_LEVEL - 1, STREAM_STEMS_LEVEL);
+  const plain = filled(LEVEL_0_1 - 1);
+  const stemmed = filled(LEVEL_0_1);
+  const upgraded = filled(LEVEL_0_1 - 1, LEVEL_0_1);
   for (const line of [`XRANGE ${key} - +`, `XREVRANGE ${key} + -`, `DUMP ${key}`]) {
     expect([stemmed.ask(line), upgraded.ask(line)]).toEqual([plain.ask(line), plain.ask(line)]);
   }

@@ -1,10 +1,10 @@
 /** The expected replies are those of Valkey 9.1. */
 import { expect, it } from "vitest";
 import { encodeWords } from "../../../../../test/compat/requests.ts";
-import { REDIS_8_LEVEL } from "../../../src/engine/feature-level.ts";
+import { LEVEL_0_2 } from "../../../src/engine/feature-level.ts";
 import { Evaluator } from "./evaluator.ts";
 
-function prepared(featureLevel = REDIS_8_LEVEL): (line: string) => string {
+function prepared(featureLevel = LEVEL_0_2): (line: string) => string {
   const node = new Evaluator({ nowMs: () => 1000 });
   node.featureLevel = featureLevel;
   const run = (line: string): string =>
@@ -34,6 +34,6 @@ it("scans without scores, shows a script and accepts capabilities", () => {
 it.each(["SET a 2 IFEQ 1", "BITOP ONE b a", "ZSCAN z 0 NOSCORES"])(
   "refuses %s beside members of an earlier release",
   (line) => {
-    expect(prepared(REDIS_8_LEVEL - 1)(line)).toBe("-ERR syntax error");
+    expect(prepared(LEVEL_0_2 - 1)(line)).toBe("-ERR syntax error");
   },
 );

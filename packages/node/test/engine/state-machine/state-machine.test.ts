@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
 import { PREFETCHED_KEYSPACE_MIN } from "../../../../storage/src/keyspace/entries/key-prefetcher.ts";
 import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
-import { DATABASES_LEVEL } from "../../../src/engine/feature-level.ts";
+import { LEVEL_0_1 } from "../../../src/engine/feature-level.ts";
 import {
   BatchBuilder,
   BatchKind,
@@ -224,7 +224,7 @@ describe("the replicated state machine", () => {
   });
 
   it("tells scripts of MOVE what older members tell them, until all have several databases", () => {
-    const reported = [DATABASES_LEVEL - 1, DATABASES_LEVEL].map((level) => {
+    const reported = [LEVEL_0_1 - 1, LEVEL_0_1].map((level) => {
       const target = machine();
       target.members.raise(level, "1.2.3");
       const script = `redis.call('SET', 'k', 1)
@@ -270,7 +270,7 @@ describe("the replicated state machine", () => {
 
   it("keeps to the databases that there are, whatever a record names", () => {
     const target = machine();
-    target.members.raise(DATABASES_LEVEL, "1.2.3");
+    target.members.raise(LEVEL_0_1, "1.2.3");
     const push = ["RPUSH", "q", "a"];
     const records = [
       ...[1, 16, 99, -1, NaN].map((database) => encodeGiveBack(push, database)),

@@ -1,7 +1,7 @@
 import { EntryKind, type Entry } from "@ferrite/raft";
 import { describe, expect, it } from "vitest";
 import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
-import { DATABASES_LEVEL } from "../../../src/engine/feature-level.ts";
+import { LEVEL_0_1 } from "../../../src/engine/feature-level.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
@@ -232,7 +232,7 @@ describe("a transaction in apply", () => {
   });
 
   it("stays in its database when SELECT is not allowed any more", () => {
-    const machine = newMachine(DATABASES_LEVEL);
+    const machine = newMachine(LEVEL_0_1);
     const commands = ["SELECT 1", "SET a 1"];
     apply(machine, [record({ commands })]);
     machine.users.setUser("default", ["-select"], 1);

@@ -2,7 +2,7 @@ import { DEFAULT_ACL_LIMITS, type UsersChange } from "@ferrite/acl";
 import { EntryKind, encodeConfiguration, type Entry } from "@ferrite/raft";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
-import { RANKED_SEARCH_LEVEL } from "../../../src/engine/feature-level.ts";
+import { LEVEL_0_3 } from "../../../src/engine/feature-level.ts";
 import { encodeAnchor } from "../../../src/engine/state-machine/anchors.ts";
 import {
   BatchBuilder,
@@ -458,7 +458,7 @@ describe("search indexes", () => {
     "FT.ALIASUPDATE other j",
     "FT.ALIASDEL other",
   ])("allow %s only to a user who may read their keys", (line) => {
-    machine.members.restore({ ...machine.members.record(), level: RANKED_SEARCH_LEVEL });
+    machine.members.restore({ ...machine.members.record(), level: LEVEL_0_3 });
     create(0, "a:");
     ask(0, "FT.CREATE j PREFIX 1 b: SCHEMA g TAG");
     ask(0, "FT.ALIASADD other i");

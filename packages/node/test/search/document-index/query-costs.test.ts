@@ -1,6 +1,6 @@
 /** The request budget covers expensive queries, and does not overcharge ordinary ones. */
 import { expect, it, onTestFinished, vi } from "vitest";
-import { FEATURE_LEVEL_MAX, RANKED_SEARCH_LEVEL } from "../../../src/engine/feature-level.ts";
+import { FEATURE_LEVEL_MAX, LEVEL_0_3 } from "../../../src/engine/feature-level.ts";
 import { parseDefinition } from "../../../src/engine/search/definition-parser.ts";
 import { parseQuery } from "../../../src/engine/search/query-parser.ts";
 import { DocumentWords } from "../../../src/search/document-index/document-words.ts";
@@ -66,7 +66,7 @@ it("intersects INFIELDS with a list of fields once for all its words", () => {
 
 it("applies NOOFFSETS and NOFIELDS to an index of release 0.2.0 too", async () => {
   const definition = "NOOFFSETS NOFIELDS SCHEMA t TEXT u TEXT";
-  const node = indexed(["x y", "y x"], definition, RANKED_SEARCH_LEVEL - 1);
+  const node = indexed(["x y", "y x"], definition, LEVEL_0_3 - 1);
   expect(await node.keys('"x y"')).toEqual([2, "d0", "d1"]);
   expect(await node.keys("@u:x")).toEqual([2, "d0", "d1"]);
 });

@@ -11,7 +11,7 @@ import {
 } from "../../../server/http/semantic-cache/semantic-cache-backend.ts";
 import { HttpError } from "../../../server/http/http-error.ts";
 import type { TokenScope } from "../../../server/http/tokens/token.ts";
-import { APPLICATIONS_LEVEL, PACKED_ANSWERS_LEVEL } from "../../../engine/feature-level.ts";
+import { LEVEL_0_1 } from "../../../engine/feature-level.ts";
 import type { RespServer } from "../../../server/redis/server.ts";
 import { consoleBackend } from "./console-backend.ts";
 
@@ -58,9 +58,9 @@ export function semanticCacheBackend(server: RespServer): SemanticCacheBackend {
     clientsMax: () => server.config().maxClients,
     keyChanges() {
       const { membership } = server.replica;
-      return membership.featureLevel() < APPLICATIONS_LEVEL ? null : server.replica.keyChanges();
+      return membership.featureLevel() < LEVEL_0_1 ? null : server.replica.keyChanges();
     },
-    mayPack: () => server.replica.membership.featureLevel() >= PACKED_ANSWERS_LEVEL,
+    mayPack: () => server.replica.membership.featureLevel() >= LEVEL_0_1,
     mayRead(name, key) {
       const user = server.guard.users().get(name);
       if (user === undefined) return false;

@@ -13,7 +13,7 @@ import type { WriteClient } from "../../../engine/state-machine/write-client.ts"
 import { FERRITE_VERSION } from "../../../engine/commands/ferrite-version.ts";
 import { ChangeFollowers } from "./change-followers.ts";
 import { LeaderHandler, type LeaderHandlerPorts } from "./leader-handler.ts";
-import { MEMBER_WRITES_LEVEL } from "../../../engine/feature-level.ts";
+import { LEVEL_FIRST_RELEASE } from "../../../engine/feature-level.ts";
 import {
   underWay,
   type MemberAlarm,
@@ -175,7 +175,7 @@ export class ReplicatedMembers implements MembershipControl {
   /** Leader only. Raises an alarm about a member, or clears it if `text` is null. Returns false if the caller must retry later. */
   alarm(alarm: Omit<AlarmWrite, "write">): boolean {
     return (
-      this.table.level >= MEMBER_WRITES_LEVEL && this.#leader.write({ write: "alarm", ...alarm })
+      this.table.level >= LEVEL_FIRST_RELEASE && this.#leader.write({ write: "alarm", ...alarm })
     );
   }
 

@@ -10,7 +10,7 @@ import type {
   ClusterSettingsView,
 } from "../../../engine/commands/views/cluster-settings-view.ts";
 import type { DefaultConsistency } from "../../../engine/commands/arguments/consistency-levels.ts";
-import { COLLECTIONS_LEVEL, FEATURE_LEVEL_MIN } from "../../../engine/feature-level.ts";
+import { FEATURE_LEVEL_MIN, LEVEL_0_1 } from "../../../engine/feature-level.ts";
 import type { MembersTable } from "../../../engine/membership/members-table.ts";
 import { NODE_ACTOR_ID } from "../../../engine/state-machine/batch.ts";
 import type { ClusterSettings } from "../../../engine/state-machine/cluster-settings.ts";
@@ -55,7 +55,7 @@ export class ReplicatedSettings implements ClusterSettingsView {
   /** Whether the cluster supports cluster-wide settings but has not committed any yet. */
   get isOpen(): boolean {
     const { settings, members } = this.#ports.machine();
-    return members.level >= COLLECTIONS_LEVEL && settings.revision === 0;
+    return members.level >= LEVEL_0_1 && settings.revision === 0;
   }
 
   propose(
@@ -64,7 +64,7 @@ export class ReplicatedSettings implements ClusterSettingsView {
     done: (errorText: string | null) => void,
   ): void {
     const { level } = this.#ports.machine().members;
-    const needed = Math.max(COLLECTIONS_LEVEL, ...changes.map(([field]) => levelOfField(field)));
+    const needed = Math.max(LEVEL_0_1, ...changes.map(([field]) => levelOfField(field)));
     if (level < needed) {
       return done(
         `REFUSED the cluster is at feature level ${level}, and this setting needs level ` +

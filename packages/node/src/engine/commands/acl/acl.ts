@@ -1,6 +1,5 @@
 /** The ACL container, and its subcommands CAT, GENPASS, WHOAMI and HELP. */
 import type { CommandCatalogue, CommandEntry } from "@ferrite/acl";
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { arg, container, edge, optional } from "../builders.ts";
 import type { ContainerCommand, EdgeCommand } from "../command.ts";
@@ -25,7 +24,6 @@ const aclCat: EdgeCommand = edge("acl|cat", "server", {
   complexity: "O(1): their number is fixed",
   since: "6.0.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
   arguments: [optional(arg("categoryname", "string"))],
   run({ argv, reply, server }) {
@@ -63,7 +61,6 @@ const aclGenpass: EdgeCommand = edge("acl|genpass", "server", {
   complexity: "O(1)",
   since: "6.0.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
   arguments: [optional(arg("bits", "integer"))],
   run({ argv, reply, server }) {
@@ -87,7 +84,6 @@ const aclWhoami: EdgeCommand = edge("acl|whoami", "server", {
   complexity: "O(1)",
   since: "6.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
   run: ({ reply, client }) => {
     if (client.user === null) reply.nullBulk();
@@ -132,7 +128,6 @@ const aclHelp: EdgeCommand = edge("acl|help", "server", {
   complexity: "O(1)",
   since: "6.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
   run: (context) => replyHelp(context, "ACL", LINES),
 });
@@ -143,7 +138,6 @@ export const acl: ContainerCommand = container("acl", "server", {
   complexity: "Depends on the subcommand",
   since: "6.0.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   subcommands: [
     aclCat,
     aclDeluser,

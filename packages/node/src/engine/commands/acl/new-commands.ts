@@ -5,19 +5,14 @@
 import type { CommandCatalogue } from "@ferrite/acl";
 import { FIRST_SHARD, type Shard } from "../../shards/slot-map.ts";
 import type { UsersProposal } from "../views/access-state.ts";
-import {
-  DOCUMENTS_LEVEL,
-  PROBABILISTIC_CATEGORIES_LEVEL,
-  REDIS_8_LEVEL,
-  SHARDS_LEVEL,
-} from "../../feature-level.ts";
+import { LEVEL_0_2, LEVEL_0_3 } from "../../feature-level.ts";
 
 /** Matches the command name after `+` or `-` at the start of a rule, including a rule inside a selector. */
 const NAMED = /(?:^|[\s(])[+-]([a-z][^\s)]*)/gi;
 
 const NEW_CATEGORIES: readonly (readonly [pattern: RegExp, level: number])[] = [
-  [/(?:^|[\s(])[+-](@json|@search)/i, DOCUMENTS_LEVEL],
-  [/(?:^|[\s(])[+-](@bloom|@cuckoo|@cms|@topk|@tdigest)/i, PROBABILISTIC_CATEGORIES_LEVEL],
+  [/(?:^|[\s(])[+-](@json|@search)/i, LEVEL_0_2],
+  [/(?:^|[\s(])[+-](@bloom|@cuckoo|@cms|@topk|@tdigest)/i, LEVEL_0_3],
 ];
 
 const DATABASE_RULE = /(?:^|[\s(])(?:db=|alldbs|resetdbs)/i;
@@ -27,9 +22,9 @@ export function levelForRules(
   ownLevel: number,
   shards: readonly Pick<Shard, "id" | "clusterId" | "level">[],
 ): number {
-  // The map has no level for the first shard, but has one for another shard only if the first has passed `SHARDS_LEVEL`.
+  // The map has no level for the first shard, but has one for another shard only if the first has passed `LEVEL_0_2`.
   const joined = shards.filter(({ id, clusterId }) => id !== FIRST_SHARD && clusterId !== null);
-  return Math.min(ownLevel, ...joined.map(({ level }) => level ?? SHARDS_LEVEL));
+  return Math.min(ownLevel, ...joined.map(({ level }) => level ?? LEVEL_0_2));
 }
 
 /** Returns the error for a proposal that needs a feature level above the cluster's `level`, or null. */
@@ -39,10 +34,10 @@ export function newCommandRefusal(
   level: () => number,
 ): string | null {
   for (const text of textsOf(proposal).map(unquoted)) {
-    if (DATABASE_RULE.test(text) && level() < REDIS_8_LEVEL) {
+    if (DATABASE_RULE.test(text) && level() < LEVEL_0_2) {
       return (
         "REFUSED ACL rules cannot name databases until all members run a version that supports " +
-        `them: the cluster is at feature level ${level()}, it needs ${REDIS_8_LEVEL}`
+        `them: the cluster is at feature level ${level()}, it needs ${LEVEL_0_2}`
       );
     }
     for (const [pattern, needed] of NEW_CATEGORIES) {

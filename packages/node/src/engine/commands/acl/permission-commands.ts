@@ -1,6 +1,5 @@
 /** The ACL subcommands that test permissions and show denials. */
 import { Verdict, type AccessFinding, type CommandCatalogue } from "@ferrite/acl";
-import { BASE_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { parseInteger } from "../arguments/integer.ts";
@@ -32,7 +31,6 @@ export const aclDryrun: EdgeCommand = edge("acl|dryrun", "server", {
   complexity: "O(1)",
   since: "7.0.0",
   arity: -4,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [
     arg("username", "string"),
@@ -73,7 +71,6 @@ export const aclExplain: EdgeCommand = edge("acl|explain", "ferrite", {
   complexity: "O(N) where N is the number of rules of the user",
   since: "0.1.0",
   arity: -4,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [
     arg("username", "string"),
@@ -142,7 +139,6 @@ export const aclLog: EdgeCommand = edge("acl|log", "server", {
   complexity: "O(N) where N is the number of entries returned",
   since: "6.0.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [optional(oneOf("operation", arg("count", "integer"), word("RESET")))],
   run({ argv, reply, server }) {

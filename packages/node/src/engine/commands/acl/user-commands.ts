@@ -1,6 +1,5 @@
 /** The ACL subcommands that change, list, save and load users. */
 import type { SelectorDescription, User } from "@ferrite/acl";
-import { BASE_LEVEL } from "../../feature-level.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { arg, edge, multiple, optional } from "../builders.ts";
 import type { EdgeCommand, LaterContext } from "../command.ts";
@@ -29,7 +28,6 @@ export const aclSetuser: EdgeCommand = edge("acl|setuser", "server", {
   complexity: "O(N) where N is the number of rules given",
   since: "6.0.0",
   arity: -3,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [arg("username", "string"), optional(multiple(arg("rule", "string")))],
   history: [
@@ -70,7 +68,6 @@ export const aclDeluser: EdgeCommand = edge("acl|deluser", "server", {
   complexity: "O(1) for each user",
   since: "6.0.0",
   arity: -3,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [multiple(arg("username", "string"))],
   run(context) {
@@ -94,7 +91,6 @@ export const aclGetuser: EdgeCommand = edge("acl|getuser", "server", {
   complexity: "O(N) where N is the number of rules and passwords of the user",
   since: "6.0.0",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [arg("username", "string")],
   history: [
@@ -166,7 +162,6 @@ export const aclList: EdgeCommand = edge("acl|list", "server", {
   complexity: "O(N) where N is the number of users",
   since: "6.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   run: ({ reply, server }) => {
     const users = server.access.users().all();
@@ -183,7 +178,6 @@ export const aclUsers: EdgeCommand = edge("acl|users", "server", {
   complexity: "O(N) where N is the number of users",
   since: "6.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   run: ({ reply, server }) => {
     const users = server.access.users().all();
@@ -206,7 +200,6 @@ export const aclLoad: EdgeCommand = edge("acl|load", "server", {
   complexity: "O(N) where N is the number of users",
   since: "6.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   run(context) {
     const { server, client } = context;
@@ -230,7 +223,6 @@ export const aclSave: EdgeCommand = edge("acl|save", "server", {
   complexity: "O(N) where N is the number of users",
   since: "6.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   run: (context) => {
     const answer = answerLater(context);

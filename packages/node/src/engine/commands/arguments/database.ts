@@ -3,7 +3,7 @@
  * which is 0 until the client sends SELECT. Members of older versions support only database 0.
  */
 import { DATABASES, type KeyspaceApi } from "@ferrite/storage";
-import { DATABASES_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_1 } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { DATABASE_OUT_OF_RANGE, NOT_AN_INTEGER } from "../error-texts.ts";
 import { parseInt64 } from "./integer.ts";
@@ -21,17 +21,17 @@ export function readDatabase(argv: Argv, index: number): number | string {
   return Number(number);
 }
 
-/** Like `readDatabase`, but also checks the range. Below `DATABASES_LEVEL`, only database 0 exists. */
+/** Like `readDatabase`, but also checks the range. Below `LEVEL_0_1`, only database 0 exists. */
 export function usableDatabase(argv: Argv, index: number, featureLevel: number): number | string {
   const database = readDatabase(argv, index);
   if (typeof database === "string") return database;
-  const count = featureLevel >= DATABASES_LEVEL ? DATABASES : 1;
+  const count = featureLevel >= LEVEL_0_1 ? DATABASES : 1;
   return database >= 0 && database < count ? database : DATABASE_OUT_OF_RANGE;
 }
 
 /** For ACL checks: the bit of the database that argument `index` names, or 0 if the command will refuse that argument. */
 export function databaseBit(argv: Argv, index: number): number {
-  const database = usableDatabase(argv, index, DATABASES_LEVEL);
+  const database = usableDatabase(argv, index, LEVEL_0_1);
   return typeof database === "string" ? 0 : 1 << database;
 }
 

@@ -1,5 +1,4 @@
 /** BITFIELD and BITFIELD_RO. */
-import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import {
   arg,
@@ -37,7 +36,6 @@ export const bitfield: WriteCommand = write("bitfield", "bitmap", {
   complexity: "O(1) for each operation",
   since: "3.2.0",
   arity: -2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   keySpecs: [
     {
@@ -143,7 +141,6 @@ export const bitfieldRo: ReadCommand = read("bitfield_ro", "bitmap", {
   complexity: "O(1) for each operation",
   since: "6.0.0",
   arity: -2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [

@@ -1,4 +1,4 @@
-import { COLLECTIONS_LEVEL, REDIS_8_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_2 } from "../../feature-level.ts";
 import { arg, keyAt, keyRange, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -20,7 +20,6 @@ export const bitop: WriteCommand = write("bitop", "bitmap", {
   complexity: "O(N) where N is the number of bytes in the longest string",
   since: "2.6.0",
   arity: -4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   keySpecs: [keyAt(2, "OW", "update"), keyRange(3, -1, "RO", "access")],
   arguments: [
@@ -73,7 +72,7 @@ function runBitop(context: WriteContext): void {
 }
 
 function readOperation({ argv, featureLevel }: WriteContext): Operation | null {
-  const known: readonly Operation[] = featureLevel >= REDIS_8_LEVEL ? ALL_OPERATIONS : OPERATIONS;
+  const known: readonly Operation[] = featureLevel >= LEVEL_0_2 ? ALL_OPERATIONS : OPERATIONS;
   return known.find((name) => argv.isWord(1, name.toUpperCase())) ?? null;
 }
 

@@ -1,4 +1,3 @@
-import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { arg, block, KEY, keyAt, oneOf, optional, read, word } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
@@ -14,7 +13,6 @@ export const bitpos: ReadCommand = read("bitpos", "bitmap", {
   complexity: "O(N) where N is the number of bytes scanned",
   since: "2.8.7",
   arity: -3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [

@@ -1,5 +1,4 @@
 /** GETBIT and SETBIT. */
-import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { parseSmallInteger } from "../arguments/integer.ts";
 import { arg, KEY, keyAt, read, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand } from "../command.ts";
@@ -15,7 +14,6 @@ export const getbit: ReadCommand = read("getbit", "bitmap", {
   complexity: "O(1)",
   since: "2.2.0",
   arity: 3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY, arg("offset", "integer")],
@@ -45,7 +43,6 @@ export const setbit: WriteCommand = write("setbit", "bitmap", {
   complexity: "O(1)",
   since: "2.2.0",
   arity: 4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   keySpecs: [keyAt(1, "RW", "access", "update")],
   arguments: [KEY, arg("offset", "integer"), arg("value", "integer")],

@@ -1,6 +1,5 @@
 /** BF.SCANDUMP and BF.LOADCHUNK, which copy a Bloom filter in chunks. */
 import { ValueType } from "@ferrite/storage";
-import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import { arg, KEY, read, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -22,7 +21,6 @@ export const bfScandump: ReadCommand = read("bf.scandump", "probabilistic", {
   flags: ["readonly", "fast"],
   categories: ["slow"],
   keySpecs: READ_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, arg("iterator", "integer")],
   cost: bloomCost,
   /** The iterator is 0 for the header, and after that one more than the number of filter bytes returned so far. */
@@ -59,7 +57,6 @@ export const bfLoadchunk: WriteCommand = write("bf.loadchunk", "probabilistic", 
   arity: 4,
   flags: ["write", "denyoom"],
   keySpecs: GROWN_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, arg("iterator", "integer"), arg("data", "string")],
   cost: loadChunkCost,
   run(context) {

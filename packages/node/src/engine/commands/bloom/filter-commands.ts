@@ -1,6 +1,5 @@
 /** The commands that create and describe a Bloom filter. */
 import { ValueType } from "@ferrite/storage";
-import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import { formatGeneral } from "../../lua/numbers/format-number.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -28,7 +27,6 @@ export const bfReserve: WriteCommand = write("bf.reserve", "probabilistic", {
   flags: ["write", "denyoom"],
   categories: ["fast"],
   keySpecs: GROWN_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [
     KEY,
     arg("error_rate", "double"),
@@ -84,7 +82,6 @@ export const bfCard: ReadCommand = read("bf.card", "probabilistic", {
   arity: 2,
   flags: ["readonly", "fast"],
   keySpecs: READ_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY],
   cost: bloomCost,
   run(context) {
@@ -102,7 +99,6 @@ export const bfInfo: ReadCommand = read("bf.info", "probabilistic", {
   arity: -2,
   flags: ["readonly", "fast"],
   keySpecs: READ_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [
     KEY,
     optional(
@@ -191,7 +187,6 @@ export const bfDebug: ReadCommand = read("bf.debug", "probabilistic", {
   arity: 2,
   flags: ["readonly", "fast"],
   keySpecs: READ_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY],
   cost: bloomCost,
   run(context) {

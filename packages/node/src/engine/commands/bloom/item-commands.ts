@@ -1,5 +1,4 @@
 /** The commands that add items to a Bloom filter and test for them. */
-import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { arg, KEY, multiple, optional, read, word, write } from "../builders.ts";
@@ -40,7 +39,6 @@ export const bfAdd: WriteCommand = write("bf.add", "probabilistic", {
   flags: ["write", "denyoom"],
   categories: ["fast"],
   keySpecs: GROWN_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, arg("item", "string")],
   cost: bloomCost,
   run(context) {
@@ -62,7 +60,6 @@ export const bfMadd: WriteCommand = write("bf.madd", "probabilistic", {
   flags: ["write", "denyoom"],
   categories: ["fast"],
   keySpecs: GROWN_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, multiple(arg("item", "string"))],
   cost: bloomCost,
   run(context) {
@@ -79,7 +76,6 @@ export const bfInsert: WriteCommand = write("bf.insert", "probabilistic", {
   arity: -4,
   flags: ["write", "denyoom"],
   keySpecs: GROWN_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [
     KEY,
     optional(arg("capacity", "integer", "CAPACITY")),
@@ -156,7 +152,6 @@ export const bfExists: ReadCommand = read("bf.exists", "probabilistic", {
   arity: 3,
   flags: ["readonly", "fast"],
   keySpecs: READ_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, arg("item", "string")],
   cost: bloomCost,
   run(context) {
@@ -174,7 +169,6 @@ export const bfMexists: ReadCommand = read("bf.mexists", "probabilistic", {
   arity: -3,
   flags: ["readonly", "fast"],
   keySpecs: READ_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, multiple(arg("item", "string"))],
   cost: bloomCost,
   run(context) {

@@ -1,4 +1,4 @@
-import { SHARDS_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_2 } from "../../feature-level.ts";
 import { joinSlots, SLOT_LAST } from "../../shards/slots.ts";
 import { arg, block, edge, multiple } from "../builders.ts";
 import type { EdgeCommand } from "../command.ts";
@@ -16,7 +16,7 @@ export const clusterMigrateslots: EdgeCommand = edge("cluster|migrateslots", "cl
   complexity: "O(N) where N is the number of slot ranges",
   since: "9.0.0",
   arity: -7,
-  needsLevel: SHARDS_LEVEL,
+  needsLevel: LEVEL_0_2,
   flags: ["admin", "noscript", "stale"],
   arguments: [
     {

@@ -1,5 +1,4 @@
 /** CLUSTER and its help. */
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { container, edge } from "../builders.ts";
 import type { ContainerCommand, EdgeCommand } from "../command.ts";
 import { replyHelp } from "../registry/help.ts";
@@ -43,7 +42,6 @@ const clusterHelp: EdgeCommand = edge("cluster|help", "cluster", {
   complexity: "O(1)",
   since: "5.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
   run: (context) => replyHelp(context, "CLUSTER", LINES),
 });
@@ -57,7 +55,6 @@ export const cluster: ContainerCommand = container("cluster", "cluster", {
   complexity: "Depends on the subcommand",
   since: "3.0.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   subcommands: [
     clusterHelp,
     clusterInfo,

@@ -1,5 +1,4 @@
 /** ASKING, READONLY and READWRITE, which cluster clients send. */
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { edge } from "../builders.ts";
 import type { EdgeCommand } from "../command.ts";
 
@@ -11,7 +10,6 @@ export const asking: EdgeCommand = edge("asking", "cluster", {
   complexity: "O(1)",
   since: "3.0.0",
   arity: 1,
-  needsLevel: BASE_LEVEL,
   flags: ["fast"],
   categories: ["connection"],
   run: ({ reply }) => reply.ok(),
@@ -24,7 +22,6 @@ export const readonly: EdgeCommand = edge("readonly", "cluster", {
   complexity: "O(1)",
   since: "3.0.0",
   arity: 1,
-  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale", "fast"],
   categories: ["connection"],
   run: ({ reply }) => reply.ok(),
@@ -37,7 +34,6 @@ export const readwrite: EdgeCommand = edge("readwrite", "cluster", {
   complexity: "O(1)",
   since: "3.0.0",
   arity: 1,
-  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale", "fast"],
   categories: ["connection"],
   run: ({ reply }) => reply.ok(),

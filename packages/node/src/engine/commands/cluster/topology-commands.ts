@@ -1,5 +1,5 @@
 /** The CLUSTER subcommands that describe nodes, shards and slots. */
-import { BASE_LEVEL, REDIS_8_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_2 } from "../../feature-level.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { countSlots, slotOf } from "../../shards/slots.ts";
 import { splitAddress } from "../arguments/host-and-port.ts";
@@ -18,7 +18,6 @@ export const clusterInfo: EdgeCommand = edge("cluster|info", "cluster", {
   complexity: "O(1)",
   since: "3.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["stale"],
   tips: ["nondeterministic_output"],
   run: (context) => {
@@ -59,7 +58,6 @@ export const clusterMyid: EdgeCommand = edge("cluster|myid", "cluster", {
   complexity: "O(1)",
   since: "3.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["stale"],
   run: ({ reply, server }) => reply.bulkText(toolNodeId(server.replica.nodeId)),
 });
@@ -70,7 +68,7 @@ export const clusterMyshardid: EdgeCommand = edge("cluster|myshardid", "cluster"
   complexity: "O(1)",
   since: "7.2.0",
   arity: 2,
-  needsLevel: REDIS_8_LEVEL,
+  needsLevel: LEVEL_0_2,
   flags: ["stale"],
   tips: ["nondeterministic_output"],
   run: ({ reply, server }) => reply.bulkText(toolNodeId(server.replica.clusterId)),
@@ -83,7 +81,6 @@ export const clusterNodes: EdgeCommand = edge("cluster|nodes", "cluster", {
   complexity: "O(N) where N is the number of nodes",
   since: "3.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["stale"],
   tips: ["nondeterministic_output"],
   run: (context) => {
@@ -101,7 +98,6 @@ export const clusterReplicas: EdgeCommand = edge("cluster|replicas", "cluster", 
   complexity: "O(N) where N is the number of nodes",
   since: "5.0.0",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "stale"],
   arguments: [arg("node-id", "string")],
   tips: ["nondeterministic_output"],
@@ -115,7 +111,6 @@ export const clusterSlaves: EdgeCommand = edge("cluster|slaves", "cluster", {
   complexity: "O(N) where N is the number of nodes",
   since: "3.0.0",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "stale"],
   arguments: [arg("node-id", "string")],
   tips: ["nondeterministic_output"],
@@ -132,7 +127,6 @@ export const clusterShards: EdgeCommand = edge("cluster|shards", "cluster", {
   complexity: "O(N) where N is the number of nodes",
   since: "7.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["stale"],
   tips: ["nondeterministic_output"],
   run: (context) => {
@@ -188,7 +182,6 @@ export const clusterSlots: EdgeCommand = edge("cluster|slots", "cluster", {
   complexity: "O(N) where N is the number of nodes",
   since: "3.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["stale"],
   history: [
     ["4.0.0", "Added node IDs."],
@@ -235,7 +228,6 @@ export const clusterKeyslot: EdgeCommand = edge("cluster|keyslot", "cluster", {
   complexity: "O(N) where N is the number of bytes in the key",
   since: "3.0.0",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["stale"],
   arguments: [arg("key", "string")],
   run: ({ argv, reply }) => reply.integer(slotOf(argv.bytes(2))),

@@ -1,4 +1,3 @@
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { arg, edge, optional } from "../builders.ts";
 import type { EdgeCommand, LaterContext } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
@@ -12,7 +11,6 @@ export const auth: EdgeCommand = edge("auth", "connection", {
   complexity: "O(N) where N is the number of passwords of the user",
   since: "1.0.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
   arguments: [
     { ...optional(arg("username", "string")), since: "6.0.0" },

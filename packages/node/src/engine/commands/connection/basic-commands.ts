@@ -1,5 +1,5 @@
 /** PING, ECHO, SELECT, RESET and QUIT. */
-import { BASE_LEVEL, DATABASES_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_1 } from "../../feature-level.ts";
 import { databaseBit, usableDatabase } from "../arguments/database.ts";
 import { arg, edge, optional } from "../builders.ts";
 import type { EdgeCommand, KeyContext, WriteContext } from "../command.ts";
@@ -14,7 +14,6 @@ export const ping: EdgeCommand = edge("ping", "connection", {
   complexity: "O(1)",
   since: "1.0.0",
   arity: -1,
-  needsLevel: BASE_LEVEL,
   flags: ["fast"],
   arguments: [optional(arg("message", "string"))],
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
@@ -45,7 +44,6 @@ export const echo: EdgeCommand = edge("echo", "connection", {
   complexity: "O(1)",
   since: "1.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale", "fast"],
   arguments: [arg("message", "string")],
   run: runEcho,
@@ -62,7 +60,6 @@ export const select: EdgeCommand = edge("select", "connection", {
   complexity: "O(1)",
   since: "1.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale", "fast"],
   databasesOf: (argv) => databaseBit(argv, 1),
   arguments: [arg("index", "integer")],
@@ -72,7 +69,7 @@ export const select: EdgeCommand = edge("select", "connection", {
     if (typeof database === "number") {
       client.database = database;
       reply.ok();
-    } else if (typeof usableDatabase(argv, 1, DATABASES_LEVEL) === "number") {
+    } else if (typeof usableDatabase(argv, 1, LEVEL_0_1) === "number") {
       if (isLoading(server)) {
         // The feature level is not known yet. Close the connection, because some clients ignore the error and would
         // continue in database 0.
@@ -82,7 +79,7 @@ export const select: EdgeCommand = edge("select", "connection", {
       }
       reply.error(
         "REFUSED databases other than 0 are unavailable until all members support them: the " +
-          `cluster is at feature level ${featureLevel}, they need ${DATABASES_LEVEL}`,
+          `cluster is at feature level ${featureLevel}, they need ${LEVEL_0_1}`,
       );
     } else reply.error(database);
   },
@@ -103,7 +100,6 @@ export const reset: EdgeCommand = edge("reset", "connection", {
   complexity: "O(1)",
   since: "6.2.0",
   arity: 1,
-  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
   run(context) {
     const { client, server } = context;
@@ -131,7 +127,6 @@ export const quit: EdgeCommand = edge("quit", "connection", {
   complexity: "O(1)",
   since: "1.0.0",
   arity: -1,
-  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
   run: ({ reply, client }) => {
     reply.ok();

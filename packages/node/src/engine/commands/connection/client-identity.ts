@@ -1,5 +1,5 @@
 /** The CLIENT subcommands that name and describe connections. */
-import { BASE_LEVEL, REDIS_8_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_2 } from "../../feature-level.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { arg, block, edge, multiple, oneOf, optional, word } from "../builders.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
@@ -15,7 +15,6 @@ export const clientId: EdgeCommand = edge("client|id", "connection", {
   complexity: "O(1)",
   since: "5.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
   run: ({ reply, client }) => reply.integer(client.id),
 });
@@ -26,7 +25,6 @@ export const clientGetname: EdgeCommand = edge("client|getname", "connection", {
   complexity: "O(1)",
   since: "2.6.9",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
   run: ({ reply, client }) => {
     if (client.name === "") reply.nullBulk();
@@ -40,7 +38,6 @@ export const clientSetname: EdgeCommand = edge("client|setname", "connection", {
   complexity: "O(1)",
   since: "2.6.9",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
   arguments: [arg("connection-name", "string")],
   run: ({ argv, reply, client }) => {
@@ -60,7 +57,6 @@ export const clientSetinfo: EdgeCommand = edge("client|setinfo", "connection", {
   complexity: "O(1)",
   since: "7.2.0",
   arity: 4,
-  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
   arguments: [
     oneOf("attr", arg("libname", "string", "LIB-NAME"), arg("libver", "string", "LIB-VER")),
@@ -90,7 +86,7 @@ export const clientCapa: EdgeCommand = edge("client|capa", "connection", {
   complexity: "O(1)",
   since: "8.0.0",
   arity: -3,
-  needsLevel: REDIS_8_LEVEL,
+  needsLevel: LEVEL_0_2,
   flags: ["noscript", "loading", "stale", "allow_busy"],
   differs: "has no effect, because every node accepts writes and none redirects",
   arguments: [multiple(arg("capability", "string"))],
@@ -104,7 +100,6 @@ export const clientInfo: EdgeCommand = edge("client|info", "connection", {
   complexity: "O(1)",
   since: "6.2.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
   tips: ["nondeterministic_output"],
   run: ({ reply, client, server }) =>
@@ -118,7 +113,6 @@ export const clientList: EdgeCommand = edge("client|list", "connection", {
   complexity: "O(N) where N is the number of connections",
   since: "2.4.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [
     {

@@ -1,4 +1,3 @@
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { arg, edge, multiple, oneOf, optional, word } from "../builders.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import type { ClientView } from "../views/client-view.ts";
@@ -17,7 +16,6 @@ export const clientKill: EdgeCommand = edge("client|kill", "connection", {
   complexity: "O(N) where N is the number of connections",
   since: "2.4.0",
   arity: -3,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [
     oneOf(

@@ -1,5 +1,4 @@
 /** The CLIENT subcommands that change how the server treats this connection. */
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { edge, oneOf, word } from "../builders.ts";
 import type { EdgeCommand } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
@@ -13,7 +12,6 @@ export const clientNoEvict: EdgeCommand = edge("client|no-evict", "connection", 
   complexity: "O(1)",
   since: "7.0.0",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [oneOf("enabled", word("ON"), word("OFF"))],
   run: ({ argv, reply, client }) => {
@@ -34,7 +32,6 @@ export const clientNoTouch: EdgeCommand = edge("client|no-touch", "connection", 
   complexity: "O(1)",
   since: "7.2.0",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
   arguments: [oneOf("enabled", word("ON"), word("OFF"))],
   run: ({ argv, reply, client }) => {
@@ -54,7 +51,6 @@ export const clientReply: EdgeCommand = edge("client|reply", "connection", {
   complexity: "O(1)",
   since: "3.2.0",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
   arguments: [oneOf("on_off_skip", word("ON"), word("OFF"), word("SKIP"))],
   run(context) {

@@ -1,5 +1,4 @@
 /** The CLIENT subcommands that pause and release other clients. */
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { parseInt64, parseInteger } from "../arguments/integer.ts";
 import { arg, edge, oneOf, optional, word } from "../builders.ts";
 import type { EdgeCommand, EdgeContext, LaterContext } from "../command.ts";
@@ -13,7 +12,6 @@ export const clientPause: EdgeCommand = edge("client|pause", "connection", {
   complexity: "O(1)",
   since: "2.9.50",
   arity: -3,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [
     arg("timeout", "integer"),
@@ -52,7 +50,6 @@ export const clientUnpause: EdgeCommand = edge("client|unpause", "connection", {
   complexity: "O(N) where N is the number of paused connections",
   since: "6.2.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   run: (context) => {
     context.server.pause.end();
@@ -67,7 +64,6 @@ export const clientUnblock: EdgeCommand = edge("client|unblock", "connection", {
   complexity: "O(1)",
   since: "5.0.0",
   arity: -3,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [
     arg("client-id", "integer"),

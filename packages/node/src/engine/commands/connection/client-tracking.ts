@@ -1,5 +1,4 @@
 /** The CLIENT subcommands of client-side caching. */
-import { BASE_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { parseInt64 } from "../arguments/integer.ts";
 import { arg, edge, oneOf, optional, word } from "../builders.ts";
@@ -18,7 +17,6 @@ export const clientTracking: EdgeCommand = edge("client|tracking", "connection",
   complexity: "O(1), and O(N) in the prefixes",
   since: "6.0.0",
   arity: -3,
-  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
   arguments: [
     oneOf("status", word("ON"), word("OFF")),
@@ -154,7 +152,6 @@ export const clientTrackinginfo: EdgeCommand = edge("client|trackinginfo", "conn
   complexity: "O(1)",
   since: "6.2.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
   run: ({ reply, client: { tracking } }) => {
     const flags = tracking === null ? ["off"] : flagsOf(tracking);
@@ -195,7 +192,6 @@ export const clientCaching: EdgeCommand = edge("client|caching", "connection", {
   complexity: "O(1)",
   since: "6.0.0",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
   arguments: [oneOf("mode", word("YES"), word("NO"))],
   run: ({ argv, reply, client: { tracking } }) => {
@@ -218,7 +214,6 @@ export const clientGetredir: EdgeCommand = edge("client|getredir", "connection",
   complexity: "O(1)",
   since: "6.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale"],
   run: ({ reply, client }) => reply.integer(client.tracking?.redirectsTo ?? -1),
 });

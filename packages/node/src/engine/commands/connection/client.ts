@@ -1,5 +1,4 @@
 /** CLIENT and its help. */
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { container, edge } from "../builders.ts";
 import type { ContainerCommand, EdgeCommand } from "../command.ts";
 import { replyHelp } from "../registry/help.ts";
@@ -75,7 +74,6 @@ const clientHelp: EdgeCommand = edge("client|help", "connection", {
   complexity: "O(1)",
   since: "5.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
   run: (context) => replyHelp(context, "CLIENT", LINES),
 });
@@ -86,7 +84,6 @@ export const client: ContainerCommand = container("client", "connection", {
   complexity: "Depends on the subcommand",
   since: "2.4.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   subcommands: [
     clientCaching,
     clientCapa,

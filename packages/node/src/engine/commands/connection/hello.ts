@@ -1,4 +1,3 @@
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { arg, block, edge, optional } from "../builders.ts";
 import type { EdgeCommand, LaterContext } from "../command.ts";
 import type { Argv } from "../../resp/argv.ts";
@@ -31,7 +30,6 @@ export const hello: EdgeCommand = edge("hello", "connection", {
   complexity: "O(1)",
   since: "6.0.0",
   arity: -1,
-  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
   arguments: [
     optional(

@@ -1,5 +1,4 @@
 /** The commands on count-min sketches. */
-import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import { log10 } from "../../lua/numbers/elementary.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { parseInteger } from "../arguments/integer.ts";
@@ -49,7 +48,6 @@ export const cmsInitbydim: WriteCommand = write("cms.initbydim", "probabilistic"
   flags: ["write", "denyoom"],
   categories: ["fast"],
   keySpecs: GROWN_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, arg("width", "integer"), arg("depth", "integer")],
   grows: "anyhow",
   cost: dimensionsCost,
@@ -74,7 +72,6 @@ export const cmsInitbyprob: WriteCommand = write("cms.initbyprob", "probabilisti
   flags: ["write", "denyoom"],
   categories: ["fast"],
   keySpecs: GROWN_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, arg("error", "double"), arg("probability", "double")],
   grows: "anyhow",
   cost: probabilityCost,
@@ -105,7 +102,6 @@ export const cmsIncrby: WriteCommand = write("cms.incrby", "probabilistic", {
   flags: ["write", "denyoom"],
   categories: ["fast"],
   keySpecs: CHANGED_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, multiple(block("items", arg("item", "string"), arg("increment", "integer")))],
   cost: countMinCost,
   run(context) {
@@ -152,7 +148,6 @@ export const cmsQuery: ReadCommand = read("cms.query", "probabilistic", {
   arity: -3,
   flags: ["readonly", "fast"],
   keySpecs: READ_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, multiple(arg("item", "string"))],
   cost: countMinCost,
   run(context) {
@@ -174,7 +169,6 @@ export const cmsInfo: ReadCommand = read("cms.info", "probabilistic", {
   arity: 2,
   flags: ["readonly", "fast"],
   keySpecs: READ_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY],
   cost: basicCost,
   run(context) {
@@ -199,7 +193,6 @@ export const cmsMerge: WriteCommand = write("cms.merge", "probabilistic", {
   arity: -4,
   flags: ["write", "denyoom", "movablekeys"],
   keySpecs: MERGED_KEYS,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [
     { name: "destination", type: "key", keySpecIndex: 0 },
     arg("numkeys", "integer"),

@@ -1,6 +1,5 @@
 /** CF.SCANDUMP and CF.LOADCHUNK, which copy a cuckoo filter in chunks. */
 import { ValueType } from "@ferrite/storage";
-import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import { arg, KEY, read, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { basicCost } from "../costs.ts";
@@ -63,7 +62,6 @@ export const cfScandump: ReadCommand = read("cf.scandump", "probabilistic", {
   flags: ["readonly", "fast"],
   categories: ["slow"],
   keySpecs: READ_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, arg("iterator", "integer")],
   cost: basicCost,
   /** The iterator is 0 for the header, and after that one more than the number of slots returned so far. */
@@ -104,7 +102,6 @@ export const cfLoadchunk: WriteCommand = write("cf.loadchunk", "probabilistic", 
   arity: 4,
   flags: ["write", "denyoom"],
   keySpecs: GROWN_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, arg("iterator", "integer"), arg("data", "string")],
   cost: loadChunkCost,
   run(context) {

@@ -1,6 +1,5 @@
 /** The commands that create and describe a cuckoo filter. */
 import { ValueType } from "@ferrite/storage";
-import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { arg, KEY, optional, read, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand } from "../command.ts";
@@ -25,7 +24,6 @@ export const cfReserve: WriteCommand = write("cf.reserve", "probabilistic", {
   flags: ["write", "denyoom"],
   categories: ["fast"],
   keySpecs: GROWN_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [
     KEY,
     arg("capacity", "integer"),
@@ -105,7 +103,6 @@ export const cfInfo: ReadCommand = read("cf.info", "probabilistic", {
   arity: 2,
   flags: ["readonly", "fast"],
   keySpecs: READ_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY],
   cost: basicCost,
   run(context) {
@@ -143,7 +140,6 @@ export const cfDebug: ReadCommand = read("cf.debug", "probabilistic", {
   arity: 2,
   flags: ["readonly", "fast"],
   keySpecs: READ_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY],
   cost: basicCost,
   run(context) {

@@ -1,6 +1,5 @@
 /** The commands that add, count and delete the items of a cuckoo filter. */
 import { ValueType } from "@ferrite/storage";
-import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import { arg, KEY, multiple, read, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -20,7 +19,6 @@ export const cfAdd: WriteCommand = write("cf.add", "probabilistic", {
   flags: ["write", "denyoom"],
   categories: ["fast"],
   keySpecs: GROWN_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, arg("item", "string")],
   cost: cuckooInsertCost,
   run(context) {
@@ -45,7 +43,6 @@ export const cfAddnx: WriteCommand = write("cf.addnx", "probabilistic", {
   flags: ["write", "denyoom"],
   categories: ["fast"],
   keySpecs: GROWN_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, arg("item", "string")],
   cost: cuckooInsertCost,
   run(context) {
@@ -71,7 +68,6 @@ export const cfInsert: WriteCommand = write("cf.insert", "probabilistic", {
   arity: -4,
   flags: ["write", "denyoom"],
   keySpecs: GROWN_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: INSERT_ARGUMENTS,
   grows: "whenNew",
   cost: cuckooInsertCost,
@@ -87,7 +83,6 @@ export const cfInsertnx: WriteCommand = write("cf.insertnx", "probabilistic", {
   arity: -4,
   flags: ["write", "denyoom"],
   keySpecs: GROWN_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: INSERT_ARGUMENTS,
   grows: "whenNew",
   cost: cuckooInsertCost,
@@ -102,7 +97,6 @@ export const cfExists: ReadCommand = read("cf.exists", "probabilistic", {
   arity: 3,
   flags: ["readonly", "fast"],
   keySpecs: READ_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, arg("item", "string")],
   cost: cuckooLookupCost,
   run(context) {
@@ -120,7 +114,6 @@ export const cfMexists: ReadCommand = read("cf.mexists", "probabilistic", {
   arity: -3,
   flags: ["readonly", "fast"],
   keySpecs: READ_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, multiple(arg("item", "string"))],
   cost: cuckooLookupCost,
   run(context) {
@@ -143,7 +136,6 @@ export const cfCount: ReadCommand = read("cf.count", "probabilistic", {
   arity: 3,
   flags: ["readonly", "fast"],
   keySpecs: READ_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, arg("item", "string")],
   cost: cuckooLookupCost,
   run(context) {
@@ -162,7 +154,6 @@ export const cfDel: WriteCommand = write("cf.del", "probabilistic", {
   flags: ["write"],
   categories: ["fast"],
   keySpecs: REDUCED_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, arg("item", "string")],
   cost: cuckooDeleteCost,
   run(context) {

@@ -1,5 +1,4 @@
 import { ALL_DATABASES } from "@ferrite/acl";
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { edge } from "../builders.ts";
 import type { EdgeCommand, LaterContext } from "../command.ts";
 import { subcommandSyntaxText } from "../registry/refusal.ts";
@@ -22,7 +21,6 @@ export const debug: EdgeCommand = edge("debug", "server", {
   complexity: "Depends on the subcommand",
   since: "1.0.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   databasesOf: () => ALL_DATABASES,
   docFlags: ["syscmd"],

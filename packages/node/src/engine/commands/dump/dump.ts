@@ -1,9 +1,5 @@
 import { ValueType, type EntryRef } from "@ferrite/storage";
-import {
-  COLLECTIONS_LEVEL,
-  EXPIRED_HASH_DUMPS_LEVEL,
-  FEATURE_LEVEL_MAX,
-} from "../../feature-level.ts";
+import { FEATURE_LEVEL_MAX, LEVEL_0_1 } from "../../feature-level.ts";
 import { payloadFooter } from "../../rdb/payload.ts";
 import { ValueOutput } from "../../rdb/value-output.ts";
 import { KEY, keyAt, read } from "../builders.ts";
@@ -19,7 +15,6 @@ export const dump: ReadCommand = read("dump", "generic", {
   complexity: "O(1) to find the key and O(N*M) to pack it: N elements of M bytes on average",
   since: "2.6.0",
   arity: 2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   categories: ["keyspace"],
   keySpecs: [keyAt(1, "RO", "access")],
@@ -57,8 +52,7 @@ function dumpCost(estimate: Estimate): void {
  */
 function hasNoFieldLeft(context: KeyContext, ref: EntryRef): boolean {
   const { keyspace, nowMs, featureLevel = FEATURE_LEVEL_MAX } = context;
-  if (keyspace.type(ref) !== ValueType.Hash || featureLevel < EXPIRED_HASH_DUMPS_LEVEL)
-    return false;
+  if (keyspace.type(ref) !== ValueType.Hash || featureLevel < LEVEL_0_1) return false;
   keyspace.hashes.open(ref, nowMs);
   return keyspace.hashes.length === 0;
 }

@@ -1,5 +1,5 @@
 import type { ByteRange } from "@ferrite/storage";
-import { BUILT_COLLECTIONS_LEVEL, COLLECTIONS_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_1 } from "../../feature-level.ts";
 import { RdbValueError } from "../../rdb/errors.ts";
 import { payloadContent } from "../../rdb/payload.ts";
 import { unpackedLengthMax } from "../../rdb/unpacked-length.ts";
@@ -27,7 +27,6 @@ export const restore: WriteCommand = write("restore", "generic", {
     "O(1) to make the key and O(N*M) to unpack N elements of M bytes on average; O(N*M*log(N)) for a sorted set",
   since: "2.6.0",
   arity: -4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["keyspace", "dangerous"],
   keySpecs: [keyAt(1, "OW", "update")],
@@ -118,7 +117,7 @@ function restoredBytes(argv: Argv): number {
 /** Returns false if the value is corrupt or empty. */
 function build(context: WriteContext, key: ByteRange, content: Buffer): boolean {
   const value =
-    context.featureLevel >= BUILT_COLLECTIONS_LEVEL
+    context.featureLevel >= LEVEL_0_1
       ? new BuiltValue(context, key)
       : new RestoredValue(context, key);
   const input = new ValueInput(content.subarray(1), STRING_BYTES_MAX, unpackingCharge(context));

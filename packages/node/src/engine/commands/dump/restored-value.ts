@@ -11,7 +11,7 @@ import type {
   VectorElement,
   VectorSetFacts,
 } from "../../rdb/value-visitor.ts";
-import { CORRECTIONS_LEVEL, STREAM_STEMS_LEVEL, VECTOR_SETS_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_1 } from "../../feature-level.ts";
 import type { WriteContext } from "../command.ts";
 import { restoreJson } from "../json/value-type.ts";
 import { RestoredStream } from "./restored-stream.ts";
@@ -129,8 +129,8 @@ export class RestoredValue implements ValueVisitor {
   stream(): void {
     this.#stream = new RestoredStream(this.keyspace.streams, this.key, {
       nowMs: this.nowMs,
-      countsRead: this.#featureLevel >= CORRECTIONS_LEVEL,
-      mayStem: this.#featureLevel >= STREAM_STEMS_LEVEL,
+      countsRead: this.#featureLevel >= LEVEL_0_1,
+      mayStem: this.#featureLevel >= LEVEL_0_1,
     });
     this.#finish = () => this.#stream?.end();
     // A stream may be empty.
@@ -168,7 +168,7 @@ export class RestoredValue implements ValueVisitor {
 
   vectorSet(facts: VectorSetFacts): void {
     // Older members lack this type and reject the payload as corrupt.
-    if (this.#featureLevel < VECTOR_SETS_LEVEL) throw new RdbValueError("its type is not known");
+    if (this.#featureLevel < LEVEL_0_1) throw new RdbValueError("its type is not known");
     const { vectorSets } = this.keyspace;
     this.#vectorSet = new RestoredVectorSet(vectorSets, this.key, facts, this.nowMs);
   }

@@ -1,4 +1,3 @@
-import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import { arg, KEY, optional, write, keyAt } from "../builders.ts";
 import type { WriteCommand } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
@@ -26,7 +25,6 @@ export const cas: WriteCommand = write("cas", "ferrite", {
     arg("new", "string"),
     optional(arg("seconds", "integer", "EX")),
   ],
-  needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,
   run(context) {
     const { argv, reply, nowMs } = context;

@@ -1,6 +1,5 @@
 /** FerricStore's commands against cache stampedes: one client computes a missing value while the others wait. */
 import type { EntryRef } from "@ferrite/storage";
-import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import { nameIn } from "../arguments/database.ts";
 import { parseSmallInteger } from "../arguments/integer.ts";
 import { arg, KEY, optional, write, keyAt } from "../builders.ts";
@@ -30,7 +29,6 @@ export const fetchOrCompute: WriteCommand = write("fetch_or_compute", "ferrite",
   categories: ["string"],
   keySpecs: [keyAt(1, "RW", "access", "insert")],
   arguments: [KEY, arg("milliseconds", "integer"), optional(arg("hint", "string"))],
-  needsLevel: APPLICATIONS_LEVEL,
   cost: valueCost,
   run(context) {
     const { argv, computations, keyspace, line, nowMs, reply } = context;
@@ -97,7 +95,6 @@ export const fetchOrComputeResult: WriteCommand = write("fetch_or_compute_result
   categories: ["string"],
   keySpecs: [keyAt(1, "OW", "update")],
   arguments: [KEY, arg("value", "string"), arg("milliseconds", "integer")],
-  needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,
   run(context) {
     const { argv, computations, keyspace, nowMs, reply } = context;
@@ -124,7 +121,6 @@ export const fetchOrComputeError: WriteCommand = write("fetch_or_compute_error",
   categories: ["string"],
   keySpecs: [keyAt(1, "OW", "update")],
   arguments: [KEY, arg("message", "string")],
-  needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,
   run(context) {
     const { argv, computations, keyspace, nowMs, reply } = context;

@@ -1,5 +1,4 @@
 import { ValueType } from "@ferrite/storage";
-import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import { KEY, read, keyAt } from "../builders.ts";
 import type { ReadCommand } from "../command.ts";
 import { keyBytes } from "../key-bytes.ts";
@@ -18,7 +17,6 @@ function keyInfoCalled(name: string): ReadCommand {
     categories: ["keyspace"],
     keySpecs: [keyAt(1, "RO")],
     arguments: [KEY],
-    needsLevel: APPLICATIONS_LEVEL,
     cost: measuringCost(1),
     run(context) {
       const { keyspace, nowMs, reply } = context;

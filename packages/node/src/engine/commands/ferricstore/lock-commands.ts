@@ -1,6 +1,5 @@
 /** The lock commands of FerricStore. A lock is an expiring string whose value is its owner. */
 import type { EntryRef } from "@ferrite/storage";
-import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import { arg, KEY, optional, word, write, keyAt } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { basicCost } from "../costs.ts";
@@ -43,7 +42,6 @@ export const lock: WriteCommand = write("lock", "ferrite", {
     arg("milliseconds", "integer"),
     optional(word("FENCING")),
   ],
-  needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,
   run(context) {
     const { argv, reply } = context;
@@ -76,7 +74,6 @@ export const unlock: WriteCommand = write("unlock", "ferrite", {
   categories: ["string"],
   keySpecs: [keyAt(1, "RW", "access", "delete")],
   arguments: [KEY, arg("owner", "string")],
-  needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,
   run(context) {
     const { argv, keyspace, nowMs, reply } = context;
@@ -102,7 +99,6 @@ export const extend: WriteCommand = write("extend", "ferrite", {
   categories: ["string"],
   keySpecs: [keyAt(1, "RW", "access", "update")],
   arguments: [KEY, arg("owner", "string"), arg("milliseconds", "integer")],
-  needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,
   run(context) {
     const { keyspace, reply } = context;

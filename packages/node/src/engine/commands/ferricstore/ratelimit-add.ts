@@ -5,7 +5,6 @@
  *   |<---- before ---->|<---- present ---->|
  *               |<--- sliding window -->| now
  */
-import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import { arg, KEY, optional, write, keyAt } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -38,7 +37,6 @@ export const ratelimitAdd: WriteCommand = write("ratelimit.add", "ferrite", {
     arg("max", "integer"),
     optional(arg("count", "integer")),
   ],
-  needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,
   run(context) {
     const { argv, reply, nowMs } = context;

@@ -1,4 +1,3 @@
-import { BASE_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import {
   CONSISTENCY_LEVELS,
@@ -20,7 +19,6 @@ export const ferriteConsistency: EdgeCommand = edge("ferrite.consistency", "ferr
   complexity: "O(1)",
   since: "0.1.0",
   arity: -1,
-  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale", "fast"],
   categories: ["connection"],
   arguments: [

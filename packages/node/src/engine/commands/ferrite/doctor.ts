@@ -1,4 +1,3 @@
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { edge, optional, word } from "../builders.ts";
 import type { EdgeCommand } from "../command.ts";
 import { answerLater } from "../acl/answer-later.ts";
@@ -13,7 +12,6 @@ export const ferriteDoctor: EdgeCommand = edge("ferrite.doctor", "ferrite", {
   complexity: "O(1), plus a few synchronous disk writes",
   since: "0.1.0",
   arity: -1,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [optional(word("SECURITY"))],
   tips: ["nondeterministic_output"],

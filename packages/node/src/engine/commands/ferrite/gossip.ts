@@ -1,4 +1,3 @@
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { edge } from "../builders.ts";
 import type { EdgeCommand } from "../command.ts";
 import type { GossipRow } from "../views/gossip-view.ts";
@@ -11,7 +10,6 @@ export const ferriteGossip: EdgeCommand = edge("ferrite.gossip", "ferrite", {
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
   arity: 1,
-  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
   tips: ["nondeterministic_output"],
   run({ reply, server }) {

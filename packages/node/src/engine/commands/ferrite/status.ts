@@ -1,4 +1,3 @@
-import { BASE_LEVEL } from "../../feature-level.ts";
 import type { AtRestStatus } from "../views/at-rest-view.ts";
 import { edge } from "../builders.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
@@ -16,7 +15,6 @@ export const ferriteStatus: EdgeCommand = edge("ferrite.status", "ferrite", {
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
   arity: 1,
-  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale", "fast"],
   categories: ["connection"],
   tips: ["nondeterministic_output"],

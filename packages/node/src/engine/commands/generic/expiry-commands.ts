@@ -1,5 +1,4 @@
 /** The commands that set, remove and report the expiry of a key. */
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { arg, KEY, keyAt, oneOf, optional, read, word, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand, KeyContext } from "../command.ts";
 import { basicCost } from "../costs.ts";
@@ -14,7 +13,6 @@ export const expire: WriteCommand = write("expire", "generic", {
   complexity: "O(1)",
   since: "1.0.0",
   arity: -3,
-  needsLevel: BASE_LEVEL,
   flags: ["write", "fast"],
   categories: ["keyspace"],
   keySpecs: [keyAt(1, "RW", "update")],
@@ -39,7 +37,6 @@ export const pexpire: WriteCommand = write("pexpire", "generic", {
   complexity: "O(1)",
   since: "2.6.0",
   arity: -3,
-  needsLevel: BASE_LEVEL,
   flags: ["write", "fast"],
   categories: ["keyspace"],
   keySpecs: [keyAt(1, "RW", "update")],
@@ -64,7 +61,6 @@ export const expireat: WriteCommand = write("expireat", "generic", {
   complexity: "O(1)",
   since: "1.2.0",
   arity: -3,
-  needsLevel: BASE_LEVEL,
   flags: ["write", "fast"],
   categories: ["keyspace"],
   keySpecs: [keyAt(1, "RW", "update")],
@@ -89,7 +85,6 @@ export const pexpireat: WriteCommand = write("pexpireat", "generic", {
   complexity: "O(1)",
   since: "2.6.0",
   arity: -3,
-  needsLevel: BASE_LEVEL,
   flags: ["write", "fast"],
   categories: ["keyspace"],
   keySpecs: [keyAt(1, "RW", "update")],
@@ -114,7 +109,6 @@ export const persist: WriteCommand = write("persist", "generic", {
   complexity: "O(1)",
   since: "2.2.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["write", "fast"],
   categories: ["keyspace"],
   keySpecs: [keyAt(1, "RW", "update")],
@@ -138,7 +132,6 @@ export const ttl: ReadCommand = read("ttl", "generic", {
   complexity: "O(1)",
   since: "1.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["keyspace"],
   keySpecs: [keyAt(1, "RO", "access")],
@@ -157,7 +150,6 @@ export const pttl: ReadCommand = read("pttl", "generic", {
   complexity: "O(1)",
   since: "2.6.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["keyspace"],
   keySpecs: [keyAt(1, "RO", "access")],
@@ -176,7 +168,6 @@ export const expiretime: ReadCommand = read("expiretime", "generic", {
   complexity: "O(1)",
   since: "7.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["keyspace"],
   keySpecs: [keyAt(1, "RO", "access")],
@@ -193,7 +184,6 @@ export const pexpiretime: ReadCommand = read("pexpiretime", "generic", {
   complexity: "O(1)",
   since: "7.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["keyspace"],
   keySpecs: [keyAt(1, "RO", "access")],

@@ -1,5 +1,4 @@
 /** The commands that test for keys of any type and delete them. */
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { KEY, keyAt, keyRange, multiple, read, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { basicCost } from "../costs.ts";
@@ -25,7 +24,6 @@ export const exists: ReadCommand = read("exists", "generic", {
   complexity: "O(N) where N is the number of keys given",
   since: "1.0.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["keyspace"],
   keySpecs: [keyRange(1, -1, "RO")],
@@ -49,7 +47,6 @@ export const type: ReadCommand = read("type", "generic", {
   complexity: "O(1)",
   since: "1.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["keyspace"],
   keySpecs: [keyAt(1, "RO")],
@@ -67,7 +64,6 @@ export const touch: ReadCommand = read("touch", "generic", {
   complexity: "O(N) where N is the number of keys given",
   since: "3.2.1",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["keyspace"],
   keySpecs: [keyRange(1, -1, "RO")],
@@ -94,7 +90,6 @@ export const del: WriteCommand = write("del", "generic", {
   complexity: "O(N) where N is the number of keys, and O(M) more for each collection of M elements",
   since: "1.0.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   flags: ["write"],
   categories: ["keyspace"],
   keySpecs: [keyRange(1, -1, "RM", "delete")],
@@ -110,7 +105,6 @@ export const unlink: WriteCommand = write("unlink", "generic", {
   complexity: "O(1) for each key, plus O(N) to reclaim its memory",
   since: "4.0.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   flags: ["write", "fast"],
   categories: ["keyspace"],
   keySpecs: [keyRange(1, -1, "RM", "delete")],

@@ -1,5 +1,4 @@
 /** The commands that rename, copy and move a key. */
-import { BASE_LEVEL, DATABASES_LEVEL } from "../../feature-level.ts";
 import { databaseBit, usableDatabase, withDatabase } from "../arguments/database.ts";
 import { arg, KEY, keyAt, optional, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
@@ -39,7 +38,6 @@ export const rename: WriteCommand = write("rename", "generic", {
   complexity: "O(1)",
   since: "1.0.0",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["write"],
   categories: ["keyspace"],
   keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "OW", "update")],
@@ -56,7 +54,6 @@ export const renamenx: WriteCommand = write("renamenx", "generic", {
   complexity: "O(1)",
   since: "1.0.0",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["write", "fast"],
   categories: ["keyspace"],
   keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "OW", "insert")],
@@ -75,7 +72,6 @@ export const copy: WriteCommand = write("copy", "generic", {
   complexity: "O(1) for a string, O(N) for a collection of N elements",
   since: "6.2.0",
   arity: -3,
-  needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom"],
   categories: ["keyspace"],
   databasesOf: (argv, selected) => {
@@ -149,7 +145,6 @@ export const move: WriteCommand = write("move", "generic", {
   databasesOf: (argv, selected) => selected | databaseBit(argv, 2),
   keySpecs: [keyAt(1, "RW", "access", "update")],
   arguments: [KEY, arg("db", "integer")],
-  needsLevel: DATABASES_LEVEL,
   wasNotForScripts: true,
   cost: moveCost,
   run(context) {

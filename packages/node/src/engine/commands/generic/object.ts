@@ -1,5 +1,4 @@
 /** OBJECT and its subcommands. */
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { parseSmallInteger } from "../arguments/integer.ts";
 import { container, KEY, keyAt, read } from "../builders.ts";
 import type { ContainerCommand, ReadCommand } from "../command.ts";
@@ -17,7 +16,6 @@ const objectEncoding: ReadCommand = read("object|encoding", "generic", {
   complexity: "O(1)",
   since: "2.2.3",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["readonly"],
   categories: ["keyspace"],
   keySpecs: [keyAt(2, "RO")],
@@ -45,7 +43,6 @@ const objectIdletime: ReadCommand = read("object|idletime", "generic", {
   complexity: "O(1)",
   since: "2.2.3",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["readonly"],
   categories: ["keyspace"],
   keySpecs: [keyAt(2, "RO")],
@@ -75,7 +72,6 @@ const objectFreq: ReadCommand = read("object|freq", "generic", {
   complexity: "O(1)",
   since: "4.0.0",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["readonly"],
   categories: ["keyspace"],
   keySpecs: [keyAt(2, "RO")],
@@ -105,7 +101,6 @@ const objectRefcount: ReadCommand = read("object|refcount", "generic", {
   complexity: "O(1)",
   since: "2.2.3",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["readonly"],
   categories: ["keyspace"],
   keySpecs: [keyAt(2, "RO")],
@@ -138,7 +133,6 @@ const objectHelp: ReadCommand = read("object|help", "generic", {
   complexity: "O(1)",
   since: "6.2.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
   categories: ["keyspace"],
   cost: basicCost,
@@ -166,6 +160,5 @@ export const object: ContainerCommand = container("object", "generic", {
   complexity: "Depends on the subcommand",
   since: "2.2.3",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   subcommands: [objectEncoding, objectFreq, objectHelp, objectIdletime, objectRefcount],
 });

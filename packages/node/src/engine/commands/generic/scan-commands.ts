@@ -1,7 +1,6 @@
 /** The commands that list keys. */
 import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
 import type { EntryRef } from "@ferrite/storage";
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { INVALID_CURSOR, parseCursor, parseScanOptions } from "../arguments/scan-options.ts";
 import { arg, optional, read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
@@ -50,7 +49,6 @@ export const keys: ReadCommand = read("keys", "generic", {
     "length",
   since: "1.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["readonly"],
   categories: ["keyspace", "dangerous"],
   arguments: [arg("pattern", "pattern")],
@@ -86,7 +84,6 @@ export const scan: ReadCommand = read("scan", "generic", {
   complexity: "O(1) per call, O(N) for all keys",
   since: "2.8.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   flags: ["readonly"],
   categories: ["keyspace"],
   arguments: [
@@ -130,7 +127,6 @@ export const randomkey: ReadCommand = read("randomkey", "generic", {
   complexity: "O(1)",
   since: "1.0.0",
   arity: 1,
-  needsLevel: BASE_LEVEL,
   flags: ["readonly"],
   categories: ["keyspace"],
   tips: ["request_policy:all_shards", "nondeterministic_output"],

@@ -2,7 +2,7 @@
  * Limits SORT's copies of the values that BY and GET name. Every element may name the same long value, so a short
  * command could otherwise exhaust memory: as a write on every node, and again at each replay.
  */
-import { FEATURE_LEVEL_MAX, SORT_COPIES_LEVEL } from "../../feature-level.ts";
+import { FEATURE_LEVEL_MAX, LEVEL_0_1 } from "../../feature-level.ts";
 import { ByteStrings } from "../algorithms/byte-strings.ts";
 import type { KeyContext } from "../command.ts";
 import { addCopyEffort, addEffort } from "../effort.ts";
@@ -27,7 +27,7 @@ export class SortCopies {
   constructor({ featureLevel = FEATURE_LEVEL_MAX, budget }: KeyContext) {
     this.#budget = budget;
     this.#bytesLeft =
-      budget !== undefined || featureLevel < SORT_COPIES_LEVEL ? Infinity : SORT_COPIES_BYTES_MAX;
+      budget !== undefined || featureLevel < LEVEL_0_1 ? Infinity : SORT_COPIES_BYTES_MAX;
   }
 
   /** Copies a value, or an empty string for a missing one. Returns false if that exceeds the limit. */

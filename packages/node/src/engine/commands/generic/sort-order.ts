@@ -1,5 +1,5 @@
 /** Computes the order for SORT: numeric or bytewise, by the elements or by the values that BY names. */
-import { CORRECTIONS_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_1 } from "../../feature-level.ts";
 import type { ByteStrings } from "../algorithms/byte-strings.ts";
 import type { KeyContext } from "../command.ts";
 import { SortCopies, TOO_MUCH_TO_COPY } from "./sort-copies.ts";
@@ -54,7 +54,7 @@ export function inSortOrder(
 }
 
 function isForScript({ isInScript = false, featureLevel = 0 }: KeyContext): boolean {
-  return isInScript && featureLevel >= CORRECTIONS_LEVEL;
+  return isInScript && featureLevel >= LEVEL_0_1;
 }
 
 /** Ties are broken bytewise. A missing value counts as 0. */

@@ -1,5 +1,4 @@
 /** SORT and SORT_RO. */
-import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { arg, block, KEY, keyAt, oneOf, optional, read, word, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand } from "../command.ts";
 import { sortCost } from "./costs.ts";
@@ -12,7 +11,6 @@ export const sort: WriteCommand = write("sort", "generic", {
   complexity: "O(N+M*log(M)) for N elements of which M are returned; O(N) without sorting",
   since: "1.0.0",
   arity: -2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "movablekeys"],
   categories: ["set", "sortedset", "list", "dangerous"],
   keySpecs: [
@@ -59,7 +57,6 @@ export const sortRo: ReadCommand = read("sort_ro", "generic", {
   complexity: "O(N+M*log(M)) for N elements of which M are returned; O(N) without sorting",
   since: "7.0.0",
   arity: -2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "movablekeys"],
   categories: ["set", "sortedset", "list", "dangerous"],
   keySpecs: [

@@ -1,5 +1,4 @@
 /** GEORADIUS and GEORADIUSBYMEMBER, with their read-only forms. */
-import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { arg, block, KEY, keyAt, oneOf, optional, read, word, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand } from "../command.ts";
 import { searchCost } from "./costs.ts";
@@ -14,7 +13,6 @@ export const georadius: WriteCommand = write("georadius", "geo", {
   complexity: "O(N+log(M)) for N members in the square around the circle and M in the index",
   since: "3.2.0",
   arity: -6,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "movablekeys"],
   keySpecs: [
     keyAt(1, "RO", "access"),
@@ -68,7 +66,6 @@ export const georadiusRo: ReadCommand = read("georadius_ro", "geo", {
   complexity: "O(N+log(M)) for N members in the square around the circle and M in the index",
   since: "3.2.10",
   arity: -6,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
@@ -104,7 +101,6 @@ export const georadiusbymember: WriteCommand = write("georadiusbymember", "geo",
   complexity: "O(N+log(M)) for N members in the square around the circle and M in the index",
   since: "3.2.0",
   arity: -5,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "movablekeys"],
   keySpecs: [
     keyAt(1, "RO", "access"),
@@ -149,7 +145,6 @@ export const georadiusbymemberRo: ReadCommand = read("georadiusbymember_ro", "ge
   complexity: "O(N+log(M)) for N members in the square around the circle and M in the index",
   since: "3.2.10",
   arity: -5,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [

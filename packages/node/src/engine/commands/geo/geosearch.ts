@@ -1,5 +1,4 @@
 /** GEOSEARCH and GEOSEARCHSTORE. */
-import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { arg, block, KEY, keyAt, oneOf, optional, read, word, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand } from "../command.ts";
 import { searchCost } from "./costs.ts";
@@ -14,7 +13,6 @@ export const geosearch: ReadCommand = read("geosearch", "geo", {
   complexity: "O(N+log(M)) for N members in the grid cells around the shape and M inside it",
   since: "6.2.0",
   arity: -7,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
@@ -57,7 +55,6 @@ export const geosearchstore: WriteCommand = write("geosearchstore", "geo", {
   complexity: "O(N+log(M)) for N members in the grid cells around the shape and M inside it",
   since: "6.2.0",
   arity: -8,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   keySpecs: [keyAt(1, "OW", "update"), keyAt(2, "RO", "access")],
   arguments: [

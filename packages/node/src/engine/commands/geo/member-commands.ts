@@ -1,6 +1,5 @@
 /** The commands that add geo members and report their positions. */
 import { ValueType } from "@ferrite/storage";
-import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { formatFixed } from "../../resp/double.ts";
 import {
   arg,
@@ -45,7 +44,6 @@ export const geoadd: WriteCommand = write("geoadd", "geo", {
   complexity: "O(log(N)) for each member in an index of N",
   since: "3.2.0",
   arity: -5,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   keySpecs: [keyAt(1, "RW", "update")],
   arguments: [
@@ -90,7 +88,6 @@ export const geopos: ReadCommand = read("geopos", "geo", {
   complexity: "O(N) where N is the number of members given",
   since: "3.2.0",
   arity: -2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY, multiple(arg("member", "string"))],
@@ -110,7 +107,6 @@ export const geodist: ReadCommand = read("geodist", "geo", {
   complexity: "O(log(N))",
   since: "3.2.0",
   arity: -4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
@@ -148,7 +144,6 @@ export const geohash: ReadCommand = read("geohash", "geo", {
   complexity: "O(log(N)) for each member",
   since: "3.2.0",
   arity: -2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY, multiple(arg("member", "string"))],

@@ -1,5 +1,4 @@
 /** The commands that set, remove and report the expiry of hash fields. */
-import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import {
   arg,
@@ -43,7 +42,6 @@ function expireCommand(name: string, form: ExpiryForm): WriteCommand {
     complexity: "O(N) where N is the number of fields given",
     since: "7.4.0",
     arity: -6,
-    needsLevel: COLLECTIONS_LEVEL,
     flags: ["write", "denyoom", "fast"],
     keySpecs: [keyAt(1, "RW", "update")],
     arguments: [
@@ -63,7 +61,6 @@ const hpersist: WriteCommand = write("hpersist", "hash", {
   complexity: "O(N) where N is the number of fields given",
   since: "7.4.0",
   arity: -5,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   keySpecs: [keyAt(1, "RW", "update")],
   arguments: [KEY, FIELDS],
@@ -95,7 +92,6 @@ function ttlCommand(name: string, form: ExpiryForm): ReadCommand {
     complexity: "O(N) where N is the number of fields given",
     since: "7.4.0",
     arity: -5,
-    needsLevel: COLLECTIONS_LEVEL,
     flags: ["readonly", "fast"],
     keySpecs: [keyAt(1, "RO", "access")],
     arguments: [KEY, FIELDS],

@@ -1,5 +1,4 @@
 /** The commands that read named fields of a hash. */
-import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { arg, KEY, keyAt, multiple, read } from "../builders.ts";
 import type { ReadCommand } from "../command.ts";
 import { seekCost } from "../costs.ts";
@@ -11,7 +10,6 @@ export const hget: ReadCommand = read("hget", "hash", {
   complexity: "O(1)",
   since: "2.0.0",
   arity: 3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY, arg("field", "string")],
@@ -27,7 +25,6 @@ export const hmget: ReadCommand = read("hmget", "hash", {
   complexity: "O(N) where N is the number of fields given",
   since: "2.0.0",
   arity: -3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY, multiple(arg("field", "string"))],
@@ -46,7 +43,6 @@ export const hexists: ReadCommand = read("hexists", "hash", {
   complexity: "O(1)",
   since: "2.0.0",
   arity: 3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   keySpecs: [keyAt(1, "RO")],
   arguments: [KEY, arg("field", "string")],
@@ -64,7 +60,6 @@ export const hstrlen: ReadCommand = read("hstrlen", "hash", {
   complexity: "O(1)",
   since: "3.2.0",
   arity: 3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   keySpecs: [keyAt(1, "RO")],
   arguments: [KEY, arg("field", "string")],

@@ -1,5 +1,4 @@
 /** The commands that set, increment and delete fields of a hash. */
-import { COLLECTIONS_LEVEL, LATER_HASH_COMMANDS_LEVEL } from "../../feature-level.ts";
 import { ArgumentRange, textRange } from "../arguments/argument-range.ts";
 import { INT64_MAX, INT64_MIN, parseInteger } from "../arguments/integer.ts";
 import { arg, block, KEY, keyAt, multiple, write } from "../builders.ts";
@@ -19,7 +18,6 @@ export const hset: WriteCommand = write("hset", "hash", {
   complexity: "O(1) for each field",
   since: "2.0.0",
   arity: -4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "update")],
   arguments: [KEY, multiple(block("field_value", arg("field", "string"), arg("value", "string")))],
@@ -37,7 +35,6 @@ export const hmset: WriteCommand = write("hmset", "hash", {
   complexity: "O(N) where N is the number of fields given",
   since: "2.0.0",
   arity: -4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "update")],
   arguments: [KEY, multiple(block("field_value", arg("field", "string"), arg("value", "string")))],
@@ -56,7 +53,6 @@ export const hsetnx: WriteCommand = write("hsetnx", "hash", {
   complexity: "O(1)",
   since: "2.0.0",
   arity: 4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "insert")],
   arguments: [KEY, arg("field", "string"), arg("value", "string")],
@@ -84,7 +80,6 @@ export const hdel: WriteCommand = write("hdel", "hash", {
   complexity: "O(N) where N is the number of fields given",
   since: "2.0.0",
   arity: -3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   keySpecs: [keyAt(1, "RW", "delete")],
   arguments: [KEY, multiple(arg("field", "string"))],
@@ -118,7 +113,6 @@ export const hgetdel: WriteCommand = write("hgetdel", "hash", {
       token: "FIELDS",
     },
   ],
-  needsLevel: LATER_HASH_COMMANDS_LEVEL,
   cost: costPerArgument(2 * SEEK_NS),
   run(context) {
     if (!openHashToWrite(context)) return;
@@ -142,7 +136,6 @@ export const hincrby: WriteCommand = write("hincrby", "hash", {
   complexity: "O(1)",
   since: "2.0.0",
   arity: 4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "access", "update")],
   arguments: [KEY, arg("field", "string"), arg("increment", "integer")],
@@ -187,7 +180,6 @@ export const hincrbyfloat: WriteCommand = write("hincrbyfloat", "hash", {
   complexity: "O(1)",
   since: "2.6.0",
   arity: 4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "access", "update")],
   arguments: [KEY, arg("field", "string"), arg("increment", "double")],

@@ -1,4 +1,3 @@
-import { LATER_HASH_COMMANDS_LEVEL } from "../../feature-level.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import { arg, block, KEY, keyAt, multiple, oneOf, optional, word, write } from "../builders.ts";
 import type { WriteCommand } from "../command.ts";
@@ -33,7 +32,6 @@ export const hgetex: WriteCommand = write("hgetex", "hash", {
       token: "FIELDS",
     },
   ],
-  needsLevel: LATER_HASH_COMMANDS_LEVEL,
   cost: costPerArgument(3 * SEEK_NS),
   run(context) {
     if (!openHashToWrite(context)) return;

@@ -1,4 +1,3 @@
-import { LATER_HASH_COMMANDS_LEVEL } from "../../feature-level.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import { arg, block, KEY, keyAt, multiple, oneOf, optional, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
@@ -38,7 +37,6 @@ export const hsetex: WriteCommand = write("hsetex", "hash", {
       token: "FIELDS",
     },
   ],
-  needsLevel: LATER_HASH_COMMANDS_LEVEL,
   cost: costPerArgument(SEEK_NS),
   /** Sets all of the fields, or none when the condition does not hold for one of them. */
   run(context) {

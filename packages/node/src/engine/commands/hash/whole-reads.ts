@@ -1,6 +1,5 @@
 /** The commands that count, list and sample the fields of a hash. */
 import { ValueType } from "@ferrite/storage";
-import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { INT64_MAX } from "../arguments/integer.ts";
 import { BulkRow } from "../bulk-row.ts";
 import { scanCollection } from "../collection-scan.ts";
@@ -17,7 +16,6 @@ export const hlen: ReadCommand = read("hlen", "hash", {
   complexity: "O(1)",
   since: "2.0.0",
   arity: 2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   keySpecs: [keyAt(1, "RO")],
   arguments: [KEY],
@@ -33,7 +31,6 @@ export const hgetall: ReadCommand = read("hgetall", "hash", {
   complexity: "O(N) where N is the size of the hash",
   since: "2.0.0",
   arity: 2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY],
@@ -63,7 +60,6 @@ export const hkeys: ReadCommand = read("hkeys", "hash", {
   complexity: "O(N) where N is the size of the hash",
   since: "2.0.0",
   arity: 2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY],
@@ -86,7 +82,6 @@ export const hvals: ReadCommand = read("hvals", "hash", {
   complexity: "O(N) where N is the size of the hash",
   since: "2.0.0",
   arity: 2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY],
@@ -112,7 +107,6 @@ export const hscan: ReadCommand = read("hscan", "hash", {
   complexity: "O(1) per call, O(N) for the whole hash",
   since: "2.8.0",
   arity: -3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
@@ -149,7 +143,6 @@ export const hrandfield: ReadCommand = read("hrandfield", "hash", {
   complexity: "O(N) where N is the number of fields returned",
   since: "6.2.0",
   arity: -2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [

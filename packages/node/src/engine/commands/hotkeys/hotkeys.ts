@@ -1,5 +1,5 @@
 /** HOTKEYS and its subcommands. */
-import { HOT_KEYS_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_3 } from "../../feature-level.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { SlotRanges } from "../../shards/slots.ts";
 import { arg, block, container, edge, multiple, optional, word } from "../builders.ts";
@@ -12,7 +12,7 @@ const FACTS = {
   complexity: "O(1)",
   since: "8.6.0",
   arity: 2,
-  needsLevel: HOT_KEYS_LEVEL,
+  needsLevel: LEVEL_0_3,
   flags: ["admin", "noscript"],
   tips: ["request_policy:special"],
 } as const;
@@ -167,6 +167,6 @@ export const hotkeys: ContainerCommand = container("hotkeys", "server", {
   complexity: "Depends on the subcommand",
   since: "8.6.0",
   arity: -2,
-  needsLevel: HOT_KEYS_LEVEL,
+  needsLevel: LEVEL_0_3,
   subcommands: [hotkeysGet, hotkeysHelp, hotkeysReset, hotkeysStart, hotkeysStop],
 });

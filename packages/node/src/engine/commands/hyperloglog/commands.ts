@@ -1,5 +1,4 @@
 /** PFADD, PFCOUNT and PFMERGE. */
-import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { arg, KEY, keyAt, keyRange, multiple, optional, read, write } from "../builders.ts";
 import type { KeyContext, ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { costPerArgument, registersCost, SEEK_NS } from "../costs.ts";
@@ -26,7 +25,6 @@ export const pfadd: WriteCommand = write("pfadd", "hyperloglog", {
   complexity: "O(1) for each element",
   since: "2.8.9",
   arity: -2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "insert")],
   arguments: [KEY, optional(multiple(arg("element", "string")))],
@@ -96,7 +94,6 @@ export const pfcount: ReadCommand = read("pfcount", "hyperloglog", {
   complexity: "O(1) for one key; O(N) for N keys, with a much larger constant",
   since: "2.8.9",
   arity: -2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   mayReplicate: true,
   keySpecs: [
@@ -159,7 +156,6 @@ export const pfmerge: WriteCommand = write("pfmerge", "hyperloglog", {
   complexity: "O(N) where N is the number of keys merged, with a large constant",
   since: "2.8.9",
   arity: -2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   keySpecs: [keyAt(1, "RW", "access", "insert"), keyRange(2, -1, "RO", "access")],
   arguments: [

@@ -1,4 +1,3 @@
-import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { arg, KEY, keyAt, write } from "../builders.ts";
 import type { KeyContext, WriteCommand } from "../command.ts";
 import { findString } from "../string/value.ts";
@@ -16,7 +15,6 @@ export const pfdebug: WriteCommand = write("pfdebug", "hyperloglog", {
   complexity: "N/A",
   since: "2.8.9",
   arity: 3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "admin"],
   keySpecs: [keyAt(2, "RW", "access")],
   arguments: [arg("subcommand", "string"), KEY],

@@ -1,4 +1,3 @@
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { edge } from "../builders.ts";
 import type { EdgeCommand } from "../command.ts";
 import { DENSE, ENCODING_AT, HEADER_BYTES, REGISTERS } from "./layout.ts";
@@ -14,7 +13,6 @@ export const pfselftest: EdgeCommand = edge("pfselftest", "hyperloglog", {
   complexity: "N/A",
   since: "2.8.9",
   arity: 1,
-  needsLevel: BASE_LEVEL,
   flags: ["admin"],
   docFlags: ["syscmd"],
   /** The full test of Redis blocks the server for about a second. */

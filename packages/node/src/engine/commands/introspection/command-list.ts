@@ -1,5 +1,4 @@
 import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { arg, edge, oneOf, optional } from "../builders.ts";
 import type { EdgeCommand, EdgeContext, CommandSpec } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
@@ -15,7 +14,6 @@ export function commandList(table: TableView): EdgeCommand {
     complexity: "O(N) where N is the number of commands",
     since: "7.0.0",
     arity: -2,
-    needsLevel: BASE_LEVEL,
     flags: ["loading", "stale"],
     categories: ["connection"],
     arguments: [

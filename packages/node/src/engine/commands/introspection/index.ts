@@ -1,5 +1,4 @@
 /** COMMAND and its subcommands, which describe the command table to clients. */
-import { BASE_LEVEL } from "../../feature-level.ts";
 import type {
   CommandFacts,
   ContainerCommand,
@@ -23,7 +22,6 @@ function commandInfo(table: TableView): EdgeCommand {
     complexity: "O(N) where N is the number of commands given",
     since: "2.8.13",
     arity: -2,
-    needsLevel: BASE_LEVEL,
     flags: ["loading", "stale"],
     categories: ["connection"],
     arguments: [optional(multiple(arg("command-name", "string")))],
@@ -52,7 +50,6 @@ const commandHelp: EdgeCommand = edge("command|help", "server", {
   complexity: "O(1)",
   since: "5.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
   categories: ["connection"],
   run: (context) =>
@@ -85,7 +82,6 @@ function commandGetkeysandflags(table: TableView): EdgeCommand {
     complexity: "O(N) where N is the number of words of the request",
     since: "7.0.0",
     arity: -4,
-    needsLevel: BASE_LEVEL,
     flags: ["loading", "stale"],
     categories: ["connection"],
     secretsOf: secretsOfQuoted(2),
@@ -100,7 +96,6 @@ function commandGetkeys(table: TableView): EdgeCommand {
     complexity: "O(N) where N is the number of words of the request",
     since: "2.8.13",
     arity: -4,
-    needsLevel: BASE_LEVEL,
     flags: ["loading", "stale"],
     categories: ["connection"],
     secretsOf: secretsOfQuoted(2),
@@ -116,7 +111,6 @@ function commandDocs(table: TableView): EdgeCommand {
     complexity: "O(N) where N is the number of commands given",
     since: "7.0.0",
     arity: -2,
-    needsLevel: BASE_LEVEL,
     flags: ["loading", "stale"],
     categories: ["connection"],
     arguments: [optional(multiple(arg("command-name", "string")))],
@@ -147,7 +141,6 @@ function commandCount(table: TableView): EdgeCommand {
     complexity: "O(1)",
     since: "2.8.13",
     arity: 2,
-    needsLevel: BASE_LEVEL,
     flags: ["loading", "stale"],
     categories: ["connection"],
     run: ({ reply }) => reply.integer(table.commands.length),
@@ -161,7 +154,6 @@ const COMMAND_FACTS: CommandFacts = {
   since: "2.8.13",
   group: "server",
   arity: -1,
-  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
   categories: ["slow", "connection"],
   keySpecs: [],

@@ -2,7 +2,7 @@
  * Builds the specification of a JSON command. Its behaviour is a function that returns the whole reply or throws, so a refusal
  * always precedes both the first change and the first byte of the reply.
  */
-import { DOCUMENTS_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_2 } from "../../feature-level.ts";
 import { isInteger, numberOf, type JsonNumber } from "../../json/value.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -35,7 +35,7 @@ export const JSON_FACTS: Pick<CommandFacts, "complexity" | "since" | "group" | "
   complexity: "O(N) for a document of N bytes, plus the values that the path visits",
   since: "8.0.0",
   group: "json",
-  needsLevel: DOCUMENTS_LEVEL,
+  needsLevel: LEVEL_0_2,
 };
 
 export function jsonRead(facts: Facts, run: (request: JsonRequest) => Result): ReadCommand {

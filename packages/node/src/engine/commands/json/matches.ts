@@ -2,7 +2,7 @@
  * Helpers for commands that apply one operation to every match of a JSON type. With JSONPath, the reply is a list with
  * null for matches of other types.
  */
-import { JSON_CORRECTIONS_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_3 } from "../../feature-level.ts";
 import type { Editor } from "../../json/edits.ts";
 import { selectValues, type JsonPath, type JsonValue } from "../../json/index.ts";
 import type { Match } from "../../json/select.ts";
@@ -62,7 +62,7 @@ export function editEach<Value extends JsonValue, Each>(
   kind: Kind<Value>,
   edit: (value: Value, editor: Editor, match: Match) => Each,
 ): (Each | undefined)[] {
-  const followsArrays = request.context.featureLevel >= JSON_CORRECTIONS_LEVEL;
+  const followsArrays = request.context.featureLevel >= LEVEL_0_3;
   return request.edit(1, (editor) =>
     editor.select(path).map((match) => {
       request.charge(2 * REPLY_STEPS, 64);

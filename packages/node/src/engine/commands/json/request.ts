@@ -3,7 +3,7 @@
  * atomically.
  */
 import { ValueType } from "@ferrite/storage";
-import { FEATURE_LEVEL_MAX, JSON_CORRECTIONS_LEVEL } from "../../feature-level.ts";
+import { FEATURE_LEVEL_MAX, LEVEL_0_3 } from "../../feature-level.ts";
 import { Editor } from "../../json/edits.ts";
 import { JsonError, parseJson, parsePath, printJson } from "../../json/index.ts";
 import type { JsonPath, JsonValue } from "../../json/index.ts";
@@ -181,7 +181,7 @@ export class JsonWrite extends JsonRequest<WriteContext> {
 export function refusalText(error: unknown, featureLevel: number = FEATURE_LEVEL_MAX): string {
   if (error instanceof Refusal) return error.message;
   if (!(error instanceof JsonError)) throw error;
-  return `ERR ${featureLevel < JSON_CORRECTIONS_LEVEL ? error.formerMessage : error.message}`;
+  return `ERR ${featureLevel < LEVEL_0_3 ? error.formerMessage : error.message}`;
 }
 
 export function missingPath({ text }: JsonPath, alternative = ""): Refusal {

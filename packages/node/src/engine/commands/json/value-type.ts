@@ -1,5 +1,5 @@
 import type { ByteRange } from "@ferrite/storage";
-import { DOCUMENTS_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_2 } from "../../feature-level.ts";
 import { JsonError, parseJson, printJson } from "../../json/index.ts";
 import { RdbValueError } from "../../rdb/errors.ts";
 import { writeJson } from "../../rdb/json-value.ts";
@@ -28,7 +28,7 @@ export function restoreJson(
   text: Buffer,
 ): void {
   // Older members have no such type and refuse the payload as corrupt.
-  if (context.featureLevel < DOCUMENTS_LEVEL) throw new RdbValueError("its type is not known");
+  if (context.featureLevel < LEVEL_0_2) throw new RdbValueError("its type is not known");
   const meter = new Meter(context.budget);
   let compact: Buffer;
   try {

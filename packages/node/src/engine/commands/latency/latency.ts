@@ -1,5 +1,4 @@
 /** LATENCY and its subcommands. */
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { arg, container, edge, multiple, optional } from "../builders.ts";
 import type { ContainerCommand, EdgeCommand, EdgeContext } from "../command.ts";
 import { replyHelp } from "../registry/help.ts";
@@ -13,7 +12,6 @@ const latencyLatest: EdgeCommand = edge("latency|latest", "server", {
   complexity: "O(1)",
   since: "2.8.13",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
   run({ reply, server }) {
@@ -36,7 +34,6 @@ const latencyHistory: EdgeCommand = edge("latency|history", "server", {
   complexity: "O(1)",
   since: "2.8.13",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [arg("event", "string")],
   tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
@@ -61,7 +58,6 @@ const latencyHistogram: EdgeCommand = edge("latency|histogram", "server", {
   complexity: "O(N) where N is the number of commands shown",
   since: "7.0.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [optional(multiple(arg("command", "string")))],
   tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
@@ -104,7 +100,6 @@ const latencyGraph: EdgeCommand = edge("latency|graph", "server", {
   complexity: "O(1)",
   since: "2.8.13",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [arg("event", "string")],
   tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
@@ -125,7 +120,6 @@ const latencyDoctor: EdgeCommand = edge("latency|doctor", "server", {
   complexity: "O(1)",
   since: "2.8.13",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
   run({ reply, server }) {
@@ -141,7 +135,6 @@ const latencyReset: EdgeCommand = edge("latency|reset", "server", {
   complexity: "O(1)",
   since: "2.8.13",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [optional(multiple(arg("event", "string")))],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
@@ -177,7 +170,6 @@ const latencyHelp: EdgeCommand = edge("latency|help", "server", {
   complexity: "O(1)",
   since: "2.8.13",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
   run: (context) => replyHelp(context, "LATENCY", LINES),
 });
@@ -188,7 +180,6 @@ export const latency: ContainerCommand = container("latency", "server", {
   complexity: "Depends on the subcommand",
   since: "2.8.13",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   subcommands: [
     latencyDoctor,
     latencyGraph,

@@ -1,6 +1,5 @@
 /** The commands that change the inside of a list. */
 import { ValueType, type EntryRef } from "@ferrite/storage";
-import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { arg, KEY, keyAt, oneOf, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { seekCost } from "../costs.ts";
@@ -17,7 +16,6 @@ export const lset: WriteCommand = write("lset", "list", {
   complexity: "O(N) where N is the length of the list; O(1) at both ends",
   since: "1.0.0",
   arity: 4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   keySpecs: [keyAt(1, "RW", "update")],
   arguments: [KEY, arg("index", "integer"), arg("element", "string")],
@@ -54,7 +52,6 @@ export const linsert: WriteCommand = write("linsert", "list", {
   complexity: "O(N) where N is the number of elements before the pivot",
   since: "2.2.0",
   arity: 5,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   keySpecs: [keyAt(1, "RW", "insert")],
   arguments: [
@@ -107,7 +104,6 @@ export const lrem: WriteCommand = write("lrem", "list", {
   complexity: "O(N+M) for a list of N from which M are removed",
   since: "1.0.0",
   arity: 4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write"],
   keySpecs: [keyAt(1, "RW", "delete")],
   arguments: [KEY, arg("count", "integer"), arg("element", "string")],
@@ -140,7 +136,6 @@ export const ltrim: WriteCommand = write("ltrim", "list", {
   complexity: "O(N) where N is the number of elements removed",
   since: "1.0.0",
   arity: 4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write"],
   keySpecs: [keyAt(1, "RW", "delete")],
   arguments: [KEY, arg("start", "integer"), arg("stop", "integer")],

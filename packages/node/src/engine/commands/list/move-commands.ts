@@ -1,6 +1,5 @@
 /** The commands that move an element between lists, with their blocking forms. */
 import { ValueType, type ListSide } from "@ferrite/storage";
-import { APPLICATIONS_LEVEL, COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { arg, keyAt, oneOf, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { seekCost } from "../costs.ts";
@@ -36,7 +35,6 @@ export const lmove: WriteCommand = write("lmove", "list", {
   complexity: "O(1)",
   since: "6.2.0",
   arity: 5,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "RW", "insert")],
   arguments: [
@@ -60,7 +58,6 @@ export const rpoplpush: WriteCommand = write("rpoplpush", "list", {
   complexity: "O(1)",
   since: "1.2.0",
   arity: 3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "RW", "insert")],
   arguments: [
@@ -91,7 +88,6 @@ export const blmove: WriteCommand = write("blmove", "list", {
     oneOf("whereto", word("LEFT"), word("RIGHT")),
     arg("timeout", "double"),
   ],
-  needsLevel: APPLICATIONS_LEVEL,
   cost: seekCost,
   run(context) {
     const from = sideOf(context.argv, 3);
@@ -126,7 +122,6 @@ export const brpoplpush: WriteCommand = write("brpoplpush", "list", {
   docFlags: ["deprecated"],
   deprecatedSince: "6.2.0",
   replacedBy: "`BLMOVE` with the `RIGHT` and `LEFT` arguments",
-  needsLevel: APPLICATIONS_LEVEL,
   cost: seekCost,
   run: (context) => moveOrWait(context, "end", "start", 3),
   waits: waitsForElements(

@@ -1,6 +1,5 @@
 /** The commands that take elements from an end of a list, with their blocking forms. */
 import { ValueType, type EntryRef, type ListSide } from "@ferrite/storage";
-import { APPLICATIONS_LEVEL, COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import {
   arg,
   countedKeys,
@@ -130,7 +129,6 @@ export const lpop: WriteCommand = write("lpop", "list", {
   complexity: "O(N) where N is the number of elements popped",
   since: "1.0.0",
   arity: -2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete")],
   arguments: [KEY, { ...optional(arg("count", "integer")), since: "6.2.0" }],
@@ -145,7 +143,6 @@ export const rpop: WriteCommand = write("rpop", "list", {
   complexity: "O(N) where N is the number of elements popped",
   since: "1.0.0",
   arity: -2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete")],
   arguments: [KEY, { ...optional(arg("count", "integer")), since: "6.2.0" }],
@@ -160,7 +157,6 @@ export const lmpop: WriteCommand = write("lmpop", "list", {
   complexity: "O(N+M) for N keys and M elements popped",
   since: "7.0.0",
   arity: -4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "movablekeys"],
   keySpecs: [countedKeys(1, "RW", "access", "delete")],
   arguments: [
@@ -200,7 +196,6 @@ export const blpop: WriteCommand = write("blpop", "list", {
   keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
   arguments: [multiple(KEY), arg("timeout", "double")],
   history: [["6.0.0", "The timeout can be fractional."]],
-  needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,
   run: (context) => popPairOrWait(context, "start"),
   waits: waitsForPair("start"),
@@ -218,7 +213,6 @@ export const brpop: WriteCommand = write("brpop", "list", {
   keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
   arguments: [multiple(KEY), arg("timeout", "double")],
   history: [["6.0.0", "The timeout can be fractional."]],
-  needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,
   run: (context) => popPairOrWait(context, "end"),
   waits: waitsForPair("end"),
@@ -241,7 +235,6 @@ export const blmpop: WriteCommand = write("blmpop", "list", {
     oneOf("where", word("LEFT"), word("RIGHT")),
     optional(arg("count", "integer", "COUNT")),
   ],
-  needsLevel: APPLICATIONS_LEVEL,
   cost: multiPopCost(2, WALK_NS),
   run(context) {
     const { argv, reply } = context;

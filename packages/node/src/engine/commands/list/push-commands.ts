@@ -1,6 +1,5 @@
 /** The commands that add elements at an end of a list. */
 import { ValueType, type ListSide } from "@ferrite/storage";
-import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { arg, KEY, keyAt, multiple, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { basicCost } from "../costs.ts";
@@ -35,7 +34,6 @@ export const lpush: WriteCommand = write("lpush", "list", {
   complexity: "O(1) for each element",
   since: "1.0.0",
   arity: -3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "insert")],
   arguments: [KEY, multiple(arg("element", "string"))],
@@ -50,7 +48,6 @@ export const rpush: WriteCommand = write("rpush", "list", {
   complexity: "O(1) for each element",
   since: "1.0.0",
   arity: -3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "insert")],
   arguments: [KEY, multiple(arg("element", "string"))],
@@ -65,7 +62,6 @@ export const lpushx: WriteCommand = write("lpushx", "list", {
   complexity: "O(1) for each element",
   since: "2.2.0",
   arity: -3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "insert")],
   arguments: [KEY, multiple(arg("element", "string"))],
@@ -80,7 +76,6 @@ export const rpushx: WriteCommand = write("rpushx", "list", {
   complexity: "O(1) for each element",
   since: "2.2.0",
   arity: -3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "insert")],
   arguments: [KEY, multiple(arg("element", "string"))],

@@ -1,6 +1,5 @@
 /** The commands that read a list. */
 import { ValueType } from "@ferrite/storage";
-import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { INT64_MIN } from "../arguments/integer.ts";
 import { arg, KEY, keyAt, optional, read } from "../builders.ts";
@@ -17,7 +16,6 @@ export const llen: ReadCommand = read("llen", "list", {
   complexity: "O(1)",
   since: "1.0.0",
   arity: 2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   keySpecs: [keyAt(1, "RO")],
   arguments: [KEY],
@@ -36,7 +34,6 @@ export const lindex: ReadCommand = read("lindex", "list", {
     "O(N) where N is the number of elements between it and the nearer end; O(1) at both ends",
   since: "1.0.0",
   arity: 3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY, arg("index", "integer")],
@@ -68,7 +65,6 @@ export const lrange: ReadCommand = read("lrange", "list", {
   complexity: "O(S+N) for N elements that begin S away from the nearer end",
   since: "1.0.0",
   arity: 4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY, arg("start", "integer"), arg("stop", "integer")],
@@ -99,7 +95,6 @@ export const lpos: ReadCommand = read("lpos", "list", {
   complexity: "O(N) where N is the number of elements compared, which `MAXLEN` limits",
   since: "6.0.6",
   arity: -3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [

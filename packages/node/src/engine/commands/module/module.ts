@@ -1,5 +1,4 @@
 /** MODULE and its subcommands. */
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { arg, block, container, edge, multiple, optional } from "../builders.ts";
 import { BUILT_IN_MODULES } from "../built-in-modules.ts";
 import type { ContainerCommand, EdgeCommand, EdgeContext } from "../command.ts";
@@ -22,7 +21,6 @@ const moduleList: EdgeCommand = edge("module|list", "server", {
   complexity: "O(1)",
   since: "4.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript"],
   tips: ["nondeterministic_output_order"],
   run: ({ reply }) => {
@@ -48,7 +46,6 @@ const moduleLoad: EdgeCommand = edge("module|load", "server", {
   complexity: "O(1)",
   since: "4.0.0",
   arity: -3,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "no_async_loading"],
   arguments: [arg("path", "string"), optional(multiple(arg("arg", "string")))],
   run: refuseModule,
@@ -61,7 +58,6 @@ const moduleLoadex: EdgeCommand = edge("module|loadex", "server", {
   complexity: "O(1)",
   since: "7.0.0",
   arity: -3,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "no_async_loading"],
   arguments: [
     arg("path", "string"),
@@ -82,7 +78,6 @@ const moduleUnload: EdgeCommand = edge("module|unload", "server", {
   complexity: "O(1)",
   since: "4.0.0",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "no_async_loading"],
   arguments: [arg("name", "string")],
   run: ({ reply }) => reply.error("ERR Error unloading module: no such module with that name"),
@@ -96,7 +91,6 @@ const moduleHelp: EdgeCommand = edge("module|help", "server", {
   complexity: "O(1)",
   since: "5.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
   run: (context) => replyHelp(context, "MODULE", LINES),
 });
@@ -107,6 +101,5 @@ export const module: ContainerCommand = container("module", "server", {
   complexity: "Depends on the subcommand",
   since: "4.0.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   subcommands: [moduleHelp, moduleList, moduleLoad, moduleLoadex, moduleUnload],
 });

@@ -2,7 +2,7 @@
 import { GLOB_BYTES_MAX } from "@ferrite/acl";
 import type { Journal } from "@ferrite/storage";
 import type { Publication } from "../views/pubsub-view.ts";
-import { BASE_LEVEL, LEVEL_0_4 } from "../../feature-level.ts";
+import { LEVEL_0_4 } from "../../feature-level.ts";
 import { arg, block, edge, keyRange, multiple, optional } from "../builders.ts";
 import type { EdgeCommand, EdgeContext, KeySpec, ScriptContext } from "../command.ts";
 import { runSubscribe, runUnsubscribe } from "./subscriptions.ts";
@@ -82,7 +82,6 @@ export const publish: EdgeCommand = edge("publish", "pubsub", {
   complexity: "O(N+M) for N subscribers and M subscribed patterns",
   since: "2.0.0",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["pubsub", "loading", "stale", "fast"],
   mayReplicate: true,
   channels: { first: 1, last: 1, arePatterns: false },
@@ -97,7 +96,6 @@ export const spublish: EdgeCommand = edge("spublish", "pubsub", {
   complexity: "O(N) where N is the number of receivers",
   since: "7.0.0",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["pubsub", "loading", "stale", "fast"],
   mayReplicate: true,
   keySpecs: [ONE_SHARD_CHANNEL],
@@ -113,7 +111,6 @@ export const subscribe: EdgeCommand = edge("subscribe", "pubsub", {
   complexity: "O(N) where N is the number of channels",
   since: "2.0.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   flags: ["pubsub", "noscript", "loading", "stale"],
   channels: { first: 1, last: -1, arePatterns: false },
   arguments: [multiple(arg("channel", "string"))],
@@ -127,7 +124,6 @@ export const psubscribe: EdgeCommand = edge("psubscribe", "pubsub", {
   complexity: "O(N) where N is the number of patterns",
   since: "2.0.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   flags: ["pubsub", "noscript", "loading", "stale"],
   channels: { first: 1, last: -1, arePatterns: true },
   arguments: [multiple(block("pattern", arg("pattern", "pattern")))],
@@ -140,7 +136,6 @@ export const ssubscribe: EdgeCommand = edge("ssubscribe", "pubsub", {
   complexity: "O(N) where N is the number of channels",
   since: "7.0.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   flags: ["pubsub", "noscript", "loading", "stale"],
   keySpecs: [SHARD_CHANNELS],
   channels: { first: 1, last: -1, arePatterns: false },
@@ -154,7 +149,6 @@ export const unsubscribe: EdgeCommand = edge("unsubscribe", "pubsub", {
   complexity: "O(N) where N is the number of channels",
   since: "2.0.0",
   arity: -1,
-  needsLevel: BASE_LEVEL,
   flags: ["pubsub", "noscript", "loading", "stale"],
   arguments: [optional(multiple(arg("channel", "string")))],
   run: (context) => runUnsubscribe(context, "channel"),
@@ -166,7 +160,6 @@ export const punsubscribe: EdgeCommand = edge("punsubscribe", "pubsub", {
   complexity: "O(N) where N is the number of patterns",
   since: "2.0.0",
   arity: -1,
-  needsLevel: BASE_LEVEL,
   flags: ["pubsub", "noscript", "loading", "stale"],
   arguments: [optional(multiple(arg("pattern", "pattern")))],
   run: (context) => runUnsubscribe(context, "pattern"),
@@ -178,7 +171,6 @@ export const sunsubscribe: EdgeCommand = edge("sunsubscribe", "pubsub", {
   complexity: "O(N) where N is the number of channels",
   since: "7.0.0",
   arity: -1,
-  needsLevel: BASE_LEVEL,
   flags: ["pubsub", "noscript", "loading", "stale"],
   keySpecs: [SHARD_CHANNELS],
   arguments: [optional(multiple(arg("shardchannel", "string")))],

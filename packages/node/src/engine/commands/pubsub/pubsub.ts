@@ -1,6 +1,6 @@
 /** PUBSUB and its subcommands. */
 import { GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
-import { BASE_LEVEL, LEVEL_0_4 } from "../../feature-level.ts";
+import { LEVEL_0_4 } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { arg, container, edge, multiple, optional } from "../builders.ts";
@@ -20,7 +20,6 @@ const pubsubChannels: EdgeCommand = edge("pubsub|channels", "pubsub", {
   complexity: "O(N) where N is the number of channels",
   since: "2.8.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   flags: ["pubsub", "loading", "stale"],
   arguments: [optional(arg("pattern", "pattern"))],
   run: (context) => runChannels(context, "channel"),
@@ -70,7 +69,6 @@ const pubsubShardchannels: EdgeCommand = edge("pubsub|shardchannels", "pubsub", 
   complexity: "O(N) where N is the number of channels",
   since: "7.0.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   flags: ["pubsub", "loading", "stale"],
   arguments: [optional(arg("pattern", "pattern"))],
   run: (context) => runChannels(context, "shard"),
@@ -86,7 +84,6 @@ const pubsubNumsub: EdgeCommand = edge("pubsub|numsub", "pubsub", {
   complexity: "O(N) where N is the number of channels",
   since: "2.8.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   flags: ["pubsub", "loading", "stale"],
   arguments: [optional(multiple(arg("channel", "string")))],
   run: (context) => runNumsub(context, "channel"),
@@ -125,7 +122,6 @@ const pubsubShardnumsub: EdgeCommand = edge("pubsub|shardnumsub", "pubsub", {
   complexity: "O(N) where N is the number of channels",
   since: "7.0.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   flags: ["pubsub", "loading", "stale"],
   arguments: [optional(multiple(arg("shardchannel", "string")))],
   run: (context) => runNumsub(context, "shard"),
@@ -139,7 +135,6 @@ const pubsubNumpat: EdgeCommand = edge("pubsub|numpat", "pubsub", {
   complexity: "O(N) where N is the number of patterns",
   since: "2.8.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["pubsub", "loading", "stale"],
   run: (context) => {
     const { pubsub } = context.server;
@@ -171,7 +166,6 @@ const pubsubHelp: EdgeCommand = edge("pubsub|help", "pubsub", {
   complexity: "O(1)",
   since: "6.2.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
   run: (context) => replyHelp(context, "PUBSUB", LINES),
 });
@@ -182,7 +176,6 @@ export const pubsub: ContainerCommand = container("pubsub", "pubsub", {
   complexity: "Depends on the subcommand",
   since: "2.8.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   subcommands: [
     pubsubChannels,
     pubsubHelp,

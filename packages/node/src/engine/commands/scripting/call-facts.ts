@@ -1,7 +1,6 @@
 /** The declaration that the EVAL and FCALL commands share. */
 import { arg, KEY, multiple, optional } from "../builders.ts";
 import type { CommandFacts } from "../command.ts";
-import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 
 type CallFacts = Pick<
   CommandFacts,
@@ -40,6 +39,5 @@ export function callFacts(
       optional(multiple(KEY)),
       optional(multiple(arg("arg", "string"))),
     ],
-    needsLevel: APPLICATIONS_LEVEL,
   };
 }

@@ -1,5 +1,5 @@
 import type { RunnableCommand, TransactionCommand } from "../command.ts";
-import { FEATURE_LEVEL_MAX, REDIS_8_LEVEL } from "../../feature-level.ts";
+import { FEATURE_LEVEL_MAX, LEVEL_0_2 } from "../../feature-level.ts";
 
 /** Whether scripts may call this command, regardless of ACLs. */
 export function isForScripts(
@@ -8,7 +8,7 @@ export function isForScripts(
 ): command is Exclude<RunnableCommand, TransactionCommand> {
   // Blocking pops are allowed, although COMMAND still shows their `noscript` flag from Redis 7.0.
   if (command.flags.includes("noscript"))
-    return featureLevel >= REDIS_8_LEVEL && isBlockingPop(command);
+    return featureLevel >= LEVEL_0_2 && isBlockingPop(command);
   if (command.isNodeSpecific === true) return false;
   if (command.kind === "edge") return command.runInScript !== undefined;
   return command.kind !== "transaction";

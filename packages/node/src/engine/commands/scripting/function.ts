@@ -1,6 +1,5 @@
 /** FUNCTION and its subcommands. */
 import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
-import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import { dumpLibraries, readLibraries } from "../../rdb/libraries.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -22,7 +21,6 @@ const functionLoad: WriteCommand = write("function|load", "scripting", {
   flags: ["write", "denyoom", "noscript"],
   arguments: [optional(word("REPLACE")), arg("function-code", "string")],
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
-  needsLevel: APPLICATIONS_LEVEL,
   cost: scriptCost,
   run: ({ argv, reply, scripts, budget, slots }) => {
     const last = argv.count - 1;
@@ -49,7 +47,6 @@ const functionDelete: WriteCommand = write("function|delete", "scripting", {
   flags: ["write", "noscript"],
   arguments: [arg("library-name", "string")],
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
-  needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,
   run: ({ argv, reply, scripts, slots }) => {
     // Cluster clients send the command to every shard, and the first call deletes it for all of them.
@@ -67,7 +64,6 @@ const functionFlush: WriteCommand = write("function|flush", "scripting", {
   flags: ["write", "noscript"],
   arguments: [optional(oneOf("async", word("ASYNC"), word("SYNC")))],
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
-  needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,
   run: ({ argv, reply, scripts }) => {
     if (argv.count > 3) return reply.error(subcommandSyntaxText(argv, "FUNCTION"));
@@ -91,7 +87,6 @@ const functionList: EdgeCommand = edge("function|list", "scripting", {
     optional(word("WITHCODE")),
   ],
   tips: ["nondeterministic_output_order"],
-  needsLevel: APPLICATIONS_LEVEL,
   isConfirmed: true,
   run({ argv, reply, server }) {
     const options = readOptions(argv);
@@ -168,7 +163,6 @@ const functionDump: EdgeCommand = edge("function|dump", "scripting", {
   since: "7.0.0",
   arity: 2,
   flags: ["noscript"],
-  needsLevel: APPLICATIONS_LEVEL,
   isConfirmed: true,
   run: ({ reply, server }) => {
     reply.bulk(dumpLibraries(server.replica.scripts.libraries.all.map(({ code }) => code)));
@@ -187,7 +181,6 @@ const functionRestore: WriteCommand = write("function|restore", "scripting", {
     optional(oneOf("policy", word("FLUSH"), word("APPEND"), word("REPLACE"))),
   ],
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
-  needsLevel: APPLICATIONS_LEVEL,
   cost: scriptCost,
   run(context) {
     const { argv, reply, scripts } = context;
@@ -228,7 +221,6 @@ const functionStats: EdgeCommand = edge("function|stats", "scripting", {
   arity: 2,
   flags: ["noscript", "allow_busy"],
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
-  needsLevel: APPLICATIONS_LEVEL,
   run: ({ reply, server }) => {
     const { all } = server.replica.scripts.libraries;
     reply.map(2);
@@ -254,7 +246,6 @@ const functionKill: EdgeCommand = edge("function|kill", "scripting", {
   arity: 2,
   flags: ["noscript", "allow_busy"],
   tips: ["request_policy:all_shards", "response_policy:one_succeeded"],
-  needsLevel: APPLICATIONS_LEVEL,
   run: ({ reply }) => reply.error("NOTBUSY No scripts in execution right now."),
 });
 
@@ -265,7 +256,6 @@ const functionHelp: EdgeCommand = edge("function|help", "scripting", {
   since: "7.0.0",
   arity: 2,
   flags: ["loading", "stale"],
-  needsLevel: APPLICATIONS_LEVEL,
   run: (context) =>
     replyHelp(context, "FUNCTION", [
       "LOAD [REPLACE] <FUNCTION CODE>",
@@ -314,7 +304,6 @@ export const functionCommand: ContainerCommand = container("function", "scriptin
   complexity: "Depends on the subcommand",
   since: "7.0.0",
   arity: -2,
-  needsLevel: APPLICATIONS_LEVEL,
   subcommands: [
     functionDelete,
     functionDump,

@@ -1,5 +1,5 @@
 /** SCRIPT and its subcommands. */
-import { APPLICATIONS_LEVEL, REDIS_8_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_2 } from "../../feature-level.ts";
 import { arg, container, edge, multiple, oneOf, optional, word, write } from "../builders.ts";
 import type { ContainerCommand, EdgeCommand, WriteCommand } from "../command.ts";
 import { basicCost, scriptCost } from "../costs.ts";
@@ -15,7 +15,6 @@ const scriptLoad: WriteCommand = write("script|load", "scripting", {
   flags: ["noscript", "stale"],
   arguments: [arg("script", "string")],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
-  needsLevel: APPLICATIONS_LEVEL,
   cost: scriptCost,
   run: ({ argv, reply, scripts, budget }) => {
     const script = scripts.cache.take(argv.latin1(2), "loaded", budget);
@@ -33,7 +32,6 @@ const scriptExists: EdgeCommand = edge("script|exists", "scripting", {
   flags: ["noscript"],
   arguments: [multiple(arg("sha1", "string"))],
   tips: ["request_policy:all_shards", "response_policy:agg_logical_and"],
-  needsLevel: APPLICATIONS_LEVEL,
   isConfirmed: true,
   run: ({ argv, reply, server }) => {
     reply.array(argv.count - 2);
@@ -49,7 +47,7 @@ const scriptShow: EdgeCommand = edge("script|show", "scripting", {
   complexity: "O(N) where N is the length of the script",
   since: "8.0.0",
   arity: 3,
-  needsLevel: REDIS_8_LEVEL,
+  needsLevel: LEVEL_0_2,
   flags: ["noscript"],
   arguments: [arg("sha1", "string")],
   isConfirmed: true,
@@ -70,7 +68,6 @@ const scriptFlush: WriteCommand = write("script|flush", "scripting", {
   arguments: [{ ...optional(oneOf("async", word("ASYNC"), word("SYNC"))), since: "6.2.0" }],
   history: [["6.2.0", "Added the `ASYNC` and `SYNC` options."]],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
-  needsLevel: APPLICATIONS_LEVEL,
   cost: basicCost,
   run: ({ argv, reply, scripts }) => {
     const isPlain = argv.count === 2;
@@ -91,7 +88,6 @@ const scriptKill: EdgeCommand = edge("script|kill", "scripting", {
   arity: 2,
   flags: ["noscript", "allow_busy"],
   tips: ["request_policy:all_shards", "response_policy:one_succeeded"],
-  needsLevel: APPLICATIONS_LEVEL,
   run: ({ reply }) => reply.error("NOTBUSY No scripts in execution right now."),
 });
 
@@ -107,7 +103,6 @@ const scriptDebug: EdgeCommand = edge("script|debug", "scripting", {
   arity: 3,
   flags: ["noscript"],
   arguments: [oneOf("mode", word("YES"), word("SYNC"), word("NO"))],
-  needsLevel: APPLICATIONS_LEVEL,
   run: ({ argv, reply }) => {
     if (argv.isWord(2, "NO")) reply.ok();
     else if (argv.isWord(2, "YES") || argv.isWord(2, "SYNC")) reply.error(NO_DEBUGGER);
@@ -122,7 +117,6 @@ const scriptHelp: EdgeCommand = edge("script|help", "scripting", {
   since: "5.0.0",
   arity: 2,
   flags: ["loading", "stale"],
-  needsLevel: APPLICATIONS_LEVEL,
   run: (context) =>
     replyHelp(context, "SCRIPT", [
       "DEBUG (YES|SYNC|NO)",
@@ -148,7 +142,6 @@ export const script: ContainerCommand = container("script", "scripting", {
   complexity: "Depends on the subcommand",
   since: "2.6.0",
   arity: -2,
-  needsLevel: APPLICATIONS_LEVEL,
   subcommands: [
     scriptDebug,
     scriptExists,

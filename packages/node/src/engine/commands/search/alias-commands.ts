@@ -1,6 +1,6 @@
 /** Aliases of search indexes. A change needs the permission of FT.CREATE for the alias's old index and for its new one. */
 import { KeyAccess } from "@ferrite/acl";
-import { RANKED_SEARCH_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_3 } from "../../feature-level.ts";
 import { SearchError } from "../../search/errors.ts";
 import type { IndexDefinition } from "../../search/index-definition.ts";
 import { arg } from "../builders.ts";
@@ -20,7 +20,7 @@ const ALIAS_ARGUMENT = arg("alias", "string");
 
 const FACTS: Omit<WriteCommand, "name" | "summary" | "run"> = {
   ...SEARCH_FACTS,
-  needsLevel: RANKED_SEARCH_LEVEL,
+  needsLevel: LEVEL_0_3,
   kind: "write",
   complexity: "O(1)",
   arity: 3,

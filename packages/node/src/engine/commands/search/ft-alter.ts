@@ -1,5 +1,5 @@
 import { KeyAccess } from "@ferrite/acl";
-import { RANKED_SEARCH_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_3 } from "../../feature-level.ts";
 import { DEFINITION_BYTES_MAX } from "../../search/definition-parser.ts";
 import { SearchError, unsupported } from "../../search/errors.ts";
 import { word } from "../builders.ts";
@@ -19,7 +19,7 @@ import {
 /** FT.ALTER index SCHEMA ADD field ... */
 export const ftAlter: WriteCommand = {
   ...SEARCH_FACTS,
-  needsLevel: RANKED_SEARCH_LEVEL,
+  needsLevel: LEVEL_0_3,
   kind: "write",
   name: "ft.alter",
   summary: "Adds fields to a search index",

@@ -1,5 +1,5 @@
 /** Declarations that FT.AGGREGATE and FT.HYBRID share. */
-import { RANKED_SEARCH_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_3 } from "../../feature-level.ts";
 import { arg, block, multiple, optional } from "../builders.ts";
 import type { CommandArgument, KeyContext, ReadCommand } from "../command.ts";
 import type { Cost } from "../views/budget-view.ts";
@@ -13,7 +13,7 @@ const NAME_BYTES = 256;
 export const PIPELINE_FACTS: typeof SEARCH_FACTS &
   Pick<ReadCommand, "kind" | "flags" | "categories" | "searches"> = {
   ...SEARCH_FACTS,
-  needsLevel: RANKED_SEARCH_LEVEL,
+  needsLevel: LEVEL_0_3,
   kind: "read",
   flags: ["readonly", "noscript"],
   categories: ["read", "slow", "search"],

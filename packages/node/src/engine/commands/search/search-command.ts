@@ -1,7 +1,7 @@
 /** Declarations and checks that the FT commands share. */
 import { Buffer } from "node:buffer";
 import type { KeyAccess } from "@ferrite/acl";
-import { DOCUMENTS_LEVEL, RANKED_SEARCH_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_2, LEVEL_0_3 } from "../../feature-level.ts";
 import { JsonError } from "../../json/index.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -28,7 +28,7 @@ export const SEARCH_FACTS: Pick<
 > = {
   since: "8.0.0",
   group: "search",
-  needsLevel: DOCUMENTS_LEVEL,
+  needsLevel: LEVEL_0_2,
   keySpecs: [],
   // Indexes cover only database 0.
   databasesOf: () => 1,
@@ -122,9 +122,7 @@ export function isVisible(
  */
 export function isLegacyCluster({ featureLevel, slots }: WriteContext): boolean {
   const map = slots?.record?.map;
-  return (
-    Math.min(featureLevel, map === undefined ? Infinity : sharedLevel(map)) < RANKED_SEARCH_LEVEL
-  );
+  return Math.min(featureLevel, map === undefined ? Infinity : sharedLevel(map)) < LEVEL_0_3;
 }
 
 export function requireUpgraded(context: WriteContext): void {

@@ -1,6 +1,6 @@
 /** The commands on whole databases. */
 import { ALL_DATABASES } from "@ferrite/acl";
-import { BASE_LEVEL, BUDGET_LEVEL, DATABASES_LEVEL, LEVEL_0_4 } from "../../feature-level.ts";
+import { LEVEL_0_2, LEVEL_0_4 } from "../../feature-level.ts";
 import { databaseBit, readDatabase, usableDatabase } from "../arguments/database.ts";
 import { arg, oneOf, optional, read, word, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
@@ -20,7 +20,7 @@ function flushKeyspace(context: WriteContext, database: number | null): void {
     return;
   }
   if (database === null) keyspace.clear();
-  else if (isAsync && (context.featureLevel ?? 0) >= BUDGET_LEVEL) keyspace.clearDatabaseLazily();
+  else if (isAsync && (context.featureLevel ?? 0) >= LEVEL_0_2) keyspace.clearDatabaseLazily();
   else keyspace.clearDatabase();
   // Shards share the index definitions, and the other shards still have keys. Before level 12, the first shard dropped them.
   const keepsIndexes =
@@ -38,7 +38,6 @@ export const dbsize: ReadCommand = read("dbsize", "server", {
   complexity: "O(1)",
   since: "1.0.0",
   arity: 1,
-  needsLevel: BASE_LEVEL,
   flags: ["readonly", "fast"],
   categories: ["keyspace"],
   tips: ["request_policy:all_shards", "response_policy:agg_sum"],
@@ -55,7 +54,6 @@ export const flushdb: WriteCommand = write("flushdb", "server", {
   complexity: "O(N) where N is the number of keys",
   since: "1.0.0",
   arity: -1,
-  needsLevel: BASE_LEVEL,
   flags: ["write"],
   categories: ["keyspace", "dangerous"],
   arguments: [
@@ -78,7 +76,6 @@ export const flushall: WriteCommand = write("flushall", "server", {
   complexity: "O(N) where N is the number of keys",
   since: "1.0.0",
   arity: -1,
-  needsLevel: BASE_LEVEL,
   flags: ["write"],
   categories: ["keyspace", "dangerous"],
   databasesOf: () => ALL_DATABASES,
@@ -106,7 +103,6 @@ export const swapdb: WriteCommand = write("swapdb", "server", {
   categories: ["keyspace", "dangerous"],
   databasesOf: (argv) => databaseBit(argv, 1) | databaseBit(argv, 2),
   arguments: [arg("index1", "integer"), arg("index2", "integer")],
-  needsLevel: DATABASES_LEVEL,
   wasNotForScripts: true,
   cost: (estimate) => estimate.work(30_000),
   run(context) {

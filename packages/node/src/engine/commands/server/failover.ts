@@ -2,7 +2,6 @@
  * FAILOVER with the syntax of Redis 7.0, as a Raft leadership transfer. Any node accepts it. FORCE is rejected, because
  * a node that lacks acknowledged writes cannot become leader.
  */
-import { BASE_LEVEL } from "../../feature-level.ts";
 import type { LeadershipOutcome } from "../views/leadership-control.ts";
 import { arg, block, edge, optional, word } from "../builders.ts";
 import type { LaterContext, EdgeCommand } from "../command.ts";
@@ -44,7 +43,6 @@ export const failover: EdgeCommand = edge("failover", "server", {
   complexity: "O(1)",
   since: "6.2.0",
   arity: -1,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
   arguments: [
     {

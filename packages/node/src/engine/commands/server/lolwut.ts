@@ -1,4 +1,3 @@
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { arg, edge, optional } from "../builders.ts";
 import type { EdgeCommand } from "../command.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
@@ -14,7 +13,6 @@ export const lolwut: EdgeCommand = edge("lolwut", "server", {
   complexity: "",
   since: "5.0.0",
   arity: -1,
-  needsLevel: BASE_LEVEL,
   flags: ["readonly", "fast"],
   arguments: [optional(arg("version", "integer", "VERSION"))],
   run({ argv, reply, server }) {

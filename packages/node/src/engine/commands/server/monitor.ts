@@ -1,4 +1,3 @@
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { edge } from "../builders.ts";
 import type { EdgeCommand } from "../command.ts";
 import { ALL_DATABASES } from "@ferrite/acl";
@@ -10,7 +9,6 @@ export const monitor: EdgeCommand = edge("monitor", "server", {
   complexity: "",
   since: "1.0.0",
   arity: 1,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   databasesOf: () => ALL_DATABASES,
   run({ reply, client, answersNow }) {

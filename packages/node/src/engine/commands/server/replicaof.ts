@@ -1,5 +1,4 @@
 /** REPLICAOF and its older name SLAVEOF. */
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { arg, block, edge, oneOf, word } from "../builders.ts";
 import type { CommandArgument, EdgeCommand, EdgeContext } from "../command.ts";
 
@@ -22,7 +21,6 @@ export const replicaof: EdgeCommand = edge("replicaof", "server", {
   complexity: "O(1)",
   since: "5.0.0",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale", "no_async_loading"],
   arguments: REPLICAOF_ARGUMENTS,
   run: runReplicaof,
@@ -47,7 +45,6 @@ export const slaveof: EdgeCommand = edge("slaveof", "server", {
   complexity: "O(1)",
   since: "1.0.0",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale", "no_async_loading"],
   arguments: REPLICAOF_ARGUMENTS,
   docFlags: ["deprecated"],

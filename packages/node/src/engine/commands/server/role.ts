@@ -1,4 +1,3 @@
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { announcedMembers } from "../../membership/regions.ts";
 import { edge } from "../builders.ts";
 import type { EdgeCommand } from "../command.ts";
@@ -12,7 +11,6 @@ export const role: EdgeCommand = edge("role", "server", {
   complexity: "O(1)",
   since: "2.8.12",
   arity: 1,
-  needsLevel: BASE_LEVEL,
   flags: ["noscript", "loading", "stale", "fast"],
   categories: ["admin", "dangerous"],
   run({ reply, client, server: { replica } }) {

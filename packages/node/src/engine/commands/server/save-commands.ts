@@ -1,5 +1,4 @@
 /** The commands that ask for a snapshot or report the last one. */
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { answerLater } from "../acl/answer-later.ts";
 import { edge, optional, word } from "../builders.ts";
 import type { EdgeCommand } from "../command.ts";
@@ -14,7 +13,6 @@ export const save: EdgeCommand = edge("save", "server", {
   complexity: "O(N) where N is the number of keys; other commands run concurrently",
   since: "1.0.0",
   arity: 1,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "no_async_loading", "no_multi"],
   run(context) {
     const answer = answerLater(context);
@@ -30,7 +28,6 @@ export const bgsave: EdgeCommand = edge("bgsave", "server", {
   complexity: "O(1)",
   since: "1.0.0",
   arity: -1,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "no_async_loading"],
   arguments: [{ ...optional(word("SCHEDULE")), since: "3.2.2" }],
   history: [["3.2.2", "Added the `SCHEDULE` option."]],
@@ -53,7 +50,6 @@ export const bgrewriteaof: EdgeCommand = edge("bgrewriteaof", "server", {
   complexity: "O(1)",
   since: "1.0.0",
   arity: 1,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "no_async_loading"],
   run: ({ reply, server }) => {
     server.replica.saves.save(() => undefined);
@@ -68,7 +64,6 @@ export const lastsave: EdgeCommand = edge("lastsave", "server", {
   complexity: "O(1)",
   since: "1.0.0",
   arity: 1,
-  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale", "fast"],
   categories: ["admin", "dangerous"],
   tips: ["nondeterministic_output"],

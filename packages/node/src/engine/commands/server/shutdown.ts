@@ -1,4 +1,3 @@
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { edge, oneOf, optional, word } from "../builders.ts";
 import type { EdgeCommand, LaterContext } from "../command.ts";
 import { staysBlocked } from "../views/client-view.ts";
@@ -19,7 +18,6 @@ export const shutdown: EdgeCommand = edge("shutdown", "server", {
   complexity: "O(1), and O(N) in the keys with `SAVE`",
   since: "1.0.0",
   arity: -1,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale", "no_multi", "allow_busy"],
   arguments: [
     optional(oneOf("nosave_save", word("NOSAVE"), word("SAVE"))),

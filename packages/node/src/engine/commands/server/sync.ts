@@ -1,6 +1,6 @@
 /** REPLCONF and SYNC, as far as `redis-cli --rdb` uses them. */
 import { Verdict } from "@ferrite/acl";
-import { REDIS_8_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_2 } from "../../feature-level.ts";
 import type { EdgeCommand, EdgeContext, LaterContext } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { quotedArgument } from "../registry/refusal.ts";
@@ -18,7 +18,7 @@ const SHARED = {
   kind: "edge",
   differs: "serves only `redis-cli --rdb`; the ACL rules for `FERRITE.BACKUP BEGIN` apply",
   group: "server",
-  needsLevel: REDIS_8_LEVEL,
+  needsLevel: LEVEL_0_2,
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],
   arguments: [],

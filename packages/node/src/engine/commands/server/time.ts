@@ -1,4 +1,3 @@
-import { BASE_LEVEL } from "../../feature-level.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { edge } from "../builders.ts";
 import type { EdgeCommand } from "../command.ts";
@@ -11,7 +10,6 @@ export const time: EdgeCommand = edge("time", "server", {
   complexity: "O(1)",
   since: "2.6.0",
   arity: 1,
-  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale", "fast"],
   tips: ["nondeterministic_output"],
   run: ({ reply, server }) => replyTime(reply, server.nowMicroseconds()),

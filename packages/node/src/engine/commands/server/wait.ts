@@ -1,4 +1,3 @@
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { arg, edge } from "../builders.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import type { CopiesRequest } from "../views/replica-view.ts";
@@ -23,7 +22,6 @@ export const wait: EdgeCommand = edge("wait", "generic", {
   complexity: "O(1)",
   since: "3.0.0",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["noscript"],
   categories: ["connection"],
   arguments: [arg("numreplicas", "integer"), arg("timeout", "integer")],

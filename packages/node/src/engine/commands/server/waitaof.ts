@@ -1,4 +1,3 @@
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { arg, edge } from "../builders.ts";
 import type { EdgeCommand, LaterContext } from "../command.ts";
 import { NOT_AN_INTEGER, UNBLOCKED } from "../error-texts.ts";
@@ -14,7 +13,6 @@ export const waitaof: EdgeCommand = edge("waitaof", "generic", {
   complexity: "O(1)",
   since: "7.2.0",
   arity: 4,
-  needsLevel: BASE_LEVEL,
   flags: ["noscript"],
   categories: ["connection"],
   arguments: [arg("numlocal", "integer"), arg("numreplicas", "integer"), arg("timeout", "integer")],

@@ -1,6 +1,6 @@
 /** The union, intersection and difference of sets. */
 import type { ByteRange, MemberList, SetReader } from "@ferrite/storage";
-import { BUILT_COLLECTIONS_LEVEL, COLLECTIONS_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_1 } from "../../feature-level.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { BulkRow } from "../bulk-row.ts";
@@ -55,7 +55,7 @@ function storeMembers(
   if (!find((member) => void members.add(member))) return;
   const key = destination.set(argv, 1);
   if (members.count > 0) {
-    const mayBuild = context.featureLevel >= BUILT_COLLECTIONS_LEVEL;
+    const mayBuild = context.featureLevel >= LEVEL_0_1;
     if (!mayBuild || !keyspace.sets.build(key, members, nowMs)) addEach(context, key, members);
     context.changed(1, KeyEvent.Set, event);
   } else if (keyspace.remove(key.buffer, key.start, key.end, nowMs)) {
@@ -75,7 +75,6 @@ export const sunion: ReadCommand = read("sunion", "set", {
   complexity: "O(N) where N is the number of members of all sets",
   since: "1.0.0",
   arity: -2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyRange(1, -1, "RO", "access")],
   arguments: [multiple(KEY)],
@@ -92,7 +91,6 @@ export const sunionstore: WriteCommand = write("sunionstore", "set", {
   complexity: "O(N) where N is the number of members of all sets",
   since: "1.0.0",
   arity: -3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   keySpecs: [keyAt(1, "OW", "update"), keyRange(2, -1, "RO", "access")],
   arguments: [
@@ -112,7 +110,6 @@ export const sinter: ReadCommand = read("sinter", "set", {
   complexity: "O(N*M) in the worst case, for M sets of which the smallest has N members",
   since: "1.0.0",
   arity: -2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyRange(1, -1, "RO", "access")],
   arguments: [multiple(KEY)],
@@ -129,7 +126,6 @@ export const sinterstore: WriteCommand = write("sinterstore", "set", {
   complexity: "O(N*M) in the worst case, for M sets of which the smallest has N members",
   since: "1.0.0",
   arity: -3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   keySpecs: [keyAt(1, "RW", "update"), keyRange(2, -1, "RO", "access")],
   arguments: [
@@ -149,7 +145,6 @@ export const sintercard: ReadCommand = read("sintercard", "set", {
   complexity: "O(N*M) in the worst case, for M sets of which the smallest has N members",
   since: "7.0.0",
   arity: -3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "movablekeys"],
   keySpecs: [countedKeys(1, "RO", "access")],
   arguments: [arg("numkeys", "integer"), multiple(KEY), optional(arg("limit", "integer", "LIMIT"))],
@@ -199,7 +194,6 @@ export const sdiff: ReadCommand = read("sdiff", "set", {
   complexity: "O(N) where N is the number of members of all sets",
   since: "1.0.0",
   arity: -2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyRange(1, -1, "RO", "access")],
   arguments: [multiple(KEY)],
@@ -216,7 +210,6 @@ export const sdiffstore: WriteCommand = write("sdiffstore", "set", {
   complexity: "O(N) where N is the number of members of all sets",
   since: "1.0.0",
   arity: -3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   keySpecs: [keyAt(1, "OW", "update"), keyRange(2, -1, "RO", "access")],
   arguments: [

@@ -1,6 +1,5 @@
 /** The commands that read one set. */
 import { ValueType } from "@ferrite/storage";
-import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { scanCollection } from "../collection-scan.ts";
 import { arg, KEY, keyAt, multiple, optional, read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
@@ -22,7 +21,6 @@ export const scard: ReadCommand = read("scard", "set", {
   complexity: "O(1)",
   since: "1.0.0",
   arity: 2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   keySpecs: [keyAt(1, "RO")],
   arguments: [KEY],
@@ -39,7 +37,6 @@ export const sismember: ReadCommand = read("sismember", "set", {
   complexity: "O(1)",
   since: "1.0.0",
   arity: 3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   keySpecs: [keyAt(1, "RO")],
   arguments: [KEY, arg("member", "string")],
@@ -57,7 +54,6 @@ export const smismember: ReadCommand = read("smismember", "set", {
   complexity: "O(N) where N is the number of members given",
   since: "6.2.0",
   arity: -3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY, multiple(arg("member", "string"))],
@@ -79,7 +75,6 @@ export const smembers: ReadCommand = read("smembers", "set", {
   complexity: "O(N) where N is the number of members of the set",
   since: "1.0.0",
   arity: 2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY],
@@ -100,7 +95,6 @@ export const sscan: ReadCommand = read("sscan", "set", {
   complexity: "O(1) per call, O(N) for the whole set",
   since: "2.8.0",
   arity: -3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
@@ -126,7 +120,6 @@ export const srandmember: ReadCommand = read("srandmember", "set", {
   complexity: "O(1) without `count`; otherwise O(N) for N members returned",
   since: "1.0.0",
   arity: -2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY, { ...optional(arg("count", "integer")), since: "2.6.0" }],

@@ -1,6 +1,5 @@
 /** The commands that add, remove and move the members of a set. */
 import { ValueType } from "@ferrite/storage";
-import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { arg, KEY, keyAt, multiple, optional, write } from "../builders.ts";
@@ -19,7 +18,6 @@ export const sadd: WriteCommand = write("sadd", "set", {
   complexity: "O(1) for each member",
   since: "1.0.0",
   arity: -3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "insert")],
   arguments: [KEY, multiple(arg("member", "string"))],
@@ -45,7 +43,6 @@ export const srem: WriteCommand = write("srem", "set", {
   complexity: "O(N) where N is the number of members given",
   since: "1.0.0",
   arity: -3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   keySpecs: [keyAt(1, "RW", "delete")],
   arguments: [KEY, multiple(arg("member", "string"))],
@@ -70,7 +67,6 @@ export const spop: WriteCommand = write("spop", "set", {
   complexity: "O(1) without `count`; otherwise O(N) for N members returned",
   since: "1.0.0",
   arity: -2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete")],
   arguments: [KEY, { ...optional(arg("count", "integer")), since: "3.2.0" }],
@@ -132,7 +128,6 @@ export const smove: WriteCommand = write("smove", "set", {
   complexity: "O(1)",
   since: "1.0.0",
   arity: 4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "RW", "insert")],
   arguments: [

@@ -1,5 +1,4 @@
 /** SLOWLOG and its subcommands. */
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { parseInt64 } from "../arguments/integer.ts";
 import { arg, container, edge, optional } from "../builders.ts";
 import type { ContainerCommand, EdgeCommand } from "../command.ts";
@@ -17,7 +16,6 @@ const slowlogGet: EdgeCommand = edge("slowlog|get", "server", {
   complexity: "O(N) where N is the number of commands shown",
   since: "2.2.12",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "loading", "stale"],
   arguments: [optional(arg("count", "integer"))],
   history: [["4.0.0", "Added the client address and name."]],
@@ -52,7 +50,6 @@ const slowlogLen: EdgeCommand = edge("slowlog|len", "server", {
   complexity: "O(1)",
   since: "2.2.12",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "loading", "stale"],
   tips: ["request_policy:all_nodes", "response_policy:agg_sum", "nondeterministic_output"],
   run: ({ reply, server }) => reply.integer(server.slowLog.length),
@@ -64,7 +61,6 @@ const slowlogReset: EdgeCommand = edge("slowlog|reset", "server", {
   complexity: "O(1)",
   since: "2.2.12",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "loading", "stale"],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   run: ({ reply, server }) => {
@@ -91,7 +87,6 @@ const slowlogHelp: EdgeCommand = edge("slowlog|help", "server", {
   complexity: "O(1)",
   since: "6.2.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
   run: (context) => replyHelp(context, "SLOWLOG", LINES),
 });
@@ -102,6 +97,5 @@ export const slowlog: ContainerCommand = container("slowlog", "server", {
   complexity: "Depends on the subcommand",
   since: "2.2.12",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   subcommands: [slowlogGet, slowlogHelp, slowlogLen, slowlogReset],
 });

@@ -1,6 +1,5 @@
 /** The commands that read the members of a sorted set, their scores and their ranks. */
 import { ValueType, type EntryRef } from "@ferrite/storage";
-import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { formatDouble, formatDoubleAs } from "../../resp/double.ts";
 import { INT64_MAX } from "../arguments/integer.ts";
 import { scanCollection } from "../collection-scan.ts";
@@ -45,7 +44,6 @@ export const zcard: ReadCommand = read("zcard", "sorted-set", {
   complexity: "O(1)",
   since: "1.2.0",
   arity: 2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   keySpecs: [keyAt(1, "RO")],
   arguments: [KEY],
@@ -63,7 +61,6 @@ export const zscore: ReadCommand = read("zscore", "sorted-set", {
   complexity: "O(1)",
   since: "1.2.0",
   arity: 3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY, arg("member", "string")],
@@ -80,7 +77,6 @@ export const zmscore: ReadCommand = read("zmscore", "sorted-set", {
   complexity: "O(N) where N is the number of members given",
   since: "6.2.0",
   arity: -3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY, multiple(arg("member", "string"))],
@@ -100,7 +96,6 @@ export const zrank: ReadCommand = read("zrank", "sorted-set", {
   complexity: "O(log(N))",
   since: "2.0.0",
   arity: -3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY, arg("member", "string"), { ...optional(word("WITHSCORE")), since: "7.2.0" }],
@@ -115,7 +110,6 @@ export const zrevrank: ReadCommand = read("zrevrank", "sorted-set", {
   complexity: "O(log(N))",
   since: "2.0.0",
   arity: -3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY, arg("member", "string"), { ...optional(word("WITHSCORE")), since: "7.2.0" }],
@@ -133,7 +127,6 @@ export const zscan: ReadCommand = read("zscan", "sorted-set", {
   complexity: "O(1) per call, O(N) for the whole sorted set",
   since: "2.8.0",
   arity: -3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
@@ -170,7 +163,6 @@ export const zrandmember: ReadCommand = read("zrandmember", "sorted-set", {
   complexity: "O(N) where N is the number of members returned",
   since: "6.2.0",
   arity: -2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [

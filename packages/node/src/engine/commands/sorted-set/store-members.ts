@@ -1,5 +1,5 @@
 import type { ByteRange, MemberList } from "@ferrite/storage";
-import { BUILT_COLLECTIONS_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_1 } from "../../feature-level.ts";
 import type { WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 
@@ -16,7 +16,7 @@ export function storeMembers(
   const { argv, keyspace, nowMs, reply } = context;
   const key = { buffer: argv.buffer, start: argv.starts[index], end: argv.ends[index] };
   if (members.count > 0) {
-    const mayBuild = context.featureLevel >= BUILT_COLLECTIONS_LEVEL;
+    const mayBuild = context.featureLevel >= LEVEL_0_1;
     if (!mayBuild || !keyspace.sortedSets.build(key, members, nowMs))
       addEach(context, key, members);
     context.changed(index, KeyEvent.SortedSet, event);

@@ -1,6 +1,5 @@
 /** The commands that add, increment and remove the members of a sorted set. */
 import { ValueType } from "@ferrite/storage";
-import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { arg, block, KEY, keyAt, multiple, oneOf, optional, word, write } from "../builders.ts";
 import type { WriteCommand } from "../command.ts";
 import { costPerArgument, SEEK_NS, seekCost } from "../costs.ts";
@@ -16,7 +15,6 @@ export const zadd: WriteCommand = write("zadd", "sorted-set", {
   complexity: "O(log(N)) for each member, in a sorted set of N",
   since: "1.2.0",
   arity: -4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "update")],
   arguments: [
@@ -42,7 +40,6 @@ export const zincrby: WriteCommand = write("zincrby", "sorted-set", {
   complexity: "O(log(N)) where N is the number of members of the sorted set",
   since: "1.2.0",
   arity: 4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "access", "update")],
   arguments: [KEY, arg("increment", "integer"), arg("member", "string")],
@@ -56,7 +53,6 @@ export const zrem: WriteCommand = write("zrem", "sorted-set", {
   complexity: "O(M*log(N)) for M members out of N",
   since: "1.2.0",
   arity: -3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   keySpecs: [keyAt(1, "RW", "delete")],
   arguments: [KEY, multiple(arg("member", "string"))],

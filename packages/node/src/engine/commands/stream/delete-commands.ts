@@ -1,6 +1,6 @@
 /** The commands that acknowledge, delete and trim the entries of a stream. */
 import { StreamId } from "@ferrite/storage";
-import { COLLECTIONS_LEVEL, REDIS_8_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_2 } from "../../feature-level.ts";
 import { arg, block, KEY, keyAt, multiple, oneOf, optional, word, write } from "../builders.ts";
 import type { WriteCommand } from "../command.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
@@ -19,7 +19,6 @@ export const xack: WriteCommand = write("xack", "stream", {
   complexity: "O(1) for each ID",
   since: "5.0.0",
   arity: -4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   keySpecs: [keyAt(1, "RW", "update")],
   arguments: [KEY, arg("group", "string"), multiple(arg("id", "string"))],
@@ -54,7 +53,7 @@ export const xackdel: WriteCommand = write("xackdel", "stream", {
   complexity: "O(1) for each ID, or O(G) for G consumer groups with `DELREF` or `ACKED`",
   since: "8.2.0",
   arity: -6,
-  needsLevel: REDIS_8_LEVEL,
+  needsLevel: LEVEL_0_2,
   flags: ["write", "fast"],
   keySpecs: [keyAt(1, "RW", "update", "delete")],
   arguments: [KEY, arg("group", "string"), POLICY_ARGUMENT, IDS_ARGUMENT],
@@ -68,7 +67,6 @@ export const xdel: WriteCommand = write("xdel", "stream", {
   complexity: "O(1) for each ID",
   since: "5.0.0",
   arity: -3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   keySpecs: [keyAt(1, "RW", "delete")],
   arguments: [KEY, multiple(arg("id", "string"))],
@@ -104,7 +102,7 @@ export const xdelex: WriteCommand = write("xdelex", "stream", {
   complexity: "O(1) for each ID, or O(G) for G consumer groups with `DELREF` or `ACKED`",
   since: "8.2.0",
   arity: -5,
-  needsLevel: REDIS_8_LEVEL,
+  needsLevel: LEVEL_0_2,
   flags: ["write", "fast"],
   keySpecs: [keyAt(1, "RW", "delete")],
   arguments: [KEY, POLICY_ARGUMENT, IDS_ARGUMENT],
@@ -118,7 +116,6 @@ export const xtrim: WriteCommand = write("xtrim", "stream", {
   complexity: "O(N) where N is the number of entries removed, with a small constant",
   since: "5.0.0",
   arity: -4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write"],
   keySpecs: [keyAt(1, "RW", "delete")],
   arguments: [

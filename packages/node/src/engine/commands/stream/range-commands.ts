@@ -1,5 +1,4 @@
 /** XLEN, XRANGE and XREVRANGE. */
-import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { arg, KEY, keyAt, optional, read } from "../builders.ts";
 import type { ReadCommand, KeyContext } from "../command.ts";
 import { basicCost } from "../costs.ts";
@@ -18,7 +17,6 @@ export const xlen: ReadCommand = read("xlen", "stream", {
   complexity: "O(1)",
   since: "5.0.0",
   arity: 2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   keySpecs: [keyAt(1, "RO")],
   arguments: [KEY],
@@ -36,7 +34,6 @@ export const xrange: ReadCommand = read("xrange", "stream", {
   complexity: "O(N) where N is the number of entries returned",
   since: "5.0.0",
   arity: -4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
@@ -58,7 +55,6 @@ export const xrevrange: ReadCommand = read("xrevrange", "stream", {
   complexity: "O(N) where N is the number of entries returned",
   since: "5.0.0",
   arity: -4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [

@@ -4,7 +4,7 @@ import type { KeyContext } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { millisecondsArgument } from "../timeout.ts";
-import { FEATURE_LEVEL_MAX, REDIS_8_LEVEL } from "../../feature-level.ts";
+import { FEATURE_LEVEL_MAX, LEVEL_0_2 } from "../../feature-level.ts";
 import { REDIS_7_2, REDIS_8_0 } from "../../resp/redis-versions.ts";
 
 const UNBALANCED =
@@ -103,7 +103,7 @@ function readAll(
       if (!isGroup) return onlyInGroups("GROUP");
       options.group = index + 1;
       index += 2;
-    } else if (left > 0 && featureLevel >= REDIS_8_LEVEL && argv.isWord(index, "CLAIM")) {
+    } else if (left > 0 && featureLevel >= LEVEL_0_2 && argv.isWord(index, "CLAIM")) {
       if (!isGroup) return onlyInGroups("CLAIM");
       index += 1;
       const idleMs = parseInteger(argv.buffer, argv.starts[index], argv.ends[index]);

@@ -11,7 +11,7 @@ import {
   type StreamHead,
   type StreamId,
 } from "@ferrite/storage";
-import { FEATURE_LEVEL_MAX, REDIS_8_LEVEL } from "../../feature-level.ts";
+import { FEATURE_LEVEL_MAX, LEVEL_0_2 } from "../../feature-level.ts";
 
 /** The number of entries that the group has yet to read; null if it is unknown. */
 export function lagOf(
@@ -19,7 +19,7 @@ export function lagOf(
   group: GroupRecord,
   featureLevel: number = FEATURE_LEVEL_MAX,
 ): Counter | null {
-  const isCorrected = featureLevel >= REDIS_8_LEVEL;
+  const isCorrected = featureLevel >= LEVEL_0_2;
   const { length, firstId, maxDeletedId } = head;
   if (head.added === 0 || (isCorrected && length === 0)) return 0;
   if (isCorrected && group.lastId.compare(firstId) < 0 && maxDeletedId.compare(firstId) < 0)
@@ -39,7 +39,7 @@ export function countRead(
   featureLevel: number,
 ): void {
   const mayHaveSkipped =
-    featureLevel >= REDIS_8_LEVEL
+    featureLevel >= LEVEL_0_2
       ? group.lastId.compare(head.firstId) < 0 || isDeletedFrom(head, group.lastId)
       : isDeletedFrom(head, id);
   if (group.entriesRead !== UNKNOWN_READ && !mayHaveSkipped) {

@@ -1,6 +1,6 @@
 /** Serves a blocked XREADGROUP with the new entries of one stream. */
 import { StreamId, ValueType } from "@ferrite/storage";
-import { CORRECTIONS_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_1 } from "../../feature-level.ts";
 import type { WriteContext } from "../command.ts";
 import { collectionAt } from "../blocking-pops.ts";
 import { deliverNew, replyDelivery } from "./group-delivery.ts";
@@ -30,7 +30,7 @@ export function newEntriesFor(context: WriteContext, index: number, enough: numb
   start.increment();
   const count = range.count(start, last, Math.min(enough, COUNTED_ENTRIES_MAX));
   // From this feature level on, an entry that was added and deleted again wakes no consumer.
-  return context.featureLevel < CORRECTIONS_LEVEL ? Math.max(1, count) : count;
+  return context.featureLevel < LEVEL_0_1 ? Math.max(1, count) : count;
 }
 
 export function serveConsumer(context: WriteContext, index: number): void {

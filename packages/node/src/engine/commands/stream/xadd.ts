@@ -1,5 +1,5 @@
 import { STREAM_ENTRY_BYTES_MAX } from "@ferrite/storage";
-import { COLLECTIONS_LEVEL, STREAM_STEMS_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_1 } from "../../feature-level.ts";
 import { arg, block, KEY, multiple, oneOf, optional, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -21,7 +21,6 @@ export const xadd: WriteCommand = write("xadd", "stream", {
   complexity: "O(1) to append, O(N) to trim N entries",
   since: "5.0.0",
   arity: -5,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   keySpecs: [
     {
@@ -104,7 +103,7 @@ function runXadd(context: WriteContext): void {
     reply.error(refusal);
     return;
   }
-  const mayStem = context.featureLevel >= STREAM_STEMS_LEVEL;
+  const mayStem = context.featureLevel >= LEVEL_0_1;
   streams.rows.append(options.id, argv, options.index + 1, argv.count, mayStem);
   if (message !== null)
     streams.idempotentIds.remember(message.producer, message.id, nowMs, options.id);

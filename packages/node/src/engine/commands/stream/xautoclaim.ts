@@ -1,5 +1,4 @@
 import { StreamId } from "@ferrite/storage";
-import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { arg, KEY, keyAt, optional, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { addEffort } from "../effort.ts";
@@ -21,7 +20,6 @@ export const xautoclaim: WriteCommand = write("xautoclaim", "stream", {
   complexity: "O(1) if COUNT is small",
   since: "6.2.0",
   arity: -6,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   keySpecs: [keyAt(1, "RW", "delete")],
   arguments: [

@@ -1,4 +1,4 @@
-import { REDIS_8_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_2 } from "../../feature-level.ts";
 import { arg, KEY, keyAt, optional, write } from "../builders.ts";
 import type { WriteCommand } from "../command.ts";
 import { integerAt } from "../costs.ts";
@@ -13,7 +13,7 @@ export const xcfgset: WriteCommand = write("xcfgset", "stream", {
   complexity: "O(N) for the N idempotent IDs that a change discards",
   since: "8.6.0",
   arity: -2,
-  needsLevel: REDIS_8_LEVEL,
+  needsLevel: LEVEL_0_2,
   flags: ["write", "fast"],
   keySpecs: [keyAt(1, "RW", "update")],
   arguments: [

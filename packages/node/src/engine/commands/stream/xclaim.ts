@@ -1,5 +1,4 @@
 import { StreamId, type Counter } from "@ferrite/storage";
-import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { arg, KEY, keyAt, multiple, optional, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { parseInteger } from "../arguments/integer.ts";
@@ -20,7 +19,6 @@ export const xclaim: WriteCommand = write("xclaim", "stream", {
   complexity: "O(log N) where N is the number of pending entries of the group",
   since: "5.0.0",
   arity: -6,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   keySpecs: [keyAt(1, "RW", "update")],
   arguments: [

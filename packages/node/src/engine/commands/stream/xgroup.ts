@@ -1,6 +1,5 @@
 /** XGROUP and its subcommands. */
 import { StreamId } from "@ferrite/storage";
-import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import { arg, container, KEY, keyAt, oneOf, optional, read, word, write } from "../builders.ts";
 import type { ContainerCommand, ReadCommand, WriteCommand } from "../command.ts";
@@ -26,7 +25,6 @@ const xgroupCreate: WriteCommand = write("xgroup|create", "stream", {
   complexity: "O(1)",
   since: "5.0.0",
   arity: -5,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   keySpecs: [keyAt(2, "RW", "insert")],
   arguments: [
@@ -80,7 +78,6 @@ const xgroupSetid: WriteCommand = write("xgroup|setid", "stream", {
   complexity: "O(1)",
   since: "5.0.0",
   arity: -5,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write"],
   keySpecs: [keyAt(2, "RW", "update")],
   arguments: [
@@ -118,7 +115,6 @@ const xgroupDestroy: WriteCommand = write("xgroup|destroy", "stream", {
   complexity: "O(N) where N is the number of pending entries of the group",
   since: "5.0.0",
   arity: 4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write"],
   keySpecs: [keyAt(2, "RW", "delete")],
   arguments: [KEY, arg("groupname", "string")],
@@ -143,7 +139,6 @@ const xgroupCreateconsumer: WriteCommand = write("xgroup|createconsumer", "strea
   complexity: "O(1)",
   since: "6.2.0",
   arity: 5,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   keySpecs: [keyAt(2, "RW", "insert")],
   arguments: [KEY, arg("groupname", "string"), arg("consumername", "string")],
@@ -168,7 +163,6 @@ const xgroupDelconsumer: WriteCommand = write("xgroup|delconsumer", "stream", {
   complexity: "O(1)",
   since: "5.0.0",
   arity: 5,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write"],
   keySpecs: [keyAt(2, "RW", "delete")],
   arguments: [KEY, arg("groupname", "string"), arg("consumername", "string")],
@@ -195,7 +189,6 @@ const xgroupHelp: ReadCommand = read("xgroup|help", "stream", {
   complexity: "O(1)",
   since: "5.0.0",
   arity: 2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["loading", "stale"],
   cost: basicCost,
   run(context) {
@@ -224,7 +217,6 @@ export const xgroup: ContainerCommand = container("xgroup", "stream", {
   complexity: "Depends on the subcommand",
   since: "5.0.0",
   arity: -2,
-  needsLevel: COLLECTIONS_LEVEL,
   subcommands: [
     xgroupCreate,
     xgroupCreateconsumer,

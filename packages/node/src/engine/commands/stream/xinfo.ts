@@ -1,6 +1,5 @@
 /** XINFO and its subcommands. */
 import { StreamId, UNKNOWN_READ } from "@ferrite/storage";
-import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { REDIS_7_2, REDIS_8_6 } from "../../resp/redis-versions.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { arg, block, container, KEY, keyAt, optional, read } from "../builders.ts";
@@ -24,7 +23,6 @@ const xinfoStream: ReadCommand = read("xinfo|stream", "stream", {
   complexity: "O(1)",
   since: "5.0.0",
   arity: -3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(2, "RO", "access")],
   arguments: [
@@ -163,7 +161,6 @@ const xinfoGroups: ReadCommand = read("xinfo|groups", "stream", {
   complexity: "O(1)",
   since: "5.0.0",
   arity: 3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(2, "RO", "access")],
   arguments: [KEY],
@@ -200,7 +197,6 @@ const xinfoConsumers: ReadCommand = read("xinfo|consumers", "stream", {
   complexity: "O(1)",
   since: "5.0.0",
   arity: 4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(2, "RO", "access")],
   arguments: [KEY, arg("groupname", "string")],
@@ -240,7 +236,6 @@ const xinfoHelp: ReadCommand = read("xinfo|help", "stream", {
   complexity: "O(1)",
   since: "5.0.0",
   arity: 2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["loading", "stale"],
   cost: basicCost,
   run(context) {
@@ -261,6 +256,5 @@ export const xinfo: ContainerCommand = container("xinfo", "stream", {
   complexity: "Depends on the subcommand",
   since: "5.0.0",
   arity: -2,
-  needsLevel: COLLECTIONS_LEVEL,
   subcommands: [xinfoConsumers, xinfoGroups, xinfoHelp, xinfoStream],
 });

@@ -1,5 +1,4 @@
 import { StreamId } from "@ferrite/storage";
-import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { arg, block, KEY, keyAt, optional, read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
@@ -21,7 +20,6 @@ export const xpending: ReadCommand = read("xpending", "stream", {
     "scanned with `IDLE`",
   since: "5.0.0",
   arity: -3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [

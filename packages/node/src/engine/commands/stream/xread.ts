@@ -1,5 +1,5 @@
 import { StreamId } from "@ferrite/storage";
-import { COLLECTIONS_LEVEL, REDIS_8_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_2 } from "../../feature-level.ts";
 import { arg, block, KEY, multiple, optional, read } from "../builders.ts";
 import type { AwaitedRead, KeyContext, ReadCommand } from "../command.ts";
 import { OTHER_TYPE } from "../lookup.ts";
@@ -24,7 +24,6 @@ export const xread: ReadCommand = read("xread", "stream", {
   complexity: "O(N) for N entries returned; XADD costs O(M) for M clients blocked on the stream",
   since: "5.0.0",
   arity: -4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "blocking", "movablekeys"],
   keySpecs: [
     {
@@ -114,7 +113,7 @@ function readFrom(
     else from.toFirst();
     return true;
   }
-  const knowsLastEntry = context.isInScript !== true || context.featureLevel! >= REDIS_8_LEVEL;
+  const knowsLastEntry = context.isInScript !== true || context.featureLevel! >= LEVEL_0_2;
   if (knowsLastEntry && argv.isWord(index, LAST_ENTRY)) {
     if (!isThere || !readBeforeLastEntry(keyspace, from)) from.toLast();
     return true;

@@ -1,5 +1,4 @@
 import { StreamId } from "@ferrite/storage";
-import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { arg, block, KEY, multiple, optional, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { OTHER_TYPE } from "../lookup.ts";
@@ -28,7 +27,6 @@ export const xreadgroup: WriteCommand = write("xreadgroup", "stream", {
   complexity: "O(M) for M entries returned; XADD costs O(N) for N clients blocked on the stream",
   since: "5.0.0",
   arity: -7,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "blocking", "movablekeys"],
   keySpecs: [
     {

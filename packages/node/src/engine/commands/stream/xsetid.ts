@@ -1,5 +1,4 @@
 import { StreamId, type Counter } from "@ferrite/storage";
-import { COLLECTIONS_LEVEL } from "../../feature-level.ts";
 import { arg, KEY, keyAt, optional, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -17,7 +16,6 @@ export const xsetid: WriteCommand = write("xsetid", "stream", {
   complexity: "O(1)",
   since: "5.0.0",
   arity: -3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "update")],
   arguments: [

@@ -1,5 +1,4 @@
 /** The commands that treat a string as a number. */
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { INT64_MIN, parseInteger } from "../arguments/integer.ts";
 import { arg, KEY, keyAt, write } from "../builders.ts";
 import type { WriteCommand } from "../command.ts";
@@ -17,7 +16,6 @@ export const incr: WriteCommand = write("incr", "string", {
   complexity: "O(1)",
   since: "1.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "access", "update")],
   arguments: [KEY],
@@ -33,7 +31,6 @@ export const decr: WriteCommand = write("decr", "string", {
   complexity: "O(1)",
   since: "1.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "access", "update")],
   arguments: [KEY],
@@ -49,7 +46,6 @@ export const incrby: WriteCommand = write("incrby", "string", {
   complexity: "O(1)",
   since: "1.0.0",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "access", "update")],
   arguments: [KEY, arg("increment", "integer")],
@@ -68,7 +64,6 @@ export const decrby: WriteCommand = write("decrby", "string", {
   complexity: "O(1)",
   since: "1.0.0",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "access", "update")],
   arguments: [KEY, arg("decrement", "integer")],
@@ -89,7 +84,6 @@ export const incrbyfloat: WriteCommand = write("incrbyfloat", "string", {
   complexity: "O(1)",
   since: "2.6.0",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "access", "update")],
   arguments: [KEY, arg("increment", "double")],

@@ -1,6 +1,6 @@
 /** DIGEST, and the commands that delete a string only if it has a given value. */
 import { ValueType } from "@ferrite/storage";
-import { REDIS_8_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_2 } from "../../feature-level.ts";
 import { arg, KEY, keyAt, oneOf, optional, read, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { basicCost } from "../costs.ts";
@@ -23,7 +23,7 @@ export const digest: ReadCommand = read("digest", "string", {
   complexity: "O(N) where N is the length of the value",
   since: "8.4.0",
   arity: 2,
-  needsLevel: REDIS_8_LEVEL,
+  needsLevel: LEVEL_0_2,
   flags: ["readonly", "fast"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY],
@@ -41,7 +41,7 @@ export const delex: WriteCommand = write("delex", "string", {
   complexity: "O(N) where N is the length of the value",
   since: "8.4.0",
   arity: -2,
-  needsLevel: REDIS_8_LEVEL,
+  needsLevel: LEVEL_0_2,
   flags: ["write", "fast"],
   keySpecs: [keyAt(1, "RW", "delete", "variable_flags")],
   arguments: [KEY, optional(oneOf("condition", ...COMPARISON_ARGUMENTS))],
@@ -78,7 +78,7 @@ export const delifeq: WriteCommand = write("delifeq", "string", {
   complexity: "O(N) where N is the length of the value",
   since: "9.0.0",
   arity: 3,
-  needsLevel: REDIS_8_LEVEL,
+  needsLevel: LEVEL_0_2,
   flags: ["write", "fast"],
   keySpecs: [keyAt(1, "RM", "delete")],
   arguments: [KEY, arg("value", "string")],

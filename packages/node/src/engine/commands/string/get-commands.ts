@@ -1,6 +1,5 @@
 /** The commands that return whole strings. */
 import { ValueType } from "@ferrite/storage";
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { INVALID_EXPIRY } from "../arguments/expire-time.ts";
 import {
   arg,
@@ -29,7 +28,6 @@ export const get: ReadCommand = read("get", "string", {
   complexity: "O(1)",
   since: "1.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["readonly", "fast"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY],
@@ -46,7 +44,6 @@ export const mget: ReadCommand = read("mget", "string", {
   complexity: "O(N) where N is the number of keys given",
   since: "1.0.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   flags: ["readonly", "fast"],
   keySpecs: [keyRange(1, -1, "RO", "access")],
   arguments: [multiple(KEY)],
@@ -69,7 +66,6 @@ export const getdel: WriteCommand = write("getdel", "string", {
   complexity: "O(1)",
   since: "6.2.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["write", "fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete")],
   arguments: [KEY],
@@ -91,7 +87,6 @@ export const getex: WriteCommand = write("getex", "string", {
   complexity: "O(1)",
   since: "6.2.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   flags: ["write", "fast"],
   keySpecs: [
     {
@@ -153,7 +148,6 @@ export const getset: WriteCommand = write("getset", "string", {
   complexity: "O(1)",
   since: "1.0.0",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "access", "update")],
   arguments: [KEY, arg("value", "string")],

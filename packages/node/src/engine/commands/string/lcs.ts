@@ -1,5 +1,4 @@
 import { ValueType } from "@ferrite/storage";
-import { BASE_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { arg, keyRange, optional, read, word } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
@@ -19,7 +18,6 @@ export const lcs: ReadCommand = read("lcs", "string", {
   complexity: "O(N*M) for strings of N and M bytes",
   since: "7.0.0",
   arity: -3,
-  needsLevel: BASE_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyRange(1, 1, "RO", "access")],
   arguments: [

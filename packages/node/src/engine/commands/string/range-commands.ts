@@ -1,5 +1,4 @@
 /** The commands on the length and the parts of a string. */
-import { BASE_LEVEL } from "../../feature-level.ts";
 import { parseInteger, parseSmallInteger } from "../arguments/integer.ts";
 import { arg, KEY, keyAt, read, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand, KeyContext } from "../command.ts";
@@ -22,7 +21,6 @@ export const strlen: ReadCommand = read("strlen", "string", {
   complexity: "O(1)",
   since: "2.2.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["readonly", "fast"],
   keySpecs: [keyAt(1, "RO")],
   arguments: [KEY],
@@ -40,7 +38,6 @@ export const getrange: ReadCommand = read("getrange", "string", {
   complexity: "O(N) where N is the number of bytes returned",
   since: "2.4.0",
   arity: 4,
-  needsLevel: BASE_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY, arg("start", "integer"), arg("end", "integer")],
@@ -54,7 +51,6 @@ export const substr: ReadCommand = read("substr", "string", {
   complexity: "O(N) where N is the number of bytes returned",
   since: "1.0.0",
   arity: 4,
-  needsLevel: BASE_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY, arg("start", "integer"), arg("end", "integer")],
@@ -74,7 +70,6 @@ export const setrange: WriteCommand = write("setrange", "string", {
   complexity: "O(M) where M is the number of bytes given",
   since: "2.2.0",
   arity: 4,
-  needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom"],
   keySpecs: [keyAt(1, "RW", "update")],
   arguments: [KEY, arg("offset", "integer"), arg("value", "string")],
@@ -122,7 +117,6 @@ export const append: WriteCommand = write("append", "string", {
   complexity: "O(1) amortized",
   since: "2.0.0",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "insert")],
   arguments: [KEY, arg("value", "string")],

@@ -1,5 +1,5 @@
 /** The older variants of SET, and those for several keys. */
-import { BASE_LEVEL, REDIS_8_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_2 } from "../../feature-level.ts";
 import { INVALID_EXPIRY, type ExpiryForm } from "../arguments/expire-time.ts";
 import { arg, block, KEY, keyAt, multiple, oneOf, optional, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
@@ -18,7 +18,6 @@ export const setnx: WriteCommand = write("setnx", "string", {
   complexity: "O(1)",
   since: "1.0.0",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom", "fast"],
   keySpecs: [keyAt(1, "OW", "insert")],
   arguments: [KEY, arg("value", "string")],
@@ -42,7 +41,6 @@ export const setex: WriteCommand = write("setex", "string", {
   complexity: "O(1)",
   since: "2.0.0",
   arity: 4,
-  needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom"],
   keySpecs: [keyAt(1, "OW", "update")],
   arguments: [KEY, arg("seconds", "integer"), arg("value", "string")],
@@ -65,7 +63,6 @@ export const psetex: WriteCommand = write("psetex", "string", {
   complexity: "O(1)",
   since: "2.6.0",
   arity: 4,
-  needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom"],
   keySpecs: [keyAt(1, "OW", "update")],
   arguments: [KEY, arg("milliseconds", "integer"), arg("value", "string")],
@@ -86,7 +83,6 @@ export const mset: WriteCommand = write("mset", "string", {
   complexity: "O(N) where N is the number of keys given",
   since: "1.0.1",
   arity: -3,
-  needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom"],
   keySpecs: [
     {
@@ -114,7 +110,6 @@ export const msetnx: WriteCommand = write("msetnx", "string", {
   complexity: "O(N) where N is the number of keys given",
   since: "1.0.1",
   arity: -3,
-  needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom"],
   keySpecs: [
     {
@@ -150,7 +145,7 @@ export const msetex: WriteCommand = write("msetex", "string", {
   complexity: "O(N) where N is the number of keys given",
   since: "8.4.0",
   arity: -4,
-  needsLevel: REDIS_8_LEVEL,
+  needsLevel: LEVEL_0_2,
   flags: ["write", "denyoom", "movablekeys"],
   keySpecs: [
     {

@@ -1,4 +1,4 @@
-import { BASE_LEVEL, REDIS_8_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_2 } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { arg, KEY, keyAt, oneOf, optional, word, write } from "../builders.ts";
 import type { KeyFlag, WriteCommand, WriteContext } from "../command.ts";
@@ -20,7 +20,6 @@ export const set: WriteCommand = write("set", "string", {
   complexity: "O(1)",
   since: "1.0.0",
   arity: -3,
-  needsLevel: BASE_LEVEL,
   flags: ["write", "denyoom"],
   keySpecs: [
     {
@@ -63,7 +62,7 @@ export const set: WriteCommand = write("set", "string", {
       context.reply.ok();
       return;
     }
-    const options = parseSetOptions(context.argv, 3, "set", context.featureLevel >= REDIS_8_LEVEL);
+    const options = parseSetOptions(context.argv, 3, "set", context.featureLevel >= LEVEL_0_2);
     if (options === null) context.reply.error(SYNTAX_ERROR);
     else runWithOptions(context, options);
   },

@@ -7,7 +7,7 @@
  *   64  | mean f64 | weight f64 |  for each node
  */
 import type { EntryRef } from "@ferrite/storage";
-import { FEATURE_LEVEL_MAX, SKETCH_ARITHMETIC_LEVEL } from "../../feature-level.ts";
+import { FEATURE_LEVEL_MAX, LEVEL_0_1 } from "../../feature-level.ts";
 import type { KeyContext } from "../command.ts";
 import { SKETCH_BYTES_MAX, SketchValue } from "../sketch/sketch-value.ts";
 import { mergeWithin, type Centroids } from "./centroids.ts";
@@ -204,6 +204,6 @@ export class Digest {
 
   #unit(): number {
     const isLarge = Math.max(-this.min, this.max) > PLAIN_VALUE_MAX;
-    return isLarge && this.#featureLevel >= SKETCH_ARITHMETIC_LEVEL ? LARGE_UNIT : 1;
+    return isLarge && this.#featureLevel >= LEVEL_0_1 ? LARGE_UNIT : 1;
   }
 }

@@ -1,5 +1,4 @@
 /** The commands that query a t-digest. */
-import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import { arg, KEY, multiple, read } from "../builders.ts";
 import type { ReadCommand } from "../command.ts";
 import { basicCost } from "../costs.ts";
@@ -19,7 +18,6 @@ export const tdigestInfo: ReadCommand = read("tdigest.info", "probabilistic", {
   arity: 2,
   flags: ["readonly", "fast"],
   keySpecs: READ_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY],
   cost: basicCost,
   run(context) {
@@ -57,7 +55,6 @@ export const tdigestMin: ReadCommand = read("tdigest.min", "probabilistic", {
   arity: 2,
   flags: ["readonly", "fast"],
   keySpecs: READ_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY],
   cost: basicCost,
   run(context) {
@@ -74,7 +71,6 @@ export const tdigestMax: ReadCommand = read("tdigest.max", "probabilistic", {
   arity: 2,
   flags: ["readonly", "fast"],
   keySpecs: READ_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY],
   cost: basicCost,
   run(context) {
@@ -91,7 +87,6 @@ export const tdigestQuantile: ReadCommand = read("tdigest.quantile", "probabilis
   arity: -3,
   flags: ["readonly"],
   keySpecs: READ_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, multiple(arg("quantile", "double"))],
   cost: digestQueryCost,
   run(context) {
@@ -120,7 +115,6 @@ export const tdigestCdf: ReadCommand = read("tdigest.cdf", "probabilistic", {
   arity: -3,
   flags: ["readonly"],
   keySpecs: READ_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, multiple(arg("value", "double"))],
   cost: digestQueryCost,
   run(context) {
@@ -148,7 +142,6 @@ export const tdigestRank: ReadCommand = read("tdigest.rank", "probabilistic", {
   arity: -3,
   flags: ["readonly"],
   keySpecs: READ_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, multiple(arg("value", "double"))],
   cost: digestQueryCost,
   run: (context) => replyRanks(context, false),
@@ -162,7 +155,6 @@ export const tdigestRevrank: ReadCommand = read("tdigest.revrank", "probabilisti
   arity: -3,
   flags: ["readonly"],
   keySpecs: READ_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, multiple(arg("value", "double"))],
   cost: digestQueryCost,
   run: (context) => replyRanks(context, true),
@@ -176,7 +168,6 @@ export const tdigestByrank: ReadCommand = read("tdigest.byrank", "probabilistic"
   arity: -3,
   flags: ["readonly"],
   keySpecs: READ_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, multiple(arg("rank", "integer"))],
   cost: digestQueryCost,
   run: (context) => replyRanked(context, false),
@@ -190,7 +181,6 @@ export const tdigestByrevrank: ReadCommand = read("tdigest.byrevrank", "probabil
   arity: -3,
   flags: ["readonly"],
   keySpecs: READ_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, multiple(arg("reverse_rank", "integer"))],
   cost: digestQueryCost,
   run: (context) => replyRanked(context, true),
@@ -204,7 +194,6 @@ export const tdigestTrimmedMean: ReadCommand = read("tdigest.trimmed_mean", "pro
   arity: 4,
   flags: ["readonly"],
   keySpecs: READ_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, arg("low_cut_quantile", "double"), arg("high_cut_quantile", "double")],
   cost: digestQueryCost,
   run(context) {

@@ -1,6 +1,5 @@
 /** The commands that create and change a t-digest. */
 import { ValueType } from "@ferrite/storage";
-import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { arg, KEY, multiple, optional, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
@@ -32,7 +31,6 @@ export const tdigestCreate: WriteCommand = write("tdigest.create", "probabilisti
   flags: ["write", "denyoom"],
   categories: ["fast"],
   keySpecs: GROWN_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, optional(arg("compression", "integer", "COMPRESSION"))],
   grows: "anyhow",
   cost: digestCreateCost,
@@ -79,7 +77,6 @@ export const tdigestAdd: WriteCommand = write("tdigest.add", "probabilistic", {
   flags: ["write", "denyoom"],
   categories: ["fast"],
   keySpecs: GROWN_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, multiple(arg("value", "double"))],
   cost: digestAddCost,
   run(context) {
@@ -112,7 +109,6 @@ export const tdigestReset: WriteCommand = write("tdigest.reset", "probabilistic"
   flags: ["write"],
   categories: ["fast"],
   keySpecs: REDUCED_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY],
   cost: basicCost,
   run(context) {
@@ -133,7 +129,6 @@ export const tdigestMerge: WriteCommand = write("tdigest.merge", "probabilistic"
   arity: -4,
   flags: ["write", "denyoom", "movablekeys"],
   keySpecs: MERGED_KEYS,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [
     { name: "destination", type: "key", keySpecIndex: 0 },
     arg("numkeys", "integer"),

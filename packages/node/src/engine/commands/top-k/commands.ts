@@ -1,5 +1,4 @@
 /** The commands on top-k sketches. */
-import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { arg, block, KEY, multiple, optional, read, word, write } from "../builders.ts";
 import type {
@@ -70,7 +69,6 @@ export const topkReserve: WriteCommand = write("topk.reserve", "probabilistic", 
   flags: ["write", "denyoom"],
   categories: ["fast"],
   keySpecs: GROWN_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [
     KEY,
     arg("topk", "integer"),
@@ -131,7 +129,6 @@ export const topkAdd: WriteCommand = write("topk.add", "probabilistic", {
   arity: -3,
   flags: ["write", "denyoom"],
   keySpecs: CHANGED_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, multiple(arg("item", "string"))],
   cost: topKCost,
   run(context) {
@@ -152,7 +149,6 @@ export const topkIncrby: WriteCommand = write("topk.incrby", "probabilistic", {
   arity: -4,
   flags: ["write", "denyoom"],
   keySpecs: CHANGED_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, multiple(block("items", arg("item", "string"), arg("increment", "integer")))],
   cost: topKIncrementCost,
   run(context) {
@@ -192,7 +188,6 @@ export const topkQuery: ReadCommand = read("topk.query", "probabilistic", {
   arity: -3,
   flags: ["readonly", "fast"],
   keySpecs: READ_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, multiple(arg("item", "string"))],
   cost: topKCost,
   run(context) {
@@ -212,7 +207,6 @@ export const topkCount: ReadCommand = read("topk.count", "probabilistic", {
   arity: -3,
   flags: ["readonly", "fast"],
   keySpecs: READ_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, multiple(arg("item", "string"))],
   cost: topKCost,
   run(context) {
@@ -232,7 +226,6 @@ export const topkList: ReadCommand = read("topk.list", "probabilistic", {
   arity: -2,
   flags: ["readonly"],
   keySpecs: READ_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY, optional(word("WITHCOUNT"))],
   cost: topKListCost,
   run(context) {
@@ -265,7 +258,6 @@ export const topkInfo: ReadCommand = read("topk.info", "probabilistic", {
   arity: 2,
   flags: ["readonly", "fast"],
   keySpecs: READ_KEY,
-  needsLevel: APPLICATIONS_LEVEL,
   arguments: [KEY],
   cost: basicCost,
   run(context) {

@@ -1,5 +1,4 @@
 /** MULTI, EXEC, DISCARD, WATCH and UNWATCH. */
-import { APPLICATIONS_LEVEL } from "../../feature-level.ts";
 import { edge, KEY, keyRange, multiple } from "../builders.ts";
 import type { EdgeCommand, TransactionCommand, CommandSpec } from "../command.ts";
 
@@ -15,7 +14,6 @@ export const multi: TransactionCommand = {
   categories: ["fast", "transaction"],
   keySpecs: [],
   arguments: [],
-  needsLevel: APPLICATIONS_LEVEL,
 };
 
 export const exec: TransactionCommand = {
@@ -33,7 +31,6 @@ export const exec: TransactionCommand = {
   categories: ["slow", "transaction"],
   keySpecs: [],
   arguments: [],
-  needsLevel: APPLICATIONS_LEVEL,
 };
 
 export const discard: TransactionCommand = {
@@ -48,7 +45,6 @@ export const discard: TransactionCommand = {
   categories: ["fast", "transaction"],
   keySpecs: [],
   arguments: [],
-  needsLevel: APPLICATIONS_LEVEL,
 };
 
 export const watch: EdgeCommand = edge("watch", "transactions", {
@@ -59,7 +55,6 @@ export const watch: EdgeCommand = edge("watch", "transactions", {
   flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
   keySpecs: [keyRange(1, -1, "RO")],
   arguments: [multiple(KEY)],
-  needsLevel: APPLICATIONS_LEVEL,
   // WATCH reads whether the keys exist, and earlier writes must not count as changes.
   isConfirmed: true,
   run({ argv, reply, client }) {
@@ -77,7 +72,6 @@ export const unwatch: EdgeCommand = edge("unwatch", "transactions", {
   since: "2.2.0",
   arity: 1,
   flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
-  needsLevel: APPLICATIONS_LEVEL,
   run: ({ client, reply }) => {
     client.transaction.unwatch();
     reply.ok();

@@ -1,6 +1,5 @@
 /** The commands on single elements of a vector set, apart from VADD. */
 import { Quantization } from "@ferrite/storage";
-import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
 import { readStoredVector } from "../../rdb/stored-vector.ts";
 import { shortDecimal } from "../../resp/short-decimal.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
@@ -28,7 +27,6 @@ export const vismember: ReadCommand = read("vismember", "vector-set", {
   arity: 3,
   flags: ["readonly"],
   keySpecs: READ_KEY,
-  needsLevel: VECTOR_SETS_LEVEL,
   arguments: [KEY, arg("element", "string")],
   cost: seekCost,
   run(context) {
@@ -45,7 +43,6 @@ export const vemb: ReadCommand = read("vemb", "vector-set", {
   arity: -3,
   flags: ["readonly", "fast"],
   keySpecs: READ_KEY,
-  needsLevel: VECTOR_SETS_LEVEL,
   arguments: [KEY, arg("element", "string"), optional(word("RAW"))],
   cost: vectorCost,
   run(context) {
@@ -88,7 +85,6 @@ export const vgetattr: ReadCommand = read("vgetattr", "vector-set", {
   arity: 3,
   flags: ["readonly", "fast"],
   keySpecs: READ_KEY,
-  needsLevel: VECTOR_SETS_LEVEL,
   arguments: [KEY, arg("element", "string")],
   cost: seekCost,
   run(context) {
@@ -108,7 +104,6 @@ export const vsetattr: WriteCommand = write("vsetattr", "vector-set", {
   arity: 4,
   flags: ["write", "fast"],
   keySpecs: CHANGED_KEY,
-  needsLevel: VECTOR_SETS_LEVEL,
   arguments: [KEY, arg("element", "string"), arg("json", "string")],
   cost: costPerArgument(SEEK_NS),
   run(context) {
@@ -139,7 +134,6 @@ export const vrem: WriteCommand = write("vrem", "vector-set", {
   arity: 3,
   flags: ["write"],
   keySpecs: REDUCED_KEY,
-  needsLevel: VECTOR_SETS_LEVEL,
   arguments: [KEY, arg("element", "string")],
   cost: costPerArgument(SEEK_NS),
   run(context) {

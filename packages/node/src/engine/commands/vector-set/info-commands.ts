@@ -1,5 +1,4 @@
 /** The commands that describe a vector set. */
-import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
 import { KEY, read } from "../builders.ts";
 import type { ReadCommand } from "../command.ts";
 import { basicCost } from "../costs.ts";
@@ -14,7 +13,6 @@ export const vcard: ReadCommand = read("vcard", "vector-set", {
   arity: 2,
   flags: ["readonly", "fast"],
   keySpecs: READ_KEY,
-  needsLevel: VECTOR_SETS_LEVEL,
   arguments: [KEY],
   cost: basicCost,
   run(context) {
@@ -32,7 +30,6 @@ export const vdim: ReadCommand = read("vdim", "vector-set", {
   arity: 2,
   flags: ["readonly", "fast"],
   keySpecs: READ_KEY,
-  needsLevel: VECTOR_SETS_LEVEL,
   arguments: [KEY],
   cost: basicCost,
   run(context) {
@@ -51,7 +48,6 @@ export const vinfo: ReadCommand = read("vinfo", "vector-set", {
   arity: 2,
   flags: ["readonly", "fast"],
   keySpecs: READ_KEY,
-  needsLevel: VECTOR_SETS_LEVEL,
   arguments: [KEY],
   cost: basicCost,
   run(context) {

@@ -1,5 +1,4 @@
 import { type VectorForm, Quantization } from "@ferrite/storage";
-import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import { arg, KEY, oneOf, optional, word, write } from "../builders.ts";
@@ -34,7 +33,6 @@ export const vadd: WriteCommand = write("vadd", "vector-set", {
   arity: -5,
   flags: ["write", "denyoom"],
   keySpecs: GROWN_KEY,
-  needsLevel: VECTOR_SETS_LEVEL,
   arguments: [
     KEY,
     optional(arg("dim", "integer", "REDUCE")),

@@ -1,4 +1,3 @@
-import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
 import { readStoredVector } from "../../rdb/stored-vector.ts";
 import { arg, KEY, optional, read, word } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
@@ -26,7 +25,6 @@ export const vlinks: ReadCommand = read("vlinks", "vector-set", {
   arity: -3,
   flags: ["readonly"],
   keySpecs: READ_KEY,
-  needsLevel: VECTOR_SETS_LEVEL,
   arguments: [KEY, arg("element", "string"), optional(word("WITHSCORES"))],
   cost: vectorSearchCost,
   run: runVlinks,

@@ -1,4 +1,3 @@
-import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { arg, KEY, optional, read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
@@ -18,7 +17,6 @@ export const vrandmember: ReadCommand = read("vrandmember", "vector-set", {
   arity: -2,
   flags: ["readonly"],
   keySpecs: READ_KEY,
-  needsLevel: VECTOR_SETS_LEVEL,
   arguments: [KEY, optional(arg("count", "integer"))],
   tips: ["nondeterministic_output"],
   cost: drawCost,

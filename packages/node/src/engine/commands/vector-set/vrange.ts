@@ -1,5 +1,4 @@
 import type { ByteRange } from "@ferrite/storage";
-import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { arg, KEY, optional, read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
@@ -17,7 +16,6 @@ export const vrange: ReadCommand = read("vrange", "vector-set", {
   arity: -4,
   flags: ["readonly"],
   keySpecs: READ_KEY,
-  needsLevel: VECTOR_SETS_LEVEL,
   arguments: [KEY, arg("start", "string"), arg("end", "string"), optional(arg("count", "integer"))],
   cost: basicCost,
   run(context) {

@@ -1,4 +1,3 @@
-import { VECTOR_SETS_LEVEL } from "../../feature-level.ts";
 import { readStoredVector } from "../../rdb/stored-vector.ts";
 import { arg, KEY, oneOf, optional, read, word } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
@@ -31,7 +30,6 @@ export const vsim: ReadCommand = read("vsim", "vector-set", {
   arity: -4,
   flags: ["readonly"],
   keySpecs: READ_KEY,
-  needsLevel: VECTOR_SETS_LEVEL,
   arguments: [
     KEY,
     oneOf("format", word("ELE"), word("FP32"), word("VALUES")),

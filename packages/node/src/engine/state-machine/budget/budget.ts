@@ -13,7 +13,7 @@ import {
   type Cost,
   type ValueSize,
 } from "../../commands/views/budget-view.ts";
-import { WORK_LIMIT_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_3 } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { CommandEstimate, fixedWorkNs } from "./command-estimate.ts";
 import { dataBytesBelow } from "./memory-ceiling.ts";
@@ -257,7 +257,7 @@ export class Budget implements BudgetView {
     const neededMs = Math.ceil((this.workNs + workNs) / NS_PER_MS);
     // Scripts can see this text, so it depends on the feature level.
     const setting =
-      this.#parts.members.level < WORK_LIMIT_LEVEL ? "busy-reply-threshold" : "request-work-limit";
+      this.#parts.members.level < LEVEL_0_3 ? "busy-reply-threshold" : "request-work-limit";
     return new OverBudget(
       setting,
       `the request exceeds the work limit of ${this.#workLimitMs()} ms: its estimate is at least ` +

@@ -3,7 +3,7 @@ import { selectedDatabase } from "../../commands/arguments/database.ts";
 import type { KeyContext, RunnableCommand } from "../../commands/command.ts";
 import { basicCost } from "../../commands/costs.ts";
 import { OverBudget, type Cost } from "../../commands/views/budget-view.ts";
-import { BUDGET_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_2 } from "../../feature-level.ts";
 import { Argv } from "../../resp/argv.ts";
 import { ownMemoryError } from "../errors.ts";
 import { TransactionReader } from "../transaction-record.ts";
@@ -54,7 +54,7 @@ export function transactionRefusal(
       if (!reader.nextCommand(argv)) return null;
       const command = commands.lookup(argv);
       if (command?.kind === "edge")
-        keyspace.database = selectedDatabase(argv, BUDGET_LEVEL) ?? keyspace.database;
+        keyspace.database = selectedDatabase(argv, LEVEL_0_2) ?? keyspace.database;
       return costOf(command);
     });
     return null;

@@ -9,7 +9,7 @@ import { extractKeys } from "../../commands/registry/key-extraction.ts";
 import { parseScanOptions } from "../../commands/arguments/scan-options.ts";
 import { BYTES_PER_ELEMENT } from "../../commands/value-type-spec.ts";
 import { VALUE_TYPES } from "../../commands/value-types.ts";
-import { CORRECTIONS_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_1 } from "../../feature-level.ts";
 import { COPIED_BYTES_PER_STEP, effort } from "../../commands/effort.ts";
 
 /** Steps per element for traversing a list. */
@@ -59,7 +59,7 @@ export function legacySteps(command: CommandSpec, context: PaidContext): number 
   const options = SCANS.get(command.name);
   if (options !== undefined) {
     // Scans were free at lower feature levels, and those entries must replay identically.
-    return context.featureLevel < CORRECTIONS_LEVEL ? 0 : WALKED * scannedBy(context, options);
+    return context.featureLevel < LEVEL_0_1 ? 0 : WALKED * scannedBy(context, options);
   }
   if (command.name === "swapdb") return EXCHANGED;
   const steps = STEPS_PER_ELEMENT.get(command.name);

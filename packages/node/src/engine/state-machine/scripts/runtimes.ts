@@ -5,12 +5,7 @@
 import type { AgreedSettings } from "../../commands/agreed-settings.ts";
 import { LuaRuntime, type LuaLimits, type NativeFunction } from "../../lua/index.ts";
 import { hashString } from "../../lua/values/string-hash.ts";
-import {
-  FIRST_SCRIPT_LEVEL,
-  LEVEL_0_4,
-  SCRIPT_MEMORY_LEVEL,
-  SCRIPT_WORK_LEVEL,
-} from "../../feature-level.ts";
+import { LEVEL_0_1, LEVEL_0_3, LEVEL_0_4 } from "../../feature-level.ts";
 import { loadingLibrary, redisLibrary, osLibrary } from "./redis-library.ts";
 import type { ScriptCommands } from "./script-commands.ts";
 import { entriesOf } from "./table-entries.ts";
@@ -68,12 +63,12 @@ export class Runtimes {
   /**
    * Declares KEYS and ARGV in advance. Otherwise the first script of a process would be charged for growing the table
    * of globals, and a restarted node would abort that script earlier than the others. Older releases do charge it, so
-   * below `FIRST_SCRIPT_LEVEL` this node imitates a member that has never restarted: it charges unless a script has
+   * below `LEVEL_0_3` this node imitates a member that has never restarted: it charges unless a script has
    * probably run before.
    */
   #declareArguments({ globals }: LuaRuntime): void {
     if (globals.getString("ARGV", ARGV_HASH) !== undefined) return;
-    if (this.#parts.level() < FIRST_SCRIPT_LEVEL && !this.hasRestoredScripts) return;
+    if (this.#parts.level() < LEVEL_0_3 && !this.hasRestoredScripts) return;
     globals.set("KEYS", false);
     globals.set("ARGV", false);
   }
@@ -82,8 +77,8 @@ export class Runtimes {
   loading(isFirst: boolean): LuaRuntime {
     const runtime = (this.#loading ??= this.#bare());
     const level = this.#parts.level();
-    const memory = isFirst && level >= SCRIPT_MEMORY_LEVEL ? LOADING_FIRST : LOADING_AGAIN;
-    const countsWork = isFirst && level >= SCRIPT_WORK_LEVEL;
+    const memory = isFirst && level >= LEVEL_0_1 ? LOADING_FIRST : LOADING_AGAIN;
+    const countsWork = isFirst && level >= LEVEL_0_1;
     runtime.limits = { ...runtime.limits, ...memory, countsWork };
     return runtime;
   }
@@ -92,8 +87,8 @@ export class Runtimes {
   #limited(runtime: LuaRuntime): LuaRuntime {
     const { scriptStepsMax: stepsMax } = this.#parts.settings.current;
     const level = this.#parts.level();
-    const countsClosures = level >= SCRIPT_MEMORY_LEVEL;
-    const countsWork = level >= SCRIPT_WORK_LEVEL;
+    const countsClosures = level >= LEVEL_0_1;
+    const countsWork = level >= LEVEL_0_1;
     const { limits } = runtime;
     if (
       limits.stepsMax !== stepsMax ||

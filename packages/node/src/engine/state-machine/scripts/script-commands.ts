@@ -16,7 +16,7 @@ import type {
 import type { KeyEvent } from "../../commands/key-event.ts";
 import { isForScripts, isBlockingPop } from "../../commands/scripting/for-scripts.ts";
 import { ALLOW_OOM, NO_WRITES } from "../../commands/scripting/script-flags.ts";
-import { FEATURE_LEVEL_MAX, SCRIPT_ARGUMENTS_LEVEL, REDIS_8_LEVEL } from "../../feature-level.ts";
+import { FEATURE_LEVEL_MAX, LEVEL_0_1, LEVEL_0_2 } from "../../feature-level.ts";
 import type { AudienceView, SubscribersView } from "../../commands/views/pubsub-view.ts";
 import type {
   ScriptCall,
@@ -190,7 +190,7 @@ export class ScriptCommands {
       let value = call.get(index);
       if (index === 1 && this.#renames !== null) value = this.#ownName(this.#renames, value);
       if (typeof value === "string") {
-        if (value.length >= ARGUMENT_BYTES_PER_STEP && featureLevel >= SCRIPT_ARGUMENTS_LEVEL) {
+        if (value.length >= ARGUMENT_BYTES_PER_STEP && featureLevel >= LEVEL_0_1) {
           spendSteps(Math.floor(value.length / ARGUMENT_BYTES_PER_STEP));
         }
         const growthBytes = argv.growthFor(value.length);
@@ -245,7 +245,7 @@ export class ScriptCommands {
     const waits = command.kind === "edge" ? undefined : command.waits;
     // A script has no wait queue, so a blocking command replies as it would after its timeout.
     const mayHaveTimeout =
-      redisVersion >= REDIS_7_2 || (featureLevel >= REDIS_8_LEVEL && isBlockingPop(command));
+      redisVersion >= REDIS_7_2 || (featureLevel >= LEVEL_0_2 && isBlockingPop(command));
     if (waits !== undefined && !mayHaveTimeout && waits.timeoutMsOf(argv, featureLevel) !== null) {
       return `ERR ${command.name} command is not allowed with BLOCK option from scripts`;
     }

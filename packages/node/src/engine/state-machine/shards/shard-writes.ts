@@ -2,7 +2,7 @@
 import type { UserTableRecord } from "@ferrite/acl";
 import { decodeMessagePack, encodeMessagePack } from "@ferrite/storage";
 import type { SearchIndexesRecord } from "../../commands/search-indexes.ts";
-import { SHARD_REPAIR_LEVEL } from "../../feature-level.ts";
+import { LEVEL_0_3 } from "../../feature-level.ts";
 import type { GroupReport } from "../../shards/map-changes.ts";
 import type { MoveAttempt } from "../../shards/shard-state.ts";
 import type { ShardChange, SlotMap } from "../../shards/slot-map.ts";
@@ -135,7 +135,7 @@ export type ShardWrite =
  */
 export function reportAtLevel(group: GroupReport, level: number): GroupReport {
   const { status: _status, ...basic } = group;
-  return level >= SHARD_REPAIR_LEVEL ? group : basic;
+  return level >= LEVEL_0_3 ? group : basic;
 }
 
 export function encodeShardWrite(write: ShardWrite): Buffer {

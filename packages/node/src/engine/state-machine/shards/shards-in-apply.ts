@@ -7,13 +7,7 @@ import type { User, UsersChange, UserTable, UserTableRecord } from "@ferrite/acl
 import { isSharedSetting } from "../../commands/agreed-settings.ts";
 import { sharedLevel } from "../../commands/cluster/shared-level.ts";
 import type { SearchIndexes } from "../../commands/search-indexes.ts";
-import {
-  DEFAULT_CONSISTENCY_LEVEL,
-  INDEPENDENT_SHARDS_LEVEL,
-  LEVEL_0_4,
-  SHARD_REPAIR_LEVEL,
-  SHARDS_LEVEL,
-} from "../../feature-level.ts";
+import { LEVEL_0_2, LEVEL_0_3, LEVEL_0_4 } from "../../feature-level.ts";
 import {
   firstMap,
   restoredMap,
@@ -92,7 +86,7 @@ export function applyShardWrite(
   word: string,
   place: ShardWritePlace,
 ): StepOutcome {
-  if (parts.members.level < SHARDS_LEVEL) return "ERR all members must be upgraded before sharding";
+  if (parts.members.level < LEVEL_0_2) return "ERR all members must be upgraded before sharding";
   try {
     return run(parts, decodeShardWrite(word), place);
   } catch (error) {
@@ -177,7 +171,7 @@ function enable(
   const map = write.kind === "change" ? withChange(first, write.change) : first;
   if (typeof map === "string") return map;
   shards.restore({ id: FIRST_SHARD, clusterId: map.lineage, map, owned: ALL_SLOTS, ...UNUSED });
-  if (members.level === INDEPENDENT_SHARDS_LEVEL) settings.adoptIsolationDefault();
+  if (members.level === LEVEL_0_3) settings.adoptIsolationDefault();
   // The keys of a blocked client may span slots, so its node must submit the request again to have it checked.
   waiting.dropWhere(() => true, listener);
   return 0;
@@ -190,7 +184,7 @@ function changeMap(parts: ShardParts, write: MapWrite, place: ShardWritePlace): 
     const first = reportAtLevel({ ...write.first, owned: record.owned }, members.level);
     const before = first.status === undefined ? withoutMoves(record, place.index) : RESTORED;
     shards.update({ ...before, clusterId: first.clusterId });
-    if (members.level >= INDEPENDENT_SHARDS_LEVEL) forgetConfirmedRules(shards, parts.settings);
+    if (members.level >= LEVEL_0_3) forgetConfirmedRules(shards, parts.settings);
     adoptMap(parts, restoredMap(record.map, first), place);
     return 0;
   }
@@ -207,7 +201,7 @@ function changeMap(parts: ShardParts, write: MapWrite, place: ShardWritePlace): 
  */
 function cannotCopyIndexes({ shards, searchIndexes }: ShardParts, group: GroupReport): boolean {
   const hasJoined = shardOf(shards.record!.map, group.id)?.clusterId === group.clusterId;
-  return !hasJoined && (group.status?.level ?? SHARDS_LEVEL) < searchIndexes.neededLevel();
+  return !hasJoined && (group.status?.level ?? LEVEL_0_2) < searchIndexes.neededLevel();
 }
 
 function changedMap(map: SlotMap, write: MapWrite, level: number): SlotMap | string {
@@ -237,7 +231,7 @@ function adoptMap(parts: ShardParts, map: SlotMap, place: ShardWritePlace): void
   const { shards, members } = parts;
   const record = shards.record!;
   const entry = shardOf(map, record.id);
-  if (entry?.repair !== undefined && members.level >= SHARD_REPAIR_LEVEL) {
+  if (entry?.repair !== undefined && members.level >= LEVEL_0_3) {
     shards.update({ map, ...fenced(record, entry.repair.id, place.index) });
     // The first shard adds its own claims to the map here. Other shards send theirs with their next request to it.
     const claimed = shards.isSecondary
@@ -303,7 +297,7 @@ function copy(parts: ShardParts, write: CopyWrite, place: ShardWritePlace): Step
   const { definitions, settings } = shared;
   if (
     settings !== undefined &&
-    parts.members.level >= DEFAULT_CONSISTENCY_LEVEL &&
+    parts.members.level >= LEVEL_0_3 &&
     (joins || settings.revision > (shards.record!.settingsRevision ?? -1))
   ) {
     const { sharedSettings = [] } = shards.record!.map;
@@ -328,7 +322,7 @@ function copy(parts: ShardParts, write: CopyWrite, place: ShardWritePlace): Step
 }
 
 function isInRepair({ members }: ShardParts, map: SlotMap, id: number): boolean {
-  return members.level >= SHARD_REPAIR_LEVEL && shardOf(map, id)?.repair !== undefined;
+  return members.level >= LEVEL_0_3 && shardOf(map, id)?.repair !== undefined;
 }
 
 function joinRefusal(state: ShardParts, { id, parts }: CopyWrite): string | null {

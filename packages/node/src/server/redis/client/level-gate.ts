@@ -17,7 +17,7 @@ export class LevelGate {
     if (this.#isOpen) return null;
     const level = this.#level();
     this.#isOpen = level >= FEATURE_LEVEL_MAX;
-    const needed = command.needsLevel;
+    const needed = command.needsLevel ?? 0;
     if (level >= needed) return null;
     return (
       `REFUSED ${command.name.toUpperCase()} has to wait until all members run a version that knows it: the cluster is at ` +

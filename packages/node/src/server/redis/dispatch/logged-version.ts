@@ -1,5 +1,5 @@
 import type { CommandGroup, RunnableCommand } from "../../../engine/commands/command.ts";
-import { LEVEL_0_4, REDIS_8_LEVEL } from "../../../engine/feature-level.ts";
+import { LEVEL_0_2, LEVEL_0_4 } from "../../../engine/feature-level.ts";
 import { REDIS_7_0 } from "../../../engine/resp/redis-versions.ts";
 import { renamesMark } from "../../../engine/state-machine/command-record.ts";
 import type { ClientStream } from "../client/client-stream.ts";
@@ -12,7 +12,7 @@ function dependsOnVersion(group: CommandGroup): boolean {
 /** The Redis version that the log record of a write names. Members below feature level 10 could not read any but the default. */
 export function loggedVersion(client: ClientStream, { group }: RunnableCommand): number {
   if (!dependsOnVersion(group)) return REDIS_7_0;
-  return client.host.view.replica.membership.featureLevel() < REDIS_8_LEVEL
+  return client.host.view.replica.membership.featureLevel() < LEVEL_0_2
     ? REDIS_7_0
     : client.redisVersion;
 }

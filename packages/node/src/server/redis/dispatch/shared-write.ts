@@ -28,7 +28,7 @@ export function runSharedWrite(client: ClientStream, command: WriteCommand, argv
   // run it.
   if (
     view.shards.slots.isSecondary &&
-    command.needsLevel > sharedLevel(view.shards.slots.record!.map)
+    (command.needsLevel ?? 0) > sharedLevel(view.shards.slots.record!.map)
   ) {
     reply.error(SHARDS_NOT_UPGRADED);
     countFailure(client, command);

@@ -19,7 +19,7 @@ import type { Pipeline } from "./pipeline.ts";
 import { execSpelling } from "../monitoring/exec-spelling.ts";
 import { TOO_LARGE, type Transaction } from "../transactions/transaction.ts";
 import { usableDatabase } from "../../../engine/commands/arguments/database.ts";
-import { DATABASES_LEVEL } from "../../../engine/feature-level.ts";
+import { LEVEL_0_1 } from "../../../engine/feature-level.ts";
 import type { RequestSlot } from "../../../engine/commands/cluster/request-slot.ts";
 import { slotOfTransaction } from "../../../engine/state-machine/slot-check.ts";
 
@@ -153,7 +153,7 @@ export class TransactionHandler {
     else if (!letsWritesPass(command)) transaction.changesConnection = true;
     if (command.kind === "read" && command.searches === true) transaction.searches = true;
     if (command.name === "select") {
-      const database = usableDatabase(argv, 1, DATABASES_LEVEL);
+      const database = usableDatabase(argv, 1, LEVEL_0_1);
       if (typeof database === "number") this.#selected = database;
     }
     if (isConfirmed(command) || readsSubscriberCounts(command)) transaction.hasReads = true;

@@ -3,7 +3,6 @@ import type { CommandSpec, LaterCommand, LaterContext } from "../../../engine/co
 import { runTransferTo } from "../../../engine/commands/ferrite/leader/leader.ts";
 import { replyHelp } from "../../../engine/commands/registry/help.ts";
 import { CommandTable } from "../../../engine/commands/registry/table.ts";
-import { BASE_LEVEL } from "../../../engine/feature-level.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
 import type { SentinelRecord, Topology } from "./topology.ts";
 
@@ -23,7 +22,6 @@ const FACTS = {
   complexity: "O(N) where N is the number of members",
   since: "2.8.4",
   group: "server",
-  needsLevel: BASE_LEVEL,
   flags: ["noscript", "stale"],
   categories: ["slow"],
   keySpecs: [],

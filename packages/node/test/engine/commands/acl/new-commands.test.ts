@@ -5,11 +5,7 @@ import {
 } from "../../../../src/engine/commands/acl/new-commands.ts";
 import { createCommandTable } from "../../../../src/engine/commands/all-commands.ts";
 import { commandCatalogue } from "../../../../src/engine/commands/registry/catalogue.ts";
-import {
-  DOCUMENTS_LEVEL,
-  PROBABILISTIC_CATEGORIES_LEVEL,
-  VECTOR_SETS_LEVEL,
-} from "../../../../src/engine/feature-level.ts";
+import { LEVEL_0_1, LEVEL_0_2, LEVEL_0_3 } from "../../../../src/engine/feature-level.ts";
 
 const catalogue = commandCatalogue(createCommandTable());
 
@@ -18,13 +14,13 @@ function refusalAt(level: number, ...rules: readonly string[]): string | null {
 }
 
 it("Rules do not name a command that older members would refuse", () => {
-  const before = VECTOR_SETS_LEVEL - 1;
+  const before = LEVEL_0_1 - 1;
   const refusal = expect.stringMatching(
     /^REFUSED ACL rules cannot name VADD until all members run/,
   );
   for (const rule of ["+vadd", "-VADD", "+vadd|key", "(~a* +get +vadd)", "(+vadd)"]) {
     expect(refusalAt(before, "on", "~*", rule), rule).toEqual(refusal);
-    expect(refusalAt(VECTOR_SETS_LEVEL, "on", "~*", rule), rule).toBeNull();
+    expect(refusalAt(LEVEL_0_1, "on", "~*", rule), rule).toBeNull();
   }
   const lines = ["user default on nopass ~* +@all", "user alice on +get +vadd"];
   expect(newCommandRefusal({ kind: "replace", lines }, catalogue, () => before)).toEqual(refusal);
@@ -32,8 +28,8 @@ it("Rules do not name a command that older members would refuse", () => {
 
 it("Rules do not name a category or search command that older members would refuse", () => {
   for (const rule of ["+@search", "-@JSON", "(~a* +@search)", "+ft._list"]) {
-    expect(refusalAt(DOCUMENTS_LEVEL - 1, rule), rule).toMatch(/^REFUSED ACL rules cannot name/);
-    expect(refusalAt(DOCUMENTS_LEVEL, rule), rule).toBeNull();
+    expect(refusalAt(LEVEL_0_2 - 1, rule), rule).toMatch(/^REFUSED ACL rules cannot name/);
+    expect(refusalAt(LEVEL_0_2, rule), rule).toBeNull();
   }
 });
 
@@ -48,10 +44,10 @@ it.each([
 ])(
   "The rule %s waits until all members know the categories of the probabilistic structures",
   (rule) => {
-    expect(refusalAt(PROBABILISTIC_CATEGORIES_LEVEL - 1, "+@json", rule)).toMatch(
+    expect(refusalAt(LEVEL_0_3 - 1, "+@json", rule)).toMatch(
       /^REFUSED ACL rules cannot name @.* it needs 11$/,
     );
-    expect(refusalAt(PROBABILISTIC_CATEGORIES_LEVEL, rule)).toBeNull();
+    expect(refusalAt(LEVEL_0_3, rule)).toBeNull();
   },
 );
 

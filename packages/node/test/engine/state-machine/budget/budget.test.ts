@@ -1,11 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { encodeWords } from "../../../../../../test/compat/requests.ts";
 import type { AgreedSettings } from "../../../../src/engine/commands/agreed-settings.ts";
-import {
-  BUDGET_LEVEL,
-  FIRST_SCRIPT_LEVEL,
-  WORK_LIMIT_LEVEL,
-} from "../../../../src/engine/feature-level.ts";
+import { LEVEL_0_2, LEVEL_0_3 } from "../../../../src/engine/feature-level.ts";
 import { MEMORY_ROOM_BYTES_MIN } from "../../../../src/engine/state-machine/budget/budget.ts";
 import {
   dataBytesBelow,
@@ -40,7 +36,7 @@ describe("A command", () => {
     const before = node.keyspace.stateHash();
     expect(run("SUNIONSTORE", "l", "s", "s")).toMatch(TOO_MUCH_WORK);
     expect(node.keyspace.stateHash()).toBe(before);
-    node.featureLevel = BUDGET_LEVEL - 1;
+    node.featureLevel = LEVEL_0_2 - 1;
     expect(run("SUNIONSTORE", "l", "s", "s")).toBe(":5000\r\n");
   });
 
@@ -55,15 +51,15 @@ describe("A command", () => {
   });
 
   it.each([
-    [WORK_LIMIT_LEVEL, 20, 5000, 5000],
-    [WORK_LIMIT_LEVEL, 0, 5000, 5000],
-    [WORK_LIMIT_LEVEL, 5000, 30, 30],
-    [WORK_LIMIT_LEVEL, 5001, 30, 5001],
-    [WORK_LIMIT_LEVEL, 6000, 7000, 7000],
-    [BUDGET_LEVEL, 20, 5000, 20],
-    [BUDGET_LEVEL, 6000, 5000, 6000],
-    [BUDGET_LEVEL, 0, 5000, 5000],
-    [BUDGET_LEVEL, -1, 5000, 5000],
+    [LEVEL_0_3, 20, 5000, 5000],
+    [LEVEL_0_3, 0, 5000, 5000],
+    [LEVEL_0_3, 5000, 30, 30],
+    [LEVEL_0_3, 5001, 30, 5001],
+    [LEVEL_0_3, 6000, 7000, 7000],
+    [LEVEL_0_2, 20, 5000, 20],
+    [LEVEL_0_2, 6000, 5000, 6000],
+    [LEVEL_0_2, 0, 5000, 5000],
+    [LEVEL_0_2, -1, 5000, 5000],
   ])(
     "at level %i with busy-reply-threshold %i and request-work-limit %i may take %i ms",
     (level, busyReplyThresholdMs, workMsMax, limitMs) => {
@@ -123,7 +119,7 @@ describe("A script", () => {
 
   it("gets the error text of release 0.2.0 at its feature level", () => {
     const { node, run } = prepared({ busyReplyThresholdMs: 2 });
-    node.featureLevel = BUDGET_LEVEL;
+    node.featureLevel = LEVEL_0_2;
     expect(run("EVAL", "while true do end", "0")).toMatch(
       /its limit \(busy-reply-threshold\).*Split it, or raise busy-reply-threshold\)/,
     );
@@ -180,16 +176,16 @@ describe("The first script of a process", () => {
   }
 
   it.each([
-    [FIRST_SCRIPT_LEVEL, false],
-    [FIRST_SCRIPT_LEVEL, true],
-    [BUDGET_LEVEL, true],
+    [LEVEL_0_3, false],
+    [LEVEL_0_3, true],
+    [LEVEL_0_2, true],
   ])("costs as much as the next at level %i (from a snapshot: %s)", (level, isRestored) => {
     const [first, second] = firstRuns(level, isRestored);
     expect(first).toEqual(second);
   });
 
   it("costs more when the whole log of release 0.2.0 is replayed, as it did then", () => {
-    const [first, second] = firstRuns(BUDGET_LEVEL, false);
+    const [first, second] = firstRuns(LEVEL_0_2, false);
     expect(first.workNs).toBeGreaterThan(second.workNs);
   });
 });
@@ -199,9 +195,9 @@ describe("A library", () => {
     "costs the same after a snapshot: %s",
     (top) => {
       const { node, run } = prepared();
-      node.featureLevel = BUDGET_LEVEL - 1;
+      node.featureLevel = LEVEL_0_2 - 1;
       run("FUNCTION", "LOAD", library("f", top));
-      node.featureLevel = BUDGET_LEVEL;
+      node.featureLevel = LEVEL_0_2;
       const cost = () => [run("FCALL", "f", "0"), node.budget.workNs, node.budget.temporaryBytes];
       const first = cost();
       expect(first[0]).toMatch(/^:\d/);

@@ -1,7 +1,7 @@
 /** What is put right in scripts from a feature level on: members of older versions have to come to the same before. */
 import { expect, it } from "vitest";
 import { encodeWords } from "../../../../../../test/compat/requests.ts";
-import { CORRECTIONS_LEVEL } from "../../../../src/engine/feature-level.ts";
+import { LEVEL_0_1 } from "../../../../src/engine/feature-level.ts";
 import { Evaluator } from "../../commands/evaluator.ts";
 
 function nodeAt(featureLevel: number): (...words: string[]) => string {
@@ -22,12 +22,12 @@ it("A script gets a set in order from SORT BY a constant, as in Redis", () => {
       return answer.split("\r\n")[1];
     });
   };
-  expect(asked(CORRECTIONS_LEVEL)).toEqual([sorted, sorted]);
+  expect(asked(LEVEL_0_1)).toEqual([sorted, sorted]);
   const descending = sorted.split(" ").toReversed().join(" ");
-  expect(asked(CORRECTIONS_LEVEL, "DESC")).toEqual([descending, descending]);
-  expect(asked(CORRECTIONS_LEVEL, "LIMIT", "1", "3")).toEqual(["9 a aa", "9 a aa"]);
+  expect(asked(LEVEL_0_1, "DESC")).toEqual([descending, descending]);
+  expect(asked(LEVEL_0_1, "LIMIT", "1", "3")).toEqual(["9 a aa", "9 a aa"]);
   const asTheyLie = members.join(" ");
-  expect(asked(CORRECTIONS_LEVEL - 1)).toEqual([asTheyLie, asTheyLie]);
+  expect(asked(LEVEL_0_1 - 1)).toEqual([asTheyLie, asTheyLie]);
 });
 
 it("A function that runs can not register others, as in Redis", () => {
@@ -44,9 +44,9 @@ register('caught', function() local _, told = pcall(register, 1) return told end
     return answers;
   };
   const refusal = "ERR redis.register_function can only be called on FUNCTION LOAD command";
-  expect(asked(CORRECTIONS_LEVEL)).toEqual([
+  expect(asked(LEVEL_0_1)).toEqual([
     `-${refusal} script: f, on @user_function:3.\r\n`,
     `$${refusal.length}\r\n${refusal}\r\n`,
   ]);
-  expect(asked(CORRECTIONS_LEVEL - 1)[0]).toBe("$4\r\ndone\r\n");
+  expect(asked(LEVEL_0_1 - 1)[0]).toBe("$4\r\ndone\r\n");
 });

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { encodeWords } from "../../../../../../test/compat/requests.ts";
-import { INFO_IN_SCRIPTS_LEVEL } from "../../../../src/engine/feature-level.ts";
+import { LEVEL_0_1 } from "../../../../src/engine/feature-level.ts";
 import { Evaluator } from "../../commands/evaluator.ts";
 import { TestCluster } from "../../../cluster/replica/cluster.ts";
 
@@ -19,7 +19,7 @@ function bulk(...lines: readonly string[]): string {
 }
 
 it("a script is told these bytes at this level, by every later version", () => {
-  const run = nodeAt(INFO_IN_SCRIPTS_LEVEL);
+  const run = nodeAt(LEVEL_0_1);
   run("SET", "a", "1");
   run("SET", "b", "1", "EX", "100");
   expect(run("EVAL", SCRIPT, "0")).toBe(
@@ -38,12 +38,12 @@ it.each([
   ["EVAL_RO", SCRIPT],
   ["EVAL", `#!lua flags=no-writes\n${SCRIPT}`],
 ])("one that is read-only is told of no role (%s)", (command, script) => {
-  const run = nodeAt(INFO_IN_SCRIPTS_LEVEL);
+  const run = nodeAt(LEVEL_0_1);
   expect(run(command, script, "0", "replication")).toBe(bulk("# Replication"));
 });
 
 it("INFO is refused while a member would refuse it", () => {
-  const run = nodeAt(INFO_IN_SCRIPTS_LEVEL - 1);
+  const run = nodeAt(LEVEL_0_1 - 1);
   expect(run("EVAL", SCRIPT, "0")).toMatch(/^-ERR This Redis command is not allowed from script/);
 });
 
@@ -51,7 +51,7 @@ it("nodes of all roles, whose clocks differ, store the same of it", () => {
   const cluster = new TestCluster(3);
   for (const [at, node] of cluster.nodes.entries()) node.clockOffsetMs = 7 * at;
   cluster.runUntil("the level", () =>
-    cluster.nodes.every(({ replica }) => replica.machine.members.level >= INFO_IN_SCRIPTS_LEVEL),
+    cluster.nodes.every(({ replica }) => replica.machine.members.level >= LEVEL_0_1),
   );
   const storing = "return redis.call('SETEX', KEYS[1], 100, redis.call('INFO', 'all'))";
   const writes = cluster.nodes.map((node) => node.write(0, "EVAL", storing, "1", node.id));

@@ -9,11 +9,7 @@ import {
   SCRIPT_BYTES_MAX,
 } from "../../../../src/engine/state-machine/scripts/script-cache.ts";
 import { sha1 } from "../../../../src/platform/os/sha1.ts";
-import {
-  SCRIPT_ARGUMENTS_LEVEL,
-  SCRIPT_MEMORY_LEVEL,
-  BUDGET_LEVEL,
-} from "../../../../src/engine/feature-level.ts";
+import { LEVEL_0_1, LEVEL_0_2 } from "../../../../src/engine/feature-level.ts";
 import { Evaluator } from "../../commands/evaluator.ts";
 
 const STEPS_ENDED = /^-ERR the script has reached its limit \(lua-step-limit\) and was ended/;
@@ -21,7 +17,7 @@ const STEPS_ENDED = /^-ERR the script has reached its limit \(lua-step-limit\) a
 /** Old log entries are replayed with these limits. The tests of the budget are in `../budget`. */
 function withoutBudget(): Evaluator {
   const evaluator = new Evaluator({ nowMs: () => 1_800_000_000_000 });
-  evaluator.featureLevel = BUDGET_LEVEL - 1;
+  evaluator.featureLevel = LEVEL_0_2 - 1;
   return evaluator;
 }
 
@@ -85,7 +81,7 @@ describe("A script that does not end", () => {
       const script = `local long = string.rep('k', 1e6) for i = 1, 400 do redis.${call} end return 1`;
       const run = (): string => evaluator.run(encodeWords(["EVAL", script, "0"])).toString();
       expect(run()).toMatch(STEPS_ENDED);
-      evaluator.featureLevel = SCRIPT_ARGUMENTS_LEVEL - 1;
+      evaluator.featureLevel = LEVEL_0_1 - 1;
       expect(run()).toBe(":1\r\n");
     },
   );
@@ -140,10 +136,10 @@ describe("Functions that a script makes", () => {
   it("count for nothing below their feature level, and a library of then is loaded again", () => {
     const evaluator = withoutBudget();
     const run = (...words: string[]): string => evaluator.run(encodeWords(words)).toString();
-    evaluator.featureLevel = SCRIPT_MEMORY_LEVEL - 1;
+    evaluator.featureLevel = LEVEL_0_1 - 1;
     expect(run("EVAL", `${closures(50_000)} return 1`, "0")).toBe(":1\r\n");
     expect(run("FUNCTION", "LOAD", library)).toBe("$1\r\nl\r\n");
-    evaluator.featureLevel = SCRIPT_MEMORY_LEVEL;
+    evaluator.featureLevel = LEVEL_0_1;
     evaluator.scripts.restore(evaluator.scripts.record());
     expect(run("FCALL", "f", "0")).toBe(":7\r\n");
   });

@@ -3,7 +3,7 @@ import { Keyspace } from "@ferrite/storage";
 import { describe, expect, it } from "vitest";
 import { encodeWords } from "../../../../../../test/compat/requests.ts";
 import { restored, snapshotOf } from "../../../../../storage/test/keyspace/snapshot-taking.ts";
-import { AGREED_SIZES_LEVEL, SCRIPT_WORK_LEVEL } from "../../../../src/engine/feature-level.ts";
+import { LEVEL_0_1 } from "../../../../src/engine/feature-level.ts";
 import { Evaluator } from "../../commands/evaluator.ts";
 
 const ENDED = /^-ERR the script has reached its limit \(lua-(?:step|memory)-limit\) and was ended/;
@@ -102,8 +102,8 @@ const OF_LUA: readonly (readonly [string, string, number, string])[] = [
 describe("A script pays, from their feature level on, for", () => {
   it.each(OF_LUA)("%s", (_, first, count, repeated) => {
     const script = `${first} for i = 1, ${count} do ${repeated} end return 1`;
-    expect(run(limited(newNode(), SCRIPT_WORK_LEVEL), "EVAL", script, "0")).toMatch(ENDED);
-    expect(run(limited(newNode(), SCRIPT_WORK_LEVEL - 1), "EVAL", script, "0")).toBe(":1\r\n");
+    expect(run(limited(newNode(), LEVEL_0_1), "EVAL", script, "0")).toMatch(ENDED);
+    expect(run(limited(newNode(), LEVEL_0_1 - 1), "EVAL", script, "0")).toBe(":1\r\n");
   });
 });
 
@@ -181,13 +181,13 @@ describe.each(OF_COMMANDS)("Commands of a script cost work for %s", (_, stored, 
     const [old, young] = [filled(), newNode()];
     young.keyspace = restored(snapshotOf(old.keyspace));
     for (const node of [old, young]) {
-      expect(run(limited(node, SCRIPT_WORK_LEVEL), "EVAL", script, "0")).toMatch(ENDED);
+      expect(run(limited(node, LEVEL_0_1), "EVAL", script, "0")).toMatch(ENDED);
     }
     expect(run(young, "GET", "rounds")).toBe(run(old, "GET", "rounds"));
   });
 
   it("but nothing below its feature level", () => {
-    expect(run(limited(filled(), SCRIPT_WORK_LEVEL - 1), "EVAL", script, "0")).toBe(":1\r\n");
+    expect(run(limited(filled(), LEVEL_0_1 - 1), "EVAL", script, "0")).toBe(":1\r\n");
   });
 });
 
@@ -199,15 +199,15 @@ describe("A library", () => {
   it("is not loaded when that is too much work, unless the cluster has it from before", () => {
     expect(run(newNode(), "FUNCTION", "LOAD", library)).toMatch(/^-ERR .*lua-step-limit/);
     const node = newNode();
-    node.featureLevel = SCRIPT_WORK_LEVEL - 1;
+    node.featureLevel = LEVEL_0_1 - 1;
     expect(run(node, "FUNCTION", "LOAD", library)).toBe("$1\r\nl\r\n");
-    node.featureLevel = SCRIPT_WORK_LEVEL;
+    node.featureLevel = LEVEL_0_1;
     node.scripts.restore(node.scripts.record());
     expect(run(node, "FCALL", "f", "0")).toBe(":7\r\n");
   });
 });
 
-describe.each([SCRIPT_WORK_LEVEL - 1, SCRIPT_WORK_LEVEL])("At feature level %i", (level) => {
+describe.each([LEVEL_0_1 - 1, LEVEL_0_1])("At feature level %i", (level) => {
   function evaluated(script: string): string {
     const node = newNode();
     node.featureLevel = level;
@@ -269,7 +269,7 @@ it("A script is told the same sizes of keys on a node that has begun with a snap
       [old, young].map((node) =>
         run(limited(node, level), "EVAL", `return redis.call(${words})`, "0"),
       );
-    expect(new Set(reported(AGREED_SIZES_LEVEL)).size, words).toBe(1);
-    expect(new Set(reported(AGREED_SIZES_LEVEL - 1)).size, words).toBe(2);
+    expect(new Set(reported(LEVEL_0_1)).size, words).toBe(1);
+    expect(new Set(reported(LEVEL_0_1 - 1)).size, words).toBe(2);
   }
 });

@@ -1,5 +1,4 @@
 /** The subcommands for encryption at rest. */
-import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { answerLater } from "../../acl/answer-later.ts";
 import { container, edge } from "../../builders.ts";
@@ -32,7 +31,6 @@ const atRestStatus: EdgeCommand = edge("ferrite.atrest|status", "ferrite", {
   complexity: "O(N) where N is the number of files of the data directory",
   since: "0.1.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   tips: ["nondeterministic_output"],
   run(context) {
@@ -77,7 +75,6 @@ const atRestRotate: EdgeCommand = edge("ferrite.atrest|rotate", "ferrite", {
   complexity: "O(1)",
   since: "0.1.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   run: (context) => changeKeys(context, (atRest) => atRest.rotate(context.client)),
@@ -90,7 +87,6 @@ const atRestRewrap: EdgeCommand = edge("ferrite.atrest|rewrap", "ferrite", {
   complexity: "O(1)",
   since: "0.1.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   run: (context) => changeKeys(context, (atRest) => atRest.rewrap(context.client)),
@@ -112,7 +108,6 @@ const atRestHelp: EdgeCommand = edge("ferrite.atrest|help", "ferrite", {
   complexity: "O(1)",
   since: "0.1.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
   run: (context) => replyHelp(context, "FERRITE.ATREST", LINES),
 });
@@ -123,7 +118,6 @@ export const ferriteAtRest: ContainerCommand = container("ferrite.atrest", "ferr
   complexity: "Depends on the subcommand",
   since: "0.1.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   categories: ["admin", "dangerous"],
   subcommands: [atRestHelp, atRestRewrap, atRestRotate, atRestStatus],
 });

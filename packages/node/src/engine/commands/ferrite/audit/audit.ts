@@ -1,5 +1,4 @@
 /** FERRITE.AUDIT and its subcommands. */
-import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { arg, container, edge, optional } from "../../builders.ts";
 import type { ContainerCommand, EdgeCommand } from "../../command.ts";
@@ -16,7 +15,6 @@ const auditStatus: EdgeCommand = edge("ferrite.audit|status", "ferrite", {
   complexity: "O(N) where N is the number of nodes",
   since: "0.1.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   tips: ["nondeterministic_output"],
   run({ reply, server }) {
@@ -71,7 +69,6 @@ const auditRecent: EdgeCommand = edge("ferrite.audit|recent", "ferrite", {
   complexity: "O(N) where N is the number of records returned",
   since: "0.1.0",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [arg("count", "integer")],
   tips: ["nondeterministic_output"],
@@ -97,7 +94,6 @@ const auditSince: EdgeCommand = edge("ferrite.audit|since", "ferrite", {
   complexity: "O(N) where N is the number of records returned",
   since: "0.1.0",
   arity: -3,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [arg("sequence", "integer"), optional(arg("count", "integer", "COUNT"))],
   tips: ["nondeterministic_output"],
@@ -134,7 +130,6 @@ const auditFollow: EdgeCommand = edge("ferrite.audit|follow", "ferrite", {
   complexity: "O(N) where N is the number of records returned",
   since: "0.1.0",
   arity: -3,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "blocking", "loading", "stale"],
   arguments: [arg("sequence", "integer"), optional(arg("timeout-ms", "integer"))],
   tips: ["nondeterministic_output"],
@@ -171,7 +166,6 @@ const auditHelp: EdgeCommand = edge("ferrite.audit|help", "ferrite", {
   complexity: "O(1)",
   since: "0.1.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
   run: (context) => replyHelp(context, "FERRITE.AUDIT", LINES),
 });
@@ -182,7 +176,6 @@ export const ferriteAudit: ContainerCommand = container("ferrite.audit", "ferrit
   complexity: "Depends on the subcommand",
   since: "0.1.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   categories: ["admin", "dangerous"],
   subcommands: [auditFollow, auditHelp, auditRecent, auditSince, auditStatus],
 });

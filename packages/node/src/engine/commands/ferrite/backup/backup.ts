@@ -1,6 +1,6 @@
 /** FERRITE.BACKUP and its subcommands. */
 import type { SnapshotMeta } from "@ferrite/raft";
-import { BACKUP_STORED_LEVEL, BASE_LEVEL } from "../../../feature-level.ts";
+import { LEVEL_0_2 } from "../../../feature-level.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { answerLater } from "../../acl/answer-later.ts";
 import { arg, container, edge, optional, word } from "../../builders.ts";
@@ -49,7 +49,6 @@ const backupBegin: EdgeCommand = edge("ferrite.backup|begin", "ferrite", {
   complexity: "O(N) where N is the size of the data, in time slices",
   since: "0.1.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
   readsAllKeys: true,
   arguments: [optional(word("STALE")), optional(word("SEGMENTS"))],
@@ -97,7 +96,6 @@ const backupRead: EdgeCommand = edge("ferrite.backup|read", "ferrite", {
   complexity: "O(N) where N is the number of bytes returned",
   since: "0.1.0",
   arity: 5,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
   readsAllKeys: true,
   arguments: [arg("backup", "string"), arg("offset", "integer"), arg("length", "integer")],
@@ -125,7 +123,6 @@ const backupEnd: EdgeCommand = edge("ferrite.backup|end", "ferrite", {
   complexity: "O(1)",
   since: "0.1.0",
   arity: 3,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
   arguments: [arg("backup", "string")],
   run: ({ argv, reply, server }) => {
@@ -144,7 +141,6 @@ const backupLog: EdgeCommand = edge("ferrite.backup|log", "ferrite", {
   complexity: "O(N) where N is the number of bytes returned",
   since: "0.1.0",
   arity: 4,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
   readsAllKeys: true,
   arguments: [arg("backup", "string"), arg("index", "integer")],
@@ -172,7 +168,6 @@ const backupFollow: EdgeCommand = edge("ferrite.backup|follow", "ferrite", {
   complexity: "O(1)",
   since: "0.1.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
   readsAllKeys: true,
   tips: ["nondeterministic_output"],
@@ -200,7 +195,7 @@ const backupStored: EdgeCommand = edge("ferrite.backup|stored", "ferrite", {
   complexity: "O(1)",
   since: "0.2.0",
   arity: -3,
-  needsLevel: BACKUP_STORED_LEVEL,
+  needsLevel: LEVEL_0_2,
   flags: ["admin", "noscript", "stale"],
   arguments: [arg("backup", "string"), optional(arg("interval", "integer"))],
   run(context) {
@@ -241,7 +236,6 @@ const backupHelp: EdgeCommand = edge("ferrite.backup|help", "ferrite", {
   complexity: "O(1)",
   since: "0.1.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
   run: (context) => replyHelp(context, "FERRITE.BACKUP", LINES),
 });
@@ -252,7 +246,6 @@ export const ferriteBackup: ContainerCommand = container("ferrite.backup", "ferr
   complexity: "Depends on the subcommand",
   since: "0.1.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   subcommands: [
     backupBegin,
     backupRead,

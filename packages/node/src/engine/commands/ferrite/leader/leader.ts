@@ -1,5 +1,4 @@
 /** FERRITE.LEADER and its subcommands. */
-import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { answerLater } from "../../acl/answer-later.ts";
 import { arg, edge, optional } from "../../builders.ts";
@@ -39,7 +38,6 @@ const leaderTransfer: EdgeCommand = edge("ferrite.leader|transfer", "ferrite", {
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
   arguments: [optional(arg("name", "string"))],
   run(context) {
@@ -76,7 +74,6 @@ const leaderStepdown: EdgeCommand = edge("ferrite.leader|stepdown", "ferrite", {
   complexity: "O(1)",
   since: "0.1.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
   run(context) {
     const answer = answerLater(context);
@@ -97,7 +94,6 @@ const leaderCancel: EdgeCommand = edge("ferrite.leader|cancel", "ferrite", {
   complexity: "O(1)",
   since: "0.1.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
   run(context) {
     const answer = answerLater(context);
@@ -126,7 +122,6 @@ const leaderHelp: EdgeCommand = edge("ferrite.leader|help", "ferrite", {
   complexity: "O(1)",
   since: "0.1.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
   run: (context) => replyHelp(context, "FERRITE.LEADER", LINES),
 });
@@ -138,7 +133,6 @@ const FACTS: CommandFacts = {
   since: "0.1.0",
   group: "ferrite",
   arity: -1,
-  needsLevel: BASE_LEVEL,
   flags: ["stale"],
   categories: ["slow"],
   keySpecs: [],

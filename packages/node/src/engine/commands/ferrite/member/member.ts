@@ -1,5 +1,4 @@
 /** FERRITE.MEMBER and its subcommands. */
-import { BASE_LEVEL } from "../../../feature-level.ts";
 import { parseSmallInteger } from "../../arguments/integer.ts";
 import { arg, container, edge, optional, word } from "../../builders.ts";
 import type { ContainerCommand, EdgeCommand } from "../../command.ts";
@@ -24,7 +23,6 @@ const memberList: EdgeCommand = edge("ferrite.member|list", "ferrite", {
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
   tips: ["nondeterministic_output"],
   run({ reply, server }) {
@@ -66,7 +64,6 @@ const memberAdd: EdgeCommand = edge("ferrite.member|add", "ferrite", {
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
   arity: -3,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
   arguments: [
     arg("name", "string"),
@@ -106,7 +103,6 @@ const memberRemove: EdgeCommand = edge("ferrite.member|remove", "ferrite", {
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
   arity: -3,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
   arguments: [arg("name", "string"), optional(arg("milliseconds", "integer", "WAIT"))],
   run: (context) => runMemberChange(context, "remove"),
@@ -122,7 +118,6 @@ const memberReplace: EdgeCommand = edge("ferrite.member|replace", "ferrite", {
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
   arity: -3,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
   arguments: [
     arg("name", "string"),
@@ -153,7 +148,6 @@ const memberPromote: EdgeCommand = edge("ferrite.member|promote", "ferrite", {
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
   arity: -3,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
   arguments: [arg("name", "string"), optional(arg("milliseconds", "integer", "WAIT"))],
   run: (context) => runMemberChange(context, "promote"),
@@ -166,7 +160,6 @@ const memberDemote: EdgeCommand = edge("ferrite.member|demote", "ferrite", {
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
   arity: -3,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
   arguments: [arg("name", "string"), optional(arg("milliseconds", "integer", "WAIT"))],
   run: (context) => runMemberChange(context, "demote"),
@@ -184,7 +177,6 @@ const memberPriority: EdgeCommand = edge("ferrite.member|priority", "ferrite", {
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
   arity: 4,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
   arguments: [arg("name", "string"), arg("priority", "integer")],
   run(context) {
@@ -205,7 +197,6 @@ const memberCancel: EdgeCommand = edge("ferrite.member|cancel", "ferrite", {
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "stale"],
   run: (context) => requestMemberChange(context, { write: "cancel" }, 0),
 });
@@ -236,7 +227,6 @@ const memberHelp: EdgeCommand = edge("ferrite.member|help", "ferrite", {
   complexity: "O(1)",
   since: "0.1.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
   run: (context) => replyHelp(context, "FERRITE.MEMBER", LINES),
 });
@@ -247,7 +237,6 @@ export const ferriteMember: ContainerCommand = container("ferrite.member", "ferr
   complexity: "Depends on the subcommand",
   since: "0.1.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   subcommands: [
     memberAdd,
     memberCancel,

@@ -1,5 +1,5 @@
 /** The subcommands of FERRITE.SHARD that change the slot map. They reply once the first shard has accepted the change. */
-import { SHARD_REPAIR_LEVEL, SHARDS_LEVEL } from "../../../feature-level.ts";
+import { LEVEL_0_2, LEVEL_0_3 } from "../../../feature-level.ts";
 import { SHARD_NAMES_MAX, withChange } from "../../../shards/map-changes.ts";
 import { SHARDS_MAX, type ShardChange } from "../../../shards/slot-map.ts";
 import { answerLater } from "../../acl/answer-later.ts";
@@ -18,7 +18,7 @@ const CHANGE = {
   complexity: "O(N) where N is the number of shards and slot ranges",
   since: "0.2.0",
   group: "ferrite",
-  needsLevel: SHARDS_LEVEL,
+  needsLevel: LEVEL_0_2,
   flags: ["admin", "noscript", "stale"],
   categories: ["admin", "slow", "dangerous"],
   keySpecs: [],
@@ -74,7 +74,7 @@ export const shardRepair: EdgeCommand = {
   summary:
     "Gives up shards that a repair waits for, and serves lost slots again without their keys",
   since: "0.3.0",
-  needsLevel: SHARD_REPAIR_LEVEL,
+  needsLevel: LEVEL_0_3,
   arity: -3,
   arguments: [arg("revision", "integer"), DRY_RUN],
   run: (context: LaterContext) => {

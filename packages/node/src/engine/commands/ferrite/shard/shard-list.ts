@@ -1,4 +1,4 @@
-import { SHARDS_LEVEL } from "../../../feature-level.ts";
+import { LEVEL_0_2 } from "../../../feature-level.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import {
   lostSlots,
@@ -18,7 +18,7 @@ export const shardList: EdgeCommand = edge("ferrite.shard|list", "ferrite", {
   complexity: "O(N) where N is the number of nodes and slot ranges",
   since: "0.2.0",
   arity: 2,
-  needsLevel: SHARDS_LEVEL,
+  needsLevel: LEVEL_0_2,
   flags: ["loading", "stale"],
   tips: ["nondeterministic_output"],
   run({ reply, server }) {

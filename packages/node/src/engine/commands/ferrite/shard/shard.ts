@@ -1,4 +1,4 @@
-import { SHARDS_LEVEL } from "../../../feature-level.ts";
+import { LEVEL_0_2 } from "../../../feature-level.ts";
 import { container, edge } from "../../builders.ts";
 import type { ContainerCommand, EdgeCommand } from "../../command.ts";
 import { replyHelp } from "../../registry/help.ts";
@@ -32,7 +32,7 @@ const shardHelp: EdgeCommand = edge("ferrite.shard|help", "ferrite", {
   complexity: "O(1)",
   since: "0.2.0",
   arity: 2,
-  needsLevel: SHARDS_LEVEL,
+  needsLevel: LEVEL_0_2,
   flags: ["loading", "stale"],
   run: (context) => replyHelp(context, "FERRITE.SHARD", HELP_LINES),
 });
@@ -42,7 +42,7 @@ export const ferriteShard: ContainerCommand = container("ferrite.shard", "ferrit
   complexity: "Depends on the subcommand",
   since: "0.2.0",
   arity: -2,
-  needsLevel: SHARDS_LEVEL,
+  needsLevel: LEVEL_0_2,
   subcommands: [
     shardAdd,
     shardCancel,

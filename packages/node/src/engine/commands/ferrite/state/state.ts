@@ -1,5 +1,4 @@
 /** FERRITE.STATE and its subcommands. */
-import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { answerLater } from "../../acl/answer-later.ts";
 import { edge } from "../../builders.ts";
@@ -38,7 +37,6 @@ const stateCheck: EdgeCommand = edge("ferrite.state|check", "ferrite", {
   complexity: "O(N) where N is the size of the data on every node, in time slices",
   since: "0.1.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript"],
   run(context) {
     const answer = answerLater(context);
@@ -66,7 +64,6 @@ const stateHelp: EdgeCommand = edge("ferrite.state|help", "ferrite", {
   complexity: "O(1)",
   since: "0.1.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
   run: (context) => replyHelp(context, "FERRITE.STATE", LINES),
 });
@@ -78,7 +75,6 @@ const FACTS: CommandFacts = {
   since: "0.1.0",
   group: "ferrite",
   arity: -1,
-  needsLevel: BASE_LEVEL,
   flags: ["stale"],
   categories: ["slow"],
   keySpecs: [],

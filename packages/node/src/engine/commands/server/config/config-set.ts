@@ -1,4 +1,4 @@
-import { BASE_LEVEL, REDIS_8_LEVEL } from "../../../feature-level.ts";
+import { LEVEL_0_2 } from "../../../feature-level.ts";
 import { arg, block, edge, multiple } from "../../builders.ts";
 import type { EdgeCommand, LaterContext } from "../../command.ts";
 import type { Reply } from "../../../resp/reply.ts";
@@ -24,7 +24,6 @@ export const configSet: EdgeCommand = edge("config|set", "server", {
   complexity: "O(N) where N is the number of settings given",
   since: "2.0.0",
   arity: -4,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [
     multiple(block("parameter_value", arg("parameter", "string"), arg("value", "string"))),
@@ -84,7 +83,7 @@ function ofCluster({ replica }: LaterContext["server"], pairs: Pairs): Pairs {
   return pairs.filter(([name]) =>
     // Below this feature level, the setting is local to the node.
     name.toLowerCase() === KEYSPACE_EVENTS
-      ? replica.membership.featureLevel() >= REDIS_8_LEVEL
+      ? replica.membership.featureLevel() >= LEVEL_0_2
       : isOfUsers(name) || agreedField(name) !== undefined,
   );
 }

@@ -1,5 +1,4 @@
 /** CONFIG and its subcommands, apart from SET. */
-import { BASE_LEVEL } from "../../../feature-level.ts";
 import { answerLater } from "../../acl/answer-later.ts";
 import { arg, block, container, edge, multiple } from "../../builders.ts";
 import type { ContainerCommand, EdgeCommand } from "../../command.ts";
@@ -13,7 +12,6 @@ const configGet: EdgeCommand = edge("config|get", "server", {
   complexity: "O(N) where N is the number of names given",
   since: "2.0.0",
   arity: -3,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [multiple(block("parameter", arg("parameter", "string")))],
   history: [["7.0.0", "Accepts multiple patterns."]],
@@ -37,7 +35,6 @@ const configRewrite: EdgeCommand = edge("config|rewrite", "server", {
   complexity: "O(1)",
   since: "2.8.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   run: (context) => {
     const answer = answerLater(context);
@@ -56,7 +53,6 @@ const configResetstat: EdgeCommand = edge("config|resetstat", "server", {
   complexity: "O(1)",
   since: "2.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["admin", "noscript", "loading", "stale"],
   run: ({ reply, server }) => {
     server.statistics.reset();
@@ -81,7 +77,6 @@ const configHelp: EdgeCommand = edge("config|help", "server", {
   complexity: "O(1)",
   since: "5.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
   run: (context) => replyHelp(context, "CONFIG", LINES),
 });
@@ -92,6 +87,5 @@ export const config: ContainerCommand = container("config", "server", {
   complexity: "Depends on the subcommand",
   since: "2.0.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   subcommands: [configGet, configHelp, configResetstat, configRewrite, configSet],
 });

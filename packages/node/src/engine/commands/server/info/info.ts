@@ -1,5 +1,5 @@
 import { NameSet } from "../../registry/name-map.ts";
-import { BASE_LEVEL, INFO_IN_SCRIPTS_LEVEL } from "../../../feature-level.ts";
+import { LEVEL_0_1 } from "../../../feature-level.ts";
 import { arg, edge, multiple, optional } from "../../builders.ts";
 import type { EdgeCommand, EdgeContext } from "../../command.ts";
 import { SECTIONS_IN_SCRIPTS } from "./info-in-scripts.ts";
@@ -15,7 +15,6 @@ export const info: EdgeCommand = edge("info", "server", {
   complexity: "O(1)",
   since: "1.0.0",
   arity: -1,
-  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
   categories: ["dangerous"],
   arguments: [optional(multiple(arg("section", "string")))],
@@ -26,7 +25,7 @@ export const info: EdgeCommand = edge("info", "server", {
     answer(context, sentinel === null ? INFO_SECTIONS : sentinelSections(sentinel), context.server);
   },
   runInScript: (context) => answer(context, SECTIONS_IN_SCRIPTS, context),
-  scriptsNeedLevel: INFO_IN_SCRIPTS_LEVEL,
+  scriptsNeedLevel: LEVEL_0_1,
 });
 
 function answer<Source>(

@@ -1,5 +1,4 @@
 /** MEMORY and its subcommands. */
-import { BASE_LEVEL } from "../../../feature-level.ts";
 import type { Argv } from "../../../resp/argv.ts";
 import { parseInteger } from "../../arguments/integer.ts";
 import { arg, container, edge, KEY, keyAt, optional, read } from "../../builders.ts";
@@ -23,7 +22,6 @@ const memoryUsage: ReadCommand = read("memory|usage", "server", {
   complexity: "O(1)",
   since: "4.0.0",
   arity: -3,
-  needsLevel: BASE_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(2, "RO")],
   arguments: [KEY, optional(arg("count", "integer", "SAMPLES"))],
@@ -60,7 +58,6 @@ const memoryStats: EdgeCommand = edge("memory|stats", "server", {
   complexity: "O(1)",
   since: "4.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
   run({ reply, server }) {
     const { used, peak, resident, dataset, clients } = memoryFigures(server);
@@ -99,7 +96,6 @@ const memoryDoctor: EdgeCommand = edge("memory|doctor", "server", {
   complexity: "O(N) where N is the number of connections",
   since: "4.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
   run({ reply, server }) {
     reply.verbatim("txt", memoryReport(server));
@@ -114,7 +110,6 @@ const memoryMallocStats: EdgeCommand = edge("memory|malloc-stats", "server", {
   complexity: "O(N) where N is the number of connections",
   since: "4.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
   run({ reply, server }) {
     const { used, peak, resident, clients } = memoryFigures(server);
@@ -138,7 +133,6 @@ const memoryPurge: EdgeCommand = edge("memory|purge", "server", {
   complexity: "O(1)",
   since: "4.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   run: ({ reply }) => reply.ok(),
 });
@@ -163,7 +157,6 @@ const memoryHelp: EdgeCommand = edge("memory|help", "server", {
   complexity: "O(1)",
   since: "4.0.0",
   arity: 2,
-  needsLevel: BASE_LEVEL,
   flags: ["loading", "stale"],
   run: (context) => replyHelp(context, "MEMORY", LINES),
 });
@@ -174,6 +167,5 @@ export const memory: ContainerCommand = container("memory", "server", {
   complexity: "Depends on the subcommand",
   since: "4.0.0",
   arity: -2,
-  needsLevel: BASE_LEVEL,
   subcommands: [memoryDoctor, memoryHelp, memoryMallocStats, memoryPurge, memoryStats, memoryUsage],
 });

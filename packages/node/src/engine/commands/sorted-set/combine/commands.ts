@@ -1,5 +1,4 @@
 /** The union, intersection and difference of sorted sets. */
-import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import { combinationCost } from "../../combination-costs.ts";
 import {
   arg,
@@ -24,7 +23,6 @@ export const zunion: ReadCommand = read("zunion", "sorted-set", {
   complexity: "O(N)+O(M*log(M)) for N members in all sorted sets, M in the result",
   since: "6.2.0",
   arity: -3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "movablekeys"],
   keySpecs: [countedKeys(1, "RO", "access")],
   arguments: [
@@ -44,7 +42,6 @@ export const zunionstore: WriteCommand = write("zunionstore", "sorted-set", {
   complexity: "O(N)+O(M log(M)): N members in all sorted sets, M in the result",
   since: "2.0.0",
   arity: -4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "movablekeys"],
   keySpecs: [keyAt(1, "OW", "update"), countedKeys(2, "RO", "access")],
   arguments: [
@@ -67,7 +64,6 @@ export const zinter: ReadCommand = read("zinter", "sorted-set", {
     "the result",
   since: "6.2.0",
   arity: -3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "movablekeys"],
   keySpecs: [countedKeys(1, "RO", "access")],
   arguments: [
@@ -89,7 +85,6 @@ export const zinterstore: WriteCommand = write("zinterstore", "sorted-set", {
     "the result",
   since: "2.0.0",
   arity: -4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "movablekeys"],
   keySpecs: [keyAt(1, "OW", "update"), countedKeys(2, "RO", "access")],
   arguments: [
@@ -110,7 +105,6 @@ export const zintercard: ReadCommand = read("zintercard", "sorted-set", {
   complexity: "O(N*K) in the worst case: K sorted sets, the smallest with N members",
   since: "7.0.0",
   arity: -3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "movablekeys"],
   keySpecs: [countedKeys(1, "RO", "access")],
   arguments: [arg("numkeys", "integer"), multiple(KEY), optional(arg("limit", "integer", "LIMIT"))],
@@ -133,7 +127,6 @@ export const zdiff: ReadCommand = read("zdiff", "sorted-set", {
     "the result",
   since: "6.2.0",
   arity: -3,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "movablekeys"],
   keySpecs: [countedKeys(1, "RO", "access")],
   arguments: [arg("numkeys", "integer"), multiple(KEY), optional(word("WITHSCORES"))],
@@ -149,7 +142,6 @@ export const zdiffstore: WriteCommand = write("zdiffstore", "sorted-set", {
     "the result",
   since: "6.2.0",
   arity: -4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom", "movablekeys"],
   keySpecs: [keyAt(1, "OW", "update"), countedKeys(2, "RO", "access")],
   arguments: [

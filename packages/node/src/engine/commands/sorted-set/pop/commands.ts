@@ -1,6 +1,5 @@
 /** The commands that take the lowest or highest members of a sorted set, with their blocking forms. */
 import { ValueType, type EntryRef } from "@ferrite/storage";
-import { APPLICATIONS_LEVEL, COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import type { Argv } from "../../../resp/argv.ts";
 import { parseInteger } from "../../arguments/integer.ts";
 import {
@@ -109,7 +108,6 @@ export const zpopmin: WriteCommand = write("zpopmin", "sorted-set", {
   complexity: "O(log(N)*M) for M members popped from N",
   since: "5.0.0",
   arity: -2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete")],
   arguments: [KEY, optional(arg("count", "integer"))],
@@ -123,7 +121,6 @@ export const zpopmax: WriteCommand = write("zpopmax", "sorted-set", {
   complexity: "O(log(N)*M) for M members popped from N",
   since: "5.0.0",
   arity: -2,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete")],
   arguments: [KEY, optional(arg("count", "integer"))],
@@ -137,7 +134,6 @@ export const zmpop: WriteCommand = write("zmpop", "sorted-set", {
   complexity: "O(K) + O(M*log(N)) for K keys and M members popped from a sorted set of N",
   since: "7.0.0",
   arity: -4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "movablekeys"],
   keySpecs: [countedKeys(1, "RW", "access", "delete")],
   arguments: [
@@ -179,7 +175,6 @@ export const bzpopmin: WriteCommand = write("bzpopmin", "sorted-set", {
   keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
   arguments: [multiple(KEY), arg("timeout", "double")],
   history: [["6.0.0", "The timeout can be fractional."]],
-  needsLevel: APPLICATIONS_LEVEL,
   cost: seekCost,
   run: (context) => popMemberOrWait(context, "lowest"),
   waits: waitsForMember("lowest"),
@@ -197,7 +192,6 @@ export const bzpopmax: WriteCommand = write("bzpopmax", "sorted-set", {
   keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
   arguments: [multiple(KEY), arg("timeout", "double")],
   history: [["6.0.0", "The timeout can be fractional."]],
-  needsLevel: APPLICATIONS_LEVEL,
   cost: seekCost,
   run: (context) => popMemberOrWait(context, "highest"),
   waits: waitsForMember("highest"),
@@ -220,7 +214,6 @@ export const bzmpop: WriteCommand = write("bzmpop", "sorted-set", {
     oneOf("where", word("MIN"), word("MAX")),
     optional(arg("count", "integer", "COUNT")),
   ],
-  needsLevel: APPLICATIONS_LEVEL,
   cost: multiPopCost(2, SEEK_NS),
   run(context) {
     const { argv, reply } = context;

@@ -1,6 +1,5 @@
 /** The commands that count or remove a range of a sorted set. */
 import { ValueType } from "@ferrite/storage";
-import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import { arg, KEY, keyAt, read, write } from "../../builders.ts";
 import type { KeyContext, ReadCommand, WriteCommand, WriteContext } from "../../command.ts";
 import { seekCost } from "../../costs.ts";
@@ -46,7 +45,6 @@ export const zcount: ReadCommand = read("zcount", "sorted-set", {
   complexity: "O(log(N)) where N is the number of members of the sorted set",
   since: "2.0.0",
   arity: 4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY, arg("min", "double"), arg("max", "double")],
@@ -60,7 +58,6 @@ export const zlexcount: ReadCommand = read("zlexcount", "sorted-set", {
   complexity: "O(log(N)) where N is the number of members of the sorted set",
   since: "2.8.9",
   arity: 4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly", "fast"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY, arg("min", "string"), arg("max", "string")],
@@ -74,7 +71,6 @@ export const zremrangebyrank: WriteCommand = write("zremrangebyrank", "sorted-se
   complexity: "O(log(N)+M) for M members out of N",
   since: "2.0.0",
   arity: 4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write"],
   keySpecs: [keyAt(1, "RW", "delete")],
   arguments: [KEY, arg("start", "integer"), arg("stop", "integer")],
@@ -88,7 +84,6 @@ export const zremrangebyscore: WriteCommand = write("zremrangebyscore", "sorted-
   complexity: "O(log(N)+M) for M members out of N",
   since: "1.2.0",
   arity: 4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write"],
   keySpecs: [keyAt(1, "RW", "delete")],
   arguments: [KEY, arg("min", "double"), arg("max", "double")],
@@ -102,7 +97,6 @@ export const zremrangebylex: WriteCommand = write("zremrangebylex", "sorted-set"
   complexity: "O(log(N)+M) for M members out of N",
   since: "2.8.9",
   arity: 4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write"],
   keySpecs: [keyAt(1, "RW", "delete")],
   arguments: [KEY, arg("min", "string"), arg("max", "string")],

@@ -1,6 +1,5 @@
 /** The commands that read or store a range of a sorted set. */
 import { ValueType } from "@ferrite/storage";
-import { COLLECTIONS_LEVEL } from "../../../feature-level.ts";
 import { arg, block, KEY, keyAt, oneOf, optional, read, word, write } from "../../builders.ts";
 import type { ReadCommand, WriteCommand, KeyContext } from "../../command.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../../lookup.ts";
@@ -17,7 +16,6 @@ export const zrange: ReadCommand = read("zrange", "sorted-set", {
   complexity: "O(log(N)+M) for M members out of N",
   since: "1.2.0",
   arity: -4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
@@ -44,7 +42,6 @@ export const zrangestore: WriteCommand = write("zrangestore", "sorted-set", {
   complexity: "O(log(N)+M) for M members out of N",
   since: "6.2.0",
   arity: -5,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["write", "denyoom"],
   keySpecs: [keyAt(1, "OW", "update"), keyAt(2, "RO", "access")],
   arguments: [
@@ -87,7 +84,6 @@ export const zrangebyscore: ReadCommand = read("zrangebyscore", "sorted-set", {
   complexity: "O(log(N)+M) for M members out of N",
   since: "1.0.5",
   arity: -4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
@@ -116,7 +112,6 @@ export const zrangebylex: ReadCommand = read("zrangebylex", "sorted-set", {
   complexity: "O(log(N)+M) for M members out of N",
   since: "2.8.9",
   arity: -4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
@@ -143,7 +138,6 @@ export const zrevrange: ReadCommand = read("zrevrange", "sorted-set", {
   complexity: "O(log(N)+M) for M members out of N",
   since: "1.2.0",
   arity: -4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY, arg("start", "integer"), arg("stop", "integer"), optional(word("WITHSCORES"))],
@@ -162,7 +156,6 @@ export const zrevrangebyscore: ReadCommand = read("zrevrangebyscore", "sorted-se
   complexity: "O(log(N)+M) for M members out of N",
   since: "2.2.0",
   arity: -4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
@@ -191,7 +184,6 @@ export const zrevrangebylex: ReadCommand = read("zrevrangebylex", "sorted-set", 
   complexity: "O(log(N)+M) for M members out of N",
   since: "2.8.9",
   arity: -4,
-  needsLevel: COLLECTIONS_LEVEL,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
