@@ -105,6 +105,7 @@ export const folderRules: readonly FolderRule[] = [
   { ...NOTHING, folder: `${ENGINE}/json`, builtins: ["node:buffer"] },
   { ...NOTHING, folder: `${ENGINE}/search`, builtins: ["node:buffer"] },
   { ...NOTHING, folder: `${ENGINE}/shards` },
+  { ...NOTHING, folder: `${ENGINE}/replay`, values: ["feature-level.ts"] },
   {
     ...NOTHING,
     folder: `${ENGINE}/commands`,
@@ -117,6 +118,7 @@ export const folderRules: readonly FolderRule[] = [
       "search",
       "shards",
       "membership",
+      "replay",
       "feature-level.ts",
     ],
     types: ["../platform/tls"],
@@ -140,6 +142,7 @@ export const folderRules: readonly FolderRule[] = [
       "search",
       "shards",
       "membership",
+      "replay",
       "commands",
       "feature-level.ts",
     ],

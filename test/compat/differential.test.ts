@@ -9,9 +9,6 @@ import type { RedisServer } from "./redis-server.ts";
 import { missingRedis, startRedis } from "./redis-server.ts";
 import { encodeWords } from "./requests.ts";
 import { TableTarget } from "./table-target.ts";
-import { CORRECTED_LAG } from "./explained.ts";
-import { REDIS_7_0 } from "../../packages/node/src/engine/resp/redis-versions.ts";
-import { LEVEL_0_2 } from "../../packages/node/src/engine/feature-level.ts";
 
 const missing = missingRedis();
 /** Of each profile; when nothing is asked for, those that try what all commands share have more. */
@@ -53,6 +50,8 @@ describe.skipIf(missing !== null)("redis-server and Ferrite", () => {
     ["geo", 3],
     ["streams", 2],
     ["streams", 3],
+    ["redis-8-streams", 2],
+    ["redis-8-streams", 3],
     ["types", 2],
     ["types", 3],
   ] as const)(
@@ -74,28 +73,6 @@ describe.skipIf(missing !== null)("redis-server and Ferrite", () => {
       expect(result.compared).toBe(seeds * REQUESTS_PER_SEED);
     },
   );
-
-  test("agree on the lag of groups, and refuse newer stream options, below feature level 10", async () => {
-    const theirs = await redis.target.open(2);
-    const ours = await new TableTarget(REDIS_7_0, LEVEL_0_2 - 1).open(2);
-    const result = await compareSessions(theirs, ours, {
-      profile: "streams",
-      firstSeed,
-      seeds: scaled(100),
-      requestsPerSeed: REQUESTS_PER_SEED,
-    });
-    const requests = [
-      "XADD n IDMP p i * a 1",
-      "XADD n IDMPAUTO p * a 1",
-      "XADD n ACKED * a 1",
-      "XTRIM n MAXLEN 1 DELREF",
-      "XREADGROUP GROUP g c CLAIM 1 STREAMS n >",
-    ].map((line) => encodeWords(line.split(" ")));
-    expect(await ours.exchange(requests)).toEqual(await theirs.exchange(requests));
-    await theirs.close();
-    expect(result.differences).toEqual([]);
-    expect(result.explained.has(CORRECTED_LAG)).toBe(false);
-  });
 
   test("are told apart when they differ: the comparison can fail", async () => {
     const theirs = await redis.target.open(2);

@@ -15,7 +15,6 @@ const LAST_MOMENT_REASON = "expiries are stored up to the year 287396";
 /** Maximum time between the two servers' runs of a request. */
 const CLOCK_TOLERANCE_MS = 5000;
 const IDLE_TOLERANCE_SECONDS = CLOCK_TOLERANCE_MS / 1000;
-export const CORRECTED_LAG = "Redis 7.0 miscounts the lag of a group after entries were removed";
 const LAST_CURSOR = "$1\r\n0\r\n";
 
 /**
@@ -82,18 +81,10 @@ export function explainDifference(
       return explainObject(words[1].toUpperCase(), theirs, ours);
     case "XADD":
       return explainLastOfTime(theirs, ours);
-    case "XREAD":
-      return words.includes("+") &&
-        theirs.kind === "line" &&
-        theirs.text.startsWith("ERR Invalid stream ID")
-        ? "the last entry can be asked for since Redis 7.4"
-        : null;
     case "XPENDING":
     case "XINFO":
-      if (isSameButTimes(theirs, ours, CLOCK_TOLERANCE_MS))
-        return "the two were asked at different moments";
-      return isSameButTimes(withoutLag(theirs), withoutLag(ours), CLOCK_TOLERANCE_MS)
-        ? CORRECTED_LAG
+      return isSameButTimes(theirs, ours, CLOCK_TOLERANCE_MS)
+        ? "the two were asked at different moments"
         : null;
     case "TTL":
     case "EXPIRETIME":
@@ -117,15 +108,6 @@ export function explainDifference(
         ? "0 and -0 are one score"
         : null;
   }
-}
-
-function withoutLag(node: ReplyNode): ReplyNode {
-  if (node.kind !== "aggregate" || node.items === null) return node;
-  const kept = node.items.filter((_, index, items) => {
-    const name = items[index - 1];
-    return name?.kind !== "bulk" || (name.text !== "lag" && name.text !== "entries-read");
-  });
-  return { ...node, items: kept.map(withoutLag) };
 }
 
 /** Redis returned part of a set that Ferrite stores packed and returns in full. */

@@ -21,7 +21,6 @@ import {
 import { sharedLevel } from "../../engine/commands/cluster/shared-level.ts";
 import { FIRST_SHARD, joinedShards, shardOf, type SlotMap } from "../../engine/shards/slot-map.ts";
 import { commonSlots } from "../../engine/shards/slots.ts";
-import { withRedisVersion } from "../../engine/state-machine/command-record.ts";
 import { coversRule } from "../../engine/state-machine/shards/isolation-in-apply.ts";
 import { reportAtLevel } from "../../engine/state-machine/shards/shard-writes.ts";
 import type { InternalOutcome } from "../replica/internal-client.ts";
@@ -235,8 +234,7 @@ export class FirstShard {
 
   *#runCommand(command: SharedCommand, actor: ShardActor): Task<SharedOutcome> {
     const { shards } = this.#node.replica;
-    const request = encodeRequest([...command.name.split("|"), ...command.arguments]);
-    const record = withRedisVersion(command.redisVersion, request);
+    const record = encodeRequest([...command.name.split("|"), ...command.arguments]);
     const outcome = yield* wait<InternalOutcome>((done) => shards.propose(record, actor, done));
     if (!outcome.ok) return outcome;
     const errorText = yield* this.#settleEverywhere(outcome.index);

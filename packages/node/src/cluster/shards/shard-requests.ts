@@ -192,7 +192,6 @@ export const isSharedChange = ofKind({
     command: withFields({
       name: (name) => SHARED_COMMANDS.has(name as string),
       arguments: listOf(isBytes),
-      redisVersion: (version) => isCount(version) && (version as number) < 2 ** 16,
     }),
   },
   settings: { actor, changes: listOf(isSharedSetting) },

@@ -1,5 +1,5 @@
 /**
- * The general value kinds, which parse and print the values of settings. Errors use the wording of Redis 7.0 where it
+ * The general value kinds, which parse and print the values of settings. Errors use the wording of Redis where it
  * has the kind, because CONFIG SET returns them to clients.
  */
 import { KeyEvent, printEventClasses, readEventClasses } from "../../engine/commands/key-event.ts";
@@ -181,6 +181,21 @@ export function choice<T extends string>(
     print: (value) => value,
   };
 }
+
+/** Clients expect three numbers, so missing ones are 0. */
+export const versionNumber: ValueKind<string> = {
+  label: "version (7.4.2)",
+  range: "",
+  manyWords: false,
+  parse(text) {
+    const [, major, minor = "0", patch = "0"] =
+      /^(\d{1,3})(?:\.(\d{1,3}))?(?:\.(\d{1,3}))?$/.exec(text) ?? [];
+    return major === undefined
+      ? refuse("argument must be a version number, such as 7.4 or 7.4.2")
+      : accept(`${major}.${minor}.${patch}`);
+  },
+  print: (value) => value,
+};
 
 const PERMISSIONS_MAX = 0o777;
 const PERMISSIONS_DEFAULT = 0o700;

@@ -1,8 +1,15 @@
 /** The settings of the client port, client limits, memory and notifications. */
-import { ANNOUNCED_VERSIONS, REDIS_VERSION } from "../../engine/commands/redis-version.ts";
+import { REDIS_VERSION } from "../../engine/commands/redis-version.ts";
 import { bindAddresses, hostPort, listenPort, type BindAddress } from "../kinds/network-kinds.ts";
 import { outputBufferLimits, type OutputBufferLimits } from "../kinds/output-buffer-kind.ts";
-import { bytes, choice, integer, password, count, eventClasses } from "../kinds/value-kinds.ts";
+import {
+  bytes,
+  integer,
+  password,
+  count,
+  eventClasses,
+  versionNumber,
+} from "../kinds/value-kinds.ts";
 import type { SettingTable } from "./setting.ts";
 
 const MEBIBYTE = 1024 ** 2;
@@ -213,17 +220,11 @@ export const CLIENT_SETTINGS: SettingTable<ClientConfig> = {
   announcedRedisVersion: {
     name: "announce-redis-version",
     group: "clients",
-    kind: choice(
-      [...ANNOUNCED_VERSIONS.keys()],
-      Object.fromEntries(
-        Array.from(ANNOUNCED_VERSIONS.keys(), (text) => [text.split(".", 2).join("."), text]),
-      ),
-    ),
+    kind: versionNumber,
     defaultText: REDIS_VERSION,
     about:
-      "The Redis version that INFO, HELLO and scripts report. Where versions of Redis reply " +
-      "differently, this node follows the one given here. Newer commands work with every value. " +
-      "Some clients enable features by version: redis-py and Jedis need 7.4 for client-side caching.",
+      "The Redis version that INFO and HELLO report, for clients that insist on a certain version. " +
+      "It changes no other reply, and scripts do not see it.",
     live: true,
   },
   notifyKeyspaceEvents: {

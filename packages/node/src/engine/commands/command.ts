@@ -2,6 +2,7 @@
  * The types that define a command. The specification is data, which COMMAND, key extraction and the ACL read; `run` is
  * the behaviour. Commands are declared with `builders.ts` and collected in `all-commands.ts`.
  */
+import type { OlderRedis } from "../replay/older-redis.ts";
 import type { KeyspaceApi } from "@ferrite/storage";
 import type { Argv } from "../resp/argv.ts";
 import type { Reply } from "../resp/reply.ts";
@@ -246,6 +247,8 @@ export interface LookupCounters {
 
 /** The context of reads and writes. The object is reused, so a command must keep nothing from it after the call. */
 export interface KeyContext {
+  /** Set only while a record of an earlier release is applied. */
+  readonly olderRedis?: OlderRedis | undefined;
   readonly argv: Argv;
   readonly reply: Reply;
   readonly keyspace: KeyspaceApi;
@@ -290,8 +293,6 @@ export interface KeyContext {
  */
 export interface WriteContext extends KeyContext {
   readonly featureLevel: number;
-  /** The Redis version that the log record names, for stream commands, scripts and transactions. It is equal on all nodes. */
-  readonly redisVersion: number;
   /** The requesting user, whose ACL rules apply to a script's commands. */
   readonly userId: number;
   /** The receiving node was at `maxmemory` and had nothing to evict. Set only for scripts. */

@@ -1,5 +1,4 @@
 /** Doubles as Redis prints them. */
-import { REDIS_7_2 } from "./redis-versions.ts";
 import { shortDecimal } from "./short-decimal.ts";
 
 const SIGNIFICANT_DIGITS = 17;
@@ -44,9 +43,9 @@ export function formatDouble(value: number): string {
   return fraction === "" ? sign + whole : `${sign}${whole}.${fraction}`;
 }
 
-/** Since 7.2, Redis prints the fewest digits that identify the number. */
-export function formatDoubleAs(redisVersion: number, value: number): string {
-  if (redisVersion < REDIS_7_2 || Number.isSafeInteger(value)) return formatDouble(value);
+/** The fewest digits that identify the number, as Redis prints scores and other doubles in replies. */
+export function formatScore(value: number): string {
+  if (Number.isSafeInteger(value)) return formatDouble(value);
   const isInteger = Number.isInteger(value) && Math.abs(value) <= 2 ** 62;
   return isInteger ? BigInt(value).toString() : shortDecimal(value);
 }

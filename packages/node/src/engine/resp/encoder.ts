@@ -3,10 +3,9 @@
  * The buffer is taken from a pool with the first byte and handed over whole for one socket write, so an idle client
  * holds none.
  */
-import { formatDoubleAs } from "./double.ts";
+import { formatScore } from "./double.ts";
 import { Chunk, CHUNK_BYTES_MIN, ChunkPool } from "./chunk-pool.ts";
 import type { Reply } from "./reply.ts";
-import { REDIS_7_0 } from "./redis-versions.ts";
 
 export { SilentReply } from "./silent-reply.ts";
 
@@ -52,8 +51,6 @@ const NO_CHUNK = new Chunk(new ArrayBuffer(0));
 
 export class RespReply implements Reply {
   protocol: 2 | 3 = 2;
-  /** A function, because the setting can change while a client is connected. */
-  announcedVersion: () => number = () => REDIS_7_0;
 
   /** The output limit was exceeded. Pending replies are dropped, and the client must be disconnected. */
   hasOverflowed = false;
@@ -251,14 +248,9 @@ export class RespReply implements Reply {
     this.#header(this.protocol === 3 ? GREATER : STAR, length);
   }
 
-  get redisVersion(): number {
-    return this.announcedVersion();
-  }
-
   double(value: number): void {
     // Most scores are positive integers, which need no intermediate string. 0 is excluded because it may be -0.
-    if (value <= 0 || !Number.isSafeInteger(value))
-      this.decimal(formatDoubleAs(this.redisVersion, value));
+    if (value <= 0 || !Number.isSafeInteger(value)) this.decimal(formatScore(value));
     else if (this.protocol === 3) this.#header(COMMA, value);
     else this.#bulkInteger(value);
   }

@@ -8,8 +8,6 @@
 export interface Reply {
   /** A silent reply reports 2. */
   readonly protocol: 2 | 3;
-  /** The Redis version whose form the reply has. It differs between nodes, so it must never decide what a write changes. */
-  readonly redisVersion: number;
   /** The output limit was exceeded. The client will be disconnected, so a long reply may stop early. */
   readonly hasOverflowed: boolean;
   /**
@@ -59,7 +57,7 @@ export interface Reply {
   endSet(begin: number, length: number): void;
   /** `>n` in RESP3, `*n` in RESP2. */
   push(length: number): void;
-  /** `,d` in RESP3, bulk string in RESP2; printed as `redisVersion` does. */
+  /** `,d` in RESP3, bulk string in RESP2. */
   double(value: number): void;
   /** An already formatted number: `,text` in RESP3, bulk string in RESP2. */
   decimal(text: string): void;

@@ -1,5 +1,5 @@
 /**
- * Doubles as Redis prints them from 7.2 on: the shortest digits that round-trip, with an exponent only in place of many
+ * Doubles as Redis prints them: the shortest digits that round-trip, with an exponent only in place of many
  * zeros.
  */
 

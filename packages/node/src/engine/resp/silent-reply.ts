@@ -1,10 +1,8 @@
 /** Discards the reply of a write on the nodes that do not hold its client. */
 import type { Reply } from "./reply.ts";
-import { REDIS_7_0 } from "./redis-versions.ts";
 
 export class SilentReply implements Reply {
   readonly protocol = 2;
-  readonly redisVersion: number = REDIS_7_0;
   readonly hasOverflowed = false;
   ok(): void {}
   simple(_text: string): void {}

@@ -5,6 +5,7 @@ import type { Computations } from "../commands/computations.ts";
 import type { KeyEvent } from "../commands/key-event.ts";
 import type { WaitQueues } from "../commands/wait-queues.ts";
 import type { ScriptOutlet, ScriptsView } from "../commands/views/scripts-view.ts";
+import { NO_VERSION_MARK, olderRedisOf, type OlderRedis } from "../replay/older-redis.ts";
 import { Argv } from "../resp/argv.ts";
 import type { Reply } from "../resp/reply.ts";
 import { Audience } from "./audience.ts";
@@ -13,16 +14,15 @@ import {
   databaseOfRecord,
   hasNoMarks,
   isWithoutMemory,
-  redisVersionAt,
   renamesEnd,
   renamesIn,
+  versionMarkAt,
   versionMarkEnd,
 } from "./command-record.ts";
 import type { KeyChanges } from "./key-changes.ts";
 import type { WriteClient } from "./write-client.ts";
 import type { Budget } from "./budget/budget.ts";
 import { LEVEL_0_2 } from "../feature-level.ts";
-import { REDIS_7_0 } from "../resp/redis-versions.ts";
 import type { SearchIndexes } from "../commands/search-indexes.ts";
 import type { UnnamedKeysView } from "../commands/views/unnamed-keys-view.ts";
 import type { SlotOwnership } from "../shards/shard-state.ts";
@@ -68,7 +68,7 @@ export class ApplyContext implements WriteContext {
   database = 0;
   /** The offset of the command, after the record's marks. */
   commandStart = 0;
-  redisVersion: number = REDIS_7_0;
+  versionMark: number = NO_VERSION_MARK;
   lacksMemory = false;
   renames = "";
   readonly audience: Audience = new Audience(this.argv);
@@ -99,6 +99,10 @@ export class ApplyContext implements WriteContext {
     return this.#members.level;
   }
 
+  get olderRedis(): OlderRedis | undefined {
+    return olderRedisOf(this.#members.level, this.versionMark);
+  }
+
   get budget(): Budget | undefined {
     return this.#members.level >= LEVEL_0_2 ? this.#budget : undefined;
   }
@@ -109,7 +113,7 @@ export class ApplyContext implements WriteContext {
     this.#hasMarks = !hasNoMarks(buffer, start);
     this.database = databaseOfRecord(buffer, start, end);
     const versionAt = databaseMarkEnd(buffer, start);
-    this.redisVersion = redisVersionAt(buffer, versionAt, end);
+    this.versionMark = versionMarkAt(buffer, versionAt, end);
     const at = versionMarkEnd(buffer, versionAt);
     this.lacksMemory = isWithoutMemory(buffer, at);
     const renamesAt = this.audience.take(buffer, this.lacksMemory ? at + 1 : at, end);

@@ -4,7 +4,7 @@
  */
 import { DATABASES } from "@ferrite/storage";
 import type { Argv } from "../resp/argv.ts";
-import { REDIS_7_0 } from "../resp/redis-versions.ts";
+import { NO_VERSION_MARK } from "../replay/older-redis.ts";
 
 const STAR = 0x2a;
 const DOLLAR = 0x24;
@@ -59,18 +59,18 @@ export function databaseMarkEnd(buffer: Uint8Array, start: number): number {
   return buffer[start] === DATABASE_MARK ? start + DATABASE_MARK_BYTES : start;
 }
 
-/** After the database mark, from feature level 10: the Redis version that the client's node announces, as u16. Without it, 7.0. */
+/** After the database mark, at the feature levels 10 and 11: a Redis version, as u16 (replay/older-redis.ts). */
 const VERSION_MARK = 5;
 const VERSION_MARK_BYTES = 3;
 
-export function withRedisVersion(version: number, record: Buffer): Buffer {
-  if (version === REDIS_7_0) return record;
+export function withVersionMark(version: number, record: Buffer): Buffer {
+  if (version === NO_VERSION_MARK) return record;
   return Buffer.concat([Buffer.of(VERSION_MARK, version & 0xff, version >>> 8), record]);
 }
 
-export function redisVersionAt(buffer: Buffer, start: number, end: number): number {
+export function versionMarkAt(buffer: Buffer, start: number, end: number): number {
   const isMarked = buffer[start] === VERSION_MARK && end - start > VERSION_MARK_BYTES;
-  return isMarked ? buffer.readUInt16LE(start + 1) : REDIS_7_0;
+  return isMarked ? buffer.readUInt16LE(start + 1) : NO_VERSION_MARK;
 }
 
 export function versionMarkEnd(buffer: Uint8Array, start: number): number {

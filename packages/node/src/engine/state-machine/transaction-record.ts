@@ -3,7 +3,7 @@
  *
  *    0  u8   1                                         16  f64  count of key changes up to which the watched keys
  *    1  u8   database in which it begins                        were unchanged (change-stamps.ts)
- *    2  u16  announced Redis version; 0 for 7.0
+ *    2  u16  version mark (replay/older-redis.ts)
  *    4  u32  number of commands                        24  u32  bytes of the commands
  *    8  f64  revision of the users under which         28  u32  number of watched keys
  *            all commands were allowed
@@ -15,7 +15,6 @@
 import { DATABASES } from "@ferrite/storage";
 import { Argv } from "../resp/argv.ts";
 import { readCommand, renamesEnd, renamesIn } from "./command-record.ts";
-import { REDIS_7_0 } from "../resp/redis-versions.ts";
 
 const TRANSACTION_MARK = 1;
 const COMMAND_BYTES_AT = 24;
@@ -43,8 +42,8 @@ export function writeTransactionHeader(buffer: Buffer, facts: TransactionFacts):
   buffer.writeUInt32LE(facts.watchedKeys, 28);
 }
 
-export function stampRedisVersion(record: Buffer, version: number): void {
-  record.writeUInt16LE(version === REDIS_7_0 ? 0 : version, 2);
+export function stampVersionMark(record: Buffer, version: number): void {
+  record.writeUInt16LE(version, 2);
 }
 
 /** Writes a watched key at `at`; returns where the next one begins. */
@@ -84,7 +83,7 @@ export function renameInTransaction(record: Buffer, rename: (argv: Argv) => Buff
 export class TransactionReader {
   count = 0;
   database = 0;
-  redisVersion: number = REDIS_7_0;
+  versionMark = 0;
   aclRevision = 0;
   changes = 0;
   renames = "";
@@ -105,7 +104,7 @@ export class TransactionReader {
     if (end - start < TRANSACTION_HEADER_BYTES || !isTransaction(buffer, start, end)) return false;
     this.#buffer = buffer;
     this.database = buffer[start + 1] % DATABASES;
-    this.redisVersion = buffer.readUInt16LE(start + 2) || REDIS_7_0;
+    this.versionMark = buffer.readUInt16LE(start + 2);
     this.count = buffer.readUInt32LE(start + 4);
     this.aclRevision = buffer.readDoubleLE(start + 8);
     this.changes = buffer.readDoubleLE(start + 16);

@@ -69,7 +69,7 @@ export class TransactionsInApply {
     asker.recordUserId = reader.recordUserId;
     asker.aclRevision = transaction.aclRevision;
     keyspace.database = transaction.database;
-    context.redisVersion = transaction.redisVersion;
+    context.versionMark = transaction.versionMark;
     context.renames = transaction.renames;
     if (context.featureLevel >= LEVEL_0_4) return this.#runAtomically(context, listener, client);
     const refusal = transactionRefusal(

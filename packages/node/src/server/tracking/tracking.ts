@@ -16,8 +16,6 @@ import { Invalidation, redirectionBroken } from "./invalidation.ts";
 import { Prefixes } from "./prefixes.ts";
 import { OldestEntries } from "../../platform/os/oldest-entries.ts";
 
-/** EVAL script numkeys key ... */
-const FIRST_KEY_OF_SCRIPT = 3;
 /** Beyond this many expired keys awaiting removal, some are invalidated more often than needed. */
 export const OVERDUE_KEYS_MAX = 10_000;
 /**
@@ -106,7 +104,7 @@ export class Tracking implements TrackingView {
 
   /** Records the keys that a command has read, alone or in a transaction. They are also added to `read`. */
   ran(client: ClientView, command: RunnableCommand, argv: Argv, read?: Set<string>): void {
-    // Scripts are handled by `scriptHasRead`.
+    // A script reports each of its commands instead.
     const isScript = command.kind === "write" && command.asRead !== undefined;
     if (isScript || !command.flags.includes("readonly") || !remembers(client)) return;
     for (const { index } of extractKeys(command, argv) ?? []) {
@@ -117,18 +115,7 @@ export class Tracking implements TrackingView {
     this.keepWithinLimit();
   }
 
-  /** Records all declared keys of a script that has read anything. */
-  scriptHasRead(client: ClientView, argv: Argv, keyCount: number, read?: Set<string>): void {
-    if (!remembers(client)) return;
-    for (let index = FIRST_KEY_OF_SCRIPT; index < FIRST_KEY_OF_SCRIPT + keyCount; index++) {
-      const key = argv.latin1(index);
-      this.#keys.add(key, client.id);
-      read?.add(key);
-    }
-    this.keepWithinLimit();
-  }
-
-  /** Records keys again that `ran` or `scriptHasRead` has collected. */
+  /** Records keys again that `ran` has collected. */
   renew(client: ClientView, read: ReadonlySet<string>): void {
     for (const key of read) this.#keys.add(key, client.id);
     this.keepWithinLimit();

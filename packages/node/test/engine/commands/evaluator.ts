@@ -1,4 +1,5 @@
 /** Runs requests against an in-process keyspace and returns their raw replies. */
+import { NO_VERSION_MARK, olderRedisOf } from "../../../src/engine/replay/older-redis.ts";
 import { Keyspace } from "@ferrite/storage";
 import { createUserTable, type UserTable } from "@ferrite/acl";
 import { defaultAgreedSettings } from "../../../src/engine/commands/agreed-settings.ts";
@@ -185,7 +186,7 @@ export class Evaluator {
       searchIndexes: this.searchIndexes,
       changeNumber: ++this.changeNumber,
       featureLevel: this.featureLevel,
-      redisVersion: this.reply.redisVersion,
+      olderRedis: olderRedisOf(this.featureLevel, NO_VERSION_MARK),
       elements: this.elements,
       documents: this.documents,
       reader: this.reader,

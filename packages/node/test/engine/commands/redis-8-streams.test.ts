@@ -1,6 +1,5 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { restored, snapshotOf } from "../../../../storage/test/keyspace/snapshot-taking.ts";
-import { REDIS_8_6 } from "../../../src/engine/resp/redis-versions.ts";
 import { Asked, type Answer } from "./asked.ts";
 
 let nowMs: number;
@@ -8,7 +7,6 @@ let node: Asked;
 beforeEach(() => {
   nowMs = 1_000_000;
   node = new Asked({ nowMs: () => nowMs });
-  node.evaluator.reply.announcedVersion = () => REDIS_8_6;
 });
 
 function info(name: string): Answer {

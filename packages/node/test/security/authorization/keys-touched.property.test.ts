@@ -189,7 +189,6 @@ function run(command: KeyCommand, argv: Argv): { touched: WatchedKeyspace; reply
   const reply = new RespReply();
   const context: WriteContext = {
     featureLevel: FEATURE_LEVEL_MAX,
-    redisVersion: 700,
     changed: () => undefined,
     happened: () => undefined,
     allChanged: () => undefined,

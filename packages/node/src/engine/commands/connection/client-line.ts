@@ -1,16 +1,12 @@
 /** One client as CLIENT LIST and CLIENT INFO print it. */
 import type { ClientView } from "../views/client-view.ts";
-import { REDIS_7_4, REDIS_8_0, REDIS_8_2 } from "../../resp/redis-versions.ts";
 
-/**
- * Returns a byte string without a line ending. It has the fields of the announced Redis version, and at least those of
- * 7.2.
- */
+/** Returns a byte string without a line ending. */
 export function clientLine(client: ClientView, nowMs: number): string {
   const output = client.outputBufferBytes();
   const input = client.queryBufferBytes();
   const { transaction } = client;
-  const fields: readonly (readonly [name: string, value: string | number, since?: number])[] = [
+  const fields: readonly (readonly [name: string, value: string | number])[] = [
     ["id", client.id],
     ["addr", client.address],
     ["laddr", client.localAddress],
@@ -25,7 +21,7 @@ export function clientLine(client: ClientView, nowMs: number): string {
     ["psub", client.subscriptions?.pattern.size ?? 0],
     ["ssub", client.subscriptions?.shard.size ?? 0],
     ["multi", transaction.queuedCommands],
-    ["watch", transaction.watchedKeyCount, REDIS_7_4],
+    ["watch", transaction.watchedKeyCount],
     ["qbuf", input],
     ["qbuf-free", 0],
     ["argv-mem", 0],
@@ -43,15 +39,12 @@ export function clientLine(client: ClientView, nowMs: number): string {
     ["resp", client.protocol],
     ["lib-name", client.libraryName],
     ["lib-ver", client.libraryVersion],
-    ["io-thread", 0, REDIS_8_0],
-    ["tot-net-in", client.receivedBytes, REDIS_8_2],
-    ["tot-net-out", client.sentBytes, REDIS_8_2],
-    ["tot-cmds", client.commandCount, REDIS_8_2],
+    ["io-thread", 0],
+    ["tot-net-in", client.receivedBytes],
+    ["tot-net-out", client.sentBytes],
+    ["tot-cmds", client.commandCount],
   ];
-  return fields
-    .filter(([, , since]) => since === undefined || client.redisVersion >= since)
-    .map(([name, value]) => `${name}=${value}`)
-    .join(" ");
+  return fields.map(([name, value]) => `${name}=${value}`).join(" ");
 }
 
 function clientFlags(client: ClientView): string {

@@ -96,7 +96,7 @@ export const geopos: ReadCommand = read("geopos", "geo", {
     const { reply } = context;
     forEachPosition(context, (position) => {
       if (position === null) reply.nullArray();
-      else replyPosition(reply, position);
+      else replyPosition(context, position);
     });
   },
 });

@@ -1,5 +1,4 @@
 import { ValueType, type MemberList } from "@ferrite/storage";
-import type { Reply } from "../../resp/reply.ts";
 import { formatFixed } from "../../resp/double.ts";
 import type { KeyContext, WriteContext } from "../command.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
@@ -29,7 +28,7 @@ export function runGeoSearch(
   const isKnown = ref !== 0 && center !== null && size !== null;
   const found = isKnown ? findGeoMatches(context, ref, shapeOf(center, size), request) : [];
   const unitMeters = size?.unitMeters ?? 1;
-  if (write === null || target === 0) replyGeoMatches(reply, found, { ...request, unitMeters });
+  if (write === null || target === 0) replyGeoMatches(context, found, { ...request, unitMeters });
   else {
     const event = form.kind === "searchstore" ? "geosearchstore" : "georadiusstore";
     storeMembers(write, target, event, listGeoMatches(write, found, { ...request, unitMeters }));
@@ -38,7 +37,12 @@ export function runGeoSearch(
 
 type ReplyOptions = SearchRequest & { readonly unitMeters: number };
 
-function replyGeoMatches(reply: Reply, found: readonly GeoMatch[], options: ReplyOptions): void {
+function replyGeoMatches(
+  context: KeyContext,
+  found: readonly GeoMatch[],
+  options: ReplyOptions,
+): void {
+  const { reply } = context;
   const { withDistance, withHash, withPosition, unitMeters } = options;
   const details = Number(withDistance) + Number(withHash) + Number(withPosition);
   reply.array(found.length);
@@ -47,7 +51,7 @@ function replyGeoMatches(reply: Reply, found: readonly GeoMatch[], options: Repl
     reply.bulkRange(buffer, start, end);
     if (withDistance) reply.bulkText(formatFixed(distanceMeters / unitMeters, DISTANCE_DIGITS));
     if (withHash) reply.integer(Math.trunc(score));
-    if (withPosition) replyPosition(reply, positionOf(score));
+    if (withPosition) replyPosition(context, positionOf(score));
   }
 }
 

@@ -2,7 +2,6 @@ import { arg, edge, optional } from "../builders.ts";
 import type { EdgeCommand } from "../command.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { parseSmallInteger } from "../arguments/integer.ts";
-import { REDIS_VERSION } from "../redis-version.ts";
 
 /** LOLWUT [VERSION version] [columns [rows [distance]]] */
 export const lolwut: EdgeCommand = edge("lolwut", "server", {
@@ -31,7 +30,7 @@ export const lolwut: EdgeCommand = edge("lolwut", "server", {
       rows: rows ?? high,
       distance: distance ?? apart,
     });
-    const signature = `Iron filings around a magnet. Ferrite ${server.ferriteVersion}, Redis ver. ${REDIS_VERSION}`;
+    const signature = `Iron filings around a magnet. Ferrite ${server.ferriteVersion}, Redis ver. ${server.redisVersion}`;
     return reply.verbatim("txt", `${picture}\n${signature}\n`);
   },
 });

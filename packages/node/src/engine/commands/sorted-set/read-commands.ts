@@ -1,6 +1,6 @@
 /** The commands that read the members of a sorted set, their scores and their ranks. */
 import { ValueType, type EntryRef } from "@ferrite/storage";
-import { formatDouble, formatDoubleAs } from "../../resp/double.ts";
+import { formatDouble, formatScore } from "../../resp/double.ts";
 import { INT64_MAX } from "../arguments/integer.ts";
 import { scanCollection } from "../collection-scan.ts";
 import { arg, block, KEY, keyAt, multiple, optional, read, word } from "../builders.ts";
@@ -140,9 +140,8 @@ export const zscan: ReadCommand = read("zscan", "sorted-set", {
   run(context) {
     const { sortedSets } = context.keyspace;
     scanCollection(context, ValueType.SortedSet, (ref, { cursor, count }, add) => {
-      const textOf = sortedSets.isPacked(ref)
-        ? (score: number) => packedScoreText(context.reply.redisVersion, score)
-        : formatDouble;
+      const packedText = context.olderRedis?.hasLongDoubles ? olderPackedScore : formatScore;
+      const textOf = sortedSets.isPacked(ref) ? packedText : formatDouble;
       return sortedSets.scan(ref, cursor, count, (buffer, start, end, score) =>
         add(buffer.subarray(start, end), Buffer.from(textOf(score))),
       );
@@ -150,10 +149,10 @@ export const zscan: ReadCommand = read("zscan", "sorted-set", {
   },
 });
 
-/** Redis stores the integral scores of small sorted sets as 64-bit integers, so ZSCAN prints them without an exponent. */
-function packedScoreText(redisVersion: number, score: number): string {
+/** Redis 7.0 stores the integral scores of small sorted sets as 64-bit integers, so ZSCAN prints them without an exponent. */
+function olderPackedScore(score: number): string {
   const isWhole = Number.isInteger(score) && Math.abs(score) <= 2 ** 62;
-  return isWhole ? BigInt(score).toString() : formatDoubleAs(redisVersion, score);
+  return isWhole ? BigInt(score).toString() : formatDouble(score);
 }
 
 /** ZRANDMEMBER key [count [WITHSCORES]] */

@@ -6,7 +6,6 @@ import { parseInteger } from "../arguments/integer.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { noGroupOfKey, openGroup, openStream } from "./open-stream.ts";
 import { subcommandSyntaxText } from "../registry/refusal.ts";
-import { REDIS_8_2 } from "../../resp/redis-versions.ts";
 
 const NO_KEY =
   "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use the MKSTREAM option to create an empty stream automatically.";
@@ -60,11 +59,11 @@ export function openExistingGroup(context: KeyContext): boolean {
   return false;
 }
 
-/** Since Redis 8.2, a group cannot have read more entries than the open stream ever had. */
+/** A group cannot have read more entries than the open stream ever had. */
 export function entriesReadOf(
-  { keyspace, redisVersion }: WriteContext,
+  { keyspace, olderRedis }: WriteContext,
   { entriesRead }: GroupOptions,
 ): Counter {
   const { added } = keyspace.streams.head;
-  return redisVersion >= REDIS_8_2 && entriesRead > added ? added : entriesRead;
+  return !olderRedis?.acceptsAnyEntriesRead && entriesRead > added ? added : entriesRead;
 }

@@ -5,10 +5,6 @@ import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { millisecondsArgument } from "../timeout.ts";
 import { FEATURE_LEVEL_MAX, LEVEL_0_2 } from "../../feature-level.ts";
-import { REDIS_7_2, REDIS_8_0 } from "../../resp/redis-versions.ts";
-
-const UNBALANCED =
-  "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.";
 
 export interface ReadOptions {
   /** The index of the first key. One ID per key follows the keys. */
@@ -29,16 +25,12 @@ export interface ReadOptions {
 export function readOptions(context: KeyContext, isGroup: boolean): ReadOptions | null {
   const options = parseReadOptions(context.argv, isGroup, context.featureLevel);
   if (typeof options !== "string") return options;
-  context.reply.error(
-    options === UNBALANCED ? unbalancedText(isGroup, context.reply.redisVersion) : options,
-  );
+  context.reply.error(options);
   return null;
 }
 
-function unbalancedText(isGroup: boolean, redisVersion: number): string {
-  if (redisVersion < REDIS_7_2) return UNBALANCED;
-  const ofRead = redisVersion < REDIS_8_0 ? "ID or '$'" : "ID, '+', or '$'";
-  const [name, ids] = isGroup ? ["xreadgroup", "ID or '>'"] : ["xread", ofRead];
+function unbalancedText(isGroup: boolean): string {
+  const [name, ids] = isGroup ? ["xreadgroup", "ID or '>'"] : ["xread", "ID, '+', or '$'"];
   return `ERR Unbalanced '${name}' list of streams: for each stream key an ${ids} must be specified.`;
 }
 
@@ -96,7 +88,7 @@ function readAll(
       if (count === null) return NOT_AN_INTEGER;
       options.most = count <= 0 ? Infinity : Number(count);
     } else if (left > 0 && argv.isWord(index, "STREAMS")) {
-      if (left % 2 !== 0) return UNBALANCED;
+      if (left % 2 !== 0) return unbalancedText(isGroup);
       options.keysFrom = index + 1;
       options.streams = left / 2;
     } else if (left > 1 && argv.isWord(index, "GROUP")) {

@@ -4,7 +4,6 @@ import type { KeyContext } from "../command.ts";
 import { replyIfKnown } from "./info-stream.ts";
 import { replyId } from "./stream-id-text.ts";
 import { lagOf } from "./stream-lag.ts";
-import { REDIS_7_2 } from "../../resp/redis-versions.ts";
 
 const FIRST_ID = new StreamId();
 
@@ -49,12 +48,16 @@ function replyPending({ keyspace, reply }: KeyContext, count: number): void {
   }
 }
 
-function replyConsumer({ keyspace, reply }: KeyContext, rank: number, most: number): void {
+function replyConsumer(
+  { keyspace, reply, olderRedis }: KeyContext,
+  rank: number,
+  most: number,
+): void {
   const { group } = keyspace.streams;
   const name = group.consumerAt(rank);
   const { number, seenAtMs, activeAtMs } = group.consumer;
   const owned = group.ownedCount(number);
-  const hasActiveTime = reply.redisVersion >= REDIS_7_2;
+  const hasActiveTime = !olderRedis?.lacksActiveTime;
   reply.map(hasActiveTime ? 5 : 4);
   reply.bulkText("name");
   reply.bulkRange(name.buffer, name.start, name.end);

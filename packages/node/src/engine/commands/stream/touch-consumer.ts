@@ -1,7 +1,6 @@
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import type { WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
-import { REDIS_7_2 } from "../../resp/redis-versions.ts";
 
 /**
  * Finds or creates the consumer of argument `index` in the open group, and updates its times. `key` is the stream's
@@ -14,8 +13,7 @@ export function touchConsumer(
   isActive = true,
 ): void {
   const { argv, keyspace, nowMs } = context;
-  // Redis 7.0 does not distinguish the seen time from the active time.
-  const countsAsActive = isActive || context.redisVersion < REDIS_7_2;
+  const countsAsActive = isActive || context.olderRedis?.lacksActiveTime === true;
   const isNew = keyspace.streams.group.see(
     new ArgumentRange().set(argv, index),
     nowMs,
@@ -24,9 +22,9 @@ export function touchConsumer(
   if (isNew) context.happened(key, KeyEvent.Stream, "xgroup-createconsumer");
 }
 
-/** Since Redis 7.2, an attempt to read or claim creates the consumer and resets its idle time. Returns whether the group has changed. */
+/** An attempt to read or claim creates the consumer and resets its idle time. Returns whether the group has changed. */
 export function noteAttempt(context: WriteContext, key: number, index: number): boolean {
-  if (context.redisVersion < REDIS_7_2) return false;
+  if (context.olderRedis?.lacksActiveTime) return false;
   touchConsumer(context, key, index, false);
   return true;
 }

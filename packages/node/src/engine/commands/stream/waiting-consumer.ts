@@ -8,11 +8,8 @@ import { closeGroup, openGroup, openStream, noGroup } from "./open-stream.ts";
 import { readOptions } from "./read-options.ts";
 import { replyKeys } from "./reply-streams.ts";
 import { touchConsumer } from "./touch-consumer.ts";
-import { REDIS_7_2 } from "../../resp/redis-versions.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 
-const STREAM_GONE = "UNBLOCKED the stream key no longer exists";
-const GROUP_GONE = "NOGROUP the consumer group this client was blocked on no longer exists";
 /** The most entries that are counted to decide how many consumers to wake. The others are woken after these are served. */
 const COUNTED_ENTRIES_MAX = 1000;
 
@@ -38,8 +35,7 @@ export function serveConsumer(context: WriteContext, index: number): void {
   const options = readOptions(context, true)!;
   const isStream = collectionAt(context, index, ValueType.Stream) !== 0;
   if (!isStream || !openGroup(context, openStream(context, index), options.group)) {
-    if (reply.redisVersion < REDIS_7_2) return reply.error(isStream ? GROUP_GONE : STREAM_GONE);
-    // Redis 7.2 and later give the same errors as for a new request.
+    // The errors are those of a new request.
     if (openStream(context, index) === OTHER_TYPE) return;
     return reply.error(`${noGroup(context, index, options.group)} in XREADGROUP with GROUP option`);
   }

@@ -1,6 +1,5 @@
 /** XINFO and its subcommands. */
 import { StreamId, UNKNOWN_READ } from "@ferrite/storage";
-import { REDIS_7_2, REDIS_8_6 } from "../../resp/redis-versions.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { arg, block, container, KEY, keyAt, optional, read } from "../builders.ts";
 import type { ContainerCommand, KeyContext, ReadCommand } from "../command.ts";
@@ -78,12 +77,12 @@ function readCount(context: KeyContext): number | string {
   return count === 0 ? Infinity : Number(count);
 }
 
-/** `fields` is the number of fields of the whole reply in Redis 7.0. */
+/** `fields` is the number of fields of the whole reply, without those of idempotent writes. */
 function replyHead(context: KeyContext, fields: number): void {
   const { keyspace, reply } = context;
   const { streams } = keyspace;
   const { head } = streams;
-  const later = reply.redisVersion >= REDIS_8_6 ? idempotencyFields(context) : [];
+  const later = context.olderRedis?.hidesIdempotency ? [] : idempotencyFields(context);
   reply.map(fields + later.length);
   reply.bulkText("length");
   reply.integer(head.length);
@@ -211,7 +210,7 @@ const xinfoConsumers: ReadCommand = read("xinfo|consumers", "stream", {
       return;
     }
     const { consumers } = group.record;
-    const hasInactive = reply.redisVersion >= REDIS_7_2;
+    const hasInactive = !context.olderRedis?.lacksActiveTime;
     reply.array(consumers.count);
     for (let rank = 0; rank < consumers.count; rank += 1) {
       const name = group.consumerAt(rank);

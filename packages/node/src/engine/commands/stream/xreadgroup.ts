@@ -18,7 +18,6 @@ import { newEntriesFor, serveConsumer } from "./waiting-consumer.ts";
 import { groupReadCost } from "./costs.ts";
 import { noteAttempt } from "./touch-consumer.ts";
 import { IdList } from "./id-list.ts";
-import { REDIS_7_4 } from "../../resp/redis-versions.ts";
 
 /** XREADGROUP GROUP group consumer [COUNT count] [BLOCK milliseconds] [CLAIM min-idle-time] [NOACK] STREAMS key [key ...] id [id ...] */
 export const xreadgroup: WriteCommand = write("xreadgroup", "stream", {
@@ -119,7 +118,7 @@ function check(context: WriteContext, options: ReadOptions, keyIndex: number): b
     return false;
   }
   const index = keyIndex + options.streams;
-  if (argv.isWord(index, "$") || (argv.isWord(index, "+") && reply.redisVersion >= REDIS_7_4)) {
+  if (argv.isWord(index, "$") || argv.isWord(index, "+")) {
     reply.error(meaninglessIdText(argv.latin1(index)));
     return false;
   }

@@ -8,7 +8,6 @@ import { OTHER_TYPE } from "../lookup.ts";
 import { openStream } from "./open-stream.ts";
 import { INVALID_ID, parseId, readId } from "./parse-stream-id.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
-import { REDIS_7_2 } from "../../resp/redis-versions.ts";
 
 /** XSETID key last-id [ENTRIESADDED entries_added] [MAXDELETEDID max_deleted_entry_id] */
 export const xsetid: WriteCommand = write("xsetid", "stream", {
@@ -78,13 +77,10 @@ function readOptions({ argv }: WriteContext): Counter | null | string {
 }
 
 /** Returns an error text or null. */
-function checkStream(
-  { keyspace, redisVersion }: WriteContext,
-  added: Counter | null,
-): string | null {
+function checkStream({ keyspace, olderRedis }: WriteContext, added: Counter | null): string | null {
   const { streams } = keyspace;
   const { head } = streams;
-  if (redisVersion >= REDIS_7_2 && id.compare(head.maxDeletedId) < 0) {
+  if (!olderRedis?.ignoresDeletedIds && id.compare(head.maxDeletedId) < 0) {
     return "ERR The ID specified in XSETID is smaller than current max_deleted_entry_id";
   }
   if (!streams.readLastId(top)) return null;

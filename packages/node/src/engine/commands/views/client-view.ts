@@ -48,8 +48,6 @@ export interface ClientView {
   database: number;
   noEvict: boolean;
   noTouch: boolean;
-  /** See `Reply.redisVersion`. */
-  readonly redisVersion: number;
   /** These three count from the start of the connection. */
   readonly receivedBytes: number;
   readonly sentBytes: number;

@@ -1,4 +1,5 @@
 /** The cluster's scripts and functions, which are part of the replicated state. Texts and names are byte strings. */
+import type { OlderRedis } from "../../replay/older-redis.ts";
 import type { User, Verdict } from "@ferrite/acl";
 import type { KeyspaceApi } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
@@ -17,15 +18,15 @@ export interface ScriptCaller {
   readonly lookups?: { hits: number; misses: number } | undefined;
   /** See `KeyContext`. Absent if the script cannot write, so that other members need not reproduce its result. */
   readonly featureLevel?: number;
-  /** See WriteContext. A script that runs outside the log has the version of its reply. */
-  readonly redisVersion?: number;
+  /** See `KeyContext`. */
+  readonly olderRedis?: OlderRedis | undefined;
   readonly budget?: BudgetView | undefined;
 }
 
 /** Receives a script's events and side output, apart from its reply. Bytes are valid only during a call. */
 export interface ScriptOutlet {
   /** The script starts. `argv` holds the calling command's arguments, and is valid until the script ends. */
-  began(argv: Argv, keyCount: number): void;
+  began(argv: Argv): void;
   /** The script ran a command, which may have failed. `database` is selected afterwards. */
   called(argv: Argv, errorText: string | null, database: number): void;
   /** The script issued a command that was rejected before it ran. */

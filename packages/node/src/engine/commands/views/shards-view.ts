@@ -17,7 +17,8 @@ export interface ShardActor {
 export interface SharedCommand {
   readonly name: string;
   readonly arguments: readonly Uint8Array[];
-  readonly redisVersion: number;
+  /** Unused, but a member of release 0.3.0 refuses a request without it. 700 makes that member log no version mark. */
+  readonly redisVersion: 700;
 }
 
 /** `text` is the reply, or null for OK. */

@@ -19,7 +19,6 @@ import type { Runtimes } from "./runtimes.ts";
 import type { Sha1 } from "../../commands/views/sha1.ts";
 import { LoadMeter } from "./script-budget.ts";
 import type { BudgetView } from "../../commands/views/budget-view.ts";
-import { redisVersionOf } from "./script-commands.ts";
 
 const CHUNK_NAME = "@user_function";
 /** Arguments of FCALL before the keys. */
@@ -133,7 +132,7 @@ export class LibraryCode {
       argumentList(argv, argumentsAt, argv.count),
     ];
     const start = {
-      runtime: runtimes.running("function", redisVersionOf(caller)),
+      runtime: runtimes.running("function", caller.olderRedis),
       callee: found.callback,
       values,
       outerState: loaded.saved ?? saveState([found.callback], Infinity)!,

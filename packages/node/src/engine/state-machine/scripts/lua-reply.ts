@@ -3,7 +3,7 @@
  * and doubles become strings.
  */
 import { addEffort } from "../../commands/effort.ts";
-import { formatDoubleAs } from "../../resp/double.ts";
+import { formatScore } from "../../resp/double.ts";
 import { byteString } from "../../resp/byte-strings.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { ENTRY_BYTES, meter } from "../../lua/values/meter.ts";
@@ -11,7 +11,6 @@ import { hashString } from "../../lua/values/string-hash.ts";
 import { LuaTable } from "../../lua/values/table.ts";
 import type { LuaValue } from "../../lua/values/value.ts";
 import type { Budget } from "../budget/budget.ts";
-import { REDIS_7_0 } from "../../resp/redis-versions.ts";
 
 const OK_HASH: number = hashString("ok");
 const ERR_HASH: number = hashString("err");
@@ -33,7 +32,7 @@ const VALUE_STEPS = 8;
 
 export class LuaReply implements Reply {
   protocol: 2 | 3 = 2;
-  redisVersion: number = REDIS_7_0;
+  formatDouble: (value: number) => string = formatScore;
   value: LuaValue = undefined;
   /** Null unless the entire reply is an error. */
   errorText: string | null = null;
@@ -131,7 +130,7 @@ export class LuaReply implements Reply {
 
   double(value: number): void {
     if (this.protocol === 3) this.#single("double", value);
-    else this.decimal(formatDoubleAs(this.redisVersion, value));
+    else this.decimal(this.formatDouble(value));
   }
 
   decimal(text: string): void {

@@ -2,7 +2,8 @@
  * The `redis` table that scripts see. Its fields are set in Redis's order, which determines the order of `pairs`. Error messages match
  * Redis's, even those that state a wrong argument count.
  */
-import { versionText } from "../../commands/redis-version.ts";
+import { REDIS_VERSION } from "../../commands/redis-version.ts";
+import { UNMARKED_REDIS, type OlderRedis } from "../../replay/older-redis.ts";
 import {
   nativeFunction,
   NOTHING,
@@ -18,7 +19,6 @@ import type { LuaValue } from "../../lua/values/value.ts";
 import { errorTable } from "./lua-reply.ts";
 import type { ScriptCommands } from "./script-commands.ts";
 import type { Sha1 } from "../../commands/views/sha1.ts";
-import { REDIS_7_0 } from "../../resp/redis-versions.ts";
 
 /** The levels of `redis.log`, from least to most severe. */
 const LOG_LEVELS = ["debug", "verbose", "notice", "warning"] as const;
@@ -40,22 +40,20 @@ type Field = readonly [name: string, value: LuaValue | NativeFunction];
 export interface RedisLibraryKind {
   /** True for EVAL scripts, which have a few more fields than library functions. */
   readonly forTexts: boolean;
-  readonly redisVersion: number;
-  /** Whether all members can roll a script back, which `redis.abort` needs. */
-  readonly mayAbort: boolean;
+  readonly olderRedis: OlderRedis | undefined;
 }
 
 /** The table for running code. */
 export function redisLibrary(
   commands: ScriptCommands,
   sha1: Sha1,
-  { forTexts, redisVersion, mayAbort }: RedisLibraryKind,
+  { forTexts, olderRedis }: RedisLibraryKind,
 ): LuaTable {
   return tableOf([
     ["call", (call) => runCommand(commands, call, true)],
     ["pcall", (call) => runCommand(commands, call, false)],
     ...logFields(commands),
-    ...versionFields(redisVersion),
+    ...versionFields(olderRedis?.version ?? REDIS_VERSION),
     ["setresp", (call) => setProtocol(commands, call)],
     ["sha1hex", (call) => hashText(sha1, call)],
     ["error_reply", errorReply],
@@ -64,11 +62,10 @@ export function redisLibrary(
     ...Object.entries(REPLICATION_FLAGS),
     ["acl_check_cmd", (call) => checkRights(commands, call)],
     ...(forTexts ? TEXT_FIELDS : []),
-    ...(mayAbort ? [["abort", abort] as const] : []),
+    ...(olderRedis === undefined ? [["abort", abort] as const] : []),
   ]);
 }
 
-/** The table `os` of Redis 7.4. */
 export function osLibrary(commands: ScriptCommands): LuaTable {
   return tableOf([["clock", () => commands.workSeconds()]]);
 }
@@ -78,7 +75,7 @@ export function loadingLibrary(register: NativeFunction, commands: ScriptCommand
   return tableOf([
     ["register_function", register],
     ...logFields(commands),
-    ...versionFields(REDIS_7_0),
+    ...versionFields(UNMARKED_REDIS.version),
   ]);
 }
 
@@ -104,8 +101,7 @@ function logFields(commands: ScriptCommands): readonly Field[] {
   ];
 }
 
-function versionFields(redisVersion: number): readonly Field[] {
-  const text = versionText(redisVersion);
+function versionFields(text: string): readonly Field[] {
   const [major, minor, patch] = text.split(".").map(Number);
   return [
     ["REDIS_VERSION_NUM", (major << 16) | (minor << 8) | patch],

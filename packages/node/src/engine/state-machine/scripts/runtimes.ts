@@ -5,12 +5,12 @@
 import type { AgreedSettings } from "../../commands/agreed-settings.ts";
 import { LuaRuntime, type LuaLimits, type NativeFunction } from "../../lua/index.ts";
 import { hashString } from "../../lua/values/string-hash.ts";
-import { LEVEL_0_1, LEVEL_0_3, LEVEL_0_4 } from "../../feature-level.ts";
+import { LEVEL_0_1, LEVEL_0_3 } from "../../feature-level.ts";
+import type { OlderRedis } from "../../replay/older-redis.ts";
 import { loadingLibrary, redisLibrary, osLibrary } from "./redis-library.ts";
 import type { ScriptCommands } from "./script-commands.ts";
 import { entriesOf } from "./table-entries.ts";
 import type { Sha1 } from "../../commands/views/sha1.ts";
-import { REDIS_7_4 } from "../../resp/redis-versions.ts";
 
 /** `lua-memory-limit`: the total that one script may allocate, including garbage. V8 may hold a multiple of it. */
 const SCRIPT_BYTES_MAX = 128 * 1024 * 1024;
@@ -36,26 +36,20 @@ export class Runtimes {
   /** The node started from a snapshot with cached scripts, so the other members have probably run a script. */
   hasRestoredScripts = false;
   readonly #parts: RuntimesParts;
-  /** By Redis version. */
-  readonly #texts = new Map<number, LuaRuntime>();
-  readonly #functions = new Map<number, LuaRuntime>();
+  /** Each has one runtime, except while records of earlier releases are applied. */
+  readonly #texts = new Map<OlderRedis | undefined, LuaRuntime>();
+  readonly #functions = new Map<OlderRedis | undefined, LuaRuntime>();
   #loading: LuaRuntime | null = null;
-  #mayAbort = false;
 
   constructor(parts: RuntimesParts) {
     this.#parts = parts;
   }
 
-  running(kind: "script" | "function", redisVersion: number): LuaRuntime {
-    if (!this.#mayAbort && this.#parts.level() >= LEVEL_0_4) {
-      this.#mayAbort = true;
-      this.#texts.clear();
-      this.#functions.clear();
-    }
+  running(kind: "script" | "function", olderRedis: OlderRedis | undefined): LuaRuntime {
     const runtimes = kind === "script" ? this.#texts : this.#functions;
-    if (!runtimes.has(redisVersion))
-      runtimes.set(redisVersion, this.#made(kind === "script", redisVersion));
-    const runtime = runtimes.get(redisVersion)!;
+    if (!runtimes.has(olderRedis))
+      runtimes.set(olderRedis, this.#made(kind === "script", olderRedis));
+    const runtime = runtimes.get(olderRedis)!;
     if (kind === "script") this.#declareArguments(runtime);
     return this.#limited(runtime);
   }
@@ -100,15 +94,12 @@ export class Runtimes {
     return runtime;
   }
 
-  #made(forTexts: boolean, redisVersion: number): LuaRuntime {
+  #made(forTexts: boolean, olderRedis: OlderRedis | undefined): LuaRuntime {
     const { commands, sha1 } = this.#parts;
     const runtime = new LuaRuntime({ bytesMax: SCRIPT_BYTES_MAX });
     runtime.drawSeed = () => commands.drawSeed();
-    runtime.globals.set(
-      "redis",
-      redisLibrary(commands, sha1, { forTexts, redisVersion, mayAbort: this.#mayAbort }),
-    );
-    if (redisVersion >= REDIS_7_4) runtime.globals.set("os", osLibrary(commands));
+    runtime.globals.set("redis", redisLibrary(commands, sha1, { forTexts, olderRedis }));
+    if (!olderRedis?.lacksOsLibrary) runtime.globals.set("os", osLibrary(commands));
     runtime.protect();
     return runtime;
   }

@@ -34,7 +34,7 @@ import {
   spendWork,
   spendUnderBudget,
 } from "../../lua/values/meter.ts";
-import { formatDoubleAs } from "../../resp/double.ts";
+import { formatDouble, formatScore } from "../../resp/double.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Computations } from "../../commands/computations.ts";
 import type { KeyChanges } from "../key-changes.ts";
@@ -51,7 +51,6 @@ import { levelInScripts } from "../../commands/registry/command-level.ts";
 import { scriptAbort, type ScriptBudget } from "./script-budget.ts";
 import { OverBudget } from "../../commands/views/budget-view.ts";
 import { costOf } from "../budget/transaction-cost.ts";
-import { REDIS_7_2 } from "../../resp/redis-versions.ts";
 import type { SearchIndexes } from "../../commands/search-indexes.ts";
 import {
   NO_SLOT,
@@ -96,10 +95,6 @@ export interface ScriptCommandsParts {
   readonly settings: { readonly current: AgreedSettings };
 }
 
-export function redisVersionOf(caller: ScriptCaller): number {
-  return caller.redisVersion ?? caller.reply.redisVersion;
-}
-
 export class ScriptCommands {
   readonly answer: LuaReply = new LuaReply();
   readonly #parts: ScriptCommandsParts;
@@ -142,9 +137,9 @@ export class ScriptCommands {
     if (renames !== (this.#renames?.text ?? ""))
       this.#renames = renames === "" ? null : new ScriptRenames(renames, this.#parts.sha1);
     this.#context.begin(caller, call);
-    call.outlet?.began(caller.argv, call.keyCount);
+    call.outlet?.began(caller.argv);
     this.answer.protocol = 2;
-    this.answer.redisVersion = redisVersionOf(caller);
+    this.answer.formatDouble = caller.olderRedis?.hasLongDoubles ? formatDouble : formatScore;
     this.#user = this.#parts.check.user(call.userId);
     this.#context.isReadOnly = call.isReadOnly || (flags & NO_WRITES) !== 0;
     this.#lacksMemory = call.lacksMemory && (flags & ALLOW_OOM) === 0;
@@ -197,7 +192,7 @@ export class ScriptCommands {
         if (growthBytes > 0) spendUnderBudget(0, growthBytes);
         argv.add(value);
       } else if (typeof value === "number") {
-        const text = formatDoubleAs(this.answer.redisVersion, value);
+        const text = this.answer.formatDouble(value);
         if (!Number.isSafeInteger(value))
           spendWork(text.includes("e") ? EXPONENT_WORK : FRACTION_WORK);
         argv.add(text);
@@ -235,7 +230,7 @@ export class ScriptCommands {
 
   #refusal(command: RunnableCommand): string | null {
     const { flags } = command;
-    const { argv, featureLevel, redisVersion } = this.#context;
+    const { argv, featureLevel, olderRedis } = this.#context;
     if (!isForScripts(command, featureLevel)) return NOT_ALLOWED;
     // Rejects commands that scripts may call only from a higher feature level. For most of those, `CommandsOfLevel` has
     // already failed the lookup.
@@ -245,7 +240,7 @@ export class ScriptCommands {
     const waits = command.kind === "edge" ? undefined : command.waits;
     // A script has no wait queue, so a blocking command replies as it would after its timeout.
     const mayHaveTimeout =
-      redisVersion >= REDIS_7_2 || (featureLevel >= LEVEL_0_2 && isBlockingPop(command));
+      !olderRedis?.refusesBlockInScripts || (featureLevel >= LEVEL_0_2 && isBlockingPop(command));
     if (waits !== undefined && !mayHaveTimeout && waits.timeoutMsOf(argv, featureLevel) !== null) {
       return `ERR ${command.name} command is not allowed with BLOCK option from scripts`;
     }
@@ -374,6 +369,7 @@ class NestedContext implements ScriptContext {
   readonly isInScript = true;
   keyspace: KeyspaceApi;
   budget: ScriptCaller["budget"] = undefined;
+  olderRedis: ScriptCaller["olderRedis"] = undefined;
   isReadOnly = false;
   nowMs = 0;
   userId = 0;
@@ -406,6 +402,7 @@ class NestedContext implements ScriptContext {
   begin(caller: ScriptCaller, { userId, audience = null, outlet }: ScriptCall): void {
     this.#caller = caller;
     this.budget = caller.budget;
+    this.olderRedis = caller.olderRedis;
     this.userId = userId;
     this.outlet = outlet;
     this.audience = audience;
@@ -418,10 +415,6 @@ class NestedContext implements ScriptContext {
 
   random(): number {
     return this.#caller!.random();
-  }
-
-  get redisVersion(): number {
-    return this.reply.redisVersion;
   }
 
   get settings(): AgreedSettings {

@@ -3,7 +3,6 @@ import { chunkFunction, compile, LuaError, type LuaFunction } from "../../lua/in
 import { argumentList, messageOf, type Runner } from "./runner.ts";
 import { ARGV_HASH, KEYS_HASH, type Runtimes } from "./runtimes.ts";
 import type { Sha1 } from "../../commands/views/sha1.ts";
-import { redisVersionOf } from "./script-commands.ts";
 
 const CHUNK_NAME = "@user_script";
 /** Arguments of EVAL before the keys. */
@@ -55,7 +54,7 @@ export class ScriptText implements CachedScript {
     const error = this.#chunk === null ? this.compile() : null;
     if (error !== null) return caller.reply.error(error);
     const { runner, runtimes } = this.#engine;
-    const runtime = runtimes.running("script", redisVersionOf(caller));
+    const runtime = runtimes.running("script", caller.olderRedis);
     const { argv } = caller;
     const argumentsAt = KEYS_AT + call.keyCount;
     const values = (): readonly [] => {

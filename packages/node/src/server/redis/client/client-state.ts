@@ -138,10 +138,6 @@ export abstract class ClientState implements ClientView {
     this.decoder.authenticated = this.access.user !== null;
   }
 
-  get redisVersion(): number {
-    return this.output.reply.redisVersion;
-  }
-
   get sentBytes(): number {
     return this.output.sentBytes;
   }

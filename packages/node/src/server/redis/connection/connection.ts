@@ -41,7 +41,6 @@ import {
 } from "../client/client-turns.ts";
 import { PASSING_STALLS, Stall } from "./stall.ts";
 import { Transaction } from "../transactions/transaction.ts";
-import { ANNOUNCED_VERSIONS } from "../../../engine/commands/redis-version.ts";
 
 /** Shared by all connections, because the arguments are consumed before another request is decoded. */
 const sharedArgv = new Argv();
@@ -76,8 +75,6 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     isImplicitDefault: ImplicitDefault,
   ) {
     super(identity, stream, host, isImplicitDefault);
-    this.output.reply.announcedVersion = () =>
-      ANNOUNCED_VERSIONS.get(host.config().announcedRedisVersion)!;
     const context = new ConnectionContext(this, host.view);
     this.#pipeline = new Pipeline(this, context);
     this.transaction = new Transaction(host.watchedKeys, host.limits);

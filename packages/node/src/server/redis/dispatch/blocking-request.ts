@@ -13,12 +13,11 @@ import type { Reply } from "../../../engine/resp/reply.ts";
 import { SilentReply } from "../../../engine/resp/silent-reply.ts";
 import {
   readCommandRecord,
-  withRedisVersion,
+  withVersionMark,
 } from "../../../engine/state-machine/command-record.ts";
 import type { ClientStream, Withdraw } from "../client/client-stream.ts";
 import { countCommand, lateRefusal } from "./command-runner.ts";
-import { loggedVersion } from "./logged-version.ts";
-import { REDIS_7_2 } from "../../../engine/resp/redis-versions.ts";
+import { versionMark } from "./record-marks.ts";
 import { encodeMultibulk } from "../../../engine/resp/multibulk.ts";
 import { isPaused } from "../../../engine/shards/shard-state.ts";
 import { redirectText } from "./slot-routing.ts";
@@ -211,7 +210,7 @@ export function blockOnWrite(
       else client.nextReply().error(refusal);
     };
   }
-  const buffer = withRedisVersion(loggedVersion(client, command), bytes);
+  const buffer = withVersionMark(versionMark(client, command), bytes);
   const blocked = host.writePath.submitBlocking({ buffer, start: 0, end: buffer.length }, answer, {
     userId: access.user.id,
     timeoutMs,
@@ -257,8 +256,7 @@ export function blockOnRead(
   if (client.tracking !== null) {
     // Track the keys even if nothing was found yet, so the client gets the invalidation and then the data.
     host.tracking.ran(client, command, argv);
-    if (blocked !== null && client.redisVersion >= REDIS_7_2)
-      answer.trackedRequest = encodeMultibulk(argv);
+    if (blocked !== null) answer.trackedRequest = encodeMultibulk(argv);
     host.tracking.ended(client, command);
   }
   if (blocked !== null) answer.wait(blocked);

@@ -88,7 +88,6 @@ export class PausedRequests {
     const [request] = this.#requests;
     const reply = new RespReply(client.host.pool);
     reply.protocol = client.protocol;
-    reply.announcedVersion = () => client.redisVersion;
     const answerLater = (): LateAnswer => {
       const answer = request.answer!;
       request.answer = null;

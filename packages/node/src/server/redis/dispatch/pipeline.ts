@@ -7,7 +7,7 @@
  *           GET a           PING -> DeferredQueue <----------------------------' runs what has its turn now
  */
 import type { RunnableCommand, WriteCommand } from "../../../engine/commands/command.ts";
-import { inDatabase, withRedisVersion } from "../../../engine/state-machine/command-record.ts";
+import { inDatabase, withVersionMark } from "../../../engine/state-machine/command-record.ts";
 import type { WriteClient, QueuedRead } from "../../../engine/state-machine/write-client.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
@@ -30,9 +30,9 @@ import { runQueued, runTransaction } from "./queued-commands.ts";
 import { growthOf } from "./write-growth.ts";
 import { codeOf } from "../monitoring/statistics.ts";
 import { WritesInFlight } from "./writes-in-flight.ts";
-import { loggedVersion } from "./logged-version.ts";
-import { REDIS_7_0 } from "../../../engine/resp/redis-versions.ts";
-import { stampRedisVersion } from "../../../engine/state-machine/transaction-record.ts";
+import { versionMark } from "./record-marks.ts";
+import { NO_VERSION_MARK } from "../../../engine/replay/older-redis.ts";
+import { stampVersionMark } from "../../../engine/state-machine/transaction-record.ts";
 import {
   NO_SLOT,
   slotOfRequest,
@@ -126,7 +126,7 @@ export class Pipeline {
 
   /** Submits the write `buffer[start, end)`, or replies with an error. */
   submit(command: RunnableCommand, buffer: Buffer, start: number, end: number): number {
-    if (this.#client.database !== 0 || loggedVersion(this.#client, command) !== REDIS_7_0) {
+    if (this.#client.database !== 0 || versionMark(this.#client, command) !== NO_VERSION_MARK) {
       return this.submitMarked(command, buffer.subarray(start, end));
     }
     const sizeBytes = end - start;
@@ -142,8 +142,8 @@ export class Pipeline {
 
   /** Like `submit`, for a log record that carries metadata in addition to the request. */
   submitMarked(command: RunnableCommand, marked: Buffer): number {
-    const version = loggedVersion(this.#client, command);
-    const record = inDatabase(this.#client.database, withRedisVersion(version, marked));
+    const version = versionMark(this.#client, command);
+    const record = inDatabase(this.#client.database, withVersionMark(version, marked));
     const { length } = record;
     const room = this.#roomFor(length);
     if (room !== TAKEN) return room;
@@ -163,7 +163,7 @@ export class Pipeline {
     const room = this.#roomFor(length);
     if (room !== TAKEN) return room;
     const { host } = this.#client;
-    stampRedisVersion(record, loggedVersion(this.#client, command));
+    stampVersionMark(record, versionMark(this.#client, command));
     const isTimed = !isBrief || host.watch.times(host.statistics.of(command), length);
     this.rehearses = rehearses || (this.rehearses && !this.isEmpty);
     this.#writes.add(command, length, isTimed, spelling);

@@ -11,7 +11,7 @@ import {
 import type { ClientStream } from "../client/client-stream.ts";
 import { outOfMemory, runCommand, type ConnectionContext } from "./command-runner.ts";
 import type { Reading } from "./expiring-keys.ts";
-import { loggedRenames } from "./logged-version.ts";
+import { loggedRenames } from "./record-marks.ts";
 import { TAKEN } from "./outcomes.ts";
 import type { Pipeline } from "./pipeline.ts";
 import { ScriptOutput } from "./script-output.ts";

@@ -11,7 +11,6 @@ import type { Argv } from "../../../engine/resp/argv.ts";
 import type { ClientStream } from "../client/client-stream.ts";
 import { countRun, recordFailure } from "./command-runner.ts";
 import { codeOf } from "../monitoring/statistics.ts";
-import { REDIS_7_2 } from "../../../engine/resp/redis-versions.ts";
 
 /** The most characters of a script's log message. */
 const LOGGED_TEXT_MAX = 1024;
@@ -26,8 +25,6 @@ export class ScriptOutput implements ScriptRequester, ScriptOutlet {
   /** The audited commands of the running script, and whether each was recorded as successful. */
   readonly #auditedCommands: Map<RunnableCommand, boolean> = new Map();
   /** The arguments of the running script. */
-  #callerArgv: Argv | null = null;
-  #keyCount = 0;
   #denials = 0;
   /**
    * The keys that the running script has read for a client with NOLOOP. The script's writes are reported at its commit, where they would
@@ -55,11 +52,9 @@ export class ScriptOutput implements ScriptRequester, ScriptOutlet {
     return this.#client.host.table.renames;
   }
 
-  began(argv: Argv, keyCount: number): void {
+  began(argv: Argv): void {
     // V8 makes a new table even for an empty one.
     if (this.#auditedCommands.size > 0) this.#auditedCommands.clear();
-    this.#callerArgv = argv;
-    this.#keyCount = keyCount;
     this.#denials = 0;
     const { view, watch } = this.#client.host;
     this.#client.scriptGrowth.began(view.replica.keyspace.dataBytes);
@@ -73,8 +68,7 @@ export class ScriptOutput implements ScriptRequester, ScriptOutlet {
     if (command === null) return;
     if (this.#client.tracking !== null && command.flags.includes("readonly")) {
       const read = this.#client.tracking.isNoLoop ? (this.#readKeys ??= new Set()) : undefined;
-      if (this.#client.redisVersion >= REDIS_7_2) tracking.ran(this.#client, command, argv, read);
-      else tracking.scriptHasRead(this.#client, this.#callerArgv!, this.#keyCount, read);
+      tracking.ran(this.#client, command, argv, read);
     }
     if (audited.has(command) && this.#isChange(command, errorText === null)) {
       countRun(this.#client, command);

@@ -7,7 +7,6 @@ import type { Argv } from "../../../engine/resp/argv.ts";
 import { sharedLevel, SHARDS_NOT_UPGRADED } from "../../../engine/commands/cluster/shared-level.ts";
 import type { ClientStream } from "../client/client-stream.ts";
 import { countCommand, countFailure } from "./command-runner.ts";
-import { loggedVersion } from "./logged-version.ts";
 
 /** Only when nothing else of the connection is unanswered. */
 export function runSharedWrite(client: ClientStream, command: WriteCommand, argv: Argv): void {
@@ -21,7 +20,7 @@ export function runSharedWrite(client: ClientStream, command: WriteCommand, argv
   const words = Array.from({ length: argv.count - first }, (_, index) =>
     Buffer.from(argv.bytes(first + index)),
   );
-  const shared = { name, arguments: words, redisVersion: loggedVersion(client, command) };
+  const shared = { name, arguments: words, redisVersion: 700 } as const;
   const actor = { userId: client.access.user!.id, aclRevision: guard.users().revision };
   const reply = client.nextReply();
   // The earlier feature level check covered only this shard. Shard 0 would log the command even if some members cannot

@@ -12,7 +12,7 @@ import { isConfirmed, letsWritesPass, memoryRefusal, outOfMemory } from "./comma
 import { Deferred } from "./deferred-queue.ts";
 import { isGathered, notInTransaction } from "./gathered-read.ts";
 import { runsScript, auditRefusal } from "./audit-refusal.ts";
-import { loggedRenames } from "./logged-version.ts";
+import { loggedRenames } from "./record-marks.ts";
 import { PAUSED, TAKEN } from "./outcomes.ts";
 import { neverWrites } from "./never-writes.ts";
 import type { Pipeline } from "./pipeline.ts";

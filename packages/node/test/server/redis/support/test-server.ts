@@ -323,7 +323,7 @@ export function testConfig(overrides: Partial<NodeConfig> = {}): NodeConfig {
     maxMemorySamples: 5,
     lfuLogFactor: 10,
     lfuDecayMinutes: 1,
-    announcedRedisVersion: "7.0.15",
+    announcedRedisVersion: "8.8.0",
     ...defaultAgreedSettings(),
     readConsistency: "session",
     readBoundMs: 1000,

@@ -3,13 +3,13 @@
  * so any change to these lines needs a feature level.
  */
 import type { ScriptContext } from "../../command.ts";
-import { versionText } from "../../redis-version.ts";
+import { REDIS_VERSION } from "../../redis-version.ts";
 import { databaseLines } from "./info-keyspace.ts";
 import { section, type InfoSection } from "./info-sections.ts";
 
 export const SECTIONS_IN_SCRIPTS: readonly InfoSection<ScriptContext>[] = [
-  section("Server", ({ nowMs, redisVersion, slots }) => [
-    ["redis_version", versionText(redisVersion)],
+  section("Server", ({ nowMs, olderRedis, slots }) => [
+    ["redis_version", olderRedis?.version ?? REDIS_VERSION],
     ["redis_mode", slots?.isSharded === true ? "cluster" : "standalone"],
     ["server_time_usec", Math.floor(nowMs) * 1000],
   ]),

@@ -1,0 +1,63 @@
+/**
+ * Releases 0.2.0 and 0.3.0 imitated one of the Redis versions 7.0 to 8.6, and named it in each log record of a stream
+ * command, script or transaction. Earlier releases imitated 7.0. This file lists the differences from today's behaviour
+ * that decide what such a record stores, including the values that a script can read and then store.
+ */
+import { LEVEL_0_2, LEVEL_0_4 } from "../feature-level.ts";
+
+export interface OlderRedis {
+  /** The version that scripts see. */
+  readonly version: string;
+  /** Scores, and numbers that scripts pass to commands, have 17 digits. */
+  readonly hasLongDoubles: boolean;
+  /** Coordinates have 17 decimal places. */
+  readonly hasLongCoordinates: boolean;
+  /** A consumer has one time instead of two, and an attempt that finds nothing neither creates nor touches it. */
+  readonly lacksActiveTime: boolean;
+  /** XSETID accepts an ID below the highest deleted one. */
+  readonly ignoresDeletedIds: boolean;
+  /** ENTRIESREAD may exceed the number of entries that were ever added. */
+  readonly acceptsAnyEntriesRead: boolean;
+  /** XINFO STREAM has no fields for idempotent writes. */
+  readonly hidesIdempotency: boolean;
+  /** Scripts may not pass BLOCK to XREAD and XREADGROUP. */
+  readonly refusesBlockInScripts: boolean;
+  /** Scripts have no table `os`. */
+  readonly lacksOsLibrary: boolean;
+}
+
+/** A mark is major * 100 + minor. A record without a mark follows 7.0. */
+export const NO_VERSION_MARK = 0;
+const NEWEST_MARK = 806;
+
+function olderRedis(mark: number): OlderRedis {
+  return {
+    version: mark === NO_VERSION_MARK ? "7.0.15" : `${Math.floor(mark / 100)}.${mark % 100}.0`,
+    hasLongDoubles: mark < 702,
+    hasLongCoordinates: mark < 800,
+    lacksActiveTime: mark < 702,
+    ignoresDeletedIds: mark < 702,
+    acceptsAnyEntriesRead: mark < 802,
+    hidesIdempotency: mark < 806,
+    refusesBlockInScripts: mark < 702,
+    lacksOsLibrary: mark < 704,
+  };
+}
+
+export const UNMARKED_REDIS: OlderRedis = olderRedis(NO_VERSION_MARK);
+
+const MARKED: ReadonlyMap<number, OlderRedis> = new Map(
+  [702, 704, 800, 802, 804, NEWEST_MARK].map((mark) => [mark, olderRedis(mark)]),
+);
+
+/** The rules for a record with this mark, or undefined if today's rules apply. */
+export function olderRedisOf(featureLevel: number, mark: number): OlderRedis | undefined {
+  return featureLevel >= LEVEL_0_4 ? undefined : (MARKED.get(mark) ?? UNMARKED_REDIS);
+}
+
+/** The mark for a new record. During a rolling upgrade, it names the newest version that release 0.3.0 knows. */
+export function versionMarkFor(featureLevel: number, commandGroup: string): number {
+  if (featureLevel >= LEVEL_0_4 || featureLevel < LEVEL_0_2) return NO_VERSION_MARK;
+  const isAffected = ["stream", "scripting", "transactions"].includes(commandGroup);
+  return isAffected ? NEWEST_MARK : NO_VERSION_MARK;
+}
