@@ -1,5 +1,5 @@
 /** Reads all keys of a server with their expiries, for a comparison. */
-import { contentsOf, payloadContent, restorableValue } from "@ferrite/node/rdb";
+import { contentsOf, payloadContent } from "@ferrite/node/rdb";
 import { NodeSession } from "../../packages/cli/src/connection/node-session.ts";
 import type { RespValue } from "../../packages/cli/src/connection/resp-value.ts";
 
@@ -36,6 +36,5 @@ export async function readKeys(
 function contentsOfDump(payload: RespValue | undefined): readonly string[] | null {
   if (typeof payload !== "string") return null;
   const content = payloadContent(Buffer.from(payload, "latin1"));
-  const value = content === null ? null : restorableValue(content);
-  return value === null ? null : contentsOf(value);
+  return content === null ? null : contentsOf(content);
 }

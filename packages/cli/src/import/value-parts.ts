@@ -106,6 +106,7 @@ class Parts implements ValueVisitor {
   pending(): void {}
   consumer(): void {}
   consumerPending(): void {}
+  released(): void {}
 }
 
 /** `String` formats a number so that parsing returns the same value. */

@@ -5,7 +5,7 @@
  *
  * Each part starts with an opcode, and is either a key or metadata of the file, a database or the next key.
  */
-import { isRestorableType, RdbValueError, restorableValue, Part } from "@ferrite/node/rdb";
+import { isKnownValue, isKnownValueType, Part } from "@ferrite/node/rdb";
 import type { ByteSource } from "./byte-source.ts";
 import { RdbError } from "./errors.ts";
 import {
@@ -86,10 +86,11 @@ export class RdbReader {
     let value: Buffer | null = null;
     let encoded: Buffer | null = null;
     if (part === STRING_TYPE) value = await input.string(this.#valueBytesMax);
-    else if (isRestorableType(part)) {
+    else if (isKnownValueType(part)) {
       input.source.keep();
       await type.skip(input);
-      encoded = restorable(part, input.source.keptBytes(), offset);
+      encoded = Buffer.concat([Buffer.of(part), input.source.keptBytes()]);
+      if (!isKnownValue(encoded)) encoded = null;
     } else await type.skip(input);
     const expireAtMs = this.#expireAtMs;
     this.#expireAtMs = null;
@@ -166,16 +167,6 @@ export class RdbReader {
     // The checksum is zero with `rdbchecksum no`.
     if (written.equals(computed) || written.equals(Buffer.alloc(CHECKSUM_BYTES))) return;
     throw new RdbError(offset, "checksum mismatch: the file is corrupt");
-  }
-}
-
-/** @throws RdbError if the value is corrupt */
-function restorable(type: number, value: Buffer, offset: number): Buffer | null {
-  try {
-    return restorableValue(Buffer.concat([Buffer.of(type), value]));
-  } catch (error) {
-    if (error instanceof RdbValueError) throw new RdbError(offset, error.message);
-    throw error;
   }
 }
 

@@ -1,6 +1,6 @@
 /** Compares two values that were each read with one command. */
 import { isDeepStrictEqual } from "node:util";
-import { contentsOf, restorableValue } from "@ferrite/node/rdb";
+import { contentsOf } from "@ferrite/node/rdb";
 import type { RespValue, Word } from "../../connection/resp-value.ts";
 import { toBytes } from "../key-scan.ts";
 import { FOOTER_BYTES } from "../limits.ts";
@@ -28,10 +28,7 @@ export function compareWhole(
   if (type === "string" || theirs === null || ours === null) return "value";
   if (typeof theirs !== "string" || typeof ours !== "string") return "unreadable";
   if (type === JSON_TYPE) return isDeepStrictEqual(parsed(theirs), parsed(ours)) ? null : "value";
-  const [one, other] = [theirs, ours].map((payload) =>
-    restorableValue(toBytes(payload).subarray(0, -FOOTER_BYTES)),
-  );
-  if (one === null || other === null) return "unreadable";
+  const [one, other] = [theirs, ours].map((payload) => toBytes(payload).subarray(0, -FOOTER_BYTES));
   if (one.equals(other)) return null;
   const contents = [contentsOf(one), contentsOf(other)];
   if (contents.includes(null)) return "unreadable";

@@ -2,7 +2,7 @@
  * Copies the current value of keys from the source to the cluster. This is idempotent, so the change feed only has to
  * name a key.
  */
-import { restorableValue } from "@ferrite/node/rdb";
+import { isKnownValue } from "@ferrite/node/rdb";
 import { refused, type Requester } from "../../connection/node-session.ts";
 import { RespError, type RespValue, type Word } from "../../connection/resp-value.ts";
 import { CliError } from "../../errors.ts";
@@ -158,8 +158,8 @@ function isHarmless(command: Word, { text }: RespError): boolean {
 function asWritable({ name, kind, expireAtMs }: Facts, bytes: Buffer): Writable | null {
   const key = { name: toBytes(name), kind, expireAtMs };
   if (kind === "string") return { ...key, value: bytes, encoded: null };
-  const encoded = restorableValue(bytes.subarray(0, -FOOTER_BYTES));
-  return encoded === null ? null : { ...key, value: null, encoded };
+  const encoded = bytes.subarray(0, -FOOTER_BYTES);
+  return isKnownValue(encoded) ? { ...key, value: null, encoded } : null;
 }
 
 function* groupBySize(keys: readonly Facts[]): Generator<readonly Facts[]> {

@@ -71,3 +71,6 @@ function lettersOf(text: string): number {
     0,
   );
 }
+
+/** This event only wakes blocked consumers. As in Redis, it is not published. */
+export const ENTRIES_RELEASED = "xnack";

@@ -51,7 +51,11 @@ export function cutStream(encoded: Buffer): CutStream | null {
   const groupBytes = bytes.subarray(input.at);
   const groups: StreamGroup[] = [];
   const group = (read: StreamGroup): void => void groups.push(read);
-  readGroups(input, { group, pending: ignore, consumer: ignore, consumerPending: ignore }, version);
+  readGroups(
+    input,
+    { group, pending: ignore, consumer: ignore, consumerPending: ignore, released: ignore },
+    version,
+  );
   const rest = Buffer.concat([emptyStream(encoded[0], facts.maxDeletedId), groupBytes]);
   return { rest, entries: entriesOf(bytes), facts, groups };
 }

@@ -4,12 +4,14 @@
  *   | type | value | format version u16 | CRC-64 of all preceding bytes |
  */
 import { Crc64 } from "./crc64.ts";
+import { STREAM_8_6 } from "./stream-reader.ts";
 
-/** The two RDB versions that are written. The second adds expiring hash fields. */
+/** RDB versions. A payload has the oldest one that knows its type. */
 export const REDIS_7_0 = 10;
 export const REDIS_7_4 = 12;
-/** The newest version that is read. Later ones may give the same bytes another meaning. */
 export const REDIS_8_6 = 13;
+/** The newest version that is read. Later ones may give the same bytes another meaning. */
+export const REDIS_8_8 = 14;
 /** The first RDB type for hashes with expiring fields. */
 const EXPIRING_HASH_MIN = 22;
 const CHECKSUM_BYTES = 8;
@@ -17,6 +19,7 @@ const FOOTER_BYTES: number = 2 + CHECKSUM_BYTES;
 
 /** The footer for a type and value. */
 export function payloadFooter(value: Uint8Array): Buffer {
+  if (value[0] >= STREAM_8_6) return footerOf(value, REDIS_8_8);
   return footerOf(value, value[0] < EXPIRING_HASH_MIN ? REDIS_7_0 : REDIS_7_4);
 }
 
@@ -28,7 +31,7 @@ export function footerOf(content: Uint8Array, version: number): Buffer {
 }
 
 /** The type and value, or null if the version or checksum is wrong. */
-export function payloadContent(payload: Buffer, versionMax: number = REDIS_8_6): Buffer | null {
+export function payloadContent(payload: Buffer, versionMax: number = REDIS_8_8): Buffer | null {
   const content = checkedContent(payload, versionMax);
   return content === null || content.length === 0 ? null : content;
 }

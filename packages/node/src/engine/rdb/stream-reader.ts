@@ -16,18 +16,28 @@ const FLAG_SAME_FIELDS = 2;
 /** Limits an entry's fields and a node's entries. No client request can have more words. */
 const COUNT_MAX: number = 1024 * 1024;
 
+export const STREAM_8_6 = 26;
+export const STREAM_8_8 = 27;
+
 /** The layout version of each RDB type. */
 export const STREAM_VERSIONS: ReadonlyMap<number, number> = new Map([
   [15, 1],
   [19, 2],
   [21, 3],
+  [STREAM_8_6, 4],
+  [STREAM_8_8, 5],
 ]);
 /** The layout versions that introduced these parts. */
 const WITH_FIRST_ID = 2;
 const WITH_ACTIVE_TIME = 3;
+const WITH_PRODUCERS = 4;
+const WITH_RELEASED_ENTRIES = 5;
 
 export type EntryVisitor = Pick<ValueVisitor, "entry">;
-export type GroupVisitor = Pick<ValueVisitor, "group" | "pending" | "consumer" | "consumerPending">;
+export type GroupVisitor = Pick<
+  ValueVisitor,
+  "group" | "pending" | "consumer" | "consumerPending" | "released"
+>;
 
 export function readStream(input: ValueInput, visitor: ValueVisitor, version: number): void {
   visitor.stream();
@@ -49,6 +59,20 @@ export function readFacts(input: ValueInput, version: number, entries: number): 
 
 export function readGroups(input: ValueInput, visitor: GroupVisitor, version: number): void {
   for (let left = input.count(); left > 0; left -= 1) readGroup(input, visitor, version);
+  if (version >= WITH_PRODUCERS) skipProducers(input);
+}
+
+/** Skips the state of idempotent writes: two settings, the IDs of each producer, and two counters. */
+function skipProducers(input: ValueInput): void {
+  readId(input);
+  for (let producers = input.count(); producers > 0; producers -= 1) {
+    input.string();
+    for (let left = input.count(); left > 0; left -= 1) {
+      input.string();
+      readId(input);
+    }
+  }
+  readId(input);
 }
 
 /** Returns the number of entries that are not deleted. Holds one entry at a time: a compressed node can be much longer. */
@@ -96,7 +120,7 @@ function readGroup(input: ValueInput, visitor: GroupVisitor, version: number): v
   for (let left = input.count(); left > 0; left -= 1) {
     const id = input.take(ID_BYTES);
     const deliveredAtMs = input.int64();
-    visitor.pending({ id, deliveredAtMs, deliveries: input.length() });
+    visitor.pending({ id, deliveredAtMs, deliveries: input.wideLength() });
   }
   for (let left = input.count(); left > 0; left -= 1) {
     const consumer = input.string();
@@ -107,6 +131,8 @@ function readGroup(input: ValueInput, visitor: GroupVisitor, version: number): v
       visitor.consumerPending(input.take(ID_BYTES));
     }
   }
+  if (version < WITH_RELEASED_ENTRIES) return;
+  for (let left = input.count(); left > 0; left -= 1) visitor.released(input.take(ID_BYTES));
 }
 
 function readId(input: ValueInput): StreamId {

@@ -93,6 +93,10 @@ class Contents implements ValueVisitor {
     this.#add("has", id);
   }
 
+  released(id: Buffer): void {
+    this.#add("released", id);
+  }
+
   vectorSet({ dimensions, quantization }: VectorSetFacts): void {
     this.#unordered(`vectorset ${dimensions} ${quantization}`);
   }

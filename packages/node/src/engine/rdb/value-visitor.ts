@@ -22,7 +22,7 @@ export interface StreamGroup {
 export interface StreamPending {
   readonly id: StreamId;
   readonly deliveredAtMs: number;
-  readonly deliveries: number;
+  readonly deliveries: bigint;
 }
 
 export interface StreamConsumer {
@@ -76,6 +76,8 @@ export interface ValueVisitor {
   consumer(consumer: StreamConsumer): void;
   /** An ID from `pending` that the preceding consumer owns. */
   consumerPending(id: StreamId): void;
+  /** An ID from `pending` that XNACK has released. These follow the consumers, in the order of their release. */
+  released(id: StreamId): void;
   /** Elements follow. */
   vectorSet(facts: VectorSetFacts): void;
   vectorElement(element: VectorElement): void;

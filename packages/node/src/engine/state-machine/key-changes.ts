@@ -1,6 +1,6 @@
 /** Distributes key changes during apply. Commands report each change once, in order, and this module notifies all listeners. */
 import type { Journal, KeyObserver } from "@ferrite/storage";
-import { KeyEvent } from "../commands/key-event.ts";
+import { ENTRIES_RELEASED, KeyEvent } from "../commands/key-event.ts";
 import type { ApplyTimeSlice } from "./apply-time-slice.ts";
 import type { ChangedKey } from "./spills.ts";
 import { ChangeStamps } from "./change-stamps.ts";
@@ -147,8 +147,9 @@ export class KeyChanges implements KeyObserver {
   happened(buffer: Uint8Array, start: number, end: number, kind: KeyEvent, event: string): void {
     const { changeListener, waiting } = this;
     const { database } = this.#place;
-    if (event === GROUP_IS_GONE && waiting !== null)
-      waiting.keyChanged(buffer, start, end, database, event);
+    if (event === GROUP_IS_GONE || event === ENTRIES_RELEASED)
+      waiting?.keyChanged(buffer, start, end, database, event);
+    if (event === ENTRIES_RELEASED) return;
     if (event === "xgroup-setid" || event === "xsetid")
       waiting?.lastIdSet(buffer, start, end, database);
     if (changeListener === null || !changeListener.listens) return;

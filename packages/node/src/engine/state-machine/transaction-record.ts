@@ -3,6 +3,7 @@
  *
  *    0  u8   1                                         16  f64  count of key changes up to which the watched keys
  *    1  u8   database in which it begins                        were unchanged (change-stamps.ts)
+ *            (bit 7: the node was out of memory)
  *    2  u16  version mark (replay/older-redis.ts)
  *    4  u32  number of commands                        24  u32  bytes of the commands
  *    8  f64  revision of the users under which         28  u32  number of watched keys
@@ -17,6 +18,7 @@ import { Argv } from "../resp/argv.ts";
 import { readCommand, renamesEnd, renamesIn } from "./command-record.ts";
 
 const TRANSACTION_MARK = 1;
+const WITHOUT_MEMORY = 0x80;
 const COMMAND_BYTES_AT = 24;
 /** The size of the shortest command: `*1`, `$1` and a one-byte name, each followed by CRLF. */
 const COMMAND_BYTES_MIN = 11;
@@ -44,6 +46,11 @@ export function writeTransactionHeader(buffer: Buffer, facts: TransactionFacts):
 
 export function stampVersionMark(record: Buffer, version: number): void {
   record.writeUInt16LE(version, 2);
+}
+
+/** Its scripts may then delete, but not store. */
+export function stampWithoutMemory(record: Buffer): void {
+  record[1] |= WITHOUT_MEMORY;
 }
 
 /** Writes a watched key at `at`; returns where the next one begins. */
@@ -87,6 +94,7 @@ export class TransactionReader {
   aclRevision = 0;
   changes = 0;
   renames = "";
+  lacksMemory = false;
   /** Range of the current watched key, after `nextWatched`. */
   keyStart = 0;
   keyEnd = 0;
@@ -104,6 +112,7 @@ export class TransactionReader {
     if (end - start < TRANSACTION_HEADER_BYTES || !isTransaction(buffer, start, end)) return false;
     this.#buffer = buffer;
     this.database = buffer[start + 1] % DATABASES;
+    this.lacksMemory = (buffer[start + 1] & WITHOUT_MEMORY) !== 0;
     this.versionMark = buffer.readUInt16LE(start + 2);
     this.count = buffer.readUInt32LE(start + 4);
     this.aclRevision = buffer.readDoubleLE(start + 8);

@@ -71,6 +71,7 @@ export class TransactionsInApply {
     keyspace.database = transaction.database;
     context.versionMark = transaction.versionMark;
     context.renames = transaction.renames;
+    context.lacksMemory = transaction.lacksMemory;
     if (context.featureLevel >= LEVEL_0_4) return this.#runAtomically(context, listener, client);
     const refusal = transactionRefusal(
       context,

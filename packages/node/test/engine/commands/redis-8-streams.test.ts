@@ -132,3 +132,17 @@ it.each([
   old.evaluator.featureLevel = 9;
   expect(old.send(["EVAL", `return redis.call(${words})`, "0"])).toContain(error);
 });
+
+it("keeps released entries and their order across a snapshot and a copy", () => {
+  for (let at = 1; at <= 300; at++) node.ask(`XADD s ${at}-0 n 1`);
+  node.ask("XGROUP CREATE s g 0");
+  node.ask("XREADGROUP GROUP g first STREAMS s >");
+  expect(node.ask("XNACK s g FAIL IDS 3 200-0 7-0 300-0")).toBe(3);
+  expect(node.ask("XGROUP DELCONSUMER s g first")).toBe(297);
+  restart();
+  node.ask("COPY s copy");
+  for (const key of ["s", "copy"]) {
+    const claimed = node.ask(`XREADGROUP GROUP g second CLAIM 60000 STREAMS ${key} >`);
+    expect(JSON.stringify(claimed).match(/\d+-0/g)).toEqual(["200-0", "7-0", "300-0"]);
+  }
+});

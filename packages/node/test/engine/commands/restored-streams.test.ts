@@ -76,13 +76,17 @@ it("Each pending entry of a payload is added once and claimed once, in any order
     const pending = new RestoredPending();
     const expected = new Set<number>();
     for (const number of isSorted ? [...new Set(added)].toSorted((a, b) => a - b) : added) {
-      const isNew = pending.add({ id: idOf(number), deliveredAtMs: number, deliveries: number });
+      const isNew = pending.add({
+        id: idOf(number),
+        deliveredAtMs: number,
+        deliveries: BigInt(number),
+      });
       expect(isNew).toBe(!expected.has(number));
       expected.add(number);
     }
     for (const number of claimed) {
       const deliveries = pending.claim(idOf(number)) ? pending.deliveries : null;
-      expect(deliveries).toBe(expected.delete(number) ? number : null);
+      expect(deliveries).toBe(expected.delete(number) ? BigInt(number) : null);
     }
     expect(pending.unclaimed).toBe(expected.size);
   });

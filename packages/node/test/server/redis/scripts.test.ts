@@ -38,6 +38,27 @@ describe("A script", () => {
     expect(await client.ask("EVAL", "return redis.call('DEL', KEYS[1])", "1", "k")).toBe(":1\r\n");
   });
 
+  it("may delete but not store in a transaction while memory is full, like plain commands", async () => {
+    const test = await startTestServer();
+    const client = await test.connect();
+    await client.ask("MSET", "a", "1", "b", "2");
+    test.change({ maxMemoryBytes: 1 });
+    await client.ask("MULTI");
+    for (const request of [
+      ["EVAL", "return redis.pcall('SET', 'c', 3)", "0"],
+      ["GET", "a"],
+      ["DEL", "a"],
+      ["EVAL", "return redis.call('DEL', 'b')", "0"],
+    ])
+      expect(await client.ask(...request)).toBe("+QUEUED\r\n");
+    expect(await client.ask("EXEC")).toMatch(/^\*4\r\n-OOM .*\r\n\$1\r\n1\r\n:1\r\n:1\r\n$/);
+    await client.ask("MULTI");
+    expect(await client.ask("SET", "c", "3")).toMatch(/^-OOM/);
+    expect(await client.ask("EXEC")).toMatch(/^-EXECABORT/);
+    test.change({ maxMemoryBytes: 0 });
+    expect(await client.ask("EVAL", "return redis.call('SETNX', 'c', 3)", "0")).toBe(":1\r\n");
+  });
+
   it("below feature level 12 counts the subscribers of its arguments on its client's node", async () => {
     const test = await startTestServer();
     test.replica.runAtLevel(LEVEL_0_4 - 1);

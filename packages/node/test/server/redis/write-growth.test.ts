@@ -111,7 +111,7 @@ describe("A pipeline of writes that add far more than they are long", () => {
       client.send(STRING, ...many(line).flatMap((write) => ["MULTI", write, "EXEC"]));
       const replies: string[] = [];
       while (replies.length <= 3 * WRITES) replies.push(await client.reply());
-      expect(replies.at(-2)).toBe(`-${OOM}\r\n`);
+      expect(replies.at(line === SCRIPT ? -1 : -2)).toContain(`-${OOM}`);
       expect(replica.keyspace.dataBytes).toBeLessThan(LIMIT_BYTES + 2 * IN_FLIGHT_BYTES);
     },
   );

@@ -3,8 +3,7 @@ import { LEVEL_0_2 } from "../../feature-level.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { arg, block, edge, multiple, oneOf, optional, word } from "../builders.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
-import { SYNTAX_ERROR } from "../error-texts.ts";
-import { quotedArgument } from "../registry/refusal.ts";
+import { quotedArgument, syntaxErrorText } from "../registry/refusal.ts";
 import type { ClientView } from "../views/client-view.ts";
 import { clientLine } from "./client-line.ts";
 import { clientTypeOf, readClientType, unknownClientType } from "./client-type.ts";
@@ -174,7 +173,7 @@ function chooseClients({ argv, server }: EdgeContext): Iterable<ClientView> | st
     }
     return found;
   }
-  return SYNTAX_ERROR;
+  return syntaxErrorText(argv, "CLIENT LIST");
 }
 
 export const INVALID_CLIENT_NAME =

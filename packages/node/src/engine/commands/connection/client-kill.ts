@@ -6,7 +6,7 @@ import type { ServerView } from "../views/server-view.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
-import { quotedArgument } from "../registry/refusal.ts";
+import { quotedArgument, syntaxErrorText } from "../registry/refusal.ts";
 import { clientTypeOf, readClientType, unknownClientType } from "./client-type.ts";
 
 /** CLIENT KILL ip:port, and CLIENT KILL with filters. */
@@ -111,7 +111,7 @@ function readFilter(context: EdgeContext, index: number, filter: OwnFilter): str
     if (!yes && !argv.isWord(value, "NO")) return SYNTAX_ERROR;
     filter.skipSelf = yes;
   } else {
-    return SYNTAX_ERROR;
+    return syntaxErrorText(argv, "CLIENT KILL");
   }
   return null;
 }

@@ -15,7 +15,7 @@ import { parseInteger } from "../arguments/integer.ts";
 import { findKey } from "../lookup.ts";
 import { STRING_BYTES_MAX } from "../string/value.ts";
 import { BuiltValue } from "./built-value.ts";
-import { payloadVersionMax } from "./payload-version.ts";
+import { isReadableAt, payloadVersionMax } from "./payload-version.ts";
 import { RestoredValue } from "./restored-value.ts";
 import { READ_NS, unpackingCharge } from "../costs.ts";
 import { type Estimate, OverBudget } from "../views/budget-view.ts";
@@ -116,6 +116,7 @@ function restoredBytes(argv: Argv): number {
 
 /** Returns false if the value is corrupt or empty. */
 function build(context: WriteContext, key: ByteRange, content: Buffer): boolean {
+  if (!isReadableAt(context.featureLevel, content[0])) return false;
   const value =
     context.featureLevel >= LEVEL_0_1
       ? new BuiltValue(context, key)

@@ -2,17 +2,17 @@
 import type { StreamPending } from "../../rdb/value-visitor.ts";
 
 const ID_BYTES = 16;
-const CLAIMED = -1;
+const CLAIMED = -1n;
 
 export class RestoredPending {
   /** The number of entries that no consumer has claimed yet. */
   unclaimed = 0;
   /** `deliveredAtMs` and `deliveries` describe the most recently claimed entry. */
   deliveredAtMs = 0;
-  deliveries = 0;
+  deliveries = 0n;
   #ids: Buffer = Buffer.allocUnsafe(16 * ID_BYTES);
   readonly #times: number[] = [];
-  readonly #deliveries: number[] = [];
+  readonly #deliveries: bigint[] = [];
   /** Null while the IDs ascend, as in every payload that a server writes. Lookups then use binary search. */
   #indexById: Map<string, number> | null = null;
   #nextIndex = 0;

@@ -80,7 +80,14 @@ export class RestoredStream {
     if (!pending.claim(id)) throw new RdbValueError("a consumer has what its group has not");
     const { group } = this.#streams;
     const at = timeOf(pending.deliveredAtMs);
-    group.deliver(this.#id.copy(id, 0), group.consumer.number, at, pending.deliveries);
+    group.deliver(this.#id.copy(id, 0), group.consumer.number, at, counterOf(pending.deliveries));
+  }
+
+  released(id: Buffer): void {
+    const pending = this.#pending;
+    if (!pending.claim(id))
+      throw new RdbValueError("a released entry is not pending or has an owner");
+    this.#streams.group.release(this.#id.copy(id, 0), counterOf(pending.deliveries));
   }
 
   end(): void {

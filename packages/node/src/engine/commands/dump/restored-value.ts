@@ -11,7 +11,7 @@ import type {
   VectorElement,
   VectorSetFacts,
 } from "../../rdb/value-visitor.ts";
-import { LEVEL_0_1 } from "../../feature-level.ts";
+import { LEVEL_0_1, LEVEL_0_4 } from "../../feature-level.ts";
 import type { WriteContext } from "../command.ts";
 import { restoreJson } from "../json/value-type.ts";
 import { RestoredStream } from "./restored-stream.ts";
@@ -154,6 +154,9 @@ export class RestoredValue implements ValueVisitor {
 
   pending(pending: StreamPending): void {
     this.budget?.require(RECORD_NS, RECORD_BYTES);
+    // Release 0.3.0 rejects such a payload.
+    if (this.#featureLevel < LEVEL_0_4 && pending.deliveries > Number.MAX_SAFE_INTEGER)
+      throw new RdbValueError("a delivery count is too large");
     this.#stream?.pending(pending);
   }
 
@@ -164,6 +167,10 @@ export class RestoredValue implements ValueVisitor {
 
   consumerPending(id: Buffer): void {
     this.#stream?.consumerPending(id);
+  }
+
+  released(id: Buffer): void {
+    this.#stream?.released(id);
   }
 
   vectorSet(facts: VectorSetFacts): void {

@@ -11,13 +11,16 @@ const CANDIDATE_NS = 1500;
 const CANDIDATE_BYTES = 128;
 /** For each distance or coordinate in the reply. */
 const NUMBER_NS = 1500;
+/** For each vertex of a polygon: its share of the centre, and the test of one member against its edge. */
+const VERTEX_NS = 20_000;
+const EDGE_NS = 10;
 
 export function searchCost(form: SearchForm): Cost {
   return (estimate) => {
-    const { argv, keyspace } = estimate;
+    const { keyspace } = estimate;
     const key = form.kind === "searchstore" ? 2 : 1;
     const ref = estimate.find(key, ValueType.SortedSet);
-    const request = new SearchArguments(argv, keyspace, ref, form).read();
+    const request = new SearchArguments(estimate, ref, form).read();
     if (
       ref === 0 ||
       typeof request === "string" ||
@@ -32,6 +35,8 @@ export function searchCost(form: SearchForm): Cost {
     const held = request.takesAny ? elements : candidates;
     const numbers = Number(request.withDistance) + 2 * Number(request.withPosition);
     estimate.work(SEARCH_NS + held * CANDIDATE_NS + elements * numbers * NUMBER_NS);
+    const vertices = request.size.polygon?.vertices?.length ?? 0;
+    estimate.work(vertices * (VERTEX_NS + candidates * EDGE_NS));
     estimate.temporary(held * CANDIDATE_BYTES);
     if (request.target === 0) return;
     const bytes = (keyspace.entryBytes(ref, true) * elements) / keyspace.sortedSets.length(ref);

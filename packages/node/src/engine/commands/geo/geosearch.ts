@@ -9,7 +9,8 @@ const GEOSEARCH_FORM: SearchForm = { kind: "search", mayStore: false };
 
 /** GEOSEARCH key <FROMMEMBER member | FROMLONLAT longitude latitude> <BYRADIUS radius <M | KM | FT | MI> | BYBOX width height <M | KM | FT | MI>> [ASC | DESC] [COUNT count [ANY]] [WITHCOORD] [WITHDIST] [WITHHASH] */
 export const geosearch: ReadCommand = read("geosearch", "geo", {
-  summary: "Finds members inside a circle or a box",
+  summary: "Finds members inside a circle, a box or a polygon",
+  differs: "also accepts `BYPOLYGON count longitude latitude ...` from Valkey",
   complexity: "O(N+log(M)) for N members in the grid cells around the shape and M inside it",
   since: "6.2.0",
   arity: -7,
@@ -50,8 +51,9 @@ const GEOSEARCHSTORE_FORM: SearchForm = { kind: "searchstore", mayStore: true };
 
 /** GEOSEARCHSTORE destination source <FROMMEMBER member | FROMLONLAT longitude latitude> <BYRADIUS radius <M | KM | FT | MI> | BYBOX width height <M | KM | FT | MI>> [ASC | DESC] [COUNT count [ANY]] [STOREDIST] */
 export const geosearchstore: WriteCommand = write("geosearchstore", "geo", {
-  summary: "Stores the members inside a circle or a box",
-  differs: "about one stored distance in a thousand differs in the last of its 17 digits",
+  summary: "Stores the members inside a circle, a box or a polygon",
+  differs:
+    "also accepts `BYPOLYGON` from Valkey; about one stored distance in a thousand differs in the last of its 17 digits",
   complexity: "O(N+log(M)) for N members in the grid cells around the shape and M inside it",
   since: "6.2.0",
   arity: -8,

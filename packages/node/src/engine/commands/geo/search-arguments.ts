@@ -1,11 +1,13 @@
 /** Parses the arguments of the geo search commands, reporting errors in the same order as Redis. */
 import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
+import { LEVEL_0_4 } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { parseDouble } from "../arguments/double.ts";
+import type { KeyContext } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { quotedArgument } from "../registry/refusal.ts";
-import { positionOf } from "./cells.ts";
+import { positionOf, type Position } from "./cells.ts";
 import { readPosition, metersIn, UNKNOWN_UNIT } from "./position-arguments.ts";
 import {
   emptyRequest,
@@ -14,6 +16,7 @@ import {
   type SearchForm,
   type SearchRequest,
 } from "./search-request.ts";
+import { polygon } from "./search-shape.ts";
 
 /** An error text, or null if the parsed value was stored in the request. */
 type Refusal = string | null;
@@ -23,10 +26,20 @@ export class SearchArguments {
   readonly #keyspace: KeyspaceApi;
   readonly #ref: EntryRef;
   readonly #form: SearchForm;
+  readonly #hasPolygons: boolean;
   readonly #request: SearchRequest = emptyRequest();
 
   /** `ref` is the sorted set to search, or 0 if the key is missing. */
-  constructor(argv: Argv, keyspace: KeyspaceApi, ref: EntryRef, form: SearchForm) {
+  constructor(
+    {
+      argv,
+      keyspace,
+      featureLevel = LEVEL_0_4,
+    }: Pick<KeyContext, "argv" | "keyspace" | "featureLevel">,
+    ref: EntryRef,
+    form: SearchForm,
+  ) {
+    this.#hasPolygons = featureLevel >= LEVEL_0_4 && form.kind.startsWith("search");
     this.#argv = argv;
     this.#keyspace = keyspace;
     this.#ref = ref;
@@ -63,7 +76,11 @@ export class SearchArguments {
       else if (argv.isWord(index, "ANY")) request.takesAny = true;
       else if (argv.isWord(index, "ASC")) request.order = "nearest";
       else if (argv.isWord(index, "DESC")) request.order = "farthest";
-      else {
+      else if (this.#isPolygon(index)) {
+        const refusal = this.#readPolygon(index + 1);
+        if (refusal !== null) return refusal;
+        index += 1 + 2 * Number(this.#integer(index + 1));
+      } else {
         const more = this.#optionArity(index);
         const refusal = more === null ? SYNTAX_ERROR : this.#readLongOption(index);
         if (refusal !== null) return refusal;
@@ -84,6 +101,7 @@ export class SearchArguments {
       return mayStore && stores ? 1 : null;
     }
     if (kind === "searchstore" && argv.isWord(index, "STOREDIST")) return 0;
+    if (centerIs === "polygon") return null;
     if (centerIs !== "place" && isOption(argv, index, "FROMMEMBER", 1)) return 1;
     if (centerIs !== "member" && isOption(argv, index, "FROMLONLAT", 2)) return 2;
     if ((size?.height ?? null) === null && isOption(argv, index, "BYRADIUS", 2)) return 2;
@@ -141,6 +159,31 @@ export class SearchArguments {
     if (Number.isNaN(height)) return "ERR need numeric height";
     if (height < 0 || width < 0) return "ERR height or width cannot be negative";
     return this.#setSize(width, height, index + 2);
+  }
+
+  /** BYPOLYGON, from Valkey, excludes any other centre or shape. */
+  #isPolygon(index: number): boolean {
+    const { centerIs, size } = this.#request;
+    const isFree = centerIs === "polygon" || (centerIs === "nothing" && size === null);
+    return this.#hasPolygons && isFree && isOption(this.#argv, index, "BYPOLYGON", 1);
+  }
+
+  #readPolygon(index: number): Refusal {
+    const count = this.#integer(index);
+    if (count === null) return "ERR invalid number of vertices";
+    if (count < 3 || index + 2 * Number(count) >= this.#argv.count)
+      return "ERR GEOSEARCH BYPOLYGON must have at least 3 vertices";
+    const vertices: Position[] = [];
+    while (vertices.length < count) {
+      const vertex = readPosition(this.#argv, index + 1 + 2 * vertices.length);
+      if (typeof vertex === "string") return vertex;
+      vertices.push(vertex);
+    }
+    const shape = polygon(vertices);
+    this.#request.centerIs = "polygon";
+    this.#request.center = shape.center;
+    this.#request.size = { width: 0, height: null, unitMeters: 1, polygon: shape };
+    return null;
   }
 
   #setSize(width: number, height: number | null, unit: number): Refusal {

@@ -19,11 +19,13 @@ export interface SearchSize {
   readonly height: number | null;
   /** Meters per unit of `width` and `height`. */
   readonly unitMeters: number;
+  /** Replaces the width and height. */
+  readonly polygon?: SearchShape;
 }
 
 export interface SearchRequest {
   /** How the centre was given. `center` may still be null if the key does not exist. */
-  centerIs: "nothing" | "member" | "place";
+  centerIs: "nothing" | "member" | "place" | "polygon";
   center: Position | null;
   size: SearchSize | null;
   withDistance: boolean;
@@ -77,7 +79,9 @@ export function refuseRequest(
   return isUnlimited ? "ERR the ANY argument requires COUNT argument" : null;
 }
 
-export function shapeOf(center: Position, { width, height, unitMeters }: SearchSize): SearchShape {
+export function shapeOf(center: Position, size: SearchSize): SearchShape {
+  const { width, height, unitMeters, polygon } = size;
+  if (polygon !== undefined) return polygon;
   if (height === null) return circle(center, width * unitMeters);
   const reach = Math.sqrt((width / 2) * (width / 2) + (height / 2) * (height / 2));
   return {

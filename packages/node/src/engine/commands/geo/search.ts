@@ -16,10 +16,10 @@ export function runGeoSearch(
   form: SearchForm,
   write: WriteContext | null = null,
 ): void {
-  const { argv, keyspace, reply } = context;
+  const { reply } = context;
   const ref = findOfTypeToRead(context, form.kind === "searchstore" ? 2 : 1, ValueType.SortedSet);
   if (ref === OTHER_TYPE) return;
-  const request = new SearchArguments(argv, keyspace, ref, form).read();
+  const request = new SearchArguments(context, ref, form).read();
   if (typeof request === "string") {
     reply.error(request);
     return;

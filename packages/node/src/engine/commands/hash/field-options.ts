@@ -1,6 +1,6 @@
 /** Parses the fields, expiry and condition of HGETEX and HSETEX. As in Redis 8, they may come in any order. */
 import type { Argv } from "../../resp/argv.ts";
-import { invalidExpireTime, NOT_AN_INTEGER } from "../error-texts.ts";
+import { invalidExpireTime, NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { DEADLINE_MS_MAX } from "./expire-fields.ts";
 
@@ -9,6 +9,8 @@ const TIMES = { EX: [true, 1000], PX: [true, 1], EXAT: [false, 1000], PXAT: [fal
 type TimeWord = keyof typeof TIMES;
 const TIME_WORDS = Object.keys(TIMES) as readonly TimeWord[];
 const CONDITIONS = ["FNX", "FXX"] as const;
+/** From Valkey. */
+const KEY_CONDITIONS = ["NX", "XX"] as const;
 
 export interface FieldSyntax {
   readonly commandName: string;
@@ -17,6 +19,7 @@ export interface FieldSyntax {
   /** The keyword that may replace a time. */
   readonly word: "PERSIST" | "KEEPTTL";
   readonly hasConditions: boolean;
+  readonly hasKeyConditions?: boolean;
 }
 
 export interface FieldOptions {
@@ -28,6 +31,7 @@ export interface FieldOptions {
   /** Whether PERSIST or KEEPTTL was given. */
   hasWord: boolean;
   condition: (typeof CONDITIONS)[number] | null;
+  keyCondition: (typeof KEY_CONDITIONS)[number] | null;
 }
 
 /** Returns the options, or an error text. */
@@ -36,17 +40,20 @@ export function readFieldOptions(
   nowMs: number,
   syntax: FieldSyntax,
 ): FieldOptions | string {
-  const { commandName, step, word, hasConditions } = syntax;
+  const { commandName, step, word, hasConditions, hasKeyConditions = false } = syntax;
   const options: FieldOptions = {
     first: 0,
     count: 0,
     deadlineMs: null,
     hasWord: false,
     condition: null,
+    keyCondition: null,
   };
   for (let index = 2; index < argv.count; index++) {
     const time = TIME_WORDS.find((name) => argv.isWord(index, name));
     const condition = hasConditions && CONDITIONS.find((name) => argv.isWord(index, name));
+    const keyCondition =
+      hasKeyConditions && KEY_CONDITIONS.find((name) => argv.isWord(index, name));
     if (argv.isWord(index, "FIELDS")) {
       if (options.first > 0) return "ERR FIELDS keyword specified multiple times";
       const problem = readFields(argv, index, step, options);
@@ -71,6 +78,9 @@ export function readFieldOptions(
         return "ERR Only one of FXX or FNX arguments can be specified";
       }
       options.condition = condition;
+    } else if (keyCondition) {
+      if ((options.keyCondition ?? keyCondition) !== keyCondition) return SYNTAX_ERROR;
+      options.keyCondition = keyCondition;
     } else return `ERR unknown argument: ${argv.latin1(index)}`;
   }
   return options.first > 0 ? options : "ERR missing FIELDS argument";

@@ -1,3 +1,4 @@
+import { LEVEL_0_4 } from "../../feature-level.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import { arg, block, KEY, keyAt, multiple, oneOf, optional, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
@@ -7,9 +8,10 @@ import { readFieldOptions, type FieldOptions, type FieldSyntax } from "./field-o
 import { openHashToWrite } from "./open-hash.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
 
-/** HSETEX key [FNX | FXX] [EX s | PX ms | EXAT s | PXAT ms | KEEPTTL] FIELDS numfields field value [field value ...] */
+/** HSETEX key [NX | XX] [FNX | FXX] [EX s | PX ms | EXAT s | PXAT ms | KEEPTTL] FIELDS numfields field value [field value ...] */
 export const hsetex: WriteCommand = write("hsetex", "hash", {
   summary: "Sets fields of a hash and optionally their expiration time",
+  differs: "also accepts `NX` and `XX` from Valkey, which test whether the key exists",
   complexity: "O(N) where N is the number of fields given",
   since: "8.0.0",
   arity: -6,
@@ -41,7 +43,10 @@ export const hsetex: WriteCommand = write("hsetex", "hash", {
   /** Sets all of the fields, or none when the condition does not hold for one of them. */
   run(context) {
     const { argv, keyspace, nowMs, reply } = context;
-    const options = readFieldOptions(argv, nowMs, SYNTAX);
+    const options = readFieldOptions(argv, nowMs, {
+      ...SYNTAX,
+      hasKeyConditions: context.featureLevel >= LEVEL_0_4,
+    });
     if (typeof options === "string") return reply.error(options);
     if (!openHashToWrite(context)) return;
     if (!isAllowed(context, options)) return reply.integer(0);
@@ -73,7 +78,8 @@ const field = new ArgumentRange();
 const value = new ArgumentRange();
 
 function isAllowed({ argv, keyspace }: WriteContext, options: FieldOptions): boolean {
-  const { first, count, condition } = options;
+  const { first, count, condition, keyCondition } = options;
+  if (keyCondition !== null && keyspace.hashes.isMissing === (keyCondition === "XX")) return false;
   if (condition === null) return true;
   for (let index = first; index < first + 2 * count; index += 2) {
     const isThere = keyspace.hashes.find(argv.buffer, argv.starts[index], argv.ends[index]);

@@ -30,11 +30,12 @@ export function commandCatalogue(table: CommandTable): NumberedCatalogue {
     ids.set(spec, entry.id);
     return entry;
   };
-  const foresee = (name: string, categories: string): CommandEntry =>
+  const foresee = ([name, categories, , needsLevel = 0]: UnsupportedCommand): CommandEntry =>
     enter({
       name,
       categories: categories.split(" "),
-      subcommands: unsupportedSubcommandsOf(name).map(([sub, its]) => foresee(sub, its)),
+      subcommands: unsupportedSubcommandsOf(name).map(foresee),
+      needsLevel,
       isNoAuth: false,
       isForeseen: true,
     });
@@ -42,14 +43,14 @@ export function commandCatalogue(table: CommandTable): NumberedCatalogue {
     if (spec.kind !== "container") return number(spec, []);
     const subcommands = [
       ...spec.subcommands.map((subcommand) => number(subcommand, [])),
-      ...unsupportedSubcommandsOf(spec.name).map(([name, categories]) => foresee(name, categories)),
+      ...unsupportedSubcommandsOf(spec.name).map(foresee),
     ];
     const entry = number(spec, subcommands);
     if (spec.bare !== undefined) ids.set(spec.bare, entry.id);
     return entry;
   });
-  for (const [name, categories] of UNSUPPORTED_COMMANDS) {
-    if (!name.includes("|")) commands.push(foresee(name, categories));
+  for (const command of UNSUPPORTED_COMMANDS) {
+    if (!command[0].includes("|")) commands.push(foresee(command));
   }
   return {
     size: byName.size,

@@ -3,6 +3,8 @@ import type { CommandGroup, CommandSpec } from "../command.ts";
 import {
   UNSUPPORTED_BY_GROUP,
   UNSUPPORTED_COMMANDS,
+  UNSUPPORTED_OPTIONS,
+  UNSUPPORTED_PREFIXES,
   type UnsupportedCommand,
 } from "./unsupported-commands.ts";
 import type { CommandTable } from "./table.ts";
@@ -77,7 +79,16 @@ export function commandsMarkdown(table: CommandTable): string {
       ...absent,
     ]);
   });
-  return [INTRODUCTION, ...sections].join("\n");
+  const refused = [
+    ...UNSUPPORTED_PREFIXES.map(([prefix, reason]) => `- \`${prefix}*\` commands: ${reason}.`),
+    ...Object.entries(UNSUPPORTED_OPTIONS).map(
+      ([name, [options, reason]]) =>
+        `- \`${name}\` with Valkey's \`${options.replaceAll(" ", "`, `")}\`: ${reason}.`,
+    ),
+  ];
+  return [INTRODUCTION, ...sections, "## Refused modules and options", "", ...refused, ""].join(
+    "\n",
+  );
 }
 
 /** Replaces a container by its subcommands. The container is listed too if it can run without one. */

@@ -4,23 +4,25 @@
  */
 import type { Argv } from "../../resp/argv.ts";
 import type { CommandSpec } from "../command.ts";
-import { UNSUPPORTED_COMMANDS } from "./unsupported-commands.ts";
+import { SYNTAX_ERROR } from "../error-texts.ts";
+import {
+  UNSUPPORTED_COMMANDS,
+  UNSUPPORTED_OPTIONS,
+  UNSUPPORTED_PREFIXES,
+} from "./unsupported-commands.ts";
 
 /** The most bytes of a request that an error quotes. */
 const QUOTED_BYTES_MAX = 128;
 
-const ONLY_BASIC_SEARCH =
-  "the search commands of Ferrite are FT.CREATE, FT.SEARCH, FT.AGGREGATE, FT.HYBRID, FT.INFO, " +
-  "FT.ALTER, FT.ALIASADD, FT.ALIASUPDATE, FT.ALIASDEL, FT.DROPINDEX and FT._LIST";
 const REASONS = new Map(UNSUPPORTED_COMMANDS.map(([name, , reason]) => [name, reason]));
 
 /** "ERR unknown command 'foo', with args beginning with: 'a' 'b' " */
 export function unknownCommandText(argv: Argv): string {
   const name = argv.count === 0 ? "" : quotable(argv, 0, QUOTED_BYTES_MAX);
-  const reason = REASONS.get(name.toLowerCase());
+  const reason =
+    REASONS.get(name.toLowerCase()) ??
+    UNSUPPORTED_PREFIXES.find(([prefix]) => name.toUpperCase().startsWith(prefix))?.[1];
   if (reason !== undefined) return `ERR unknown command '${name}': ${reason}`;
-  if (name.toLowerCase().startsWith("ft."))
-    return `ERR unknown command '${name}': ${ONLY_BASIC_SEARCH}`;
   let beginning = "";
   for (let index = 1; index < argv.count && beginning.length < QUOTED_BYTES_MAX; index++) {
     beginning += `'${quotable(argv, index, QUOTED_BYTES_MAX - beginning.length)}' `;
@@ -37,6 +39,17 @@ export function unknownSubcommandText(argv: Argv): string {
   const reason = REASONS.get(`${container}|${name}`.toLowerCase());
   const advice = reason === undefined ? `. Try ${container} HELP.` : `: ${reason}`;
   return `ERR unknown subcommand '${name}'${advice}`;
+}
+
+/** The syntax error of a command in `UNSUPPORTED_OPTIONS`. It names such an option if the request has one. */
+export function syntaxErrorText(argv: Argv, command: string): string {
+  const [options, reason] = UNSUPPORTED_OPTIONS[command];
+  for (let index = 1; index < argv.count; index++) {
+    const option = options.split(" ").find((name) => argv.isWord(index, name));
+    if (option !== undefined)
+      return `${SYNTAX_ERROR}: ${command} ${option} is not supported; ${reason}`;
+  }
+  return SYNTAX_ERROR;
 }
 
 /** "ERR wrong number of arguments for 'client|kill' command" */

@@ -1,10 +1,17 @@
 /**
- * Redis 7.0 commands that Ferrite does not support, with their ACL categories and the reason. They cannot run, but ACL
- * rules may name them, so that users and ACL files from Redis keep their meaning.
+ * The commands and options of Redis 8.8 and Valkey 9 that Ferrite does not support, with the reason. ACL rules may name
+ * the commands, so that users and ACL files from those servers keep their meaning.
  */
+import { LEVEL_0_4 } from "../../feature-level.ts";
 import type { CommandGroup } from "../command.ts";
 
-export type UnsupportedCommand = readonly [name: string, categories: string, refused: string];
+/** `needsLevel` is the feature level from which ACL rules may name the command. */
+export type UnsupportedCommand = readonly [
+  name: string,
+  categories: string,
+  refused: string,
+  needsLevel?: number,
+];
 
 const OTHER_RESHARDING = "slots move as a whole, by `ferrite shard` or `CLUSTER MIGRATESLOTS`";
 const MAP_IN_LOG = "the slot map is kept in the Raft log, and epochs rise by themselves";
@@ -15,16 +22,43 @@ const NO_REPLICAS_OF_REDIS =
 const OTHER_WAY = "`ferrite export` and `ferrite import` take keys from one server to another";
 const OTHER_FAILOVER = "`FAILOVER` hands leadership over";
 const GOSSIP = "`FERRITE.GOSSIP` tells who reaches whom";
+const NO_ARRAYS = "Ferrite has no arrays; use a list or a hash";
+
+function recent(names: string, categories: string, reason: string): readonly UnsupportedCommand[] {
+  return names.split(" ").map((name) => [name, categories, reason, LEVEL_0_4]);
+}
 
 export const UNSUPPORTED_BY_GROUP: Readonly<
   Partial<Record<CommandGroup, readonly UnsupportedCommand[]>>
 > = {
   generic: [["migrate", "keyspace write slow dangerous", OTHER_WAY]],
+  list: [
+    ...recent("arcount arget arlen armget arnext", "read fast", NO_ARRAYS),
+    ...recent("argetrange argrep arinfo arlastitems arop arscan", "read slow", NO_ARRAYS),
+    ...recent("ardel arinsert armset arseek arset", "write fast", NO_ARRAYS),
+    ...recent("ardelrange arring", "write slow", NO_ARRAYS),
+  ],
+  stream: recent(
+    "xidmprecord",
+    "write stream fast",
+    "only Redis replicates with it; use `XADD IDMP`",
+  ),
+  connection: recent("client|import-source", "slow connection", OTHER_WAY),
   server: [
+    ...recent("commandlog", "admin slow dangerous", "`SLOWLOG` lists slow commands"),
+    ...recent("trimslots", "keyspace write slow dangerous", OTHER_RESHARDING),
     ["psync", "admin slow dangerous", NO_REPLICAS_OF_REDIS],
     ["restore-asking", "keyspace write slow dangerous", OTHER_RESHARDING],
   ],
   cluster: [
+    ...recent("clusterscan", "keyspace read slow", "send `SCAN` to each shard"),
+    ...recent("cluster|slot-stats", "slow", NO_SLOT_INDEX),
+    ...recent("cluster|flushslot", "keyspace write admin slow dangerous", NO_SLOT_INDEX),
+    ...recent(
+      "cluster|migration cluster|syncslots cluster|cancelslotmigrations cluster|getslotmigrations",
+      "admin slow dangerous",
+      OTHER_RESHARDING,
+    ),
     ["cluster|addslots", "admin slow dangerous", OTHER_RESHARDING],
     ["cluster|addslotsrange", "admin slow dangerous", OTHER_RESHARDING],
     ["cluster|bumpepoch", "admin slow dangerous", MAP_IN_LOG],
@@ -51,3 +85,33 @@ export const UNSUPPORTED_COMMANDS: readonly UnsupportedCommand[] = Object.values
 )
   .flat()
   .toSorted(([a], [b]) => (a < b ? -1 : 1));
+
+/** Modules, by the prefix of their commands. */
+export const UNSUPPORTED_PREFIXES: readonly (readonly [prefix: string, refused: string])[] = [
+  ["TS.", "Ferrite has no time series; use a stream or a sorted set"],
+  [
+    "FT.",
+    "the search commands of Ferrite are FT.CREATE, FT.SEARCH, FT.AGGREGATE, FT.HYBRID, FT.INFO, " +
+      "FT.ALTER, FT.ALIASADD, FT.ALIASUPDATE, FT.ALIASDEL, FT.DROPINDEX and FT._LIST",
+  ],
+];
+
+const CLIENT_FILTERS =
+  "NAME IDLE FLAGS LIB-NAME LIB-VER DB CAPA IP NOT-TYPE NOT-ID NOT-USER NOT-ADDR NOT-LADDR " +
+  "NOT-NAME NOT-FLAGS NOT-LIB-NAME NOT-LIB-VER NOT-DB NOT-CAPA NOT-IP";
+
+/** Options of Valkey, by command. */
+export const UNSUPPORTED_OPTIONS: Readonly<
+  Record<string, readonly [options: string, refused: string]>
+> = {
+  BGSAVE: ["CANCEL", "a snapshot does not block clients, and runs to its end"],
+  SHUTDOWN: ["SAFE FAILOVER", "every shutdown transfers leadership first"],
+  "CLIENT KILL": [
+    CLIENT_FILTERS,
+    "find the connections with `CLIENT LIST`, and close them by `ID`",
+  ],
+  "CLIENT LIST": [
+    `USER ADDR LADDR SKIPME MAXAGE ${CLIENT_FILTERS}`,
+    "filter the lines of the reply",
+  ],
+};

@@ -2,7 +2,7 @@
 import { answerLater } from "../acl/answer-later.ts";
 import { edge, optional, word } from "../builders.ts";
 import type { EdgeCommand } from "../command.ts";
-import { SYNTAX_ERROR } from "../error-texts.ts";
+import { syntaxErrorText } from "../registry/refusal.ts";
 import type { ServerView } from "../views/server-view.ts";
 
 /** SAVE: replies once a snapshot with all earlier writes is on disk. */
@@ -35,7 +35,7 @@ export const bgsave: EdgeCommand = edge("bgsave", "server", {
   run({ argv, reply, server }) {
     const { saves } = server.replica;
     const isScheduled = argv.count === 2 && argv.isWord(1, "SCHEDULE");
-    if (argv.count > 1 && !isScheduled) return reply.error(SYNTAX_ERROR);
+    if (argv.count > 1 && !isScheduled) return reply.error(syntaxErrorText(argv, "BGSAVE"));
     if (saves.isSaving) return reply.error("ERR Background save already in progress");
     // The outcome appears in INFO persistence and in the server log.
     saves.save(() => undefined);

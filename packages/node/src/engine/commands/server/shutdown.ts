@@ -2,7 +2,7 @@ import { edge, oneOf, optional, word } from "../builders.ts";
 import type { EdgeCommand, LaterContext } from "../command.ts";
 import { staysBlocked } from "../views/client-view.ts";
 import { answerLater } from "../acl/answer-later.ts";
-import { SYNTAX_ERROR } from "../error-texts.ts";
+import { syntaxErrorText } from "../registry/refusal.ts";
 
 const FAILED = "ERR Errors trying to SHUTDOWN. Check logs.";
 const WORDS = ["NOSAVE", "SAVE", "NOW", "FORCE", "ABORT"] as const;
@@ -29,7 +29,7 @@ export const shutdown: EdgeCommand = edge("shutdown", "server", {
   run(context) {
     const { reply, server } = context;
     const words = readWords(context);
-    if (words === null) return reply.error(SYNTAX_ERROR);
+    if (words === null) return reply.error(syntaxErrorText(context.argv, "SHUTDOWN"));
     const { ending, replica } = server;
     if (words.has("ABORT")) {
       return ending.cancel() ? reply.ok() : reply.error("ERR No shutdown in progress.");

@@ -1,5 +1,7 @@
 /** Assigns a new or existing pending entry to a consumer. Argument 1 of the command is the stream. */
 import { addCounters, type Counter, type StreamId } from "@ferrite/storage";
+import { LEVEL_0_4 } from "../../feature-level.ts";
+import { INT64_MAX } from "../arguments/integer.ts";
 import type { WriteContext } from "../command.ts";
 import { touchConsumer } from "./touch-consumer.ts";
 
@@ -21,6 +23,12 @@ export function claimEntry(
 ): void {
   const { group } = context.keyspace.streams;
   touchConsumer(context, 1, claim.consumer);
-  const deliveries = claim.deliveries ?? addCounters(before, claim.keepsCount ? 0 : 1);
+  const deliveries =
+    claim.deliveries ?? (claim.keepsCount ? before : oneMoreDelivery(context, before));
   group.deliver(id, group.consumer.number, claim.deliveredAtMs, deliveries);
+}
+
+/** The highest count marks an entry that XNACK has declared fatal, so it does not wrap around. */
+export function oneMoreDelivery({ featureLevel }: WriteContext, count: Counter): Counter {
+  return count === INT64_MAX && featureLevel >= LEVEL_0_4 ? count : addCounters(count, 1);
 }

@@ -206,6 +206,14 @@ export const deletionCost: Cost = (estimate) => {
   deletedEntriesCost(estimate);
 };
 
+const releasedEntriesCost = namedEntriesCost(6, false);
+
+export const releaseCost: Cost = (estimate) => {
+  estimate.work((estimate.argv.count - 6) * PENDING_NS);
+  estimate.store((estimate.argv.count - 6) * PENDING_BYTES);
+  releasedEntriesCost(estimate);
+};
+
 export const idempotencyResetCost: Cost = (estimate) => {
   if (openStream(estimate, 1))
     estimate.work(PENDING_NS + estimate.keyspace.streams.head.idempotentIds.count * 20);

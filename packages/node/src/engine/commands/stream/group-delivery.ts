@@ -2,8 +2,9 @@
  * The changes that XREADGROUP makes to a group: new entries become pending, and redelivered ones get a higher delivery
  * count.
  */
-import { addCounters, StreamId, type EntryPlace, type Counter } from "@ferrite/storage";
+import { StreamId, type EntryPlace, type Counter } from "@ferrite/storage";
 import type { WriteContext } from "../command.ts";
+import { oneMoreDelivery } from "./claim.ts";
 import { IdList } from "./id-list.ts";
 import { closeGroup } from "./open-stream.ts";
 import type { ReadOptions } from "./read-options.ts";
@@ -75,7 +76,12 @@ export function deliverAgain(
     from.copyOf(group.pendingId);
     ids.add(from);
     if (streams.has(from)) {
-      group.deliver(from, consumer, context.nowMs, addCounters(group.pending.deliveries, 1));
+      group.deliver(
+        from,
+        consumer,
+        context.nowMs,
+        oneMoreDelivery(context, group.pending.deliveries),
+      );
     }
     isMore = from.increment();
   }
@@ -83,8 +89,8 @@ export function deliverAgain(
   return { keyIndex, ids, first: null };
 }
 
-/** Claims the pending entries that have been idle for `minIdleMs`, the longest idle first. Deleted entries stay pending, as in Redis. */
-export function claimIdle(
+/** Claims the pending entries that have been idle for `minIdleMs`, released ones and then the longest idle first. Deleted entries stay pending, as in Redis. */
+function claimIdle(
   context: WriteContext,
   options: ReadOptions,
   keyIndex: number,
@@ -98,7 +104,7 @@ export function claimIdle(
   let nextIdleInMs = minIdleMs;
   for (let isThere = group.seekPending(head.firstId); isThere; isThere = group.nextPending()) {
     const idleMs = Math.floor(nowMs) - group.pending.deliveredAtMs;
-    if (idleMs < minIdleMs) {
+    if (idleMs < minIdleMs && !group.pending.isReleased) {
       nextIdleInMs = Math.min(nextIdleInMs, minIdleMs - idleMs);
     } else {
       candidates.add(group.pendingId);
@@ -115,10 +121,10 @@ export function claimIdle(
     if (!streams.has(id)) continue;
     if (ids.count === 0) touchConsumer(context, keyIndex, options.group + 1);
     group.findPending(id);
-    const { deliveries } = group.pending;
+    const { deliveries, reportedAtMs } = group.pending;
     ids.add(id);
-    before.push({ idleMs: idleTimes[index], deliveries });
-    group.deliver(id, group.consumer.number, nowMs, addCounters(deliveries, 1));
+    before.push({ idleMs: Math.floor(nowMs) - reportedAtMs, deliveries });
+    group.deliver(id, group.consumer.number, nowMs, oneMoreDelivery(context, deliveries));
   }
   if (ids.count > 0) closeGroup(context, options.group);
   return { ids, before, nextIdleInMs };
@@ -148,4 +154,23 @@ export function replyDelivery(
     if (first === null) replyDelivered(reply, keyspace, ids.at(index));
     else if (streams.range.next()) replyWithTimes(0, 0);
   }
+}
+
+/** Delivers to a consumer of the open group what `>` selects: entries to claim, and with `mayRead` new ones. */
+export function deliverAvailable(
+  context: WriteContext,
+  options: ReadOptions,
+  keyIndex: number,
+  mayRead: boolean,
+): { readonly delivery: Delivery | null; readonly nextIdleInMs: number } {
+  const { claimIdleMs } = options;
+  const claimed = claimIdleMs === null ? null : claimIdle(context, options, keyIndex, claimIdleMs);
+  const rest = claimed === null ? options : { ...options, most: options.most - claimed.ids.count };
+  const delivery = mayRead && rest.most > 0 ? deliverNew(context, rest, keyIndex) : null;
+  const nextIdleInMs = claimed?.nextIdleInMs ?? Infinity;
+  if (claimed === null || claimed.ids.count === 0) return { delivery, nextIdleInMs };
+  return {
+    delivery: { keyIndex, ids: new IdList(), first: null, ...delivery, claimed },
+    nextIdleInMs,
+  };
 }

@@ -7,6 +7,7 @@ import { xclaim } from "./xclaim.ts";
 import { xgroup } from "./xgroup.ts";
 import { xinfo } from "./xinfo.ts";
 import { xlen, xrange, xrevrange } from "./range-commands.ts";
+import { xnack } from "./xnack.ts";
 import { xpending } from "./xpending.ts";
 import { xread } from "./xread.ts";
 import { xreadgroup } from "./xreadgroup.ts";
@@ -24,6 +25,7 @@ export const streamCommands: readonly CommandSpec[] = [
   xgroup,
   xinfo,
   xlen,
+  xnack,
   xpending,
   xrange,
   xread,

@@ -42,7 +42,7 @@ function replyPending({ keyspace, reply }: KeyContext, count: number): void {
     reply.array(4);
     replyId(reply, group.pendingId);
     reply.bulkRange(owner.buffer, owner.start, owner.end);
-    reply.integer(group.pending.deliveredAtMs);
+    reply.integer(group.pending.reportedAtMs);
     reply.integer(group.pending.deliveries);
     group.nextPending();
   }

@@ -1,4 +1,5 @@
 import { StreamId, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
+import { STREAM_8_8 } from "../../rdb/stream-reader.ts";
 import type { Digest } from "../digest.ts";
 import type { ValueTypeSpec } from "../value-type-spec.ts";
 import { RDB_STREAM, writeStream } from "./dumped-stream.ts";
@@ -13,7 +14,7 @@ export const streamType: ValueTypeSpec = {
   },
   sizeInScripts: () => 0,
   digest: digestStream,
-  rdb: { forms: { [RDB_STREAM]: 700 }, dump: writeStream, newExporter: null },
+  rdb: { forms: { [RDB_STREAM]: 700, [STREAM_8_8]: 808 }, dump: writeStream, newExporter: null },
   nouns: ["stream", "streams"],
 };
 

@@ -1,9 +1,9 @@
-/** Serves a blocked XREADGROUP with the new entries of one stream. */
+/** Serves a blocked XREADGROUP with the new or released entries of one stream. */
 import { StreamId, ValueType } from "@ferrite/storage";
 import { LEVEL_0_1 } from "../../feature-level.ts";
 import type { WriteContext } from "../command.ts";
 import { collectionAt } from "../blocking-pops.ts";
-import { deliverNew, replyDelivery } from "./group-delivery.ts";
+import { deliverAvailable, deliverNew, replyDelivery } from "./group-delivery.ts";
 import { closeGroup, openGroup, openStream, noGroup } from "./open-stream.ts";
 import { readOptions } from "./read-options.ts";
 import { replyKeys } from "./reply-streams.ts";
@@ -22,12 +22,26 @@ export function newEntriesFor(context: WriteContext, index: number, enough: numb
   const options = readOptions(context, true)!;
   if (collectionAt(context, index, ValueType.Stream) === 0) return Infinity;
   if (!openGroup(context, openStream(context, index), options.group)) return Infinity;
+  const released = options.claimIdleMs === null ? 0 : countReleased(context, enough);
   start.copyOf(group.record.lastId);
-  if (head.lastId.compare(start) <= 0) return 0;
+  if (head.lastId.compare(start) <= 0) return released;
   start.increment();
-  const count = range.count(start, last, Math.min(enough, COUNTED_ENTRIES_MAX));
+  const count = released + range.count(start, last, Math.min(enough, COUNTED_ENTRIES_MAX));
   // From this feature level on, an entry that was added and deleted again wakes no consumer.
   return context.featureLevel < LEVEL_0_1 ? Math.max(1, count) : count;
+}
+
+/** Counts the released entries of the open group that have not been deleted, up to `enough`. */
+function countReleased({ keyspace: { streams } }: WriteContext, enough: number): number {
+  const { head, group } = streams;
+  let count = 0;
+  start.copyOf(head.firstId);
+  for (let left = COUNTED_ENTRIES_MAX; left > 0 && count < enough; left--) {
+    if (!group.seekReleased(start)) break;
+    if (streams.has(start.copyOf(group.pendingId))) count++;
+    if (!start.increment()) break;
+  }
+  return count;
 }
 
 export function serveConsumer(context: WriteContext, index: number): void {
@@ -39,7 +53,10 @@ export function serveConsumer(context: WriteContext, index: number): void {
     if (openStream(context, index) === OTHER_TYPE) return;
     return reply.error(`${noGroup(context, index, options.group)} in XREADGROUP with GROUP option`);
   }
-  const delivery = deliverNew(context, options, index);
+  const delivery =
+    options.claimIdleMs !== null && countReleased(context, 1) > 0
+      ? deliverAvailable(context, options, index, true).delivery
+      : deliverNew(context, options, index);
   if (delivery === null) {
     touchConsumer(context, index, options.group + 1);
     closeGroup(context, options.group);

@@ -115,7 +115,7 @@ function claimIdle(context: WriteContext, options: Options & { readonly minIdleM
     if (!streams.has(from)) {
       group.acknowledge(from);
       deleted.add(from);
-    } else if (nowMs - group.pending.deliveredAtMs >= options.minIdleMs || options.minIdleMs <= 0) {
+    } else if (group.pending.idleMs(nowMs) >= options.minIdleMs || options.minIdleMs <= 0) {
       claimEntry(context, claim, from, group.pending.deliveries);
       claimed.add(from);
     }

@@ -98,7 +98,7 @@ function claim(context: WriteContext, options: Options, minIdleMs: number): bool
   }
   const isPending = group.findPending(id);
   if (!isPending && !options.isForced) return false;
-  if (isPending && minIdleMs > 0 && nowMs - group.pending.deliveredAtMs < minIdleMs) return false;
+  if (isPending && minIdleMs > 0 && group.pending.idleMs(nowMs) < minIdleMs) return false;
   const { deliveredAtMs, deliveries, isJustId } = options;
   const before = isPending ? group.pending.deliveries : 1;
   claimEntry(context, { consumer: 3, deliveredAtMs, deliveries, keepsCount: isJustId }, id, before);

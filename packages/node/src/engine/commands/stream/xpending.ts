@@ -139,12 +139,12 @@ function replyPending(context: KeyContext, filter: Filter): void {
   for (let place = 0; place < ids.count; place += 1) {
     const id = ids.at(place);
     group.findPending(id);
-    const { consumer, deliveredAtMs, deliveries } = group.pending;
+    const { consumer, deliveredAtMs, deliveries, isReleased } = group.pending;
     const name = group.nameOf(consumer);
     reply.array(4);
     replyId(reply, id);
     reply.bulkRange(name.buffer, name.start, name.end);
-    reply.integer(Math.max(nowMs - deliveredAtMs, 0));
+    reply.integer(isReleased ? -1 : Math.max(nowMs - deliveredAtMs, 0));
     reply.integer(deliveries);
   }
 }
@@ -156,7 +156,7 @@ function collect({ keyspace, nowMs }: KeyContext, filter: Filter): IdList {
   let isThere = owner === 0 ? group.seekPending(from) : group.seekOwned(owner, from);
   while (isThere && ids.count < filter.most && group.pendingId.compare(to) <= 0) {
     addEffort(PENDING_STEPS);
-    const idleMs = nowMs - group.pending.deliveredAtMs;
+    const idleMs = group.pending.idleMs(nowMs);
     if (filter.minIdleMs === 0 || idleMs >= filter.minIdleMs) ids.add(group.pendingId);
     isThere = owner === 0 ? group.nextPending() : group.nextOwned(owner);
   }

@@ -3,13 +3,7 @@ import { arg, block, KEY, multiple, optional, word, write } from "../builders.ts
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { groupQueue } from "../wait-queues.ts";
-import {
-  deliverAgain,
-  deliverNew,
-  type Delivery,
-  claimIdle,
-  replyDelivery,
-} from "./group-delivery.ts";
+import { deliverAgain, deliverAvailable, type Delivery, replyDelivery } from "./group-delivery.ts";
 import { noGroup, openGroup, openStream, openStreamToRead, closeGroup } from "./open-stream.ts";
 import { parseId } from "./parse-stream-id.ts";
 import { portionOf, readOptions, readTimeoutMsOf, type ReadOptions } from "./read-options.ts";
@@ -17,7 +11,6 @@ import { replyKeys } from "./reply-streams.ts";
 import { newEntriesFor, serveConsumer } from "./waiting-consumer.ts";
 import { groupReadCost } from "./costs.ts";
 import { noteAttempt } from "./touch-consumer.ts";
-import { IdList } from "./id-list.ts";
 
 /** XREADGROUP GROUP group consumer [COUNT count] [BLOCK milliseconds] [CLAIM min-idle-time] [NOACK] STREAMS key [key ...] id [id ...] */
 export const xreadgroup: WriteCommand = write("xreadgroup", "stream", {
@@ -84,17 +77,10 @@ function runXreadgroup(context: WriteContext): void {
       continue;
     }
     if (noteAttempt(context, keyIndex, options.group + 1)) closeGroup(context, options.group);
-    const { claimIdleMs } = options;
-    const claimed =
-      claimIdleMs === null ? null : claimIdle(context, options, keyIndex, claimIdleMs);
-    const rest =
-      claimed === null ? options : { ...options, most: options.most - claimed.ids.count };
-    const mayRead = rest.most > 0 && line?.isTaken(keyIndex, queue) !== true;
-    const delivery = mayRead ? deliverNew(context, rest, keyIndex) : null;
-    if (claimed !== null && claimed.ids.count > 0) {
-      deliveries.push({ keyIndex, ids: new IdList(), first: null, ...delivery, claimed });
-    } else if (delivery !== null) deliveries.push(delivery);
-    nextIdleInMs = Math.min(nextIdleInMs, claimed?.nextIdleInMs ?? Infinity);
+    const mayRead = line?.isTaken(keyIndex, queue) !== true;
+    const found = deliverAvailable(context, options, keyIndex, mayRead);
+    if (found.delivery !== null) deliveries.push(found.delivery);
+    nextIdleInMs = Math.min(nextIdleInMs, found.nextIdleInMs);
   }
   if (deliveries.length === 0 && line !== undefined) {
     const retryAfterMs = Math.max(nextIdleInMs, CLAIM_INTERVAL_MS_MIN);

@@ -27,6 +27,22 @@ export function isInfinite(value: ExtendedFloat): boolean {
   return value.exponent === Infinity;
 }
 
+/** The largest finite value. */
+export const EXTENDED_MAX: ExtendedFloat = {
+  negative: false,
+  mantissa: 2n ** BigInt(MANTISSA_BITS) - 1n,
+  exponent: EXPONENT_MAX,
+};
+
+export function negated(value: ExtendedFloat): ExtendedFloat {
+  return { ...value, negative: !value.negative };
+}
+
+export function isBelow(left: ExtendedFloat, right: ExtendedFloat): boolean {
+  const difference = addExtended(left, negated(right));
+  return difference !== null && difference.negative && difference.mantissa !== 0n;
+}
+
 export function infinity(negative: boolean): ExtendedFloat {
   return { negative, mantissa: 1n, exponent: Infinity };
 }

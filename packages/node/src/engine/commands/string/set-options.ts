@@ -72,7 +72,7 @@ export function parseSetOptions(
   return { condition, comparedIndex, get, keepTtl, persist, expiryIndex, expiryForm };
 }
 
-function expiryOption(argv: Argv, index: number): ExpiryForm | null {
+export function expiryOption(argv: Argv, index: number): ExpiryForm | null {
   for (const [word, form] of EXPIRY_OPTIONS) if (argv.isWord(index, word)) return form;
   return null;
 }

@@ -13,6 +13,7 @@ export interface ValueSize {
 
 /** Keys are identified by their argument index. Inspecting one records no access, hit or miss. */
 export interface Estimate {
+  readonly featureLevel: number;
   readonly argv: Argv;
   readonly keyspace: KeyspaceApi;
   /** The command is part of a transaction or script, whose commands share one budget. */

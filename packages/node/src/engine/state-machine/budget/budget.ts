@@ -76,6 +76,10 @@ export class Budget implements BudgetView {
     return new Budget({ ...this.#parts, ceilingBytes });
   }
 
+  get featureLevel(): number {
+    return this.#parts.members.level;
+  }
+
   get workLeftNs(): number {
     const tolerance = this.#isInScript ? 1 : this.#tolerance;
     return this.#workLimitMs() * NS_PER_MS * tolerance - this.workNs;

@@ -2,6 +2,7 @@
 import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
 import { VALUE_TYPES } from "../../commands/value-types.ts";
 import type { Cost, Estimate, ValueSize } from "../../commands/views/budget-view.ts";
+import { FEATURE_LEVEL_MAX } from "../../feature-level.ts";
 import { Argv } from "../../resp/argv.ts";
 import { HASHED_LENGTH_MAX } from "../../commands/registry/name-map.ts";
 
@@ -20,6 +21,11 @@ export function fixedWorkNs({ count, starts, ends }: Argv): number {
   return COMMAND_NS + count * ARGUMENT_NS + (ends[count - 1] - starts[0]) * ARGUMENT_BYTE_NS;
 }
 
+interface EstimatedFor {
+  readonly workLeftNs: number;
+  readonly featureLevel?: number;
+}
+
 /** One instance serves all commands of a `Budget`. */
 export class CommandEstimate implements Estimate {
   readonly keyspace: KeyspaceApi;
@@ -33,11 +39,15 @@ export class CommandEstimate implements Estimate {
   expected: Map<string, ValueSize> | null = null;
   readonly #sizes = new Map<EntryRef, ValueSize>();
   #nowMs = 0;
-  readonly #budget: { readonly workLeftNs: number };
+  readonly #budget: EstimatedFor;
 
-  constructor(keyspace: KeyspaceApi, budget: { readonly workLeftNs: number }) {
+  constructor(keyspace: KeyspaceApi, budget: EstimatedFor) {
     this.#budget = budget;
     this.keyspace = keyspace;
+  }
+
+  get featureLevel(): number {
+    return this.#budget.featureLevel ?? FEATURE_LEVEL_MAX;
   }
 
   compute(cost: Cost, argv: Argv, nowMs: number): void {

@@ -15,6 +15,7 @@ import {
   type Keyspace,
   type SketchType,
 } from "@ferrite/storage";
+import { isReadableAt } from "../../commands/dump/payload-version.ts";
 import { BuiltValue } from "../../commands/dump/built-value.ts";
 import { wholeOf } from "../../commands/dump/restored-value.ts";
 import { VALUE_TYPES } from "../../commands/value-types.ts";
@@ -141,7 +142,10 @@ export function storeMovedKey(
       const length = type === ValueType.Stream ? input.count() : 0;
       const idempotentIds = Array.from({ length }, () => [input.string(), input.string()] as const);
       try {
-        readValue(input.take(1)[0], input, built);
+        const [form] = input.take(1);
+        if (!isReadableAt(featureLevel, form))
+          throw new RdbValueError("its type needs a later feature level");
+        readValue(form, input, built);
         if (!built.end()) throw new RdbValueError("a collection is empty");
       } catch (error) {
         built.abandon();

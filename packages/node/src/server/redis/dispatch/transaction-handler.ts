@@ -19,7 +19,8 @@ import type { Pipeline } from "./pipeline.ts";
 import { execSpelling } from "../monitoring/exec-spelling.ts";
 import { TOO_LARGE, type Transaction } from "../transactions/transaction.ts";
 import { usableDatabase } from "../../../engine/commands/arguments/database.ts";
-import { LEVEL_0_1 } from "../../../engine/feature-level.ts";
+import { LEVEL_0_1, LEVEL_0_4 } from "../../../engine/feature-level.ts";
+import { stampWithoutMemory } from "../../../engine/state-machine/transaction-record.ts";
 import type { RequestSlot } from "../../../engine/commands/cluster/request-slot.ts";
 import { slotOfTransaction } from "../../../engine/state-machine/slot-check.ts";
 
@@ -136,7 +137,7 @@ export class TransactionHandler {
     const { client, transaction, pipeline } = this.#parts;
     const { host } = client;
     if (isGathered(command, host)) return this.#refuse(command, argv, notInTransaction(command));
-    const refusal = answersLater(command, argv) ? NOT_INSIDE : outOfMemory(host);
+    const refusal = answersLater(command, argv) ? NOT_INSIDE : null;
     if (refusal !== null) return this.#refuse(command, argv, refusal);
     const { revision } = host.guard.users();
     if (!transaction.add(buffer, start, end, revision)) {
@@ -202,12 +203,16 @@ export class TransactionHandler {
     const { client, transaction, pipeline } = this.#parts;
     const { host } = client;
     if (host.pause.isOn && transaction.changesKeys) return PAUSED;
-    const refusal = transaction.needsMemory ? memoryRefusal(host) : null;
+    const scriptsLackMemory = this.#hasScript && outOfMemory(host) !== null;
+    // Release 0.3.0 cannot tell the scripts of a transaction that memory is full.
+    const isRefused = scriptsLackMemory && host.view.replica.membership.featureLevel() < LEVEL_0_4;
+    const refusal = transaction.needsMemory || isRefused ? memoryRefusal(host) : null;
     if (refusal !== null) return this.#refuse(command, argv, refusal);
     const length = transaction.write(host.view.replica.keyChanges(), client.database);
     const { changesConnection, searches, hasReads } = transaction;
     const renames = this.#hasScript ? loggedRenames(client) : null;
     const { bytes } = transaction;
+    if (scriptsLackMemory) stampWithoutMemory(bytes);
     const record = renames === null ? bytes : Buffer.concat([bytes.subarray(0, length), renames]);
     const outcome = pipeline.submitTransaction(command, record, length + (renames?.length ?? 0), {
       isBrief: transaction.isBrief,

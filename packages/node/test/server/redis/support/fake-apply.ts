@@ -99,11 +99,11 @@ export class FakeApply {
     reader.buffer = record;
     reader.recordStart = 0;
     reader.recordEnd = record.length;
+    const start = context.takeMarks(record, 0, record.length);
     if (isTransaction(record, 0, record.length)) {
       this.#transactions.run(context, LISTENER, client);
       return;
     }
-    const start = context.takeMarks(record, 0, record.length);
     if (!readCommandRecord(record, start, record.length, context.argv)) {
       throw new Error("only commands and transactions are submitted");
     }

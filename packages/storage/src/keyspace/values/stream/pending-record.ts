@@ -2,10 +2,14 @@
  * A pending entry (delivered but not acknowledged), as it is stored under its ID:
  *
  *   | consumer 48 bits | last delivered, Unix ms 48 bits | deliveries 8 bits, or 64 |
+ *
+ * An entry that was released by XNACK has consumer 0, and a sequence number in place of the time.
  */
 import type { ByteRange } from "../../entries/ports.ts";
 import { PAGE_ID_BYTES, readPageId, writePageId } from "../../pages/page-id.ts";
 import { COUNTER_BYTES, readCounter, writeCounter, type Counter } from "./counter.ts";
+
+export const NO_CONSUMER = 0;
 
 const OFFSET_DELIVERIES: number = 2 * PAGE_ID_BYTES;
 const SHORT_BYTES: number = OFFSET_DELIVERIES + 1;
@@ -19,6 +23,20 @@ export class PendingRecord implements ByteRange {
   consumer = 0;
   deliveredAtMs = 0;
   deliveries: Counter = 0;
+
+  get isReleased(): boolean {
+    return this.consumer === NO_CONSUMER;
+  }
+
+  /** The time of the last delivery as commands report it. */
+  get reportedAtMs(): number {
+    return this.isReleased ? 0 : this.deliveredAtMs;
+  }
+
+  /** A released entry satisfies every minimum idle time. */
+  idleMs(nowMs: number): number {
+    return this.isReleased ? Infinity : nowMs - this.deliveredAtMs;
+  }
 
   read(buffer: Buffer, start: number, end: number): this {
     this.consumer = readPageId(buffer, start);

@@ -7,7 +7,7 @@ import { PAGE_ID_BYTES, readPageId, writePageId } from "../../pages/page-id.ts";
 import { ConsumerRecord } from "./consumer-record.ts";
 import { GroupRecord } from "./group-record.ts";
 import type { Counter } from "./counter.ts";
-import { PendingRecord } from "./pending-record.ts";
+import { NO_CONSUMER, PendingRecord } from "./pending-record.ts";
 import type { StreamHead } from "./stream-head.ts";
 import { STREAM_ID_BYTES, StreamId } from "./stream-id.ts";
 import type { StreamTrees } from "./stream-trees.ts";
@@ -122,8 +122,9 @@ export class StreamGroup {
     consumers.delete(record.consumers, name.buffer, name.start, name.end);
   }
 
-  /** Valid until the next change. */
+  /** Valid until the next change. The owner of released entries has an empty name. */
   nameOf(consumer: number): ByteRange {
+    if (consumer === NO_CONSUMER) return { buffer: this.#owned, start: 0, end: 0 };
     const { names } = this.#trees;
     const key = this.#numberKey(consumer);
     names.find(this.record.names, key.buffer, key.start, key.end);
@@ -205,17 +206,32 @@ export class StreamGroup {
     const { pending: tree, owned } = this.#trees;
     const isPending = tree.findNearEnd(record.pending, id);
     if (isPending) this.#readPending();
-    const owner = isPending ? pending.consumer : 0;
+    const owner = isPending ? pending.consumer : -1;
     pending.consumer = consumer;
     pending.deliveredAtMs = deliveredAtMs;
     pending.deliveries = deliveries;
     if (isPending) tree.replace(record.pending, pending.write());
     else tree.addKey(record.pending, id, pending.write());
     if (owner === consumer) return;
-    if (owner !== 0) this.#disown(id, owner);
+    if (isPending) this.#disown(id, owner);
     this.#setOwned(consumer, id);
     const key = this.#ownedRange;
     if (!owned.findNearEnd(record.owned, key)) owned.addKey(record.owned, key, null);
+  }
+
+  /** Makes an entry pending without an owner. It is ordered after the entries that were released earlier. */
+  release(id: StreamId, deliveries: Counter): void {
+    // The counter of consumer numbers only rises, so it also serves as the sequence of releases.
+    this.deliver(id, NO_CONSUMER, this.record.nextConsumer++, deliveries);
+  }
+
+  get releasedCount(): number {
+    return this.ownedCount(NO_CONSUMER);
+  }
+
+  /** `seekOwned` for the released entries. */
+  seekReleased(id: StreamId): boolean {
+    return this.seekOwned(NO_CONSUMER, id);
   }
 
   /** Removes a pending entry from both trees. Returns whether it was pending. */

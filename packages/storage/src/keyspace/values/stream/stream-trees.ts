@@ -4,14 +4,14 @@ import { KeyspaceError } from "../../entries/errors.ts";
 import type { EntryRef } from "../../entries/ports.ts";
 import { PageTree } from "../../pages/page-tree.ts";
 import { checkTree } from "../../pages/tree-check.ts";
-import { PAGE_ID_BYTES } from "../../pages/page-id.ts";
+import { PAGE_ID_BYTES, readPageId } from "../../pages/page-id.ts";
 import type { TreeRoot } from "../../pages/tree-root.ts";
 import { treeBytes } from "../../pages/tree-size.ts";
 import type { CollectionEntries } from "../collection-entries.ts";
 import { CONSUMER_LENGTHS } from "./consumer-record.ts";
 import { GROUP_RECORD_BYTES, GroupRecord, OFFSET_ROOTS } from "./group-record.ts";
 import { placesOf, type PagedValue, type TreePlace } from "../paged-value.ts";
-import { isPendingLength } from "./pending-record.ts";
+import { isPendingLength, NO_CONSUMER } from "./pending-record.ts";
 import { ROW_SIZE_BYTES } from "./row-size.ts";
 import { STREAM_HEAD_BYTES, StreamHead, LONG_STREAM_HEAD_BYTES } from "./stream-head.ts";
 import { STREAM_ID_BYTES } from "./stream-id.ts";
@@ -124,7 +124,7 @@ export class StreamTrees implements PagedValue {
     return pages;
   }
 
-  /** Verifies that each pending entry has a consumer and is listed under that consumer. */
+  /** Verifies that each pending entry is released or has a consumer, and is listed accordingly. */
   #checkPending({ pending, owned, consumers, names }: GroupRecord): void {
     demand(owned.count === pending.count, "a pending entry has no owner");
     demand(consumers.count === names.count, "a consumer has no name");
@@ -136,7 +136,11 @@ export class StreamTrees implements PagedValue {
       buffer.copy(key, 0, valueStart, valueStart + PAGE_ID_BYTES);
       buffer.copy(key, PAGE_ID_BYTES, keyStart, keyEnd);
       demand(this.owned.find(owned, key, 0, key.length), "a pending entry is not its owner's");
-      demand(this.names.find(names, key, 0, PAGE_ID_BYTES), "a pending entry is nobody's");
+      const isReleased = readPageId(key, 0) === NO_CONSUMER;
+      demand(
+        isReleased || this.names.find(names, key, 0, PAGE_ID_BYTES),
+        "a pending entry is nobody's",
+      );
     }
   }
 

@@ -1,4 +1,5 @@
-/** numkeys key [key ...] [WEIGHTS weight ...] [AGGREGATE SUM | MIN | MAX] [WITHSCORES], and the LIMIT of ZINTERCARD. */
+/** numkeys key [key ...] [WEIGHTS weight ...] [AGGREGATE SUM | MIN | MAX | COUNT] [WITHSCORES], and the LIMIT of ZINTERCARD. */
+import { LEVEL_0_4 } from "../../../feature-level.ts";
 import type { Argv } from "../../../resp/argv.ts";
 import type { KeyContext } from "../../command.ts";
 import { parseDouble } from "../../arguments/double.ts";
@@ -17,6 +18,8 @@ export interface WeightedSource {
 export interface CombinationRequest {
   readonly sources: readonly WeightedSource[];
   readonly aggregate: Aggregate;
+  /** AGGREGATE COUNT: every score counts as 1. */
+  readonly ignoresScores: boolean;
   readonly withScores: boolean;
   /** The most members to find; 0 means all. */
   readonly limit: number;
@@ -29,6 +32,7 @@ export interface CombinationForm {
   readonly hasLimit: boolean;
 }
 
+/** The first is the default, and the one that COUNT uses. */
 const AGGREGATES: readonly (readonly [word: string, aggregate: Aggregate])[] = [
   ["SUM", (left, right) => zeroForNaN(left + right)],
   ["MIN", (left, right) => (right < left ? right : left)],
@@ -60,7 +64,7 @@ export function readCombination(
   const behind = index + 1 + Number(count);
   const sources = openSources(context, index + 1, behind);
   if (sources === null) return null;
-  const request = readOptions(argv, behind, sources, form);
+  const request = readOptions(context, behind, sources, form);
   if (typeof request !== "string") return request;
   reply.error(request);
   return null;
@@ -73,13 +77,14 @@ function refuseCount(count: number | bigint | null, keysMax: number, name: strin
 }
 
 function readOptions(
-  argv: Argv,
+  { argv, featureLevel = LEVEL_0_4 }: KeyContext,
   first: number,
   sources: readonly ScoredSource[],
   form: CombinationForm,
 ): CombinationRequest | string {
   let weights = sources.map(() => 1);
   let [[, aggregate]] = AGGREGATES as readonly [readonly [string, Aggregate]];
+  let ignoresScores = false;
   let withScores = false;
   let limit = 0;
   for (let index = first; index < argv.count; index++) {
@@ -90,7 +95,8 @@ function readOptions(
       index += sources.length;
     } else if (form.hasWeights && left >= 1 && argv.isWord(index, "AGGREGATE")) {
       index++;
-      const chosen = AGGREGATES.find(([word]) => argv.isWord(index, word));
+      ignoresScores = featureLevel >= LEVEL_0_4 && argv.isWord(index, "COUNT");
+      const chosen = AGGREGATES.find(([word]) => ignoresScores || argv.isWord(index, word));
       if (chosen === undefined) return SYNTAX_ERROR;
       [, aggregate] = chosen;
     } else if (form.hasScores && argv.isWord(index, "WITHSCORES")) withScores = true;
@@ -102,7 +108,7 @@ function readOptions(
     } else return SYNTAX_ERROR;
   }
   const weighted = sources.map((source, at) => ({ source, weight: weights[at] }));
-  return { sources: weighted, aggregate, withScores, limit };
+  return { sources: weighted, aggregate, ignoresScores, withScores, limit };
 }
 
 function doubleAt(argv: Argv, index: number): number {

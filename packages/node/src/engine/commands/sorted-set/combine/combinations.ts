@@ -10,21 +10,23 @@ export type Take = (member: ByteRange, score: number) => void;
 /** May pass a member once per source. The receiver aggregates its scores in that order. */
 export type Combine = (request: CombinationRequest, take: Take) => void;
 
-export function unite({ sources }: CombinationRequest, take: Take): void {
+export function unite({ sources, ignoresScores }: CombinationRequest, take: Take): void {
   for (const { source, weight } of bySize(sources)) {
-    while (source.next()) take(source.member, zeroForNaN(source.score * weight));
+    while (source.next())
+      take(source.member, ignoresScores ? weight : zeroForNaN(source.score * weight));
   }
 }
 
-export function intersect({ sources, aggregate, limit }: CombinationRequest, take: Take): void {
+export function intersect(request: CombinationRequest, take: Take): void {
+  const { sources, aggregate, ignoresScores, limit } = request;
   const [{ source: smallest, weight }, ...others] = bySize(sources);
   let left = limit > 0 ? limit : Infinity;
   while (left > 0 && smallest.next()) {
-    let score = zeroForNaN(smallest.score * weight);
+    let score = ignoresScores ? weight : zeroForNaN(smallest.score * weight);
     const isCommon = others.every((other) => {
       const there = other.source.scoreOfThat(smallest);
       if (Number.isNaN(there)) return false;
-      score = aggregate(score, there * other.weight);
+      score = aggregate(score, ignoresScores ? other.weight : there * other.weight);
       return true;
     });
     if (!isCommon) continue;

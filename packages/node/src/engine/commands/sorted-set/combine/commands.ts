@@ -12,12 +12,19 @@ import {
   word,
   write,
 } from "../../builders.ts";
-import type { ReadCommand, WriteCommand } from "../../command.ts";
+import type { CommandArgument, ReadCommand, WriteCommand } from "../../command.ts";
 import { replyCombination, storeCombination } from "./combination-reply.ts";
 import { readCombination } from "./combination-request.ts";
 import { intersect, subtract, unite } from "./combinations.ts";
 
-/** ZUNION numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX>] [WITHSCORES] */
+const AGGREGATE: CommandArgument = {
+  ...optional(
+    oneOf("aggregate", word("SUM"), word("MIN"), word("MAX"), { ...word("COUNT"), since: "8.8.0" }),
+  ),
+  token: "AGGREGATE",
+};
+
+/** ZUNION numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX | COUNT>] [WITHSCORES] */
 export const zunion: ReadCommand = read("zunion", "sorted-set", {
   summary: "Returns the union of sorted sets",
   complexity: "O(N)+O(M*log(M)) for N members in all sorted sets, M in the result",
@@ -29,14 +36,14 @@ export const zunion: ReadCommand = read("zunion", "sorted-set", {
     arg("numkeys", "integer"),
     multiple(KEY),
     optional(multiple(arg("weight", "integer", "WEIGHTS"))),
-    { ...optional(oneOf("aggregate", word("SUM"), word("MIN"), word("MAX"))), token: "AGGREGATE" },
+    AGGREGATE,
     optional(word("WITHSCORES")),
   ],
   cost: combinationCost("union", "sorted"),
   run: (context) => replyCombination(context, "zunion", unite),
 });
 
-/** ZUNIONSTORE destination numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX>] */
+/** ZUNIONSTORE destination numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX | COUNT>] */
 export const zunionstore: WriteCommand = write("zunionstore", "sorted-set", {
   summary: "Stores the union of sorted sets",
   complexity: "O(N)+O(M log(M)): N members in all sorted sets, M in the result",
@@ -49,14 +56,14 @@ export const zunionstore: WriteCommand = write("zunionstore", "sorted-set", {
     arg("numkeys", "integer"),
     { name: "key", type: "key", keySpecIndex: 1, flags: ["multiple"] },
     optional(multiple(arg("weight", "integer", "WEIGHTS"))),
-    { ...optional(oneOf("aggregate", word("SUM"), word("MIN"), word("MAX"))), token: "AGGREGATE" },
+    AGGREGATE,
   ],
   grows: "byCopies",
   cost: combinationCost("union", "storedSorted"),
   run: (context) => storeCombination(context, "zunionstore", unite),
 });
 
-/** ZINTER numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX>] [WITHSCORES] */
+/** ZINTER numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX | COUNT>] [WITHSCORES] */
 export const zinter: ReadCommand = read("zinter", "sorted-set", {
   summary: "Returns the intersection of sorted sets",
   complexity:
@@ -70,14 +77,14 @@ export const zinter: ReadCommand = read("zinter", "sorted-set", {
     arg("numkeys", "integer"),
     multiple(KEY),
     optional(multiple(arg("weight", "integer", "WEIGHTS"))),
-    { ...optional(oneOf("aggregate", word("SUM"), word("MIN"), word("MAX"))), token: "AGGREGATE" },
+    AGGREGATE,
     optional(word("WITHSCORES")),
   ],
   cost: combinationCost("intersection", "sorted"),
   run: (context) => replyCombination(context, "zinter", intersect),
 });
 
-/** ZINTERSTORE destination numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX>] */
+/** ZINTERSTORE destination numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX | COUNT>] */
 export const zinterstore: WriteCommand = write("zinterstore", "sorted-set", {
   summary: "Stores the intersection of sorted sets",
   complexity:
@@ -92,7 +99,7 @@ export const zinterstore: WriteCommand = write("zinterstore", "sorted-set", {
     arg("numkeys", "integer"),
     { name: "key", type: "key", keySpecIndex: 1, flags: ["multiple"] },
     optional(multiple(arg("weight", "integer", "WEIGHTS"))),
-    { ...optional(oneOf("aggregate", word("SUM"), word("MIN"), word("MAX"))), token: "AGGREGATE" },
+    AGGREGATE,
   ],
   grows: "byCopies",
   cost: combinationCost("intersection", "storedSorted"),
