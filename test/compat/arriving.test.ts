@@ -1,4 +1,4 @@
-/** Moving in from a redis-server of version 8, which REDIS_8_SERVER has to name: what it writes in another form than 7.0. */
+/** Moving in from a redis-server of version 8: what it writes in another form than 7.0. */
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { NodeSession } from "../../packages/cli/src/connection/node-session.ts";
@@ -7,11 +7,11 @@ import { freePorts } from "../e2e/harness/free-ports.ts";
 import { CommandGenerator } from "./command-generator.ts";
 import { openSession, readKeys } from "./key-contents.ts";
 import { Prng } from "./prng.ts";
-import { missingRedis8, startRedis8, type RedisServer } from "./redis-server.ts";
+import { missingRedis, startRedis, type RedisServer } from "./redis-server.ts";
 import { encodeWords } from "./requests.ts";
 
 const REQUESTS = 1000;
-const missing = missingRedis8("ferrite import from Redis 8");
+const missing = missingRedis();
 
 describe.skipIf(missing !== null)("ferrite import brings streams of a Redis 8", () => {
   let redis: RedisServer;
@@ -22,7 +22,7 @@ describe.skipIf(missing !== null)("ferrite import brings streams of a Redis 8", 
 
   beforeAll(async () => {
     [port] = await freePorts(1);
-    [redis, node] = await Promise.all([startRedis8(port), OneNode.start()]);
+    [redis, node] = await Promise.all([startRedis(port), OneNode.start()]);
     theirs = openSession(port);
     ours = openSession(Number(node.port));
     const generator = new CommandGenerator(new Prng(20_261_226), "streams");

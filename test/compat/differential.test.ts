@@ -34,6 +34,8 @@ describe.skipIf(missing !== null)("redis-server and Ferrite", () => {
     ["subsequences", 3],
     ["hashes", 2],
     ["hashes", 3],
+    ["field-expiry", 2],
+    ["field-expiry", 3],
     ["sets", 2],
     ["sets", 3],
     ["lists", 2],

@@ -4,7 +4,7 @@ import { scaled } from "../depth.ts";
 import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts";
 import { CommandGenerator, type Profile } from "./command-generator.ts";
 import { Prng } from "./prng.ts";
-import { installedVersion, missingRedis, startRedis, type RedisServer } from "./redis-server.ts";
+import { missingRedis, startRedis, type RedisServer } from "./redis-server.ts";
 import { encodeWords } from "./requests.ts";
 
 const seeds = Number(process.env["COMPAT_SEEDS"] ?? scaled(5));
@@ -36,7 +36,7 @@ interface Comparison {
   readonly differences: readonly string[];
 }
 
-describe.skipIf(missingRedis() !== null)(`redis-server ${installedVersion()} and Ferrite`, () => {
+describe.skipIf(missingRedis() !== null)("redis-server and Ferrite", () => {
   let redis: RedisServer;
   beforeAll(async () => {
     redis = await startRedis();

@@ -4,9 +4,9 @@ import { RawClient, request } from "../../packages/node/test/server/redis/suppor
 import { TestCluster, until } from "../e2e/harness/cluster.ts";
 import { freePorts } from "../e2e/harness/free-ports.ts";
 import { ShardedCluster } from "../e2e/harness/sharded-cluster.ts";
-import { missingRedis8, startRedis8, type RedisServer } from "./redis-server.ts";
+import { missingRedis, startRedis, type RedisServer } from "./redis-server.ts";
 
-const missing = missingRedis8("HOTKEYS");
+const missing = missingRedis();
 const START = "HOTKEYS START METRICS 1 NET";
 const RESULTS = ["HOTKEYS STOP", "HOTKEYS GET"];
 
@@ -59,7 +59,7 @@ describe.skipIf(missing !== null)("without shards", () => {
   let leader: number;
   beforeAll(async () => {
     const [port] = await freePorts(1);
-    redis = await startRedis8(port);
+    redis = await startRedis(port);
     cluster = await TestCluster.start();
     await cluster.newestLevel();
     leader = await cluster.leader();
@@ -208,7 +208,7 @@ describe.skipIf(missing !== null)("with shards", () => {
   beforeAll(async () => {
     const [port, busPort] = await freePorts(2);
     const options = `--cluster-enabled yes --cluster-port ${busPort} --cluster-require-full-coverage no`;
-    redis = await startRedis8(port, null, options.split(" "));
+    redis = await startRedis(port, null, options.split(" "));
     const client = await RawClient.connect(port);
     await client.ask("CLUSTER", "ADDSLOTSRANGE", "0", "8191");
     cluster = await ShardedCluster.start({ nodes: 1 });

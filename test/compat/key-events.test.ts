@@ -11,10 +11,9 @@ import { explainKeyEvents } from "./explained-key-events.ts";
 import { RecordedKeyEvents, type KeyEvents } from "./recorded-key-events.ts";
 import { Prng } from "./prng.ts";
 import { RedisKeyEvents } from "./redis-key-events.ts";
-import { installedVersion, missingRedis, startRedis, type RedisServer } from "./redis-server.ts";
+import { missingRedis, startRedis, type RedisServer } from "./redis-server.ts";
 import { encodeWords } from "./requests.ts";
 
-const knowsFieldExpiry = /^(7\.[4-9]|[89])\./.test(installedVersion());
 const seeds = Number(process.env["COMPAT_SEEDS"] ?? scaled(10));
 const firstSeed = Number(process.env["COMPAT_FIRST_SEED"] ?? 1);
 const REQUESTS_PER_SEED = 100;
@@ -25,9 +24,7 @@ const EXPIRED = "x";
 /** Of a request, or of what came of it, in the text of a difference. */
 const SHOWN_CHARACTERS = 300;
 
-const PROFILES: readonly Profile[] = knowsFieldExpiry
-  ? ["field-expiry"]
-  : [
+const PROFILES: readonly Profile[] = ["field-expiry",
       "mixed",
       "floats",
       "bitmaps",
@@ -42,7 +39,7 @@ const PROFILES: readonly Profile[] = knowsFieldExpiry
       "types",
     ];
 
-describe.skipIf(!knowsFieldExpiry && missingRedis() !== null)("redis-server and Ferrite", () => {
+describe.skipIf(missingRedis() !== null)("redis-server and Ferrite", () => {
   let redis: RedisServer;
   let theirs: RedisKeyEvents;
   const heard = new RecordedKeyEvents();

@@ -1,5 +1,5 @@
 /**
- * Made-up requests with HGETDEL, HGETEX and HSETEX, to a redis-server of version 8, which REDIS_8_SERVER has to name, and to our command
+ * Made-up requests with HGETDEL, HGETEX and HSETEX, to redis-server and to our command
  * table. COMPAT_SEEDS=n makes up more.
  */
 import { expect, test } from "vitest";
@@ -8,11 +8,11 @@ import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts
 import { RecordedKeyEvents } from "./recorded-key-events.ts";
 import { Prng } from "./prng.ts";
 import { RedisKeyEvents } from "./redis-key-events.ts";
-import { missingRedis8, startRedis8 } from "./redis-server.ts";
+import { missingRedis, startRedis } from "./redis-server.ts";
 import { encodeWords } from "./requests.ts";
 import { TableTarget } from "./table-target.ts";
 
-const missing = missingRedis8("commands on fields of hashes, compared with Redis 8");
+const missing = missingRedis();
 const SEEDS = Number(process.env["COMPAT_SEEDS"] ?? scaled(150));
 const REQUESTS = 100;
 const FIELDS = ["a", "b", "c", "EX", "FIELDS"];
@@ -79,7 +79,7 @@ function withoutTimes(reply: Buffer): string {
 test.skipIf(missing !== null).each([2, 3] as const)(
   "redis-server 8 and Ferrite answer alike, and hold the same fields (RESP%i)",
   async (protocol) => {
-    const redis = await startRedis8();
+    const redis = await startRedis();
     try {
       const theirs = await redis.target.open(protocol);
       const ours = await new TableTarget().open(protocol);
@@ -109,7 +109,7 @@ test.skipIf(missing !== null).each([2, 3] as const)(
 test.skipIf(missing !== null)(
   "redis-server 8 and Ferrite tell the same of what they change",
   async () => {
-    const redis = await startRedis8();
+    const redis = await startRedis();
     try {
       const ours = new Evaluator({ nowMs: () => Date.now() });
       const heard = new RecordedKeyEvents();

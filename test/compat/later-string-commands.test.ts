@@ -1,12 +1,12 @@
-/** Conditional writes, digests and the newer bit operations, compared with the redis-server 8 that REDIS_8_SERVER names. */
+/** Conditional writes, digests and the newer bit operations, compared with redis-server. */
 import { expect, test } from "vitest";
 import { scaled } from "../depth.ts";
 import { Prng } from "./prng.ts";
-import { missingRedis8, startRedis8 } from "./redis-server.ts";
+import { missingRedis, startRedis } from "./redis-server.ts";
 import { encodeWords } from "./requests.ts";
 import { TableTarget } from "./table-target.ts";
 
-const missing = missingRedis8("string commands, compared with Redis 8");
+const missing = missingRedis();
 const random = new Prng(8);
 const key = (): string => random.pick(["a", "a", "b", "c", "list"]);
 const bytes = (length: number): string =>
@@ -69,7 +69,7 @@ test.skipIf(missing !== null)("redis-server 8 and Ferrite give the same replies"
       ["EXPIRETIME", key()],
     ]).flat(),
   ];
-  const redis = await startRedis8();
+  const redis = await startRedis();
   try {
     const theirs = await redis.target.open(2);
     const ours = await new TableTarget().open(2);

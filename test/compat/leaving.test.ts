@@ -1,4 +1,4 @@
-/** Moving out to a redis-server of version 8, which REDIS_8_SERVER has to name, and to one of 7.0, which knows less. */
+/** Moving out to a redis-server of version 8, and to one of 7.0, which knows less. */
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { NodeSession } from "../../packages/cli/src/connection/node-session.ts";
@@ -7,7 +7,7 @@ import { RandomVectors } from "../../packages/node/test/engine/vectors/random-ve
 import { eventually } from "../e2e/harness/eventually.ts";
 import { freePorts } from "../e2e/harness/free-ports.ts";
 import { openSession } from "./key-contents.ts";
-import { missingRedis, missingRedis8, startRedis, startRedis8 } from "./redis-server.ts";
+import { missingRedis, OLDER_REDIS_SERVER, startRedis } from "./redis-server.ts";
 
 const DIMENSIONS = 48;
 const ELEMENTS = 2000;
@@ -21,7 +21,7 @@ const SETS: Readonly<Record<string, readonly string[]>> = {
   alike: ["Q8"],
 };
 
-const missing = missingRedis() ?? missingRedis8("ferrite export for Redis 8");
+const missing = missingRedis();
 
 describe.skipIf(missing !== null)("The file of ferrite export", () => {
   let node: OneNode;
@@ -69,7 +69,7 @@ describe.skipIf(missing !== null)("The file of ferrite export", () => {
     const exported = await leave();
     expect(exported).toMatchObject({ keys: 8, redis: "8.0", leftOutTypes: { "MBbloom--": 1 } });
     const [port] = await freePorts(1);
-    const redis = await startRedis8(port, exported["path"] as string);
+    const redis = await startRedis(port, exported["path"] as string);
     const theirs = openSession(port);
     try {
       // It answers while it loads the file, but not this.
@@ -127,7 +127,7 @@ describe.skipIf(missing !== null)("The file of ferrite export", () => {
       leftOutTypes: { hash: 1, vectorset: 6, "MBbloom--": 1 },
     });
     const [port] = await freePorts(1);
-    const redis = await startRedis(port, exported["path"] as string);
+    const redis = await startRedis(port, exported["path"] as string, [], OLDER_REDIS_SERVER);
     const theirs = openSession(port);
     try {
       expect(await theirs.askOne("KEYS", "*")).toEqual(["text"]);

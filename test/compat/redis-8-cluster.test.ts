@@ -8,7 +8,7 @@ import {
 import { RawClient } from "../../packages/node/test/server/redis/support/raw-client.ts";
 import { TestCluster, until } from "../e2e/harness/cluster.ts";
 import { freePorts } from "../e2e/harness/free-ports.ts";
-import { missingRedis8, startRedis8 } from "./redis-server.ts";
+import { missingRedis, startRedis } from "./redis-server.ts";
 import { SocketTarget } from "./socket-target.ts";
 
 const TRANSCRIPT = new URL(
@@ -125,11 +125,11 @@ async function converse(port: number): Promise<string[]> {
   return [...heard, ...(await client.ask("CLIENT", "INFO")).match(/ (watch=\d|[a-z-]+=)/g)!];
 }
 
-test.skipIf(missingRedis8("announced version") !== null)(
+test.skipIf(missingRedis() !== null)(
   "blocked clients, invalidations, scripts and CLIENT INFO follow the announced version",
   async () => {
     const [port] = await freePorts(1);
-    const redis = await startRedis8(port);
+    const redis = await startRedis(port);
     onTestFinished(() => redis.stop());
     expect(await converse(cluster.nodes[newer].port)).toEqual(await converse(port));
   },

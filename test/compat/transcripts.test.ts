@@ -1,10 +1,7 @@
-/**
- * Are the recorded transcripts true? `REWRITE=1` records them anew from redis-server. Each says on its first line which version
- * answers; those of later ones are compared when REDIS_7_4_SERVER and REDIS_8_SERVER name such binaries.
- */
+/** Checks the recorded transcripts against redis-server. `REWRITE=1` records them again. */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { afterAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { Exchange } from "../../packages/node/test/engine/commands/transcript.ts";
 import {
   comparableReply,
@@ -12,7 +9,7 @@ import {
   printTranscript,
 } from "../../packages/node/test/engine/commands/transcript.ts";
 import type { RedisServer } from "./redis-server.ts";
-import { binaryOf, missingRedis, startRedis } from "./redis-server.ts";
+import { missingRedis, startRedis } from "./redis-server.ts";
 
 const missing = missingRedis();
 const mayRewrite = process.env["REWRITE"] === "1";
@@ -20,41 +17,20 @@ const folder = fileURLToPath(
   new URL("../../packages/node/test/engine/commands/transcripts/", import.meta.url),
 );
 const files = readdirSync(folder).filter((name) => name.endsWith(".txt"));
-/** Which version answers; undefined: it does not say. */
-const versions = new Map(
-  files.map((name) => {
-    const head = readFileSync(`${folder}${name}`, "latin1").split("\n", 1)[0];
-    return [name, /^# What redis-server (\d+\.\d+\.\d+) answers/u.exec(head)?.[1]];
-  }),
-);
-const answered = files.flatMap((name) => {
-  const binary = binaryOf(versions.get(name) ?? "none");
-  return binary === null ? [] : [{ name, binary }];
-});
 
 test("redis-server is there, as CI requires", () => {
   if (missing !== null) process.stderr.write(`${missing}\n`);
   expect(process.env["CI"] === "true" ? missing : null).toBeNull();
 });
 
-test("each transcript says which redis-server answers, or nobody would compare it", () => {
-  expect(files.filter((name) => versions.get(name) === undefined)).toEqual([]);
-});
-
-describe("redis-server answers as recorded", () => {
-  const servers = new Map<string, RedisServer>();
-  afterAll(async () => {
-    for (const server of servers.values()) await server.stop();
+describe.skipIf(missing !== null)("redis-server replies as recorded", () => {
+  let redis: RedisServer;
+  beforeAll(async () => {
+    redis = await startRedis();
   });
+  afterAll(() => redis.stop());
 
-  async function serverOf(binary: string): Promise<RedisServer> {
-    const server = servers.get(binary) ?? (await startRedis(0, null, 16, [], binary));
-    servers.set(binary, server);
-    return server;
-  }
-
-  test.each(answered)("in $name", async ({ name: file, binary }) => {
-    const redis = await serverOf(binary);
+  test.each(files)("in %s", async (file) => {
     const recorded = readFileSync(`${folder}${file}`, "latin1");
     const transcript = parseTranscript(recorded);
     for (const protocol of [2, 3] as const) {

@@ -1,5 +1,5 @@
 /**
- * Expressions of VSIM's FILTER in a redis-server of version 8, which REDIS_8_SERVER has to name, and in our filter. COMPAT_SEEDS=n makes up
+ * Expressions of VSIM's FILTER in redis-server and in our filter. COMPAT_SEEDS=n makes up
  * more of them, COMPAT_FIRST_SEED=n others. REWRITE=1 records what unit tests replay.
  */
 import { writeFileSync } from "node:fs";
@@ -15,11 +15,11 @@ import {
 import { readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { FilterGenerator } from "./filter-generator.ts";
 import { Prng } from "./prng.ts";
-import { missingRedis8, startRedis8, type RedisServer } from "./redis-server.ts";
+import { missingRedis, startRedis, type RedisServer } from "./redis-server.ts";
 import { encodeWords } from "./requests.ts";
 import type { Session } from "./target.ts";
 
-const missing = missingRedis8("expressions of VSIM's FILTER, compared with Redis");
+const missing = missingRedis();
 const SEEDS = Number(process.env["COMPAT_SEEDS"] ?? scaled(2000));
 const FIRST_SEED = Number(process.env["COMPAT_FIRST_SEED"] ?? 1);
 const RECORDED = 600;
@@ -30,7 +30,7 @@ describe.skipIf(missing !== null)("redis-server 8 and Ferrite", () => {
   let session: Session;
 
   beforeAll(async () => {
-    redis = await startRedis8();
+    redis = await startRedis();
     session = await redis.target.open(2);
     const vector = ["VALUES", "2", "1", "0"];
     const requests = ATTRIBUTES.map((attribute, index) =>

@@ -1,17 +1,17 @@
 /**
- * Made-up requests about vector sets, the same to a redis-server of version 8, which REDIS_8_SERVER has to name, and to the table of
+ * Made-up requests about vector sets, the same to redis-server and to the table of
  * commands. Every reply is compared: texts byte for byte, numbers up to what floats differ by. COMPAT_SEEDS=n makes up more.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { scaled } from "../depth.ts";
 import { readReply, type ReplyNode } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { Prng } from "./prng.ts";
-import { missingRedis8, startRedis8, type RedisServer } from "./redis-server.ts";
+import { missingRedis, startRedis, type RedisServer } from "./redis-server.ts";
 import { encodeWords } from "./requests.ts";
 import { TableTarget } from "./table-target.ts";
 import { ELEMENTS, FORMS, VectorSetRequests } from "./vector-set-requests.ts";
 
-const missing = missingRedis8("vector sets, compared with Redis");
+const missing = missingRedis();
 const SEEDS = Number(process.env["COMPAT_SEEDS"] ?? scaled(100));
 const FIRST_SEED = Number(process.env["COMPAT_FIRST_SEED"] ?? 1);
 const REQUESTS = 100;
@@ -22,7 +22,7 @@ describe.skipIf(missing !== null)("redis-server 8 and Ferrite", () => {
   let redis: RedisServer;
 
   beforeAll(async () => {
-    redis = await startRedis8();
+    redis = await startRedis();
   });
 
   afterAll(async () => {

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { scaled } from "../depth.ts";
 import { TestCluster } from "../e2e/harness/cluster.ts";
 import { Prng } from "./prng.ts";
-import { binaryOf, missingRedis, startRedis, type RedisServer } from "./redis-server.ts";
+import { missingRedis, startRedis, type RedisServer } from "./redis-server.ts";
 import { SocketTarget } from "./socket-target.ts";
 import { Conversation, type Answers, type Step } from "./waiting-conversation.ts";
 import { WaitingSteps } from "./waiting-steps.ts";
@@ -178,8 +178,6 @@ function shown({ client, words }: Step, answers: Answers): string {
 }
 
 const missing = missingRedis();
-/** REDIS_7_4_SERVER names it. */
-const newer = binaryOf("7.4.7");
 
 describe.skipIf(missing !== null)("Clients that wait", () => {
   let redis: RedisServer;
@@ -198,12 +196,11 @@ describe.skipIf(missing !== null)("Clients that wait", () => {
   /** Plays the same to both; `next` says what comes, knowing who waits. */
   async function compare(
     next: (waiting: ReadonlySet<number>) => Step | null,
-    other: RedisServer = redis,
   ): Promise<void> {
     const nodes = cluster.nodes.map(
       ({ name, port }) => new SocketTarget(name, { host: "127.0.0.1", port }),
     );
-    const theirs = await Conversation.open([other.target], CLIENTS);
+    const theirs = await Conversation.open([redis.target], CLIENTS);
     const ours = await Conversation.open(nodes, CLIENTS);
     const waiting = new Set<number>();
     const told: string[] = [];
@@ -229,14 +226,9 @@ describe.skipIf(missing !== null)("Clients that wait", () => {
     await compare(() => steps.next().value ?? null);
   });
 
-  test.skipIf(newer === null).each(Object.entries(NEWER_CASES))("%s", async (_name, lines) => {
+  test.each(Object.entries(NEWER_CASES))("%s", async (_name, lines) => {
     const steps = lines.map(stepOf).values();
-    const server = await startRedis(0, null, 16, [], newer ?? "");
-    try {
-      await compare(() => steps.next().value ?? null, server);
-    } finally {
-      await server.stop();
-    }
+    await compare(() => steps.next().value ?? null);
   });
 
   test.each(Array.from({ length: seeds }, (_, at) => firstSeed + at))(

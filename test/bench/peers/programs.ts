@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 
 /** Redis 8 if `.ci/tools` has installed it, and otherwise the one on the path. */
-export const REDIS_SERVER: string = process.env["REDIS_8_SERVER"] ?? "redis-server";
+export const REDIS_SERVER: string = process.env["REDIS_SERVER"] ?? "redis-server";
 
 /**
  * The first line that `command --version` prints, or null if the program is not installed.

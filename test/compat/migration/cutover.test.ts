@@ -7,7 +7,7 @@ import { eventually } from "../../e2e/harness/eventually.ts";
 import { freePorts } from "../../e2e/harness/free-ports.ts";
 import { GatedProxy } from "../../e2e/harness/gated-proxy.ts";
 import { FakeWorld } from "../../../packages/cli/test/fixtures/fake-world.ts";
-import { missingRedis, missingRedis8, startRedis8 } from "../redis-server.ts";
+import { missingRedis, startRedis } from "../redis-server.ts";
 import {
   numbered,
   runImport,
@@ -114,11 +114,11 @@ describe.skipIf(missingRedis() !== null)("ferrite import --compare", () => {
     expect(code).toBe(1);
   });
 
-  test.skipIf(missingRedis8("comparison of vector sets") !== null)(
+  test.skipIf(missingRedis() !== null)(
     "compares the vector sets and expiring fields of Redis 8",
     async () => {
       const [port] = await freePorts(1);
-      const redis = await startRedis8(port);
+      const redis = await startRedis(port);
       onTestFinished(() => redis.stop());
       const { target, to } = await startTarget();
       const source = new Server(port);

@@ -17,8 +17,9 @@ import { slotOf } from "../../../packages/node/src/engine/shards/slots.ts";
 import { eventually } from "../../e2e/harness/eventually.ts";
 import { freePorts } from "../../e2e/harness/free-ports.ts";
 import { openSession } from "../key-contents.ts";
+import { REDIS_SERVER } from "../redis-server.ts";
 
-const BINARY = process.env["MIGRATION_SERVER"] ?? process.env["REDIS_SERVER"] ?? "redis-server";
+const BINARY = process.env["MIGRATION_SERVER"] ?? REDIS_SERVER;
 const DATA_SETTINGS = [
   'save ""',
   "repl-diskless-sync-delay 0",

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { until } from "../../e2e/harness/cluster.ts";
 import { freePorts } from "../../e2e/harness/free-ports.ts";
 import { ConnectionLost, RespClient } from "../../e2e/harness/resp-client.ts";
-import { missingRedis } from "../redis-server.ts";
+import { REDIS_SERVER, missingRedis } from "../redis-server.ts";
 import { startSentinelCluster, type SentinelCluster } from "./sentinel-cluster.ts";
 
 const ADDRESS = ["SENTINEL", "GET-MASTER-ADDR-BY-NAME", "shop"];
@@ -142,7 +142,7 @@ it.skipIf(missingRedis() !== null)(
       file,
       `bind 127.0.0.1\nport ${port}\nsentinel monitor shop 127.0.0.1 ${cluster.nodes[1].port} 2\n`,
     );
-    const child = spawn(process.env["REDIS_SERVER"] ?? "redis-server", [file, "--sentinel"], {
+    const child = spawn(REDIS_SERVER, [file, "--sentinel"], {
       stdio: "ignore",
     });
     onTestFinished(() => void child.kill("SIGKILL"));

@@ -14,7 +14,7 @@ test("There are transcripts", () => {
   expect(files.length).toBeGreaterThan(3);
 });
 
-describe.each(files)("Replies are those of Redis 7.0.15 in %s", (file) => {
+describe.each(files)("Replies are those of Redis in %s", (file) => {
   const { cases } = parseTranscript(readFileSync(`${folder}${file}`, "latin1"));
 
   test.each(cases)("$name", ({ exchanges }) => {
