@@ -85,7 +85,8 @@ describe.skipIf(missing !== null)("As with redis-server:", () => {
   test("the commands of each category, as far as both have them", async () => {
     const [theirList, ourList] = (await ask("COMMAND", "LIST")).map((reply) => texts(reply));
     const common = new Set(theirList.filter((name) => ourList.includes(name)));
-    const categories = texts((await ask("ACL", "CAT"))[0]);
+    // Ferrite has no arrays.
+    const categories = texts((await ask("ACL", "CAT"))[0]).filter((name) => name !== "array");
     expect(categories.length).toBeGreaterThan(20);
     for (const category of categories) {
       const [theirs, ours] = (await ask("ACL", "CAT", category)).map((reply) =>

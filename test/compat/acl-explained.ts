@@ -62,6 +62,7 @@ function hideFields(reply: ReplyNode): ReplyNode {
   const items = reply.items.map((item, at) => {
     const field = reply.items?.[at - 1];
     const name = field?.kind === "bulk" && at % 2 === 1 ? field.text : null;
+    if (name === "flags") return withoutDefaultFlag(item);
     if (name === "passwords") return mapTexts(item, () => "PASSWORD");
     if (name === "commands") return mapTexts(item, () => "COMMANDS");
     if (name === "keys") return mapTexts(item, (text) => text.replace(/(?<=^| )%RW~\*/, "~*"));
@@ -72,11 +73,20 @@ function hideFields(reply: ReplyNode): ReplyNode {
   return { ...reply, items };
 }
 
-/** Masks an ACL LOG entry's age, and client fields that depend on the server or the time, or come from Redis 7.2. */
+/** Ferrite prints `sanitize-payload`, which has no effect, only if a rule has set it. */
+function withoutDefaultFlag(flags: ReplyNode): ReplyNode {
+  if (flags.kind !== "aggregate" || flags.items === null) return flags;
+  const items = flags.items.filter(
+    (flag) => flag.kind !== "bulk" || flag.text !== "sanitize-payload",
+  );
+  return { ...flags, items };
+}
+
+/** Masks an ACL LOG entry's times, and client fields that depend on the server or the time. */
 function hideClients(reply: ReplyNode): ReplyNode {
   return mapTexts(reply, (text, type) => {
     if (type !== ":" && /^\d+(\.\d+(e-\d+)?)?$/.test(text)) return "AGE";
-    return text.replaceAll(CLIENT_FIELDS, "$1=N").replace(/ lib-name=\S* lib-ver=\S*/g, "");
+    return type === ":" && /^\d{13}$/.test(text) ? "TIME" : text.replaceAll(CLIENT_FIELDS, "$1=N");
   });
 }
 

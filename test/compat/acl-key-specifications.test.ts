@@ -53,7 +53,7 @@ const WORDS = [
   "ID",
 ];
 /** Redis finds their keys by code of their own, which their specifications only begin to say. */
-const BY_CODE = ["bitfield", "migrate", "set", "sort", "sort_ro"];
+const BY_CODE = ["bitfield", "delex", "migrate", "set", "sort", "sort_ro"];
 
 function items(node: ReplyNode | undefined): readonly ReplyNode[] {
   if (node?.kind !== "aggregate" || node.items === null) throw new Error("not an array");

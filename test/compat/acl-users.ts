@@ -1,6 +1,6 @@
 /**
- * Compares ACL LIST and ACL GETUSER of both servers by meaning. Ferrite keeps command rules as given, while
- * redis-server 7.0 derives equivalent ones in a hash order that varies between starts. So Ferrite's rules are set on a
+ * Compares ACL LIST and ACL GETUSER of both servers by meaning. The two drop
+ * different redundant command rules. So Ferrite's rules are set on a
  * probe user in redis-server, which must print them like its own. Everything else is compared as is, and each ACL LIST
  * line must agree with ACL GETUSER.
  */
@@ -12,6 +12,8 @@ import type { Session } from "./target.ts";
 
 /** A user name that no scenario uses. */
 const PROBE = "probe";
+/** Ferrite prints this flag, which has no effect, only if a rule has set it. */
+const DEFAULT_FLAG = "sanitize-payload";
 
 interface Selector {
   readonly commands: string;
@@ -67,7 +69,7 @@ async function describeAll(session: Session): Promise<Map<string, Described>> {
     const fields = fieldsOf(readReply(reply)!.node);
     described.set(name, {
       ...selectorOf(fields),
-      flags: textsOf(fields.get("flags")!),
+      flags: textsOf(fields.get("flags")!).filter((flag) => flag !== DEFAULT_FLAG),
       passwordCount: textsOf(fields.get("passwords")!).length,
       selectors: itemsOf(fields.get("selectors")!).map((item) => selectorOf(fieldsOf(item))),
       line: withoutPasswords(lines[at] ?? "", `user ${name} `),
@@ -78,7 +80,10 @@ async function describeAll(session: Session): Promise<Map<string, Described>> {
 
 function withoutPasswords(line: string, prefix: string): string {
   if (!line.startsWith(prefix)) return line;
-  const rules = line.slice(prefix.length).replaceAll(/(?<= |^)#\S+/g, "#");
+  const rules = line
+    .slice(prefix.length)
+    .replace(` ${DEFAULT_FLAG}`, "")
+    .replaceAll(/(?<= |^)#\S+/g, "#");
   // Ferrite quotes a pattern that would otherwise close a selector.
   return prefix + plainPattern(rules.replaceAll(/"([^" ]*\))"/g, "$1"));
 }

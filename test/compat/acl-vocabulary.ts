@@ -12,11 +12,12 @@ export async function commonVocabulary(theirs: Session, ours: Session): Promise<
   const containers = new Set(
     names.filter((name) => name.includes("|")).map((name) => name.split("|")[0]),
   );
+  const categories = new Set(await ask(ours, "ACL", "CAT"));
   return {
     commands: names.filter((name) => !name.includes("|") && !containers.has(name)),
     containers: [...containers],
     subcommands: names.filter((name) => name.includes("|")),
-    categories: (await ask(theirs, "ACL", "CAT")).toSorted(),
+    categories: (await ask(theirs, "ACL", "CAT")).filter((name) => categories.has(name)).toSorted(),
   };
 }
 

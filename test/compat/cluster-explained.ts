@@ -15,7 +15,7 @@ interface Mask {
 
 /** Fields of CLIENT INFO and CLIENT LIST that depend on the server or the time. */
 export const CLIENT_FIELDS: RegExp =
-  /\b(id|addr|laddr|fd|age|idle|qbuf|qbuf-free|argv-mem|rbs|rbp|obl|oll|omem|tot-mem|events)=\S*/g;
+  /\b(id|addr|laddr|fd|age|idle|qbuf|qbuf-free|argv-mem|rbs|rbp|obl|oll|omem|tot-mem|events|tot-net-in|tot-net-out|tot-cmds)=\S*/g;
 
 const MASKS: readonly Mask[] = [
   {
@@ -23,7 +23,8 @@ const MASKS: readonly Mask[] = [
     hide: (text) =>
       text
         .replace(/(\$2\r\nid\r\n):\d+/, "$1:N")
-        .replace(/(\$4\r\nrole\r\n)\$\d+\r\n(master|replica)/, "$1R"),
+        .replace(/(\$4\r\nrole\r\n)\$\d+\r\n(master|replica)/, "$1R")
+        .replace(/(\$7\r\nmodules\r\n)[^]*/, "$1M"),
     reason: "connections are numbered by each server, and a follower's role is replica",
   },
   {
@@ -34,18 +35,15 @@ const MASKS: readonly Mask[] = [
   {
     request: /^CLIENT (INFO|LIST)\b/,
     hide: (text) =>
-      text
-        .replace(/^[$=]\d+/, (length) => `${length[0]}N`)
-        .replace(CLIENT_FIELDS, "$1=N")
-        .replace(/ lib-name=\S* lib-ver=\S*/g, ""),
-    reason: "sockets and buffers are each server's own; lib-name and lib-ver are from Redis 7.2",
+      text.replace(/^[$=]\d+/, (length) => `${length[0]}N`).replace(CLIENT_FIELDS, "$1=N"),
+    reason: "sockets and buffers are each server's own",
   },
   {
     request: /^ACL CAT$/,
     hide: (text) =>
       text
         .replace(/^\*\d+/, "*N")
-        .replace(/\$\d\r\n(json|search|bloom|cuckoo|cms|topk|tdigest)\r\n/g, ""),
+        .replace(/\$\d\r\n(array|json|search|bloom|cuckoo|cms|topk|tdigest)\r\n/g, ""),
     reason: "Redis 8's modules are built in, and have the categories that Redis 8 gives them",
   },
   {

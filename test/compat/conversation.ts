@@ -63,16 +63,17 @@ export class Conversation {
         replies.push(this.#plain(words, reply));
       }
     }
-    return inOneOrder(replies);
+    // Redis sends a client the invalidation for its own flush before the reply, and Ferrite after it.
+    return words[0] === "FLUSHALL" ? replies.toSorted() : inOneOrder(replies);
   }
 
   close(): void {
     for (const client of this.#clients.values()) client.destroy();
   }
 
-  /** Masks client ids and node roles. */
+  /** Masks client IDs, node roles and modules. */
   #plain(words: readonly string[], reply: string): string {
-    if (words[0] === "HELLO") return reply.replace(/id\r\n:\d+[^]*?modules/, "ID ROLE modules");
+    if (words[0] === "HELLO") return reply.replace(/id\r\n:\d+[^]*/, "ID ROLE MODULES");
     // Redis encodes this null in the protocol of the tracking client, not that of the redirect target.
     const plain = reply.replace(/(invalidate\r\n)_\r\n$/, "$1$-1\r\n");
     const isId = words[1] === "GETREDIR" || /redirect|tracking-redir-broken/.test(reply);

@@ -15,6 +15,7 @@ const LAST_MOMENT_REASON = "expiries are stored up to the year 287396";
 /** Maximum time between the two servers' runs of a request. */
 const CLOCK_TOLERANCE_MS = 5000;
 const IDLE_TOLERANCE_SECONDS = CLOCK_TOLERANCE_MS / 1000;
+const SAME_DOUBLE = "two texts of 16 or 17 digits can be the same double";
 const LAST_CURSOR = "$1\r\n0\r\n";
 
 /**
@@ -27,6 +28,8 @@ export function explainDifference(
   ferrite: Buffer,
   earlier: readonly (readonly string[])[] = [],
 ): string | null {
+  if (/^(z|geo)/i.test(words[0]) && withShortestNumbers(redis) === withShortestNumbers(ferrite))
+    return SAME_DOUBLE;
   const command = words[0].toUpperCase();
   const theirs = readReply(redis)!.node;
   const ours = readReply(ferrite)!.node;
@@ -108,6 +111,14 @@ export function explainDifference(
         ? "0 and -0 are one score"
         : null;
   }
+}
+
+function withShortestNumbers(reply: Buffer): string {
+  return reply
+    .toString("latin1")
+    .replaceAll(/(?:\$\d+\r\n|,)(-?\d+\.\d+(?:e[+-]\d+)?)(?=\r\n)/g, (whole, text: string) =>
+      text.length > 15 ? String(Number(text)) : whole,
+    );
 }
 
 /** Redis returned part of a set that Ferrite stores packed and returns in full. */
@@ -243,18 +254,13 @@ function explainRandom(
   return isAlike ? "what is drawn is a matter of chance" : null;
 }
 
+function isNamed(node: ReplyNode): boolean {
+  return node.kind === "bulk" && node.text !== null;
+}
+
 function explainObject(subcommand: string, theirs: ReplyNode, ours: ReplyNode): string | null {
   if (subcommand === "ENCODING") {
-    const isHistory = theirs.kind === "bulk" && (theirs.text === "raw" || theirs.text === "embstr");
-    const isPlain = ours.kind === "bulk" && (ours.text === "embstr" || ours.text === "int");
-    return isHistory && isPlain
-      ? "the encoding follows from the value, not from its history"
-      : null;
-  }
-  if (subcommand === "REFCOUNT") {
-    const isShared = ours.kind === "line" && ours.text === "2147483647";
-    const isAlone = theirs.kind === "line" && theirs.text === "1";
-    return isShared && isAlone ? "the encoding follows from the value, not from its history" : null;
+    return isNamed(theirs) && isNamed(ours) ? "the names of encodings need not match" : null;
   }
   if (subcommand === "IDLETIME") {
     if (numberOf(ours) - numberOf(theirs) <= IDLE_TOLERANCE_SECONDS) {

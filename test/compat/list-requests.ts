@@ -36,6 +36,11 @@ function position(g: RequestWords): string {
   return g.oneIn(12) ? g.integer() : String(g.below(40) - 15);
 }
 
+/** Redis cuts the index of LSET to 32 bits, and so overwrites an element that was not meant. */
+function within32Bits(index: string): string {
+  return Math.abs(Number(index)) >= 2 ** 31 ? "1000000" : index;
+}
+
 function count(g: RequestWords): string {
   return g.oneIn(12) ? g.integer() : String(g.below(8));
 }
@@ -60,7 +65,7 @@ export const LIST_REQUESTS: readonly Maker[] = [
   (g) => ["LINDEX", g.key(), position(g)],
   (g) => ["LRANGE", g.key(), position(g), position(g)],
   (g) => ["LRANGE", g.key(), "0", "-1"],
-  (g) => ["LSET", g.key(), position(g), element(g)],
+  (g) => ["LSET", g.key(), within32Bits(position(g)), element(g)],
   (g) => ["LINSERT", g.key(), g.word(["BEFORE", "AFTER", "BESIDE"]), element(g), element(g)],
   (g) => ["LINSERT", g.key(), g.word(["BEFORE", "AFTER"]), element(g), element(g)],
   (g) => ["LREM", g.key(), String(g.below(7) - 3), element(g)],

@@ -1,4 +1,4 @@
-/** The newer commands and `announce-redis-version` on a cluster of three, in which one node announces 8.6. */
+/** The newer commands and `announce-redis-version` on a cluster of three, in which one node announces 7.2. */
 import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import {
@@ -19,14 +19,14 @@ const TRANSCRIPT = new URL(
 let cluster: TestCluster;
 /** Both are followers. */
 let plain: number;
-let newer: number;
+let announcing: number;
 
 beforeAll(async () => {
   cluster = await TestCluster.start();
   await cluster.newestLevel();
   const leader = await cluster.leader();
-  [plain, newer] = [(leader + 1) % 3, (leader + 2) % 3];
-  await cluster.call(newer, "CONFIG", "SET", "announce-redis-version", "8.6");
+  [plain, announcing] = [(leader + 1) % 3, (leader + 2) % 3];
+  await cluster.call(announcing, "CONFIG", "SET", "announce-redis-version", "7.2");
 });
 afterAll(() => cluster.close());
 
@@ -51,27 +51,15 @@ test("a follower with the default settings replies as Redis 8 was recorded to", 
   }
 });
 
-test("all nodes apply a write with the version of the node that took it", async () => {
+test("the announced version changes only the number in INFO and HELLO", async () => {
+  expect(await call(plain, "INFO server")).toContain("redis_version:8.8.0\r\n");
+  expect(await call(announcing, "INFO server")).toContain("redis_version:7.2.0\r\n");
+  expect(await call(announcing, "HELLO")).toContain("7.2.0");
   const script =
-    "while os.clock() < 0.001 do end return redis.call('RPUSH', 'seen', redis.REDIS_VERSION, 0.1, os.clock())";
-  const client = await connect(cluster.nodes[newer].port);
-  await client.ask("SELECT", "1");
-  expect(await client.ask("EVAL", script, "0")).toBe(":3\r\n");
-  await client.ask("MULTI");
-  await client.ask("EVAL", script, "0");
-  await client.ask("MOVE", "seen", "0");
-  expect(await client.ask("EXEC")).toBe("*2\r\n:6\r\n:1\r\n");
-  await call(plain, "XGROUP CREATE empty g 0 MKSTREAM");
-  await call(plain, "XREADGROUP GROUP g old BLOCK 1 STREAMS empty >");
-  await call(newer, "XREADGROUP GROUP g new BLOCK 1 STREAMS empty >");
-  expect(await cluster.call(plain, "EVAL", "return redis.REDIS_VERSION", "0")).toBe("7.0.15");
-  const seen = await call(newer, "LRANGE seen 0 -1");
-  const once = ["8.6.0", "0.1", expect.stringMatching(/^0\.001/)];
-  expect(seen).toEqual([...once, ...once]);
-  expect(await call(plain, "LRANGE seen 0 -1")).toEqual(seen);
-  const consumer = ["name", "new", "pending", 0, "idle", expect.any(Number)];
-  expect(await call(plain, "XINFO CONSUMERS empty g")).toEqual([consumer]);
-  expect(await call(newer, "XINFO CONSUMERS empty g")).toEqual([[...consumer, "inactive", -1]]);
+    "while os.clock() < 0.001 do end return server.call('RPUSH', 'seen', redis.REDIS_VERSION, 0.1, os.clock())";
+  for (const node of [plain, announcing]) await cluster.call(node, "EVAL", script, "0");
+  const once = ["8.8.0", "0.1", expect.stringMatching(/^0\.001/)];
+  expect(await call(plain, "LRANGE seen 0 -1")).toEqual([...once, ...once]);
 });
 
 /** A tracking client sends the first request. If there is a second, the first blocks and another client sends it. */
@@ -126,12 +114,12 @@ async function converse(port: number): Promise<string[]> {
 }
 
 test.skipIf(missingRedis() !== null)(
-  "blocked clients, invalidations, scripts and CLIENT INFO follow the announced version",
+  "blocked clients, invalidations, scripts and CLIENT INFO behave as in Redis",
   async () => {
     const [port] = await freePorts(1);
     const redis = await startRedis(port);
     onTestFinished(() => redis.stop());
-    expect(await converse(cluster.nodes[newer].port)).toEqual(await converse(port));
+    expect(await converse(cluster.nodes[announcing].port)).toEqual(await converse(port));
   },
 );
 
@@ -141,8 +129,8 @@ test("a consumer that blocks with CLAIM gets an entry once it is idle, and does 
   const before = await applied();
   expect(await call(plain, "XREADGROUP GROUP g c BLOCK 500 CLAIM 0 STREAMS jobs >")).toBeNull();
   expect((await applied()) - before).toBeLessThan(20);
-  await call(newer, "XADD jobs 1 a 1");
-  await call(newer, "XREADGROUP GROUP g crashed STREAMS jobs >");
+  await call(announcing, "XADD jobs 1 a 1");
+  await call(announcing, "XREADGROUP GROUP g crashed STREAMS jobs >");
   expect(await call(plain, "XREADGROUP GROUP g c BLOCK 0 CLAIM 400 STREAMS jobs >")).toEqual([
     ["jobs", [["1-0", ["a", "1"], expect.toSatisfy((idleMs: number) => idleMs >= 400), 1]]],
   ]);

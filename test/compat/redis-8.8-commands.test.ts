@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { scaled } from "../depth.ts";
 import { Prng } from "./prng.ts";
-import { missingRedis8, startRedis8, type RedisServer } from "./redis-server.ts";
+import { missingRedis, startRedis, type RedisServer } from "./redis-server.ts";
 import { encodeWords } from "./requests.ts";
 import { TableTarget } from "./table-target.ts";
 
@@ -106,62 +106,59 @@ function streamRequests(): string[][] {
 const withoutTimes = (reply: Buffer): string =>
   reply.toString("latin1").replaceAll(/:\d{13}\r/g, ":time\r");
 
-describe.skipIf(missingRedis8("the commands of Redis 8.8") !== null)(
-  "redis-server and Ferrite",
-  () => {
-    let redis: RedisServer;
-    beforeAll(async () => {
-      redis = await startRedis8();
-    });
-    afterAll(() => redis.stop());
+describe.skipIf(missingRedis() !== null)("redis-server and Ferrite", () => {
+  let redis: RedisServer;
+  beforeAll(async () => {
+    redis = await startRedis();
+  });
+  afterAll(() => redis.stop());
 
-    test.each([
-      ["INCREX", counterRequests, 2],
-      ["INCREX", counterRequests, 3],
-      ["AGGREGATE COUNT", combinationRequests, 2],
-      ["XNACK", streamRequests, 2],
-    ] as const)("give the same replies to %s (case %#)", async (_name, make, protocol) => {
-      const words = [["FLUSHALL"], ...NEW_STREAM, ...times(scaled(3000), make).flat()];
-      const theirs = await redis.target.open(protocol);
-      const ours = await new TableTarget().open(protocol);
-      const expected = (await theirs.exchange(words.map(encodeWords))).map(withoutTimes);
-      const actual = (await ours.exchange(words.map(encodeWords))).map(withoutTimes);
-      await theirs.close();
-      const at = expected.findIndex((reply, index) => reply !== actual[index]);
-      const history = words.slice(Math.max(0, at - 6), at + 1).map((each) => each.join(" "));
-      expect(actual[at], history.join("; ")).toBe(expected[at]);
-    });
+  test.each([
+    ["INCREX", counterRequests, 2],
+    ["INCREX", counterRequests, 3],
+    ["AGGREGATE COUNT", combinationRequests, 2],
+    ["XNACK", streamRequests, 2],
+  ] as const)("give the same replies to %s (case %#)", async (_name, make, protocol) => {
+    const words = [["FLUSHALL"], ...NEW_STREAM, ...times(scaled(3000), make).flat()];
+    const theirs = await redis.target.open(protocol);
+    const ours = await new TableTarget().open(protocol);
+    const expected = (await theirs.exchange(words.map(encodeWords))).map(withoutTimes);
+    const actual = (await ours.exchange(words.map(encodeWords))).map(withoutTimes);
+    await theirs.close();
+    const at = expected.findIndex((reply, index) => reply !== actual[index]);
+    const history = words.slice(Math.max(0, at - 6), at + 1).map((each) => each.join(" "));
+    expect(actual[at], history.join("; ")).toBe(expected[at]);
+  });
 
-    test("restore each other's streams with released entries in the same order", async () => {
-      const [theirs, ours] = [await redis.target.open(2), await new TableTarget().open(2)];
-      const claim = ["XREADGROUP", "GROUP", "g", "c", "CLAIM", HOUR_MS, "STREAMS", "s", ">"];
-      for (const [from, to] of [
-        [theirs, ours],
-        [ours, theirs],
-      ]) {
-        const replies = await from.exchange(
-          [
-            ...NEW_STREAM,
-            ["XREADGROUP", "GROUP", "g", "c", "STREAMS", "s", ">"],
-            ["XNACK", "s", "g", "FATAL", "IDS", "1", "7-0"],
-            ["XNACK", "s", "g", "SILENT", "IDS", "2", "9-0", "2-0"],
-            ["DUMP", "s"],
-            claim,
-          ].map(encodeWords),
-        );
-        const payload = replies
-          .at(-2)!
-          .toString("latin1")
-          .replace(/^\$\d+\r\n/, "")
-          .slice(0, -2);
-        const [restored, claimed] = await to.exchange(
-          [["RESTORE", "s", "0", payload, "REPLACE"], claim].map(encodeWords),
-        );
-        expect(restored.toString()).toBe("+OK\r\n");
-        expect(claimed.toString().match(/\d-0/g)).toEqual(["7-0", "9-0", "2-0"]);
-        expect(withoutTimes(claimed)).toBe(withoutTimes(replies.at(-1)!));
-      }
-      await theirs.close();
-    });
-  },
-);
+  test("restore each other's streams with released entries in the same order", async () => {
+    const [theirs, ours] = [await redis.target.open(2), await new TableTarget().open(2)];
+    const claim = ["XREADGROUP", "GROUP", "g", "c", "CLAIM", HOUR_MS, "STREAMS", "s", ">"];
+    for (const [from, to] of [
+      [theirs, ours],
+      [ours, theirs],
+    ]) {
+      const replies = await from.exchange(
+        [
+          ...NEW_STREAM,
+          ["XREADGROUP", "GROUP", "g", "c", "STREAMS", "s", ">"],
+          ["XNACK", "s", "g", "FATAL", "IDS", "1", "7-0"],
+          ["XNACK", "s", "g", "SILENT", "IDS", "2", "9-0", "2-0"],
+          ["DUMP", "s"],
+          claim,
+        ].map(encodeWords),
+      );
+      const payload = replies
+        .at(-2)!
+        .toString("latin1")
+        .replace(/^\$\d+\r\n/, "")
+        .slice(0, -2);
+      const [restored, claimed] = await to.exchange(
+        [["RESTORE", "s", "0", payload, "REPLACE"], claim].map(encodeWords),
+      );
+      expect(restored.toString()).toBe("+OK\r\n");
+      expect(claimed.toString().match(/\d-0/g)).toEqual(["7-0", "9-0", "2-0"]);
+      expect(withoutTimes(claimed)).toBe(withoutTimes(replies.at(-1)!));
+    }
+    await theirs.close();
+  });
+});

@@ -1,18 +1,27 @@
 /** The commands that both servers have. */
 import { createCommandTable } from "@ferrite/node/simulation";
 
-/** Matches the `since` version of a command that redis-server 7.0 lacks. */
-export const LATER_THAN_REDIS_7_0: RegExp = /^(7\.[1-9]|[89]\.)/;
+/** Redis has these only in modules, if at all. */
+const OTHER_GROUPS: ReadonlySet<string> = new Set([
+  "ferrite",
+  "probabilistic",
+  "json",
+  "search",
+  "vector-set",
+]);
+const ONLY_IN_VALKEY: ReadonlySet<string> = new Set([
+  "client|capa",
+  "cluster|migrateslots",
+  "delifeq",
+  "script|show",
+]);
 
-/** Full names, containers and their sub-commands. Ferrite's own commands and those of modules are unknown to Redis. */
+/** The full names of commands, containers and their subcommands. */
 export function sharedCommandNames(): string[] {
   return createCommandTable()
     .commands.flatMap((command) =>
       command.kind === "container" ? [command, ...command.subcommands] : [command],
     )
-    .filter(
-      ({ group, since }) =>
-        group !== "ferrite" && group !== "probabilistic" && !LATER_THAN_REDIS_7_0.test(since),
-    )
+    .filter(({ group, name }) => !OTHER_GROUPS.has(group) && !ONLY_IN_VALKEY.has(name))
     .map(({ name }) => name);
 }

@@ -6,15 +6,21 @@ import { printReply, readReply } from "../../packages/node/test/engine/commands/
 import type { RedisServer } from "./redis-server.ts";
 import { missingRedis, startRedis } from "./redis-server.ts";
 import { encodeWords } from "./requests.ts";
-import { LATER_THAN_REDIS_7_0, sharedCommandNames } from "./shared-commands.ts";
+import { sharedCommandNames } from "./shared-commands.ts";
 import { TableTarget } from "./table-target.ts";
 import type { Session } from "./target.ts";
 
 const missing = missingRedis();
 
 const names = sharedCommandNames();
-/** They have got an option since, and so any number of words from 3 on. */
-const HAS_GROWN: ReadonlySet<string> = new Set(["zrank", "zrevrank"]);
+
+/** Flags of COMMAND INFO that differ on purpose, by command. README.md gives the reasons. */
+const OTHER_FLAGS: readonly (readonly [names: RegExp, flags: readonly string[]])[] = [
+  [/^[ps]?subscribe$|^hp?expire(at)?$/, ["denyoom"]],
+  [/^cluster\|/, ["loading"]],
+  [/^wait(aof)?$/, ["noscript"]],
+  [/^sinterstore$/, ["OW", "RW"]],
+];
 
 test("The table has the families that are compared", () => {
   expect(names).toEqual(expect.arrayContaining(["get", "del", "object|encoding", "command|docs"]));
@@ -36,11 +42,11 @@ describe.skipIf(missing !== null).each([2, 3] as const)("In RESP%d", (protocol) 
   });
 
   test.each(names)("%s is described as by redis-server", async (name) => {
-    for (const part of HAS_GROWN.has(name) ? ["DOCS"] : ["INFO", "DOCS"]) {
+    for (const part of ["INFO", "DOCS"]) {
       const request = [encodeWords(["COMMAND", part, name])];
       const [expected] = await theirs.exchange(request);
       const [actual] = await ours.exchange(request);
-      expect(withoutSubcommands(part, actual)).toEqual(withoutSubcommands(part, expected));
+      expect(comparable(name, part, actual)).toEqual(comparable(name, part, expected));
     }
   });
 });
@@ -49,8 +55,9 @@ describe.skipIf(missing !== null).each([2, 3] as const)("In RESP%d", (protocol) 
  * Redis lists sub-commands in the order of a hash that differs from start to start, and Ferrite may have fewer of
  * them; each one it has is compared by its own name.
  */
-function withoutSubcommands(part: string, raw: Buffer): string {
-  const reply = withoutLaterParts(maskNode(readReply(raw)!.node));
+function comparable(name: string, part: string, raw: Buffer): string {
+  const flags = OTHER_FLAGS.find(([names]) => names.test(name))?.[1] ?? [];
+  const reply = withoutFlags(maskNode(readReply(raw)!.node), flags);
   const [first, second] = itemsOf(reply);
   if (part === "INFO") return itemsOf(first).slice(0, -1).map(printReply).join("");
   const fields = itemsOf(second);
@@ -58,29 +65,10 @@ function withoutSubcommands(part: string, raw: Buffer): string {
   return (at < 0 ? fields : fields.slice(0, at)).map(printReply).join("");
 }
 
-/** Options and changes of versions after 7.0 are in no redis-server 7.0, nor is a history that has only those. */
-function withoutLaterParts(node: ReplyNode): ReplyNode {
+function withoutFlags(node: ReplyNode, flags: readonly string[]): ReplyNode {
   if (node.kind !== "aggregate" || node.items === null) return node;
-  const items: ReplyNode[] = [];
-  for (const item of node.items) {
-    if (isOfLaterVersion(item)) continue;
-    const kept = withoutLaterParts(item);
-    const isEmptied = partsOf(item).length > 0 && partsOf(kept).length === 0;
-    if (isEmptied) items.pop();
-    else items.push(kept);
-  }
-  return { ...node, items };
-}
-
-/** An argument has its version behind "since", a change has it first. */
-function isOfLaterVersion(node: ReplyNode): boolean {
-  const texts = partsOf(node).map((part) => (part.kind === "bulk" ? (part.text ?? "") : ""));
-  const version = texts.length === 2 ? texts[0] : texts[texts.indexOf("since") + 1];
-  return LATER_THAN_REDIS_7_0.test(version ?? "");
-}
-
-function partsOf(node: ReplyNode): readonly ReplyNode[] {
-  return node.kind === "aggregate" ? (node.items ?? []) : [];
+  const kept = node.items.filter((item) => item.kind !== "line" || !flags.includes(item.text));
+  return { ...node, items: kept.map((item) => withoutFlags(item, flags)) };
 }
 
 function itemsOf(node: ReplyNode): readonly ReplyNode[] {

@@ -119,5 +119,6 @@ describe.skipIf(missing !== null)("As with redis-server:", () => {
 function withoutFacts(reply: string): string {
   return reply
     .replace(/(\$2\\r\\nid\\r\\n):\d+/g, "$1:n")
-    .replace(/\$\d\\r\\n(?:master|replica)/g, "role");
+    .replace(/\$\d\\r\\n(?:master|replica)/g, "role")
+    .replace(/\*1\\r\\n(?:%4|\*8)\\r\\n\$4\\r\\nname\\r\\n\$9\\r\\nvectorset.*?args\\r\\n/g, "");
 }

@@ -177,6 +177,21 @@ function shown({ client, words }: Step, answers: Answers): string {
   return `${client}> ${words.join(" ")} ${JSON.stringify([...answers])}`;
 }
 
+/**
+ * When one key wakes a client, Redis runs its whole request again, which fails if another of its keys has meanwhile
+ * got another type. Ferrite serves the client from the key that woke it, so the conversations part here.
+ */
+function hasRetryError(
+  { client }: Step,
+  answers: Answers,
+  waiting: ReadonlyMap<number, Step>,
+): boolean {
+  return [...answers].some(([other, reply]) => {
+    const keys = waiting.get(other)?.words.filter((word) => /^[abc]$/.test(word));
+    return other !== client && new Set(keys).size > 1 && /^-(WRONGTYPE|NOGROUP)/.test(reply);
+  });
+}
+
 const missing = missingRedis();
 
 describe.skipIf(missing !== null)("Clients that wait", () => {
@@ -196,22 +211,25 @@ describe.skipIf(missing !== null)("Clients that wait", () => {
   /** Plays the same to both; `next` says what comes, knowing who waits. */
   async function compare(
     next: (waiting: ReadonlySet<number>) => Step | null,
+    isGenerated = false,
   ): Promise<void> {
     const nodes = cluster.nodes.map(
       ({ name, port }) => new SocketTarget(name, { host: "127.0.0.1", port }),
     );
     const theirs = await Conversation.open([redis.target], CLIENTS);
     const ours = await Conversation.open(nodes, CLIENTS);
-    const waiting = new Set<number>();
+    const blocked = new Map<number, Step>();
+    const waiting = (): Set<number> => new Set(blocked.keys());
     const told: string[] = [];
     try {
-      for (let step = next(waiting); step !== null; step = next(waiting)) {
-        if (step.waits) waiting.add(step.client);
+      for (let step = next(waiting()); step !== null; step = next(waiting())) {
+        if (step.waits) blocked.set(step.client, step);
         const expected = await theirs.play(step, null);
         told.push(shown(step, expected));
+        if (isGenerated && hasRetryError(step, expected, blocked)) return;
         const answers = await ours.play(step, [...expected.keys()]);
         expect([...told.slice(0, -1), shown(step, answers)].slice(-12)).toEqual(told.slice(-12));
-        for (const client of expected.keys()) waiting.delete(client);
+        for (const client of expected.keys()) blocked.delete(client);
       }
     } catch (error) {
       throw new Error(`after:\n${told.slice(-12).join("\n")}`, { cause: error });
@@ -236,7 +254,7 @@ describe.skipIf(missing !== null)("Clients that wait", () => {
     async (seed) => {
       const steps = new WaitingSteps(new Prng(seed), CLIENTS);
       let left = STEPS;
-      await compare((waiting) => (left-- > 0 ? steps.next(waiting) : null));
+      await compare((waiting) => (left-- > 0 ? steps.next(waiting) : null), true);
     },
   );
 });

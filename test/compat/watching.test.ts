@@ -64,7 +64,7 @@ async function transcript(session: Session, lines: readonly string[]): Promise<s
 test.skipIf(missing !== null).each([2, 3] as const)(
   "both answer the same in RESP%d, and find the same digests of the same data",
   async (protocol) => {
-    const redis = await startRedis(0, null, 16, ["--enable-debug-command", "yes"]);
+    const redis = await startRedis(0, null, ["--enable-debug-command", "yes"]);
     try {
       const ours = await startTestServer({ settings: settingsWithDebug() });
       const target = new SocketTarget("ferrite", { host: "127.0.0.1", port: ours.port });

@@ -29,7 +29,7 @@ export type ScanElements = (
 /** Runs a scan of the collection at argument 1, and writes the reply. */
 export function scanCollection(context: KeyContext, type: ValueType, scan: ScanElements): void {
   const { argv, reply, budget } = context;
-  const cursor = parseCursor(argv.latin1(2));
+  const cursor = parseCursor(context, 2);
   if (cursor === null) {
     reply.error(INVALID_CURSOR);
     return;

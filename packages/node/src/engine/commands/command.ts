@@ -135,6 +135,8 @@ export interface CommandArgument {
     | "pure-token"
     | "oneof"
     | "block";
+  /** The name that help texts show, if it differs. */
+  readonly displayText?: string;
   readonly keySpecIndex?: number;
   readonly token?: string;
   readonly summary?: string;

@@ -1,21 +1,19 @@
-/** The errors for requests that the ACL denies, worded as in Redis 7.0. */
+/** The errors for requests that the ACL denies, worded as in Redis. */
 import { Verdict } from "@ferrite/acl";
 import type { AclLogReason } from "./views/access-view.ts";
 
-const KEY_DENIED =
-  "NOPERM this user has no permissions to access one of the keys used as arguments";
+const KEY_DENIED = "NOPERM No permissions to access a key";
 /** For commands that read all keys without naming any. */
 export const ALL_KEYS_DENIED =
-  "NOPERM this user has no permissions to access one of the keys: the command reads all, and this user may not (~* or %R~*)";
-const CHANNEL_DENIED =
-  "NOPERM this user has no permissions to access one of the channels used as arguments";
+  "NOPERM No permissions to access a key: the command reads all, and this user may not (~* or %R~*)";
+const CHANNEL_DENIED = "NOPERM No permissions to access a channel";
 
 /** The error of a verdict other than Allowed. `commandName` is the full name ("client|kill"). */
-export function denialText(verdict: Verdict, commandName: string): string {
+export function denialText(verdict: Verdict, commandName: string, username: string): string {
   if (verdict === Verdict.Key) return KEY_DENIED;
   if (verdict === Verdict.Channel) return CHANNEL_DENIED;
   if (verdict === Verdict.Database) return "NOPERM No permissions to access database";
-  return `NOPERM this user has no permissions to run the '${commandName}' command`;
+  return `NOPERM User ${username} has no permissions to run the '${commandName}' command`;
 }
 
 const LATE_DENIAL =

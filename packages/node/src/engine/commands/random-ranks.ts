@@ -1,7 +1,7 @@
 /** Samples the elements of a collection by rank, for HRANDFIELD, SRANDMEMBER and similar commands. */
 import type { KeyContext } from "./command.ts";
 import { NOT_AN_INTEGER } from "./error-texts.ts";
-import { INT64_MIN, parseInteger } from "./arguments/integer.ts";
+import { INT64_MIN, NOT_NEGATABLE, parseInteger } from "./arguments/integer.ts";
 
 /** The limit for a negative count. Elements may then repeat, so nothing else bounds the reply. */
 export const REPEATED_DRAWS_MAX = 1_048_576;
@@ -15,11 +15,8 @@ export function readRandomCount(
 ): number | bigint | null {
   const count = parseInteger(argv.buffer, argv.starts[index], argv.ends[index]);
   if (count === null) reply.error(NOT_AN_INTEGER);
-  else if (count === INT64_MIN) {
-    reply.error(
-      `ERR value is out of range, value must between ${INT64_MIN + 1n} and ${-(INT64_MIN + 1n)}`,
-    );
-  } else if (count < -REPEATED_DRAWS_MAX) reply.error("ERR value is out of range");
+  else if (count === INT64_MIN) reply.error(NOT_NEGATABLE);
+  else if (count < -REPEATED_DRAWS_MAX) reply.error("ERR value is out of range");
   else return count;
   return null;
 }

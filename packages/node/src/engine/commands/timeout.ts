@@ -5,7 +5,7 @@ import { parseInteger } from "./arguments/integer.ts";
 import { readExtended } from "./string/extended-float-text.ts";
 
 const NEGATIVE = "ERR timeout is negative";
-/** From this value on, a timeout overflows in Redis and becomes negative. */
+/** From this value on, a timeout overflows in Redis. */
 const MILLISECONDS_END = 2 ** 63;
 
 /** Parses argument `index` as seconds. Returns ms, Infinity for no timeout, or an error text. */
@@ -13,7 +13,8 @@ export function secondsArgument(argv: Argv, index: number): number | string {
   const seconds = readSeconds(argv, index);
   if (seconds === null) return "ERR timeout is not a float or out of range";
   const milliseconds = Math.ceil(seconds * 1000);
-  if (milliseconds < 0 || milliseconds >= MILLISECONDS_END) return NEGATIVE;
+  if (milliseconds >= MILLISECONDS_END) return "ERR timeout is out of range";
+  if (milliseconds < 0) return NEGATIVE;
   return milliseconds === 0 ? Infinity : milliseconds;
 }
 

@@ -38,13 +38,15 @@ export class LuaRuntime {
   readonly #machine: Interpreter;
   readonly #mainThread: LuaThread;
   readonly #random = new ScriptRandom();
-  readonly #jsonSettings: JsonSettings = { ...DEFAULT_JSON_SETTINGS };
+  readonly #jsonSettings: JsonSettings;
   /** The limits for subsequent calls. */
   limits: LuaLimits;
   /** Supplies the 32-bit seed when a script first needs a random number and has set no seed. */
   drawSeed: () => number = () => FIRST_SEED;
 
-  constructor(limits: Partial<LuaLimits> = {}) {
+  /** See `JsonSettings` for `knowsArrayMetatable`. */
+  constructor(limits: Partial<LuaLimits> = {}, knowsArrayMetatable = true) {
+    this.#jsonSettings = { ...DEFAULT_JSON_SETTINGS, knowsArrayMetatable };
     this.limits = { ...DEFAULT_LIMITS, ...limits };
     countIdentitiesFrom(1);
     this.#machine = new Interpreter();

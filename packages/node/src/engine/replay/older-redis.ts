@@ -24,6 +24,14 @@ export interface OlderRedis {
   readonly refusesBlockInScripts: boolean;
   /** Scripts have no table `os`. */
   readonly lacksOsLibrary: boolean;
+  /**
+   * Arguments are parsed as in 7.0, whatever the mark: SORT weights and scan cursors may be empty, LREM and LPOS accept
+   * -2^63, BITCOUNT and BITPOS ignore the range of a missing key, the condition of HEXPIRE has a fixed position,
+   * REDUCE of VADD may add dimensions, and `redis.acl_check_cmd` accepts any number of arguments.
+   */
+  readonly hasOlderParsers: true;
+  /** Scripts lack `server`, `redis.abort` and `cjson.decode_array_with_array_mt`, whatever the mark. */
+  readonly lacksNewerLua: true;
 }
 
 /** A mark is major * 100 + minor. A record without a mark follows 7.0. */
@@ -41,10 +49,12 @@ function olderRedis(mark: number): OlderRedis {
     hidesIdempotency: mark < 806,
     refusesBlockInScripts: mark < 702,
     lacksOsLibrary: mark < 704,
+    hasOlderParsers: true,
+    lacksNewerLua: true,
   };
 }
 
-export const UNMARKED_REDIS: OlderRedis = olderRedis(NO_VERSION_MARK);
+const UNMARKED_REDIS: OlderRedis = olderRedis(NO_VERSION_MARK);
 
 const MARKED: ReadonlyMap<number, OlderRedis> = new Map(
   [702, 704, 800, 802, 804, NEWEST_MARK].map((mark) => [mark, olderRedis(mark)]),

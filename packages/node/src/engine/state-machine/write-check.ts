@@ -36,7 +36,7 @@ export interface Asker {
   readonly recordUserId: number;
   readonly aclRevision: number;
   /** Formats a denial. Defaults to the text for a single command. */
-  readonly denialText?: (verdict: Verdict, command: string) => string;
+  readonly denialText?: typeof denialText;
 }
 
 const GONE =
@@ -74,7 +74,7 @@ export class WriteCheck {
     if (user!.isUnrestricted) return null;
     const verdict = this.verdict(user!, command, argv);
     if (verdict === Verdict.Allowed) return null;
-    return (asker.denialText ?? denialText)(verdict, command.name);
+    return (asker.denialText ?? denialText)(verdict, command.name, user!.name);
   }
 
   /** Returns null if the user has this access to all keys with these prefixes. The client's node does not check this. */
@@ -115,7 +115,9 @@ export class WriteCheck {
     const user = this.#users.byId(reader.recordUserId);
     const gone = goneText(user, timeMs);
     if (gone !== null) return gone;
-    return this.#ports.mayGive(user!, command) ? null : denialText(Verdict.Command, command);
+    return this.#ports.mayGive(user!, command)
+      ? null
+      : denialText(Verdict.Command, command, user!.name);
   }
 
   #stands({ aclRevision }: Asker, timeMs: number): boolean {

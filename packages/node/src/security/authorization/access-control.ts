@@ -223,7 +223,7 @@ export class AccessControl {
     if (user?.isEnabled !== true) return NOAUTH;
     if (user.expiresAtMs > 0 && user.expiresAtMs <= this.#parts.logicalNowMs()) return NOAUTH;
     const verdict = this.verdictOn(user, command, argv, 0);
-    return verdict === Verdict.Allowed ? user : denialText(verdict, command.name);
+    return verdict === Verdict.Allowed ? user : denialText(verdict, command.name, user.name);
   }
 
   /** Whether the user may run the named command with some arguments. */
@@ -248,7 +248,7 @@ export class AccessControl {
     if (!isActiveUser) return { kind: "nobody", errorText: NOAUTH };
     if (!this.allows(user, command)) {
       this.counters.deniedCommands++;
-      return { kind: "denied", errorText: denialText(Verdict.Command, command) };
+      return { kind: "denied", errorText: denialText(Verdict.Command, command, name) };
     }
     const tooFast = this.#rateRefusalOf(user);
     return tooFast === null ? null : { kind: "tooFast", errorText: tooFast };
@@ -347,7 +347,7 @@ export class AccessControl {
     const isAll =
       verdict === Verdict.Key && this.#request.keyAccess[user.deniedIndex] === KeyAccess.ReadAll;
     const ofCommand = argv === undefined ? null : command.unnamedKeysOf?.(argv);
-    const text = isAll ? (ofCommand ?? ALL_KEYS_DENIED) : wording(verdict, command.name);
+    const text = isAll ? (ofCommand ?? ALL_KEYS_DENIED) : wording(verdict, command.name, user.name);
     const isQueued = client.transaction.queuedCommands >= 0 || wording === lateDenialText;
     this.#notify({ verdict, command, user, text }, client, isQueued ? "multi" : "toplevel");
     return text;

@@ -208,7 +208,7 @@ export class AccessService implements AccessView {
     if (actor === undefined) return "NOPERM your user was deleted; nothing was changed";
     const entry = this.catalogue.find(command);
     if (actor.isUnrestricted || (entry !== undefined && actor.mayRun(entry.id))) return null;
-    return denialText(Verdict.Command, command);
+    return denialText(Verdict.Command, command, actor.name);
   }
 }
 

@@ -43,6 +43,10 @@ export interface Transcript {
 export function comparableReply({ command, isSorted }: Exchange, reply: Buffer): Buffer {
   const isError = reply[0] === 0x2d;
   if (isError) return reply;
+  // Ferrite's footer names the oldest RDB version that can read the value, and Redis's names its own.
+  if (/^DUMP /i.test(command) && /^\$\d/.test(reply.toString("latin1", 0, 2))) {
+    return Buffer.from(reply).fill(".", reply.length - 12, reply.length - 2);
+  }
   const plain = isDescription([command]) ? withoutOwnWords(reply) : reply;
   return isSorted ? sortReply(plain) : plain;
 }

@@ -64,7 +64,7 @@ export function comparable(text: string): string {
 
 export interface RecordedScript {
   readonly script: string;
-  /** The rendering from redis-server 7.0. */
+  /** The rendering from redis-server. */
   readonly answer: string;
 }
 

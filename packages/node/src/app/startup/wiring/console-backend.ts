@@ -72,7 +72,7 @@ function dataBackend(server: RespServer): DataBackend {
       const result = server.access.evaluate(user, words, database);
       if (result.kind !== "judged") return result.errorText;
       const command = words[0].toString("latin1").toLowerCase();
-      return result.verdict === Verdict.Allowed ? null : denialText(result.verdict, command);
+      return result.verdict === Verdict.Allowed ? null : denialText(result.verdict, command, name);
     },
     auditRefusal: () => server.audit.refusal(),
     recordEdit({ user, from }, edit) {

@@ -25,7 +25,7 @@ const aclCat: EdgeCommand = edge("acl|cat", "server", {
   since: "6.0.0",
   arity: -2,
   flags: ["noscript", "loading", "stale"],
-  arguments: [optional(arg("categoryname", "string"))],
+  arguments: [optional(arg("category", "string"))],
   run({ argv, reply, server }) {
     const { catalogue } = server.access;
     if (argv.count === 2) return replyByteStrings(reply, catalogue.categories);

@@ -47,18 +47,19 @@ export const aclDryrun: EdgeCommand = edge("acl|dryrun", "server", {
     if (judgement.kind === "notACommand") return reply.error(judgement.errorText);
     const { verdict, denied } = judgement;
     if (verdict === Verdict.Allowed) return reply.ok();
-    return replyBytes(reply, refusalOf(verdict, denied ?? commandName(access.catalogue, words)));
+    const refusal = refusalOf(verdict, denied ?? commandName(access.catalogue, words));
+    return replyBytes(reply, `User ${user.name} has no permissions to ${refusal}`);
   },
 });
 
 /** `what` is the denied command, key or channel. */
 function refusalOf(verdict: Verdict, what: string): string {
   if (verdict === Verdict.Command) {
-    return `This user has no permissions to run the '${what}' command`;
+    return `run the '${what}' command`;
   }
-  if (verdict === Verdict.Database) return "This user has no permissions to access the database";
+  if (verdict === Verdict.Database) return "access the database";
   const kind = verdict === Verdict.Key ? "key" : "channel";
-  return `This user has no permissions to access the '${asCString(what)}' ${kind}`;
+  return `access the '${asCString(what)}' ${kind}`;
 }
 
 /**
@@ -139,6 +140,7 @@ export const aclLog: EdgeCommand = edge("acl|log", "server", {
   complexity: "O(N) where N is the number of entries returned",
   since: "6.0.0",
   arity: -2,
+  history: [["7.2.0", "Added the ID and the timestamps of an entry."]],
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [optional(oneOf("operation", arg("count", "integer"), word("RESET")))],
   run({ argv, reply, server }) {
@@ -162,9 +164,8 @@ export const aclLog: EdgeCommand = edge("acl|log", "server", {
   },
 });
 
-/** The seven fields of Redis 7.0. */
 function replyEntry(reply: Reply, entry: AclLogEntry, nowMs: number): void {
-  reply.map(7);
+  reply.map(10);
   reply.bulkText("count");
   reply.integer(entry.count);
   reply.bulkText("reason");
@@ -179,4 +180,10 @@ function replyEntry(reply: Reply, entry: AclLogEntry, nowMs: number): void {
   reply.double(Math.max(0, nowMs - entry.updatedAtMs) / 1000);
   reply.bulkText("client-info");
   replyBytes(reply, entry.clientInfo);
+  reply.bulkText("entry-id");
+  reply.integer(entry.id);
+  reply.bulkText("timestamp-created");
+  reply.integer(Math.floor(entry.createdAtMs));
+  reply.bulkText("timestamp-last-updated");
+  reply.integer(Math.floor(entry.updatedAtMs));
 }

@@ -28,6 +28,7 @@ export const aclSetuser: EdgeCommand = edge("acl|setuser", "server", {
   complexity: "O(N) where N is the number of rules given",
   since: "6.0.0",
   arity: -3,
+  tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [arg("username", "string"), optional(multiple(arg("rule", "string")))],
   history: [
@@ -68,6 +69,7 @@ export const aclDeluser: EdgeCommand = edge("acl|deluser", "server", {
   complexity: "O(1) for each user",
   since: "6.0.0",
   arity: -3,
+  tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [multiple(arg("username", "string"))],
   run(context) {
@@ -223,6 +225,7 @@ export const aclSave: EdgeCommand = edge("acl|save", "server", {
   complexity: "O(N) where N is the number of users",
   since: "6.0.0",
   arity: 2,
+  tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   flags: ["admin", "noscript", "loading", "stale"],
   run: (context) => {
     const answer = answerLater(context);

@@ -79,3 +79,6 @@ export function writeDecimal(out: Uint8Array, start: number, length: number, val
     rest = next;
   }
 }
+
+/** The error for -2^63 where a command negates its argument. */
+export const NOT_NEGATABLE: string = `ERR value is out of range, value must between ${INT64_MIN + 1n} and ${-(INT64_MIN + 1n)}`;

@@ -1,6 +1,7 @@
 /** Parses the cursor and options of SCAN, HSCAN, SSCAN and ZSCAN. */
 import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
 import type { Argv } from "../../resp/argv.ts";
+import type { KeyContext } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "./integer.ts";
 
@@ -35,6 +36,7 @@ export function parseScanOptions(
       index--;
       continue;
     }
+    if (argv.isWord(index, "NOVALUES")) return "ERR NOVALUES option can only be used in HSCAN";
     const value = index + 1;
     if (value >= argv.count) return SYNTAX_ERROR;
     if (argv.isWord(index, "COUNT")) {
@@ -59,11 +61,14 @@ const CURSOR_LIMIT = 2n ** 64n;
 const DIGITS_MAX = 20;
 
 /**
- * Parses a cursor like C's `strtoul`: empty text is 0, a sign is allowed, and a negative number wraps around 2^64.
- * Returns null if Redis would reject it.
+ * Parses a cursor as Redis does: a plain negative integer is refused, and any other text goes to C's `strtoull`, which
+ * skips leading whitespace, allows a sign and wraps a negative number around 2^64. Returns null for an invalid cursor.
  */
-export function parseCursor(text: string): bigint | null {
-  if (text === "") return 0n;
+export function parseCursor({ argv, olderRedis }: KeyContext, index: number): bigint | null {
+  let text = argv.latin1(index);
+  if (olderRedis?.hasOlderParsers) text ||= "0";
+  else if ((parseInteger(argv.buffer, argv.starts[index], argv.ends[index]) ?? 0) < 0) return null;
+  else text = text.replace(/^[\t-\r ]+/, "");
   if (!CURSOR.test(text)) return null;
   const negative = text.startsWith("-");
   const digits = text.replace(/^[+-]?0*/, "");

@@ -49,3 +49,10 @@ export function spanStart(position: number | bigint, total: number): number {
 export function spanEnd(position: number | bigint, total: number): number {
   return Math.min(total - 1, spanStart(position, total));
 }
+
+/** The range of BITCOUNT or BITPOS. Both ends are inclusive, and negative ones count from the end. */
+export interface Span {
+  readonly first: number | bigint;
+  readonly last: number | bigint;
+  readonly inBits: boolean;
+}

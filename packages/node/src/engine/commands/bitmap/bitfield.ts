@@ -52,20 +52,20 @@ export const bitfield: WriteCommand = write("bitfield", "bitmap", {
         oneOf(
           "operation",
           {
-            ...block("encoding_offset", arg("encoding", "string"), arg("offset", "integer")),
+            ...block("get-block", arg("encoding", "string"), arg("offset", "integer")),
             token: "GET",
           },
           block(
             "write",
             {
-              ...optional(oneOf("wrap_sat_fail", word("WRAP"), word("SAT"), word("FAIL"))),
+              ...optional(oneOf("overflow-block", word("WRAP"), word("SAT"), word("FAIL"))),
               token: "OVERFLOW",
             },
             oneOf(
-              "write_operation",
+              "write-operation",
               {
                 ...block(
-                  "encoding_offset_value",
+                  "set-block",
                   arg("encoding", "string"),
                   arg("offset", "integer"),
                   arg("value", "integer"),
@@ -74,7 +74,7 @@ export const bitfield: WriteCommand = write("bitfield", "bitmap", {
               },
               {
                 ...block(
-                  "encoding_offset_increment",
+                  "incrby-block",
                   arg("encoding", "string"),
                   arg("offset", "integer"),
                   arg("increment", "integer"),
@@ -146,7 +146,7 @@ export const bitfieldRo: ReadCommand = read("bitfield_ro", "bitmap", {
   arguments: [
     KEY,
     {
-      ...block("encoding_offset", arg("encoding", "string"), arg("offset", "integer")),
+      ...block("get-block", arg("encoding", "string"), arg("offset", "integer")),
       token: "GET",
       flags: ["optional", "multiple", "multiple_token"],
     },

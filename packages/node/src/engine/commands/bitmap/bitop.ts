@@ -1,5 +1,5 @@
 import { LEVEL_0_2 } from "../../feature-level.ts";
-import { arg, keyAt, keyRange, write } from "../builders.ts";
+import { keyAt, keyRange, write, oneOf, word } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
@@ -23,7 +23,10 @@ export const bitop: WriteCommand = write("bitop", "bitmap", {
   flags: ["write", "denyoom"],
   keySpecs: [keyAt(2, "OW", "update"), keyRange(3, -1, "RO", "access")],
   arguments: [
-    arg("operation", "string"),
+    oneOf(
+      "operation",
+      ...["AND", "OR", "XOR", "NOT", "DIFF", "DIFF1", "ANDOR", "ONE"].map((token) => word(token)),
+    ),
     { name: "destkey", type: "key", keySpecIndex: 0 },
     { name: "key", type: "key", keySpecIndex: 1, flags: ["multiple"] },
   ],

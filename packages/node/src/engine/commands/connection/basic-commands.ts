@@ -127,6 +127,9 @@ export const quit: EdgeCommand = edge("quit", "connection", {
   complexity: "O(1)",
   since: "1.0.0",
   arity: -1,
+  docFlags: ["deprecated"],
+  deprecatedSince: "7.2.0",
+  replacedBy: "just closing the connection",
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
   run: ({ reply, client }) => {
     reply.ok();

@@ -1,7 +1,7 @@
 /** The CLIENT subcommands that name and describe connections. */
 import { LEVEL_0_2 } from "../../feature-level.ts";
 import { parseInteger } from "../arguments/integer.ts";
-import { arg, block, edge, multiple, oneOf, optional, word } from "../builders.ts";
+import { arg, edge, multiple, oneOf, optional, word } from "../builders.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
 import { quotedArgument, syntaxErrorText } from "../registry/refusal.ts";
 import type { ClientView } from "../views/client-view.ts";
@@ -37,6 +37,7 @@ export const clientSetname: EdgeCommand = edge("client|setname", "connection", {
   complexity: "O(1)",
   since: "2.6.9",
   arity: 3,
+  tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   flags: ["noscript", "loading", "stale"],
   arguments: [arg("connection-name", "string")],
   run: ({ argv, reply, client }) => {
@@ -116,19 +117,13 @@ export const clientList: EdgeCommand = edge("client|list", "connection", {
   arguments: [
     {
       ...optional(
-        oneOf(
-          "normal_master_replica_pubsub",
-          word("NORMAL"),
-          word("MASTER"),
-          word("REPLICA"),
-          word("PUBSUB"),
-        ),
+        oneOf("client-type", word("NORMAL"), word("MASTER"), word("REPLICA"), word("PUBSUB")),
       ),
       token: "TYPE",
       since: "5.0.0",
     },
     {
-      ...optional(block("id", multiple(arg("client-id", "integer")))),
+      ...optional(multiple(arg("client-id", "integer"))),
       token: "ID",
       since: "6.2.0",
     },
@@ -140,6 +135,9 @@ export const clientList: EdgeCommand = edge("client|list", "connection", {
     ["6.2.0", "Added the `argv-mem`, `tot-mem`, `laddr` and `redir`, and the filter `ID` fields."],
     ["7.0.0", "Added the `resp`, `multi-mem`, `rbs` and `rbp` fields."],
     ["7.0.3", "Added the `ssub` field."],
+    ["7.2.0", "Added the `lib-name` and `lib-ver` fields."],
+    ["7.4.0", "Added the `watch` field."],
+    ["8.0.0", "Added the `io-thread` field."],
   ],
   tips: ["nondeterministic_output"],
   run(context) {

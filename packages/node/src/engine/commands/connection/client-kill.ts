@@ -20,7 +20,7 @@ export const clientKill: EdgeCommand = edge("client|kill", "connection", {
   arguments: [
     oneOf(
       "filter",
-      { ...arg("ip:port", "string"), deprecatedSince: "2.8.12" },
+      { ...arg("old-format", "string"), displayText: "ip:port", deprecatedSince: "2.8.12" },
       multiple(
         oneOf(
           "new-format",
@@ -28,7 +28,7 @@ export const clientKill: EdgeCommand = edge("client|kill", "connection", {
           {
             ...optional(
               oneOf(
-                "normal_master_slave_pubsub",
+                "client-type",
                 word("NORMAL"),
                 { ...word("MASTER"), since: "3.2.0" },
                 word("SLAVE"),
@@ -40,9 +40,9 @@ export const clientKill: EdgeCommand = edge("client|kill", "connection", {
             since: "2.8.12",
           },
           optional(arg("username", "string", "USER")),
-          optional(arg("ip:port", "string", "ADDR")),
-          { ...optional(arg("ip:port", "string", "LADDR")), since: "6.2.0" },
-          optional(arg("yes/no", "string", "SKIPME")),
+          { ...optional(arg("addr", "string", "ADDR")), displayText: "ip:port" },
+          { ...optional(arg("laddr", "string", "LADDR")), displayText: "ip:port", since: "6.2.0" },
+          { ...optional(oneOf("skipme", word("YES"), word("NO"))), token: "SKIPME" },
           { ...optional(arg("maxage", "integer", "MAXAGE")), since: "7.4.0" },
         ),
       ),

@@ -52,7 +52,7 @@ export const clientReply: EdgeCommand = edge("client|reply", "connection", {
   since: "3.2.0",
   arity: 3,
   flags: ["noscript", "loading", "stale"],
-  arguments: [oneOf("on_off_skip", word("ON"), word("OFF"), word("SKIP"))],
+  arguments: [oneOf("action", word("ON"), word("OFF"), word("SKIP"))],
   run(context) {
     const { argv, client } = context;
     if (argv.isWord(2, "ON")) {

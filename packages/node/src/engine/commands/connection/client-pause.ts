@@ -10,7 +10,7 @@ export const clientPause: EdgeCommand = edge("client|pause", "connection", {
   summary: "Suspends command processing on all nodes for a given time",
   differs: "`CLIENT UNPAUSE` is served during the pause",
   complexity: "O(1)",
-  since: "2.9.50",
+  since: "3.0.0",
   arity: -3,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [
@@ -67,7 +67,7 @@ export const clientUnblock: EdgeCommand = edge("client|unblock", "connection", {
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [
     arg("client-id", "integer"),
-    optional(oneOf("timeout_error", word("TIMEOUT"), word("ERROR"))),
+    optional(oneOf("unblock-type", word("TIMEOUT"), word("ERROR"))),
   ],
   run: runUnblock,
 });

@@ -12,8 +12,8 @@ import { INVALID_CLIENT_NAME, isPrintable } from "./client-identity.ts";
 const NOT_A_VERSION = "ERR Protocol version is not an integer or out of range";
 const UNKNOWN_VERSION = "NOPROTO unsupported protocol version";
 const LOGIN_FIRST =
-  "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH " +
-  "<user> <pass> option can be used to authenticate the client and select the RESP protocol " +
+  "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> " +
+  "AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol " +
   "version at the same time";
 
 /** The limit for AUTH options in one HELLO. Checking and recording each one blocks the event loop. */
@@ -37,9 +37,7 @@ export const hello: EdgeCommand = edge("hello", "connection", {
         "arguments",
         arg("protover", "integer"),
         {
-          ...optional(
-            block("username_password", arg("username", "string"), arg("password", "string")),
-          ),
+          ...optional(block("auth", arg("username", "string"), arg("password", "string"))),
           token: "AUTH",
         },
         optional(arg("clientname", "string", "SETNAME")),

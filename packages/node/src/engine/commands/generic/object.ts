@@ -1,5 +1,4 @@
 /** OBJECT and its subcommands. */
-import { parseSmallInteger } from "../arguments/integer.ts";
 import { container, KEY, keyAt, read } from "../builders.ts";
 import type { ContainerCommand, ReadCommand } from "../command.ts";
 import { basicCost } from "../costs.ts";
@@ -95,9 +94,6 @@ const objectFreq: ReadCommand = read("object|freq", "generic", {
 /** OBJECT REFCOUNT key */
 const objectRefcount: ReadCommand = read("object|refcount", "generic", {
   summary: "Returns the reference count of a value",
-  differs:
-    "a value created by `INCRBYFLOAT`, `BITOP` or `PFMERGE` is reported as if `SET` had " +
-    "created it",
   complexity: "O(1)",
   since: "2.2.3",
   arity: 3,
@@ -108,24 +104,10 @@ const objectRefcount: ReadCommand = read("object|refcount", "generic", {
   tips: ["nondeterministic_output"],
   cost: basicCost,
   run(context) {
-    const { keyspace, reply } = context;
-    const ref = findKeyUntouched(context, 2);
-    if (ref === 0) {
-      reply.nullBulk();
-      return;
-    }
-    const start = keyspace.valueStart(ref);
-    const end = start + keyspace.valueLength(ref);
-    const value = keyspace.isInteger(ref)
-      ? parseSmallInteger(keyspace.valueBuffer(ref), start, end)
-      : NaN;
-    reply.integer(value >= 0 && value < SHARED_INTEGERS ? SHARED_COUNT : 1);
+    if (findKeyUntouched(context, 2) === 0) context.reply.nullBulk();
+    else context.reply.integer(1);
   },
 });
-
-/** Redis shares the objects of integers below this limit, and reports the maximum reference count for them. */
-const SHARED_INTEGERS = 10_000;
-const SHARED_COUNT = 2_147_483_647;
 
 /** OBJECT HELP */
 const objectHelp: ReadCommand = read("object|help", "generic", {

@@ -93,11 +93,11 @@ export const scan: ReadCommand = read("scan", "generic", {
     { ...optional(arg("type", "string", "TYPE")), since: "6.0.0" },
   ],
   history: [["6.0.0", "Added the `TYPE` option."]],
-  tips: ["nondeterministic_output", "request_policy:special"],
+  tips: ["nondeterministic_output", "request_policy:special", "response_policy:special"],
   cost: scanCost,
   run(context) {
     const { argv, keyspace, nowMs, reply } = context;
-    const cursor = parseCursor(argv.latin1(1));
+    const cursor = parseCursor(context, 1);
     if (cursor === null) {
       reply.error(INVALID_CURSOR);
       return;
@@ -129,7 +129,7 @@ export const randomkey: ReadCommand = read("randomkey", "generic", {
   arity: 1,
   flags: ["readonly"],
   categories: ["keyspace"],
-  tips: ["request_policy:all_shards", "nondeterministic_output"],
+  tips: ["request_policy:all_shards", "response_policy:special", "nondeterministic_output"],
   cost: randomKeyCost,
   run(context) {
     for (let draws = 0; draws < DRAWS_MAX; draws++) {

@@ -9,21 +9,16 @@ import { READ_NS } from "../costs.ts";
 import { parseDouble } from "../arguments/double.ts";
 import { addEffort } from "../effort.ts";
 
-/** The leading whitespace that C's `strtod` skips. */
-const BLANKS = /^[\t-\r ]+/;
-
-/**
- * Parses like `strtod`: empty text is 0, leading whitespace is skipped, and a zero byte ends the number. Returns NaN
- * for other text.
- */
-function sortWeight({ buffer, start, end }: Found): number {
+/** Returns NaN if the text is not a number. */
+function sortWeight({ olderRedis }: KeyContext, { buffer, start, end }: Found): number {
   addEffort((end - start) >>> 1);
   const weight = parseDouble(buffer, start, end);
-  if (!Number.isNaN(weight)) return weight;
+  if (!Number.isNaN(weight) || !olderRedis?.hasOlderParsers) return weight;
+  // As in `strtod`, empty text is 0, leading whitespace is skipped, and a zero byte ends the number.
   const zero = buffer.subarray(start, end).indexOf(0);
   const text = buffer.toString("latin1", start, zero < 0 ? end : start + zero);
   if (text === "") return 0;
-  const bytes = Buffer.from(text.replace(BLANKS, ""), "latin1");
+  const bytes = Buffer.from(text.replace(/^[\t-\r ]+/, ""), "latin1");
   return parseDouble(bytes, 0, bytes.length);
 }
 
@@ -69,7 +64,7 @@ function byNumber(
     const text = by === null ? element : by.find(context, element);
     if (text !== null && by !== null)
       context.budget?.require((text.end - text.start) * 4 * READ_NS, 0);
-    if (text !== null) weights[index] = sortWeight(text);
+    if (text !== null) weights[index] = sortWeight(context, text);
     if (Number.isNaN(weights[index])) return NO_NUMBER;
   }
   return (left, right) =>

@@ -30,13 +30,14 @@ export const sort: WriteCommand = write("sort", "generic", {
   ],
   arguments: [
     KEY,
-    { ...optional(arg("pattern", "pattern", "BY")), keySpecIndex: 1 },
+    { ...optional(arg("by-pattern", "pattern", "BY")), displayText: "pattern", keySpecIndex: 1 },
     {
-      ...optional(block("offset_count", arg("offset", "integer"), arg("count", "integer"))),
+      ...optional(block("limit", arg("offset", "integer"), arg("count", "integer"))),
       token: "LIMIT",
     },
     {
-      ...arg("pattern", "pattern", "GET"),
+      ...arg("get-pattern", "pattern", "GET"),
+      displayText: "pattern",
       keySpecIndex: 1,
       flags: ["optional", "multiple", "multiple_token"],
     },
@@ -70,13 +71,14 @@ export const sortRo: ReadCommand = read("sort_ro", "generic", {
   ],
   arguments: [
     KEY,
-    { ...optional(arg("pattern", "pattern", "BY")), keySpecIndex: 1 },
+    { ...optional(arg("by-pattern", "pattern", "BY")), displayText: "pattern", keySpecIndex: 1 },
     {
-      ...optional(block("offset_count", arg("offset", "integer"), arg("count", "integer"))),
+      ...optional(block("limit", arg("offset", "integer"), arg("count", "integer"))),
       token: "LIMIT",
     },
     {
-      ...arg("pattern", "pattern", "GET"),
+      ...arg("get-pattern", "pattern", "GET"),
+      displayText: "pattern",
       keySpecIndex: 1,
       flags: ["optional", "multiple", "multiple_token"],
     },

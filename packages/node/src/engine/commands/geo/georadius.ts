@@ -1,9 +1,22 @@
 /** GEORADIUS and GEORADIUSBYMEMBER, with their read-only forms. */
 import { arg, block, KEY, keyAt, oneOf, optional, read, word, write } from "../builders.ts";
-import type { ReadCommand, WriteCommand } from "../command.ts";
+import type { CommandArgument, ReadCommand, WriteCommand } from "../command.ts";
 import { searchCost } from "./costs.ts";
 import type { SearchForm } from "./search-request.ts";
 import { runGeoSearch } from "./search.ts";
+
+const STORE_ARGUMENT: CommandArgument = optional(
+  oneOf(
+    "store",
+    { ...arg("storekey", "key", "STORE"), displayText: "key", keySpecIndex: 1 },
+    { ...arg("storedistkey", "key", "STOREDIST"), displayText: "key", keySpecIndex: 2 },
+  ),
+);
+
+const HISTORY = [
+  ["6.2.0", "Added the `ANY` option for `COUNT`."],
+  ["7.0.0", "Units can be in upper case."],
+] as const;
 
 const GEORADIUS_FORM: SearchForm = { kind: "radius", mayStore: true };
 
@@ -37,23 +50,19 @@ export const georadius: WriteCommand = write("georadius", "geo", {
     optional(word("WITHDIST")),
     optional(word("WITHHASH")),
     optional(
-      block("count", arg("count", "integer", "COUNT"), {
+      block("count-block", arg("count", "integer", "COUNT"), {
         ...optional(word("ANY")),
         since: "6.2.0",
       }),
     ),
     optional(oneOf("order", word("ASC"), word("DESC"))),
-    { name: "key", type: "key", keySpecIndex: 1, token: "STORE", flags: ["optional"] },
-    { name: "key", type: "key", keySpecIndex: 2, token: "STOREDIST", flags: ["optional"] },
-  ],
-  history: [
-    ["6.2.0", "Added the `ANY` option for `COUNT`."],
-    ["7.0.0", "Units can be in upper case."],
+    STORE_ARGUMENT,
   ],
   docFlags: ["deprecated"],
   deprecatedSince: "6.2.0",
   replacedBy: "`GEOSEARCH` and `GEOSEARCHSTORE` with the `BYRADIUS` argument",
   grows: "byCopies",
+  history: HISTORY,
   cost: searchCost(GEORADIUS_FORM),
   run: (context) => runGeoSearch(context, GEORADIUS_FORM, context),
 });
@@ -78,17 +87,17 @@ export const georadiusRo: ReadCommand = read("georadius_ro", "geo", {
     optional(word("WITHDIST")),
     optional(word("WITHHASH")),
     optional(
-      block("count", arg("count", "integer", "COUNT"), {
+      block("count-block", arg("count", "integer", "COUNT"), {
         ...optional(word("ANY")),
         since: "6.2.0",
       }),
     ),
     optional(oneOf("order", word("ASC"), word("DESC"))),
   ],
-  history: [["6.2.0", "Added the `ANY` option for `COUNT`."]],
   docFlags: ["deprecated"],
   deprecatedSince: "6.2.0",
   replacedBy: "`GEOSEARCH` with the `BYRADIUS` argument",
+  history: HISTORY,
   cost: searchCost(GEORADIUS_RO_FORM),
   run: (context) => runGeoSearch(context, GEORADIUS_RO_FORM),
 });
@@ -123,16 +132,15 @@ export const georadiusbymember: WriteCommand = write("georadiusbymember", "geo",
     optional(word("WITHCOORD")),
     optional(word("WITHDIST")),
     optional(word("WITHHASH")),
-    optional(block("count", arg("count", "integer", "COUNT"), optional(word("ANY")))),
+    optional(block("count-block", arg("count", "integer", "COUNT"), optional(word("ANY")))),
     optional(oneOf("order", word("ASC"), word("DESC"))),
-    { name: "key", type: "key", keySpecIndex: 1, token: "STORE", flags: ["optional"] },
-    { name: "key", type: "key", keySpecIndex: 2, token: "STOREDIST", flags: ["optional"] },
+    STORE_ARGUMENT,
   ],
-  history: [["7.0.0", "Units can be in upper case."]],
   docFlags: ["deprecated"],
   deprecatedSince: "6.2.0",
   replacedBy: "`GEOSEARCH` and `GEOSEARCHSTORE` with the `BYRADIUS` and `FROMMEMBER` arguments",
   grows: "byCopies",
+  history: HISTORY,
   cost: searchCost(GEORADIUSBYMEMBER_FORM),
   run: (context) => runGeoSearch(context, GEORADIUSBYMEMBER_FORM, context),
 });
@@ -155,12 +163,13 @@ export const georadiusbymemberRo: ReadCommand = read("georadiusbymember_ro", "ge
     optional(word("WITHCOORD")),
     optional(word("WITHDIST")),
     optional(word("WITHHASH")),
-    optional(block("count", arg("count", "integer", "COUNT"), optional(word("ANY")))),
+    optional(block("count-block", arg("count", "integer", "COUNT"), optional(word("ANY")))),
     optional(oneOf("order", word("ASC"), word("DESC"))),
   ],
   docFlags: ["deprecated"],
   deprecatedSince: "6.2.0",
   replacedBy: "`GEOSEARCH` with the `BYRADIUS` and `FROMMEMBER` arguments",
+  history: HISTORY,
   cost: searchCost(GEORADIUSBYMEMBER_RO_FORM),
   run: (context) => runGeoSearch(context, GEORADIUSBYMEMBER_RO_FORM),
 });

@@ -19,7 +19,7 @@ export const geosearch: ReadCommand = read("geosearch", "geo", {
   arguments: [
     KEY,
     oneOf("from", arg("member", "string", "FROMMEMBER"), {
-      ...block("longitude_latitude", arg("longitude", "double"), arg("latitude", "double")),
+      ...block("fromlonlat", arg("longitude", "double"), arg("latitude", "double")),
       token: "FROMLONLAT",
     }),
     oneOf(
@@ -37,7 +37,7 @@ export const geosearch: ReadCommand = read("geosearch", "geo", {
       ),
     ),
     optional(oneOf("order", word("ASC"), word("DESC"))),
-    optional(block("count", arg("count", "integer", "COUNT"), optional(word("ANY")))),
+    optional(block("count-block", arg("count", "integer", "COUNT"), optional(word("ANY")))),
     optional(word("WITHCOORD")),
     optional(word("WITHDIST")),
     optional(word("WITHHASH")),
@@ -63,7 +63,7 @@ export const geosearchstore: WriteCommand = write("geosearchstore", "geo", {
     { name: "destination", type: "key", keySpecIndex: 0 },
     { name: "source", type: "key", keySpecIndex: 1 },
     oneOf("from", arg("member", "string", "FROMMEMBER"), {
-      ...block("longitude_latitude", arg("longitude", "double"), arg("latitude", "double")),
+      ...block("fromlonlat", arg("longitude", "double"), arg("latitude", "double")),
       token: "FROMLONLAT",
     }),
     oneOf(
@@ -81,7 +81,7 @@ export const geosearchstore: WriteCommand = write("geosearchstore", "geo", {
       ),
     ),
     optional(oneOf("order", word("ASC"), word("DESC"))),
-    optional(block("count", arg("count", "integer", "COUNT"), optional(word("ANY")))),
+    optional(block("count-block", arg("count", "integer", "COUNT"), optional(word("ANY")))),
     optional(word("STOREDIST")),
   ],
   history: [["7.0.0", "Units can be in upper case."]],

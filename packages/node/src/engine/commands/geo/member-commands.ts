@@ -51,12 +51,7 @@ export const geoadd: WriteCommand = write("geoadd", "geo", {
     { ...optional(oneOf("condition", word("NX"), word("XX"))), since: "6.2.0" },
     { ...optional(word("CH", "change")), since: "6.2.0" },
     multiple(
-      block(
-        "longitude_latitude_member",
-        arg("longitude", "double"),
-        arg("latitude", "double"),
-        arg("member", "string"),
-      ),
+      block("data", arg("longitude", "double"), arg("latitude", "double"), arg("member", "string")),
     ),
   ],
   history: [["6.2.0", "Added the `NX`, `XX` and `CH` options."]],
@@ -90,7 +85,7 @@ export const geopos: ReadCommand = read("geopos", "geo", {
   arity: -2,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [KEY, multiple(arg("member", "string"))],
+  arguments: [KEY, optional(multiple(arg("member", "string")))],
   cost: costPerArgument(3 * SEEK_NS),
   run(context) {
     const { reply } = context;
@@ -146,7 +141,7 @@ export const geohash: ReadCommand = read("geohash", "geo", {
   arity: -2,
   flags: ["readonly"],
   keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [KEY, multiple(arg("member", "string"))],
+  arguments: [KEY, optional(multiple(arg("member", "string")))],
   cost: costPerArgument(SEEK_NS),
   run(context) {
     const { reply } = context;

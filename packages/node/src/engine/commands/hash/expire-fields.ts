@@ -3,11 +3,12 @@ import type { Argv } from "../../resp/argv.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import type { WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
-import { invalidExpireTime, NOT_AN_INTEGER } from "../error-texts.ts";
+import { invalidExpireTime, NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import type { ExpiryForm } from "../arguments/expire-time.ts";
-import { parseInteger } from "../arguments/integer.ts";
+import { parseInteger, parseSmallInteger } from "../arguments/integer.ts";
+import { quotable } from "../registry/refusal.ts";
 import { reportElementRemoval } from "../removal-events.ts";
-import { forEachNamedField } from "./named-fields.ts";
+import { forEachNamedField, type NamedFields } from "./named-fields.ts";
 import { openHashToWrite } from "./open-hash.ts";
 
 /** The latest deadline of a field, in Unix ms: as in Redis, in the year 4199. */
@@ -21,6 +22,8 @@ const REMOVED = 2;
 const CONDITIONS = ["NX", "XX", "GT", "LT"] as const;
 type Condition = (typeof CONDITIONS)[number];
 
+const QUOTED_BYTES_MAX = 1024;
+
 const field = new ArgumentRange();
 
 /** Sets the fields' expiry from argument 2. A time in the past deletes them. */
@@ -33,7 +36,9 @@ export function expireFields(context: WriteContext, form: ExpiryForm, commandNam
     reply.error(deadlineMs === "" ? invalidExpireTime(commandName) : deadlineMs);
     return;
   }
-  const condition = CONDITIONS.find((word) => argv.isWord(3, word));
+  const options = readOptions(context);
+  if (typeof options === "string") return reply.error(options);
+  const { condition, fields } = options;
   let changed = 0;
   let removed = 0;
   forEachNamedField(
@@ -49,13 +54,41 @@ export function expireFields(context: WriteContext, form: ExpiryForm, commandNam
       changed++;
       return CHANGED;
     },
-    {
-      first: condition === undefined ? 3 : 4,
-      wrongCount: "ERR Parameter `numFields` should be greater than 0",
-    },
+    fields,
   );
   if (removed > 0) reportElementRemoval(context, 1, KeyEvent.Hash, "hdel", hashes.isMissing);
   else if (changed > 0) context.changed(1, KeyEvent.Hash, "hexpire");
+}
+
+/** Parses the condition and the fields, which may come in either order. Returns an error text if they are invalid. */
+function readOptions({
+  argv,
+  olderRedis,
+}: WriteContext): { condition: Condition | undefined; fields: NamedFields } | string {
+  const conditions = new Set<Condition>();
+  let fields: NamedFields | null = null;
+  for (let index = 3; index < argv.count; index++) {
+    const condition = CONDITIONS.find((word) => argv.isWord(index, word));
+    if (condition !== undefined) {
+      if (index > 3 && olderRedis?.hasOlderParsers) return SYNTAX_ERROR;
+      conditions.add(condition);
+      continue;
+    }
+    if (!argv.isWord(index, "FIELDS"))
+      return `ERR unknown argument: ${quotable(argv, index, QUOTED_BYTES_MAX)}`;
+    if (fields !== null) return "ERR FIELDS keyword specified multiple times";
+    const start = index + 2;
+    if (start >= argv.count) return "ERR FIELDS requires at least numfields and one field argument";
+    const count = parseSmallInteger(argv.buffer, argv.starts[index + 1], argv.ends[index + 1]);
+    if (!(count >= 1 && count < 2 ** 31))
+      return "ERR Parameter `numFields` should be greater than 0";
+    if (start + count > argv.count) return "ERR wrong number of arguments";
+    fields = { start, end: start + count };
+    index = fields.end - 1;
+  }
+  if (fields === null) return "ERR missing FIELDS argument";
+  if (conditions.size > 1) return "ERR Multiple condition flags specified";
+  return { condition: [...conditions].at(0), fields };
 }
 
 /** Returns Unix ms or an error text, which is empty for a time beyond `DEADLINE_MS_MAX`. */

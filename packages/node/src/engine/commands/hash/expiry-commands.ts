@@ -95,6 +95,7 @@ function ttlCommand(name: string, form: ExpiryForm): ReadCommand {
     flags: ["readonly", "fast"],
     keySpecs: [keyAt(1, "RO", "access")],
     arguments: [KEY, FIELDS],
+    tips: form.origin === "now" ? ["nondeterministic_output"] : [],
     cost: seekCost,
     run: (context) => replyFieldExpiry(context, form),
   });

@@ -20,7 +20,7 @@ export const hset: WriteCommand = write("hset", "hash", {
   arity: -4,
   flags: ["write", "denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "update")],
-  arguments: [KEY, multiple(block("field_value", arg("field", "string"), arg("value", "string")))],
+  arguments: [KEY, multiple(block("data", arg("field", "string"), arg("value", "string")))],
   history: [["4.0.0", "Accepts multiple fields with their values."]],
   cost: seekCost,
   run(context) {
@@ -37,7 +37,7 @@ export const hmset: WriteCommand = write("hmset", "hash", {
   arity: -4,
   flags: ["write", "denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "update")],
-  arguments: [KEY, multiple(block("field_value", arg("field", "string"), arg("value", "string")))],
+  arguments: [KEY, multiple(block("data", arg("field", "string"), arg("value", "string")))],
   docFlags: ["deprecated"],
   deprecatedSince: "4.0.0",
   replacedBy: "`HSET` with multiple field-value pairs",
@@ -117,8 +117,8 @@ export const hgetdel: WriteCommand = write("hgetdel", "hash", {
   run(context) {
     if (!openHashToWrite(context)) return;
     const { argv, keyspace, reply } = context;
-    const first = readNamedFields(context);
-    if (first === null) return;
+    const first = readNamedFields(context)?.start;
+    if (first === undefined) return;
     reply.array(argv.count - first);
     let removed = 0;
     for (let index = first; index < argv.count; index++) {

@@ -14,7 +14,7 @@ export const hgetex: WriteCommand = write("hgetex", "hash", {
   since: "8.0.0",
   arity: -5,
   flags: ["write", "fast"],
-  keySpecs: [keyAt(1, "RW", "access", "update")],
+  keySpecs: [{ notes: "An option can change the expiry", ...keyAt(1, "RW", "access", "update") }],
   arguments: [
     KEY,
     optional(

@@ -114,7 +114,7 @@ export const hscan: ReadCommand = read("hscan", "hash", {
     arg("cursor", "integer"),
     optional(arg("pattern", "pattern", "MATCH")),
     optional(arg("count", "integer", "COUNT")),
-    { ...optional(word("NOVALUES")), since: "7.4.0" },
+    optional(word("NOVALUES")),
   ],
   tips: ["nondeterministic_output"],
   cost: collectionScanCost,

@@ -160,7 +160,7 @@ export const pfmerge: WriteCommand = write("pfmerge", "hyperloglog", {
   keySpecs: [keyAt(1, "RW", "access", "insert"), keyRange(2, -1, "RO", "access")],
   arguments: [
     { name: "destkey", type: "key", keySpecIndex: 0 },
-    { name: "sourcekey", type: "key", keySpecIndex: 1, flags: ["multiple"] },
+    { name: "sourcekey", type: "key", keySpecIndex: 1, flags: ["optional", "multiple"] },
   ],
   cost: registersCost,
   run(context) {

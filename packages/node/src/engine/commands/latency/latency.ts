@@ -137,7 +137,7 @@ const latencyReset: EdgeCommand = edge("latency|reset", "server", {
   arity: -2,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [optional(multiple(arg("event", "string")))],
-  tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
+  tips: ["request_policy:all_nodes", "response_policy:agg_sum"],
   run({ argv, reply, server }) {
     const { latency } = server;
     if (argv.count === 2) return reply.integer(latency.reset());

@@ -1,5 +1,6 @@
 /** The commands that change the inside of a list. */
 import { ValueType, type EntryRef } from "@ferrite/storage";
+import { INT64_MIN, NOT_NEGATABLE } from "../arguments/integer.ts";
 import { arg, KEY, keyAt, oneOf, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { seekCost } from "../costs.ts";
@@ -114,6 +115,9 @@ export const lrem: WriteCommand = write("lrem", "list", {
     if (Number.isNaN(count)) {
       reply.error(NOT_AN_INTEGER);
       return;
+    }
+    if (argv.latin1(2) === String(INT64_MIN) && !context.olderRedis?.hasOlderParsers) {
+      return reply.error(NOT_NEGATABLE);
     }
     const ref = findOfType(context, 1, ValueType.List);
     if (ref === OTHER_TYPE) return;

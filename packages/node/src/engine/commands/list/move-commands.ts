@@ -79,7 +79,7 @@ export const blmove: WriteCommand = write("blmove", "list", {
   complexity: "O(1)",
   since: "6.2.0",
   arity: 6,
-  flags: ["write", "denyoom", "noscript", "blocking"],
+  flags: ["write", "denyoom", "blocking"],
   keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "RW", "insert")],
   arguments: [
     { name: "source", type: "key", keySpecIndex: 0 },
@@ -111,7 +111,7 @@ export const brpoplpush: WriteCommand = write("brpoplpush", "list", {
   complexity: "O(1)",
   since: "2.2.0",
   arity: 4,
-  flags: ["write", "denyoom", "noscript", "blocking"],
+  flags: ["write", "denyoom", "blocking"],
   keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "RW", "insert")],
   arguments: [
     { name: "source", type: "key", keySpecIndex: 0 },

@@ -1,9 +1,8 @@
 /** The commands that read a list. */
 import { ValueType } from "@ferrite/storage";
-import type { Argv } from "../../resp/argv.ts";
-import { INT64_MIN } from "../arguments/integer.ts";
+import { INT64_MIN, NOT_NEGATABLE } from "../arguments/integer.ts";
 import { arg, KEY, keyAt, optional, read } from "../builders.ts";
-import type { ReadCommand } from "../command.ts";
+import type { KeyContext, ReadCommand } from "../command.ts";
 import { basicCost, seekCost } from "../costs.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
@@ -107,7 +106,7 @@ export const lpos: ReadCommand = read("lpos", "list", {
   cost: listSearchCost(2),
   run(context) {
     const { argv, keyspace, reply } = context;
-    const options = parseOptions(argv);
+    const options = parseOptions(context);
     if (typeof options === "string") {
       reply.error(options);
       return;
@@ -149,7 +148,7 @@ interface LposOptions {
 }
 
 /** Returns the options, or an error text. */
-function parseOptions(argv: Argv): LposOptions | string {
+function parseOptions({ argv, olderRedis }: KeyContext): LposOptions | string {
   let rank = 1;
   let count: number | null = null;
   let compared = 0;
@@ -159,8 +158,9 @@ function parseOptions(argv: Argv): LposOptions | string {
     if (argv.isWord(index, "RANK")) {
       if (Number.isNaN(value)) return NOT_AN_INTEGER;
       if (value === 0) return RANK_IS_ZERO;
-      // In Redis, negating this rank overflows, so no match is skipped.
-      rank = argv.latin1(index + 1) === String(INT64_MIN) ? -1 : value;
+      const isLowest = argv.latin1(index + 1) === String(INT64_MIN);
+      if (isLowest && !olderRedis?.hasOlderParsers) return NOT_NEGATABLE;
+      rank = isLowest ? -1 : value;
     } else if (argv.isWord(index, "COUNT")) {
       if (!(value >= 0)) return "ERR COUNT can't be negative";
       count = value;

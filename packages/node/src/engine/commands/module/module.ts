@@ -66,7 +66,7 @@ const moduleLoadex: EdgeCommand = edge("module|loadex", "server", {
       token: "CONFIG",
       flags: ["optional", "multiple", "multiple_token"],
     },
-    { ...optional(multiple(block("args", arg("arg", "string")))), token: "ARGS" },
+    { ...optional(multiple(arg("args", "string"))), token: "ARGS" },
   ],
   run: refuseModule,
 });

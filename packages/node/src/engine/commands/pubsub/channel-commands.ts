@@ -3,7 +3,7 @@ import { GLOB_BYTES_MAX } from "@ferrite/acl";
 import type { Journal } from "@ferrite/storage";
 import type { Publication } from "../views/pubsub-view.ts";
 import { LEVEL_0_4 } from "../../feature-level.ts";
-import { arg, block, edge, keyRange, multiple, optional } from "../builders.ts";
+import { arg, edge, keyRange, multiple, optional } from "../builders.ts";
 import type { EdgeCommand, EdgeContext, KeySpec, ScriptContext } from "../command.ts";
 import { runSubscribe, runUnsubscribe } from "./subscriptions.ts";
 
@@ -126,7 +126,7 @@ export const psubscribe: EdgeCommand = edge("psubscribe", "pubsub", {
   arity: -2,
   flags: ["pubsub", "noscript", "loading", "stale"],
   channels: { first: 1, last: -1, arePatterns: true },
-  arguments: [multiple(block("pattern", arg("pattern", "pattern")))],
+  arguments: [multiple(arg("pattern", "pattern"))],
   run: (context) => runSubscribe(context, "pattern"),
 });
 

@@ -11,5 +11,5 @@ export function replyHelp(
   reply.simple(`${container} <subcommand> [<arg> [value] [opt] ...]. Subcommands are:`);
   for (const line of lines) reply.simple(line);
   reply.simple("HELP");
-  reply.simple("    Prints this help.");
+  reply.simple("    Print this help.");
 }

@@ -23,6 +23,7 @@ export function unknownCommandText(argv: Argv): string {
     REASONS.get(name.toLowerCase()) ??
     UNSUPPORTED_PREFIXES.find(([prefix]) => name.toUpperCase().startsWith(prefix))?.[1];
   if (reason !== undefined) return `ERR unknown command '${name}': ${reason}`;
+  if (argv.count <= 1) return `ERR unknown command '${name}'`;
   let beginning = "";
   for (let index = 1; index < argv.count && beginning.length < QUOTED_BYTES_MAX; index++) {
     beginning += `'${quotable(argv, index, QUOTED_BYTES_MAX - beginning.length)}' `;
@@ -73,7 +74,7 @@ export function asCString(text: string): string {
   return zero < 0 ? text : text.slice(0, zero);
 }
 
-function quotable(argv: Argv, index: number, bytesMax: number): string {
+export function quotable(argv: Argv, index: number, bytesMax: number): string {
   const start = argv.starts[index];
   const end = Math.min(argv.ends[index], start + bytesMax);
   return asCString(argv.buffer.toString("latin1", start, end));

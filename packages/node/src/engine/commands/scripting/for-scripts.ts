@@ -6,9 +6,8 @@ export function isForScripts(
   command: RunnableCommand,
   featureLevel: number = FEATURE_LEVEL_MAX,
 ): command is Exclude<RunnableCommand, TransactionCommand> {
-  // Blocking pops are allowed, although COMMAND still shows their `noscript` flag from Redis 7.0.
-  if (command.flags.includes("noscript"))
-    return featureLevel >= LEVEL_0_2 && isBlockingPop(command);
+  if (command.flags.includes("noscript")) return false;
+  if (featureLevel < LEVEL_0_2 && isBlockingPop(command)) return false;
   if (command.isNodeSpecific === true) return false;
   if (command.kind === "edge") return command.runInScript !== undefined;
   return command.kind !== "transaction";

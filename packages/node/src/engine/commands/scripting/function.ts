@@ -62,7 +62,7 @@ const functionFlush: WriteCommand = write("function|flush", "scripting", {
   since: "7.0.0",
   arity: -2,
   flags: ["write", "noscript"],
-  arguments: [optional(oneOf("async", word("ASYNC"), word("SYNC")))],
+  arguments: [optional(oneOf("flush-type", word("ASYNC"), word("SYNC")))],
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   cost: basicCost,
   run: ({ argv, reply, scripts }) => {

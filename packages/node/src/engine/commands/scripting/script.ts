@@ -65,7 +65,7 @@ const scriptFlush: WriteCommand = write("script|flush", "scripting", {
   since: "2.6.0",
   arity: -2,
   flags: ["noscript"],
-  arguments: [{ ...optional(oneOf("async", word("ASYNC"), word("SYNC"))), since: "6.2.0" }],
+  arguments: [{ ...optional(oneOf("flush-type", word("ASYNC"), word("SYNC"))), since: "6.2.0" }],
   history: [["6.2.0", "Added the `ASYNC` and `SYNC` options."]],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   cost: basicCost,

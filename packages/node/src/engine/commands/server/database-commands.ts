@@ -58,7 +58,11 @@ export const flushdb: WriteCommand = write("flushdb", "server", {
   categories: ["keyspace", "dangerous"],
   arguments: [
     optional(
-      oneOf("async", { ...word("ASYNC"), since: "4.0.0" }, { ...word("SYNC"), since: "6.2.0" }),
+      oneOf(
+        "flush-type",
+        { ...word("ASYNC"), since: "4.0.0" },
+        { ...word("SYNC"), since: "6.2.0" },
+      ),
     ),
   ],
   history: [
@@ -81,7 +85,11 @@ export const flushall: WriteCommand = write("flushall", "server", {
   databasesOf: () => ALL_DATABASES,
   arguments: [
     optional(
-      oneOf("async", { ...word("ASYNC"), since: "4.0.0" }, { ...word("SYNC"), since: "6.2.0" }),
+      oneOf(
+        "flush-type",
+        { ...word("ASYNC"), since: "4.0.0" },
+        { ...word("SYNC"), since: "6.2.0" },
+      ),
     ),
   ],
   history: [

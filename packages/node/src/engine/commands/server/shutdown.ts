@@ -20,7 +20,7 @@ export const shutdown: EdgeCommand = edge("shutdown", "server", {
   arity: -1,
   flags: ["admin", "noscript", "loading", "stale", "no_multi", "allow_busy"],
   arguments: [
-    optional(oneOf("nosave_save", word("NOSAVE"), word("SAVE"))),
+    optional(oneOf("save-selector", word("NOSAVE"), word("SAVE"))),
     { ...optional(word("NOW")), since: "7.0.0" },
     { ...optional(word("FORCE")), since: "7.0.0" },
     { ...optional(word("ABORT")), since: "7.0.0" },

@@ -22,7 +22,7 @@ export const wait: EdgeCommand = edge("wait", "generic", {
   complexity: "O(1)",
   since: "3.0.0",
   arity: 3,
-  flags: ["noscript"],
+  flags: ["noscript", "blocking"],
   categories: ["connection"],
   arguments: [arg("numreplicas", "integer"), arg("timeout", "integer")],
   tips: ["request_policy:all_shards", "response_policy:agg_min"],

@@ -13,7 +13,7 @@ export const waitaof: EdgeCommand = edge("waitaof", "generic", {
   complexity: "O(1)",
   since: "7.2.0",
   arity: 4,
-  flags: ["noscript"],
+  flags: ["noscript", "blocking"],
   categories: ["connection"],
   arguments: [arg("numlocal", "integer"), arg("numreplicas", "integer"), arg("timeout", "integer")],
   tips: ["request_policy:all_shards", "response_policy:agg_min"],

@@ -12,12 +12,13 @@ import { drawRanks, randomRank, readRandomCount } from "../random-ranks.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { memberForm, replyMember, replyMembers } from "./member-reply.ts";
 
-/** ZRANK and ZREVRANK. An option other than WITHSCORE gives an arity error, as in Redis 7.0. */
+/** ZRANK and ZREVRANK. */
 function replyRank(context: KeyContext, command: ReadCommand): void {
   const { argv, keyspace, reply } = context;
   const { sortedSets } = keyspace;
   const withScore = argv.count === 4 && argv.isWord(3, "WITHSCORE");
-  if (argv.count > 3 && !withScore) return reply.error(wrongArityText(command));
+  if (argv.count > 4) return reply.error(wrongArityText(command));
+  if (argv.count === 4 && !withScore) return reply.error(SYNTAX_ERROR);
   const ref = findOfTypeToRead(context, 1, ValueType.SortedSet);
   if (ref === OTHER_TYPE) return;
   const score = ref === 0 ? NaN : sortedSets.find(ref, argv.buffer, argv.starts[2], argv.ends[2]);
@@ -98,7 +99,7 @@ export const zrank: ReadCommand = read("zrank", "sorted-set", {
   arity: -3,
   flags: ["readonly", "fast"],
   keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [KEY, arg("member", "string"), { ...optional(word("WITHSCORE")), since: "7.2.0" }],
+  arguments: [KEY, arg("member", "string"), optional(word("WITHSCORE"))],
   history: [["7.2.0", "`WITHSCORE`."]],
   cost: seekCost,
   run: (context) => replyRank(context, zrank),
@@ -112,7 +113,7 @@ export const zrevrank: ReadCommand = read("zrevrank", "sorted-set", {
   arity: -3,
   flags: ["readonly", "fast"],
   keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [KEY, arg("member", "string"), { ...optional(word("WITHSCORE")), since: "7.2.0" }],
+  arguments: [KEY, arg("member", "string"), optional(word("WITHSCORE"))],
   history: [["7.2.0", "`WITHSCORE`."]],
   cost: seekCost,
   run: (context) => replyRank(context, zrevrank),

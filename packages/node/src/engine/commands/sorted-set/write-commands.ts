@@ -23,7 +23,7 @@ export const zadd: WriteCommand = write("zadd", "sorted-set", {
     { ...optional(oneOf("comparison", word("GT"), word("LT"))), since: "6.2.0" },
     { ...optional(word("CH", "change")), since: "3.0.2" },
     { ...optional(word("INCR", "increment")), since: "3.0.2" },
-    multiple(block("score_member", arg("score", "double"), arg("member", "string"))),
+    multiple(block("data", arg("score", "double"), arg("member", "string"))),
   ],
   history: [
     ["2.4.0", "Accepts multiple members."],

@@ -34,8 +34,8 @@ function textOf(id: StreamId | typeof LAST_ENTRY): string {
 }
 
 /**
- * Replies to a request from `awaitedStream` once the stream has had a later entry, even a deleted one. For `+`, the
- * stream must not be empty. Returns whether it replied.
+ * Replies to a request from `awaitedStream` once the stream has a later entry, or for `+` any entry.
+ * Returns whether it replied.
  */
 export function serveBlockedRead(context: KeyContext): boolean {
   const { keyspace, reply } = context;
@@ -51,6 +51,7 @@ export function serveBlockedRead(context: KeyContext): boolean {
   }
   from.increment();
   const count = keyspace.streams.range.count(from, last, options.most);
+  if (count === 0) return false;
   replyKeys(context, [{ keyIndex }], () => replyForwards(reply, keyspace, from, count));
   return true;
 }

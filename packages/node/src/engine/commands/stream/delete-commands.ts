@@ -126,10 +126,13 @@ export const xtrim: WriteCommand = write("xtrim", "stream", {
       optional(oneOf("operator", word("=", "equal"), word("~", "approximately"))),
       arg("threshold", "string"),
       { ...optional(arg("count", "integer", "LIMIT")), since: "6.2.0" },
+      POLICY_ARGUMENT,
     ),
-    POLICY_ARGUMENT,
   ],
-  history: [["6.2.0", "Added the `MINID` and `LIMIT` options."]],
+  history: [
+    ["6.2.0", "Added the `MINID` and `LIMIT` options."],
+    ["8.2.0", "Added the `KEEPREF`, `DELREF` and `ACKED` options."],
+  ],
   tips: ["nondeterministic_output"],
   cost: trimCost(false),
   run(context) {

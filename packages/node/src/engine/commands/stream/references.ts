@@ -8,10 +8,9 @@ import { IdList } from "./id-list.ts";
 const POLICIES = ["KEEPREF", "DELREF", "ACKED"] as const;
 export type ReferencePolicy = (typeof POLICIES)[number];
 
-export const POLICY_ARGUMENT: CommandArgument = {
-  ...optional(oneOf("condition", ...POLICIES.map((token) => word(token)))),
-  since: "8.2.0",
-};
+export const POLICY_ARGUMENT: CommandArgument = optional(
+  oneOf("condition", ...POLICIES.map((token) => word(token))),
+);
 
 const LAST_ID = new StreamId().toLast();
 const slowest = new StreamId();

@@ -18,8 +18,8 @@ export const xcfgset: WriteCommand = write("xcfgset", "stream", {
   keySpecs: [keyAt(1, "RW", "update")],
   arguments: [
     KEY,
-    optional(arg("duration", "integer", "IDMP-DURATION")),
-    optional(arg("maxsize", "integer", "IDMP-MAXSIZE")),
+    optional(arg("idmp-duration", "integer", "IDMP-DURATION")),
+    optional(arg("idmp-maxsize", "integer", "IDMP-MAXSIZE")),
   ],
   cost: idempotencyResetCost,
   run(context) {

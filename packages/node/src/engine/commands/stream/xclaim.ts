@@ -32,7 +32,7 @@ export const xclaim: WriteCommand = write("xclaim", "stream", {
     optional(arg("count", "integer", "RETRYCOUNT")),
     optional(word("FORCE")),
     optional(word("JUSTID")),
-    optional(arg("id", "string", "LASTID")),
+    optional(arg("lastid", "string", "LASTID")),
   ],
   tips: ["nondeterministic_output"],
   cost: namedEntriesCost(5, true),

@@ -29,10 +29,10 @@ const xgroupCreate: WriteCommand = write("xgroup|create", "stream", {
   keySpecs: [keyAt(2, "RW", "insert")],
   arguments: [
     KEY,
-    arg("groupname", "string"),
-    oneOf("id", arg("id", "string"), word("$", "new_id")),
+    arg("group", "string"),
+    oneOf("id-selector", arg("id", "string"), word("$", "new-id")),
     optional(word("MKSTREAM")),
-    optional(arg("entries_read", "integer", "ENTRIESREAD")),
+    { ...optional(arg("entriesread", "integer", "ENTRIESREAD")), displayText: "entries-read" },
   ],
   history: [["7.0.0", "Added the `ENTRIESREAD` option."]],
   cost: costPerArgument(SEEK_NS),
@@ -82,9 +82,9 @@ const xgroupSetid: WriteCommand = write("xgroup|setid", "stream", {
   keySpecs: [keyAt(2, "RW", "update")],
   arguments: [
     KEY,
-    arg("groupname", "string"),
-    oneOf("id", arg("id", "string"), word("$", "new_id")),
-    optional(arg("entries_read", "integer", "ENTRIESREAD")),
+    arg("group", "string"),
+    oneOf("id-selector", arg("id", "string"), word("$", "new-id")),
+    { ...optional(arg("entriesread", "integer", "ENTRIESREAD")), displayText: "entries-read" },
   ],
   history: [["7.0.0", "Added the `ENTRIESREAD` option."]],
   cost: costPerArgument(SEEK_NS),
@@ -117,7 +117,7 @@ const xgroupDestroy: WriteCommand = write("xgroup|destroy", "stream", {
   arity: 4,
   flags: ["write"],
   keySpecs: [keyAt(2, "RW", "delete")],
-  arguments: [KEY, arg("groupname", "string")],
+  arguments: [KEY, arg("group", "string")],
   cost: costPerArgument(SEEK_NS),
   run(context) {
     const { argv, keyspace, reply } = context;
@@ -141,7 +141,7 @@ const xgroupCreateconsumer: WriteCommand = write("xgroup|createconsumer", "strea
   arity: 5,
   flags: ["write", "denyoom"],
   keySpecs: [keyAt(2, "RW", "insert")],
-  arguments: [KEY, arg("groupname", "string"), arg("consumername", "string")],
+  arguments: [KEY, arg("group", "string"), arg("consumer", "string")],
   cost: costPerArgument(SEEK_NS),
   run(context) {
     const { argv, keyspace, reply } = context;
@@ -165,7 +165,7 @@ const xgroupDelconsumer: WriteCommand = write("xgroup|delconsumer", "stream", {
   arity: 5,
   flags: ["write"],
   keySpecs: [keyAt(2, "RW", "delete")],
-  arguments: [KEY, arg("groupname", "string"), arg("consumername", "string")],
+  arguments: [KEY, arg("group", "string"), arg("consumer", "string")],
   cost: consumerRemovalCost,
   run(context) {
     const { argv, keyspace, reply } = context;

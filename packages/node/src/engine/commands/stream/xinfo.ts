@@ -1,7 +1,7 @@
 /** XINFO and its subcommands. */
 import { StreamId, UNKNOWN_READ } from "@ferrite/storage";
 import { parseInteger } from "../arguments/integer.ts";
-import { arg, block, container, KEY, keyAt, optional, read } from "../builders.ts";
+import { arg, block, container, KEY, keyAt, optional, read, word } from "../builders.ts";
 import type { ContainerCommand, KeyContext, ReadCommand } from "../command.ts";
 import { basicCost } from "../costs.ts";
 import { addEffort } from "../effort.ts";
@@ -26,7 +26,7 @@ const xinfoStream: ReadCommand = read("xinfo|stream", "stream", {
   keySpecs: [keyAt(2, "RO", "access")],
   arguments: [
     KEY,
-    { ...optional(block("full", optional(arg("count", "integer", "COUNT")))), token: "FULL" },
+    optional(block("full-block", word("FULL"), optional(arg("count", "integer", "COUNT")))),
   ],
   history: [
     ["6.0.0", "Added the `FULL` option."],
@@ -35,6 +35,9 @@ const xinfoStream: ReadCommand = read("xinfo|stream", "stream", {
       "Added the `max-deleted-entry-id`, `entries-added`, `recorded-first-entry-id`, " +
         "`entries-read` and `lag` fields.",
     ],
+    ["7.2.0", "Added the `active-time` field."],
+    ["8.6.0", "Added the fields of idempotent writes."],
+    ["8.8.0", "Added the `nacked-count` field."],
   ],
   cost: streamInfoCost,
   run(context) {
@@ -196,9 +199,10 @@ const xinfoConsumers: ReadCommand = read("xinfo|consumers", "stream", {
   complexity: "O(1)",
   since: "5.0.0",
   arity: 4,
+  history: [["7.2.0", "Added the `inactive` field."]],
   flags: ["readonly"],
   keySpecs: [keyAt(2, "RO", "access")],
-  arguments: [KEY, arg("groupname", "string")],
+  arguments: [KEY, arg("group", "string")],
   tips: ["nondeterministic_output"],
   cost: consumersInfoCost,
   run(context) {

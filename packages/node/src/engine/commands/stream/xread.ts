@@ -21,7 +21,7 @@ import { streamReadCost } from "./costs.ts";
 export const xread: ReadCommand = read("xread", "stream", {
   summary:
     "Returns the stream entries after the given IDs, optionally blocking until there are some",
-  complexity: "O(N) for N entries returned; XADD costs O(M) for M clients blocked on the stream",
+  complexity: "",
   since: "5.0.0",
   arity: -4,
   flags: ["readonly", "blocking", "movablekeys"],
@@ -37,7 +37,6 @@ export const xread: ReadCommand = read("xread", "stream", {
     optional(arg("milliseconds", "integer", "BLOCK")),
     { ...block("streams", multiple(KEY), multiple(arg("id", "string"))), token: "STREAMS" },
   ],
-  history: [["7.4.0", "Added the `+` ID, which reads the last entry."]],
   cost: streamReadCost,
   run(context) {
     const { keyspace, reply } = context;

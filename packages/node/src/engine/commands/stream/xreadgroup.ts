@@ -29,12 +29,12 @@ export const xreadgroup: WriteCommand = write("xreadgroup", "stream", {
   ],
   arguments: [
     {
-      ...block("group_consumer", arg("group", "string"), arg("consumer", "string")),
+      ...block("group-block", arg("group", "string"), arg("consumer", "string")),
       token: "GROUP",
     },
     optional(arg("count", "integer", "COUNT")),
     optional(arg("milliseconds", "integer", "BLOCK")),
-    { ...optional(arg("min-idle-time", "integer", "CLAIM")), since: "8.4.0" },
+    optional(arg("min-idle-time", "integer", "CLAIM")),
     optional(word("NOACK")),
     { ...block("streams", multiple(KEY), multiple(arg("id", "string"))), token: "STREAMS" },
   ],

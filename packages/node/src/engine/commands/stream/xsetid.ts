@@ -20,8 +20,8 @@ export const xsetid: WriteCommand = write("xsetid", "stream", {
   arguments: [
     KEY,
     arg("last-id", "string"),
-    { ...optional(arg("entries_added", "integer", "ENTRIESADDED")), since: "7.0.0" },
-    { ...optional(arg("max_deleted_entry_id", "string", "MAXDELETEDID")), since: "7.0.0" },
+    { ...optional(arg("entries-added", "integer", "ENTRIESADDED")), since: "7.0.0" },
+    { ...optional(arg("max-deleted-id", "string", "MAXDELETEDID")), since: "7.0.0" },
   ],
   history: [["7.0.0", "Added the `ENTRIESADDED` and `MAXDELETEDID` options."]],
   cost: costPerArgument(SEEK_NS),

@@ -13,10 +13,11 @@ export type Comparison = (typeof COMPARISONS)[number];
 const DIGEST_DIGITS = 16;
 const DIGEST_NS_PER_BYTE = 20;
 
-export const COMPARISON_ARGUMENTS: readonly CommandArgument[] = COMPARISONS.map((token) => ({
-  ...arg(`${token.toLowerCase()}-${token.startsWith("IFD") ? "digest" : "value"}`, "string", token),
-  since: "8.4.0",
-}));
+export const COMPARISON_ARGUMENTS: readonly CommandArgument[] = COMPARISONS.map((token) =>
+  token.startsWith("IFD")
+    ? arg(`${token.toLowerCase()}-digest`, "integer", token)
+    : arg(`${token.toLowerCase()}-value`, "string", token),
+);
 
 export function comparisonAt(argv: Argv, index: number): Comparison | undefined {
   return COMPARISONS.find((word) => argv.isWord(index, word));

@@ -25,7 +25,7 @@ export const lcs: ReadCommand = read("lcs", "string", {
     { name: "key2", type: "key", keySpecIndex: 0 },
     optional(word("LEN")),
     optional(word("IDX")),
-    optional(arg("len", "integer", "MINMATCHLEN")),
+    optional(arg("min-match-len", "integer", "MINMATCHLEN")),
     optional(word("WITHMATCHLEN")),
   ],
   cost: lcsCost,

@@ -9,7 +9,7 @@ import { KeyEvent } from "../key-event.ts";
 import { findKey } from "../lookup.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { parseSetOptions, readExpiry } from "./set-options.ts";
-import { expiryOf, set } from "./set.ts";
+import { expiryOf } from "./set.ts";
 import { storeArgument } from "./value.ts";
 
 /** SETNX key value */
@@ -18,6 +18,9 @@ export const setnx: WriteCommand = write("setnx", "string", {
   complexity: "O(1)",
   since: "1.0.0",
   arity: 3,
+  docFlags: ["deprecated"],
+  deprecatedSince: "2.6.12",
+  replacedBy: "`SET` with the `NX` argument",
   flags: ["write", "denyoom", "fast"],
   keySpecs: [keyAt(1, "OW", "insert")],
   arguments: [KEY, arg("value", "string")],
@@ -41,6 +44,9 @@ export const setex: WriteCommand = write("setex", "string", {
   complexity: "O(1)",
   since: "2.0.0",
   arity: 4,
+  docFlags: ["deprecated"],
+  deprecatedSince: "2.6.12",
+  replacedBy: "`SET` with the `EX` argument",
   flags: ["write", "denyoom"],
   keySpecs: [keyAt(1, "OW", "update")],
   arguments: [KEY, arg("seconds", "integer"), arg("value", "string")],
@@ -63,6 +69,9 @@ export const psetex: WriteCommand = write("psetex", "string", {
   complexity: "O(1)",
   since: "2.6.0",
   arity: 4,
+  docFlags: ["deprecated"],
+  deprecatedSince: "2.6.12",
+  replacedBy: "`SET` with the `PX` argument",
   flags: ["write", "denyoom"],
   keySpecs: [keyAt(1, "OW", "update")],
   arguments: [KEY, arg("milliseconds", "integer"), arg("value", "string")],
@@ -91,7 +100,7 @@ export const mset: WriteCommand = write("mset", "string", {
       findKeys: { kind: "range", lastKey: -1, keyStep: 2, limit: 0 },
     },
   ],
-  arguments: [multiple(block("key_value", KEY, arg("value", "string")))],
+  arguments: [multiple(block("data", KEY, arg("value", "string")))],
   tips: ["request_policy:multi_shard", "response_policy:all_succeeded"],
   cost: basicCost,
   run(context) {
@@ -118,8 +127,7 @@ export const msetnx: WriteCommand = write("msetnx", "string", {
       findKeys: { kind: "range", lastKey: -1, keyStep: 2, limit: 0 },
     },
   ],
-  arguments: [multiple(block("key_value", KEY, arg("value", "string")))],
-  tips: ["request_policy:multi_shard", "response_policy:agg_min"],
+  arguments: [multiple(block("data", KEY, arg("value", "string")))],
   cost: basicCost,
   /** Sets no key if any of them exists. */
   run(context) {
@@ -158,7 +166,16 @@ export const msetex: WriteCommand = write("msetex", "string", {
     arg("numkeys", "integer"),
     ...msetnx.arguments,
     optional(oneOf("condition", word("NX"), word("XX"))),
-    ...set.arguments.filter(({ name }) => name === "expiration"),
+    optional(
+      oneOf(
+        "expiration",
+        arg("seconds", "integer", "EX"),
+        arg("milliseconds", "integer", "PX"),
+        arg("unix-time-seconds", "unix-time", "EXAT"),
+        arg("unix-time-milliseconds", "unix-time", "PXAT"),
+        word("KEEPTTL"),
+      ),
+    ),
   ],
   tips: ["request_policy:multi_shard", "response_policy:all_succeeded"],
   cost: basicCost,

@@ -31,7 +31,14 @@ export const set: WriteCommand = write("set", "string", {
     KEY,
     arg("value", "string"),
     {
-      ...optional(oneOf("condition", word("NX"), word("XX"), ...COMPARISON_ARGUMENTS)),
+      ...optional(
+        oneOf(
+          "condition",
+          word("NX"),
+          word("XX"),
+          ...COMPARISON_ARGUMENTS.map((each) => ({ ...each, since: "8.4.0" })),
+        ),
+      ),
       since: "2.6.12",
     },
     { ...optional(word("GET")), since: "6.2.0" },

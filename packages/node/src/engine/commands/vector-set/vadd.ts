@@ -63,6 +63,9 @@ function runVadd(context: WriteContext): void {
     reply.error(INVALID_VECTOR);
     return;
   }
+  if (reducedTo > vector.numbers.length && !context.olderRedis?.hasOlderParsers) {
+    return reply.error(INVALID_VECTOR);
+  }
   const element = vector.next;
   const options = element < argv.count ? readAddOptions(argv, element + 1) : wrongArityText(vadd);
   const problem = typeof options === "string" ? options : sizeProblem(argv, element, options);

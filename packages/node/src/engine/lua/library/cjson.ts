@@ -9,6 +9,7 @@ const MAX_INT = 2 ** 31 - 1;
 
 /** `cjson`, version 2.1.0. Settings belong to one table; `cjson.new()` creates another. */
 export function cjsonTable(settings: JsonSettings): LuaTable {
+  const { knowsArrayMetatable } = settings;
   const functions: Readonly<Record<string, NativeFunction>> = {
     encode: (call) => {
       expectOne(call);
@@ -22,6 +23,13 @@ export function cjsonTable(settings: JsonSettings): LuaTable {
       }
       return new JsonDecoder(call, settings, text).decode();
     },
+    ...(knowsArrayMetatable && {
+      decode_array_with_array_mt: (call: LuaCall) => {
+        limitArguments(call, 1);
+        settings.marksArrays = flag(call, settings.marksArrays);
+        return settings.marksArrays;
+      },
+    }),
     encode_sparse_array: (call) => {
       limitArguments(call, 3);
       settings.convertsSparse = flag(call, settings.convertsSparse);
@@ -63,7 +71,7 @@ export function cjsonTable(settings: JsonSettings): LuaTable {
       settings.decodesInvalidNumbers = flag(call, settings.decodesInvalidNumbers);
       return settings.decodesInvalidNumbers;
     },
-    new: () => cjsonTable({ ...DEFAULT_JSON_SETTINGS }),
+    new: () => cjsonTable({ ...DEFAULT_JSON_SETTINGS, knowsArrayMetatable }),
   };
   const table = new LuaTable();
   for (const [name, native] of Object.entries(functions)) table.set(name, nativeFunction(native));

@@ -3,7 +3,7 @@ import type { LuaCall } from "../values/function.ts";
 import { spendSteps, spendString, spendPieces } from "../values/meter.ts";
 import { LuaTable } from "../values/table.ts";
 import { NULL_POINTER, type LuaValue } from "../values/value.ts";
-import { JSON_DEPTH_MAX, type JsonSettings } from "./json-settings.ts";
+import { ARRAY_FIELD, JSON_DEPTH_MAX, type JsonSettings } from "./json-settings.ts";
 
 /** Token names for error messages, by first character. */
 const SYMBOLS: Readonly<Record<string, string>> = {
@@ -117,6 +117,11 @@ export class JsonDecoder {
   #readArray(): LuaTable {
     this.#descend();
     const table = new LuaTable();
+    if (this.#settings.marksArrays) {
+      table.metatable = new LuaTable();
+      table.metatable.set(ARRAY_FIELD, true);
+      table.metatable.isReadonly = true;
+    }
     this.#next();
     if (this.#token !== "T_ARR_END") {
       for (let index = 1; ; index++) {

@@ -10,7 +10,7 @@ import {
 } from "../values/meter.ts";
 import { LuaTable } from "../values/table.ts";
 import { NULL_POINTER, typeNameOf, type LuaValue } from "../values/value.ts";
-import { JSON_DEPTH_MAX, type JsonSettings } from "./json-settings.ts";
+import { ARRAY_FIELD, JSON_DEPTH_MAX, type JsonSettings } from "./json-settings.ts";
 
 /** ASCII control characters. */
 const CONTROLS = /[^ -~\u0080-\u00FF]/g;
@@ -55,9 +55,11 @@ class JsonEncoder {
     if (inner > Math.min(this.#settings.encodeDepthMax, JSON_DEPTH_MAX)) {
       this.#call.fail(`Cannot serialise, excessive nesting (${inner})`);
     }
-    const length = this.#arrayLength(value);
+    const mark = this.#settings.knowsArrayMetatable && value.metatable?.get(ARRAY_FIELD);
+    const isMarked = mark !== undefined && mark !== false;
+    const length = isMarked ? value.length : this.#arrayLength(value);
     let text = "";
-    if (length > 0) {
+    if (isMarked || length > 0) {
       for (let index = 1; index <= length; index++) {
         text += (index > 1 ? "," : "") + this.encode(value.get(index), inner);
         checkLength(text.length);

@@ -9,7 +9,13 @@ export interface JsonSettings {
   decodesInvalidNumbers: boolean;
   numberPrecision: number;
   keepsBuffer: boolean;
+  /** Decoded arrays get a metatable with `ARRAY_FIELD`, so that an empty one is encoded as an array again. */
+  marksArrays: boolean;
+  /** False for scripts of earlier releases, which have neither that setting nor the meaning of the field. */
+  readonly knowsArrayMetatable: boolean;
 }
+
+export const ARRAY_FIELD = "__is_cjson_array";
 
 /** A hard nesting limit regardless of the settings, because encoder and decoder are recursive. */
 export const JSON_DEPTH_MAX = 1000;
@@ -24,6 +30,8 @@ export const DEFAULT_JSON_SETTINGS: Readonly<JsonSettings> = {
   decodesInvalidNumbers: true,
   numberPrecision: 14,
   keepsBuffer: true,
+  marksArrays: false,
+  knowsArrayMetatable: true,
 };
 
 /** Runs before each script. Assigning field by field takes a tenth of the time of `Object.assign`. */
@@ -38,4 +46,5 @@ export function resetJsonSettings(settings: JsonSettings): void {
   settings.decodesInvalidNumbers = defaults.decodesInvalidNumbers;
   settings.numberPrecision = defaults.numberPrecision;
   settings.keepsBuffer = defaults.keepsBuffer;
+  settings.marksArrays = defaults.marksArrays;
 }

@@ -56,6 +56,7 @@ interface Loaded {
   readonly saved: SavedState | null;
   /** What loading has cost. Null if the cluster's feature level predates request budgets. */
   readonly cost: LoadMeter | null;
+  readonly rules: Runtimes["loadingRules"];
 }
 
 /**
@@ -81,10 +82,13 @@ export class LibraryCode {
   }
 
   #load(isFirst: boolean, budget: BudgetView | undefined): Loaded | string {
+    const { runtimes, registered } = this.#engine;
+    const rules = runtimes.loadingRules;
+    // A node that restarts loads under the current rules, so the others must do so too.
+    if (this.#loaded?.rules !== rules) this.#loaded = null;
     if (this.#loaded !== null && (budget === undefined || this.#loaded.cost !== null))
       return this.#loaded;
     const cost = budget === undefined ? null : new LoadMeter(isFirst);
-    const { runtimes, registered } = this.#engine;
     registered.clear();
     try {
       this.#chunk ??= chunkFunction(compile(this.#code, CHUNK_NAME));
@@ -104,7 +108,7 @@ export class LibraryCode {
     const isSmall = (cost?.bytes ?? 0) <= keptBytesMax(this.#code);
     const state = isSmall ? saveState(callbacks, this.#code.length * KEPT_PLACES_PER_BYTE) : null;
     const saved = state?.isComplete === true ? state : null;
-    const loaded = { functions: new Map(registered), saved, cost };
+    const loaded = { functions: new Map(registered), saved, cost, rules };
     if (cost !== null) registered.clear();
     this.#loaded = saved === null ? null : loaded;
     // Only loads that happen on all nodes may be charged: that of a new library, and of one that is reloaded for each

@@ -1,9 +1,9 @@
 /**
  * The `redis` table that scripts see. Its fields are set in Redis's order, which determines the order of `pairs`. Error messages match
- * Redis's, even those that state a wrong argument count.
+ * Redis's.
  */
 import { REDIS_VERSION } from "../../commands/redis-version.ts";
-import { UNMARKED_REDIS, type OlderRedis } from "../../replay/older-redis.ts";
+import type { OlderRedis } from "../../replay/older-redis.ts";
 import {
   nativeFunction,
   NOTHING,
@@ -62,7 +62,7 @@ export function redisLibrary(
     ...Object.entries(REPLICATION_FLAGS),
     ["acl_check_cmd", (call) => checkRights(commands, call)],
     ...(forTexts ? TEXT_FIELDS : []),
-    ...(olderRedis === undefined ? [["abort", abort] as const] : []),
+    ...(olderRedis?.lacksNewerLua ? [] : [["abort", abort] as const]),
   ]);
 }
 
@@ -71,11 +71,15 @@ export function osLibrary(commands: ScriptCommands): LuaTable {
 }
 
 /** The reduced table that is available while a library loads. */
-export function loadingLibrary(register: NativeFunction, commands: ScriptCommands): LuaTable {
+export function loadingLibrary(
+  register: NativeFunction,
+  commands: ScriptCommands,
+  version: string,
+): LuaTable {
   return tableOf([
     ["register_function", register],
     ...logFields(commands),
-    ...versionFields(UNMARKED_REDIS.version),
+    ...versionFields(version),
   ]);
 }
 
@@ -145,7 +149,7 @@ function writeLog(commands: ScriptCommands, call: LuaCall): LuaValue | readonly 
   const number = asNumber(call.get(1));
   if (number === undefined) fail(call, "First argument must be a number (log level).");
   const level = LOG_LEVELS[Math.trunc(number)];
-  if (level === undefined) fail(call, "Invalid debug level.");
+  if (level === undefined) fail(call, "Invalid log level.");
   spendSteps(LOG_STEPS);
   const words = call
     .values(2)
@@ -198,7 +202,7 @@ function statusReply(call: LuaCall): LuaValue {
 }
 
 function setReplication(call: LuaCall): readonly LuaValue[] {
-  if (call.count !== 1) fail(call, "redis.set_repl() requires two arguments.");
+  if (call.count !== 1) fail(call, "redis.set_repl() requires one argument.");
   const flags = Math.trunc(asNumber(call.get(1)) ?? 0);
   if ((flags & ~REPLICATION_FLAGS["REPL_ALL"]) !== 0) {
     fail(call, "Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
@@ -210,7 +214,7 @@ function checkRights(commands: ScriptCommands, call: LuaCall): LuaValue {
   const misuse = commands.read(call);
   if (misuse !== null) call.raise(errorTable(misuse, false));
   const mayRun = commands.mayRun();
-  return mayRun ?? fail(call, "Invalid command passed to redis.acl_check_cmd()");
+  return typeof mayRun === "string" ? fail(call, mayRun) : mayRun;
 }
 
 /** Follows Lua's coercion, which accepts numeric strings. */

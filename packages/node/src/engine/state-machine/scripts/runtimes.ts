@@ -3,10 +3,11 @@
  * only a reduced `redis` table.
  */
 import type { AgreedSettings } from "../../commands/agreed-settings.ts";
-import { LuaRuntime, type LuaLimits, type NativeFunction } from "../../lua/index.ts";
+import { LuaRuntime, type LuaLimits, type LuaTable, type NativeFunction } from "../../lua/index.ts";
 import { hashString } from "../../lua/values/string-hash.ts";
 import { LEVEL_0_1, LEVEL_0_3 } from "../../feature-level.ts";
-import type { OlderRedis } from "../../replay/older-redis.ts";
+import { REDIS_VERSION } from "../../commands/redis-version.ts";
+import { NO_VERSION_MARK, olderRedisOf, type OlderRedis } from "../../replay/older-redis.ts";
 import { loadingLibrary, redisLibrary, osLibrary } from "./redis-library.ts";
 import type { ScriptCommands } from "./script-commands.ts";
 import { entriesOf } from "./table-entries.ts";
@@ -39,7 +40,7 @@ export class Runtimes {
   /** Each has one runtime, except while records of earlier releases are applied. */
   readonly #texts = new Map<OlderRedis | undefined, LuaRuntime>();
   readonly #functions = new Map<OlderRedis | undefined, LuaRuntime>();
-  #loading: LuaRuntime | null = null;
+  readonly #loading = new Map<OlderRedis | undefined, LuaRuntime>();
 
   constructor(parts: RuntimesParts) {
     this.#parts = parts;
@@ -67,9 +68,16 @@ export class Runtimes {
     globals.set("ARGV", false);
   }
 
+  /** The rules under which libraries load now. A node may reload a library at any time, so no record's mark counts. */
+  get loadingRules(): OlderRedis | undefined {
+    return olderRedisOf(this.#parts.level(), NO_VERSION_MARK);
+  }
+
   /** `isFirst` is true for a new library, and false when a stored one is reloaded. */
   loading(isFirst: boolean): LuaRuntime {
-    const runtime = (this.#loading ??= this.#bare());
+    const rules = this.loadingRules;
+    if (!this.#loading.has(rules)) this.#loading.set(rules, this.#bare(rules));
+    const runtime = this.#loading.get(rules)!;
     const level = this.#parts.level();
     const memory = isFirst && level >= LEVEL_0_1 ? LOADING_FIRST : LOADING_AGAIN;
     const countsWork = isFirst && level >= LEVEL_0_1;
@@ -96,24 +104,34 @@ export class Runtimes {
 
   #made(forTexts: boolean, olderRedis: OlderRedis | undefined): LuaRuntime {
     const { commands, sha1 } = this.#parts;
-    const runtime = new LuaRuntime({ bytesMax: SCRIPT_BYTES_MAX });
+    const runtime = new LuaRuntime({ bytesMax: SCRIPT_BYTES_MAX }, !olderRedis?.lacksNewerLua);
     runtime.drawSeed = () => commands.drawSeed();
-    runtime.globals.set("redis", redisLibrary(commands, sha1, { forTexts, olderRedis }));
+    install(runtime, redisLibrary(commands, sha1, { forTexts, olderRedis }), olderRedis);
     if (!olderRedis?.lacksOsLibrary) runtime.globals.set("os", osLibrary(commands));
     runtime.protect();
     return runtime;
   }
 
-  #bare(): LuaRuntime {
+  #bare(olderRedis: OlderRedis | undefined): LuaRuntime {
     const { register, commands } = this.#parts;
-    const runtime = new LuaRuntime();
+    const runtime = new LuaRuntime({}, !olderRedis?.lacksNewerLua);
     const { globals } = runtime;
     for (const [name] of entriesOf(globals)) globals.set(name, undefined);
-    const library = loadingLibrary(register, commands);
-    globals.set("redis", library);
+    const library = loadingLibrary(register, commands, olderRedis?.version ?? REDIS_VERSION);
+    install(runtime, library, olderRedis);
     runtime.protect();
     // Reading a missing field raises the same error as reading a missing global.
     library.metatable = globals.metatable;
     return runtime;
   }
+}
+
+/** `server` is Valkey's name for the same table. */
+function install(
+  { globals }: LuaRuntime,
+  library: LuaTable,
+  olderRedis: OlderRedis | undefined,
+): void {
+  globals.set("redis", library);
+  if (!olderRedis?.lacksNewerLua) globals.set("server", library);
 }

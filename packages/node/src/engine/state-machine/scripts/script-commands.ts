@@ -5,6 +5,7 @@
 import type { Keyspace, KeyspaceApi } from "@ferrite/storage";
 import { Verdict, type User } from "@ferrite/acl";
 import type { AgreedSettings } from "../../commands/agreed-settings.ts";
+import { denialText } from "../../commands/denial.ts";
 import { effort } from "../../commands/effort.ts";
 import { isFull, KEYSPACE_FULL, OOM } from "../../commands/memory-refusals.ts";
 import type {
@@ -16,7 +17,7 @@ import type {
 import type { KeyEvent } from "../../commands/key-event.ts";
 import { isForScripts, isBlockingPop } from "../../commands/scripting/for-scripts.ts";
 import { ALLOW_OOM, NO_WRITES } from "../../commands/scripting/script-flags.ts";
-import { FEATURE_LEVEL_MAX, LEVEL_0_1, LEVEL_0_2 } from "../../feature-level.ts";
+import { FEATURE_LEVEL_MAX, LEVEL_0_1 } from "../../feature-level.ts";
 import type { AudienceView, SubscribersView } from "../../commands/views/pubsub-view.ts";
 import type {
   ScriptCall,
@@ -48,6 +49,7 @@ import type { Sha1 } from "../../commands/views/sha1.ts";
 import { LuaReply } from "./lua-reply.ts";
 import { legacySteps, legacyWork } from "./legacy-charges.ts";
 import { levelInScripts } from "../../commands/registry/command-level.ts";
+import { acceptsCount } from "../../commands/registry/refusal.ts";
 import { scriptAbort, type ScriptBudget } from "./script-budget.ts";
 import { OverBudget } from "../../commands/views/budget-view.ts";
 import { costOf } from "../budget/transaction-cost.ts";
@@ -221,11 +223,15 @@ export class ScriptCommands {
     return refusal;
   }
 
-  /** The result of `redis.acl_check_cmd` for the command from `read`, or null if the command is unknown. */
-  mayRun(): boolean | null {
-    const { argv } = this.#context;
+  /** The result of `redis.acl_check_cmd` for the command from `read`, or an error text. */
+  mayRun(): boolean | string {
+    const { argv, olderRedis } = this.#context;
     const command = this.#parts.commands.resolve(argv);
-    return command === null ? null : this.#verdict(command) === Verdict.Allowed;
+    if (command === null) return "Invalid command passed to redis.acl_check_cmd()";
+    if (!acceptsCount(command.arity, argv.count) && !olderRedis?.hasOlderParsers) {
+      return "Wrong number of args for redis.acl_check_cmd()";
+    }
+    return this.#verdict(command) === Verdict.Allowed;
   }
 
   #refusal(command: RunnableCommand): string | null {
@@ -239,8 +245,7 @@ export class ScriptCommands {
     if (verdict !== Verdict.Allowed) return this.#denial(command, verdict);
     const waits = command.kind === "edge" ? undefined : command.waits;
     // A script has no wait queue, so a blocking command replies as it would after its timeout.
-    const mayHaveTimeout =
-      !olderRedis?.refusesBlockInScripts || (featureLevel >= LEVEL_0_2 && isBlockingPop(command));
+    const mayHaveTimeout = !olderRedis?.refusesBlockInScripts || isBlockingPop(command);
     if (waits !== undefined && !mayHaveTimeout && waits.timeoutMsOf(argv, featureLevel) !== null) {
       return `ERR ${command.name} command is not allowed with BLOCK option from scripts`;
     }
@@ -281,7 +286,8 @@ export class ScriptCommands {
   #denial(command: RunnableCommand, verdict: Verdict): string {
     const { argv, outlet } = this.#context;
     const ofKeys = verdict === Verdict.Key ? command.unnamedKeysOf?.(argv) : null;
-    const text = ofKeys ?? `ERR The user executing the script ${DENIALS[verdict]}`;
+    const reason = denialText(verdict, command.name, this.#user?.name ?? "(deleted)");
+    const text = ofKeys ?? reason.replace("NOPERM", "ERR ACL failure in script:");
     if (this.#user !== undefined) outlet?.denied(argv, this.#user, verdict, text);
     return text;
   }
@@ -350,15 +356,6 @@ export class ScriptCommands {
     context.outlet?.called(context.argv, this.answer.errorText, keyspace.database);
   }
 }
-
-/** The wording is Redis's. */
-const DENIALS: Readonly<Record<Verdict, string>> = {
-  [Verdict.Allowed]: "lacking the permissions for the command",
-  [Verdict.Command]: "can't run this command or subcommand",
-  [Verdict.Key]: "can't access at least one of the keys mentioned in the command arguments",
-  [Verdict.Database]: "has no permission to access the database",
-  [Verdict.Channel]: "can't publish to the channel mentioned in the command",
-};
 
 /** One instance serves the commands of all scripts, because scripts neither overlap nor nest. */
 class NestedContext implements ScriptContext {

@@ -25,9 +25,7 @@ export const configSet: EdgeCommand = edge("config|set", "server", {
   since: "2.0.0",
   arity: -4,
   flags: ["admin", "noscript", "loading", "stale"],
-  arguments: [
-    multiple(block("parameter_value", arg("parameter", "string"), arg("value", "string"))),
-  ],
+  arguments: [multiple(block("data", arg("parameter", "string"), arg("value", "string")))],
   secretsOf: secretSettings,
   history: [["7.0.0", "Accepts multiple settings at once."]],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],

@@ -1,6 +1,6 @@
 /** CONFIG and its subcommands, apart from SET. */
 import { answerLater } from "../../acl/answer-later.ts";
-import { arg, block, container, edge, multiple } from "../../builders.ts";
+import { arg, container, edge, multiple } from "../../builders.ts";
 import type { ContainerCommand, EdgeCommand } from "../../command.ts";
 import { replyHelp } from "../../registry/help.ts";
 import { configSet } from "./config-set.ts";
@@ -13,7 +13,7 @@ const configGet: EdgeCommand = edge("config|get", "server", {
   since: "2.0.0",
   arity: -3,
   flags: ["admin", "noscript", "loading", "stale"],
-  arguments: [multiple(block("parameter", arg("parameter", "string")))],
+  arguments: [multiple(arg("parameter", "string"))],
   history: [["7.0.0", "Accepts multiple patterns."]],
   run: ({ argv, reply, server }) => {
     const patterns: string[] = [];
@@ -35,6 +35,7 @@ const configRewrite: EdgeCommand = edge("config|rewrite", "server", {
   complexity: "O(1)",
   since: "2.8.0",
   arity: 2,
+  tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   flags: ["admin", "noscript", "loading", "stale"],
   run: (context) => {
     const answer = answerLater(context);
@@ -53,6 +54,7 @@ const configResetstat: EdgeCommand = edge("config|resetstat", "server", {
   complexity: "O(1)",
   since: "2.0.0",
   arity: 2,
+  tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   flags: ["admin", "noscript", "loading", "stale"],
   run: ({ reply, server }) => {
     server.statistics.reset();

@@ -25,7 +25,7 @@ export const zrange: ReadCommand = read("zrange", "sorted-set", {
     { ...optional(oneOf("sortby", word("BYSCORE"), word("BYLEX"))), since: "6.2.0" },
     { ...optional(word("REV")), since: "6.2.0" },
     {
-      ...optional(block("offset_count", arg("offset", "integer"), arg("count", "integer"))),
+      ...optional(block("limit", arg("offset", "integer"), arg("count", "integer"))),
       token: "LIMIT",
       since: "6.2.0",
     },
@@ -52,7 +52,7 @@ export const zrangestore: WriteCommand = write("zrangestore", "sorted-set", {
     optional(oneOf("sortby", word("BYSCORE"), word("BYLEX"))),
     optional(word("REV")),
     {
-      ...optional(block("offset_count", arg("offset", "integer"), arg("count", "integer"))),
+      ...optional(block("limit", arg("offset", "integer"), arg("count", "integer"))),
       token: "LIMIT",
     },
   ],
@@ -92,7 +92,7 @@ export const zrangebyscore: ReadCommand = read("zrangebyscore", "sorted-set", {
     arg("max", "double"),
     { ...optional(word("WITHSCORES")), since: "2.0.0" },
     {
-      ...optional(block("offset_count", arg("offset", "integer"), arg("count", "integer"))),
+      ...optional(block("limit", arg("offset", "integer"), arg("count", "integer"))),
       token: "LIMIT",
     },
   ],
@@ -119,7 +119,7 @@ export const zrangebylex: ReadCommand = read("zrangebylex", "sorted-set", {
     arg("min", "string"),
     arg("max", "string"),
     {
-      ...optional(block("offset_count", arg("offset", "integer"), arg("count", "integer"))),
+      ...optional(block("limit", arg("offset", "integer"), arg("count", "integer"))),
       token: "LIMIT",
     },
   ],
@@ -164,7 +164,7 @@ export const zrevrangebyscore: ReadCommand = read("zrevrangebyscore", "sorted-se
     arg("min", "double"),
     optional(word("WITHSCORES")),
     {
-      ...optional(block("offset_count", arg("offset", "integer"), arg("count", "integer"))),
+      ...optional(block("limit", arg("offset", "integer"), arg("count", "integer"))),
       token: "LIMIT",
     },
   ],
@@ -191,7 +191,7 @@ export const zrevrangebylex: ReadCommand = read("zrevrangebylex", "sorted-set", 
     arg("max", "string"),
     arg("min", "string"),
     {
-      ...optional(block("offset_count", arg("offset", "integer"), arg("count", "integer"))),
+      ...optional(block("limit", arg("offset", "integer"), arg("count", "integer"))),
       token: "LIMIT",
     },
   ],
