@@ -1,4 +1,4 @@
-/** Directives of Redis (7.0 to 8.6) and Valkey (8 to 9.1) that a file may contain but that have no effect in Ferrite. */
+/** Directives of Redis (7.0 to 8.8) and Valkey (8 to 9.1) that a file may contain but that have no effect in Ferrite. */
 
 /** The equivalent Ferrite setting, or null if there is none. */
 type Instead = string | null;
@@ -45,6 +45,8 @@ const IGNORED_GROUPS: readonly (readonly [Instead, string])[] = [
   // Encodings and memory.
   [null, "list-max-ziplist-entries list-max-ziplist-value activerehashing"],
   [null, "active-defrag-cycle-us key-memory-histograms hash-seed"],
+  [null, "array-slice-size array-sparse-kmax array-sparse-kmin"],
+  [null, "stream-idmp-duration stream-idmp-maxsize"],
   [null, "activedefrag active-defrag-ignore-bytes active-defrag-threshold-lower"],
   [null, "active-defrag-threshold-upper active-defrag-cycle-min active-defrag-cycle-max"],
   [null, "active-defrag-max-scan-fields jemalloc-bg-thread"],
@@ -65,6 +67,8 @@ const IGNORED_GROUPS: readonly (readonly [Instead, string])[] = [
   // Connections.
   [null, "tcp-backlog bind-source-addr socket-mark-id max-new-connections-per-cycle"],
   [null, "max-new-tls-connections-per-cycle tls-session-cache-size tls-dh-params-file"],
+  [null, "unixsocketgroup rdma-bind rdma-port rdma-rx-size rdma-completion-vector"],
+  ["tls-reload-interval", "tls-auto-reload-interval"],
   // ACLs, scripts, modules and the command log.
   [null, "acl-pubsub-default"],
   [null, "lua-replicate-commands enable-protected-configs"],
@@ -73,6 +77,7 @@ const IGNORED_GROUPS: readonly (readonly [Instead, string])[] = [
   ["slowlog-max-len", "commandlog-slow-execution-max-len"],
   [null, "commandlog-request-larger-than commandlog-large-request-max-len"],
   [null, "commandlog-reply-larger-than commandlog-large-reply-max-len"],
+  [null, "slowlog-entry-max-argc slowlog-entry-max-string-len"],
 ];
 
 /** Maps each directive to its equivalent setting. */

@@ -1,5 +1,5 @@
 /**
- * Files of settings that were written for Redis: those that Debian and the sources of 7.0 and 7.2 ship, told here by their
+ * Files of settings that were written for Redis: those that Debian and the sources of 7.0, 7.2 and 8.8 ship, told here by their
  * directives and values, and what `CONFIG GET *` of a 7.0 answers.
  */
 import { existsSync, readFileSync } from "node:fs";
@@ -81,6 +81,7 @@ rdb-save-incremental-fsync yes
 jemalloc-bg-thread yes
 `;
 const ONLY_IN_7_2 = 'locale-collate ""\nset-max-listpack-entries 128\nset-max-listpack-value 64\n';
+const ONLY_IN_8_8 = "array-slice-size 4096\narray-sparse-kmax 10\narray-sparse-kmin 5\n";
 const DEBIAN = `daemonize yes
 pidfile /run/redis/redis-server.pid
 logfile /var/log/redis/redis-server.log
@@ -127,6 +128,7 @@ describe("a redis.conf that nobody has changed", () => {
   it.each([
     ["of Redis 7.0", SHIPPED, "/srv/node"],
     ["of Redis 7.2", SHIPPED + ONLY_IN_7_2, "/srv/node"],
+    ["of Redis 8.8", SHIPPED + ONLY_IN_7_2 + ONLY_IN_8_8, "/srv/node"],
     ["of Debian", SHIPPED + DEBIAN, "/var/lib/redis"],
     ["with every default of Redis written out", SHIPPED + DEFAULTS, "/srv/node"],
   ])("%s loads, and is used where it means something", (_name, content, dataDir) => {
