@@ -49,7 +49,7 @@ async function begin(services: Services, operator: Operator, report: Report): Pr
   report.expect(isEverywhere, `each node answers what was written, and not ${answers.join(", ")}`);
   const status = await operator.ferrite("status");
   report.expect(!status.includes("Warning"), `ferrite status warns of nothing:\n${status}`);
-  const rules = "on ~shop:* +@read +@write +@connection -@dangerous".split(" ");
+  const rules = "on ~shop:* &shop:* +@all -@dangerous +info".split(" ");
   const made = await operator.ask(first, "ACL", "SETUSER", "shop", ...rules);
   report.expect(made === "OK", "there is a user shop");
 }

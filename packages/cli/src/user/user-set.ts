@@ -15,6 +15,7 @@ const EXAMPLES = `
 Rules are Redis' ACL rules, applied from left to right on top of those the user has; a new user has no permissions.
 
 Examples:
+  $ ferrite user set shop on '~shop:*' '&shop:*' +@all -@dangerous +info
   $ ferrite user set reader on '~app:*' +@read
   $ ferrite user set reader reset            remove all permissions
   $ ferrite user set batch on '%R~in:*' '%W~out:*' +get +set expire-in=86400 --port 6479`;
