@@ -141,13 +141,13 @@ export class Machines {
       return this.cluster.isRunning(index) && !this.#paused.has(index);
     });
     const roles = await Promise.all(running.map((index) => this.#role(index)));
-    return running.find((_, at) => roles[at] === "master") ?? null;
+    return running.find((_, at) => roles[at] === "leader") ?? null;
   }
 
   /** The role that the node reports; null if it does not reply. */
   async #role(index: number): Promise<string | null> {
-    const asked = this.cluster.info(index, "replication").then(
-      (info) => info.get("role") ?? null,
+    const asked = this.cluster.info(index, "raft").then(
+      (info) => info.get("raft_role") ?? null,
       () => null,
     );
     return await Promise.race([asked, pause(ROLE_TIMEOUT_MS).then(() => null)]);

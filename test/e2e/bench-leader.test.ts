@@ -15,10 +15,10 @@ it("the bench measures the leader also when another node has come to lead", asyn
   });
   const before = [...(await peers.get("ferrite")).ports];
   await respCall(before[0], "FERRITE.LEADER", "TRANSFER");
-  await expect.poll(() => infoField(before[0], "replication", "role")).toBe("slave");
+  await expect.poll(() => infoField(before[0], "raft", "raft_role")).toBe("follower");
 
   const { ports, tlsPorts } = await peers.get("ferrite");
-  expect(await infoField(ports[0], "replication", "role")).toBe("master");
+  expect(await infoField(ports[0], "raft", "raft_role")).toBe("leader");
   expect(new Set(ports)).toEqual(new Set(before));
   expect(tlsPorts).toEqual(ports.map((port) => port + 1));
 });

@@ -165,30 +165,11 @@ describe("WAIT", () => {
 });
 
 describe("INFO replication", () => {
-  /** What all nodes say at a moment at which this one leads. */
-  async function expectRoles(leader: number): Promise<void> {
+  it("reports a master without replicas on every node", async () => {
     for (const node of NODES) {
       const info = await cluster.info(node, "replication");
-      if (node === leader) {
-        expect(info.get("role")).toBe("master");
-        expect(info.get("connected_slaves")).toBe("2");
-        const ports = ["slave0", "slave1"].map(
-          (name) => /ip=127\.0\.0\.1,port=(\d+),state=online/.exec(info.get(name)!)?.[1],
-        );
-        const others = cluster.nodes
-          .filter((other) => other.index !== leader)
-          .map((other) => String(other.port));
-        expect(new Set(ports)).toEqual(new Set(others));
-      } else {
-        expect(info.get("role")).toBe("slave");
-        expect(info.get("master_host")).toBe("127.0.0.1");
-        expect(info.get("master_port")).toBe(String(cluster.nodes[leader].port));
-        expect(info.get("master_link_status")).toBe("up");
-      }
+      expect([info.get("role"), info.get("connected_slaves")]).toEqual(["master", "0"]);
     }
-  }
-  it("says master on the leader, and slave with the leader's address elsewhere", async () => {
-    await eventually(async () => await expectRoles(await cluster.leader()));
   });
 });
 
@@ -248,9 +229,9 @@ describe("a follower alone, with the other two killed", () => {
     expect(await client.call("EXISTS", "alone")).toBe(0);
     // Had it come to lead before the others went, it would take a moment to notice.
     await eventually(async () => {
-      const info = await cluster.info(left, "replication");
-      expect(info.get("role")).toBe("slave");
-      expect(info.get("master_link_status")).toBe("down");
+      const info = await cluster.info(left, "raft");
+      expect(info.get("raft_role")).not.toBe("leader");
+      expect(info.get("raft_leader_id")).toBe("");
     });
   });
 

@@ -1,4 +1,4 @@
-/** A node gives memory back without being given more to do, and `used_memory` tells what it holds. */
+/** A node gives memory back without being given more to do, and `used_memory_process` tells what it holds. */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { TestCluster } from "./harness/cluster.ts";
 
@@ -28,7 +28,7 @@ async function figure(name: string): Promise<number> {
 }
 
 it("holds little besides its keys at rest, and nothing of them after FLUSHALL", async () => {
-  const bytesMax = (await figure("used_memory")) + OVERHEAD_BYTES_MAX;
+  const bytesMax = (await figure("used_memory_process")) + OVERHEAD_BYTES_MAX;
   const client = await cluster.client(0);
   const value = "v".repeat(VALUE_BYTES);
   for (let first = 0; first < KEYS; first += 100) {
@@ -36,13 +36,15 @@ it("holds little besides its keys at rest, and nothing of them after FLUSHALL", 
     expect(new Set(await Promise.all(client.pipeline(writes)))).toEqual(new Set(["OK"]));
   }
   const seldom = { interval: 500 };
-  await expect.poll(() => figure("used_memory_overhead"), seldom).toBeLessThan(bytesMax);
-  expect(await figure("used_memory")).toBeGreaterThan(KEYS * VALUE_BYTES);
+  const overhead = async (): Promise<number> =>
+    (await figure("used_memory_process")) - (await figure("used_memory"));
+  await expect.poll(overhead, seldom).toBeLessThan(bytesMax);
+  expect(await figure("used_memory_process")).toBeGreaterThan(KEYS * VALUE_BYTES);
   const residentBytes = await figure("used_memory_rss");
 
   expect(await client.call("FLUSHALL")).toBe("OK");
   client.close();
-  await expect.poll(() => figure("used_memory"), seldom).toBeLessThan(bytesMax);
+  await expect.poll(() => figure("used_memory_process"), seldom).toBeLessThan(bytesMax);
   await expect
     .poll(() => figure("used_memory_rss"), seldom)
     .toBeLessThan(residentBytes - (KEYS * VALUE_BYTES) / 2);

@@ -13,7 +13,7 @@ it("reports index memory, refuses writes because of it, and evicts only what is 
   const memory = async (): Promise<{ counted: number; indexes: number }> => {
     const info = await cluster.info(0, "memory");
     return {
-      counted: Number(info.get("used_memory")) - Number(info.get("mem_not_counted_for_evict")),
+      counted: Number(info.get("used_memory")),
       indexes: Number(info.get("used_memory_search_indexes")),
     };
   };

@@ -79,7 +79,7 @@ export async function startFerrite(
 async function findLeader(ports: readonly number[]): Promise<number | null> {
   const leaders: number[] = [];
   for (const [at, port] of ports.entries()) {
-    if ((await infoField(port, "replication", "role")) === "master") leaders.push(at);
+    if ((await infoField(port, "raft", "raft_role")) === "leader") leaders.push(at);
   }
   return leaders.length === 1 ? leaders[0] : null;
 }

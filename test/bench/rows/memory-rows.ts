@@ -21,7 +21,8 @@ async function memoryUse(port: number): Promise<MemoryUse> {
   const field = async (name: string): Promise<number> =>
     Number(await infoField(port, "memory", name));
   return {
-    used: await field("used_memory"),
+    // Redis's `used_memory` covers its whole process, but Ferrite's covers only the data.
+    used: (await field("used_memory_process")) || (await field("used_memory")),
     dataset: await field("used_memory_dataset"),
     resident: await field("used_memory_rss"),
   };
@@ -45,7 +46,7 @@ const LOAD = { connections: 20, pipeline: 64, warmupMs: 0, seed: 1 } as const;
 const WARM_KEY_COUNT = 1000;
 
 /**
- * The growth of `used_memory` per loaded key or element. Both servers first take writes to a few keys, so that
+ * The growth of the allocated memory per loaded key or element. Both servers first take writes to a few keys, so that
  * fixed-size buffers, such as Ferrite's 64 MiB log cache, are already full and are not counted.
  */
 function memorySide(label: string, name: PeerName, command?: readonly string[]): Side {

@@ -2,7 +2,7 @@
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { createAdapter } from "@socket.io/redis-adapter";
-import { Redis } from "ioredis";
+import { Cluster, Redis } from "ioredis";
 import { Server } from "socket.io";
 import { io, type Socket } from "socket.io-client";
 import { afterAll, expect, test } from "vitest";
@@ -15,9 +15,15 @@ afterAll(async () => {
   for (const end of ended.toReversed()) await end();
 });
 
-async function chat(node: number): Promise<{ server: Server; url: string }> {
-  const publisher = new Redis({ port: servers.port(node), host: "127.0.0.1" });
-  const subscriber = publisher.duplicate();
+const address = (node: number) => ({ port: servers.port(node), host: "127.0.0.1" });
+
+async function chat(
+  connect: () => Redis | Cluster,
+  key: string,
+): Promise<{ server: Server; url: string }> {
+  const [publisher, subscriber] = [connect(), connect()];
+  // Both report the connections that break when the leader is killed.
+  for (const client of [publisher, subscriber]) client.on("error", () => undefined);
   // The adapter does not wait for the end of its subscriptions; QUIT is answered after that.
   ended.push(
     () => publisher.quit(),
@@ -26,7 +32,7 @@ async function chat(node: number): Promise<{ server: Server; url: string }> {
   const http = createServer();
   // Websockets would need a package that the test runner resolves wrongly.
   const server = new Server(http, {
-    adapter: createAdapter(publisher, subscriber, { requestsTimeout: 100_000 }),
+    adapter: createAdapter(publisher, subscriber, { key, requestsTimeout: 100_000 }),
     transports: ["polling"],
   });
   await new Promise<void>((resolve) => http.listen(0, "127.0.0.1", resolve));
@@ -49,7 +55,9 @@ async function guest(url: string, room: string, heard: string[]): Promise<Socket
 }
 
 test("what is said in a room is heard at all servers, in order", async () => {
-  const chats = await Promise.all([0, 1, 2].map((node) => chat(node)));
+  const chats = await Promise.all(
+    [0, 1, 2].map((node) => chat(() => new Redis(address(node)), "standalone")),
+  );
   // Subscriptions are made in the background.
   await eventually("all servers see each other", async () => {
     const counts = await Promise.all(
@@ -72,4 +80,20 @@ test("what is said in a room is heard at all servers, in order", async () => {
   await eventually("the garden is empty", async () => {
     return (await chats[0].server.in("garden").fetchSockets()).length === 0;
   });
+});
+
+test("with ioredis's Cluster, every server is counted once, also after the leader is killed", async () => {
+  const nodes = [0, 1, 2].map(address);
+  const chats = await Promise.all(nodes.map(() => chat(() => new Cluster(nodes), "cluster")));
+  const heard: string[][] = [[], [], []];
+  for (const [at, { url }] of chats.entries()) await guest(url, "hall", heard[at]);
+  for (const phase of ["before", "after"]) {
+    if (phase === "after") await servers.loseLeader();
+    const counts = () =>
+      Promise.all(chats.map(({ server }) => server.of("/").adapter.serverCount())).catch(String);
+    await expect.poll(counts, { timeout: 30_000 }).toEqual([3, 3, 3]);
+    for (const { server } of chats) expect(await server.in("hall").fetchSockets()).toHaveLength(3);
+    chats[0].server.to("hall").emit("said", phase);
+    await eventually("all heard", () => heard.every((texts) => texts.at(-1) === phase));
+  }
 });

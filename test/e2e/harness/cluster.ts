@@ -282,8 +282,8 @@ export class TestCluster {
     while (Date.now() < startedMs + READY_TIMEOUT_MS) {
       for (const node of this.nodes) {
         if (this.#children[node.index] === null) continue;
-        const info = await this.call(node.index, "INFO", "replication").catch(() => null);
-        if (typeof info === "string" && info.includes("role:master")) return node.index;
+        const info = await this.call(node.index, "INFO", "raft").catch(() => null);
+        if (typeof info === "string" && info.includes("raft_role:leader")) return node.index;
       }
       await backOff(startedMs);
     }

@@ -47,10 +47,6 @@ describe("a standby", () => {
       expect(namedIn(await call(east[1], "CLUSTER", topic)), topic).toEqual(namesOf(east));
       expect(namedIn(await call(west[1], "CLUSTER", topic)), topic).toHaveLength(6);
     }
-    const leader = east[await east[0].shard.leader()];
-    const followers = namesOf(east.filter((node) => node !== leader));
-    expect(namedIn(await call(leader, "ROLE"))).toEqual(followers);
-    expect(namedIn(await call(leader, "INFO", "replication"))).toEqual(followers);
   });
 
   it("is not announced to Sentinel clients, even by a node that has never met it", async () => {
@@ -65,6 +61,17 @@ describe("a standby", () => {
     const replicas = await sentinel.call("SENTINEL", "REPLICAS", "mymaster");
     sentinel.close();
     expect(namedIn([master, replicas])).toEqual(namesOf(east));
+    await until(
+      "the node with the Sentinel port leads",
+      async () => (await call(east[0], "FERRITE.LEADER", "TRANSFER", east[0].name)) === "OK",
+    );
+    for (const request of [["ROLE"], ["INFO", "replication"]]) {
+      await expect
+        .poll(async () =>
+          namedIn(await call(east[0], ...request)).filter((name) => name !== east[0].name),
+        )
+        .toEqual(namesOf(east.slice(1)));
+    }
     regions.spawn(west[2]);
     await shard.ready(west[2].index);
   });

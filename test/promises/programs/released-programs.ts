@@ -69,8 +69,8 @@ async function lead(name: string, port: number): Promise<void> {
   const client = await RespClient.connect(port);
   try {
     await until(`${name} leads`, async () => {
-      const role = await client.call("ROLE");
-      if (Array.isArray(role) && role[0] === "master") return true;
+      const info = await client.call("INFO", "raft");
+      if (typeof info === "string" && info.includes("raft_role:leader")) return true;
       await client.call("FERRITE.LEADER", "TRANSFER", name);
       return false;
     });

@@ -82,7 +82,7 @@ export interface KeyspaceApi {
   readonly volatileSize: number;
   sizeOf(database: number): number;
   volatileSizeOf(database: number): number;
-  /** Bytes held for keys, values, index and bookkeeping: what INFO calls used_memory_dataset. */
+  /** Bytes held for keys, values, index and bookkeeping, including free space in their blocks. */
   readonly usedBytes: number;
   /** The bytes of keys, values and the index, without fragmentation. `maxmemory` limits this figure. */
   readonly dataBytes: number;

@@ -75,7 +75,6 @@ const PROCESS_FACTS: ProcessFacts = {
   totalSystemBytes: 1024 * 1024 * 1024,
   residentBytes: () => 0,
   usedBytes: () => 0,
-  peakUsedBytes: () => 0,
   cpuUserSeconds: () => 0,
   cpuSystemSeconds: () => 0,
 };

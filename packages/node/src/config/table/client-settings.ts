@@ -72,7 +72,7 @@ export const CLIENT_SETTINGS: SettingTable<ClientConfig> = {
     defaultMeaning: "the first bind address and port",
     about:
       "Address of this node that is announced to clients in CLUSTER NODES, MOVED and INFO. If its " +
-      "port is `port`, a sharded cluster sends TLS clients to `tls-port` on the same host.",
+      "port is `port`, TLS clients are sent to `tls-port` on the same host.",
   },
   requirepass: {
     name: "requirepass",

@@ -8,7 +8,7 @@ import type { AtRestStatus, AtRestView } from "../../engine/commands/views/at-re
 export interface KeyspaceMetricsSource {
   keyspace(): Pick<
     KeyspaceApi,
-    "size" | "volatileSize" | "usedBytes" | "blockBytes" | "blockBytesMax"
+    "size" | "volatileSize" | "dataBytes" | "blockBytes" | "blockBytesMax"
   >;
   /** maxmemory, 0 = no limit. */
   memoryLimitBytes(): number;
@@ -26,8 +26,8 @@ export function keyspaceMetrics(source: KeyspaceMetricsSource): Metric[] {
     ),
     gauge(
       "ferrite_keyspace_used_bytes",
-      "Memory used for keys, values and their index.",
-      () => source.keyspace().usedBytes,
+      "Memory used for keys, values and their index. It counts towards maxmemory.",
+      () => source.keyspace().dataBytes,
     ),
     gauge("ferrite_keyspace_limit_bytes", "The maxmemory setting; 0 means no limit.", () =>
       source.memoryLimitBytes(),

@@ -68,7 +68,9 @@ export class SubscriptionQuery {
     if (question.length < HEAD_BYTES || kind === undefined) return Buffer.alloc(0);
     const names = readNames(question, HEAD_BYTES);
     if (question[0] === ASKS_COUNTS) {
-      return Buffer.concat(names.map((name) => number(this.#subscriptions.count(kind, name))));
+      return Buffer.concat(
+        names.map((name) => number(this.#subscriptions.countForPeers(kind, name))),
+      );
     }
     // Another version may allow longer patterns than this one.
     const [pattern = null] = names;

@@ -1,5 +1,6 @@
 /** The subscriptions of this node's clients. */
 import { Glob } from "@ferrite/acl";
+import { isCountedLocally } from "../../engine/commands/presentation.ts";
 import { NameMap, NameSet } from "../../engine/commands/registry/name-map.ts";
 import type { ClientView } from "../../engine/commands/views/client-view.ts";
 import type {
@@ -17,6 +18,8 @@ export interface SubscriptionTarget {
   /** Null unless this is a pattern. */
   readonly glob: Glob | null;
   readonly clients: Set<ClientView>;
+  /** How many of the clients only this node counts. */
+  localCount: number;
   /** The encoded message prefix for RESP2 and RESP3; null until first needed. */
   readonly heads: (Buffer | null)[];
 }
@@ -27,6 +30,7 @@ class OwnSubscriptions implements ClientSubscriptions {
   readonly shard: NameSet = new NameSet();
   /** When the first of them began. */
   sinceMs = 0;
+  isCountedLocally = false;
 
   get isEmpty(): boolean {
     return this.channel.size + this.pattern.size + this.shard.size === 0;
@@ -55,17 +59,19 @@ export class Subscriptions {
     let found = listened.get(name);
     if (found === undefined) {
       const glob = kind === "pattern" ? new Glob(Buffer.from(name, "latin1")) : null;
-      found = { kind, name, glob, clients: new Set(), heads: [null, null] };
+      found = { kind, name, glob, clients: new Set(), localCount: 0, heads: [null, null] };
       listened.set(name, found);
     }
-    found.clients.add(client);
     let own = this.#ofClients.get(client);
     if (own === undefined) {
       own = new OwnSubscriptions();
       own.sinceMs = nowMs;
+      own.isCountedLocally = isCountedLocally(client);
       this.#ofClients.set(client, own);
       client.subscriptions = own;
     }
+    if (own.isCountedLocally && !found.clients.has(client)) found.localCount++;
+    found.clients.add(client);
     own[kind].add(name);
   }
 
@@ -137,9 +143,16 @@ export class Subscriptions {
     return this.#listened[kind].get(name)?.clients.size ?? 0;
   }
 
+  /** The count that another node adds to its reply to PUBSUB NUMSUB. */
+  countForPeers(kind: SubscriptionKind, name: string): number {
+    const found = this.#listened[kind].get(name);
+    return found === undefined ? 0 : found.clients.size - found.localCount;
+  }
+
   #forget(client: ClientView, kind: SubscriptionKind, name: string): void {
     const found = this.#listened[kind].get(name);
-    found?.clients.delete(client);
-    if (found?.clients.size === 0) this.#listened[kind].delete(name);
+    if (found?.clients.delete(client) !== true) return;
+    if (this.#ofClients.get(client)?.isCountedLocally === true) found.localCount--;
+    if (found.clients.size === 0) this.#listened[kind].delete(name);
   }
 }

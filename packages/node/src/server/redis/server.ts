@@ -35,6 +35,7 @@ import type { ConnectionHost } from "./client/connection-host.ts";
 import type { Consistency } from "../../engine/commands/arguments/consistency-levels.ts";
 import { ConnectedClients, type PartingLimits } from "./connection/connected-clients.ts";
 import type { Connection } from "./connection/connection.ts";
+import { usedMemoryBytes } from "../../engine/commands/server/memory/memory-figures.ts";
 import type { ClientView } from "../../engine/commands/views/client-view.ts";
 import type {
   ProcessFacts,
@@ -136,6 +137,7 @@ export class RespServer implements ServerView, ConnectionHost {
   #config: NodeConfig;
   readonly #moduleLogLimiter = new LogLimiter(MODULE_LOG_INTERVAL_MS);
   #hasLoggedTls = false;
+  peakMemoryBytes = 0;
   #tcpPort: number;
   #endHousekeeping: () => void = () => undefined;
 
@@ -375,8 +377,7 @@ export class RespServer implements ServerView, ConnectionHost {
   runMaintenance(): void {
     this.statistics.sample(this.clock.nowMs());
     this.watch.hotKeys.expire();
-    // Sampling the memory use keeps the peak up to date.
-    this.process.usedBytes();
+    this.peakMemoryBytes = Math.max(this.peakMemoryBytes, usedMemoryBytes(this));
     this.#clients.closeOverdue();
     this.#cutOffClients.look();
     this.sentinel.runMaintenance(HOUSEKEEPING_INTERVAL_MS);
@@ -405,6 +406,14 @@ export class RespServer implements ServerView, ConnectionHost {
 
   get hotKeys(): HotKeysView {
     return this.watch.hotKeys;
+  }
+
+  get hasPlaintextPort(): boolean {
+    return this.#config.port !== null;
+  }
+
+  get hasSentinelPort(): boolean {
+    return (this.#config.sentinelPort ?? this.#config.sentinelTlsPort) !== null;
   }
 
   get tcpPort(): number {

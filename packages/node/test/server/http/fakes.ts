@@ -155,7 +155,7 @@ export class FakeNode {
         keyspace: () => ({
           size: 100,
           volatileSize: 20,
-          usedBytes: 8192,
+          dataBytes: 8192,
           blockBytes: 4096,
           blockBytesMax: 16_384,
         }),

@@ -186,6 +186,22 @@ it("what a broken link still brings after the next one is dropped, and a node th
   expect(await heard.reply()).toBe(message("c", "again"));
 });
 
+it("PUBSUB NUMSUB counts a subscriber of ioredis's Cluster only on its own node", async () => {
+  const nodes = await startNodes(2);
+  const counts = (): Promise<string[]> =>
+    Promise.all(
+      nodes.map(async ({ client }) => (await client.ask("PUBSUB", "NUMSUB", "c")).slice(-3, -2)),
+    );
+  await subscriber(nodes[0], "SUBSCRIBE", "c");
+  const ioredis = await subscriber(nodes[0], "CLIENT", "SETNAME", "ioredis-cluster(subscriber)");
+  await ioredis.ask("SUBSCRIBE", "c");
+  await ioredis.ask("SUBSCRIBE", "c");
+  expect(await counts()).toEqual(["2", "1"]);
+  expect(await nodes[1].client.ask("PUBLISH", "c", "hi")).toBe(":2\r\n");
+  ioredis.destroy();
+  await expect.poll(counts).toEqual(["1", "1"]);
+});
+
 it("PUBSUB counts the subscriptions of all nodes", async () => {
   const nodes = await startNodes(3);
   await subscriber(nodes[0], "SUBSCRIBE", "room:1", "room:2");

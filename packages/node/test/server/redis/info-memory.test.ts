@@ -16,10 +16,28 @@ describe("INFO", () => {
     expect(Number(info.get("used_memory_peak"))).toBeGreaterThanOrEqual(
       Number(info.get("used_memory")),
     );
-    expect(Number(info.get("used_memory_dataset"))).toBe(test.replica.keyspace.usedBytes);
+    expect(Number(info.get("used_memory_dataset"))).toBe(test.replica.keyspace.dataBytes);
     expect(info.get("maxmemory_policy")).toBe("noeviction");
-    const counted = Number(info.get("used_memory")) - Number(info.get("mem_not_counted_for_evict"));
-    expect(counted).toBe(test.replica.keyspace.dataBytes);
+    expect(Number(info.get("used_memory"))).toBe(test.replica.keyspace.dataBytes);
+    expect(info.get("mem_not_counted_for_evict")).toBe("0");
+    expect(Number(info.get("used_memory_process"))).toBeGreaterThan(
+      test.replica.keyspace.usedBytes,
+    );
+  });
+
+  it("rejects writes exactly when used_memory exceeds maxmemory, and keeps its peak", async () => {
+    const test = await startTestServer();
+    const client = await test.connect();
+    await client.ask("SET", "a", "v".repeat(100_000));
+    const usedBytes = Number((await infoOf(test, "memory")).get("used_memory"));
+    test.server.runMaintenance();
+    test.change({ maxMemoryBytes: usedBytes - 1 });
+    expect(await client.ask("SET", "a", "1")).toMatch(/^-OOM/);
+    test.change({ maxMemoryBytes: usedBytes });
+    expect(await client.ask("SET", "a", "1")).toBe("+OK\r\n");
+    const info = await infoOf(test, "memory");
+    expect(Number(info.get("used_memory"))).toBeLessThan(usedBytes - 90_000);
+    expect(Number(info.get("used_memory_peak"))).toBe(usedBytes);
   });
 
   it("counts search indexes towards maxmemory", async () => {
@@ -32,8 +50,7 @@ describe("INFO", () => {
     expect(await client.ask("SET", "b", "1")).toMatch(/^-OOM/);
     const info = await infoOf(test, "memory");
     expect(Number(info.get("used_memory_search_indexes"))).toBe(limitBytes);
-    const counted = Number(info.get("used_memory")) - Number(info.get("mem_not_counted_for_evict"));
-    expect(counted).toBe(test.replica.keyspace.dataBytes + limitBytes);
+    expect(Number(info.get("used_memory"))).toBe(test.replica.keyspace.dataBytes + limitBytes);
     test.replica.indexBytes = 0;
     expect(await client.ask("SET", "b", "1")).toBe("+OK\r\n");
   });
@@ -68,8 +85,8 @@ describe("INFO", () => {
       }),
     );
     expect(stats.get("keys.count")).toBe(1);
-    expect(stats.get("dataset.bytes")).toBe(test.replica.keyspace.usedBytes);
-    expect(stats.get("total.allocated")).toBeGreaterThan(stats.get("dataset.bytes")!);
+    expect(stats.get("dataset.bytes")).toBe(test.replica.keyspace.dataBytes);
+    expect(stats.get("total.allocated")).toBe(test.replica.keyspace.dataBytes);
     expect(stats.get("peak.percentage")).toBeGreaterThan(0);
     expect(await client.ask("MEMORY", "PURGE")).toBe("+OK\r\n");
   });

@@ -8,9 +8,10 @@ describe.each(["REPLICAOF", "SLAVEOF"])("%s", (name) => {
     expect(await client.ask(name, "no", "ONE")).toBe("+OK\r\n");
   });
 
-  it("NO ONE is refused by a follower, and does not make it lead", async () => {
+  it("NO ONE is refused by a follower with a Sentinel port, and does not make it lead", async () => {
     const server = await startTestServer();
     server.replica.roleNow = "follower";
+    server.change({ sentinelPort: 26_379 });
     const client = await server.connect();
     expect(await client.ask(name, "NO", "ONE")).toMatch(/^-ERR this node is a follower/);
     expect(server.replica.leadership.asked).toEqual([]);

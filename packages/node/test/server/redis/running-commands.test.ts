@@ -15,8 +15,9 @@ const OTHER = {
 const OWN_TOOL_ID = "0a1b2c3d00004000800000000000000a00000000";
 
 describe("ROLE", () => {
-  it("names the replicas at the leader, and the leader elsewhere", async () => {
+  it("with a Sentinel port, names the replicas at the leader, and the leader elsewhere", async () => {
     const test = await startTestServer();
+    test.change({ sentinelPort: 26_379 });
     const client = await test.connect();
     test.replica.extraMembers = [OTHER];
     expect(await client.ask("ROLE")).toBe(

@@ -74,6 +74,11 @@ describe("In a sharded cluster", () => {
     expect(await ask(`CLUSTER REPLICAS ${B3}`)).toMatch(/not a master/);
   });
 
+  it("a library that probes for a cluster gets the topology", async () => {
+    await ask("CLIENT SETINFO LIB-NAME rueidis");
+    expect(await ask("CLUSTER SHARDS")).toContain(B2);
+  });
+
   it("CLUSTER SHARDS has the TLS port", async () => {
     expect(await ask("CLUSTER SHARDS")).toContain(
       `slots :8192 :16383 nodes id ${B2} port :7012 tls-port :8012 ip host endpoint host ` +

@@ -202,8 +202,9 @@ describe("INFO", () => {
     expect(await client.ask("INFO", "errorstats")).toContain("errorstat_CLUSTERDOWN:count=1");
   });
 
-  it("shows the leader as master with its connected followers", async () => {
+  it("with a Sentinel port, shows the leader as master with its connected followers", async () => {
     const test = await startTestServer();
+    test.change({ sentinelPort: 26_379 });
     test.replica.extraMembers = [OTHER, { ...OTHER, id: "x", name: "node-c", connected: false }];
     const info = await infoOf(test, "replication");
     expect(info.get("role")).toBe("master");
@@ -213,8 +214,9 @@ describe("INFO", () => {
     expect(info.get("master_replid")).toBe("ffffffff00004000800000000000000100000000");
   });
 
-  it("shows a follower as slave of the leader, and of nobody when there is none", async () => {
+  it("with a Sentinel port, shows a follower as a replica, also without a leader", async () => {
     const test = await startTestServer();
+    test.change({ sentinelPort: 26_379 });
     test.replica.roleNow = "follower";
     test.replica.extraMembers = [{ ...OTHER, isLeader: true }];
     const info = await infoOf(test, "replication");

@@ -46,10 +46,7 @@ const clusterHelp: EdgeCommand = edge("cluster|help", "cluster", {
   run: (context) => replyHelp(context, "CLUSTER", LINES),
 });
 
-/**
- * CLUSTER: the topology for cluster clients and tools. Without shards, INFO reports `cluster_enabled:0`, so that
- * clients do not route by slot.
- */
+/** CLUSTER: the topology for cluster clients and tools, also without shards (see ../presentation.ts). */
 export const cluster: ContainerCommand = container("cluster", "cluster", {
   summary: "A container for commands that describe the cluster",
   complexity: "Depends on the subcommand",

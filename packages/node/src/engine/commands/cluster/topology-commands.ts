@@ -5,6 +5,7 @@ import { countSlots, slotOf } from "../../shards/slots.ts";
 import { splitAddress } from "../arguments/host-and-port.ts";
 import { arg, edge } from "../builders.ts";
 import type { EdgeCommand, EdgeContext } from "../command.ts";
+import { unlessProbing } from "../presentation.ts";
 import { nodeLine, replyReplicas } from "./node-line.ts";
 import { toolNodeId } from "./tool-node-id.ts";
 import { listShards, type ListedNode, type ListedShard } from "./topology.ts";
@@ -20,10 +21,10 @@ export const clusterInfo: EdgeCommand = edge("cluster|info", "cluster", {
   arity: 2,
   flags: ["stale"],
   tips: ["nondeterministic_output"],
-  run: (context) => {
+  run: unlessProbing((context) => {
     const lines = infoLines(context).map(([name, value]) => `${name}:${value}\r\n`);
     context.reply.verbatim("txt", lines.join(""));
-  },
+  }),
 });
 
 function infoLines(context: EdgeContext): readonly (readonly [string, string | number])[] {
@@ -83,12 +84,12 @@ export const clusterNodes: EdgeCommand = edge("cluster|nodes", "cluster", {
   arity: 2,
   flags: ["stale"],
   tips: ["nondeterministic_output"],
-  run: (context) => {
+  run: unlessProbing((context) => {
     const lines = listShards(context).flatMap((shard) =>
       shard.nodes.map((node) => `${nodeLine(node, shard)}\n`),
     );
     context.reply.verbatim("txt", lines.join(""));
-  },
+  }),
 });
 
 /** CLUSTER REPLICAS node-id */
@@ -129,7 +130,7 @@ export const clusterShards: EdgeCommand = edge("cluster|shards", "cluster", {
   arity: 2,
   flags: ["stale"],
   tips: ["nondeterministic_output"],
-  run: (context) => {
+  run: unlessProbing((context) => {
     const { reply } = context;
     const shards = listShards(context);
     reply.array(shards.length);
@@ -142,7 +143,7 @@ export const clusterShards: EdgeCommand = edge("cluster|shards", "cluster", {
       reply.array(nodes.length);
       for (const node of nodes) replyShardNode(reply, node, node.id === masterId);
     }
-  },
+  }),
 });
 
 function replyShardNode(reply: Reply, node: ListedNode, isMaster: boolean): void {
@@ -191,15 +192,13 @@ export const clusterSlots: EdgeCommand = edge("cluster|slots", "cluster", {
   docFlags: ["deprecated"],
   deprecatedSince: "7.0.0",
   replacedBy: "`CLUSTER SHARDS`",
-  run: (context) => {
-    const { reply, server } = context;
+  run: unlessProbing((context) => {
+    const { reply } = context;
     const rows = listShards(context).flatMap(({ slots, nodes, masterId }) => {
       const master = nodes.find(({ id }) => id === masterId);
       if (master === undefined) return [];
       // Cluster clients connect to every listed replica, so omit failed ones, as Redis does.
-      const replicas = nodes.filter(
-        (node) => node !== master && (node.isConnected || !server.shards.isSharded),
-      );
+      const replicas = nodes.filter((node) => node !== master && node.isConnected);
       return slots.map(([first, last]) => ({ first, last, nodes: [master, ...replicas] }));
     });
     reply.array(rows.length);
@@ -209,7 +208,7 @@ export const clusterSlots: EdgeCommand = edge("cluster|slots", "cluster", {
       reply.integer(last);
       for (const node of nodes) replySlotNode(reply, node);
     }
-  },
+  }),
 });
 
 function replySlotNode(reply: Reply, node: ListedNode): void {

@@ -4,7 +4,7 @@ import type { SlotOwnership, ShardRecord } from "../../shards/shard-state.ts";
 import { ALL_SLOTS, SLOT_COUNT, type SlotRanges } from "../../shards/slots.ts";
 import type { EdgeContext } from "../command.ts";
 import { UNWATCHED, type MemberLiveness } from "../views/liveness-view.ts";
-import type { ReplicaView } from "../views/replica-view.ts";
+import type { ServerView } from "../views/server-view.ts";
 import { addressFor } from "../views/shards-view.ts";
 
 export interface ListedNode {
@@ -37,7 +37,7 @@ const slotsByRecord = new WeakMap<ShardRecord, ReadonlyMap<number, SlotRanges>>(
 export function listShards({ server, client }: EdgeContext): readonly ListedShard[] {
   const { replica, shards } = server;
   const { record } = shards.slots;
-  if (record === null) return [unsharded(replica)];
+  if (record === null) return [unsharded(server, client.tls !== null)];
   const slots = slotsByShard(shards.slots, record);
   return record.map.shards.flatMap(({ id }): ListedShard[] => {
     const { term, isInContact, nodes } = shards.statusOf(id);
@@ -62,19 +62,29 @@ export function listShards({ server, client }: EdgeContext): readonly ListedShar
   });
 }
 
-function unsharded(replica: ReplicaView): ListedShard {
+/** Returns null if the member has no TLS port, or if its client address is that port. */
+export function memberTlsAddress(server: ServerView, memberId: string): string | null {
+  if (!server.hasPlaintextPort) return null;
+  return server.replica.membership.all().find(({ id }) => id === memberId)?.tlsAddress ?? null;
+}
+
+function unsharded(server: ServerView, isTls: boolean): ListedShard {
+  const { replica } = server;
   const nodes = announcedMembers(replica.members()).map(
-    ({ id, clientAddress, isSelf, connected, matchIndex, location }): ListedNode => ({
-      id,
-      address: clientAddress,
-      clientAddress,
-      tlsAddress: null,
-      isSelf,
-      isConnected: connected,
-      liveness: replica.liveness.of(id),
-      offset: matchIndex ?? replica.commitIndex(),
-      zone: location?.zone ?? "",
-    }),
+    ({ id, clientAddress, isSelf, connected, matchIndex, location }): ListedNode => {
+      const tlsAddress = memberTlsAddress(server, id);
+      return {
+        id,
+        address: addressFor({ clientAddress, tlsAddress }, isTls),
+        clientAddress,
+        tlsAddress,
+        isSelf,
+        isConnected: connected,
+        liveness: replica.liveness.of(id),
+        offset: matchIndex ?? replica.commitIndex(),
+        zone: location?.zone ?? "",
+      };
+    },
   );
   const masterId = replica.leaderId();
   return { epoch: replica.term(), slots: ALL_SLOTS, masterId, isInContact: true, nodes };

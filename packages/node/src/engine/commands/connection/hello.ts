@@ -1,3 +1,4 @@
+import { presentedRole } from "../presentation.ts";
 import { arg, block, edge, optional } from "../builders.ts";
 import type { EdgeCommand, LaterContext } from "../command.ts";
 import type { Argv } from "../../resp/argv.ts";
@@ -135,7 +136,7 @@ function greet({ client, server }: LaterContext, reply: Reply, version: 2 | 3): 
   if (client.sentinel === null) {
     reply.bulkText(server.shards.isSharded ? "cluster" : "standalone");
     reply.bulkText("role");
-    reply.bulkText(server.replica.role() === "leader" ? "master" : "replica");
+    reply.bulkText(presentedRole({ server, client }) === "replica" ? "replica" : "master");
   } else {
     reply.bulkText("sentinel");
   }

@@ -76,11 +76,16 @@ const pubsubShardchannels: EdgeCommand = edge("pubsub|shardchannels", "pubsub", 
   runInScript: (context) => channelsInScript(context, "shard"),
 });
 
+const COUNTS_DIFFER: string =
+  "outside scripts and transactions, only its own node counts a subscriber of ioredis's " +
+  "`Cluster`, as in Redis Cluster";
+
 /** PUBSUB NUMSUB [channel [channel ...]] */
 const pubsubNumsub: EdgeCommand = edge("pubsub|numsub", "pubsub", {
   summary:
     "Returns the number of subscribers of each channel on all nodes, excluding pattern " +
     "subscribers",
+  differs: COUNTS_DIFFER,
   complexity: "O(N) where N is the number of channels",
   since: "2.8.0",
   arity: -2,
@@ -119,6 +124,7 @@ function runNumsub(context: EdgeContext, kind: SubscriptionKind): void {
 /** PUBSUB SHARDNUMSUB [shardchannel [shardchannel ...]] */
 const pubsubShardnumsub: EdgeCommand = edge("pubsub|shardnumsub", "pubsub", {
   summary: "Returns the number of subscribers of each shard channel on all nodes",
+  differs: COUNTS_DIFFER,
   complexity: "O(N) where N is the number of channels",
   since: "7.0.0",
   arity: -2,

@@ -1,6 +1,7 @@
 /** REPLICAOF and its older name SLAVEOF. */
 import { arg, block, edge, oneOf, word } from "../builders.ts";
 import type { CommandArgument, EdgeCommand, EdgeContext } from "../command.ts";
+import { presentedRole } from "../presentation.ts";
 
 const REPLICAOF_ARGUMENTS: readonly CommandArgument[] = [
   oneOf(
@@ -11,8 +12,8 @@ const REPLICAOF_ARGUMENTS: readonly CommandArgument[] = [
 ];
 
 const REPLICAOF_DIFFERS: string =
-  "accepts only `NO ONE`, and only on the leader; use `FAILOVER` to transfer leadership and " +
-  "`FERRITE.MEMBER` to change membership";
+  "accepts only `NO ONE`, and only where `ROLE` reports a master; use `FAILOVER` to transfer " +
+  "leadership and `FERRITE.MEMBER` to change membership";
 
 /** REPLICAOF NO ONE, which tools and tests send to make sure that they are connected to a master. */
 export const replicaof: EdgeCommand = edge("replicaof", "server", {
@@ -32,9 +33,9 @@ const NO_REDIS_TO_FOLLOW =
 const FOLLOWS =
   "ERR this node is a follower: use FAILOVER or FERRITE.LEADER to transfer leadership";
 
-function runReplicaof({ argv, reply, server }: EdgeContext): void {
+function runReplicaof({ argv, reply, server, client }: EdgeContext): void {
   if (!argv.isWord(1, "NO") || !argv.isWord(2, "ONE")) return reply.error(NO_REDIS_TO_FOLLOW);
-  if (server.replica.role() !== "leader") return reply.error(FOLLOWS);
+  if (presentedRole({ server, client }) === "replica") return reply.error(FOLLOWS);
   return reply.ok();
 }
 

@@ -2,26 +2,30 @@ import { announcedMembers } from "../../membership/regions.ts";
 import { edge } from "../builders.ts";
 import type { EdgeCommand } from "../command.ts";
 import { splitAddress } from "../arguments/host-and-port.ts";
+import { presentedRole } from "../presentation.ts";
 
 /** ROLE */
 export const role: EdgeCommand = edge("role", "server", {
   summary: "Returns the replication role of this node and its peers",
   differs:
-    "the leader is the master, the others are its replicas; offsets are positions in the log",
+    "every node is a master without replicas; with shards or a Sentinel port, followers are " +
+    "replicas of their leader. Offsets are positions in the log",
   complexity: "O(1)",
   since: "2.8.12",
   arity: 1,
   flags: ["noscript", "loading", "stale", "fast"],
   categories: ["admin", "dangerous"],
-  run({ reply, client, server: { replica } }) {
+  run({ reply, client, server }) {
     if (client.sentinel !== null) {
       reply.array(2);
       reply.bulkText("sentinel");
       reply.array(1);
       return reply.bulkText(client.sentinel.masterName);
     }
-    const members = announcedMembers(replica.members());
-    if (replica.role() === "leader") {
+    const { replica } = server;
+    const presented = presentedRole({ server, client });
+    const members = presented === "standalone" ? [] : announcedMembers(replica.members());
+    if (presented !== "replica") {
       const others = members.filter(({ isSelf, connected }) => !isSelf && connected);
       reply.array(3);
       reply.bulkText("master");

@@ -92,8 +92,6 @@ export interface ProcessFacts {
   residentBytes(): number;
   /** Heap and external memory in use. */
   usedBytes(): number;
-  /** The highest value that `usedBytes` has returned. */
-  peakUsedBytes(): number;
   cpuUserSeconds(): number;
   cpuSystemSeconds(): number;
 }
@@ -110,6 +108,8 @@ export interface ServerView {
   readonly pause: ClientPauseView;
   readonly otherNodes: OtherNodesView;
   readonly process: ProcessFacts;
+  /** The highest sample of `used_memory`. */
+  readonly peakMemoryBytes: number;
   readonly access: AccessView;
   readonly audit: AuditView;
   /** This node's certificates; empty without TLS. */
@@ -121,6 +121,9 @@ export interface ServerView {
   readonly tracking: TrackingView;
   /** The actual port of the RESP listener, or the TLS port if there is no plaintext one. */
   readonly tcpPort: number;
+  /** Without a plaintext port, `client-announce` is the TLS address, including any port mapping. */
+  readonly hasPlaintextPort: boolean;
+  readonly hasSentinelPort: boolean;
   /** Ferrite's own version. */
   readonly ferriteVersion: string;
   /** The version that INFO and HELLO announce. */

@@ -106,7 +106,10 @@ export interface ShardStatus {
 }
 
 /** Returns the address at which a client reaches a node. */
-export function addressFor(node: ShardNode, isTls: boolean): string {
+export function addressFor(
+  node: Pick<ShardNode, "clientAddress" | "tlsAddress">,
+  isTls: boolean,
+): string {
   return (isTls ? node.tlsAddress : null) ?? node.clientAddress;
 }
 

@@ -91,7 +91,7 @@ function stats(node: HttpNode): z.infer<typeof STATS> {
       ...NEVER,
     },
     keys_with_expiry: keyspace.volatileSize,
-    keyspace_bytes: keyspace.usedBytes,
+    keyspace_bytes: keyspace.dataBytes,
     log_bytes: replica.logBytes(),
     clients: server.clientCount,
     commands_processed: counters.commandsProcessed,

@@ -5,14 +5,11 @@ import { shortageOf, untouchedBytes } from "@ferrite/storage";
 import type { ProcessFacts } from "../../../engine/commands/views/server-view.ts";
 
 export function currentProcessFacts(): ProcessFacts {
-  let peakBytes = 0;
   let lastResidentBytes = 0;
   const usedBytes = (): number => {
     // `process.memoryUsage` would open a file, and throw when file descriptors are exhausted.
     const { used_heap_size: heapBytes, external_memory: externalBytes } = getHeapStatistics();
-    const bytes = heapBytes + Math.max(0, externalBytes - untouchedBytes());
-    peakBytes = Math.max(peakBytes, bytes);
-    return bytes;
+    return heapBytes + Math.max(0, externalBytes - untouchedBytes());
   };
   return {
     processId: process.pid,
@@ -31,7 +28,6 @@ export function currentProcessFacts(): ProcessFacts {
       return lastResidentBytes;
     },
     usedBytes,
-    peakUsedBytes: () => Math.max(peakBytes, usedBytes()),
     cpuUserSeconds: () => process.cpuUsage().user / 1e6,
     cpuSystemSeconds: () => process.cpuUsage().system / 1e6,
   };

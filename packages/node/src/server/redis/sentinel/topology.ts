@@ -2,6 +2,7 @@
 import type { NodeId } from "@ferrite/raft";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import { splitAddress } from "../../../engine/commands/arguments/host-and-port.ts";
+import { memberTlsAddress } from "../../../engine/commands/cluster/topology.ts";
 import type { MemberView } from "../../../engine/commands/views/replica-view.ts";
 import type { SentinelView } from "../../../engine/commands/views/sentinel-view.ts";
 import type { ServerView } from "../../../engine/commands/views/server-view.ts";
@@ -36,12 +37,7 @@ export class Topology implements SentinelView {
   /** Where a member serves data. Redis writes an unknown address as `?` and 0. */
   addressOf(member: MemberView | undefined): { readonly ip: string; readonly port: number } {
     if (member === undefined) return { ip: "?", port: 0 };
-    const { server, config } = this.#parts;
-    // Without a plaintext port, client-announce is the TLS address, including any port mapping.
-    const tlsAddress =
-      this.#isTls && config.port !== null
-        ? server.replica.membership.all().find(({ id }) => id === member.id)?.tlsAddress
-        : null;
+    const tlsAddress = this.#isTls ? memberTlsAddress(this.#parts.server, member.id) : null;
     const { host, port } = splitAddress(tlsAddress ?? member.clientAddress);
     return { ip: host, port };
   }

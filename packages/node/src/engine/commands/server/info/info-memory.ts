@@ -3,20 +3,21 @@ import type { ScriptsView } from "../../views/scripts-view.ts";
 import type { ServerView } from "../../views/server-view.ts";
 import { humanBytes } from "../human-bytes.ts";
 import type { InfoLine } from "./info-line.ts";
-import { memoryFigures } from "../memory/memory-figures.ts";
+import { memoryFigures, percentOf } from "../memory/memory-figures.ts";
 
 export function memoryLines(server: ServerView): readonly InfoLine[] {
-  const { used, peak, resident, dataset, searchIndexes, counted, clients } = memoryFigures(server);
+  const { used, peak, resident, dataset, searchIndexes, process, clients } = memoryFigures(server);
   const limit = Number(server.settings.get("maxmemory") ?? 0);
   return [
     ["used_memory", used],
     ["used_memory_human", humanBytes(used)],
     ["used_memory_rss", resident],
     ["used_memory_rss_human", humanBytes(resident)],
+    ["used_memory_process", process],
     ["used_memory_peak", peak],
     ["used_memory_peak_human", humanBytes(peak)],
     ["used_memory_peak_perc", percent(used, peak)],
-    ["used_memory_overhead", Math.max(0, used - dataset)],
+    ["used_memory_overhead", used - dataset],
     ["used_memory_dataset", dataset],
     ["used_memory_dataset_perc", percent(dataset, used)],
     ["used_memory_search_indexes", searchIndexes],
@@ -26,14 +27,13 @@ export function memoryLines(server: ServerView): readonly InfoLine[] {
     ["maxmemory", limit],
     ["maxmemory_human", humanBytes(limit)],
     ["maxmemory_policy", server.replica.settings.current.maxMemoryPolicy],
-    // As in Redis, `used_memory` minus this value is compared with `maxmemory`.
-    ["mem_not_counted_for_evict", Math.max(0, used - counted)],
+    ["mem_not_counted_for_evict", 0],
     ["mem_replication_backlog", 0],
     ["mem_total_replication_buffers", 0],
     ["mem_cluster_links", 0],
     ["mem_aof_buffer", 0],
-    ["mem_fragmentation_ratio", (used === 0 ? 0 : resident / used).toFixed(2)],
-    ["mem_fragmentation_bytes", resident - used],
+    ["mem_fragmentation_ratio", (resident / process).toFixed(2)],
+    ["mem_fragmentation_bytes", resident - process],
     ["mem_clients_normal", clients],
     ["mem_clients_slaves", 0],
     ["mem_allocator", "arena"],
@@ -59,5 +59,5 @@ function scriptLines({ cache, libraries }: ScriptsView): readonly InfoLine[] {
 }
 
 function percent(part: number, whole: number): string {
-  return `${(whole === 0 ? 0 : (part * 100) / whole).toFixed(2)}%`;
+  return `${percentOf(part, whole).toFixed(2)}%`;
 }

@@ -1,20 +1,21 @@
-/**
- * INFO replication: the Raft leader is the master, every other node a replica of it. Offsets are log positions, not
- * bytes: tools only subtract them.
- */
+/** INFO replication. Offsets are log positions, not bytes: tools only subtract them. */
 import { announcedMembers } from "../../../membership/regions.ts";
-import type { ReplicaView } from "../../views/replica-view.ts";
+import type { PresentedRole } from "../../presentation.ts";
+import type { MemberView, ReplicaView } from "../../views/replica-view.ts";
 import type { ServerView } from "../../views/server-view.ts";
 import { splitAddress } from "../../arguments/host-and-port.ts";
 import { toolNodeId } from "../../cluster/tool-node-id.ts";
 import type { InfoLine } from "./info-line.ts";
 
-export function replicationLines({ replica }: ServerView): readonly InfoLine[] {
-  const role = replica.role() === "leader" ? masterLines(replica) : replicaLines(replica);
+export function replicationLines(
+  { replica }: ServerView,
+  role: PresentedRole,
+): readonly InfoLine[] {
+  const members = role === "standalone" ? [] : announcedMembers(replica.members());
   const first = replica.firstIndex();
   const last = replica.lastIndex();
   return [
-    ...role,
+    ...(role === "replica" ? replicaLines(replica) : masterLines(members)),
     [
       "master_failover_state",
       replica.leadership.isHandingOver() ? "failover-in-progress" : "no-failover",
@@ -30,10 +31,8 @@ export function replicationLines({ replica }: ServerView): readonly InfoLine[] {
   ];
 }
 
-function masterLines(replica: ReplicaView): readonly InfoLine[] {
-  const others = announcedMembers(replica.members()).filter(
-    (member) => !member.isSelf && member.connected,
-  );
+function masterLines(members: readonly MemberView[]): readonly InfoLine[] {
+  const others = members.filter((member) => !member.isSelf && member.connected);
   return [
     ["role", "master"],
     ["connected_slaves", others.length],

@@ -1,5 +1,6 @@
 /** The sections of INFO in Redis's order. Ferrite's own sections come just before Keyspace. */
 import { BUILT_IN_MODULES } from "../../built-in-modules.ts";
+import type { PresentedRole } from "../../presentation.ts";
 import type { ServerView } from "../../views/server-view.ts";
 import { keyspaceLines } from "./info-keyspace.ts";
 import type { InfoLine } from "./info-line.ts";
@@ -136,27 +137,29 @@ export interface InfoSection<Source = ServerView> {
   readonly lines: (source: Source) => readonly InfoLine[];
 }
 
-export const INFO_SECTIONS: readonly InfoSection[] = [
-  section("Server", serverLines),
-  section("Clients", clientLines),
-  section("Memory", memoryLines),
-  section("Persistence", persistenceLines),
-  section("Stats", statisticsLines),
-  section("Replication", replicationLines),
-  section("CPU", processorLines),
-  section("Hotkeys", hotKeysLines),
-  section("Modules", moduleLines),
-  { ...section("Commandstats", commandLines), isDefault: false },
-  { ...section("Errorstats", errorLines), encoding: "latin1" },
-  { ...section("Latencystats", latencyLines), isDefault: false },
-  // Without shards, clients must not look for slots and redirections.
-  section("Cluster", ({ shards }) => [["cluster_enabled", Number(shards.isSharded)]]),
-  section("Raft", raftLines),
-  section("Tiering", tieringLines),
-  section("Security", securityLines),
-  section("Certificates", certificateLines),
-  section("Keyspace", keyspaceLines),
-];
+export function infoSections(role: PresentedRole): readonly InfoSection[] {
+  return [
+    section("Server", serverLines),
+    section("Clients", clientLines),
+    section("Memory", memoryLines),
+    section("Persistence", persistenceLines),
+    section("Stats", statisticsLines),
+    section("Replication", (server) => replicationLines(server, role)),
+    section("CPU", processorLines),
+    section("Hotkeys", hotKeysLines),
+    section("Modules", moduleLines),
+    { ...section("Commandstats", commandLines), isDefault: false },
+    { ...section("Errorstats", errorLines), encoding: "latin1" },
+    { ...section("Latencystats", latencyLines), isDefault: false },
+    // Without shards, clients must not look for slots and redirections.
+    section("Cluster", ({ shards }) => [["cluster_enabled", Number(shards.isSharded)]]),
+    section("Raft", raftLines),
+    section("Tiering", tieringLines),
+    section("Security", securityLines),
+    section("Certificates", certificateLines),
+    section("Keyspace", keyspaceLines),
+  ];
+}
 
 export function section<Source>(
   title: string,

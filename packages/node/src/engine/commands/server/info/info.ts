@@ -2,8 +2,9 @@ import { NameSet } from "../../registry/name-map.ts";
 import { LEVEL_0_1 } from "../../../feature-level.ts";
 import { arg, edge, multiple, optional } from "../../builders.ts";
 import type { EdgeCommand, EdgeContext } from "../../command.ts";
+import { presentedRole } from "../../presentation.ts";
 import { SECTIONS_IN_SCRIPTS } from "./info-in-scripts.ts";
-import { INFO_SECTIONS, type InfoSection } from "./info-sections.ts";
+import { infoSections, type InfoSection } from "./info-sections.ts";
 import { sentinelSections } from "./info-sentinel.ts";
 
 /** INFO [section [section ...]] */
@@ -22,7 +23,9 @@ export const info: EdgeCommand = edge("info", "server", {
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
   run: (context) => {
     const { sentinel } = context.client;
-    answer(context, sentinel === null ? INFO_SECTIONS : sentinelSections(sentinel), context.server);
+    const sections =
+      sentinel === null ? infoSections(presentedRole(context)) : sentinelSections(sentinel);
+    answer(context, sections, context.server);
   },
   runInScript: (context) => answer(context, SECTIONS_IN_SCRIPTS, context),
   scriptsNeedLevel: LEVEL_0_1,

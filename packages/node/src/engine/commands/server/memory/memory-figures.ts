@@ -2,18 +2,22 @@
 import type { ServerView } from "../../views/server-view.ts";
 
 export interface MemoryFigures {
-  /** Heap and external memory of the process, including the keyspace. */
+  /** The amount that `maxmemory` limits: `dataset` plus `searchIndexes`. */
   readonly used: number;
   readonly peak: number;
-  /** The resident set size. */
-  readonly resident: number;
-  /** The part of `used` that is keys and values. */
+  /** Keys, values and their hash table. */
   readonly dataset: number;
   readonly searchIndexes: number;
-  /** The amount that counts against `maxmemory`. */
-  readonly counted: number;
+  /** The heap and buffers of the whole process. */
+  readonly process: number;
+  /** The resident set size. */
+  readonly resident: number;
   /** The clients' query and output buffers. */
   readonly clients: number;
+}
+
+export function usedMemoryBytes({ replica }: Pick<ServerView, "replica">): number {
+  return replica.keyspace.dataBytes + replica.searchIndexBytes();
 }
 
 export function memoryFigures(server: ServerView): MemoryFigures {
@@ -23,15 +27,19 @@ export function memoryFigures(server: ServerView): MemoryFigures {
   }
   const { keyspace } = server.replica;
   const searchIndexes = server.replica.searchIndexBytes();
-  // The process figure leaves out worker threads, which hold the vectors of the indexes.
-  const used = Math.max(server.process.usedBytes(), keyspace.usedBytes + searchIndexes);
+  const used = usedMemoryBytes(server);
   return {
     used,
-    peak: Math.max(server.process.peakUsedBytes(), used),
-    resident: server.process.residentBytes(),
-    dataset: keyspace.usedBytes,
+    peak: Math.max(server.peakMemoryBytes, used),
+    dataset: keyspace.dataBytes,
     searchIndexes,
-    counted: keyspace.dataBytes + searchIndexes,
+    // The process's own figure leaves out worker threads, which hold the vectors of the indexes.
+    process: Math.max(server.process.usedBytes(), keyspace.usedBytes + searchIndexes),
+    resident: server.process.residentBytes(),
     clients,
   };
+}
+
+export function percentOf(part: number, whole: number): number {
+  return whole === 0 ? 0 : (part * 100) / whole;
 }

@@ -12,22 +12,22 @@ const IDLE_PART = 0.5;
 const SMALL_BYTES = 64 * 1024 * 1024;
 
 export function memoryReport(server: ServerView): string {
-  const { used, peak, searchIndexes, counted, clients } = memoryFigures(server);
+  const { used, peak, searchIndexes, process, clients } = memoryFigures(server);
   const { dataBytes, usedBytes } = server.replica.keyspace;
   const limit = Number(server.settings.get("maxmemory") ?? 0);
   const found: string[] = [];
   // With tiering, the memory is meant to be nearly full.
   const { maxDiskBytes, isExhausted } = server.replica.tiering();
   const canMove = maxDiskBytes > 0 && !isExhausted;
-  if (limit > 0 && !canMove && counted > limit * NEARLY_FULL) {
+  if (limit > 0 && !canMove && used > limit * NEARLY_FULL) {
     const users = searchIndexes === 0 ? "Keys" : "Keys and search indexes";
     found.push(
-      `${users} use ${humanBytes(counted)} of maxmemory (${humanBytes(limit)}). At the limit, the ` +
+      `${users} use ${humanBytes(used)} of maxmemory (${humanBytes(limit)}). At the limit, the ` +
         "node evicts keys or rejects writes, depending on maxmemory-policy." +
         (maxDiskBytes > 0 ? " No more values can move to disk; see INFO tiering." : ""),
     );
   }
-  if (used > SMALL_BYTES && clients > used * CLIENTS_PART) {
+  if (process > SMALL_BYTES && clients > process * CLIENTS_PART) {
     found.push(
       `Client buffers use ${humanBytes(clients)}. CLIENT LIST shows the usage per client (qbuf, ` +
         "omem).",

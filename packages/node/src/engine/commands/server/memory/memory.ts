@@ -7,7 +7,7 @@ import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../error-texts.ts";
 import { measuringCost } from "../../generic/costs.ts";
 import { keyBytes } from "../../key-bytes.ts";
 import { replyHelp } from "../../registry/help.ts";
-import { memoryFigures } from "./memory-figures.ts";
+import { memoryFigures, percentOf } from "./memory-figures.ts";
 import { memoryReport } from "./memory-report.ts";
 
 /**
@@ -60,22 +60,22 @@ const memoryStats: EdgeCommand = edge("memory|stats", "server", {
   arity: 2,
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
   run({ reply, server }) {
-    const { used, peak, resident, dataset, clients } = memoryFigures(server);
+    const { used, peak, resident, process, dataset, clients } = memoryFigures(server);
     const keys = server.replica.keyspace.size;
     const integers: readonly (readonly [string, number])[] = [
       ["peak.allocated", peak],
       ["total.allocated", used],
       ["clients.normal", clients],
-      ["overhead.total", Math.max(0, used - dataset)],
+      ["overhead.total", used - dataset],
       ["keys.count", keys],
       ["keys.bytes-per-key", keys === 0 ? 0 : Math.round(dataset / keys)],
       ["dataset.bytes", dataset],
-      ["fragmentation.bytes", resident - used],
+      ["fragmentation.bytes", resident - process],
     ];
     const doubles: readonly (readonly [string, number])[] = [
-      ["dataset.percentage", (dataset * 100) / used],
-      ["peak.percentage", (used * 100) / peak],
-      ["fragmentation", resident / used],
+      ["dataset.percentage", percentOf(dataset, used)],
+      ["peak.percentage", percentOf(used, peak)],
+      ["fragmentation", resident / process],
     ];
     reply.map(integers.length + doubles.length);
     for (const [name, value] of integers) {
@@ -112,11 +112,10 @@ const memoryMallocStats: EdgeCommand = edge("memory|malloc-stats", "server", {
   arity: 2,
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
   run({ reply, server }) {
-    const { used, peak, resident, clients } = memoryFigures(server);
+    const { process, resident, clients } = memoryFigures(server);
     const { keyspace } = server.replica;
     const lines = [
-      ["heap and buffers", used],
-      ["heap and buffers, the most so far", peak],
+      ["heap and buffers", process],
       ["resident", resident],
       ["blocks of keys and values", keyspace.usedBytes],
       ["of those in use", keyspace.dataBytes],

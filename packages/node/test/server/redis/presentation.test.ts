@@ -1,0 +1,59 @@
+/** How a node of an unsharded cluster presents itself to clients. */
+import { expect, it } from "vitest";
+import type { RawClient } from "./support/raw-client.ts";
+import { startTestServer } from "./support/test-server.ts";
+
+const TOPOLOGY = ["INFO", "NODES", "SHARDS", "SLOTS"];
+
+async function connectToFollower(library: string, sentinelPort: number | null): Promise<RawClient> {
+  const test = await startTestServer();
+  test.replica.roleNow = "follower";
+  test.change({ sentinelPort });
+  const client = await test.connect();
+  await client.ask("CLIENT", "SETINFO", "LIB-NAME", library);
+  return client;
+}
+
+it.each([
+  ["", null],
+  ["ioredis", null],
+  ["GlidePy", null],
+  ["GlideJava", 26_379],
+  ["SE.Redis-aspnet", 26_379],
+])("a follower is a master for the library %j with the Sentinel port %s", async (library, port) => {
+  const client = await connectToFollower(library, port);
+  expect(await client.ask("ROLE")).toBe("*3\r\n$6\r\nmaster\r\n:10\r\n*0\r\n");
+  expect(await client.ask("INFO", "replication")).toContain("role:master\r\nconnected_slaves:0");
+  expect(await client.ask("HELLO")).toContain("role\r\n$6\r\nmaster");
+  expect(await client.ask("REPLICAOF", "NO", "ONE")).toBe("+OK\r\n");
+});
+
+it.each(["", "ioredis", "rueidis"])(
+  "a follower with a Sentinel port is a replica for the library %j",
+  async (library) => {
+    const client = await connectToFollower(library, 26_379);
+    expect(await client.ask("ROLE")).toContain("slave");
+    expect(await client.ask("INFO", "replication")).toContain("role:slave");
+    expect(await client.ask("HELLO")).toContain("role\r\n$7\r\nreplica");
+  },
+);
+
+it.each(["rueidis", "valkey", "SE.Redis", "SE.Redis-aspnet", "NRedisStack(.NET_v8)"])(
+  "%s, which probes for a cluster, finds none",
+  async (library) => {
+    const client = await connectToFollower(library, null);
+    for (const topic of TOPOLOGY) {
+      expect(await client.ask("CLUSTER", topic)).toBe(
+        "-ERR This instance has cluster support disabled\r\n",
+      );
+    }
+  },
+);
+
+it.each(["", "Lettuce", "valkey-py", "GlidePy"])(
+  "the library %j gets the topology",
+  async (name) => {
+    const client = await connectToFollower(name, null);
+    for (const topic of TOPOLOGY) expect(await client.ask("CLUSTER", topic)).toMatch(/^[$*]/);
+  },
+);

@@ -1,0 +1,57 @@
+/** Cluster clients over TLS, on an unsharded cluster whose nodes also have plaintext ports. */
+import { readFileSync } from "node:fs";
+import { Cluster } from "ioredis";
+import { createCluster } from "redis";
+import { expect, it, onTestFinished } from "vitest";
+import { TestCluster } from "../../e2e/harness/cluster.ts";
+import { freePorts } from "../../e2e/harness/free-ports.ts";
+
+const host = "127.0.0.1";
+
+it("ioredis and node-redis learn the TLS ports from a follower, and fail over", async () => {
+  const cluster = await TestCluster.prepare();
+  onTestFinished(() => cluster.close());
+  const ports = await freePorts(cluster.nodes.length);
+  const peerFile = (index: number, name: string): string => {
+    const flag = cluster.flags(index).find((word) => word.startsWith(`peer-${name}=`))!;
+    return flag.slice(flag.indexOf("=") + 1);
+  };
+  for (const [index, port] of ports.entries()) {
+    cluster.spawn(index, {
+      "tls-port": String(port),
+      "tls-auth-clients": "no",
+      "tls-cert-file": peerFile(index, "tls-cert-file"),
+      "tls-key-file": peerFile(index, "tls-key-file"),
+    });
+  }
+  await Promise.all(cluster.nodes.map(({ index }) => cluster.ready(index)));
+  await cluster.newestLevel();
+  const leader = await cluster.leader();
+  const follower = (leader + 1) % ports.length;
+  const port = ports[follower];
+  const ca = readFileSync(peerFile(0, "tls-ca-cert-file"));
+
+  const ioredis = new Cluster([{ host, port }], { redisOptions: { tls: { ca } } });
+  onTestFinished(() => ioredis.disconnect());
+  const nodeRedis = createCluster({
+    rootNodes: [{ socket: { host, port } }],
+    defaults: { socket: { tls: true, ca } },
+  });
+  onTestFinished(() => nodeRedis.destroy());
+  // Both report the connection to the killed node.
+  ioredis.on("error", () => undefined);
+  nodeRedis.on("error", () => undefined);
+  await nodeRedis.connect();
+  expect(await ioredis.set("a", "before")).toBe("OK");
+  expect(await nodeRedis.get("a")).toBe("before");
+  expect(new Set(ioredis.nodes().map(({ options }) => options.port))).toEqual(new Set(ports));
+  expect(await cluster.call(follower, "CLUSTER", "NODES")).toContain(
+    `:${cluster.nodes[leader].port}@`,
+  );
+
+  await cluster.end(leader, "SIGKILL");
+  const patiently = { timeout: 30_000 };
+  await expect.poll(() => ioredis.set("a", "after").catch(String), patiently).toBe("OK");
+  await expect.poll(() => nodeRedis.get("a").catch(String), patiently).toBe("after");
+  expect(JSON.stringify(await ioredis.cluster("SLOTS"))).not.toContain(`,${ports[leader]},`);
+});
