@@ -45,7 +45,7 @@ export { HttpError } from "./server/http/http-error.ts";
 export { sha1 } from "./platform/os/sha1.ts";
 export { ContinuousClock } from "./platform/os/continuous-clock.ts";
 export type { EventLoop, LoopTimer } from "./platform/os/event-loop.ts";
-export { FEATURE_LEVEL_MAX, LEVEL_0_1 } from "./engine/feature-level.ts";
+export { FEATURE_LEVEL_MAX, RELEASED_LEVEL } from "./engine/feature-level.ts";
 export {
   underWay,
   type MemberChange,

@@ -23,6 +23,3 @@ export { idleHeartbeatInterval } from "./leader.ts";
 export { leaseLengthTicks } from "./lease.ts";
 export { defaultPriority } from "./priorities.ts";
 export { readRoundsInFlightMax } from "./read-only.ts";
-
-// Earlier releases used these names.
-export { idleHeartbeatInterval as restingHeartbeatInterval } from "./leader.ts";

@@ -106,9 +106,3 @@ export type { Chunk, ExportOptions, ValueExport } from "./keyspace/transfer/valu
 export type { KeyGroups } from "./keyspace/key-groups.ts";
 export { OrderedMaps, type MapEntry, type OrderedMap } from "./keyspace/ordered-maps.ts";
 export { readScore, SCORE_BYTES, writeScore } from "./keyspace/values/sorted-set/score-bytes.ts";
-
-// Earlier releases used these names.
-export type { AtRestPaths as AtRestPlaces } from "./disk/at-rest-inventory.ts";
-export { reserveSpareSpace as keepSpareRoom } from "./disk/files/spare-space.ts";
-export { planEmptyLog as planAnew } from "./disk/repair/repair-plan.ts";
-export type { RepairPaths as RepairPlaces } from "./disk/repair/repair-plan.ts";

@@ -44,10 +44,7 @@ function keyOf(place: number): string {
 function insertion(place: number): readonly (string | Buffer)[] {
   const texts = { question: `What is said about ${place}?`, answer: `This, about ${place}.` };
   const embedding = embeddingAt(made, place);
-  const record = writeCacheEntry(
-    { ...texts, embedding, partEnds: [], tokens: 0, milliseconds: 0 },
-    true,
-  );
+  const record = writeCacheEntry({ ...texts, embedding, partEnds: [], tokens: 0, milliseconds: 0 });
   return ["SET", keyOf(place), record];
 }
 

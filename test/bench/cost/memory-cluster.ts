@@ -123,9 +123,6 @@ class MemoryNode {
             for (const link of this.links.values()) link.queue.flush();
           },
           connected: () => true,
-          lendsSnapshots: () => true,
-          relaysMessages: () => true,
-          comparesClocks: () => true,
         },
         featureLevelOf: () => FEATURE_LEVEL_MAX,
         commands: TABLE,

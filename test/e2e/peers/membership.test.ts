@@ -11,6 +11,7 @@ import { until } from "../harness/cluster.ts";
 import { PeerFixture, freeAddresses } from "./peer-fixture.ts";
 import type { NodeChanges, TestNode } from "./peer-fixture.ts";
 import { RawPeer, helloOf } from "./raw-peer.ts";
+import { FEATURE_LEVEL_MAX } from "../../../packages/node/src/engine/feature-level.ts";
 
 const NAMES = ["node-1", "node-2", "node-3"];
 const limits = { joinAskIntervalMs: 50, reconnectDelayMaxMs: 100, unknownPeerDelayFactor: 1 };
@@ -106,7 +107,7 @@ describe("a new node", () => {
       {
         clientAnnounce: "10.0.0.4:6379",
         tlsAddress: "10.0.0.4:6380",
-        featureLevel: 3,
+        featureLevel: 33,
         version: "9.9.9",
       },
     );
@@ -119,7 +120,7 @@ describe("a new node", () => {
       peerAddress: joiner.network.address,
       clientAddress: "10.0.0.4:6379",
       tlsAddress: "10.0.0.4:6380",
-      featureLevel: 3,
+      featureLevel: 33,
       version: "9.9.9",
       region: "",
       hasJoinToken: false,
@@ -170,26 +171,6 @@ describe("a new node", () => {
     await expect.poll(() => a.network.counters.droppedInactive).toBe(1);
     expect(a.received).toEqual([]);
     expect(a.network.connected(id)).toBe(false);
-    peer.socket.destroy();
-  });
-
-  it("is known to lend snapshots when it says so on its link", async () => {
-    const { nodes, addresses } = await trio();
-    const [a, b] = nodes;
-    expect(a.network.lendsSnapshots(b.identity.id)).toBe(true);
-    a.network.setMembers(linked(nodes, { welcome: "anybody" }));
-    const id = randomUUID();
-    expect(a.network.lendsSnapshots(id)).toBe(false);
-    const peer = await RawPeer.connect(
-      addresses["node-1"],
-      await room.nodeFiles("node-4"),
-      "node-1",
-    );
-    peer.sayHello(helloOf("node-4", id, { lendsSnapshots: false }));
-    await seen(() => a.logText.includes("A node asks to join"));
-    expect(a.network.lendsSnapshots(id)).toBe(false);
-    peer.sayHello(helloOf("node-4", id));
-    await expect.poll(() => a.network.lendsSnapshots(id)).toBe(true);
     peer.socket.destroy();
   });
 
@@ -360,11 +341,11 @@ describe("a member", () => {
   it("below the cluster's feature level is refused with the version to run (O13)", async () => {
     const { nodes } = await trio();
     const [a, b, c] = nodes;
-    a.network.setMembers(linked(nodes, { featureLevel: 2 }));
+    a.network.setMembers(linked(nodes, { featureLevel: 22 }));
     await a.changed(`disconnected ${b.identity.id}`);
-    await b.logged(/reached feature level 2.*run version 1\.2\.3 or a later one/);
-    expect(a.network.featureLevelOf(a.identity.id)).toBe(1);
-    expect(b.network.featureLevelOf(c.identity.id)).toBe(1);
+    await b.logged(/reached feature level 22.*run version 1\.2\.3 or a later one/);
+    expect(a.network.featureLevelOf(a.identity.id)).toBe(FEATURE_LEVEL_MAX);
+    expect(b.network.featureLevelOf(c.identity.id)).toBe(FEATURE_LEVEL_MAX);
   });
 
   it("that was away while all others were replaced hears those whom the operator names", async () => {

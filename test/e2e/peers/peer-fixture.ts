@@ -31,6 +31,7 @@ import type {
   TransportEvents,
 } from "../../../packages/node/src/cluster/replica/transport.ts";
 import { freePorts } from "../harness/free-ports.ts";
+import { FEATURE_LEVEL_MAX } from "../../../packages/node/src/engine/feature-level.ts";
 
 export interface Received {
   readonly from: string;
@@ -222,7 +223,7 @@ export class PeerFixture {
       announce: null,
       clientAnnounce: "127.0.0.1:6379",
       tlsAddress: null,
-      featureLevel: 1,
+      featureLevel: FEATURE_LEVEL_MAX,
       version: "1.2.3",
       peers: Object.entries(addresses)
         .filter(([other]) => other !== name)

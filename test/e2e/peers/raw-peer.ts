@@ -20,6 +20,7 @@ import {
   writePayload,
 } from "../../../packages/node/src/cluster/transport/codec/payload-codec.ts";
 import type { PeerPayload } from "../../../packages/node/src/cluster/replica/transport.ts";
+import { FEATURE_LEVEL_MAX } from "../../../packages/node/src/engine/feature-level.ts";
 
 export class RawPeer {
   readonly socket: TLSSocket;
@@ -114,12 +115,9 @@ export function helloOf(name: string, id: string, changes: Partial<Hello> = {}):
     successor: false,
     inquiry: false,
     joinProof: null,
-    featureLevel: 1,
+    featureLevel: FEATURE_LEVEL_MAX,
     version: "1.2.3",
     tlsAddress: null,
-    lendsSnapshots: true,
-    relaysMessages: true,
-    comparesClocks: true,
     probes: null,
     members: null,
     gossip: null,

@@ -139,7 +139,7 @@ it("An invalidation deletes more entries than a shard names in one reply", async
   const count = NAMED_IDS_MAX + 1;
   const embedding = Float32Array.from(direction(0));
   const answer = { embedding, question: "", answer: "", partEnds: [], tokens: 0, milliseconds: 0 };
-  const record = Buffer.from(writeCacheEntry(answer, false));
+  const record = Buffer.from(writeCacheEntry(answer));
   const { ownedSlots } = (await cluster.list(1))!;
   const keys = Array.from({ length: 3 * count }, (_, at) => cacheEntryKey(place, `${at}`))
     .filter((key) => hasSlot(ownedSlots, slotOf(Buffer.from(key))))

@@ -12,12 +12,6 @@ import {
 } from "@ferrite/node/simulation";
 import { FileLogCursor, ScheduledFileSystem, StorageError } from "@ferrite/storage";
 import { settlingEarly } from "./canary.ts";
-import {
-  comparesClocksAt,
-  lendsSnapshotsAt,
-  relaysMessagesAt,
-  GRANTS_LEASES_SINCE_LEVEL,
-} from "./known-payloads.ts";
 import { openDisk, type OpenedDisk } from "./disk-opening.ts";
 import type { MachineClock } from "./life-clock.ts";
 import { isDiskFault, type ObservedMachine } from "./node-life.ts";
@@ -160,10 +154,7 @@ export function newReplica(life: ReplicaLife): Replica {
       nodeId: id,
       genesis: options.genesis,
       incarnation: life.incarnation,
-      limits: {
-        ...replicaLimits(options),
-        ...(node.featureLevel < GRANTS_LEASES_SINCE_LEVEL ? { followerLeaseMsMax: 0 } : {}),
-      },
+      limits: replicaLimits(options),
       recovered: {
         ...opened.recovered,
         snapshot: opened.snapshots.latest(),
@@ -201,15 +192,7 @@ function transport({
   schedule,
 }: ReplicaLife): ConstructorParameters<typeof Replica>[1]["transport"] {
   const { id } = node.member;
-  const own = {
-    ...options.network.transport(id),
-    lendsSnapshots: (peer: string) =>
-      lendsSnapshotsAt(node.featureLevel) && lendsSnapshotsAt(levelOf(options, id, peer)),
-    relaysMessages: (peer: string) =>
-      relaysMessagesAt(node.featureLevel) && relaysMessagesAt(levelOf(options, id, peer)),
-    comparesClocks: (peer: string) =>
-      comparesClocksAt(node.featureLevel) && comparesClocksAt(levelOf(options, id, peer)),
-  };
+  const own = options.network.transport(id);
   if (!options.canary.settleEarly) return own;
   return settlingEarly(own, (from, payload) =>
     schedule.after(0, () => node.replica?.onPayload(from, payload, 0)),

@@ -3,7 +3,12 @@
  * end, every accepted job was delivered once or is still queued. A job may be lost only for a worker whose node died,
  * or caught up by a snapshot and so never saw the reply.
  */
-import { LEVEL_0_1, BlockedWrite, RespReply, type WriteClient } from "@ferrite/node/simulation";
+import {
+  RELEASED_LEVEL,
+  BlockedWrite,
+  RespReply,
+  type WriteClient,
+} from "@ferrite/node/simulation";
 import { itemsOf, textOf } from "./growing-keys.ts";
 import { commandBytes } from "./command-bytes.ts";
 import { askNode } from "./node-reader.ts";
@@ -109,7 +114,7 @@ export class QueueWorkers {
   #node(): SimNode | null {
     const node = this.#options.prng.pick(this.#options.nodes);
     const machine = node.isUp && !node.isPaused ? node.replica?.machine : undefined;
-    return machine !== undefined && machine.members.level >= LEVEL_0_1 ? node : null;
+    return machine !== undefined && machine.members.level >= RELEASED_LEVEL ? node : null;
   }
 
   #push(): void {

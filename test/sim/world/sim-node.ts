@@ -20,7 +20,6 @@ import { CrashLoop } from "./crash-loop.ts";
 import { VoteLostError, repairIsOver, type OpenedDisk } from "./disk-opening.ts";
 import { NodeEdge } from "./edge/node-edge.ts";
 import type { ClientEvents, VirtualStream } from "./edge/virtual-stream.ts";
-import { isKnownAt } from "./known-payloads.ts";
 import { MachineClock } from "./life-clock.ts";
 import { startMembership } from "./membership/node-membership.ts";
 import { Mirror } from "./mirror.ts";
@@ -309,10 +308,7 @@ export class SimNode {
       timeMs: () => replica.logicalNowMs(),
       events: {
         onPayload: (from, payload, timeMs) =>
-          this.#gate(life, () => {
-            if (isKnownAt(this.#featureLevel, payload)) heard.onPayload(from, payload, timeMs);
-            else failed(new Error(`${payload.kind} is unknown to this version`));
-          }),
+          this.#gate(life, () => heard.onPayload(from, payload, timeMs)),
         onConnected: (peer) => this.#gate(life, () => heard.onConnected(peer)),
         onDisconnected: (peer, reason) =>
           this.#gate(life, () => heard.onDisconnected(peer, reason)),

@@ -1,5 +1,5 @@
-/** Mixed versions: nodes are upgraded one by one under load and faults (O13). */
-import { FEATURE_LEVEL_MAX } from "@ferrite/node/simulation";
+/** Mixed versions: nodes of the previous release are upgraded one by one under load and faults (O13). */
+import { FEATURE_LEVEL_MAX, RELEASED_LEVEL } from "@ferrite/node/simulation";
 import type { Prng } from "./prng.ts";
 import type { Scheduler } from "./scheduler.ts";
 import type { SimNode } from "./sim-node.ts";
@@ -29,9 +29,8 @@ export class Versions {
     this.#restart = (node) => options.restart(node);
     this.#count = (kind) => options.count(kind);
     if (!options.isMixed) return;
-    const older = this.#prng.between(0, FEATURE_LEVEL_MAX);
     for (const { member } of options.nodes) {
-      this.#levels.set(member.name, this.#prng.chance(0.3) ? FEATURE_LEVEL_MAX : older);
+      this.#levels.set(member.name, this.#prng.chance(0.3) ? FEATURE_LEVEL_MAX : RELEASED_LEVEL);
     }
   }
 

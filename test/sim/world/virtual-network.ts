@@ -142,9 +142,7 @@ export class VirtualNetwork {
     return this.isReachable(left, right) && this.mayLink(left, right);
   }
 
-  transport(
-    from: string,
-  ): Omit<Transport, "lendsSnapshots" | "relaysMessages" | "comparesClocks"> & { flush(): void } {
+  transport(from: string): Transport & { flush(): void } {
     return {
       pool: this.poolOf(from),
       send: (to, payload) => this.send(from, to, payload, this.encode(from, payload)),

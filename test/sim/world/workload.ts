@@ -3,7 +3,7 @@
  * final comparison of states checks them.
  */
 import { collectionNoise } from "./collection-noise.ts";
-import { LEVEL_0_1, inDatabase, RespReply, type WriteClient } from "@ferrite/node/simulation";
+import { RELEASED_LEVEL, inDatabase, RespReply, type WriteClient } from "@ferrite/node/simulation";
 import type { Prng } from "./prng.ts";
 import type { Scheduler } from "./scheduler.ts";
 import { commandBytes } from "./sim-client.ts";
@@ -77,7 +77,7 @@ export class Workload {
   /** Every fourth write goes to another database. */
   #databaseOf(featureLevel: number): number {
     this.#writes++;
-    const isElsewhere = this.#writes % 4 === 0 && featureLevel >= LEVEL_0_1;
+    const isElsewhere = this.#writes % 4 === 0 && featureLevel >= RELEASED_LEVEL;
     return isElsewhere ? 1 + (this.#writes % 3) : 0;
   }
 

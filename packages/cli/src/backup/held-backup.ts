@@ -38,8 +38,6 @@ export async function reportStored(
     await session.askOne("FERRITE.BACKUP", "STORED", name, ...interval);
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
-    // Release 0.1.0 has neither the command nor the metric.
-    if (error.message.includes("unknown subcommand")) return;
     world.complain(
       `warning: the backup is stored, but the node's metric does not show it: ${error.message}`,
     );
@@ -49,13 +47,7 @@ export async function reportStored(
 /** The caller releases the snapshot with `releaseBackup`. @throws CliError refused, with the node's message */
 export async function holdBackup(session: NodeSession, isStale: boolean): Promise<HeldBackup> {
   const words = isStale ? ["STALE"] : [];
-  const reply = await session
-    .askOne("FERRITE.BACKUP", "BEGIN", ...words, "SEGMENTS")
-    .catch((error: unknown) => {
-      // Releases before 0.3.0 have neither the option nor cold values.
-      if (!(error instanceof CliError) || error.message !== "syntax error") throw error;
-      return session.askOne("FERRITE.BACKUP", "BEGIN", ...words);
-    });
+  const reply = await session.askOne("FERRITE.BACKUP", "BEGIN", ...words, "SEGMENTS");
   const fields = readFields(reply);
   const [name, clusterId, configuration] = ["backup", "cluster_id", "configuration"].map((field) =>
     fields === null ? null : text(fields, field),

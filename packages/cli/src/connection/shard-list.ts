@@ -86,9 +86,8 @@ export function decodeShardList(reply: RespValue): ShardList | null {
     revision: required(number(fields, "revision")),
     shards: maps(fields.get("shards")).map(decodeShard),
     moves,
-    // Release 0.2.0 has neither field, and runs only the first move.
     runningMoves: moves.filter(({ id }, at) => at === 0 || running.includes(String(id))),
-    lostSlots: fields.has("lost_slots") ? slots(fields, "lost_slots") : [],
+    lostSlots: slots(fields, "lost_slots"),
     nextMoveId: required(number(fields, "next_move_id")),
     plannedSlots: number(fields, "planned_slots") ?? 0,
     cancelling: truth(fields, "cancelling"),

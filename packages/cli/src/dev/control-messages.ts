@@ -22,8 +22,7 @@ export type ControlRequest =
 
 export interface DescribedNode {
   readonly name: string;
-  /** Absent if `ferrite dev` is of release 0.1.0. */
-  readonly shardId?: number;
+  readonly shardId: number;
   readonly port: number;
   readonly isRunning: boolean;
   readonly logFile: string;

@@ -61,7 +61,7 @@ export async function runDrill(
   const control = await DevControl.connect(world, options.dataDirectory);
   try {
     const all = await control.describe();
-    const nodes = all.filter(({ shardId = 0 }) => shardId === options.shardId);
+    const nodes = all.filter(({ shardId }) => shardId === options.shardId);
     if (nodes.length === 0) throw new CliError("refused", `there is no shard ${options.shardId}`);
     const down = all.find(({ isRunning }) => !isRunning);
     if (down !== undefined) {

@@ -20,5 +20,8 @@ export const LEVEL_0_4 = 12;
 /** The highest level this version understands. */
 export const FEATURE_LEVEL_MAX = 12;
 
-/** The level of the latest release. Everything added since then needs a higher one. */
+/**
+ * The level of the latest release, from which a rolling upgrade starts. Peers below it are refused, and clients cannot
+ * write until the cluster has reached it. Everything added since then needs a higher level.
+ */
 export const RELEASED_LEVEL = 11;

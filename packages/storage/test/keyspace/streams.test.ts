@@ -75,7 +75,7 @@ class Pair {
     const starts = [0, ...ends.slice(0, -1)];
     const source = { buffer: Buffer.concat(buffers), starts, ends };
     const streams = this.#open();
-    streams.rows.append(idOf(this.#time), source, 0, strings.length, this.added % 7 > 0);
+    streams.rows.append(idOf(this.#time), source, 0, strings.length);
     this.#close(streams);
     this.entries.push({ time: this.#time, strings });
     this.added += 1;

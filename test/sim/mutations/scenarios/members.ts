@@ -23,7 +23,7 @@ function propose(stage: Stage, write: MemberWrite): Outcome {
 /** Waits until the leader has raised the feature level, which membership changes require. */
 export function readyToChange(stage: Stage): void {
   const leader = stage.servingLeader();
-  stage.until("a feature level", () => leader.replica!.members.featureLevel() > 0);
+  stage.until("a feature level", () => !leader.replica!.members.table.awaitsRaise);
 }
 
 /** Proposes the join request that the node's handshake would trigger. */

@@ -3,7 +3,7 @@
  * id, delete and invalidate them, and let some expire. At the end, `test/checkers/answers.ts` checks the responses, and
  * each node's index is compared with its keyspace.
  */
-import { LEVEL_0_1 } from "@ferrite/node/simulation";
+import { RELEASED_LEVEL } from "@ferrite/node/simulation";
 import { checkAnswers, type AnswerOperation } from "../../../checkers/answers.ts";
 import { MicrotaskRunner } from "../microtask-runner.ts";
 import type { SimNode } from "../sim-node.ts";
@@ -122,7 +122,7 @@ export class CacheClients {
 
   #allJudge(): boolean {
     return this.#options.nodes.every(({ replica }) => {
-      return replica === null || replica.machine.members.level >= LEVEL_0_1;
+      return replica === null || replica.machine.members.level >= RELEASED_LEVEL;
     });
   }
 }

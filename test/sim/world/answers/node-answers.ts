@@ -109,7 +109,6 @@ function backendAt(
     },
     clientsMax: () => backend.clientsMax(),
     keyChanges: () => backend.keyChanges(),
-    mayPack: () => backend.mayPack(),
     mayRead: (user, key) => backend.mayRead(user, key),
     isCatchingUp: () => backend.isCatchingUp(),
     confirmsReads: level === "linearizable",

@@ -39,6 +39,3 @@ export {
 } from "../export/state-head.ts";
 export { readStateKeys, skippedKeysNoun, type StateKey } from "../export/state-keys.ts";
 export type { Survivor } from "./survivor.ts";
-
-// Earlier releases used these names.
-export type { CommandPosition as LogPlace } from "./log-rest.ts";

@@ -13,13 +13,14 @@ import {
 } from "../../engine/commands/agreed-settings.ts";
 import type { AgreedChange } from "../../engine/commands/views/cluster-settings-view.ts";
 import { isIncomplete } from "../../engine/commands/views/shards-view.ts";
-import { LEVEL_0_4 } from "../../engine/feature-level.ts";
+import { LEVEL_0_4, RELEASED_LEVEL } from "../../engine/feature-level.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import type { ReplicatedSettings } from "../../cluster/replica/settings/replicated-settings.ts";
 import type { AppliedConfig } from "./identity/applied-config-file.ts";
 
 const RETRY_DELAY_MS = 100;
+const LEVEL_POLL_MS = 5;
 const NEW_COMMANDS = "acl-new-commands";
 const DEFAULTS: AgreedSettings = defaultAgreedSettings();
 
@@ -37,12 +38,10 @@ export interface ConfiguredSettingsParts {
   readonly signal: AbortSignal;
 }
 
-/**
- * Resolves when the cluster has its settings, so that they apply to the first writes. If the feature level does not
- * support them yet, resolves at once and proposes them when it does.
- */
+/** Resolves when the cluster accepts writes and has its settings, so that they apply to the first writes. */
 export async function beginSettings(parts: ConfiguredSettingsParts): Promise<void> {
   const { settings, configured, signal } = parts;
+  while (parts.featureLevel() < RELEASED_LEVEL && !signal.aborted) await sleep(LEVEL_POLL_MS);
   // Default values are not proposed, so that a cluster created by an older release keeps that release's defaults.
   const given = AGREED_FIELDS.filter((field) => configured[field] !== DEFAULTS[field]);
   const changes = given.map((field) => [field, String(configured[field])] as const);

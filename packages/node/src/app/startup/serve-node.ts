@@ -22,7 +22,6 @@ import { REDACTED } from "../../config/show.ts";
 import type { NodeAddresses } from "./node-handle.ts";
 import type { ProbeService } from "../../cluster/failure-detector/probe-service.ts";
 import { everyInterval } from "../../platform/os/shared-wakes.ts";
-import { FEATURE_LEVEL_MIN } from "../../engine/feature-level.ts";
 import { Readiness } from "../../cluster/replica/readiness.ts";
 import type { Promotion } from "../../cluster/standby/promotion.ts";
 import { DEFAULT_USER_NAME } from "../../security/authentication/protected-mode.ts";
@@ -33,7 +32,6 @@ import { RespServer } from "../../server/redis/server.ts";
 import { clientLimitProblem } from "./wiring/client-limits.ts";
 import { clientTls } from "./wiring/client-tls.ts";
 import { CLOCK_NOTICE_INTERVAL_MS, ClockNotice } from "./log-notices.ts";
-import { firstLevelRaised } from "./first-level.ts";
 import {
   applyEdits,
   type ConfiguredUsersPort,
@@ -143,10 +141,7 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     replica: view,
     isDraining: () => draining.isDraining,
     isDrained: () => draining.isDrained,
-    isForming: () =>
-      running.replica.machine.members.level === FEATURE_LEVEL_MIN &&
-      // The feature level cannot be raised while a member is disconnected, so readiness does not wait for that.
-      view.members().every(({ connected }) => connected),
+    awaitsRaise: () => running.replica.members.table.awaitsRaise,
     lacksKeys: () => running.replica.service.lacksKeys,
     shortage: () => running.replica.service.shortage,
     credentialsRefusal: () => access.credentialsRefusal(),
@@ -281,12 +276,6 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     users: ConfiguredUsersPort,
     last: AppliedConfig | null,
   ): Promise<AppliedConfig> => {
-    await firstLevelRaised({
-      level: () => view.membership.featureLevel(),
-      supportedLevels: () => view.members().map(({ id }) => links.members.featureLevelOf(id)),
-      monotonicNowMs: () => performance.now(),
-      signal,
-    });
     await beginSettings(configured);
     if (!signal.aborted) await new Promise<void>((resolve) => shards.start(resolve));
     return applyEdits(configured, users, last);

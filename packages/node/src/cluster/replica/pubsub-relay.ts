@@ -20,7 +20,7 @@ export interface MessageReceiver {
 export interface PubSubRelayPorts {
   readonly nodeId: NodeId;
   readonly incarnation: number;
-  readonly transport: Pick<Transport, "send" | "connected" | "relaysMessages"> & { flush(): void };
+  readonly transport: Pick<Transport, "send" | "connected"> & { flush(): void };
   machine(): StateMachine;
   leads(): boolean;
   submit(bytes: Buffer, userId: number, client: WriteClient): string | null;
@@ -51,10 +51,10 @@ export class PubSubRelay {
     return this.#ports.incarnation;
   }
 
-  /** The other members that are connected and support Pub/Sub relaying. */
+  /** The other members that are connected. */
   peers(): readonly NodeId[] {
     const { transport } = this.#ports;
-    return this.others().filter((id) => transport.connected(id) && transport.relaysMessages(id));
+    return this.others().filter((id) => transport.connected(id));
   }
 
   /** The other members, connected or not. */

@@ -3,6 +3,7 @@
  * them fails (`refusal`), so the two always agree.
  */
 import type { Shortage } from "@ferrite/storage";
+import { AWAITS_RAISE } from "../../engine/commands/error-texts.ts";
 import type { ReplicaView } from "../../engine/commands/views/replica-view.ts";
 
 /** A node with more committed but unapplied entries is not ready. */
@@ -22,8 +23,8 @@ export interface ReadinessSource {
   isDraining(): boolean;
   /** An operator has temporarily taken the node out of service. Defaults to false. */
   isDrained?(): boolean;
-  /** The cluster is new and has not yet raised its feature level, so it still rejects newer commands. Defaults to false. */
-  isForming?(): boolean;
+  /** See `MembersTable.awaitsRaise`. Defaults to false. */
+  awaitsRaise?(): boolean;
   /** The keys were dropped to free memory for a received snapshot. Defaults to false. */
   lacksKeys?(): boolean;
   /** The resource that the log lacks for its next segment. */
@@ -104,7 +105,7 @@ export class Readiness {
     if (this.#source.lacksKeys?.() === true) return "a snapshot from the leader is being loaded";
     if (this.#source.replica.isCatchingUp())
       return "the entries committed before the start are not all applied yet";
-    return this.#source.isForming?.() === true ? "the members are forming a cluster" : null;
+    return this.#source.awaitsRaise?.() === true ? AWAITS_RAISE : null;
   }
 
   #endFailure(): string | null {

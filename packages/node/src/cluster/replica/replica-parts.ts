@@ -22,7 +22,6 @@ import { DiskStepDowns } from "./disk/disk-step-downs.ts";
 import { DiskWatch, diskWatchOptions } from "./disk/disk-watch.ts";
 import { EntryWriter } from "./writes/entry-writer.ts";
 import { TransferRequests } from "./transfer-requests.ts";
-import { LEVEL_0_2 } from "../../engine/feature-level.ts";
 import { FollowerLease } from "./reads/follower-lease.ts";
 import { LeaseGrants } from "./reads/lease-grants.ts";
 import { LeaseReads } from "./reads/lease-reads.ts";
@@ -146,7 +145,6 @@ export class ReplicaParts {
       members: () => [...this.machine.configuration.voters, ...this.machine.configuration.learners],
       voters: () => this.machine.configuration.voters,
       notify: (to, wallMs) => {
-        if (!ports.transport.comparesClocks(to)) return;
         ports.transport.send(to, { kind: "wallClock", wallMs: Math.max(0, Math.floor(wallMs)) });
       },
     });
@@ -349,7 +347,6 @@ export class ReplicaParts {
         clock: ports.clock,
         incarnation: options.incarnation,
         mayHold: () => leaseReads === true || (isEnabled() && this.core.role() !== "learner"),
-        grantsLeases: (leader) => (ports.featureLevelOf(leader) ?? 0) >= LEVEL_0_2,
         send,
       },
       followerLeaseMs,

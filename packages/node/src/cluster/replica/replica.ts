@@ -14,7 +14,6 @@ import type { KeyspaceApi, Shortage } from "@ferrite/storage";
 import type { LookupCounters, ReadRun } from "../../engine/commands/command.ts";
 import type { Consistency } from "../../engine/commands/arguments/consistency-levels.ts";
 import type { DiskStallFacts } from "../../engine/commands/views/disk-facts.ts";
-import { LEVEL_0_1 } from "../../engine/feature-level.ts";
 import type { Argv } from "../../engine/resp/argv.ts";
 import type { Reply } from "../../engine/resp/reply.ts";
 import { NODE_ACTOR_ID } from "../../engine/state-machine/batch.ts";
@@ -208,10 +207,8 @@ export class Replica implements WritePath, TransportEvents {
     return this.machine.appliedTerm < this.core.term() && this.core.role() === "leader";
   }
 
-  agreedTimeMs(): number | null {
-    const { members, timeMs } = this.#applied.machine;
-    // Members below this feature level cannot apply NO_CHANGE.
-    return members.level >= LEVEL_0_1 ? timeMs : null;
+  agreedTimeMs(): number {
+    return this.#applied.machine.timeMs;
   }
 
   confirmTime(done: (errorText: string | null) => void): void {

@@ -180,12 +180,6 @@ export interface Transport {
    */
   send(to: NodeId, payload: PeerPayload): boolean;
   connected(peer: NodeId): boolean;
-  /** Whether the peer's version supports `DelegationMessage` messages. False without a link. */
-  lendsSnapshots(peer: NodeId): boolean;
-  /** Whether the peer's version supports `MessageWord` messages. */
-  relaysMessages(peer: NodeId): boolean;
-  /** Whether the peer's version supports "wallClock" messages. */
-  comparesClocks(peer: NodeId): boolean;
 }
 
 export interface TransportEvents {

@@ -114,8 +114,8 @@ export interface WritePath {
   ): BlockedRequest | null;
   /** Calls `done(null)` when a read started now on this node is linearizable, or with an error text. Only `lease` relies on clocks. */
   confirmRead(done: (errorText: string | null) => void, level?: Consistency): void;
-  /** The time of the last applied entry. Expiry up to this time is final. Null if the cluster does not support `confirmTime`. */
-  agreedTimeMs(): number | null;
+  /** The time of the last applied entry. Expiry up to this time is final. */
+  agreedTimeMs(): number;
   /** Like `confirmRead`, but commits a no-op write, so that `agreedTimeMs` also advances to the time of the call. */
   confirmTime(done: (errorText: string | null) => void): void;
   /** Whether a read of this level may run in this synchronous step without a confirmation. `boundMs` applies to bounded reads. */

@@ -29,3 +29,10 @@ export class FailureReasons {
     this.#errors = [];
   }
 }
+
+export function outdatedShard(id: number): string {
+  return (
+    `ERR shard ${id} runs a release before 0.3.0 or has not reached its feature level; upgrade the cluster to 0.3.0 ` +
+    "first, or stop all nodes and start the new version on each"
+  );
+}

@@ -10,7 +10,7 @@ import {
   type SharedCommand,
 } from "../../engine/commands/views/shards-view.ts";
 import type { AgreedChange } from "../../engine/commands/views/cluster-settings-view.ts";
-import { LEVEL_0_2, LEVEL_0_4 } from "../../engine/feature-level.ts";
+import { LEVEL_0_4 } from "../../engine/feature-level.ts";
 import { encodeRequest } from "../../engine/resp/multibulk.ts";
 import {
   haveSameMembers,
@@ -22,13 +22,13 @@ import { sharedLevel } from "../../engine/commands/cluster/shared-level.ts";
 import { FIRST_SHARD, joinedShards, shardOf, type SlotMap } from "../../engine/shards/slot-map.ts";
 import { commonSlots } from "../../engine/shards/slots.ts";
 import { coversRule } from "../../engine/state-machine/shards/isolation-in-apply.ts";
-import { reportAtLevel } from "../../engine/state-machine/shards/shard-writes.ts";
 import type { InternalOutcome } from "../replica/internal-client.ts";
 import { SETTLE_TIMEOUT_MS, spreadChange, type SpreadingParts } from "./change-spreading.ts";
 import { FormerGroups } from "./former-groups.ts";
 import { refused, unsent, type LinkedCalls } from "./linked-calls.ts";
 import type { MajorityContact } from "./majority-contact.ts";
 import type { LinkedNode, ShardRequest } from "./shard-links.ts";
+import { outdatedShard } from "./failure-reasons.ts";
 import { errorOf, type ShardNode } from "./shard-node.ts";
 import {
   EXCLUDED,
@@ -67,12 +67,10 @@ export class FirstShard {
     const { shards } = node.options;
     const map = node.linkedRecord?.map;
     const first = node.report();
-    if (node.record === null && (shards === 1 || node.replica.members.featureLevel() < LEVEL_0_2)) {
-      return null;
-    }
+    if (node.record === null && shards === 1) return null;
     const refusal = node.sentinelRefusal();
     if (refusal !== null) return refusal;
-    if (node.isAwaitingRepairLevel) return "RETRY the feature level has not risen yet";
+    if (node.awaitsRaise) return "RETRY the feature level has not risen yet";
     if (map === undefined || !haveSameMembers(map.shards[0], first)) {
       return errorOf(yield* node.propose({ kind: "first", first }));
     }
@@ -118,7 +116,9 @@ export class FirstShard {
   /** A group receives the password hashes and may receive keys, so it is admitted by the same rules as a new member. */
   *#admit(request: ShardRequest, body: SyncRequest, from: LinkedNode): Task<string | null> {
     const node = this.#node;
-    const group = reportAtLevel(body.group, node.replica.members.featureLevel());
+    const { group } = body;
+    if (node.awaitsRaise) return "CLUSTERDOWN the first shard is not ready";
+    if (group.status === undefined) return outdatedShard(group.id);
     const map = node.linkedRecord?.map;
     const invitation = `run FERRITE.SHARD ADD ${group.id} ${from.name} there`;
     if (map === undefined) return `ERR the cluster in first-shard is not sharded; ${invitation}`;
@@ -141,7 +141,7 @@ export class FirstShard {
     if (!isAdmitted && !map.removed.includes(group.clusterId)) {
       return `ERR the first shard has not invited this node; ${invitation}`;
     }
-    if (map.sharedSettings !== undefined && (group.status?.level ?? 0) < LEVEL_0_4) {
+    if (map.sharedSettings !== undefined && group.status.level < LEVEL_0_4) {
       return "ERR the other shards run a later release than this group; upgrade all its members";
     }
     const report = this.#formerGroups.withoutEarlyClaims(group);

@@ -12,8 +12,6 @@ export const BATCH_KEYS_MAX = 1024;
 export const BATCH_BYTES_MAX: number = 256 * 1024;
 /** Space for the other fields of a batch's record and frame. */
 const RECORD_OVERHEAD_BYTES = 4096;
-/** Without chunks, a value that takes this many times the record limit in memory is not even serialized. */
-const MEMORY_RATIO_MAX = 4;
 /** The memory for changed elements of large values. A collection that finds none left is sent again. */
 const CHANGE_BYTES_MAX = 32 * 1024 * 1024;
 /** An error shows this much of a key. */
@@ -31,8 +29,7 @@ export interface Batch {
 export class PendingKeys {
   readonly #machine: Pick<StateMachine, "keyspace" | "timeMs">;
   readonly #recordBytesMax: number;
-  /** Null below the feature level of chunks. */
-  readonly #exportOptions: ExportOptions | null;
+  readonly #exportOptions: ExportOptions;
   /** In the order in which they are sent. */
   readonly #names = new NameSet();
   /**
@@ -47,14 +44,11 @@ export class PendingKeys {
   constructor(
     machine: Pick<StateMachine, "keyspace" | "timeMs">,
     frameBytesMax: number,
-    chunkBytes: number | null,
+    chunkBytes: number,
   ) {
     this.#machine = machine;
     this.#recordBytesMax = frameBytesMax - BATCH_BYTES_MAX - RECORD_OVERHEAD_BYTES;
-    this.#exportOptions =
-      chunkBytes === null
-        ? null
-        : { chunkBytes, digest: newDigest(), changeBytesLeft: CHANGE_BYTES_MAX };
+    this.#exportOptions = { chunkBytes, digest: newDigest(), changeBytesLeft: CHANGE_BYTES_MAX };
   }
 
   get size(): number {
@@ -92,8 +86,7 @@ export class PendingKeys {
       const { keyspace, timeMs } = this.#machine;
       const ref = keyspace.find(key, 0, key.length, timeMs);
       const record = this.#wholeRecord(key, ref);
-      if (record === null && (ref === 0 || this.#exportOptions === null))
-        return this.#tooLarge(key);
+      if (record === null && ref === 0) return this.#tooLarge(key);
       if (record === null) {
         const chunk = this.#addChunk(batch, name, key, ref);
         if ((batch.records.at(-1)?.length ?? 0) > this.#recordBytesMax) return this.#tooLarge(key);
@@ -119,7 +112,7 @@ export class PendingKeys {
   /** Null if the value is too large for one record. */
   #wholeRecord(key: Buffer, ref: EntryRef): Buffer | null {
     const { keyspace, timeMs } = this.#machine;
-    const bytesMax = this.#exportOptions?.chunkBytes ?? MEMORY_RATIO_MAX * this.#recordBytesMax;
+    const bytesMax = this.#exportOptions.chunkBytes;
     // The estimate can miss a long element, and the exact size is cheap only for a small value.
     const isLarge =
       ref !== 0 &&
@@ -132,7 +125,7 @@ export class PendingKeys {
     const { keyspace } = this.#machine;
     if (this.#exports.get(name)?.suits(ref) !== true) {
       this.#closeExport(name);
-      this.#exports.set(name, keyspace.largeValues.beginExport(ref, this.#exportOptions!));
+      this.#exports.set(name, keyspace.largeValues.beginExport(ref, this.#exportOptions));
     }
     const finishes = this.#finishes || this.#finishesEarly(name, ref);
     const chunk = this.#exports.get(name)!.nextChunk(ref, finishes);

@@ -8,12 +8,11 @@ import {
   type CallOutcome,
   type ShardActor,
 } from "../../engine/commands/views/shards-view.ts";
-import { LEVEL_0_2, LEVEL_0_3 } from "../../engine/feature-level.ts";
 import type { ShardRecord } from "../../engine/shards/shard-state.ts";
 import { FIRST_SHARD } from "../../engine/shards/slot-map.ts";
 import { NOT_EMPTY, usersDifference } from "../../engine/state-machine/shards/shards-in-apply.ts";
 import type { Confirmation } from "../replica/users/freshness.ts";
-import { FailureReasons, weightOf } from "./failure-reasons.ts";
+import { FailureReasons, weightOf, outdatedShard } from "./failure-reasons.ts";
 import { refused, SYNC, type LinkedCalls } from "./linked-calls.ts";
 import type { MajorityContact } from "./majority-contact.ts";
 import { errorOf, type ShardNode } from "./shard-node.ts";
@@ -160,11 +159,7 @@ export class SecondaryShard {
     const { replica, record } = node;
     const { keyspace, users } = replica.machine;
     if (node.isStopped) return "CLUSTERDOWN this node is stopping";
-    if (
-      !replica.service.isCaughtUp ||
-      replica.members.featureLevel() < LEVEL_0_2 ||
-      node.isAwaitingRepairLevel
-    ) {
+    if (!replica.service.isCaughtUp || node.awaitsRaise) {
       return "CLUSTERDOWN this node's own group is not ready";
     }
     if (record === null && (keyspace.size > 0 || users.revision > 0)) return NOT_EMPTY;
@@ -192,9 +187,10 @@ export class SecondaryShard {
       this.#hasAsked ||= this.#nextNode >= nodes.length || askingMs >= FIRST_CONTACT_MS;
       return reason;
     }
-    this.#reasons.clear();
     const reply = outcome.body as SyncReply;
-    this.#isFirstInMinority = reply.isMinority === true;
+    if (reply.isMinority === undefined) return outdatedShard(FIRST_SHARD);
+    this.#reasons.clear();
+    this.#isFirstInMinority = reply.isMinority;
     const error = yield* this.#copy(request, record, reply);
     this.#hasAsked ||= error === null;
     const excludedIndex = record?.excludedIndex;
@@ -202,14 +198,10 @@ export class SecondaryShard {
     return errorOf(yield* node.propose({ kind: "readmit", excludedIndex }));
   }
 
-  /**
-   * Records that this group was removed or replaced. Below `LEVEL_0_3` that is needless, because the
-   * group serves only while the first shard confirms it.
-   */
+  /** Records that this group was removed or replaced. */
   *#exclude(): Task<string | null> {
-    const { linkedRecord: record, replica } = this.#node;
-    const isDue = record !== null && record.excludedIndex === undefined;
-    if (!isDue || replica.members.featureLevel() < LEVEL_0_3) return null;
+    const record = this.#node.linkedRecord;
+    if (record === null || record.excludedIndex !== undefined) return null;
     return errorOf(yield* this.#node.propose({ kind: "exclude" }));
   }
 
@@ -253,10 +245,6 @@ export class SecondaryShard {
   }
 
   *change(body: SharedChange): Task<SharedOutcome> {
-    if (body.kind === "settings") {
-      const errorText = yield* this.#settingsRefusal();
-      if (errorText !== null) return { ok: false, errorText };
-    }
     const { staleAfterMs } = this.#node.replica.access;
     const timeoutMs =
       body.kind === "ended" ? REPORT_TIMEOUT_MS : COMMIT_TIMEOUT_MS + 2 * staleAfterMs;
@@ -273,18 +261,6 @@ export class SecondaryShard {
     // A failed refresh is harmless: the change has settled, or the map follows within a second.
     if (outcome.ok || isIncomplete(outcome.errorText)) yield* wait((done) => this.refresh(done));
     return outcome;
-  }
-
-  /** Release 0.2.0 cannot read a settings change. A copy of the settings proves that both shards run a later release. */
-  *#settingsRefusal(): Task<string | null> {
-    const hasCopy = (): boolean => this.#node.record?.settingsRevision !== undefined;
-    if (hasCopy()) return null;
-    const errorText = yield* wait<string | null>((done) => this.refresh(done));
-    if (errorText !== null || hasCopy()) return errorText;
-    return (
-      `REFUSED this setting needs feature level ${LEVEL_0_3} on this shard and on the first ` +
-      "shard: upgrade all their members"
-    );
   }
 
   changeUsers(

@@ -1,6 +1,5 @@
 /** The context that all parts of the shard service share: this node's replica, settings and ports. */
 import type { ShardActor } from "../../engine/commands/views/shards-view.ts";
-import { LEVEL_0_3 } from "../../engine/feature-level.ts";
 import { isolationRule, type IsolationRule } from "../../engine/shards/majority.ts";
 import type { GroupReport, GroupStatus } from "../../engine/shards/map-changes.ts";
 import { claimsOf, type ShardRecord } from "../../engine/shards/shard-state.ts";
@@ -107,9 +106,7 @@ export class ShardNode {
         users: replica.machine.users.revision,
         definitions: record.definitionsRevision,
       },
-      ...(replica.members.featureLevel() >= LEVEL_0_3
-        ? { settingsRevision: record?.settingsRevision ?? -1 }
-        : {}),
+      settingsRevision: record?.settingsRevision ?? -1,
     };
   }
 
@@ -142,7 +139,7 @@ export class ShardNode {
       membersIndex: replica.machine.appliedIndex,
       lineage: record?.map.lineage ?? null,
       owned: record?.owned ?? [],
-      ...(replica.members.featureLevel() >= LEVEL_0_3 ? { status: this.#status() } : {}),
+      status: this.#status(),
     };
   }
 
@@ -189,9 +186,9 @@ export class ShardNode {
     };
   }
 
-  /** A group that was restored from a backup of release 0.2.0 first rises to the level at which it can take part in a repair. */
-  get isAwaitingRepairLevel(): boolean {
-    return this.record !== this.linkedRecord && this.replica.members.featureLevel() < LEVEL_0_3;
+  /** See `MembersTable.awaitsRaise`. */
+  get awaitsRaise(): boolean {
+    return this.replica.members.table.awaitsRaise;
   }
 
   run<Result>(task: Task<Result>, done: (result: Result) => void = () => undefined): void {

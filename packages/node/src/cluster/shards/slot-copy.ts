@@ -1,5 +1,4 @@
 /** One attempt to move slots, up to the entry that gives them away. The source's leader runs it. engine/shards/DESIGN.md has the protocol. */
-import { LEVEL_0_3 } from "../../engine/feature-level.ts";
 import { CANCELLED } from "../../engine/shards/map-changes.ts";
 import { isSending, SlotState, type MoveAttempt } from "../../engine/shards/shard-state.ts";
 import type { SlotMove } from "../../engine/shards/slot-map.ts";
@@ -75,9 +74,7 @@ export class SlotCopy {
     this.#machine = node.replica.machine;
     this.#attempt = { moveId: move.id, attempt: 0 };
     const { recordBytesMax, chunkBytes = BATCH_BYTES_MAX } = node.options;
-    // The target accepts the attempt only if its level is at least as high.
-    const hasChunks = node.replica.members.featureLevel() >= LEVEL_0_3;
-    this.#pending = new PendingKeys(this.#machine, recordBytesMax, hasChunks ? chunkBytes : null);
+    this.#pending = new PendingKeys(this.#machine, recordBytesMax, chunkBytes);
   }
 
   /** Returns null once the slots are given away, or an error. */

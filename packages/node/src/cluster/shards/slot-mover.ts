@@ -3,7 +3,6 @@
  * continues where the previous one stopped.
  */
 import type { CallOutcome, ShardCalls } from "../../engine/commands/views/shards-view.ts";
-import { LEVEL_0_3 } from "../../engine/feature-level.ts";
 import { CANCELLED } from "../../engine/shards/map-changes.ts";
 import { isSending, SlotState, type OutgoingMove } from "../../engine/shards/shard-state.ts";
 import { moveOf, type SlotMove } from "../../engine/shards/slot-map.ts";
@@ -116,13 +115,13 @@ export class SlotMover {
     const move = moveOf(map, id);
     const isDecided =
       outgoing !== null && outgoing.moveId === move?.id && outgoing.phase !== "aborted";
+    if (this.#node.awaitsRaise) return null;
     if (isDecided && outgoing.attempt !== this.#reportedAttempt) return this.#conclude(outgoing);
     if (cleanupIndex !== 0) return this.#cleanUp(cleanupIndex);
     if (move === undefined || move.id === this.#reportedMoveId) return null;
     if (move.to !== id) return isDecided ? null : this.#attempt(move);
     if (move.from === id) return this.#endAlone("adopt", move.id);
-    const canDecline = this.#node.replica.members.featureLevel() >= LEVEL_0_3;
-    return map.isCancelling && canDecline && mayDecline(record, move.id)
+    return map.isCancelling && mayDecline(record, move.id)
       ? this.#endAlone("decline", move.id)
       : null;
   }

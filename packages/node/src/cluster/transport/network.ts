@@ -243,21 +243,6 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
     return this.#links.facts.helloOf(id)?.sentinelPorts;
   }
 
-  /** Whether the node has announced support for follower-served snapshots on an open link. */
-  lendsSnapshots(id: NodeId): boolean {
-    return this.#links.facts.helloOf(id)?.lendsSnapshots ?? false;
-  }
-
-  /** Whether the node has announced support for relaying pub/sub messages on an open link. */
-  relaysMessages(id: NodeId): boolean {
-    return this.#links.facts.helloOf(id)?.relaysMessages ?? false;
-  }
-
-  /** Whether the node has announced support for the wall clock frame on an open link. */
-  comparesClocks(id: NodeId): boolean {
-    return this.#links.facts.helloOf(id)?.comparesClocks ?? false;
-  }
-
   announceProbes(contact: ProbeContact): void {
     this.#probes = contact;
     this.#links.announceHello();
@@ -462,9 +447,6 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
       tlsAddress: this.#options.tlsAddress,
       sentinelPorts: this.#options.sentinelPorts,
       location: this.#options.location?.(),
-      lendsSnapshots: true,
-      relaysMessages: true,
-      comparesClocks: true,
       probes: this.#probes,
       members: this.#hintedMembers(),
       gossip: this.#ownIntroduction,

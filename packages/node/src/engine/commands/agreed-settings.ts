@@ -5,6 +5,7 @@
 import { defaultCollectionLimits, type CollectionLimits } from "@ferrite/storage/collection-limits";
 import { LEVEL_0_1, LEVEL_0_2, LEVEL_0_3, LEVEL_0_4 } from "../feature-level.ts";
 import type { DefaultConsistency } from "./arguments/consistency-levels.ts";
+import { hasWorkLimitSetting } from "../replay/level-rules.ts";
 
 /** In the order in which Redis lists them. */
 export const EVICTION_POLICIES = [
@@ -70,7 +71,7 @@ const REQUEST_MEMORY_BYTES_MAX = 384 * 1024 * 1024;
  */
 export function workLimitMs(settings: AgreedSettings, featureLevel: number): number {
   const { workMsMax, busyReplyThresholdMs: thresholdMs } = settings;
-  if (featureLevel < LEVEL_0_3) return thresholdMs > 0 ? thresholdMs : WORK_MS_MAX;
+  if (!hasWorkLimitSetting(featureLevel)) return thresholdMs > 0 ? thresholdMs : WORK_MS_MAX;
   return thresholdMs > WORK_MS_MAX ? Math.max(thresholdMs, workMsMax) : workMsMax;
 }
 

@@ -11,7 +11,8 @@ import {
   type ScanExtra,
 } from "./arguments/scan-options.ts";
 import { COPY_NS } from "./costs.ts";
-import { LEVEL_0_2 } from "../feature-level.ts";
+import { FEATURE_LEVEL_MAX } from "../feature-level.ts";
+import { hasRedis8Options } from "../replay/level-rules.ts";
 
 export interface ScannedRange {
   /** The hash at which the scan resumes; 0 starts it. */
@@ -60,9 +61,9 @@ export function scanCollection(context: KeyContext, type: ValueType, scan: ScanE
 }
 
 function extraOption(
-  { featureLevel = LEVEL_0_2 }: KeyContext,
+  { featureLevel = FEATURE_LEVEL_MAX }: KeyContext,
   type: ValueType,
 ): ScanExtra | undefined {
   if (type === ValueType.Hash) return "noValues";
-  return type === ValueType.SortedSet && featureLevel >= LEVEL_0_2 ? "noScores" : undefined;
+  return type === ValueType.SortedSet && hasRedis8Options(featureLevel) ? "noScores" : undefined;
 }

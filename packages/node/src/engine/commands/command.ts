@@ -212,8 +212,6 @@ export interface CommandFacts {
    * `RELEASED_LEVEL`, so that it never reaches a member that does not know it. The commands of release 0.1.0 have none.
    */
   readonly needsLevel?: number;
-  /** Members below `needsLevel` already know the command's name, and reject it in scripts. */
-  readonly wasNotForScripts?: true;
   /** Like `needsLevel`, but only for calls from scripts. */
   readonly scriptsNeedLevel?: number;
   readonly docFlags?: readonly ("deprecated" | "syscmd")[];
@@ -274,7 +272,7 @@ export interface KeyContext {
    * members would reject.
    */
   readonly featureLevel?: number;
-  /** The request's limits on work and memory. Absent for writes while the cluster is below `LEVEL_0_2`. */
+  /** The request's limits on work and memory. Absent for writes that release 0.1.0 logged. */
   readonly budget?: BudgetView | undefined;
   /** The nearest-neighbour index, for reads that declare `searches`; absent in writes and scripts. */
   readonly elements?: ElementSearchView | undefined;

@@ -17,3 +17,7 @@ export function invalidExpireTime(commandName: string): string {
 
 export const COLD_UNREADABLE =
   "IOERR a value of this request is on disk and cannot be read, and no other node has supplied a copy";
+
+/** Follows the code LOADING. */
+export const AWAITS_RAISE =
+  "the members are forming a cluster, or some of them run a release before 0.3.0";

@@ -1,9 +1,8 @@
 import type { EntryRef } from "@ferrite/storage";
-import { FEATURE_LEVEL_MAX, LEVEL_0_1 } from "../feature-level.ts";
 import type { KeyContext } from "./command.ts";
 
 /** Returns a key's memory usage. A script's writes may depend on it, so scripts get a size that is equal on all nodes. */
 export function keyBytes(context: KeyContext, ref: EntryRef): number {
-  const { keyspace, isInScript = false, featureLevel = FEATURE_LEVEL_MAX } = context;
-  return keyspace.entryBytes(ref, isInScript && featureLevel >= LEVEL_0_1);
+  const { keyspace, isInScript = false } = context;
+  return keyspace.entryBytes(ref, isInScript);
 }

@@ -20,7 +20,7 @@ export interface ValueTypeSpec {
   /** The number of elements, from which costs are computed; 0 for a plain byte string. */
   readonly length: (keyspace: KeyspaceApi, ref: EntryRef) => number;
   /**
-   * The size that scripts are charged for while the cluster is below `LEVEL_0_2`. It must not change between
+   * The size that scripts are charged for in logs of release 0.1.0. It must not change between
    * versions.
    */
   readonly sizeInScripts: (keyspace: KeyspaceApi, ref: EntryRef) => number;

@@ -67,9 +67,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
 export function parseJson(bytes: Uint8Array, charge: Charge = NO_CHARGE): JsonValue {
   if (bytes.length > DOCUMENT_BYTES_MAX) throw new JsonError(TOO_LARGE);
   charge(8 + (2 * bytes.length) / BYTES_PER_STEP, 2 * bytes.length);
-  if (startsWithByteOrderMark(bytes)) {
-    throw new JsonError(HAS_MARK, isUtf8(bytes) ? "expected value at line 1 column 1" : NOT_UTF_8);
-  }
+  if (startsWithByteOrderMark(bytes)) throw new JsonError(HAS_MARK);
   if (!isUtf8(bytes)) throw new JsonError(NOT_UTF_8);
   return new Parser(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), charge).document();
 }
@@ -134,7 +132,7 @@ class Parser {
     if (this.#takeWord("true")) return true;
     if (this.#takeWord("false")) return false;
     if (this.#takeWord("null")) return null;
-    if (isElement && byte === CLOSE_ARRAY) this.#fail("trailing comma", "expected value");
+    if (isElement && byte === CLOSE_ARRAY) this.#fail("trailing comma");
     return this.#fail(byte === END ? "EOF while parsing a value" : "expected value");
   }
 
@@ -174,7 +172,7 @@ class Parser {
     if (this.#take(CLOSE_OBJECT)) return members;
     do {
       const byte = this.#skipSpace();
-      if (byte === CLOSE_OBJECT) this.#fail("trailing comma", "key must be a string");
+      if (byte === CLOSE_OBJECT) this.#fail("trailing comma");
       if (byte !== QUOTE) this.#fail("key must be a string");
       this.#charge(8, 96);
       const name = this.#string();
@@ -284,7 +282,7 @@ class Parser {
     return true;
   }
 
-  #fail(problem: string, formerProblem: string = problem): never {
+  #fail(problem: string): never {
     const end = Math.min(this.#at + 1, this.#bytes.length);
     let line = 1;
     let lineStart = 0;
@@ -294,6 +292,6 @@ class Parser {
       lineStart = at + 1;
     }
     const position = `at line ${line} column ${end - lineStart}`;
-    throw new JsonError(`${problem} ${position}`, `${formerProblem} ${position}`);
+    throw new JsonError(`${problem} ${position}`);
   }
 }

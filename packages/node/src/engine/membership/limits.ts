@@ -28,3 +28,6 @@ export const ALARM_KIND_LENGTH_MAX = 32;
 
 export const PRIORITY_MAX = 100;
 export const PRIORITY_DEFAULT = 50;
+
+/** How long a leader waits for unreachable members before it raises the feature level to that of the previous release. */
+export const RAISE_WAIT_MS = 1000;

@@ -7,12 +7,13 @@
 import { isJoint, type NodeId, type Index } from "@ferrite/raft";
 import { isVoterIn, namedIn } from "./configuration-roles.ts";
 import { DriverView, type DriverFacts, type DriverStep } from "./driver-view.ts";
-import { LEVEL_FIRST_RELEASE } from "../feature-level.ts";
+import { RELEASED_LEVEL } from "../feature-level.ts";
 import {
   ABSENT_JOINER_MS,
   DEPARTURE_NOTICE_MS,
   MEMBERS_MAX,
   PROMOTE_LAG_ENTRIES_MAX,
+  RAISE_WAIT_MS,
   TRANSFER_ATTEMPTS_MAX,
   WAIT_FOR_JOINER_MS,
 } from "./limits.ts";
@@ -37,12 +38,16 @@ export class MemberDriver {
   /** Until when the removal of a running node is delayed (see `#givesNotice`). */
   #notice: { readonly changeId: number; readonly untilMs: number } | null = null;
 
+  /** When the level is raised although a member is unreachable. */
+  #raiseAtMs: number | null = null;
+
   /** Resets the timers, as a new term requires. */
   forget(): void {
     this.#catchUp.forget();
     this.#absent = null;
     this.#handOver = null;
     this.#notice = null;
+    this.#raiseAtMs = null;
   }
 
   /** Call only when all earlier steps are applied. Returns null if there is nothing to do yet. */
@@ -50,14 +55,29 @@ export class MemberDriver {
     const view = new DriverView(facts);
     // The Raft core leaves a joint configuration by itself, and nothing else may happen meanwhile.
     if (isJoint(view.configuration)) return null;
-    const raise = raiseLevel(view);
-    if (raise !== null || view.members.level < LEVEL_FIRST_RELEASE) return raise;
+    const raise = this.#raiseLevel(view);
+    if (raise !== null || view.members.awaitsRaise) return raise;
     const leftover = clearLeftovers(view);
     if (leftover !== null) return leftover;
     const change = underWay(view.members.change);
     if (change !== null) return this.#goOn(view, change);
     this.forget();
     return takeJoiner(view);
+  }
+
+  /**
+   * Raises the feature level to the highest that all nodes support. An unreachable node counts as one of the previous
+   * release, because older ones are refused. It gets a moment to connect first, so that one raise is usually enough.
+   */
+  #raiseLevel(view: DriverView): DriverStep | null {
+    const { facts, members } = view;
+    const others = [...namedIn(view.configuration)].filter((id) => id !== view.selfId);
+    const levels = others.map((id) => facts.levelOf(id));
+    const level = Math.min(facts.supportedLevel, ...levels.map((each) => each ?? RELEASED_LEVEL));
+    if (level <= members.level) return null;
+    this.#raiseAtMs ??= facts.monotonicMs + RAISE_WAIT_MS;
+    const waits = levels.includes(null) && facts.monotonicMs < this.#raiseAtMs;
+    return waits ? null : { step: "raise", level };
   }
 
   #goOn(view: DriverView, change: MemberChange): DriverStep | null {
@@ -156,16 +176,6 @@ export class MemberDriver {
     this.#handOver.attempts++;
     return true;
   }
-}
-
-/** Raises the feature level to the highest that all nodes support. An unreachable node blocks this. */
-function raiseLevel(view: DriverView): DriverStep | null {
-  let level = view.facts.supportedLevel;
-  for (const id of namedIn(view.configuration)) {
-    if (id === view.selfId) continue;
-    level = Math.min(level, view.facts.levelOf(id) ?? 0);
-  }
-  return level > view.members.level ? { step: "raise", level } : null;
 }
 
 /** Removes nodes that joined with an abandoned change. */

@@ -13,7 +13,7 @@
 import type { Configuration, NodeId } from "@ferrite/raft";
 import type { Member } from "./member.ts";
 import { isLearnerIn, isVoterIn, namedIn } from "./configuration-roles.ts";
-import { FEATURE_LEVEL_MIN } from "../feature-level.ts";
+import { FEATURE_LEVEL_MIN, RELEASED_LEVEL } from "../feature-level.ts";
 import { ALARMS_MAX, MEMBERS_MAX, PRIORITY_DEFAULT } from "./limits.ts";
 import { underWay, type MemberAlarm, type MemberChange, type MemberRole } from "./member-record.ts";
 import {
@@ -71,6 +71,11 @@ export class MembersTable {
   /** The feature level that the cluster has reached. */
   get level(): number {
     return this.#level;
+  }
+
+  /** The cluster is new, or was last run by a release before the previous one. Nodes propose nothing until the leader has raised it. */
+  get awaitsRaise(): boolean {
+    return this.#level < RELEASED_LEVEL;
   }
 
   /** The version that raised it. */

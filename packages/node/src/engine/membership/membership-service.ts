@@ -4,7 +4,6 @@
  * removed.
  */
 import type { NodeId } from "@ferrite/raft";
-import { LEVEL_FIRST_RELEASE } from "../feature-level.ts";
 import { JoinRequests } from "./join-requests.ts";
 import { underWay, type MemberChange, type MemberRecord } from "./member-record.ts";
 import { PRIORITY_DEFAULT } from "./limits.ts";
@@ -156,7 +155,7 @@ export class MembershipService {
     const nowMs = this.#ports.monotonicMs();
     if (this.#announcing || nowMs - this.#announceAtMs < ANNOUNCE_RETRY_MS) return;
     const seat = members.table.get(nodeId);
-    if (seat === undefined || members.table.level < LEVEL_FIRST_RELEASE) return;
+    if (seat === undefined || members.table.awaitsRaise) return;
     if (!this.#ports.isCaughtUp()) return;
     const self = this.#ports.self();
     const { priority: _effective, ...known } = seat.record;

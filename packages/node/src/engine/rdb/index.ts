@@ -12,6 +12,3 @@ export { isKnownValue, isKnownValueType, readValue } from "./value-reader.ts";
 export type { ValueVisitor, VectorElement, VectorSetFacts } from "./value-visitor.ts";
 export { Part } from "./file-writer.ts";
 export { rdbPieces, type WrittenKey } from "./file-writer.ts";
-
-// Earlier releases used these names.
-export { readStoredVector as readKeptVector } from "./stored-vector.ts";

@@ -22,10 +22,10 @@ import {
 import type { KeyChanges } from "./key-changes.ts";
 import type { WriteClient } from "./write-client.ts";
 import type { Budget } from "./budget/budget.ts";
-import { LEVEL_0_2 } from "../feature-level.ts";
 import type { SearchIndexes } from "../commands/search-indexes.ts";
 import type { UnnamedKeysView } from "../commands/views/unnamed-keys-view.ts";
 import type { SlotOwnership } from "../shards/shard-state.ts";
+import { hasBudget } from "../replay/level-rules.ts";
 
 /** The mulberry32 generator. The leader chooses the seed for each batch. */
 class EntryRandom {
@@ -104,7 +104,7 @@ export class ApplyContext implements WriteContext {
   }
 
   get budget(): Budget | undefined {
-    return this.#members.level >= LEVEL_0_2 ? this.#budget : undefined;
+    return hasBudget(this.#members.level) ? this.#budget : undefined;
   }
 
   /** Reads the marks that the origin node put before the command (command-record.ts). Returns the offset of the command. */

@@ -3,7 +3,6 @@
  * (sessions.ts) and its audit log hash (anchors.ts) at the same log position on every node.
  */
 import type { Configuration, NodeId } from "@ferrite/raft";
-import { LEVEL_FIRST_RELEASE } from "../feature-level.ts";
 import type { MembersTable } from "../membership/members-table.ts";
 import {
   commandOf,
@@ -17,6 +16,7 @@ import { ReplicaError } from "./errors.ts";
 import { InternalWrite } from "./internal-writes.ts";
 import type { Anchors } from "./anchors.ts";
 import type { Sessions } from "./sessions.ts";
+import { canReplay, changesMembers } from "../replay/level-rules.ts";
 
 export interface MembersInApplyParts {
   readonly members: MembersTable;
@@ -52,11 +52,8 @@ export class MembersInApply {
       reply.error("ERR this is no write of the membership");
       return false;
     }
-    if (members.level < LEVEL_FIRST_RELEASE) {
-      reply.error(
-        `REFUSED the cluster is at feature level ${members.level}, changes of members need ${LEVEL_FIRST_RELEASE}: ` +
-          "it is reached when every member runs a version that supports it and is connected to the leader",
-      );
+    if (!changesMembers(members.level)) {
+      reply.error("REFUSED the members are still forming the cluster; try again in a moment");
       return false;
     }
     const outcome = this.#run(write, place);
@@ -91,8 +88,6 @@ export class MembersInApply {
     if (words[0] !== InternalWrite.LeadMembers) throw unknownWrite(words[0]);
     const write = readLeaderWrite(words[1] ?? "");
     if (write === null) throw unknownWrite(words[1]);
-    // Such a write cannot precede the entry that raises the cluster to this level.
-    if (members.level < LEVEL_FIRST_RELEASE) return;
     this.#depart(members.lead(write, configuration, timeMs));
   }
 
@@ -135,6 +130,13 @@ export function checkLevel(
   code: "UNKNOWN_ENTRY" | "BAD_SNAPSHOT",
 ): void {
   const { level, version, supportedLevel } = reached;
+  if (!canReplay(level)) {
+    throw new ReplicaError(
+      code,
+      `this data has feature level ${level}, which only development builds before 0.1.0 wrote; run version 0.3.0 on ` +
+        "all members, then send SAVE to each and take a new backup before you upgrade",
+    );
+  }
   if (level <= supportedLevel) return;
   throw new ReplicaError(
     code,

@@ -9,7 +9,6 @@ import type { KeyFlag, RunnableCommand } from "../commands/command.ts";
 import { foreseeSortKeys } from "../commands/generic/sort-elements.ts";
 import { extractKeys, onlyKeyIndex } from "../commands/registry/key-extraction.ts";
 import { LIST_QUEUE } from "../commands/wait-queues.ts";
-import { LEVEL_0_1 } from "../feature-level.ts";
 import { Argv } from "../resp/argv.ts";
 import { BatchKind, BatchReader } from "./batch.ts";
 import { commandStart, databaseOfRecord, readCommandRecord } from "./command-record.ts";
@@ -136,7 +135,7 @@ export class NeededValues {
     while (transaction.nextCommand(recordArgv)) {
       const command = this.#commands.lookup(recordArgv);
       if (command?.name === "select") {
-        const selected = usableDatabase(recordArgv, 1, LEVEL_0_1);
+        const selected = usableDatabase(recordArgv, 1);
         if (typeof selected === "number") database = selected;
       } else if (command?.kind === "write") this.#addWrite(command, database);
       else if (command !== null && (withReads || COUNTED_GROUPS.has(command.group))) {

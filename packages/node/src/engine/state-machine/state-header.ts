@@ -2,7 +2,6 @@
 import type { UserTable, UserTableRecord } from "@ferrite/acl";
 import type { ColdRecord, Keyspace } from "@ferrite/storage";
 import type { ComputationRecord, Computations } from "../commands/computations.ts";
-import { LEVEL_0_1 } from "../feature-level.ts";
 import type { MembersSnapshot } from "../membership/member-schema.ts";
 import type { MembersTable } from "../membership/members-table.ts";
 import type { AnchorRecord, Anchors } from "./anchors.ts";
@@ -19,6 +18,7 @@ import type { WaitingClientsRecord } from "./waiting-clients.ts";
 import type { WaitingService } from "./waiting-service.ts";
 import type { SearchIndexes, SearchIndexesRecord } from "../commands/search-indexes.ts";
 import type { ShardRecord, ShardState } from "../shards/shard-state.ts";
+import { tracksChanges } from "../replay/level-rules.ts";
 
 export interface StateHeader {
   readonly sessions: ReturnType<Sessions["records"]>;
@@ -47,7 +47,7 @@ export interface StateHeader {
   readonly shard?: ShardRecord;
   /** The segments of cold values. Absent until tiering is used. */
   readonly cold?: ColdRecord;
-  /** When keys changed last, for WATCH. Absent below `LEVEL_0_1`. */
+  /** When keys changed last, for WATCH. Absent in snapshots of the first release. */
   readonly changes?: ChangeStampsRecord;
 }
 
@@ -91,11 +91,8 @@ export function headerOf(parts: StateParts): StateHeader {
     ...(searchIndexes === null ? {} : { searchIndexes }),
     ...(parts.shards.record === null ? {} : { shard: parts.shards.record }),
     ...(cold === null ? {} : { cold }),
-    ...(parts.members.level < LEVEL_0_1 ? {} : { hashSeed: parts.keyspace.hashSeed }),
-    // Below that level nothing is counted, but a restore has raised the counter.
-    ...(parts.members.level < LEVEL_0_1 && parts.changes.stamps.count === 0
-      ? {}
-      : { changes: parts.changes.stamps.record() }),
+    hashSeed: parts.keyspace.hashSeed,
+    changes: parts.changes.stamps.record(),
   };
 }
 
@@ -137,7 +134,7 @@ export function partsHash(parts: StateParts): string {
     parts.members.record(),
     // Empty parts are omitted, so that the hash matches that of versions without them.
     ...(settings === null ? [] : [settings]),
-    ...(parts.members.level < LEVEL_0_1 ? [] : [parts.changes.stamps.digest()]),
+    ...(tracksChanges(parts.members.level) ? [parts.changes.stamps.digest()] : []),
     ...(waiting === null ? [] : [waiting]),
     ...(scripts === null ? [] : [scripts]),
     ...(subscribers === null ? [] : [{ subscribers }]),

@@ -12,7 +12,7 @@ import {
   type Index,
 } from "@ferrite/raft";
 import { Keyspace, type KeyspaceOptions } from "@ferrite/storage";
-import { FEATURE_LEVEL_MAX, LEVEL_0_1, LEVEL_0_4 } from "../feature-level.ts";
+import { FEATURE_LEVEL_MAX, FEATURE_LEVEL_MIN, LEVEL_0_4 } from "../feature-level.ts";
 import { Computations } from "../commands/computations.ts";
 import { MembersTable } from "../membership/members-table.ts";
 import type { Member } from "../membership/member.ts";
@@ -50,6 +50,7 @@ import { Budget, type BudgetParts } from "./budget/budget.ts";
 import { SearchIndexes } from "../commands/search-indexes.ts";
 import { ShardState } from "../shards/shard-state.ts";
 import { noteFlush } from "./slot-check.ts";
+import { refusesFullKeyspace, tracksChanges } from "../replay/level-rules.ts";
 
 export interface StateMachineOptions {
   readonly observer?: CommandObserver;
@@ -91,6 +92,8 @@ export class StateMachine {
   readonly searchIndexes: SearchIndexes;
   readonly shards: ShardState = new ShardState();
   readonly supportedLevel: number;
+  /** The entry that upgraded an existing cluster to the level of this version, if this machine has applied it. Otherwise 0. */
+  upgradeIndex = 0;
   readonly #membership: MembersInApply;
   readonly #commands: CommandsInApply;
   readonly #transactions: TransactionsInApply;
@@ -211,12 +214,9 @@ export class StateMachine {
     return this.#configuration;
   }
 
-  /**
-   * Whether `denyoom` commands are rejected when the keyspace is full. Versions that predate `LEVEL_0_1` run
-   * them.
-   */
+  /** Whether `denyoom` commands are rejected when the keyspace is full. */
   get refusesWhenFull(): boolean {
-    return this.members.level >= LEVEL_0_1;
+    return refusesFullKeyspace(this.members.level);
   }
 
   /** Time of the newest applied batch, in Unix ms. */
@@ -319,7 +319,7 @@ export class StateMachine {
     }
     if (reader.timeMs > this.#timeMs) this.#timeMs = reader.timeMs;
     this.#context.nowMs = this.#timeMs;
-    this.changes.isCounting = this.members.level >= LEVEL_0_1;
+    this.changes.isCounting = tracksChanges(this.members.level);
     this.changes.changedKeys = this.settings.current.debugSpillBytes > 0 ? [] : null;
     if (reader.kind === BatchKind.Spill) return this.#applySpill(entry);
     if (reader.kind === BatchKind.Expiry || reader.kind === BatchKind.Eviction) {
@@ -328,12 +328,15 @@ export class StateMachine {
       return { clients: null, place, hasCommands: false, ran: 0, awaited: null };
     }
     if (reader.kind !== BatchKind.Commands) {
+      const isNew = this.members.level === FEATURE_LEVEL_MIN && this.keyspace.size === 0;
       if (reader.kind === BatchKind.UserExpiry) this.#expireUsers(entry.index, listener);
       else this.#internal.lead(this.#placeOf(entry), listener);
+      if (reader.kind === BatchKind.Raise && !isNew && this.members.level === this.supportedLevel)
+        this.upgradeIndex = entry.index;
       this.#followLevel();
       return null;
     }
-    this.keyspace.marksChangedStrings = this.members.level >= LEVEL_0_1;
+    this.keyspace.marksChangedStrings = tracksChanges(this.members.level);
     const verdict = this.sessions.advance(reader.originKey, reader.incarnation, reader.sequence);
     const clients = listener.batch(reader, verdict);
     if (verdict !== "next") return null;
@@ -418,7 +421,7 @@ export class StateMachine {
       reply.error("ERR Protocol error: the record is not a command");
       return;
     }
-    context.line = this.members.level >= LEVEL_0_1 ? this.waiting : undefined;
+    context.line = this.waiting;
     this.keyspace.database = context.database;
     this.#commands.run(context, listener, client);
     this.keyspace.database = 0;

@@ -139,7 +139,7 @@ export class TransactionsInApply {
       if (command === null) {
         // All nodes charge a read, so that a later write cannot delete what the client has failed to get.
         if (keyspace.journal.isOpen) admitRead(budget!, lookup.lookup(argv), context);
-        const selected = selectedDatabase(argv, context.featureLevel);
+        const selected = selectedDatabase(argv);
         if (selected !== null && this.#isAllowed(argv, nowMs)) keyspace.database = selected;
         if (client === undefined && isPublish(lookup.lookup(argv))) this.#awaitMessage(context);
         // The command changes no replicated state, so only the client's node runs it.

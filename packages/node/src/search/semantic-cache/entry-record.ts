@@ -30,15 +30,12 @@ export interface CacheEntry {
   readonly milliseconds: number;
 }
 
-/**
- * `mayPack` is true if every member can read format 2. That format is used only if it is shorter, which it is not for
- * many zeros.
- */
-export function writeCacheEntry(answer: CacheEntry, mayPack: boolean): Buffer {
+/** Uses format 2 only if it is shorter, which it is not for many zeros. */
+export function writeCacheEntry(answer: CacheEntry): Buffer {
   const { embedding, partEnds } = answer;
   const packing = packingOf(embedding);
   const { greatestExponent, farCount } = packing;
-  const isPacked = mayPack && packedBytes(embedding.length, farCount) < embedding.byteLength;
+  const isPacked = packedBytes(embedding.length, farCount) < embedding.byteLength;
   const questionAt =
     HEAD_BYTES + (isPacked ? packedBytes(embedding.length, farCount) : embedding.byteLength);
   const questionBytes = Buffer.byteLength(answer.question);

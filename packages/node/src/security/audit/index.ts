@@ -7,10 +7,3 @@ export type { Anchor } from "./verify/chain-check.ts";
 export type { Problem, ProblemKind, VerificationReport } from "./verify/findings.ts";
 export { findAuditFiles, nodeOfAuditLog } from "./verify/audit-files.ts";
 export { verifyAuditLog, type VerifyOptions } from "./verify/verify-audit-log.ts";
-
-// Earlier releases used these names.
-export {
-  findAuditFiles as findTrailFiles,
-  nodeOfAuditLog as nodeOfTrail,
-} from "./verify/audit-files.ts";
-export { verifyAuditLog as verifyTrail } from "./verify/verify-audit-log.ts";

@@ -1,6 +1,5 @@
 /** The time of the log, by which linearizable reads know what has expired for good. */
 import { expect, it } from "vitest";
-import { LEVEL_0_1 } from "../../../src/engine/feature-level.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
 
 function confirmTime(cluster: TestCluster, node: TestNode): string | null {
@@ -32,15 +31,4 @@ it("is not confirmed to a node that is cut off, which speaks of no write", () =>
   for (let time = 0; time < 2; time++) {
     expect(confirmTime(cluster, alone)).toMatch(/^CLUSTERDOWN a key of this read has just expired/);
   }
-});
-
-it("is not asked for while a member could not read the write", () => {
-  const cluster = new TestCluster(3);
-  const [old] = cluster.nodes;
-  old.kill();
-  old.supportedLevel = LEVEL_0_1 - 1;
-  old.start();
-  cluster.settle();
-  cluster.run(1000);
-  expect(cluster.leader().replica.agreedTimeMs()).toBeNull();
 });

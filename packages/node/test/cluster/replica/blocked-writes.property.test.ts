@@ -2,7 +2,7 @@
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
-import { LEVEL_0_1 } from "../../../src/engine/feature-level.ts";
+import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
 import { waitAt, type WaitingClient } from "./waiting-client.ts";
 
@@ -27,7 +27,7 @@ class World {
 
   constructor(isAtLeader: boolean) {
     const { cluster } = this;
-    cluster.settleAtLevel(LEVEL_0_1);
+    cluster.settleAtLevel(FEATURE_LEVEL_MAX);
     this.node = isAtLeader ? cluster.leader() : cluster.followers()[0];
     this.other = cluster.followers()[1];
   }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { LEVEL_0_1 } from "../../../src/engine/feature-level.ts";
+import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
 import { CLAIM_STANDS_MS } from "../../../src/engine/state-machine/waiting-service.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
 import { pair, waitAt, type WaitingClient } from "./waiting-client.ts";
@@ -9,7 +9,7 @@ const NOTHING = "*-1\r\n";
 
 function readyCluster(): TestCluster {
   const cluster = new TestCluster(3, { timeoutMs: 2000 });
-  cluster.settleAtLevel(LEVEL_0_1);
+  cluster.settleAtLevel(FEATURE_LEVEL_MAX);
   return cluster;
 }
 

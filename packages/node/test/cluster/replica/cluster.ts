@@ -209,8 +209,6 @@ export class TestCluster {
   nowMs = 0;
   /** Selects payloads to drop. */
   drops: (from: string, to: string, payload: PeerPayload) => boolean = () => false;
-  /** Whether a node's version supports snapshots served by followers. */
-  lends: (id: string) => boolean = () => true;
   /** Latency on top of the usual one. */
   extraLatencyMs: (from: string, to: string) => number = () => 0;
   /** Transforms a payload in flight. */
@@ -374,9 +372,6 @@ export class TestCluster {
       send: (to, payload) => this.#send(from, to, payload),
       connected: (peer) =>
         !this.#isCut(from, peer) && this.nodes.some(({ id, isUp }) => id === peer && isUp),
-      lendsSnapshots: (peer) => this.levelOf(from, peer) !== null && this.lends(peer),
-      relaysMessages: (peer) => this.levelOf(from, peer) !== null,
-      comparesClocks: (peer) => this.levelOf(from, peer) !== null,
       flush: () => undefined,
     };
   }

@@ -1,7 +1,7 @@
 /** FETCH_OR_COMPUTE in a cluster: one client computes, whichever nodes they ask. */
 import { expect, test } from "vitest";
 import { COMPUTE_MS } from "../../../src/engine/commands/computations.ts";
-import { LEVEL_0_1 } from "../../../src/engine/feature-level.ts";
+import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
 import { TestCluster } from "./cluster.ts";
 import { waitAt, type WaitingClient } from "./waiting-client.ts";
 
@@ -11,7 +11,7 @@ const COMPUTE = "*2\r\n$7\r\ncompute\r\n$4\r\nhint\r\n";
 /** A client at each node, of which the first was told to compute. */
 function fetching(): { cluster: TestCluster; clients: WaitingClient[] } {
   const cluster = new TestCluster(3, { timeoutMs: 2000 });
-  cluster.settleAtLevel(LEVEL_0_1);
+  cluster.settleAtLevel(FEATURE_LEVEL_MAX);
   const clients = cluster.nodes.map((node, at) => {
     const client = waitAt(cluster, node, ["FETCH_OR_COMPUTE", "k", "1000", "hint"], COMPUTE_MS);
     cluster.runUntil("its turn", () =>

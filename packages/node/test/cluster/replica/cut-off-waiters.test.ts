@@ -1,6 +1,6 @@
 /** Clients that wait for keys at a node that can not write, or hears nothing for longer than a write may take. */
 import { beforeEach, expect, it } from "vitest";
-import { LEVEL_0_1 } from "../../../src/engine/feature-level.ts";
+import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
 import { waitAt, type WaitingClient } from "./waiting-client.ts";
 
@@ -16,7 +16,7 @@ beforeEach(() => {
     snapshotLogBytes: 4096,
     logCacheBytesMax: 4096,
   });
-  cluster.settleAtLevel(LEVEL_0_1);
+  cluster.settleAtLevel(FEATURE_LEVEL_MAX);
   [node] = cluster.followers();
   worker = waitAt(cluster, node, ["BLPOP", "q", "0"]);
   cluster.run(100);

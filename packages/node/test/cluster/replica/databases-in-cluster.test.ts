@@ -1,12 +1,12 @@
 /** Keys of several databases on three replicas: the same names, and nothing in common. */
 import { describe, expect, it } from "vitest";
-import { LEVEL_0_1, LEVEL_0_2 } from "../../../src/engine/feature-level.ts";
+import { FEATURE_LEVEL_MAX, LEVEL_0_2 } from "../../../src/engine/feature-level.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
 import { pair, waitAt } from "./waiting-client.ts";
 
 function readyCluster(limits: ConstructorParameters<typeof TestCluster>[1] = {}): TestCluster {
   const cluster = new TestCluster(3, { timeoutMs: 2000, ...limits });
-  cluster.settleAtLevel(LEVEL_0_1);
+  cluster.settleAtLevel(FEATURE_LEVEL_MAX);
   return cluster;
 }
 

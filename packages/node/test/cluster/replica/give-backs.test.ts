@@ -1,6 +1,6 @@
 /** What is popped for clients that have left. */
 import { beforeEach, expect, it } from "vitest";
-import { LEVEL_0_1 } from "../../../src/engine/feature-level.ts";
+import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
 import { GIVE_BACK_GATHER_MS } from "../../../src/cluster/replica/blocking/give-backs.ts";
 import { PORTION_BYTES_MAX } from "../../../src/cluster/replica/blocking/taken-elements.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
@@ -14,7 +14,7 @@ let cluster: TestCluster;
 let node: TestNode;
 beforeEach(() => {
   cluster = new TestCluster(3, { timeoutMs: 2000, commandBytesMax: COMMAND_BYTES_MAX });
-  cluster.settleAtLevel(LEVEL_0_1);
+  cluster.settleAtLevel(FEATURE_LEVEL_MAX);
   [node] = cluster.followers();
 });
 

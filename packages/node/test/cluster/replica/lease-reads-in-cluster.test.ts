@@ -109,14 +109,6 @@ describe("a follower's lease", () => {
     expect(writeDurationMs(cluster, leader)).toBeLessThan(20);
   });
 
-  it("is not requested from a leader of release 0.1.0", () => {
-    const { cluster, leader, followers } = settled();
-    leader.supportedLevel = 9;
-    const counts = readAllTheTime(cluster, followers[0]);
-    cluster.run(1000);
-    expect(counts.atOnce).toBe(0);
-  });
-
   it("is not granted with fewer than three voters", () => {
     const cluster = new TestCluster(2, { leaseReads: true });
     cluster.settle();

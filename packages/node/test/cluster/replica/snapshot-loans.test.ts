@@ -116,20 +116,6 @@ describe("a follower that lags behind", () => {
     expect(scene.leader.replica.snapshots.sentBytes).toBeGreaterThan(0);
   });
 
-  it.each([
-    ["the other follower is of an older version", (scene: Scene) => scene.other],
-    ["it is of an older version itself", (scene: Scene) => scene.lagging],
-  ])("gets the leader's when %s, and nobody is asked", (_why, older) => {
-    const scene = lagBehind();
-    const { id } = older(scene);
-    scene.cluster.lends = (node) => node !== id;
-    scene.cluster.heal();
-    caughtUp(scene);
-    expect(scene.sent.get("snapshotAsk")).toBeUndefined();
-    expect(scene.leader.replica.snapshots.sentBytes).toBeGreaterThan(0);
-    expect(scene.other.replica.snapshots.sentBytes).toBe(0);
-  });
-
   it("gets the leader's when the other follower has no link to it", () => {
     const scene = lagBehind();
     scene.cluster.heal();

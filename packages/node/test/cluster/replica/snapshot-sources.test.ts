@@ -23,7 +23,6 @@ function asked(offer: SnapshotOffer, clock = { nowMs: 0 }) {
       electionTimeoutMs: 100,
       monotonicMs: () => clock.nowMs,
       connected: () => true,
-      lendsSnapshots: () => true,
       send: (_to, payload) => sent.push(payload) > 0,
     },
     1,

@@ -26,7 +26,7 @@ class Move {
   readonly pending: PendingKeys;
   sentBytes = 0;
 
-  constructor(chunkBytes: number | null) {
+  constructor(chunkBytes: number) {
     const { clock } = this;
     this.target.evaluator.keyspace = new Keyspace({ hashSeed: TARGET_SEED });
     const machine = {
@@ -381,10 +381,10 @@ it("a chunk that is cut off or out of place is refused, and the keyspace stays i
   keyspace.checkInvariants();
 });
 
-it("below the level of chunks, a value that exceeds a frame stops the move with its key, which is not logged", () => {
-  const move = new Move(null);
+it("a chunk that exceeds a frame stops the move with its key, which is not logged", () => {
+  const move = new Move(FRAME_BYTES);
   const key = Buffer.from(`secret"\n\xff${"k".repeat(200)}`, "latin1");
-  move.source.send(["SETRANGE", key, String(FRAME_BYTES), "x"]);
+  move.source.send(["SETRANGE", key, String(2 * FRAME_BYTES), "x"]);
   move.pending.add(key.toString("latin1"));
   const error = move.pending.fillBatch({ records: [], costBytes: 0, keyCount: 0 }) as string;
   expect(error).toMatch(

@@ -22,6 +22,7 @@ import {
   readRefusal,
   writeRefusal,
 } from "../../../src/cluster/transport/codec/refusal.ts";
+import { FEATURE_LEVEL_MAX, RELEASED_LEVEL } from "../../../src/engine/feature-level.ts";
 
 const A = "0f8fad5b-d9cb-469f-a165-70867728950e";
 const B = "7c9e6679-7425-40de-944b-e07fc1f90ae7";
@@ -50,12 +51,9 @@ const HELLO: Hello = {
   successor: false,
   inquiry: false,
   joinProof: null,
-  featureLevel: 1,
+  featureLevel: RELEASED_LEVEL,
   version: "1.2.3",
   tlsAddress: null,
-  lendsSnapshots: true,
-  relaysMessages: true,
-  comparesClocks: true,
   probes: null,
   members: null,
   gossip: null,
@@ -173,17 +171,14 @@ describe("a hello", () => {
       featureLevel: 0,
       version: "",
       tlsAddress: null,
-      lendsSnapshots: true,
-      relaysMessages: true,
-      comparesClocks: true,
       members: null,
     });
-    expect([featureLevel, version, tlsAddress, members]).toEqual([1, "1.2.3", null, null]);
-  });
-
-  it("of a version that does not say whether it lends snapshots does not", () => {
-    const { lendsSnapshots: _, ...older } = HELLO;
-    expect(readHello(readerOf(helloBody(older))).lendsSnapshots).toBe(false);
+    expect([featureLevel, version, tlsAddress, members]).toEqual([
+      RELEASED_LEVEL,
+      "1.2.3",
+      null,
+      null,
+    ]);
   });
 
   it("of a version that does not gossip has no key", () => {
@@ -290,20 +285,25 @@ describe("a peer is", () => {
     expect(textOf({ nodeId: C }, live)).toMatch(/two nodes have one name/);
   });
 
-  it("told that its disk was removed, whatever else it says", () => {
+  it("told that its disk was removed", () => {
     const removed = inCluster({ members: [member("a", A), member("b", C)], removed: [B] });
     expect(verdictOf({ genesis: GENESIS }, removed)).toBe("removed");
-    expect(verdictOf({ genesis: GENESIS, featureLevel: 0 }, removed)).toBe("removed");
     expect(textOf({}, removed)).toMatch(/empty data directory/);
   });
 
+  it("refused if it runs a release before the previous one, whatever the cluster's level", () => {
+    const old = { genesis: GENESIS, featureLevel: RELEASED_LEVEL - 1, version: "0.2.0" };
+    expect(verdictOf(old, inCluster({}))).toBe("featureLevel");
+    expect(textOf(old, inCluster({}))).toMatch(/"b" runs version 0\.2\.0.* or stop all nodes/);
+  });
+
   it("refused below the cluster's feature level, with the version to run (O13)", () => {
-    const raised = inCluster({ featureLevel: 2 });
+    const raised = inCluster({ featureLevel: FEATURE_LEVEL_MAX });
     expect(verdictOf({ genesis: GENESIS }, raised)).toBe("featureLevel");
     expect(textOf({ genesis: GENESIS, version: "0.9.0" }, raised)).toMatch(
       /version 0\.9\.0 of "b" .* run version 1\.2\.3 or a later one/,
     );
-    expect(verdictOf({ genesis: GENESIS, featureLevel: 2 }, raised)).toBe("member");
+    expect(verdictOf({ genesis: GENESIS, featureLevel: FEATURE_LEVEL_MAX }, raised)).toBe("member");
   });
 
   it("told how to get in when it is neither a member nor welcome", () => {

@@ -7,6 +7,7 @@ import { DEFAULT_PEER_LIMITS, checkPeerLimits } from "../../../src/cluster/trans
 import { checkPeerNetworkOptions } from "../../../src/cluster/transport/options.ts";
 import type { PeerNetworkOptions } from "../../../src/cluster/transport/options.ts";
 import { reconnectDelayMs } from "../../../src/cluster/transport/dialing/reconnect-delay.ts";
+import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
 
 describe("the wait before dialing again", () => {
   const limits = { reconnectDelayMinMs: 20, reconnectDelayMaxMs: 1000 };
@@ -53,7 +54,7 @@ describe("options", () => {
     announce: null,
     clientAnnounce: "",
     tlsAddress: null,
-    featureLevel: 1,
+    featureLevel: FEATURE_LEVEL_MAX,
     version: "1.2.3",
     peers: [{ name: "b", address: "127.0.0.1:1" }],
     discovery: null,

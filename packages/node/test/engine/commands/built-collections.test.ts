@@ -2,7 +2,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
-import { LEVEL_0_1 } from "../../../src/engine/feature-level.ts";
 import { checkedContent, payloadFooter, REDIS_8_6 } from "../../../src/engine/rdb/payload.ts";
 import { Asked, type Answer } from "./asked.ts";
 
@@ -23,9 +22,10 @@ const STORES: readonly (readonly [store: string, read: string])[] = [
   ["RESTORE hash", "HGETALL to"],
 ];
 
-function filled(featureLevel: number, members: readonly string[]): Asked {
+function filled(builds: boolean, members: readonly string[]): Asked {
   const asked = new Asked({ nowMs: () => NOW_MS });
-  asked.evaluator.featureLevel = featureLevel;
+  const { sets, sortedSets, hashes } = asked.evaluator.keyspace;
+  if (!builds) sets.build = sortedSets.build = hashes.build = () => false;
   for (const [at, member] of members.entries()) {
     asked.send(["SADD", "set", member]);
     if (at % 2 === 0) asked.send(["SADD", "half", member]);
@@ -45,8 +45,8 @@ function store(asked: Asked, line: string): Answer {
 }
 
 /** All that clients see of each result, also after some members have gone. */
-function seen(featureLevel: number, members: readonly string[]): Answer[] {
-  const asked = filled(featureLevel, members);
+function seen(builds: boolean, members: readonly string[]): Answer[] {
+  const asked = filled(builds, members);
   const some = members.filter((_, at) => at % 3 === 0);
   return STORES.flatMap(([line, read]) => {
     const answers = [store(asked, line), asked.ask("OBJECT ENCODING to"), asked.ask(read)];
@@ -64,16 +64,16 @@ function named(count: number, stem = "member "): string[] {
   return Array.from({ length: count }, (_, number) => `${stem}${number}`);
 }
 
-function expectSameAtBothLevels(members: readonly string[]): void {
-  const built = seen(LEVEL_0_1, members);
+function expectSameBothWays(members: readonly string[]): void {
+  const built = seen(true, members);
   expect(built.filter((answer) => typeof answer === "string" && answer[0] === "-")).toEqual([]);
-  expect(built).toEqual(seen(LEVEL_0_1 - 1, members));
+  expect(built).toEqual(seen(false, members));
 }
 
 describe("What is built looks to clients like what was added member by member", () => {
   it.each([1, 128, 129, 512, 513, 1500])("with %d members", (count) => {
-    expectSameAtBothLevels(named(count));
-    expectSameAtBothLevels(named(count, ""));
+    expectSameBothWays(named(count));
+    expectSameBothWays(named(count, ""));
   });
 
   it("with members that are longer than pages, and begin alike", () => {
@@ -81,7 +81,7 @@ describe("What is built looks to clients like what was added member by member", 
     const members = fc.array(member, { minLength: 550, maxLength: 600 });
     fc.assert(
       fc.property(members, (parts) => {
-        expectSameAtBothLevels(["", ...parts.map(([length, end]) => "x".repeat(length) + end)]);
+        expectSameBothWays(["", ...parts.map(([length, end]) => "x".repeat(length) + end)]);
       }),
       { numRuns: 1, endOnFailure: true },
     );
@@ -95,8 +95,8 @@ describe.each([
 ])("A forged payload of a large %s, with the right checksum", (key, read) => {
   const members = named(600);
 
-  function prepared(level: number): { content: Buffer; restore: (content: Buffer) => Answer[] } {
-    const asked = filled(level, members);
+  function prepared(builds: boolean): { content: Buffer; restore: (content: Buffer) => Answer[] } {
+    const asked = filled(builds, members);
     const payload = Buffer.from(asked.ask(`DUMP ${key}`) as string, "latin1");
     const restore = (content: Buffer): Answer[] => {
       asked.ask("SET to before");
@@ -109,7 +109,7 @@ describe.each([
   }
 
   it("is refused when it has a member twice, or is cut, and the key keeps its value", () => {
-    const { content, restore } = prepared(LEVEL_0_1);
+    const { content, restore } = prepared(true);
     const twice = content.toString("latin1").replace("member 598", "member 597");
     for (const forged of [Buffer.from(twice, "latin1"), content.subarray(0, -3)]) {
       expect(restore(forged)).toEqual(["-ERR Bad data format", "before"]);
@@ -117,8 +117,8 @@ describe.each([
   });
 
   it("comes to the same as member by member, whichever byte is changed", () => {
-    const built = prepared(LEVEL_0_1);
-    const added = prepared(LEVEL_0_1 - 1);
+    const built = prepared(true);
+    const added = prepared(false);
     const change = fc.tuple(fc.integer({ min: 1, max: built.content.length - 1 }), fc.nat(255));
     fc.assert(
       fc.property(change, ([at, byte]) => {
@@ -131,14 +131,11 @@ describe.each([
 });
 
 // Members of two versions compare these hashes: another layout needs another feature level.
-it.each([
-  { level: LEVEL_0_1 - 1, hash: "9d63892f382026c33f3b6e5dc1130e26" },
-  { level: LEVEL_0_1, hash: "33e4049459bdd741576fed62e7fff00f" },
-])("At feature level $level the pages are what they were when it came", ({ level, hash }) => {
-  const asked = filled(level, named(2000));
+it("The pages are laid out as in release 0.1.0", () => {
+  const asked = filled(true, named(2000));
   for (const [at, [line]] of STORES.entries()) {
     store(asked, line);
     asked.ask(`COPY to kept:${at}`);
   }
-  expect(asked.evaluator.keyspace.stateHash()).toBe(hash);
+  expect(asked.evaluator.keyspace.stateHash()).toBe("33e4049459bdd741576fed62e7fff00f");
 });

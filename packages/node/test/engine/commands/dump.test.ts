@@ -11,6 +11,4 @@ it("DUMP of a hash has the fields that live, and is nothing when none does", () 
   expect(asked.ask("HKEYS copy")).toEqual(["late"]);
   nowMs += 20;
   expect(asked.ask("DUMP k")).toBeNull();
-  asked.evaluator.featureLevel = 8;
-  expect(asked.ask("DUMP k")).toHaveLength(12);
 });

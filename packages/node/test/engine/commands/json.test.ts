@@ -179,13 +179,13 @@ describe("a path that matches values inside other matches", () => {
 });
 
 describe.each([
-  ["\ufeff1", "byte order mark", "expected value at line 1 column 1"],
-  [Buffer.from("\ufeff1", "utf16le"), "byte order mark", "the JSON text is not valid UTF-8"],
-  ["[1,]", "trailing comma", "expected value at line 1 column 4"],
-  ['{"a":1,}', "trailing comma", "key must be a string at line 1 column 8"],
-])("a JSON text with a common mistake (%#)", (text, cause, former) => {
+  ["\ufeff1", "byte order mark"],
+  [Buffer.from("\ufeff1", "utf16le"), "byte order mark"],
+  ["[1,]", "trailing comma"],
+  ['{"a":1,}', "trailing comma"],
+])("a JSON text with a common mistake (%#)", (text, cause) => {
   it.each(["SET", "MSET", "MERGE", "ARRAPPEND", "ARRINSERT", "ARRINDEX", "STRAPPEND", "NUMINCRBY"])(
-    "is refused with its cause by JSON.%s, and in the words of release 0.2.0 below the level",
+    "is refused with its cause by JSON.%s",
     (name) => {
       const asked = withDocument();
       const request = [
@@ -198,8 +198,6 @@ describe.each([
       const inScript = ["EVAL", "return redis.pcall(unpack(ARGV)).err", "0", ...request];
       expect(asked.send(request)).toContain(cause);
       expect(asked.send(inScript)).toContain(cause);
-      asked.evaluator.featureLevel = LEVEL_0_3 - 1;
-      expect(asked.send(inScript)).toBe(`ERR ${former}`);
     },
   );
 });

@@ -25,8 +25,7 @@ function expectSameAsOneByOne(payload: Buffer, prepare: (asked: Asked) => void):
     const { keyspace } = asked.evaluator;
     const { rows } = keyspace.streams;
     if (isOneByOne) {
-      rows.appendBuffered = (id, source, count, mayStem) =>
-        rows.append(id, source, 0, count, mayStem);
+      rows.appendBuffered = (id, source, count) => rows.append(id, source, 0, count);
     }
     prepare(asked);
     const reply = asked.send(["RESTORE", "stream", "0", payload]);

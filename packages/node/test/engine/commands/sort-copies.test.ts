@@ -35,9 +35,4 @@ describe("What SORT copies for BY and GET (limit: SORT_COPIES_BYTES_MAX)", () =>
     expect(withElements(FITTING).ask("SORT list GET long:* STORE to")).toBe(FITTING);
     expect(withElements(FITTING + 1).ask("SORT list GET long:* LIMIT 0 2 STORE to")).toBe(2);
   });
-
-  it("has no limit beside members that know none", () => {
-    const asked = withElements(FITTING + 1, LEVEL_0_1 - 1);
-    expect(asked.ask("SORT list GET long:* STORE to")).toBe(FITTING + 1);
-  });
 });

@@ -1,17 +1,19 @@
-/** Values of a stream that begin alike: kept with a stem, or below that feature level as they are. */
+/** Values of a stream that begin alike: they are stored with a stem. */
 import { expect, it } from "vitest";
-import { LEVEL_0_1 } from "../../../src/engine/feature-level.ts";
 import { Asked } from "./asked.ts";
 
 const ENTRIES = 1000;
 
-/** In `added` by XADD, and in `restored`. The second half comes at `laterLevel`. */
-function filled(featureLevel: number, laterLevel = featureLevel): Asked {
+function fieldsAt(at: number): string {
+  const by = at % 9 === 0 ? "nobody" : `worker-${at % 7}`;
+  return `order order:${100_000 + at} count ${at} by ${by}`;
+}
+
+/** In `added` by XADD, and in `restored`. */
+function filled(): Asked {
   const asked = new Asked({ nowMs: () => 1_800_000_000_000 });
   for (let at = 1; at <= ENTRIES; at++) {
-    asked.evaluator.featureLevel = at < ENTRIES / 2 ? featureLevel : laterLevel;
-    const by = at % 9 === 0 ? "nobody" : `worker-${at % 7}`;
-    asked.ask(`XADD added ${at}-0 order order:${100_000 + at} count ${at} by ${by}`);
+    asked.ask(`XADD added ${at}-0 ${fieldsAt(at)}`);
   }
   asked.ask("XDEL added 1-0 101-0");
   asked.send([
@@ -24,21 +26,18 @@ function filled(featureLevel: number, laterLevel = featureLevel): Asked {
   return asked;
 }
 
-it.each(["added", "restored"])("Stems save a third and nobody sees them: %s", (key) => {
-  const plain = filled(LEVEL_0_1 - 1);
-  const stemmed = filled(LEVEL_0_1);
-  const upgraded = filled(LEVEL_0_1 - 1, LEVEL_0_1);
-  for (const line of [`XRANGE ${key} - +`, `XREVRANGE ${key} + -`, `DUMP ${key}`]) {
-    expect([stemmed.ask(line), upgraded.ask(line)]).toEqual([plain.ask(line), plain.ask(line)]);
+it.each(["added", "restored"])("Stems are invisible to clients: %s", (key) => {
+  const asked = filled();
+  const entries = asked.ask(`XRANGE ${key} - +`) as [string, string[]][];
+  expect(entries).toHaveLength(ENTRIES - 2);
+  for (const [id, fields] of entries) {
+    const at = Number.parseInt(id);
+    expect(fields.join(" ")).toBe(fieldsAt(at));
   }
-  const bytes = (asked: Asked): number => asked.ask(`MEMORY USAGE ${key}`) as number;
-  expect(bytes(stemmed)).toBeLessThan((bytes(plain) * 2) / 3);
+  expect(asked.ask(`XREVRANGE ${key} + -`)).toEqual(entries.toReversed());
 });
 
-// Members of two versions compare these hashes: another layout needs another feature level.
-it.each([
-  { level: 5, hash: "0307bb4f2408df6df7f6651aa1cca03a" },
-  { level: 6, hash: "c57d392738a14a02b97a49745d5775ab" },
-])("At feature level $level the rows are what they were when it came", ({ level, hash }) => {
-  expect(filled(level).evaluator.keyspace.stateHash()).toBe(hash);
+// Members of two versions compare this hash: another layout needs another feature level.
+it("The rows are laid out as in release 0.1.0", () => {
+  expect(filled().evaluator.keyspace.stateHash()).toBe("c57d392738a14a02b97a49745d5775ab");
 });

@@ -204,9 +204,8 @@ describe("A digest of the largest numbers", () => {
   const LARGE = 2 ** 1017;
 
   /** Of 101 numbers from -100 to 100 times `factor`, in `k`; `m` has it twice. */
-  function filled(factor: number, featureLevel = 9): Asked {
+  function filled(factor: number): Asked {
     const asked = new Asked();
-    asked.evaluator.featureLevel = featureLevel;
     asked.ask("TDIGEST.CREATE k COMPRESSION 1");
     for (let at = 0; at <= 100; at++) {
       asked.ask(`TDIGEST.ADD k ${(((at * 37) % 101) - 50) * 2 * factor}`);
@@ -228,28 +227,16 @@ describe("A digest of the largest numbers", () => {
     });
     expect(large).toEqual(small);
   });
-
-  it("overflows where older members do, and answers numbers again behind the upgrade", () => {
-    const asked = filled(LARGE, 8);
-    expect(asked.ask("TDIGEST.TRIMMED_MEAN k 0.1 0.9")).toBe("nan");
-    asked.evaluator.featureLevel = 9;
-    expect(Number(asked.ask("TDIGEST.TRIMMED_MEAN k 0.1 0.9"))).toSatisfy(Number.isFinite);
-    expect(numbersOf(asked.ask("TDIGEST.RANK k 0"))[0]).toBeLessThanOrEqual(101);
-  });
 });
 
-it.each([3, 9])(
-  "The smallest digest has room for as many values as can be counted (level %d)",
-  (level) => {
-    const asked = new Asked();
-    asked.evaluator.featureLevel = level;
-    asked.ask("TDIGEST.CREATE k COMPRESSION 1");
-    for (let round = 1; round <= 51; round++) {
-      expect(asked.ask(`TDIGEST.ADD k -${round} ${round}`)).toBe("OK");
-      expect(asked.ask("TDIGEST.MERGE k 1 k")).toBe("OK");
-    }
-    expect(asked.ask("TDIGEST.RANK k 52")).toEqual([2 ** 53 - 4]);
-    expect(asked.ask("TDIGEST.QUANTILE k 0 1")).toEqual(["-51", "51"]);
-    expect(asked.ask("TDIGEST.MERGE k 1 k")).toBe("-ERR T-Digest: overflow detected");
-  },
-);
+it("The smallest digest has room for as many values as can be counted", () => {
+  const asked = new Asked();
+  asked.ask("TDIGEST.CREATE k COMPRESSION 1");
+  for (let round = 1; round <= 51; round++) {
+    expect(asked.ask(`TDIGEST.ADD k -${round} ${round}`)).toBe("OK");
+    expect(asked.ask("TDIGEST.MERGE k 1 k")).toBe("OK");
+  }
+  expect(asked.ask("TDIGEST.RANK k 52")).toEqual([2 ** 53 - 4]);
+  expect(asked.ask("TDIGEST.QUANTILE k 0 1")).toEqual(["-51", "51"]);
+  expect(asked.ask("TDIGEST.MERGE k 1 k")).toBe("-ERR T-Digest: overflow detected");
+});

@@ -8,6 +8,7 @@ import {
   PROMOTE_LAG_ENTRIES_MAX,
   TRANSFER_ATTEMPTS_MAX,
   WAIT_FOR_JOINER_MS,
+  RAISE_WAIT_MS,
 } from "../../../src/engine/membership/limits.ts";
 import { MemberDriver } from "../../../src/engine/membership/member-driver.ts";
 import type {
@@ -15,6 +16,7 @@ import type {
   LeaderMemberWrite,
 } from "../../../src/engine/membership/member-writes.ts";
 import { MembersTable } from "../../../src/engine/membership/members-table.ts";
+import { FEATURE_LEVEL_MAX, LEVEL_0_1, RELEASED_LEVEL } from "../../../src/engine/feature-level.ts";
 
 const START_MS = 1_000_000;
 
@@ -33,10 +35,10 @@ class FakeLeader {
   silent = new Set<number>();
   unlinked = new Set<number>();
   levels = new Map<number, number | null>();
-  supportedLevel = 1;
+  supportedLevel = RELEASED_LEVEL;
   transferTarget: string | null = null;
 
-  constructor(size: number, level = 1) {
+  constructor(size: number, level = RELEASED_LEVEL) {
     const numbers = Array.from({ length: size }, (_, at) => at + 1);
     this.members = new MembersTable(
       numbers.map((number) => ({
@@ -64,7 +66,8 @@ class FakeLeader {
       electionTimeoutMs: 500,
       supportedLevel: this.supportedLevel,
       connected: (id) => !this.unlinked.has(number(id)),
-      levelOf: (id) => this.levels.get(number(id)) ?? (this.levels.has(number(id)) ? null : 1),
+      levelOf: (id) =>
+        this.levels.get(number(id)) ?? (this.levels.has(number(id)) ? null : RELEASED_LEVEL),
     });
   }
 
@@ -102,7 +105,7 @@ class FakeLeader {
       clientAddress: `${name}:2`,
       tlsAddress: null,
       priority: 50,
-      featureLevel: 1,
+      featureLevel: RELEASED_LEVEL,
       version: "1.0.0",
     };
     const error = this.members.join(uuid(1), { write: "join", record, anybody: true }, START_MS);
@@ -156,12 +159,23 @@ beforeEach(() => {
 });
 
 describe("the feature level", () => {
+  it("is raised to that of the previous release after a wait for an unreachable member", () => {
+    leader = new FakeLeader(3, LEVEL_0_1);
+    leader.supportedLevel = FEATURE_LEVEL_MAX;
+    leader.levels.set(2, FEATURE_LEVEL_MAX).set(3, null);
+    expect(leader.step()).toBeNull();
+    leader.nowMs += RAISE_WAIT_MS;
+    expect(leader.step()).toEqual({ step: "raise", level: RELEASED_LEVEL });
+    leader.nowMs += RAISE_WAIT_MS;
+    expect(leader.step()).toBeNull();
+  });
+
   it("is raised to what all in the configuration support, joint ones excepted", () => {
     leader = new FakeLeader(3, 0);
-    expect(leader.step()).toEqual({ step: "raise", level: 1 });
-    leader.supportedLevel = 3;
-    leader.levels.set(2, 2).set(3, 3);
-    expect(leader.step()).toEqual({ step: "raise", level: 2 });
+    expect(leader.step()).toEqual({ step: "raise", level: RELEASED_LEVEL });
+    leader.supportedLevel = 13;
+    leader.levels.set(2, 12).set(3, 13);
+    expect(leader.step()).toEqual({ step: "raise", level: 12 });
     leader.levels.set(3, null);
     expect(leader.step()).toBeNull();
     leader.configuration = { ...leader.configuration, votersOutgoing: [uuid(1)] };

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from "vitest";
-import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
+import { FEATURE_LEVEL_MAX, RELEASED_LEVEL } from "../../../src/engine/feature-level.ts";
 import { change, MemberCluster, type MemberNode } from "./member-cluster.ts";
 
 let cluster: MemberCluster;
@@ -371,18 +371,13 @@ describe("the feature level", () => {
     cluster = new MemberCluster(3);
     const old = cluster.nodes[2];
     old.stop();
-    old.node.supportedLevel = 0;
+    old.node.supportedLevel = RELEASED_LEVEL;
     cluster.start(old);
     cluster.timers.run(3000);
-    expect(cluster.leader().table.level).toBe(0);
-    const refused = cluster.answer(change({ kind: "remove", name: "node1" }));
-    expect(refused).toMatchObject({ ok: false });
-    expect((refused as { readonly errorText: string }).errorText).toMatch(
-      /^REFUSED the cluster is at feature level 0, changes of members need 1/,
-    );
+    expect(cluster.leader().table.level).toBe(RELEASED_LEVEL);
     old.stop();
     cluster.timers.run(1000);
-    expect(cluster.leader().table.level).toBe(0);
+    expect(cluster.leader().table.level).toBe(RELEASED_LEVEL);
     old.node.supportedLevel = FEATURE_LEVEL_MAX;
     cluster.start(old);
     cluster.settle();
@@ -393,13 +388,13 @@ describe("the feature level", () => {
     formed(3);
     const old = cluster.nodes.find((node) => node !== cluster.leader())!;
     old.stop();
-    old.node.supportedLevel = 0;
+    old.node.supportedLevel = RELEASED_LEVEL;
     expect(() => {
       cluster.start(old);
       cluster.timers.run(3000);
     }).toThrow(
       new RegExp(
-        `the cluster is at feature level ${FEATURE_LEVEL_MAX}, this version knows levels up to 0; run version \\d`,
+        `the cluster is at feature level ${FEATURE_LEVEL_MAX}, this version knows levels up to ${RELEASED_LEVEL}; run version \\d`,
       ),
     );
   });

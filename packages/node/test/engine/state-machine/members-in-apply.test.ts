@@ -29,6 +29,7 @@ import { StateMachine } from "../../../src/engine/state-machine/state-machine.ts
 import type { ApplyListener } from "../../../src/engine/state-machine/apply-listener.ts";
 import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
 import { sha1 } from "../../../src/platform/os/sha1.ts";
+import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
 
 const TABLE = createCommandTable();
 const ACCESS = accessPorts(TABLE);
@@ -142,17 +143,16 @@ const REMOVE: MemberWrite = {
 describe("the feature level in the log (O13)", () => {
   it("keeps writes of the membership out until it is reached", () => {
     expect(written(1, REMOVE, 0)).toMatchObject({ ok: false });
-    lead({ write: "alarm", kind: "k", nodeId: uuid(1), text: "t" });
-    expect([machine.members.change, machine.members.alarms()]).toEqual([null, []]);
+    expect(machine.members.change).toBeNull();
     raise(1);
     expect(written(1, REMOVE, 0)).toMatchObject({ ok: true, count: 1 });
-    expect(changes).toBe(3);
+    expect(changes).toBe(2);
   });
 
   it("that this version does not know stops the node, and the words name the version to run", () => {
     raise(1);
-    expect(() => raise(2, "3.0.0")).toThrow(
-      "the cluster is at feature level 2, this version knows levels up to 1; run version 3.0.0 or later on this node",
+    expect(() => raise(20, "3.0.0")).toThrow(
+      "the cluster is at feature level 20, this version knows levels up to 1; run version 3.0.0 or later on this node",
     );
     expect(machine.members.level).toBe(1);
   });
@@ -163,20 +163,29 @@ describe("the feature level in the log (O13)", () => {
   });
 
   it("of a snapshot stops the node just so", () => {
-    const later = newMachine(5);
-    later.members.raise(5, "9.9.9");
+    const later = newMachine(50);
+    later.members.raise(50, "9.9.9");
     const body = encodeHeader(later.header());
     const reader = new SnapshotReader(machine.keyspace, (header) =>
       machine.restoreHeader(header, { index: 1, term: 1, configuration: THREE }),
     );
-    expect(() => reader.write(body)).toThrow(/feature level 5.*run version 9\.9\.9 or later/);
+    expect(() => reader.write(body)).toThrow(/feature level 50.*run version 9\.9\.9 or later/);
+  });
+
+  it.each([2, 8])("is refused in a log or snapshot if no release had it: %i", (level) => {
+    machine = newMachine(FEATURE_LEVEL_MAX);
+    const advice = /only development builds .* run version 0\.3\.0/;
+    expect(() => raise(level)).toThrow(advice);
+    const header = newMachineAt(level).header();
+    const at = { index: 1, term: 1, configuration: THREE };
+    expect(() => newMachine(FEATURE_LEVEL_MAX).restoreHeader(header, at)).toThrow(advice);
   });
 
   it("never goes back", () => {
-    machine = newMachine(3);
-    raise(3, "3.0.0");
-    raise(2, "2.0.0");
-    expect([machine.members.level, machine.members.levelVersion]).toEqual([3, "3.0.0"]);
+    machine = newMachine(30);
+    raise(30, "3.0.0");
+    raise(20, "2.0.0");
+    expect([machine.members.level, machine.members.levelVersion]).toEqual([30, "3.0.0"]);
   });
 
   it("is said in a form that versions without members refuse, from level 1 on", () => {
@@ -273,7 +282,7 @@ describe("a member that is removed", () => {
     apply(first);
     expect(machine.keyspace.size).toBe(1);
     const other = newMachine();
-    other.restoreHeader(JSON.parse(JSON.stringify(machine.header())), {
+    other.restoreHeader(machine.header(), {
       index: machine.appliedIndex,
       term: 1,
       configuration: machine.configuration,

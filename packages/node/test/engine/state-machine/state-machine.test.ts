@@ -223,21 +223,6 @@ describe("the replicated state machine", () => {
     expect(answers(target, left)).toBe(":1\r\n");
   });
 
-  it("tells scripts of MOVE what older members tell them, until all have several databases", () => {
-    const reported = [LEVEL_0_1 - 1, LEVEL_0_1].map((level) => {
-      const target = machine();
-      target.members.raise(level, "1.2.3");
-      const script = `redis.call('SET', 'k', 1)
-        return {redis.pcall('MOVE', 'k', 1), redis.pcall('MOVE', 'k'), redis.acl_check_cmd('MOVE', 'k', 1)}`;
-      return answers(target, entry(1, { commands: [["EVAL", script, "0"]] }));
-    });
-    const wrongCount = "-ERR Wrong number of args calling Redis command from script\r\n";
-    expect(reported).toEqual([
-      `*3\r\n-ERR This Redis command is not allowed from script\r\n${wrongCount}:1\r\n`,
-      `*3\r\n:1\r\n${wrongCount}:1\r\n`,
-    ]);
-  });
-
   it("refuses an entry of a format it does not know, loudly", () => {
     const target = machine();
     const unknown = entry(1, { commands: [["SET", "k", "v"]] });

@@ -1,7 +1,7 @@
 import { EntryKind, type Entry } from "@ferrite/raft";
 import { describe, expect, it } from "vitest";
 import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
-import { LEVEL_0_1 } from "../../../src/engine/feature-level.ts";
+import { LEVEL_0_1, LEVEL_FIRST_RELEASE } from "../../../src/engine/feature-level.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
@@ -39,7 +39,7 @@ const NOBODY: ApplyListener = {
   membersChanged: () => undefined,
 };
 
-function newMachine(level = 3): StateMachine {
+function newMachine(level = LEVEL_0_1): StateMachine {
   const machine = new StateMachine({
     commands: TABLE,
     sha1,
@@ -272,11 +272,10 @@ describe("a transaction in apply", () => {
     expect(apply(machine, [whole])).toMatch(/^\*2\r\n\+OK\r\n\+here GET \d+\r\n$/);
   });
 
-  it("keeps no changes below the feature level that needs them", () => {
-    const machine = newMachine(2);
+  it("counts no changes in a log of the first release", () => {
+    const machine = newMachine(LEVEL_FIRST_RELEASE);
     apply(machine, [request("SET a 1")]);
     expect(machine.changes.stamps.count).toBe(0);
-    expect(machine.header()).not.toHaveProperty("changes");
   });
 
   it("goes by the names of the log where clients have others", () => {

@@ -18,6 +18,7 @@ import { SERVED_AT_ONCE_MIN } from "../../../src/engine/state-machine/apply-time
 import { encodeCancel, encodeClaim } from "../../../src/engine/state-machine/waiting-writes.ts";
 import { mixedNumber } from "../../../src/engine/vectors/mixed-number.ts";
 import { sha1 } from "../../../src/platform/os/sha1.ts";
+import { LEVEL_0_1 } from "../../../src/engine/feature-level.ts";
 
 const commands = createCommandTable();
 const NODES = ["a", "b", "c"].map((name) => name.repeat(16));
@@ -38,7 +39,7 @@ class Lines {
   timeMs = 1000;
 
   constructor() {
-    this.machine.members.raise(7, "1.2.3");
+    this.machine.members.raise(LEVEL_0_1, "1.2.3");
   }
 
   of(node: string): readonly Waiter[] {

@@ -45,9 +45,11 @@ const ANSWER = {
 test.each([1, 2])(
   "an answer comes back as it was, and other bytes are none: format %i",
   (format) => {
-    const bytes = writeCacheEntry(ANSWER, format === 2);
+    // Zeros are not packed.
+    const answer = format === 2 ? ANSWER : { ...ANSWER, embedding: Float32Array.of(1, 0, 0, 0) };
+    const bytes = writeCacheEntry(answer);
     expect(bytes[0]).toBe(format);
-    expect(readAnswer(bytes)).toEqual(ANSWER);
+    expect(readAnswer(bytes)).toEqual(answer);
     expect(readQuestion(bytes, 100)).toBe(ANSWER.question);
     for (let length = 0; length < bytes.length; length++) {
       expect(readAnswer(bytes.subarray(0, length))).toBeNull();
@@ -57,7 +59,7 @@ test.each([1, 2])(
 );
 
 test("a packed embedding is these bytes", () => {
-  const bytes = writeCacheEntry(ANSWER, true);
+  const bytes = writeCacheEntry(ANSWER);
   expect([bytes[1], bytes.readUInt32LE(24)]).toEqual([126, 1]);
   const rests = ["000000", "000080", "000000", "9a9919", "6f1283"].join("");
   expect(bytes.toString("hex", 32, 51)).toBe(`${rests}101f0900`);
@@ -70,17 +72,16 @@ test("every bit of an embedding comes back, and it takes no more than unpacked",
   fc.assert(
     fc.property(fc.array(word, { minLength: 1, maxLength: 70, size: "max" }), (words) => {
       const answer = { ...ANSWER, embedding: new Float32Array(Uint32Array.from(words).buffer) };
-      const bytes = writeCacheEntry(answer, true);
+      const bytes = writeCacheEntry(answer);
       expect(bitsOf(readAnswer(bytes)!.embedding)).toEqual(words);
-      expect(bytes.length).toBeLessThanOrEqual(writeCacheEntry(answer, false).length);
+      expect(bytes.length).toBeLessThanOrEqual(unpackedBytes(answer.embedding));
     }),
   );
 });
 
 test("packed, a dimension takes three bytes and a half, and a zero one more", () => {
   const savedBytes = (embedding: Float32Array): number =>
-    writeCacheEntry({ ...ANSWER, embedding }, false).length -
-    writeCacheEntry({ ...ANSWER, embedding }, true).length;
+    unpackedBytes(embedding) - writeCacheEntry({ ...ANSWER, embedding }).length;
   const embedding = Float32Array.from({ length: 384 }, (_, place) => Math.cos(place) / 14);
   expect(savedBytes(embedding)).toBe(192);
   expect(savedBytes(embedding.fill(0, 0, 10))).toBe(182);
@@ -92,10 +93,17 @@ test.each([
   ["fewer of them", 48, 0x11],
   ["an exponent below zero", 1, 8],
 ])("packed bytes with %s are no answer", (_, at, byte) => {
-  const bytes = writeCacheEntry(ANSWER, true);
+  const bytes = writeCacheEntry(ANSWER);
   bytes[at] = byte;
   expect(readAnswer(bytes)).toBeNull();
 });
+
+/** The size of ANSWER with this embedding at four bytes per dimension. */
+function unpackedBytes(embedding: Float32Array): number {
+  return (
+    writeCacheEntry({ ...ANSWER, embedding: new Float32Array(0) }).length + embedding.byteLength
+  );
+}
 
 function bitsOf(numbers: Float32Array): number[] {
   return [...new Uint32Array(numbers.buffer)];

@@ -98,15 +98,12 @@ export class IndexedCache {
 }
 
 export function replyBytes(embedding: readonly number[], question = "?"): Buffer {
-  return writeCacheEntry(
-    {
-      embedding: Float32Array.from(embedding),
-      question,
-      answer: "!",
-      partEnds: [],
-      tokens: 0,
-      milliseconds: 0,
-    },
-    true,
-  );
+  return writeCacheEntry({
+    embedding: Float32Array.from(embedding),
+    question,
+    answer: "!",
+    partEnds: [],
+    tokens: 0,
+    milliseconds: 0,
+  });
 }

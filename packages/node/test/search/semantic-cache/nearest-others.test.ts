@@ -30,11 +30,7 @@ function write(
 ): string {
   const key = cacheEntryKey(place, `${written++}`);
   const more = { question, answer, partEnds: [], tokens: 0, milliseconds: 0 };
-  // Both formats, by turns.
-  const record = writeCacheEntry(
-    { embedding: Float32Array.from(embedding), ...more },
-    written % 2 === 0,
-  );
+  const record = writeCacheEntry({ embedding: Float32Array.from(embedding), ...more });
   book.run("SET", key, record);
   return key;
 }

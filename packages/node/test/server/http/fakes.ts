@@ -202,7 +202,7 @@ export class FakeNode {
     },
     isDraining: () => this.draining,
     lacksKeys: () => this.lacksKeys,
-    isForming: () => this.forming,
+    awaitsRaise: () => this.forming,
     shortage: () => (this.diskFull ? "room" : null),
     credentialsRefusal: () => this.usersRefusal,
     certificateWarnings: () => this.certificateWarnings,

@@ -129,8 +129,8 @@ describe("O03 readiness", () => {
     [
       "the members of a new cluster have not agreed on what they know",
       (it) => (it.forming = true),
-      "[-]loaded failed: the members are forming a cluster",
-      "LOADING the members are forming a cluster",
+      "[-]loaded failed: the members are forming a cluster, or some of them run a release before 0.3.0",
+      "LOADING the members are forming a cluster, or some of them run a release before 0.3.0",
     ],
     [
       "it is being stopped",

@@ -2,24 +2,30 @@ import { describe, expect, it } from "vitest";
 import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
 import type { RunnableCommand } from "../../../src/engine/commands/command.ts";
 import { LevelGate } from "../../../src/server/redis/client/level-gate.ts";
+import { FEATURE_LEVEL_MIN, RELEASED_LEVEL } from "../../../src/engine/feature-level.ts";
 
 const TABLE = createCommandTable();
 const command = (name: string): RunnableCommand => TABLE.byName(name) as RunnableCommand;
-const NEW_WRITE = command("hset");
-const NEW_READ = command("hget");
 
-describe("a command that not all members know", () => {
-  it("is refused with what to do, writes and reads, until the cluster has reached its level (O13)", () => {
-    let level = 1;
+describe("the level gate", () => {
+  it("refuses a command that not all members know, and says what to do (O13)", () => {
+    let level = RELEASED_LEVEL;
     const gate = new LevelGate(() => level);
-    expect(gate.refusal(NEW_WRITE)).toMatch(
-      /^REFUSED HSET has to wait until all members run a version that knows it: .* level 1, it needs 2\. Upgrade/,
+    const newer = { ...command("hget"), needsLevel: RELEASED_LEVEL + 1 };
+    expect(gate.refusal(newer)).toMatch(
+      /^REFUSED HGET has to wait until all members run a version that knows it: .* level 11, it needs 12\. Upgrade/,
     );
-    expect(gate.refusal(NEW_READ)).toMatch(/^REFUSED HGET /);
-    for (const name of ["set", "get", "copy", "scan", "info", "config|set"]) {
+    for (const name of ["set", "eval", "json.get", "ft.alter"])
       expect(gate.refusal(command(name))).toBeNull();
-    }
-    level = 2;
-    expect([gate.refusal(NEW_WRITE), gate.refusal(NEW_READ)]).toEqual([null, null]);
+    level++;
+    expect(gate.refusal(newer)).toBeNull();
+  });
+
+  it.each([FEATURE_LEVEL_MIN, RELEASED_LEVEL - 1])("refuses all writes at level %i", (level) => {
+    const gate = new LevelGate(() => level);
+    for (const name of ["set", "blpop", "eval", "fcall", "json.get"])
+      expect(gate.refusal(command(name)), name).toMatch(/^LOADING .* a release before 0\.3\.0$/);
+    for (const name of ["get", "info", "ferrite.status"])
+      expect(gate.refusal(command(name))).toBeNull();
   });
 });

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { LEVEL_0_1, LEVEL_0_4 } from "../../../src/engine/feature-level.ts";
+import { LEVEL_0_4 } from "../../../src/engine/feature-level.ts";
 import { startTestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
 
@@ -99,8 +99,6 @@ describe("A script", () => {
     expect(await client.ask("EVAL", last, "0", ...others, "news")).toBe(":1\r\n");
     expect(await client.ask("EVAL", last, "0", ...others, "x", "news")).toBe(":0\r\n");
     expect(await client.ask("EVAL", last, "0", long)).toBe(":0\r\n");
-    test.replica.membership.level = LEVEL_0_1 - 1;
-    expect(await client.ask("EVAL", last, "0", "news")).toBe(":0\r\n");
   });
 
   it("below feature level 12 counts fewer channels if there are many patterns", async () => {

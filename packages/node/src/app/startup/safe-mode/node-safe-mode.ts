@@ -34,8 +34,6 @@ import {
 import { ProgressRecorder } from "./progress-recorder.ts";
 import { loadVotes, saveVotes, type StateDirectory } from "./state-files.ts";
 
-/** A peer that supports this level understands skip votes, whatever level the cluster is at. */
-const SKIP_VOTES_LEVEL = 10;
 /**
  * Added to the longest time that a write can take to reach the log. Allows for clock skew, and for slow commands ahead
  * of the one that is suspected of the crashes.
@@ -97,10 +95,7 @@ export class NodeSafeMode {
       machine,
       hasFinished: (place) => this.recorder.hasFinished(place),
       save: (votes, changed) => this.#save(votes, changed),
-      send: (to, message) => {
-        const level = links.members.featureLevelOf(to) ?? 0;
-        if (level >= SKIP_VOTES_LEVEL) links.transport.send(to, message);
-      },
+      send: (to, message) => void links.transport.send(to, message),
       entered: (command, resume) => {
         this.#hold(safeMode, command, machine()).then(() => resume(null), resume);
       },

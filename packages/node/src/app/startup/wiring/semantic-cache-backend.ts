@@ -11,7 +11,6 @@ import {
 } from "../../../server/http/semantic-cache/semantic-cache-backend.ts";
 import { HttpError } from "../../../server/http/http-error.ts";
 import type { TokenScope } from "../../../server/http/tokens/token.ts";
-import { LEVEL_0_1 } from "../../../engine/feature-level.ts";
 import type { RespServer } from "../../../server/redis/server.ts";
 import { consoleBackend } from "./console-backend.ts";
 
@@ -56,11 +55,7 @@ export function semanticCacheBackend(server: RespServer): SemanticCacheBackend {
       return refusal === null ? null : new HttpError(503, refusal);
     },
     clientsMax: () => server.config().maxClients,
-    keyChanges() {
-      const { membership } = server.replica;
-      return membership.featureLevel() < LEVEL_0_1 ? null : server.replica.keyChanges();
-    },
-    mayPack: () => server.replica.membership.featureLevel() >= LEVEL_0_1,
+    keyChanges: () => server.replica.keyChanges(),
     mayRead(name, key) {
       const user = server.guard.users().get(name);
       if (user === undefined) return false;

@@ -13,7 +13,6 @@ import type { WriteClient } from "../../../engine/state-machine/write-client.ts"
 import { FERRITE_VERSION } from "../../../engine/commands/ferrite-version.ts";
 import { ChangeFollowers } from "./change-followers.ts";
 import { LeaderHandler, type LeaderHandlerPorts } from "./leader-handler.ts";
-import { LEVEL_FIRST_RELEASE } from "../../../engine/feature-level.ts";
 import {
   underWay,
   type MemberAlarm,
@@ -174,9 +173,7 @@ export class ReplicatedMembers implements MembershipControl {
 
   /** Leader only. Raises an alarm about a member, or clears it if `text` is null. Returns false if the caller must retry later. */
   alarm(alarm: Omit<AlarmWrite, "write">): boolean {
-    return (
-      this.table.level >= LEVEL_FIRST_RELEASE && this.#leader.write({ write: "alarm", ...alarm })
-    );
+    return !this.table.awaitsRaise && this.#leader.write({ write: "alarm", ...alarm });
   }
 
   get isIdle(): boolean {

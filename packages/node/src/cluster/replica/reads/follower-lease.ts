@@ -13,8 +13,6 @@ export interface FollowerLeasePorts {
   readonly incarnation: number;
   /** Whether this node may hold a lease at the moment. */
   mayHold(): boolean;
-  /** False for an older version, which would close the link on a request. */
-  grantsLeases(leader: NodeId): boolean;
   send(to: NodeId, request: LeaseRequest): void;
 }
 
@@ -91,7 +89,7 @@ export class FollowerLease {
     const { core, incarnation } = this.#ports;
     const sequence = ++this.#sequence;
     const leader = core.role() === "leader" ? null : core.leader();
-    if (leader === null || !this.#ports.grantsLeases(leader)) return false;
+    if (leader === null) return false;
     this.#ports.send(leader, { kind: "leaseRequest", incarnation, sequence, isRelease });
     return true;
   }

@@ -55,7 +55,7 @@ export class ReplicatedSettings implements ClusterSettingsView {
   /** Whether the cluster supports cluster-wide settings but has not committed any yet. */
   get isOpen(): boolean {
     const { settings, members } = this.#ports.machine();
-    return members.level >= LEVEL_0_1 && settings.revision === 0;
+    return !members.awaitsRaise && settings.revision === 0;
   }
 
   propose(

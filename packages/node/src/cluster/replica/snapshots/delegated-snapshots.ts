@@ -22,7 +22,6 @@ export interface DelegatedSnapshotsPorts {
   readonly firstRequestId: number;
   monotonicMs(): number;
   connected(peer: NodeId): boolean;
-  lendsSnapshots(peer: NodeId): boolean;
   send(to: NodeId, payload: PeerPayload): boolean;
   /** The newest snapshot of this node. */
   latest(): SnapshotMeta | null;

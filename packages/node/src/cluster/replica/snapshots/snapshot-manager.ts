@@ -163,7 +163,6 @@ export class SnapshotManager {
       firstRequestId: options.firstRequestId,
       monotonicMs: () => clock.monotonicMs(),
       connected: (peer) => transport.connected(peer),
-      lendsSnapshots: (peer) => transport.lendsSnapshots(peer),
       send: (to, payload) => {
         this.#schedule();
         return transport.send(to, payload);
@@ -339,7 +338,11 @@ export class SnapshotManager {
       thresholdBytes: this.thresholdBytes,
     });
     const freesSegments = this.#tiering?.wantsSnapshot === true;
-    return (due || freesSegments) && this.#ports.clock.monotonicMs() >= this.#retryAtMs;
+    // After this snapshot, no start replays entries under the rules of an earlier release.
+    const isUpgraded = machine.upgradeIndex > this.latestIndex;
+    return (
+      (due || freesSegments || isUpgraded) && this.#ports.clock.monotonicMs() >= this.#retryAtMs
+    );
   }
 
   #turnIn(configuration: Configuration): SnapshotTurn {

@@ -34,8 +34,6 @@ export interface SnapshotSourcesPorts {
   readonly electionTimeoutMs: number;
   monotonicMs(): number;
   connected(peer: NodeId): boolean;
-  /** Whether the peer's version supports follower-served snapshots. */
-  lendsSnapshots(peer: NodeId): boolean;
   send(to: NodeId, payload: PeerPayload): boolean;
 }
 
@@ -182,7 +180,6 @@ export class SnapshotSources {
   /** Chooses the follower with the fewest receivers, and among those the one with the longest log. */
   #choose(to: NodeId): NodeId | null {
     const ports = this.#ports;
-    if (!ports.lendsSnapshots(to)) return null;
     const nowMs = ports.monotonicMs();
     const followers = ports.core.status().progress;
     for (const receiver of this.#delegations.keys()) {
@@ -195,7 +192,7 @@ export class SnapshotSources {
     } | null = null;
     for (const [id, { state, active, matchIndex }] of followers) {
       if (id === to || state === "snapshot" || !active) continue;
-      if (!ports.connected(id) || !ports.lendsSnapshots(id)) continue;
+      if (!ports.connected(id)) continue;
       if (this.#isAvoided(to, id, nowMs)) continue;
       const delegations = [...this.#delegations.values()].filter(
         ({ source }) => source.node === id,

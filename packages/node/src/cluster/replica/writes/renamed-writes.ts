@@ -94,7 +94,7 @@ export class RenamedWrites implements WritePath {
     this.#path.confirmRead(...details);
   }
 
-  agreedTimeMs(): number | null {
+  agreedTimeMs(): number {
     return this.#path.agreedTimeMs();
   }
 

@@ -29,6 +29,8 @@ const VERSION_LENGTH_MAX = 100;
 /** An upper bound for all future releases. */
 const FEATURE_LEVEL_SAID_MAX = 0xffff;
 const MAGIC = 0x52524546;
+/** Release 0.3.0 sends certain frames only to peers that announce these. */
+const FLAGS_OF_0_3 = { lendsSnapshots: true, relaysMessages: true, comparesClocks: true };
 
 export interface Hello {
   readonly groupId: number;
@@ -50,8 +52,8 @@ export interface Hello {
   readonly certificate: string | null;
   /** Whether this link replaces an existing one that still has frames in flight. */
   readonly successor: boolean;
-  /** Whether this link only asks for the peer's hello, and then closes. Null if the sender does not support inquiries. */
-  readonly inquiry: boolean | null;
+  /** Whether this link only asks for the peer's hello, and then closes. */
+  readonly inquiry: boolean;
   /** Proof that the sender has the join-token (join-proof.ts). Null if it has none or needs none. */
   readonly joinProof: string | null;
   /** The highest feature level that the node supports, or 0 if not sent. */
@@ -64,12 +66,6 @@ export interface Hello {
   readonly sentinelPorts?: SentinelPorts | undefined;
   /** Absent in versions without regions. */
   readonly location?: Location | undefined;
-  /** Whether the node supports follower-served snapshot transfers. */
-  readonly lendsSnapshots: boolean;
-  /** Whether the node supports the frames that relay pub/sub messages. */
-  readonly relaysMessages: boolean;
-  /** Whether the node supports the wall clock frame. */
-  readonly comparesClocks: boolean;
   /** The node's probe datagram endpoint, or null. A node that has one supports the probe key frame. */
   readonly probes: ProbeContact | null;
   /**
@@ -144,7 +140,7 @@ const helloSchema: z.ZodType<Hello> = z
       .nullable()
       .default(null),
     successor: z.boolean().default(false),
-    inquiry: z.boolean().nullable().default(null),
+    inquiry: z.boolean().default(false),
     joinProof: z
       .string()
       .regex(/^[0-9a-f]{64}$/)
@@ -159,9 +155,6 @@ const helloSchema: z.ZodType<Hello> = z
     tlsAddress: address.nullable().default(null),
     sentinelPorts: z.object({ plain: optionalPort, tls: optionalPort }).optional(),
     location: z.object({ region: locationName, zone: locationName }).optional(),
-    lendsSnapshots: z.boolean().default(false),
-    relaysMessages: z.boolean().default(false),
-    comparesClocks: z.boolean().default(false),
     probes: probesSchema.nullable().default(null),
     members: z.array(hintSchema).max(MEMBERS_MAX).nullable().default(null),
     gossip: gossipSchema.nullable().default(null),
@@ -179,7 +172,7 @@ export function claimsMembership(hello: Hello): boolean {
  * @throws PeerError notEncodable when it is larger than a handshake frame may be.
  */
 export function writeHello(writer: FrameWriter, hello: Hello, senderTimeMs: number): void {
-  const json = Buffer.from(JSON.stringify(hello), "utf8");
+  const json = Buffer.from(JSON.stringify({ ...hello, ...FLAGS_OF_0_3 }), "utf8");
   const bodyBytes = 8 + json.length;
   if (HEADER_BYTES + bodyBytes > HANDSHAKE_FRAME_BYTES_MAX) {
     throw new PeerError("notEncodable", `A hello of ${bodyBytes} bytes is too large.`);

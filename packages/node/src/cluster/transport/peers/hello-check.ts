@@ -4,6 +4,7 @@ import { GROUP_ID } from "../codec/frame.ts";
 import { claimsMembership, type Hello } from "../codec/hello.ts";
 import type { DialTargets } from "../dialing/dial-targets.ts";
 import type { Refusal } from "../codec/refusal.ts";
+import { RELEASED_LEVEL } from "../../../engine/feature-level.ts";
 
 export interface HelloContext {
   readonly selfId: NodeId;
@@ -41,6 +42,13 @@ const ASKING: HelloVerdict = { kind: "asking" };
 export function checkHello(hello: Hello, context: HelloContext): HelloVerdict {
   const refusal = refusalOfIdentity(hello, context);
   if (refusal !== null) return { kind: "refused", refusal };
+  if (hello.featureLevel < RELEASED_LEVEL) {
+    return refused(
+      "featureLevel",
+      `"${hello.name}" runs ${versionText(hello.version)}, and "${context.selfName}" runs version ${context.selfVersion}, which works ` +
+        "only beside 0.3.0 or later: upgrade the cluster to 0.3.0 first, or stop all nodes and start the new version on each.",
+    );
+  }
   return context.clusterId === null
     ? checkUnformed(hello, context)
     : checkInCluster(hello, context, context.clusterId);

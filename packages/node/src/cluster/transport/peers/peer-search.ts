@@ -218,7 +218,7 @@ export class PeerSearch {
 
   /**
    * Whether an address can be skipped because its node is connected. It is still queried periodically, since a load balancer may lead
-   * to another node. An older release is never queried while connected, because it would treat the inquiry as a replacement link.
+   * to another node.
    */
   #isReached(address: string): boolean {
     const name = this.#answers.get(address);
@@ -227,6 +227,6 @@ export class PeerSearch {
       .find(({ name: each, dialer }) => each === name || dialer.addresses.worked === address);
     const link = peer?.dialer.link ?? null;
     if (link?.isOpen !== true) return false;
-    return link.hello?.inquiry === null || this.#rounds % LOOKS_FOR_ALL !== 0;
+    return this.#rounds % LOOKS_FOR_ALL !== 0;
   }
 }

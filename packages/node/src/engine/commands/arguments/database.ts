@@ -1,12 +1,13 @@
 /**
  * Helpers for numbered databases, which share one keyspace. A request sees only the keys of `KeyspaceApi.database`,
- * which is 0 until the client sends SELECT. Members of older versions support only database 0.
+ * which is 0 until the client sends SELECT.
  */
 import { DATABASES, type KeyspaceApi } from "@ferrite/storage";
-import { LEVEL_0_1 } from "../../feature-level.ts";
+import { FEATURE_LEVEL_MAX } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { DATABASE_OUT_OF_RANGE, NOT_AN_INTEGER } from "../error-texts.ts";
 import { parseInt64 } from "./integer.ts";
+import { hasDatabases } from "../../replay/level-rules.ts";
 
 const INT32_MAX = 2_147_483_647n;
 const INT32_MIN = -2_147_483_648n;
@@ -21,17 +22,21 @@ export function readDatabase(argv: Argv, index: number): number | string {
   return Number(number);
 }
 
-/** Like `readDatabase`, but also checks the range. Below `LEVEL_0_1`, only database 0 exists. */
-export function usableDatabase(argv: Argv, index: number, featureLevel: number): number | string {
+/** Like `readDatabase`, but also checks the range. COPY passes its level, because the first release had it. */
+export function usableDatabase(
+  argv: Argv,
+  index: number,
+  featureLevel: number = FEATURE_LEVEL_MAX,
+): number | string {
   const database = readDatabase(argv, index);
   if (typeof database === "string") return database;
-  const count = featureLevel >= LEVEL_0_1 ? DATABASES : 1;
+  const count = hasDatabases(featureLevel) ? DATABASES : 1;
   return database >= 0 && database < count ? database : DATABASE_OUT_OF_RANGE;
 }
 
 /** For ACL checks: the bit of the database that argument `index` names, or 0 if the command will refuse that argument. */
 export function databaseBit(argv: Argv, index: number): number {
-  const database = usableDatabase(argv, index, LEVEL_0_1);
+  const database = usableDatabase(argv, index);
   return typeof database === "string" ? 0 : 1 << database;
 }
 
@@ -54,9 +59,9 @@ export function withDatabase<Outcome>(
  * Returns the database that a SELECT in a transaction selects for later commands, or null if the request is no valid
  * SELECT.
  */
-export function selectedDatabase(argv: Argv, featureLevel: number): number | null {
+export function selectedDatabase(argv: Argv): number | null {
   if (argv.count !== 2 || !argv.isWord(0, "SELECT")) return null;
-  const database = usableDatabase(argv, 1, featureLevel);
+  const database = usableDatabase(argv, 1);
   return typeof database === "string" ? null : database;
 }
 

@@ -1,4 +1,3 @@
-import { LEVEL_0_2 } from "../../feature-level.ts";
 import { keyAt, keyRange, write, oneOf, word } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -6,6 +5,7 @@ import { SYNTAX_ERROR } from "../error-texts.ts";
 import { findStringToRead, NOT_A_STRING } from "../string/value.ts";
 import { combineBits, invertBits, keepSingleBits } from "./combined-bits.ts";
 import { bitopCost } from "./costs.ts";
+import { hasRedis8Options } from "../../replay/level-rules.ts";
 
 const OPERATIONS = ["and", "or", "xor", "not"] as const;
 const ALL_OPERATIONS = [...OPERATIONS, "diff", "diff1", "andor", "one"] as const;
@@ -75,7 +75,7 @@ function runBitop(context: WriteContext): void {
 }
 
 function readOperation({ argv, featureLevel }: WriteContext): Operation | null {
-  const known: readonly Operation[] = featureLevel >= LEVEL_0_2 ? ALL_OPERATIONS : OPERATIONS;
+  const known: readonly Operation[] = hasRedis8Options(featureLevel) ? ALL_OPERATIONS : OPERATIONS;
   return known.find((name) => argv.isWord(1, name.toUpperCase())) ?? null;
 }
 

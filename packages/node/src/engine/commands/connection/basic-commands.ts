@@ -1,11 +1,8 @@
 /** PING, ECHO, SELECT, RESET and QUIT. */
-import { LEVEL_0_1 } from "../../feature-level.ts";
 import { databaseBit, usableDatabase } from "../arguments/database.ts";
 import { arg, edge, optional } from "../builders.ts";
 import type { EdgeCommand, KeyContext, WriteContext } from "../command.ts";
-import { LOADING } from "../error-texts.ts";
 import { wrongArityText } from "../registry/refusal.ts";
-import { isLoading } from "../server/loading.ts";
 
 /** PING [message]: programs use it as a readiness probe, so it fails while the node is not ready. */
 export const ping: EdgeCommand = edge("ping", "connection", {
@@ -63,32 +60,18 @@ export const select: EdgeCommand = edge("select", "connection", {
   flags: ["loading", "stale", "fast"],
   databasesOf: (argv) => databaseBit(argv, 1),
   arguments: [arg("index", "integer")],
-  run({ argv, client, server, reply }) {
-    const featureLevel = server.replica.membership.featureLevel();
-    const database = usableDatabase(argv, 1, featureLevel);
-    if (typeof database === "number") {
-      client.database = database;
-      reply.ok();
-    } else if (typeof usableDatabase(argv, 1, LEVEL_0_1) === "number") {
-      if (isLoading(server)) {
-        // The feature level is not known yet. Close the connection, because some clients ignore the error and would
-        // continue in database 0.
-        reply.error(LOADING);
-        client.close(true);
-        return;
-      }
-      reply.error(
-        "REFUSED databases other than 0 are unavailable until all members support them: the " +
-          `cluster is at feature level ${featureLevel}, they need ${LEVEL_0_1}`,
-      );
-    } else reply.error(database);
+  run({ argv, client, reply }) {
+    const database = usableDatabase(argv, 1);
+    if (typeof database === "string") return reply.error(database);
+    client.database = database;
+    reply.ok();
   },
   runInScript: selectInScript,
 });
 
 /** The selection lasts until the script ends. */
-function selectInScript({ argv, keyspace, featureLevel, reply }: WriteContext): void {
-  const database = usableDatabase(argv, 1, featureLevel);
+function selectInScript({ argv, keyspace, reply }: WriteContext): void {
+  const database = usableDatabase(argv, 1);
   if (typeof database === "string") return reply.error(database);
   keyspace.database = database;
   reply.ok();

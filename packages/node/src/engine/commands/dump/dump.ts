@@ -1,5 +1,4 @@
 import { ValueType, type EntryRef } from "@ferrite/storage";
-import { FEATURE_LEVEL_MAX, LEVEL_0_1 } from "../../feature-level.ts";
 import { payloadFooter } from "../../rdb/payload.ts";
 import { ValueOutput } from "../../rdb/value-output.ts";
 import { KEY, keyAt, read } from "../builders.ts";
@@ -51,8 +50,8 @@ function dumpCost(estimate: Estimate): void {
  * be restored.
  */
 function hasNoFieldLeft(context: KeyContext, ref: EntryRef): boolean {
-  const { keyspace, nowMs, featureLevel = FEATURE_LEVEL_MAX } = context;
-  if (keyspace.type(ref) !== ValueType.Hash || featureLevel < LEVEL_0_1) return false;
+  const { keyspace, nowMs } = context;
+  if (keyspace.type(ref) !== ValueType.Hash) return false;
   keyspace.hashes.open(ref, nowMs);
   return keyspace.hashes.length === 0;
 }

@@ -2,14 +2,13 @@
  * Returns the newest DUMP payload version that a write accepts. It follows the feature level, because older members
  * would reject newer payloads.
  */
-import { LEVEL_0_1, LEVEL_0_4 } from "../../feature-level.ts";
-import { REDIS_7_4, REDIS_8_6, REDIS_8_8 } from "../../rdb/payload.ts";
+import { LEVEL_0_4 } from "../../feature-level.ts";
+import { REDIS_8_6, REDIS_8_8 } from "../../rdb/payload.ts";
 import { STREAM_8_6 } from "../../rdb/stream-reader.ts";
 import type { WriteContext } from "../command.ts";
 
 export function payloadVersionMax({ featureLevel }: WriteContext): number {
-  if (featureLevel >= LEVEL_0_4) return REDIS_8_8;
-  return featureLevel >= LEVEL_0_1 ? REDIS_8_6 : REDIS_7_4;
+  return featureLevel >= LEVEL_0_4 ? REDIS_8_8 : REDIS_8_6;
 }
 
 /** Whether every member at this feature level can read values of this RDB type. */

@@ -1,5 +1,4 @@
 import type { ByteRange } from "@ferrite/storage";
-import { LEVEL_0_1 } from "../../feature-level.ts";
 import { RdbValueError } from "../../rdb/errors.ts";
 import { payloadContent } from "../../rdb/payload.ts";
 import { unpackedLengthMax } from "../../rdb/unpacked-length.ts";
@@ -16,7 +15,6 @@ import { findKey } from "../lookup.ts";
 import { STRING_BYTES_MAX } from "../string/value.ts";
 import { BuiltValue } from "./built-value.ts";
 import { isReadableAt, payloadVersionMax } from "./payload-version.ts";
-import { RestoredValue } from "./restored-value.ts";
 import { READ_NS, unpackingCharge } from "../costs.ts";
 import { type Estimate, OverBudget } from "../views/budget-view.ts";
 
@@ -117,10 +115,7 @@ function restoredBytes(argv: Argv): number {
 /** Returns false if the value is corrupt or empty. */
 function build(context: WriteContext, key: ByteRange, content: Buffer): boolean {
   if (!isReadableAt(context.featureLevel, content[0])) return false;
-  const value =
-    context.featureLevel >= LEVEL_0_1
-      ? new BuiltValue(context, key)
-      : new RestoredValue(context, key);
+  const value = new BuiltValue(context, key);
   const input = new ValueInput(content.subarray(1), STRING_BYTES_MAX, unpackingCharge(context));
   try {
     readValue(content[0], input, value);

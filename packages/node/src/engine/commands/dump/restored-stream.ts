@@ -13,22 +13,13 @@ import type {
 
 export class RestoredStream {
   readonly #streams: Streams;
-  readonly #countsRead: boolean;
-  readonly #mayStem: boolean;
   readonly #id: StreamId = new StreamId();
   #group: ByteRange | null = null;
   #pending: RestoredPending = new RestoredPending();
 
-  /** With `countsRead`, a group's `entries-read` is derived if the payload lacks it. */
-  constructor(
-    streams: Streams,
-    key: ByteRange,
-    options: { readonly nowMs: number; readonly countsRead: boolean; readonly mayStem: boolean },
-  ) {
+  constructor(streams: Streams, key: ByteRange, nowMs: number) {
     this.#streams = streams;
-    this.#countsRead = options.countsRead;
-    this.#mayStem = options.mayStem;
-    streams.make(key, options.nowMs);
+    streams.make(key, nowMs);
   }
 
   entry(id: Buffer, fields: EntryFields): void {
@@ -37,7 +28,7 @@ export class RestoredStream {
     if (this.#id.compare(head.lastId) <= 0 && (head.length > 0 || !this.#id.isFirst)) {
       throw new RdbValueError("the entries of a stream are out of order");
     }
-    rows.appendBuffered(this.#id, fields, fields.count, this.#mayStem);
+    rows.appendBuffered(this.#id, fields, fields.count);
   }
 
   facts({ lastId, maxDeletedId, entriesAdded }: StreamFacts): void {
@@ -62,7 +53,7 @@ export class RestoredStream {
     group.record.lastId.copy(lastId, 0);
     if (entriesRead !== null) group.record.entriesRead = counterOf(entriesRead);
     // Payloads of Redis 6.2 and older lack the counter, so derive it from the group's last ID.
-    else if (this.#countsRead) group.record.entriesRead = readUpTo(head, group.record.lastId);
+    else group.record.entriesRead = readUpTo(head, group.record.lastId);
   }
 
   pending(pending: StreamPending): void {

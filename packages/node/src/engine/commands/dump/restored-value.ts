@@ -11,7 +11,7 @@ import type {
   VectorElement,
   VectorSetFacts,
 } from "../../rdb/value-visitor.ts";
-import { LEVEL_0_1, LEVEL_0_4 } from "../../feature-level.ts";
+import { LEVEL_0_4 } from "../../feature-level.ts";
 import type { WriteContext } from "../command.ts";
 import { restoreJson } from "../json/value-type.ts";
 import { RestoredStream } from "./restored-stream.ts";
@@ -127,11 +127,7 @@ export class RestoredValue implements ValueVisitor {
   }
 
   stream(): void {
-    this.#stream = new RestoredStream(this.keyspace.streams, this.key, {
-      nowMs: this.nowMs,
-      countsRead: this.#featureLevel >= LEVEL_0_1,
-      mayStem: this.#featureLevel >= LEVEL_0_1,
-    });
+    this.#stream = new RestoredStream(this.keyspace.streams, this.key, this.nowMs);
     this.#finish = () => this.#stream?.end();
     // A stream may be empty.
     this.#parts = 1;
@@ -174,8 +170,6 @@ export class RestoredValue implements ValueVisitor {
   }
 
   vectorSet(facts: VectorSetFacts): void {
-    // Older members lack this type and reject the payload as corrupt.
-    if (this.#featureLevel < LEVEL_0_1) throw new RdbValueError("its type is not known");
     const { vectorSets } = this.keyspace;
     this.#vectorSet = new RestoredVectorSet(vectorSets, this.key, facts, this.nowMs);
   }

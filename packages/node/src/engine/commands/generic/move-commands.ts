@@ -145,12 +145,11 @@ export const move: WriteCommand = write("move", "generic", {
   databasesOf: (argv, selected) => selected | databaseBit(argv, 2),
   keySpecs: [keyAt(1, "RW", "access", "update")],
   arguments: [KEY, arg("db", "integer")],
-  wasNotForScripts: true,
   cost: moveCost,
   run(context) {
-    const { argv, keyspace, featureLevel, nowMs, reply } = context;
+    const { argv, keyspace, nowMs, reply } = context;
     const from = keyspace.database;
-    const to = usableDatabase(argv, 2, featureLevel);
+    const to = usableDatabase(argv, 2);
     if (typeof to === "string") return reply.error(to);
     if (to === from) return reply.error("ERR source and destination objects are the same");
     const ref = findKey(context, 1);

@@ -2,14 +2,13 @@
  * Limits SORT's copies of the values that BY and GET name. Every element may name the same long value, so a short
  * command could otherwise exhaust memory: as a write on every node, and again at each replay.
  */
-import { FEATURE_LEVEL_MAX, LEVEL_0_1 } from "../../feature-level.ts";
 import { ByteStrings } from "../algorithms/byte-strings.ts";
 import type { KeyContext } from "../command.ts";
 import { addCopyEffort, addEffort } from "../effort.ts";
 import type { Found } from "./sort-pattern.ts";
 import { READ_NS } from "../costs.ts";
 
-/** The limit below the feature level of budgets. */
+/** The limit in logs of release 0.1.0, which had no budgets. */
 export const SORT_COPIES_BYTES_MAX: number = 256 * 1024 * 1024;
 /** Counted for each copy, in addition to its length. */
 export const COPY_OVERHEAD_BYTES = 8;
@@ -24,10 +23,9 @@ export class SortCopies {
   readonly #budget: KeyContext["budget"];
   #bytesLeft: number;
 
-  constructor({ featureLevel = FEATURE_LEVEL_MAX, budget }: KeyContext) {
+  constructor({ budget }: KeyContext) {
     this.#budget = budget;
-    this.#bytesLeft =
-      budget !== undefined || featureLevel < LEVEL_0_1 ? Infinity : SORT_COPIES_BYTES_MAX;
+    this.#bytesLeft = budget !== undefined ? Infinity : SORT_COPIES_BYTES_MAX;
   }
 
   /** Copies a value, or an empty string for a missing one. Returns false if that exceeds the limit. */

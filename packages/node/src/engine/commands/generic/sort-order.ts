@@ -1,5 +1,4 @@
 /** Computes the order for SORT: numeric or bytewise, by the elements or by the values that BY names. */
-import { LEVEL_0_1 } from "../../feature-level.ts";
 import type { ByteStrings } from "../algorithms/byte-strings.ts";
 import type { KeyContext } from "../command.ts";
 import { SortCopies, TOO_MUCH_TO_COPY } from "./sort-copies.ts";
@@ -35,7 +34,7 @@ export function inSortOrder(
 ): Uint32Array | string {
   const { by, isAlphabetic, isDescending, isUnsorted, destination } = options;
   // A set's order is arbitrary, so it must not reach a stored list or a script whose writes may depend on it.
-  const isKept = destination !== 0 || isForScript(context);
+  const isKept = destination !== 0 || context.isInScript === true;
   const isUnordered = isSet && isUnsorted && isKept;
   const indexes = new Uint32Array(elements.count).map((_, index) => index);
   if (isUnsorted && !isUnordered) return isDescending && !isSet ? indexes.toReversed() : indexes;
@@ -46,10 +45,6 @@ export function inSortOrder(
   if (typeof compare === "string") return compare;
   const sign = isDescending ? -1 : 1;
   return indexes.toSorted((left, right) => sign * compare(left, right) || left - right);
-}
-
-function isForScript({ isInScript = false, featureLevel = 0 }: KeyContext): boolean {
-  return isInScript && featureLevel >= LEVEL_0_1;
 }
 
 /** Ties are broken bytewise. A missing value counts as 0. */

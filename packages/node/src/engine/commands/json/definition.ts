@@ -96,7 +96,7 @@ function execute<Request extends JsonRequest>(
     request.charge(40);
     result = run(request);
   } catch (error) {
-    const text = refusalText(error, request.context.featureLevel);
+    const text = refusalText(error);
     request.abandon();
     return reply.error(text);
   }

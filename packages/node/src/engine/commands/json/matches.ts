@@ -2,7 +2,6 @@
  * Helpers for commands that apply one operation to every match of a JSON type. With JSONPath, the reply is a list with
  * null for matches of other types.
  */
-import { LEVEL_0_3 } from "../../feature-level.ts";
 import type { Editor } from "../../json/edits.ts";
 import { selectValues, type JsonPath, type JsonValue } from "../../json/index.ts";
 import type { Match } from "../../json/select.ts";
@@ -15,6 +14,7 @@ import {
   type JsonRequest,
   type JsonWrite,
 } from "./request.ts";
+import { followsMovedArrays } from "../../replay/level-rules.ts";
 
 export interface Kind<Value extends JsonValue> {
   readonly name: string;
@@ -62,7 +62,7 @@ export function editEach<Value extends JsonValue, Each>(
   kind: Kind<Value>,
   edit: (value: Value, editor: Editor, match: Match) => Each,
 ): (Each | undefined)[] {
-  const followsArrays = request.context.featureLevel >= LEVEL_0_3;
+  const followsArrays = followsMovedArrays(request.context.featureLevel);
   return request.edit(1, (editor) =>
     editor.select(path).map((match) => {
       request.charge(2 * REPLY_STEPS, 64);

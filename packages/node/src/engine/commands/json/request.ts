@@ -3,7 +3,6 @@
  * atomically.
  */
 import { ValueType } from "@ferrite/storage";
-import { FEATURE_LEVEL_MAX, LEVEL_0_3 } from "../../feature-level.ts";
 import { Editor } from "../../json/edits.ts";
 import { JsonError, parseJson, parsePath, printJson } from "../../json/index.ts";
 import type { JsonPath, JsonValue } from "../../json/index.ts";
@@ -178,10 +177,10 @@ export class JsonWrite extends JsonRequest<WriteContext> {
 }
 
 /** The text of the error reply. Errors that are not about the request are thrown again. */
-export function refusalText(error: unknown, featureLevel: number = FEATURE_LEVEL_MAX): string {
+export function refusalText(error: unknown): string {
   if (error instanceof Refusal) return error.message;
   if (!(error instanceof JsonError)) throw error;
-  return `ERR ${featureLevel < LEVEL_0_3 ? error.formerMessage : error.message}`;
+  return `ERR ${error.message}`;
 }
 
 export function missingPath({ text }: JsonPath, alternative = ""): Refusal {

@@ -1,5 +1,4 @@
 import type { ByteRange } from "@ferrite/storage";
-import { LEVEL_0_2 } from "../../feature-level.ts";
 import { JsonError, parseJson, printJson } from "../../json/index.ts";
 import { RdbValueError } from "../../rdb/errors.ts";
 import { writeJson } from "../../rdb/json-value.ts";
@@ -7,6 +6,7 @@ import { MODULE_VALUE } from "../../rdb/module-value.ts";
 import type { WriteContext } from "../command.ts";
 import { PLAIN_BYTES, REDIS_MODULE_TYPE, type ValueTypeSpec } from "../value-type-spec.ts";
 import { Meter, storedText, storeText } from "./stored-document.ts";
+import { hasRedis8Options } from "../../replay/level-rules.ts";
 
 export const jsonType: ValueTypeSpec = {
   name: "ReJSON-RL",
@@ -27,8 +27,7 @@ export function restoreJson(
   key: ByteRange,
   text: Buffer,
 ): void {
-  // Older members have no such type and refuse the payload as corrupt.
-  if (context.featureLevel < LEVEL_0_2) throw new RdbValueError("its type is not known");
+  if (!hasRedis8Options(context.featureLevel)) throw new RdbValueError("its type is not known");
   const meter = new Meter(context.budget);
   let compact: Buffer;
   try {

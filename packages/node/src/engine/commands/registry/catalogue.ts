@@ -1,7 +1,6 @@
 /** The command table as the ACL engine sees it: names, categories and a dense number for each. */
 import type { CommandCatalogue, CommandEntry } from "@ferrite/acl";
 import { ACL_CATEGORIES, type CommandSpec } from "../command.ts";
-import { levelInRules } from "./command-level.ts";
 import { UNSUPPORTED_COMMANDS, type UnsupportedCommand } from "./unsupported-commands.ts";
 import type { CommandTable } from "./table.ts";
 
@@ -25,7 +24,7 @@ export function commandCatalogue(table: CommandTable): NumberedCatalogue {
   const number = (spec: CommandSpec, subcommands: readonly CommandEntry[]): CommandEntry => {
     const { name, categories, flags } = spec;
     const isNoAuth = flags.includes("no_auth");
-    const needsLevel = levelInRules(spec);
+    const { needsLevel = 0 } = spec;
     const entry = enter({ name, categories, subcommands, isNoAuth, needsLevel });
     ids.set(spec, entry.id);
     return entry;

@@ -33,7 +33,6 @@ export function inOneShape(spec: CommandSpec): CommandSpec {
     scriptsNeedLevel: given.scriptsNeedLevel,
     isNodeSpecific: given.isNodeSpecific,
     mayReplicate: given.mayReplicate,
-    wasNotForScripts: given.wasNotForScripts,
     keySpecs: given.keySpecs,
     readsAllKeys: given.readsAllKeys,
     databasesOf: given.databasesOf,

@@ -1,5 +1,6 @@
 import type { RunnableCommand, TransactionCommand } from "../command.ts";
-import { FEATURE_LEVEL_MAX, LEVEL_0_2 } from "../../feature-level.ts";
+import { FEATURE_LEVEL_MAX } from "../../feature-level.ts";
+import { hasRedis8Options } from "../../replay/level-rules.ts";
 
 /** Whether scripts may call this command, regardless of ACLs. */
 export function isForScripts(
@@ -7,7 +8,7 @@ export function isForScripts(
   featureLevel: number = FEATURE_LEVEL_MAX,
 ): command is Exclude<RunnableCommand, TransactionCommand> {
   if (command.flags.includes("noscript")) return false;
-  if (featureLevel < LEVEL_0_2 && isBlockingPop(command)) return false;
+  if (!hasRedis8Options(featureLevel) && isBlockingPop(command)) return false;
   if (command.isNodeSpecific === true) return false;
   if (command.kind === "edge") return command.runInScript !== undefined;
   return command.kind !== "transaction";

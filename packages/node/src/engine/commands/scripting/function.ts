@@ -1,12 +1,12 @@
 /** FUNCTION and its subcommands. */
 import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
+import { payloadVersionMax } from "../dump/payload-version.ts";
 import { dumpLibraries, readLibraries } from "../../rdb/libraries.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { arg, container, edge, oneOf, optional, word, write } from "../builders.ts";
 import type { ContainerCommand, EdgeCommand, WriteCommand } from "../command.ts";
 import { basicCost, scriptCost, unpackingCharge } from "../costs.ts";
-import { payloadVersionMax } from "../dump/payload-version.ts";
 import { replyHelp } from "../registry/help.ts";
 import { quotedArgument, subcommandSyntaxText } from "../registry/refusal.ts";
 import type { Library, RestorePolicy, ScriptFunction } from "../views/scripts-view.ts";

@@ -1,11 +1,12 @@
 /** The commands on whole databases. */
 import { ALL_DATABASES } from "@ferrite/acl";
-import { LEVEL_0_2, LEVEL_0_4 } from "../../feature-level.ts";
+import { LEVEL_0_4 } from "../../feature-level.ts";
 import { databaseBit, readDatabase, usableDatabase } from "../arguments/database.ts";
 import { arg, oneOf, optional, read, word, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { basicCost, flushCost } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
+import { flushesLazily } from "../../replay/level-rules.ts";
 
 /**
  * Removes the keys of one database, or of all if it is null. The latter takes constant time, because the garbage
@@ -20,7 +21,7 @@ function flushKeyspace(context: WriteContext, database: number | null): void {
     return;
   }
   if (database === null) keyspace.clear();
-  else if (isAsync && (context.featureLevel ?? 0) >= LEVEL_0_2) keyspace.clearDatabaseLazily();
+  else if (isAsync && flushesLazily(context.featureLevel ?? 0)) keyspace.clearDatabaseLazily();
   else keyspace.clearDatabase();
   // Shards share the index definitions, and the other shards still have keys. Before level 12, the first shard dropped them.
   const keepsIndexes =
@@ -111,15 +112,14 @@ export const swapdb: WriteCommand = write("swapdb", "server", {
   categories: ["keyspace", "dangerous"],
   databasesOf: (argv) => databaseBit(argv, 1) | databaseBit(argv, 2),
   arguments: [arg("index1", "integer"), arg("index2", "integer")],
-  wasNotForScripts: true,
   cost: (estimate) => estimate.work(30_000),
   run(context) {
-    const { argv, keyspace, featureLevel, reply } = context;
+    const { argv, keyspace, reply } = context;
     if (typeof readDatabase(argv, 1) === "string") return reply.error("ERR invalid first DB index");
     if (typeof readDatabase(argv, 2) === "string")
       return reply.error("ERR invalid second DB index");
-    const first = usableDatabase(argv, 1, featureLevel);
-    const second = usableDatabase(argv, 2, featureLevel);
+    const first = usableDatabase(argv, 1);
+    const second = usableDatabase(argv, 2);
     if (typeof first === "string") return reply.error(first);
     if (typeof second === "string") return reply.error(second);
     if (first !== second) {

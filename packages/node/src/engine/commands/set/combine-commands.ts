@@ -1,6 +1,5 @@
 /** The union, intersection and difference of sets. */
 import type { ByteRange, MemberList, SetReader } from "@ferrite/storage";
-import { LEVEL_0_1 } from "../../feature-level.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { BulkRow } from "../bulk-row.ts";
@@ -55,8 +54,7 @@ function storeMembers(
   if (!find((member) => void members.add(member))) return;
   const key = destination.set(argv, 1);
   if (members.count > 0) {
-    const mayBuild = context.featureLevel >= LEVEL_0_1;
-    if (!mayBuild || !keyspace.sets.build(key, members, nowMs)) addEach(context, key, members);
+    if (!keyspace.sets.build(key, members, nowMs)) addEach(context, key, members);
     context.changed(1, KeyEvent.Set, event);
   } else if (keyspace.remove(key.buffer, key.start, key.end, nowMs)) {
     context.changed(1, KeyEvent.Generic, "del");

@@ -1,5 +1,4 @@
 import type { ByteRange, MemberList } from "@ferrite/storage";
-import { LEVEL_0_1 } from "../../feature-level.ts";
 import type { WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 
@@ -16,9 +15,7 @@ export function storeMembers(
   const { argv, keyspace, nowMs, reply } = context;
   const key = { buffer: argv.buffer, start: argv.starts[index], end: argv.ends[index] };
   if (members.count > 0) {
-    const mayBuild = context.featureLevel >= LEVEL_0_1;
-    if (!mayBuild || !keyspace.sortedSets.build(key, members, nowMs))
-      addEach(context, key, members);
+    if (!keyspace.sortedSets.build(key, members, nowMs)) addEach(context, key, members);
     context.changed(index, KeyEvent.SortedSet, event);
   } else if (keyspace.remove(key.buffer, key.start, key.end, nowMs)) {
     context.changed(index, KeyEvent.Generic, "del");

@@ -4,7 +4,8 @@ import type { KeyContext } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { millisecondsArgument } from "../timeout.ts";
-import { FEATURE_LEVEL_MAX, LEVEL_0_2 } from "../../feature-level.ts";
+import { FEATURE_LEVEL_MAX } from "../../feature-level.ts";
+import { hasRedis8Options } from "../../replay/level-rules.ts";
 
 export interface ReadOptions {
   /** The index of the first key. One ID per key follows the keys. */
@@ -95,7 +96,7 @@ function readAll(
       if (!isGroup) return onlyInGroups("GROUP");
       options.group = index + 1;
       index += 2;
-    } else if (left > 0 && featureLevel >= LEVEL_0_2 && argv.isWord(index, "CLAIM")) {
+    } else if (left > 0 && hasRedis8Options(featureLevel) && argv.isWord(index, "CLAIM")) {
       if (!isGroup) return onlyInGroups("CLAIM");
       index += 1;
       const idleMs = parseInteger(argv.buffer, argv.starts[index], argv.ends[index]);

@@ -21,7 +21,7 @@ export function replyGroupInFull(context: KeyContext, rank: number, most: number
   reply.bulkText("entries-read");
   replyIfKnown(reply, record.entriesRead === UNKNOWN_READ ? null : record.entriesRead);
   reply.bulkText("lag");
-  replyIfKnown(reply, lagOf(head, record, context.featureLevel));
+  replyIfKnown(reply, lagOf(head, record));
   reply.bulkText("pel-count");
   reply.integer(record.pending.count);
   reply.bulkText("pending");

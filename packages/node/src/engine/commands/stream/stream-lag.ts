@@ -1,7 +1,4 @@
-/**
- * How far a consumer group has read: exact, or unknown. Below feature level 10 the rules are those of Redis 7.0, which overlook entries
- * that were trimmed or deleted before the group read them.
- */
+/** How far a consumer group has read: exact, or unknown. */
 import {
   addCounters,
   subtractCounters,
@@ -11,19 +8,13 @@ import {
   type StreamHead,
   type StreamId,
 } from "@ferrite/storage";
-import { FEATURE_LEVEL_MAX, LEVEL_0_2 } from "../../feature-level.ts";
+import { countsSkippedEntries } from "../../replay/level-rules.ts";
 
 /** The number of entries that the group has yet to read; null if it is unknown. */
-export function lagOf(
-  head: StreamHead,
-  group: GroupRecord,
-  featureLevel: number = FEATURE_LEVEL_MAX,
-): Counter | null {
-  const isCorrected = featureLevel >= LEVEL_0_2;
+export function lagOf(head: StreamHead, group: GroupRecord): Counter | null {
   const { length, firstId, maxDeletedId } = head;
-  if (head.added === 0 || (isCorrected && length === 0)) return 0;
-  if (isCorrected && group.lastId.compare(firstId) < 0 && maxDeletedId.compare(firstId) < 0)
-    return length;
+  if (head.added === 0 || length === 0) return 0;
+  if (group.lastId.compare(firstId) < 0 && maxDeletedId.compare(firstId) < 0) return length;
   const read =
     group.entriesRead !== UNKNOWN_READ && !isDeletedFrom(head, group.lastId)
       ? group.entriesRead
@@ -38,10 +29,9 @@ export function countRead(
   id: StreamId,
   featureLevel: number,
 ): void {
-  const mayHaveSkipped =
-    featureLevel >= LEVEL_0_2
-      ? group.lastId.compare(head.firstId) < 0 || isDeletedFrom(head, group.lastId)
-      : isDeletedFrom(head, id);
+  const mayHaveSkipped = countsSkippedEntries(featureLevel)
+    ? group.lastId.compare(head.firstId) < 0 || isDeletedFrom(head, group.lastId)
+    : isDeletedFrom(head, id);
   if (group.entriesRead !== UNKNOWN_READ && !mayHaveSkipped) {
     group.entriesRead = addCounters(group.entriesRead, 1);
   } else if (head.added !== 0) {

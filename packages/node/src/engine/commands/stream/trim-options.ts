@@ -4,8 +4,9 @@ import type { KeyContext } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { INVALID_ID, readId, readNewId } from "./parse-stream-id.ts";
-import { FEATURE_LEVEL_MAX, LEVEL_0_2 } from "../../feature-level.ts";
+import { FEATURE_LEVEL_MAX } from "../../feature-level.ts";
 import { policyAt, type ReferencePolicy } from "./references.ts";
+import { hasRedis8Options } from "../../replay/level-rules.ts";
 
 /** The most rows that an approximate trim without LIMIT removes, which bounds its duration. */
 const ROWS_TRIMMED = 100;
@@ -103,7 +104,7 @@ export class TrimOptions {
   #laterOption(): ReferencePolicy | "IDMP" | "IDMPAUTO" | null {
     const { argv, featureLevel = FEATURE_LEVEL_MAX } = this.#context;
     const { index } = this;
-    if (featureLevel < LEVEL_0_2) return null;
+    if (!hasRedis8Options(featureLevel)) return null;
     if (this.#isAdding && index + 2 < argv.count && argv.isWord(index, "IDMP")) return "IDMP";
     if (this.#isAdding && index + 1 < argv.count && argv.isWord(index, "IDMPAUTO"))
       return "IDMPAUTO";

@@ -1,6 +1,5 @@
 /** Serves a blocked XREADGROUP with the new or released entries of one stream. */
 import { StreamId, ValueType } from "@ferrite/storage";
-import { LEVEL_0_1 } from "../../feature-level.ts";
 import type { WriteContext } from "../command.ts";
 import { collectionAt } from "../blocking-pops.ts";
 import { deliverAvailable, deliverNew, replyDelivery } from "./group-delivery.ts";
@@ -26,9 +25,7 @@ export function newEntriesFor(context: WriteContext, index: number, enough: numb
   start.copyOf(group.record.lastId);
   if (head.lastId.compare(start) <= 0) return released;
   start.increment();
-  const count = released + range.count(start, last, Math.min(enough, COUNTED_ENTRIES_MAX));
-  // From this feature level on, an entry that was added and deleted again wakes no consumer.
-  return context.featureLevel < LEVEL_0_1 ? Math.max(1, count) : count;
+  return released + range.count(start, last, Math.min(enough, COUNTED_ENTRIES_MAX));
 }
 
 /** Counts the released entries of the open group that have not been deleted, up to `enough`. */

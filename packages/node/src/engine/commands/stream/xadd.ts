@@ -1,5 +1,4 @@
 import { STREAM_ENTRY_BYTES_MAX } from "@ferrite/storage";
-import { LEVEL_0_1 } from "../../feature-level.ts";
 import { arg, block, KEY, multiple, oneOf, optional, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -104,8 +103,7 @@ function runXadd(context: WriteContext): void {
     reply.error(refusal);
     return;
   }
-  const mayStem = context.featureLevel >= LEVEL_0_1;
-  streams.rows.append(options.id, argv, options.index + 1, argv.count, mayStem);
+  streams.rows.append(options.id, argv, options.index + 1, argv.count);
   if (message !== null)
     streams.idempotentIds.remember(message.producer, message.id, nowMs, options.id);
   const trimmed = options.trim === null ? 0 : trimStream(streams, options.trim, options.policy);

@@ -188,7 +188,7 @@ const xinfoGroups: ReadCommand = read("xinfo|groups", "stream", {
       reply.bulkText("entries-read");
       replyIfKnown(reply, record.entriesRead === UNKNOWN_READ ? null : record.entriesRead);
       reply.bulkText("lag");
-      replyIfKnown(reply, lagOf(head, record, context.featureLevel));
+      replyIfKnown(reply, lagOf(head, record));
     }
   },
 });

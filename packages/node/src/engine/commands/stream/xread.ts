@@ -1,5 +1,4 @@
 import { StreamId } from "@ferrite/storage";
-import { LEVEL_0_2 } from "../../feature-level.ts";
 import { arg, block, KEY, multiple, optional, read } from "../builders.ts";
 import type { AwaitedRead, KeyContext, ReadCommand } from "../command.ts";
 import { OTHER_TYPE } from "../lookup.ts";
@@ -16,6 +15,7 @@ import { readOptions, readTimeoutMsOf, type ReadOptions } from "./read-options.t
 import { replyForwards } from "./reply-entry.ts";
 import { replyKeys } from "./reply-streams.ts";
 import { streamReadCost } from "./costs.ts";
+import { hasRedis8Options } from "../../replay/level-rules.ts";
 
 /** XREAD [COUNT count] [BLOCK milliseconds] STREAMS key [key ...] id [id ...] */
 export const xread: ReadCommand = read("xread", "stream", {
@@ -112,7 +112,7 @@ function readFrom(
     else from.toFirst();
     return true;
   }
-  const knowsLastEntry = context.isInScript !== true || context.featureLevel! >= LEVEL_0_2;
+  const knowsLastEntry = context.isInScript !== true || hasRedis8Options(context.featureLevel!);
   if (knowsLastEntry && argv.isWord(index, LAST_ENTRY)) {
     if (!isThere || !readBeforeLastEntry(keyspace, from)) from.toLast();
     return true;

@@ -1,4 +1,3 @@
-import { LEVEL_0_2 } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { arg, KEY, keyAt, oneOf, optional, word, write } from "../builders.ts";
 import type { KeyFlag, WriteCommand, WriteContext } from "../command.ts";
@@ -9,6 +8,7 @@ import { findKey } from "../lookup.ts";
 import { parseSetOptions, readExpiry, type SetOptions } from "./set-options.ts";
 import { findStringToRead, NOT_A_STRING, replyValue, storeArgument, findString } from "./value.ts";
 import { conditionCost, meets, COMPARISON_ARGUMENTS } from "./comparison.ts";
+import { hasRedis8Options } from "../../replay/level-rules.ts";
 
 const NO_EXPIRY = 0;
 const KEEP_EXPIRY = -1;
@@ -69,7 +69,7 @@ export const set: WriteCommand = write("set", "string", {
       context.reply.ok();
       return;
     }
-    const options = parseSetOptions(context.argv, 3, "set", context.featureLevel >= LEVEL_0_2);
+    const options = parseSetOptions(context.argv, 3, "set", hasRedis8Options(context.featureLevel));
     if (options === null) context.reply.error(SYNTAX_ERROR);
     else runWithOptions(context, options);
   },

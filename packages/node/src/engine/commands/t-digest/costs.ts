@@ -8,7 +8,7 @@ const BYTES_PER_COMPRESSION = 96;
 
 function digestOf(estimate: Estimate, index: number): Digest | null {
   const ref = estimate.find(index, ValueType.TDigest);
-  return ref === 0 ? null : new Digest(new SketchValue(estimate.keyspace, ref), {});
+  return ref === 0 ? null : new Digest(new SketchValue(estimate.keyspace, ref));
 }
 
 function nodesOf(digest: Digest | null): number {

@@ -7,7 +7,6 @@
  *   64  | mean f64 | weight f64 |  for each node
  */
 import type { EntryRef } from "@ferrite/storage";
-import { FEATURE_LEVEL_MAX, LEVEL_0_1 } from "../../feature-level.ts";
 import type { KeyContext } from "../command.ts";
 import { SKETCH_BYTES_MAX, SketchValue } from "../sketch/sketch-value.ts";
 import { mergeWithin, type Centroids } from "./centroids.ts";
@@ -40,23 +39,17 @@ function capacityFor(compression: number): number {
 
 export class Digest {
   readonly #value: DigestBytes;
-  readonly #featureLevel: number;
 
-  constructor(
-    value: DigestBytes,
-    { featureLevel = FEATURE_LEVEL_MAX }: Pick<KeyContext, "featureLevel">,
-  ) {
+  constructor(value: DigestBytes) {
     this.#value = value;
-    this.#featureLevel = featureLevel;
   }
 
   static at(context: KeyContext, ref: EntryRef): Digest {
-    return new Digest(new SketchValue(context.keyspace, ref), context);
+    return new Digest(new SketchValue(context.keyspace, ref));
   }
 
   /** Creates an empty digest outside the keyspace. Returns null if it would be too large. */
   static draft(
-    context: KeyContext,
     compression: number,
   ): { readonly digest: Digest; readonly bytes: Uint8Array } | null {
     const length = HEADER_BYTES + capacityFor(compression) * NODE_BYTES;
@@ -65,7 +58,7 @@ export class Digest {
     const view = new DataView(bytes.buffer);
     view.setUint8(0, FORM);
     view.setFloat64(COMPRESSION_AT, compression, true);
-    const digest = new Digest({ view, open: () => undefined }, context);
+    const digest = new Digest({ view, open: () => undefined });
     digest.reset();
     return { digest, bytes };
   }
@@ -204,6 +197,6 @@ export class Digest {
 
   #unit(): number {
     const isLarge = Math.max(-this.min, this.max) > PLAIN_VALUE_MAX;
-    return isLarge && this.#featureLevel >= LEVEL_0_1 ? LARGE_UNIT : 1;
+    return isLarge ? LARGE_UNIT : 1;
   }
 }

@@ -51,7 +51,7 @@ export const tdigestCreate: WriteCommand = write("tdigest.create", "probabilisti
       reply.error(compression);
       return;
     }
-    const draft = Digest.draft(context, compression);
+    const draft = Digest.draft(compression);
     if (draft === null) {
       reply.error(`ERR T-Digest: allocation failed: ${TOO_LARGE}`);
       return;
@@ -170,7 +170,7 @@ function runMerge(context: WriteContext): void {
     options.compression ??
     kept?.compression ??
     sources.reduce((most, source) => Math.max(most, source.compression), 0);
-  const draft = Digest.draft(context, compression);
+  const draft = Digest.draft(compression);
   if (draft === null) {
     reply.error(`ERR T-Digest: allocation of destination digest failed: ${TOO_LARGE}`);
     return;

@@ -8,7 +8,6 @@
  *       | items ... |
  */
 import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
-import { LEVEL_0_1 } from "../../feature-level.ts";
 import type { WriteContext } from "../command.ts";
 import { addEffort } from "../effort.ts";
 import { murmurHash2 } from "../algorithms/murmur-hash.ts";
@@ -68,7 +67,7 @@ export interface TopKSettings {
   readonly decay: number;
 }
 
-type RandomSource = Pick<WriteContext, "random" | "featureLevel">;
+type RandomSource = Pick<WriteContext, "random">;
 
 interface CountedItem {
   readonly item: Uint8Array;
@@ -198,7 +197,7 @@ export class TopK {
     let rest = count;
     for (let left = increment; left > 0; left--) {
       const chance = power(this.settings.decay, rest);
-      if (left > 1 && source.featureLevel >= LEVEL_0_1) {
+      if (left > 1) {
         // One random number per unit of an increment of 100,000 would block all nodes for 40 ms per item.
         addEffort(16);
         left -= failuresBefore(chance, left, source.random());

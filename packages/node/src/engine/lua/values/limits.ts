@@ -12,11 +12,11 @@ export interface LuaLimits {
    * MiB.
    */
   readonly stringBytesMax: number;
-  /** If false, closures do not count towards `bytesMax`. This replays old log entries with the same outcome. */
+  /** If false, closures do not count towards `bytesMax`. A stored library is reloaded that way. */
   readonly countsClosures: boolean;
   /**
-   * If false, work beyond steps (`meter.ts`) is unlimited and error texts do not count towards `bytesMax`. Also for old
-   * log entries.
+   * If false, work beyond steps (`meter.ts`) is unlimited and error texts do not count towards `bytesMax`. Also for
+   * reloading.
    */
   readonly countsWork: boolean;
 }

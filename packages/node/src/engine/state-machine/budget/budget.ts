@@ -13,7 +13,6 @@ import {
   type Cost,
   type ValueSize,
 } from "../../commands/views/budget-view.ts";
-import { LEVEL_0_3 } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { CommandEstimate, fixedWorkNs } from "./command-estimate.ts";
 import { dataBytesBelow } from "./memory-ceiling.ts";
@@ -259,13 +258,10 @@ export class Budget implements BudgetView {
   /** The error for a request that needs `workNs` more than it has been charged. */
   workRefusal(workNs: number): OverBudget {
     const neededMs = Math.ceil((this.workNs + workNs) / NS_PER_MS);
-    // Scripts can see this text, so it depends on the feature level.
-    const setting =
-      this.#parts.members.level < LEVEL_0_3 ? "busy-reply-threshold" : "request-work-limit";
     return new OverBudget(
-      setting,
+      "request-work-limit",
       `the request exceeds the work limit of ${this.#workLimitMs()} ms: its estimate is at least ` +
-        `${neededMs} ms. Split it, or raise ${setting}`,
+        `${neededMs} ms. Split it, or raise request-work-limit`,
     );
   }
 

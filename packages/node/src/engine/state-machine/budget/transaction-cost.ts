@@ -3,7 +3,6 @@ import { selectedDatabase } from "../../commands/arguments/database.ts";
 import type { KeyContext, RunnableCommand } from "../../commands/command.ts";
 import { basicCost } from "../../commands/costs.ts";
 import { OverBudget, type Cost } from "../../commands/views/budget-view.ts";
-import { LEVEL_0_2 } from "../../feature-level.ts";
 import { Argv } from "../../resp/argv.ts";
 import { ownMemoryError } from "../errors.ts";
 import { TransactionReader } from "../transaction-record.ts";
@@ -53,8 +52,7 @@ export function transactionRefusal(
     budget.admitTransaction(end - start, argv, nowMs, () => {
       if (!reader.nextCommand(argv)) return null;
       const command = commands.lookup(argv);
-      if (command?.kind === "edge")
-        keyspace.database = selectedDatabase(argv, LEVEL_0_2) ?? keyspace.database;
+      if (command?.kind === "edge") keyspace.database = selectedDatabase(argv) ?? keyspace.database;
       return costOf(command);
     });
     return null;

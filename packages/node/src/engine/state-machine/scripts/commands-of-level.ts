@@ -3,7 +3,6 @@
  * identically on every node.
  */
 import type { CommandSpec, RunnableCommand, WriteCommand } from "../../commands/command.ts";
-import { levelInScripts } from "../../commands/registry/command-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { WriteLookup } from "../write-client.ts";
 
@@ -30,7 +29,6 @@ export class CommandsOfLevel implements WriteLookup {
   }
 
   #known<Command extends CommandSpec>(command: Command | null): Command | null {
-    if (command === null || command.wasNotForScripts === true) return command;
-    return levelInScripts(command) > this.#level() ? null : command;
+    return (command?.needsLevel ?? 0) > this.#level() ? null : command;
   }
 }

@@ -1,7 +1,6 @@
 /**
- * The interpreter steps that a script is charged after each command, in clusters whose feature level predates request
- * budgets (budget/). Old log entries and clusters with a member of release 0.1.0 depend on these figures, so they never
- * change and new commands are not added.
+ * The interpreter steps that a script is charged after each command, in logs of release 0.1.0, which had no
+ * request budgets (budget/). Their replay depends on these figures, so they never change and new commands are not added.
  */
 import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
 import type { CommandSpec, KeyContext } from "../../commands/command.ts";
@@ -9,7 +8,6 @@ import { extractKeys } from "../../commands/registry/key-extraction.ts";
 import { parseScanOptions } from "../../commands/arguments/scan-options.ts";
 import { BYTES_PER_ELEMENT } from "../../commands/value-type-spec.ts";
 import { VALUE_TYPES } from "../../commands/value-types.ts";
-import { LEVEL_0_1 } from "../../feature-level.ts";
 import { COPIED_BYTES_PER_STEP, effort } from "../../commands/effort.ts";
 
 /** Steps per element for traversing a list. */
@@ -50,17 +48,10 @@ const SCANS: ReadonlyMap<string, number> = new Map([
   ["zscan", 3],
 ]);
 
-export interface PaidContext extends KeyContext {
-  readonly featureLevel: number;
-}
-
 /** The steps to charge for a command that has just run. */
-export function legacySteps(command: CommandSpec, context: PaidContext): number {
+export function legacySteps(command: CommandSpec, context: KeyContext): number {
   const options = SCANS.get(command.name);
-  if (options !== undefined) {
-    // Scans were free at lower feature levels, and those entries must replay identically.
-    return context.featureLevel < LEVEL_0_1 ? 0 : WALKED * scannedBy(context, options);
-  }
+  if (options !== undefined) return WALKED * scannedBy(context, options);
   if (command.name === "swapdb") return EXCHANGED;
   const steps = STEPS_PER_ELEMENT.get(command.name);
   if (steps !== undefined) return steps * elementsOf(command, context);

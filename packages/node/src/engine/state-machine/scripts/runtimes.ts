@@ -5,19 +5,27 @@
 import type { AgreedSettings } from "../../commands/agreed-settings.ts";
 import { LuaRuntime, type LuaLimits, type LuaTable, type NativeFunction } from "../../lua/index.ts";
 import { hashString } from "../../lua/values/string-hash.ts";
-import { LEVEL_0_1, LEVEL_0_3 } from "../../feature-level.ts";
 import { REDIS_VERSION } from "../../commands/redis-version.ts";
 import { NO_VERSION_MARK, olderRedisOf, type OlderRedis } from "../../replay/older-redis.ts";
 import { loadingLibrary, redisLibrary, osLibrary } from "./redis-library.ts";
 import type { ScriptCommands } from "./script-commands.ts";
 import { entriesOf } from "./table-entries.ts";
 import type { Sha1 } from "../../commands/views/sha1.ts";
+import { chargesScriptsEqually } from "../../replay/level-rules.ts";
 
 /** `lua-memory-limit`: the total that one script may allocate, including garbage. V8 may hold a multiple of it. */
 const SCRIPT_BYTES_MAX = 128 * 1024 * 1024;
 /** These limits must never change, so that a library that loaded once can always be reloaded. */
-const LOADING_AGAIN: Partial<LuaLimits> = { bytesMax: 512 * 1024 * 1024, countsClosures: false };
-const LOADING_FIRST: Partial<LuaLimits> = { bytesMax: SCRIPT_BYTES_MAX, countsClosures: true };
+const LOADING_AGAIN: Partial<LuaLimits> = {
+  bytesMax: 512 * 1024 * 1024,
+  countsClosures: false,
+  countsWork: false,
+};
+const LOADING_FIRST: Partial<LuaLimits> = {
+  bytesMax: SCRIPT_BYTES_MAX,
+  countsClosures: true,
+  countsWork: true,
+};
 
 export const KEYS_HASH: number = hashString("KEYS");
 export const ARGV_HASH: number = hashString("ARGV");
@@ -58,12 +66,12 @@ export class Runtimes {
   /**
    * Declares KEYS and ARGV in advance. Otherwise the first script of a process would be charged for growing the table
    * of globals, and a restarted node would abort that script earlier than the others. Older releases do charge it, so
-   * below `LEVEL_0_3` this node imitates a member that has never restarted: it charges unless a script has
+   * for their logs this node imitates a member that has never restarted: it charges unless a script has
    * probably run before.
    */
   #declareArguments({ globals }: LuaRuntime): void {
     if (globals.getString("ARGV", ARGV_HASH) !== undefined) return;
-    if (this.#parts.level() < LEVEL_0_3 && !this.hasRestoredScripts) return;
+    if (!chargesScriptsEqually(this.#parts.level()) && !this.hasRestoredScripts) return;
     globals.set("KEYS", false);
     globals.set("ARGV", false);
   }
@@ -78,27 +86,14 @@ export class Runtimes {
     const rules = this.loadingRules;
     if (!this.#loading.has(rules)) this.#loading.set(rules, this.#bare(rules));
     const runtime = this.#loading.get(rules)!;
-    const level = this.#parts.level();
-    const memory = isFirst && level >= LEVEL_0_1 ? LOADING_FIRST : LOADING_AGAIN;
-    const countsWork = isFirst && level >= LEVEL_0_1;
-    runtime.limits = { ...runtime.limits, ...memory, countsWork };
+    runtime.limits = { ...runtime.limits, ...(isFirst ? LOADING_FIRST : LOADING_AGAIN) };
     return runtime;
   }
 
   /** Applies the current cluster-wide limits. */
   #limited(runtime: LuaRuntime): LuaRuntime {
     const { scriptStepsMax: stepsMax } = this.#parts.settings.current;
-    const level = this.#parts.level();
-    const countsClosures = level >= LEVEL_0_1;
-    const countsWork = level >= LEVEL_0_1;
-    const { limits } = runtime;
-    if (
-      limits.stepsMax !== stepsMax ||
-      limits.countsClosures !== countsClosures ||
-      limits.countsWork !== countsWork
-    ) {
-      runtime.limits = { ...limits, stepsMax, countsClosures, countsWork };
-    }
+    if (runtime.limits.stepsMax !== stepsMax) runtime.limits = { ...runtime.limits, stepsMax };
     return runtime;
   }
 

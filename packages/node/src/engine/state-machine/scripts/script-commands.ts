@@ -17,7 +17,7 @@ import type {
 import type { KeyEvent } from "../../commands/key-event.ts";
 import { isForScripts, isBlockingPop } from "../../commands/scripting/for-scripts.ts";
 import { ALLOW_OOM, NO_WRITES } from "../../commands/scripting/script-flags.ts";
-import { FEATURE_LEVEL_MAX, LEVEL_0_1 } from "../../feature-level.ts";
+import { FEATURE_LEVEL_MAX } from "../../feature-level.ts";
 import type { AudienceView, SubscribersView } from "../../commands/views/pubsub-view.ts";
 import type {
   ScriptCall,
@@ -48,7 +48,6 @@ import { ScriptRenames } from "./script-renames.ts";
 import type { Sha1 } from "../../commands/views/sha1.ts";
 import { LuaReply } from "./lua-reply.ts";
 import { legacySteps, legacyWork } from "./legacy-charges.ts";
-import { levelInScripts } from "../../commands/registry/command-level.ts";
 import { acceptsCount } from "../../commands/registry/refusal.ts";
 import { scriptAbort, type ScriptBudget } from "./script-budget.ts";
 import { OverBudget } from "../../commands/views/budget-view.ts";
@@ -121,7 +120,12 @@ export class ScriptCommands {
     this.#context = new NestedContext(this.answer, parts);
   }
 
-  /** Whether a script or function is running at this feature level or above. Loading a library does not count. */
+  /** Whether a script or function is running. Loading a library does not count. */
+  get isRunning(): boolean {
+    return this.#isRunning;
+  }
+
+  /** Whether a script or function is running at this feature level or above. */
   runsAt(featureLevel: number): boolean {
     return this.#isRunning && this.#context.featureLevel >= featureLevel;
   }
@@ -181,13 +185,13 @@ export class ScriptCommands {
   read(call: LuaCall): string | null {
     const { count } = call;
     if (count === 0) return NO_ARGUMENTS;
-    const { argv, featureLevel } = this.#context;
+    const { argv } = this.#context;
     argv.begin();
     for (let index = 1; index <= count; index++) {
       let value = call.get(index);
       if (index === 1 && this.#renames !== null) value = this.#ownName(this.#renames, value);
       if (typeof value === "string") {
-        if (value.length >= ARGUMENT_BYTES_PER_STEP && featureLevel >= LEVEL_0_1) {
+        if (value.length >= ARGUMENT_BYTES_PER_STEP) {
           spendSteps(Math.floor(value.length / ARGUMENT_BYTES_PER_STEP));
         }
         const growthBytes = argv.growthFor(value.length);
@@ -238,9 +242,7 @@ export class ScriptCommands {
     const { flags } = command;
     const { argv, featureLevel, olderRedis } = this.#context;
     if (!isForScripts(command, featureLevel)) return NOT_ALLOWED;
-    // Rejects commands that scripts may call only from a higher feature level. For most of those, `CommandsOfLevel` has
-    // already failed the lookup.
-    if ((command.scriptsNeedLevel ?? levelInScripts(command)) > featureLevel) return NOT_ALLOWED;
+    if ((command.scriptsNeedLevel ?? 0) > featureLevel) return NOT_ALLOWED;
     const verdict = this.#verdict(command);
     if (verdict !== Verdict.Allowed) return this.#denial(command, verdict);
     const waits = command.kind === "edge" ? undefined : command.waits;
@@ -326,8 +328,7 @@ export class ScriptCommands {
     this.#perform(command);
     spendSteps(COMMAND_STEPS + this.#steps + legacySteps(command, context));
     spendExactBytes(this.#bytes);
-    if (meter.countsWork)
-      spendWork(legacyWork(command, context, keyspace.madePageBytes - madePageBytes));
+    spendWork(legacyWork(command, context, keyspace.madePageBytes - madePageBytes));
   }
 
   /** The reply is paid for afterwards, because the keyspace must not be interrupted inside a command. The part beyond the script's memory is dropped. */

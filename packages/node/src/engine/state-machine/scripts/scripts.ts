@@ -6,7 +6,6 @@ import type { Computations } from "../../commands/computations.ts";
 import type { KeyChanges } from "../key-changes.ts";
 import type { WriteCheck } from "../write-check.ts";
 import type { WriteLookup } from "../write-client.ts";
-import { LEVEL_0_1 } from "../../feature-level.ts";
 import { Libraries, type LibraryRecord } from "./libraries.ts";
 import { refuseRegistration, registerFunction, type Registered } from "./registration.ts";
 import { Runner } from "./runner.ts";
@@ -60,7 +59,7 @@ export class Scripts implements ScriptsView {
       settings: parts.settings,
       level: parts.level,
       register: (call) =>
-        commands.runsAt(LEVEL_0_1) ? refuseRegistration(call) : registerFunction(call, registered),
+        commands.isRunning ? refuseRegistration(call) : registerFunction(call, registered),
     });
     this.#runtimes = runtimes;
     const runner = new Runner(commands);

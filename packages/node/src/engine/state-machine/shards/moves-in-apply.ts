@@ -5,7 +5,7 @@
  */
 import { KeyspaceError, type Keyspace } from "@ferrite/storage";
 import { isFull, KEYSPACE_FULL } from "../../commands/memory-refusals.ts";
-import { LEVEL_0_3, LEVEL_0_4 } from "../../feature-level.ts";
+import { LEVEL_0_4 } from "../../feature-level.ts";
 import { RdbValueError } from "../../rdb/errors.ts";
 import {
   isReceiving,
@@ -30,6 +30,7 @@ import {
   type MovedKey,
 } from "./moved-keys.ts";
 import type { LoneTargetWrite, PurgeWrite, SourceWrite, TargetWrite } from "./shard-writes.ts";
+import { hasShardRepair, movesInChunks } from "../../replay/level-rules.ts";
 
 export interface MoveParts {
   readonly shards: ShardState;
@@ -153,11 +154,10 @@ export function mayDecline({ incoming }: ShardRecord, moveId: number): boolean {
 }
 
 /**
- * Increments the epoch, which orders changes of slot ownership so that a repair can find the latest owner. Release
- * 0.2.0 has none, hence the level check.
+ * Increments the epoch, which orders changes of slot ownership so that a repair can find the latest owner.
  */
 export function nextEpoch({ shards, members }: MoveParts): Partial<ShardRecord> {
-  return members.level < LEVEL_0_3 ? {} : { epoch: (shards.record!.epoch ?? 0) + 1 };
+  return hasShardRepair(members.level) ? { epoch: (shards.record!.epoch ?? 0) + 1 } : {};
 }
 
 function open(parts: MoveParts, write: TargetWrite & { kind: "open" }, index: number): StepOutcome {
@@ -204,7 +204,7 @@ function importBatch(
   const hiddenKeys = shards.record!.hiddenKeys + added;
   shards.update({ hiddenKeys });
   const { frozen } = write;
-  if (frozen !== undefined && parts.members.level >= LEVEL_0_3) {
+  if (frozen !== undefined && hasShardRepair(parts.members.level)) {
     const { epoch = 0, incoming: prepared } = shards.record!;
     parts.advanceTime(frozen.timeMs);
     parts.changes.stamps.advanceTo(frozen.changeCount);
@@ -222,7 +222,7 @@ function storeKeys(parts: MoveParts, batch: Buffer): StepOutcome {
   const sizeBefore = keyspace.size;
   const makeRoom = roomMaker(parts);
   try {
-    for (const moved of readMovedKeys(batch, parts.members.level >= LEVEL_0_3)) {
+    for (const moved of readMovedKeys(batch, movesInChunks(parts.members.level))) {
       const { buffer, start, end } = moved.key;
       if (shards.stateOf(slotOf(buffer, start, end)) !== SlotState.Importing) {
         throw new RdbValueError("it is in a slot that is not being moved");
@@ -272,7 +272,7 @@ function storeChunk(parts: MoveParts, { key, value, expireAtMs }: MovedKey): voi
  */
 function roomMaker({ keyspace, members }: MoveParts): () => void {
   let calls = 0;
-  return () => keyspace.makeRoom(calls++ === 0 || members.level < LEVEL_0_3);
+  return () => keyspace.makeRoom(calls++ === 0 || !movesInChunks(members.level));
 }
 
 /** Gives up the import, if there is one. Its keys stay hidden until they are deleted. */

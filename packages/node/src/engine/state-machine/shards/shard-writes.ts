@@ -2,13 +2,13 @@
 import type { UserTableRecord } from "@ferrite/acl";
 import { decodeMessagePack, encodeMessagePack } from "@ferrite/storage";
 import type { SearchIndexesRecord } from "../../commands/search-indexes.ts";
-import { LEVEL_0_3 } from "../../feature-level.ts";
 import type { GroupReport } from "../../shards/map-changes.ts";
 import type { MoveAttempt } from "../../shards/shard-state.ts";
 import type { ShardChange, SlotMap } from "../../shards/slot-map.ts";
 import type { SlotRanges } from "../../shards/slots.ts";
 import { encodeInternalWrite, InternalWrite } from "../internal-writes.ts";
 import type { LibraryRecord } from "../scripts/libraries.ts";
+import { hasShardRepair } from "../../replay/level-rules.ts";
 
 /**
  * The state that the first shard, which coordinates the cluster, copies to the other shards. A part is absent if the
@@ -135,7 +135,7 @@ export type ShardWrite =
  */
 export function reportAtLevel(group: GroupReport, level: number): GroupReport {
   const { status: _status, ...basic } = group;
-  return level >= LEVEL_0_3 ? group : basic;
+  return hasShardRepair(level) ? group : basic;
 }
 
 export function encodeShardWrite(write: ShardWrite): Buffer {

@@ -51,6 +51,7 @@ import {
   type MapWrite,
   type ShardWrite,
 } from "./shard-writes.ts";
+import { hasShardRepair } from "../../replay/level-rules.ts";
 
 export interface ShardParts extends MoveParts {
   readonly users: UserTable;
@@ -86,7 +87,6 @@ export function applyShardWrite(
   word: string,
   place: ShardWritePlace,
 ): StepOutcome {
-  if (parts.members.level < LEVEL_0_2) return "ERR all members must be upgraded before sharding";
   try {
     return run(parts, decodeShardWrite(word), place);
   } catch (error) {
@@ -184,7 +184,7 @@ function changeMap(parts: ShardParts, write: MapWrite, place: ShardWritePlace): 
     const first = reportAtLevel({ ...write.first, owned: record.owned }, members.level);
     const before = first.status === undefined ? withoutMoves(record, place.index) : RESTORED;
     shards.update({ ...before, clusterId: first.clusterId });
-    if (members.level >= LEVEL_0_3) forgetConfirmedRules(shards, parts.settings);
+    if (hasShardRepair(members.level)) forgetConfirmedRules(shards, parts.settings);
     adoptMap(parts, restoredMap(record.map, first), place);
     return 0;
   }
@@ -231,7 +231,7 @@ function adoptMap(parts: ShardParts, map: SlotMap, place: ShardWritePlace): void
   const { shards, members } = parts;
   const record = shards.record!;
   const entry = shardOf(map, record.id);
-  if (entry?.repair !== undefined && members.level >= LEVEL_0_3) {
+  if (entry?.repair !== undefined && hasShardRepair(members.level)) {
     shards.update({ map, ...fenced(record, entry.repair.id, place.index) });
     // The first shard adds its own claims to the map here. Other shards send theirs with their next request to it.
     const claimed = shards.isSecondary
@@ -297,7 +297,7 @@ function copy(parts: ShardParts, write: CopyWrite, place: ShardWritePlace): Step
   const { definitions, settings } = shared;
   if (
     settings !== undefined &&
-    parts.members.level >= LEVEL_0_3 &&
+    hasShardRepair(parts.members.level) &&
     (joins || settings.revision > (shards.record!.settingsRevision ?? -1))
   ) {
     const { sharedSettings = [] } = shards.record!.map;
@@ -322,7 +322,7 @@ function copy(parts: ShardParts, write: CopyWrite, place: ShardWritePlace): Step
 }
 
 function isInRepair({ members }: ShardParts, map: SlotMap, id: number): boolean {
-  return members.level >= LEVEL_0_3 && shardOf(map, id)?.repair !== undefined;
+  return hasShardRepair(members.level) && shardOf(map, id)?.repair !== undefined;
 }
 
 function joinRefusal(state: ShardParts, { id, parts }: CopyWrite): string | null {

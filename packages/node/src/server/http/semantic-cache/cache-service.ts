@@ -137,7 +137,7 @@ export class SemanticCacheService {
     const sinceMs = performance.now();
     const id = this.#ids.next();
     const expiry = ttlSeconds === null ? [] : ["PX", String(Math.max(ttlSeconds * 1000, 1))];
-    const record = writeCacheEntry(answer, this.#backend.mayPack());
+    const record = writeCacheEntry(answer);
     const words = ["SET", cacheEntryKey(place, id), record, ...expiry] as const;
     const insert = async (condition: WriteCondition | null): Promise<boolean> =>
       (await this.#write(asker, words, condition)).kind !== "nil";

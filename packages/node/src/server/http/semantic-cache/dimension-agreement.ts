@@ -8,8 +8,7 @@
  *   no entries                           no "begun" or "continued" mark since     begun
  *
  * A mark is a change to a reserved key. Of concurrent first inserts only one succeeds, whereas continuing inserts do
- * not conflict. Older versions ignore the "continued" mark. If that gives a namespace two sizes during an upgrade, the
- * index keeps them apart.
+ * not conflict.
  */
 import {
   cacheEntryKey,
@@ -58,8 +57,6 @@ export class DimensionAgreement {
       const problem = this.problem(place, dimensions);
       if (problem !== null) return problem;
       const changes = this.#backend.keyChanges();
-      // Some cluster member is too old to evaluate conditions, so insert without one.
-      if (changes === null) return (await insert(null), null);
       const member = this.#view.memberOf(place, dimensions);
       let condition: WriteCondition | null;
       if (member === null) condition = isCurrent ? marking(place, BEGUN, changes) : null;

@@ -8,10 +8,8 @@ export const SEMANTIC_CACHE_CALL = "semantic-cache";
 export type CacheCaller = PoolCaller;
 
 export interface SemanticCacheBackend extends PoolBackend {
-  /** The number of key changes that this node has applied. Null if some member cannot evaluate conditions. */
-  keyChanges(): number | null;
-  /** Whether all members can read packed embeddings. */
-  mayPack(): boolean;
+  /** The number of key changes that this node has applied. */
+  keyChanges(): number;
   /** Whether a user (a byte string) may now read this key. No denial is recorded. */
   mayRead(user: string, key: string): boolean;
   /** See ReplicaView. */

@@ -1,6 +1,7 @@
-/** Refuses commands that not all members of the cluster know yet. */
+/** Refuses commands that not all members of the cluster know yet, and writes until the leader has raised the level. */
+import { AWAITS_RAISE } from "../../../engine/commands/error-texts.ts";
 import type { RunnableCommand } from "../../../engine/commands/command.ts";
-import { FEATURE_LEVEL_MAX } from "../../../engine/feature-level.ts";
+import { FEATURE_LEVEL_MAX, RELEASED_LEVEL } from "../../../engine/feature-level.ts";
 
 export class LevelGate {
   readonly #level: () => number;
@@ -18,6 +19,8 @@ export class LevelGate {
     const level = this.#level();
     this.#isOpen = level >= FEATURE_LEVEL_MAX;
     const needed = command.needsLevel ?? 0;
+    if (level < RELEASED_LEVEL && (needed > 0 || command.kind === "write"))
+      return `LOADING ${AWAITS_RAISE}`;
     if (level >= needed) return null;
     return (
       `REFUSED ${command.name.toUpperCase()} has to wait until all members run a version that knows it: the cluster is at ` +

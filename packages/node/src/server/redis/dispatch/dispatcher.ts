@@ -400,11 +400,11 @@ export class Dispatcher {
     const client = this.#client;
     const agreedMs = client.host.writePath.agreedTimeMs();
     const nowMs = lastReadMs ?? client.host.view.replica.logicalNowMs();
-    this.#isTimeConfirmed = agreedMs === null || agreedMs >= nowMs || !mayExpire(client);
-    if (this.#isTimeConfirmed || !namesExpiring(client, reading, { agreedMs: agreedMs!, nowMs })) {
+    this.#isTimeConfirmed = agreedMs >= nowMs || !mayExpire(client);
+    if (this.#isTimeConfirmed || !namesExpiring(client, reading, { agreedMs, nowMs })) {
       client.readsAtMs = nowMs;
     } else if (this.#reads.wantsTime) {
-      client.readsAtMs = agreedMs!;
+      client.readsAtMs = agreedMs;
     } else {
       this.#reads.wantTime();
       return UNCONFIRMED;

@@ -436,7 +436,7 @@ export class Pipeline {
       return false;
     }
     client.readWasConfirmed();
-    client.readsAtMs = client.host.writePath.agreedTimeMs() ?? undefined;
+    client.readsAtMs = client.host.writePath.agreedTimeMs();
     return true;
   }
 
@@ -480,7 +480,7 @@ export class Pipeline {
       client.nextReply();
       paused.add(slot, () => {
         paused.beginReply();
-        if (hasLogTime) client.readsAtMs = client.host.writePath.agreedTimeMs() ?? undefined;
+        if (hasLogTime) client.readsAtMs = client.host.writePath.agreedTimeMs();
         rerun(copy);
         client.readsAtMs = undefined;
         paused.endReply();

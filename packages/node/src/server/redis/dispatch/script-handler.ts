@@ -2,7 +2,7 @@
 import type { WriteCommand } from "../../../engine/commands/command.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
 import { encodeMultibulk } from "../../../engine/resp/multibulk.ts";
-import { LEVEL_0_1, LEVEL_0_4 } from "../../../engine/feature-level.ts";
+import { LEVEL_0_4 } from "../../../engine/feature-level.ts";
 import {
   withAudience,
   withoutMemory,
@@ -69,9 +69,8 @@ export class ScriptHandler {
   #subscribedChannels(argv: Argv): readonly SubscribedChannel[] {
     const { pubsub, replica } = this.#parts.client.host.view;
     if (KINDS.every((kind) => pubsub.size(kind) === 0)) return [];
-    // Earlier members cannot read such a record, and later levels replicate the counts.
-    const level = replica.membership.featureLevel();
-    if (level < LEVEL_0_1 || level >= LEVEL_0_4) return [];
+    // From this level on, the counts are replicated.
+    if (replica.membership.featureLevel() >= LEVEL_0_4) return [];
     const heard: SubscribedChannel[] = [];
     const affordable = Math.floor(COMPARISONS_MAX / Math.max(pubsub.size("pattern"), 1));
     const end = Math.min(argv.count, FIRST_ARGUMENT + Math.min(CHANNEL_ARGUMENTS_MAX, affordable));

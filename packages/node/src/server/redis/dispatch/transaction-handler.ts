@@ -19,7 +19,7 @@ import type { Pipeline } from "./pipeline.ts";
 import { execSpelling } from "../monitoring/exec-spelling.ts";
 import { TOO_LARGE, type Transaction } from "../transactions/transaction.ts";
 import { usableDatabase } from "../../../engine/commands/arguments/database.ts";
-import { LEVEL_0_1, LEVEL_0_4 } from "../../../engine/feature-level.ts";
+import { LEVEL_0_4 } from "../../../engine/feature-level.ts";
 import { stampWithoutMemory } from "../../../engine/state-machine/transaction-record.ts";
 import type { RequestSlot } from "../../../engine/commands/cluster/request-slot.ts";
 import { slotOfTransaction } from "../../../engine/state-machine/slot-check.ts";
@@ -154,7 +154,7 @@ export class TransactionHandler {
     else if (!letsWritesPass(command)) transaction.changesConnection = true;
     if (command.kind === "read" && command.searches === true) transaction.searches = true;
     if (command.name === "select") {
-      const database = usableDatabase(argv, 1, LEVEL_0_1);
+      const database = usableDatabase(argv, 1);
       if (typeof database === "number") this.#selected = database;
     }
     if (isConfirmed(command) || readsSubscriberCounts(command)) transaction.hasReads = true;

@@ -5,7 +5,7 @@ import {
 } from "../../../../src/engine/commands/acl/new-commands.ts";
 import { createCommandTable } from "../../../../src/engine/commands/all-commands.ts";
 import { commandCatalogue } from "../../../../src/engine/commands/registry/catalogue.ts";
-import { LEVEL_0_1, LEVEL_0_2, LEVEL_0_3 } from "../../../../src/engine/feature-level.ts";
+import { LEVEL_0_3 } from "../../../../src/engine/feature-level.ts";
 
 const catalogue = commandCatalogue(createCommandTable());
 
@@ -14,50 +14,32 @@ function refusalAt(level: number, ...rules: readonly string[]): string | null {
 }
 
 it("Rules do not name a command that older members would refuse", () => {
-  const before = LEVEL_0_1 - 1;
+  const before = LEVEL_0_3 - 1;
   const refusal = expect.stringMatching(
-    /^REFUSED ACL rules cannot name VADD until all members run/,
+    /^REFUSED ACL rules cannot name FT.ALTER until all members run/,
   );
-  for (const rule of ["+vadd", "-VADD", "+vadd|key", "(~a* +get +vadd)", "(+vadd)"]) {
+  for (const rule of [
+    "+ft.alter",
+    "-FT.ALTER",
+    "+ft.alter|key",
+    "(~a* +get +ft.alter)",
+    '("+ft.alter")',
+    String.raw`(+"ft.\x61lter")`,
+  ]) {
     expect(refusalAt(before, "on", "~*", rule), rule).toEqual(refusal);
-    expect(refusalAt(LEVEL_0_1, "on", "~*", rule), rule).toBeNull();
+    expect(refusalAt(LEVEL_0_3, "on", "~*", rule), rule).toBeNull();
   }
-  const lines = ["user default on nopass ~* +@all", "user alice on +get +vadd"];
+  const lines = ["user default on nopass ~* +@all", "user alice on +get +ft.alter"];
   expect(newCommandRefusal({ kind: "replace", lines }, catalogue, () => before)).toEqual(refusal);
 });
 
-it("Rules do not name a category or search command that older members would refuse", () => {
-  for (const rule of ["+@search", "-@JSON", "(~a* +@search)", "+ft._list"]) {
-    expect(refusalAt(LEVEL_0_2 - 1, rule), rule).toMatch(/^REFUSED ACL rules cannot name/);
-    expect(refusalAt(LEVEL_0_2, rule), rule).toBeNull();
-  }
-});
-
-it.each([
-  "+@bloom",
-  "-@CUCKOO",
-  "(~a* +@cms)",
-  "(+@topk)",
-  "-@tdigest",
-  '("+@bloom")',
-  String.raw`(+@"c\x6ds")`,
-])(
-  "The rule %s waits until all members know the categories of the probabilistic structures",
-  (rule) => {
-    expect(refusalAt(LEVEL_0_3 - 1, "+@json", rule)).toMatch(
-      /^REFUSED ACL rules cannot name @.* it needs 11$/,
-    );
-    expect(refusalAt(LEVEL_0_3, rule)).toBeNull();
-  },
-);
-
 it("Rules wait for the oldest shard that has joined", () => {
   const first = { id: 0, clusterId: "a" };
-  const upgraded = { id: 1, clusterId: "b", level: 11 };
-  expect(levelForRules(11, [])).toBe(11);
-  expect(levelForRules(11, [first, upgraded, { id: 2, clusterId: null }])).toBe(11);
-  expect(levelForRules(11, [first, upgraded, { id: 2, clusterId: "c" }])).toBe(10);
-  expect(levelForRules(10, [first, upgraded])).toBe(10);
+  const upgraded = { id: 1, clusterId: "b", level: 12 };
+  expect(levelForRules(12, [])).toBe(12);
+  expect(levelForRules(12, [first, upgraded, { id: 2, clusterId: null }])).toBe(12);
+  expect(levelForRules(12, [first, upgraded, { id: 2, clusterId: "c", level: 11 }])).toBe(11);
+  expect(levelForRules(11, [first, upgraded])).toBe(11);
 });
 
 it("All other rules are as good as ever, also those that name commands of Redis 7.0", () => {
@@ -65,9 +47,9 @@ it("All other rules are as good as ever, also those that name commands of Redis 
     "+multi",
     "+eval",
     "on",
-    ">+vadd",
-    "~+vadd",
-    "&+vadd",
+    ">+ft.alter",
+    "~+ft.alter",
+    "&+ft.alter",
     "+@all",
     "-@write",
     "+get",

@@ -1,7 +1,6 @@
 /** What a transcript of Redis can not say of vector sets: their limits, what differs, older members. */
 import { describe, expect, it } from "vitest";
 import { valueDigest } from "../../../../src/engine/commands/debug/content-digest.ts";
-import { LEVEL_0_1 } from "../../../../src/engine/feature-level.ts";
 import { footerOf, REDIS_7_0 } from "../../../../src/engine/rdb/payload.ts";
 import { Asked } from "../asked.ts";
 import { sha1 } from "../../../../src/platform/os/sha1.ts";
@@ -167,17 +166,12 @@ describe("A vector set", () => {
   });
 });
 
-describe("While members of an older version are in the cluster", () => {
-  it("no payload is taken that those refuse", () => {
+describe("RESTORE", () => {
+  it("accepts vector sets and the payload version of Redis 8.6", () => {
     const asked = new Asked();
     asked.ask("VADD v VALUES 2 1 2 a");
     const payload = dumped(asked, "v");
-    asked.evaluator.featureLevel = LEVEL_0_1 - 1;
-    expect(asked.send(["RESTORE", "w", "0", payload])).toBe(DAMAGED);
     const newer = withFooter(Buffer.from("\0\x01x", "latin1"), 13);
-    const version = "-ERR DUMP payload version or checksum are wrong";
-    expect(asked.send(["RESTORE", "w", "0", newer])).toBe(version);
-    asked.evaluator.featureLevel = LEVEL_0_1;
     expect(asked.send(["RESTORE", "w", "0", newer])).toBe("OK");
     expect(asked.send(["RESTORE", "w", "0", payload, "REPLACE"])).toBe("OK");
     expect(asked.ask("VEMB w a")).toEqual(["0.992125928401947", "2"]);

@@ -117,7 +117,7 @@ describe("A script", () => {
     expect(run("EXISTS", "k")).toBe(":1\r\n");
   });
 
-  it("gets the error text of release 0.2.0 at its feature level", () => {
+  it("is stopped by busy-reply-threshold in a log of release 0.2.0", () => {
     const { node, run } = prepared({ busyReplyThresholdMs: 2 });
     node.featureLevel = LEVEL_0_2;
     expect(run("EVAL", "while true do end", "0")).toMatch(

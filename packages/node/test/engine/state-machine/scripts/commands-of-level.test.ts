@@ -1,13 +1,13 @@
 import { expect, it } from "vitest";
 import { createCommandTable } from "../../../../src/engine/commands/all-commands.ts";
-import { LEVEL_0_1 } from "../../../../src/engine/feature-level.ts";
+import { LEVEL_0_1, LEVEL_0_2 } from "../../../../src/engine/feature-level.ts";
 import { Argv } from "../../../../src/engine/resp/argv.ts";
 import { Decoder } from "../../../../src/engine/resp/decoder.ts";
 import { encodeRequest } from "../../../../src/engine/resp/multibulk.ts";
 import { CommandsOfLevel } from "../../../../src/engine/state-machine/scripts/commands-of-level.ts";
 
 it("Scripts find a command when all members of the cluster know it", () => {
-  let level = LEVEL_0_1 - 1;
+  let level = LEVEL_0_1;
   const commands = new CommandsOfLevel(createCommandTable(), () => level);
   const namesOf = (...words: readonly string[]): readonly (string | undefined)[] => {
     const request = encodeRequest(words);
@@ -17,10 +17,10 @@ it("Scripts find a command when all members of the cluster know it", () => {
       (command) => command?.name,
     );
   };
-  const vadd = ["VADD", "v", "VALUES", "1", "1", "a"];
-  expect(namesOf(...vadd)).toEqual([undefined, undefined, undefined]);
+  const newer = ["JSON.SET", "v", "$", "1"];
+  expect(namesOf(...newer)).toEqual([undefined, undefined, undefined]);
   expect(namesOf("SET", "k", "v")).toEqual(["set", "set", "set"]);
-  level = LEVEL_0_1;
-  expect(namesOf(...vadd)).toEqual(["vadd", "vadd", "vadd"]);
-  expect(namesOf("VCARD", "v")).toEqual(["vcard", undefined, "vcard"]);
+  level = LEVEL_0_2;
+  expect(namesOf(...newer)).toEqual(["json.set", "json.set", "json.set"]);
+  expect(namesOf("JSON.GET", "v")).toEqual(["json.get", undefined, "json.get"]);
 });

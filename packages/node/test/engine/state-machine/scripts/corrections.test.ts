@@ -26,8 +26,6 @@ it("A script gets a set in order from SORT BY a constant, as in Redis", () => {
   const descending = sorted.split(" ").toReversed().join(" ");
   expect(asked(LEVEL_0_1, "DESC")).toEqual([descending, descending]);
   expect(asked(LEVEL_0_1, "LIMIT", "1", "3")).toEqual(["9 a aa", "9 a aa"]);
-  const asTheyLie = members.join(" ");
-  expect(asked(LEVEL_0_1 - 1)).toEqual([asTheyLie, asTheyLie]);
 });
 
 it("A function that runs can not register others, as in Redis", () => {
@@ -48,5 +46,4 @@ register('caught', function() local _, told = pcall(register, 1) return told end
     `-${refusal} script: f, on @user_function:3.\r\n`,
     `$${refusal.length}\r\n${refusal}\r\n`,
   ]);
-  expect(asked(LEVEL_0_1 - 1)[0]).toBe("$4\r\ndone\r\n");
 });

@@ -42,11 +42,6 @@ it.each([
   expect(run(command, script, "0", "replication")).toBe(bulk("# Replication"));
 });
 
-it("INFO is refused while a member would refuse it", () => {
-  const run = nodeAt(LEVEL_0_1 - 1);
-  expect(run("EVAL", SCRIPT, "0")).toMatch(/^-ERR This Redis command is not allowed from script/);
-});
-
 it("nodes of all roles, whose clocks differ, store the same of it", () => {
   const cluster = new TestCluster(3);
   for (const [at, node] of cluster.nodes.entries()) node.clockOffsetMs = 7 * at;

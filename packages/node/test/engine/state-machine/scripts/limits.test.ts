@@ -9,7 +9,7 @@ import {
   SCRIPT_BYTES_MAX,
 } from "../../../../src/engine/state-machine/scripts/script-cache.ts";
 import { sha1 } from "../../../../src/platform/os/sha1.ts";
-import { LEVEL_0_1, LEVEL_0_2 } from "../../../../src/engine/feature-level.ts";
+import { LEVEL_0_2 } from "../../../../src/engine/feature-level.ts";
 import { Evaluator } from "../../commands/evaluator.ts";
 
 const STEPS_ENDED = /^-ERR the script has reached its limit \(lua-step-limit\) and was ended/;
@@ -75,14 +75,12 @@ describe("A script that does not end", () => {
   });
 
   it.each(["pcall('EXISTS', long)", "pcall('nosuch', long)", "acl_check_cmd('GET', long)"])(
-    "pays for long arguments, from their feature level on: %s",
+    "pays for long arguments: %s",
     (call) => {
       const evaluator = withoutBudget();
       const script = `local long = string.rep('k', 1e6) for i = 1, 400 do redis.${call} end return 1`;
       const run = (): string => evaluator.run(encodeWords(["EVAL", script, "0"])).toString();
       expect(run()).toMatch(STEPS_ENDED);
-      evaluator.featureLevel = LEVEL_0_1 - 1;
-      expect(run()).toBe(":1\r\n");
     },
   );
 
@@ -131,17 +129,6 @@ describe("Functions that a script makes", () => {
 
   it("count while a library is loaded", () => {
     expect(prepared()("FUNCTION", "LOAD", library)).toMatch(/^-ERR .*lua-memory-limit/);
-  });
-
-  it("count for nothing below their feature level, and a library of then is loaded again", () => {
-    const evaluator = withoutBudget();
-    const run = (...words: string[]): string => evaluator.run(encodeWords(words)).toString();
-    evaluator.featureLevel = LEVEL_0_1 - 1;
-    expect(run("EVAL", `${closures(50_000)} return 1`, "0")).toBe(":1\r\n");
-    expect(run("FUNCTION", "LOAD", library)).toBe("$1\r\nl\r\n");
-    evaluator.featureLevel = LEVEL_0_1;
-    evaluator.scripts.restore(evaluator.scripts.record());
-    expect(run("FCALL", "f", "0")).toBe(":7\r\n");
   });
 });
 

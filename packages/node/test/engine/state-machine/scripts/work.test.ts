@@ -99,11 +99,10 @@ const OF_LUA: readonly (readonly [string, string, number, string])[] = [
   ],
 ];
 
-describe("A script pays, from their feature level on, for", () => {
+describe("A script pays for", () => {
   it.each(OF_LUA)("%s", (_, first, count, repeated) => {
     const script = `${first} for i = 1, ${count} do ${repeated} end return 1`;
     expect(run(limited(newNode(), LEVEL_0_1), "EVAL", script, "0")).toMatch(ENDED);
-    expect(run(limited(newNode(), LEVEL_0_1 - 1), "EVAL", script, "0")).toBe(":1\r\n");
   });
 });
 
@@ -185,10 +184,6 @@ describe.each(OF_COMMANDS)("Commands of a script cost work for %s", (_, stored, 
     }
     expect(run(young, "GET", "rounds")).toBe(run(old, "GET", "rounds"));
   });
-
-  it("but nothing below its feature level", () => {
-    expect(run(limited(filled(), LEVEL_0_1 - 1), "EVAL", script, "0")).toBe(":1\r\n");
-  });
 });
 
 describe("A library", () => {
@@ -196,18 +191,12 @@ describe("A library", () => {
     local s = ('\\0'):rep(5e6) for i = 1, 5000 do local first = ('%.1s'):format(s) end
     redis.register_function('f', function() return 7 end)`;
 
-  it("is not loaded when that is too much work, unless the cluster has it from before", () => {
+  it("is not loaded when that is too much work", () => {
     expect(run(newNode(), "FUNCTION", "LOAD", library)).toMatch(/^-ERR .*lua-step-limit/);
-    const node = newNode();
-    node.featureLevel = LEVEL_0_1 - 1;
-    expect(run(node, "FUNCTION", "LOAD", library)).toBe("$1\r\nl\r\n");
-    node.featureLevel = LEVEL_0_1;
-    node.scripts.restore(node.scripts.record());
-    expect(run(node, "FCALL", "f", "0")).toBe(":7\r\n");
   });
 });
 
-describe.each([LEVEL_0_1 - 1, LEVEL_0_1])("At feature level %i", (level) => {
+describe.each([LEVEL_0_1])("At feature level %i", (level) => {
   function evaluated(script: string): string {
     const node = newNode();
     node.featureLevel = level;
@@ -270,6 +259,5 @@ it("A script is told the same sizes of keys on a node that has begun with a snap
         run(limited(node, level), "EVAL", `return redis.call(${words})`, "0"),
       );
     expect(new Set(reported(LEVEL_0_1)).size, words).toBe(1);
-    expect(new Set(reported(LEVEL_0_1 - 1)).size, words).toBe(2);
   }
 });

@@ -233,19 +233,15 @@ describe("/query", () => {
 });
 
 describe("/insert", () => {
-  it("packs embeddings only when every member can read them", async () => {
+  it("packs embeddings", async () => {
     const embedding = [0.5, -0.25, 0.3, 0.1];
-    const { keyspace, membership, nowMs } = room.resp.replica;
-    const formatAt = async (level: number): Promise<number> => {
-      membership.level = level;
-      const model = `level-${level}`;
-      const id = await client.insert({ embedding, model_id: model });
-      expect(await client.query({ embedding, model_id: model, threshold: 1 })).toContain(id);
-      const key = Buffer.from(cacheEntryKey({ model, scope: "", conversation: "" }, id));
-      const entry = keyspace.find(key, 0, key.length, nowMs);
-      return keyspace.valueBuffer(entry)[keyspace.valueStart(entry)];
-    };
-    expect([await formatAt(4), await formatAt(5)]).toEqual([1, 2]);
+    const { keyspace, nowMs } = room.resp.replica;
+    const model = "packed";
+    const id = await client.insert({ embedding, model_id: model });
+    expect(await client.query({ embedding, model_id: model, threshold: 1 })).toContain(id);
+    const key = Buffer.from(cacheEntryKey({ model, scope: "", conversation: "" }, id));
+    const entry = keyspace.find(key, 0, key.length, nowMs);
+    expect(keyspace.valueBuffer(entry)[keyspace.valueStart(entry)]).toBe(2);
   });
 
   it("gives what is to expire its time", async () => {

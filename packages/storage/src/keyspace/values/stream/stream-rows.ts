@@ -50,11 +50,8 @@ export class StreamRows {
     this.#limits = limits;
   }
 
-  /**
-   * Appends an entry, whose ID must exceed the last one. `mayStem` lets a new row store the common prefixes (stems) of
-   * values only once, which earlier releases cannot read.
-   */
-  append(id: StreamId, source: FieldsAndValues, from: number, to: number, mayStem = false): void {
+  /** Appends an entry, whose ID must exceed the last one. A new row stores the common prefixes (stems) of values only once. */
+  append(id: StreamId, source: FieldsAndValues, from: number, to: number): void {
     const head = this.#head;
     const { rows, sizes } = this.#trees;
     const writer = this.#writer.clear();
@@ -68,7 +65,7 @@ export class StreamRows {
       this.#extendRow();
     } else {
       writer.addFields(source, from, to);
-      if (mayStem) writer.addStems(source, from, to);
+      writer.addStems(source, from, to);
       writer.addEntry(id, id, { source, from, to, hasOwnFields: false });
       size.clear();
       size.addFields(source, from, to);
@@ -83,7 +80,7 @@ export class StreamRows {
    * Like `append`, and produces identical pages, but collects the entries of a row and writes them together. Until
    * `flush` nothing else may be done with the keyspace.
    */
-  appendBuffered(id: StreamId, source: FieldsAndValues, count: number, mayStem: boolean): void {
+  appendBuffered(id: StreamId, source: FieldsAndValues, count: number): void {
     const bytes = bytesOf(source, 0, count);
     const writer = this.#writer;
     const bytesMax = writer.end + bytes + (count + 1) * OVERHEAD_BYTES_MAX;
@@ -96,7 +93,7 @@ export class StreamRows {
       return;
     }
     this.flush();
-    this.append(id, source, 0, count, mayStem);
+    this.append(id, source, 0, count);
     this.#seekRow(this.#head.sizes.count - 1);
     writer.clear();
     // Stop buffering before the page outgrows an arena block. Scripts are charged for each write to a larger page, so

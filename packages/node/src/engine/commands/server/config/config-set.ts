@@ -1,4 +1,3 @@
-import { LEVEL_0_2 } from "../../../feature-level.ts";
 import { arg, block, edge, multiple } from "../../builders.ts";
 import type { EdgeCommand, LaterContext } from "../../command.ts";
 import type { Reply } from "../../../resp/reply.ts";
@@ -41,7 +40,7 @@ export const configSet: EdgeCommand = edge("config|set", "server", {
     if (blocked !== null && !isAuditPolicyChange(pairs)) return reply.error(blocked);
     const preparing = context.server.settings.prepare(pairs);
     if (preparing !== null) return setPrepared(context, pairs, preparing);
-    if (ofCluster(context.server, pairs).length === 0) return finish(context, reply, pairs);
+    if (ofCluster(pairs).length === 0) return finish(context, reply, pairs);
     return setInCluster(context, pairs);
   },
 });
@@ -55,9 +54,7 @@ function setPrepared(context: LaterContext, pairs: Pairs, preparing: Promise<str
   const { server, client } = context;
   const answer = answerLater(context);
   void preparing
-    .then(
-      async (problem) => problem ?? (await replicate({ server, client }, ofCluster(server, pairs))),
-    )
+    .then(async (problem) => problem ?? (await replicate({ server, client }, ofCluster(pairs))))
     .then((problem) => {
       answer((reply) => {
         if (problem === null || isIncomplete(problem))
@@ -77,12 +74,10 @@ function isOfUsers(name: string): boolean {
   return ["requirepass", "acl-new-commands"].includes(name.toLowerCase());
 }
 
-function ofCluster({ replica }: LaterContext["server"], pairs: Pairs): Pairs {
-  return pairs.filter(([name]) =>
-    // Below this feature level, the setting is local to the node.
-    name.toLowerCase() === KEYSPACE_EVENTS
-      ? replica.membership.featureLevel() >= LEVEL_0_2
-      : isOfUsers(name) || agreedField(name) !== undefined,
+function ofCluster(pairs: Pairs): Pairs {
+  return pairs.filter(
+    ([name]) =>
+      name.toLowerCase() === KEYSPACE_EVENTS || isOfUsers(name) || agreedField(name) !== undefined,
   );
 }
 
@@ -92,7 +87,7 @@ function setInCluster(context: LaterContext, pairs: Pairs): void {
   const problem = server.settings.check(pairs);
   if (problem !== null) return finish(context, context.reply, pairs);
   const answer = answerLater(context);
-  void replicate({ server, client }, ofCluster(server, pairs)).then((errorText) => {
+  void replicate({ server, client }, ofCluster(pairs)).then((errorText) => {
     answer((reply) => {
       if (errorText === null || isIncomplete(errorText))
         finish({ server, client }, reply, pairs, errorText);

@@ -1,5 +1,4 @@
 import { NameSet } from "../../registry/name-map.ts";
-import { LEVEL_0_1 } from "../../../feature-level.ts";
 import { arg, edge, multiple, optional } from "../../builders.ts";
 import type { EdgeCommand, EdgeContext } from "../../command.ts";
 import { presentedRole } from "../../presentation.ts";
@@ -28,7 +27,6 @@ export const info: EdgeCommand = edge("info", "server", {
     answer(context, sections, context.server);
   },
   runInScript: (context) => answer(context, SECTIONS_IN_SCRIPTS, context),
-  scriptsNeedLevel: LEVEL_0_1,
 });
 
 function answer<Source>(
