@@ -124,7 +124,7 @@ it("Counters that collide are worn down by chance, and the most frequent item wi
 
 describe("A large increment", () => {
   /** With one counter for all: what is counted of the second item in the mean, and how many numbers are drawn for that. */
-  function collide(featureLevel: number, first: number, second: number, rounds: number) {
+  function collide(first: number, second: number, rounds: number) {
     let state = 1;
     let draws = 0;
     const random = (): number => {
@@ -133,7 +133,6 @@ describe("A large increment", () => {
       return state / 2_147_483_647;
     };
     const asked = new Asked({ random });
-    asked.evaluator.featureLevel = featureLevel;
     let sum = 0;
     for (let round = 0; round < rounds; round++) {
       asked.ask(`TOPK.RESERVE ${round} 3 1 1 0.9`);
@@ -143,15 +142,14 @@ describe("A large increment", () => {
     return { mean: sum / rounds, draws: draws / rounds };
   }
 
-  it.each([8, 9])("loses as many tries as single ones would (level %d)", (level) => {
+  it("loses as many tries as single ones would", () => {
     // Each step down from n takes 0.9^-n tries; the last try counts.
     const tries = (0.9 ** -10 - 1) * 10;
-    expect(collide(level, 10, 500, 3000).mean).toBeCloseTo(500 - tries + 1, 0);
+    expect(collide(10, 500, 3000).mean).toBeCloseTo(500 - tries + 1, 0);
   });
 
-  it("draws once for each step down, and for each try only beside older members", () => {
-    expect(collide(9, 60, 100_000, 1).draws).toBe(60);
-    expect(collide(9, 1000, 100_000, 1)).toEqual({ mean: 0, draws: 1 });
-    expect(collide(8, 1000, 100_000, 1)).toEqual({ mean: 0, draws: 100_000 });
+  it("draws once for each step down", () => {
+    expect(collide(60, 100_000, 1).draws).toBe(60);
+    expect(collide(1000, 100_000, 1)).toEqual({ mean: 0, draws: 1 });
   });
 });

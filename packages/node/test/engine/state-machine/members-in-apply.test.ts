@@ -101,10 +101,6 @@ function led(kind: typeof BatchKind.Raise | typeof BatchKind.Leader, ...words: s
   return bytes;
 }
 
-function lead(write: LeaderMemberWrite): void {
-  apply(led(BatchKind.Leader, InternalWrite.LeadMembers, memberWriteText(write)));
-}
-
 function raise(level: number, version = "7.8.9"): void {
   apply(led(BatchKind.Raise, InternalWrite.RaiseLevel, String(level), version));
 }
