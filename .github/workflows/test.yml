@@ -18,7 +18,7 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    # Debian 12 has the redis-server 7.0 that replies are compared with. Some tests create network
+    # Debian 12 has the redis-server 7.0 that import and export are tested with. Some tests create network
     # and mount namespaces, which needs a privileged container.
     container:
       image: node:20-bookworm

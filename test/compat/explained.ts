@@ -72,9 +72,6 @@ export function explainDifference(
     case "SORT_RO":
       return explainSort(words, theirs, ours);
     case "COMMAND":
-      if (/^getkeys/i.test(words[1]) && /^pfmerge$/i.test(words[2]) && words.length === 4) {
-        return "PFMERGE of one key has that key";
-      }
       return isDescription(words) && withoutOwnWords(redis).equals(withoutOwnWords(ferrite))
         ? "summaries and histories are in Ferrite's own words"
         : null;
@@ -263,12 +260,8 @@ function explainObject(subcommand: string, theirs: ReplyNode, ours: ReplyNode): 
     return isNamed(theirs) && isNamed(ours) ? "the names of encodings need not match" : null;
   }
   if (subcommand === "IDLETIME") {
-    if (numberOf(ours) - numberOf(theirs) <= IDLE_TOLERANCE_SECONDS) {
-      // Redis keeps one object, and one clock, for all values that are the same small integer.
-      return numberOf(theirs) > numberOf(ours)
-        ? "idle times in Redis may be another key's"
-        : "the two were asked at different moments";
-    }
+    const isClose = Math.abs(numberOf(ours) - numberOf(theirs)) <= IDLE_TOLERANCE_SECONDS;
+    return isClose ? "the two were asked at different moments" : null;
   }
   return null;
 }

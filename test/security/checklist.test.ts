@@ -16,8 +16,8 @@ import { RespClient, RespError } from "../e2e/harness/resp-client.ts";
 import type { RespValue } from "../e2e/harness/resp-client.ts";
 
 const PASSWORD = "correct horse";
-const NO_COMMAND = /^NOPERM this user has no permissions to run the '[a-z|]+' command$/;
-const NO_KEY = "NOPERM this user has no permissions to access one of the keys used as arguments";
+const NO_COMMAND = /^NOPERM User \S+ has no permissions to run the '[a-z|]+' command$/;
+const NO_KEY = "NOPERM No permissions to access a key";
 
 let cluster: TestCluster;
 let admin: RespClient;
@@ -186,11 +186,11 @@ describe("The default user", () => {
 describe("A refusal", () => {
   test("names the command in small letters, however it was written (F46)", async () => {
     const client = await userWith("+get");
-    expect(await ask(client, "FLUSHALL")).toBe(
-      "NOPERM this user has no permissions to run the 'flushall' command",
+    expect(await ask(client, "FLUSHALL")).toMatch(
+      /^NOPERM User \S+ has no permissions to run the 'flushall' command$/,
     );
-    expect(await ask(client, "Client", "LIST")).toBe(
-      "NOPERM this user has no permissions to run the 'client|list' command",
+    expect(await ask(client, "Client", "LIST")).toMatch(
+      /^NOPERM User \S+ has no permissions to run the 'client\|list' command$/,
     );
   });
 

@@ -140,7 +140,7 @@ function contradicts(dryRun: string, answer: string | null): boolean {
   if (!isDenied) return true;
   return expected === "command"
     ? real.toLowerCase() !== noPermission(dryRun)
-    : !real.includes(`access one of the ${expected}s`);
+    : !real.includes(`No permissions to access a ${expected}`);
 }
 
 /** The words of a real denial: those of DRYRUN. */
@@ -211,8 +211,8 @@ test(
 );
 
 test("canary: an answer that contradicts what DRYRUN said is found", () => {
-  const command = "$58\r\nThis user has no permissions to run the 'del' command\r\n";
-  const real = "-NOPERM this user has no permissions to run the 'del' command\r\n";
+  const command = "$57\r\nUser ada has no permissions to run the 'del' command\r\n";
+  const real = "-NOPERM User ada has no permissions to run the 'del' command\r\n";
   expect(contradicts(command, real)).toBe(false);
   expect(contradicts(command, ":1\r\n")).toBe(true);
   expect(contradicts(command, real.replace("del", "get"))).toBe(true);

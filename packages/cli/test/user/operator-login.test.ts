@@ -88,7 +88,7 @@ describe("Whom ferrite user logs in as", () => {
     await node.user(["set", "weak", "on", "nopass"]);
     const environment = { FERRITE_PASSWORD: "x" };
     expect((await node.user(["list", "--user", "weak"], { environment })).errors).toBe(
-      "ferrite: NOPERM this user has no permissions to run the 'acl|users' command",
+      "ferrite: NOPERM User weak has no permissions to run the 'acl|users' command",
     );
   });
 

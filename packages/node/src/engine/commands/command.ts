@@ -175,7 +175,7 @@ export interface CommandFacts {
   readonly name: string;
   readonly summary: string;
   /**
-   * How and why the command differs from Redis 7.0, or from the version in `since`. Absent if users notice no
+   * How and why the command differs from Redis. Absent if users notice no
    * difference.
    */
   readonly differs?: string;

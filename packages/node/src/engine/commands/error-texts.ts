@@ -1,4 +1,4 @@
-/** Errors that many commands share, as Redis 7.0 words them. */
+/** Errors that many commands share, as Redis words them. */
 export const SYNTAX_ERROR = "ERR syntax error";
 export const NOT_AN_INTEGER = "ERR value is not an integer or out of range";
 export const NOT_A_FLOAT = "ERR value is not a valid float";

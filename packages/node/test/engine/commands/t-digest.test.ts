@@ -42,7 +42,7 @@ describe("TDIGEST answers", () => {
     ["TDIGEST.RESET k", "OK"],
     ["TDIGEST.ADD k 1 1 1 1 1 1 1 1 1 5", "OK"],
     ["TDIGEST.TRIMMED_MEAN k 0.1 0.9", "1"],
-    ["TDIGEST.TRIMMED_MEAN k 0.05 0.95", "1.3999999999999999"],
+    ["TDIGEST.TRIMMED_MEAN k 0.05 0.95", "1.4"],
     ["TYPE k", "TDIS-TYPE"],
     ["TDIGEST.CREATE k", "-ERR T-Digest: key already exists"],
     ["TDIGEST.CREATE n COMPRESSION", "-ERR wrong number of arguments for 'tdigest.create' command"],

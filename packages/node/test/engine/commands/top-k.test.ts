@@ -24,7 +24,7 @@ describe("TOPK answers", () => {
     ["TYPE k", "TopK-TYPE"],
     ["TOPK.RESERVE k 3", "-TopK: key already exists"],
     ["TOPK.RESERVE d 3", "OK"],
-    ["TOPK.INFO d", ["k", 3, "width", 8, "depth", 7, "decay", "0.90000000000000002"]],
+    ["TOPK.INFO d", ["k", 3, "width", 8, "depth", 7, "decay", "0.9"]],
     ["TOPK.ADD d foo bar baz 42 foo bar baz", [null, null, null, null, null, null, null]],
     ["TOPK.ADD d foo baz 42 foo", [null, null, null, null]],
     ["TOPK.ADD d foo bar baz foo", [null, null, null, null]],

@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { CHUNK_BYTES_MIN, ChunkPool } from "../../../src/engine/resp/chunk-pool.ts";
-import { formatDouble } from "../../../src/engine/resp/double.ts";
+import { formatScore } from "../../../src/engine/resp/double.ts";
 import { encodeReply } from "../../../src/engine/resp/encoded-reply.ts";
 import { RespReply, SilentReply } from "../../../src/engine/resp/encoder.ts";
 import type { Reply } from "../../../src/engine/resp/reply.ts";
@@ -57,12 +57,7 @@ const cases: readonly [
   ["a map", (reply) => reply.map(3), "*6\r\n", "%3\r\n"],
   ["a set", (reply) => reply.set(3), "*3\r\n", "~3\r\n"],
   ["a push message", (reply) => reply.push(2), "*2\r\n", ">2\r\n"],
-  [
-    "a double",
-    (reply) => reply.double(0.1),
-    "$19\r\n0.10000000000000001\r\n",
-    ",0.10000000000000001\r\n",
-  ],
+  ["a double", (reply) => reply.double(0.1), "$3\r\n0.1\r\n", ",0.1\r\n"],
   ["infinity", (reply) => reply.double(-Infinity), "$4\r\n-inf\r\n", ",-inf\r\n"],
   ["true", (reply) => reply.boolean(true), ":1\r\n", "#t\r\n"],
   ["false", (reply) => reply.boolean(false), ":0\r\n", "#f\r\n"],
@@ -215,7 +210,7 @@ test("A whole score is answered as its text is, in both protocols", () => {
   for (const protocol of [2, 3] as const) {
     for (const score of [0, -0, 0.5, NaN, ...wholes, ...wholes.map((whole) => -whole)]) {
       expect(encodeReply(protocol, (reply) => reply.double(score))).toEqual(
-        encodeReply(protocol, (reply) => reply.decimal(formatDouble(score))),
+        encodeReply(protocol, (reply) => reply.decimal(formatScore(score))),
       );
     }
   }

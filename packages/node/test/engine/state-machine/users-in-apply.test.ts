@@ -187,8 +187,8 @@ describe("a write at its position in the log", () => {
     );
     expect(answers).toBe(
       "+OK\r\n" +
-        "-NOPERM this user has no permissions to run the 'del' command\r\n" +
-        "-NOPERM this user has no permissions to access one of the keys used as arguments\r\n" +
+        "-NOPERM User bob has no permissions to run the 'del' command\r\n" +
+        "-NOPERM No permissions to access a key\r\n" +
         "+OK\r\n",
     );
   });
@@ -249,7 +249,7 @@ describe("a change of the users in the log", () => {
     const setEve = change({ kind: "set", name: "eve", rules: ["on"] }, admin);
     expect(apply([setEve])).toBe(":1\r\n");
     expect(apply([change({ kind: "delete", names: ["eve"] }, admin)], { revision: 1 })).toBe(
-      "-NOPERM this user has no permissions to run the 'acl|deluser' command\r\n",
+      "-NOPERM User admin has no permissions to run the 'acl|deluser' command\r\n",
     );
     apply([change({ kind: "set", name: "admin", rules: ["off"] })]);
     expect(apply([setEve], { revision: 1 })).toBe(GONE);

@@ -41,8 +41,7 @@ it("messages and confirmations reach who wants no replies", async () => {
 it("rules say which channels may be used, patterns are allowed literally, and a lost right ends the connection (S04, F49)", async () => {
   const test = await startTestServer();
   const client = await user(test, "resetchannels", "&news.*", "&fix");
-  const denied =
-    "-NOPERM this user has no permissions to access one of the channels used as arguments\r\n";
+  const denied = "-NOPERM No permissions to access a channel\r\n";
   expect(await client.ask("PUBLISH", "other", "x")).toBe(denied);
   expect(await client.ask("PUBLISH", "news.a", "x")).toBe(":0\r\n");
   expect(await client.ask("SSUBSCRIBE", "other")).toBe(denied);

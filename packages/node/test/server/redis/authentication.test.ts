@@ -8,11 +8,10 @@ import { until } from "./support/until.ts";
 const config = { requirepass: "secret" };
 const NOAUTH = "-NOAUTH Authentication required.\r\n";
 const OK = "+OK\r\n";
-const KEY_DENIED =
-  "-NOPERM this user has no permissions to access one of the keys used as arguments\r\n";
+const KEY_DENIED = "-NOPERM No permissions to access a key\r\n";
 
-function denied(command: string): string {
-  return `-NOPERM this user has no permissions to run the '${command}' command\r\n`;
+function denied(user: string, command: string): string {
+  return `-NOPERM User ${user} has no permissions to run the '${command}' command\r\n`;
 }
 const WRONGPASS = "-WRONGPASS invalid username-password pair or user is disabled.\r\n";
 
@@ -78,7 +77,7 @@ describe("with requirepass", () => {
     const test = await startTestServer({ config });
     const client = await test.connect();
     expect(await client.ask("HELLO", "3")).toMatch(
-      /^-NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> option /,
+      /^-NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> option /,
     );
     expect(await client.ask("HELLO", "3", "AUTH", "default", "wrong")).toBe(WRONGPASS);
     expect(await client.ask("PING")).toBe(NOAUTH);
@@ -154,10 +153,10 @@ describe("users", () => {
     );
     expect(await alice.ask("AUTH", "alice", "pw")).toBe(OK);
     expect(await alice.ask("SET", "a:1", "x")).toBe(OK);
-    expect(await alice.ask("DEL", "a:1")).toBe(denied("del"));
+    expect(await alice.ask("DEL", "a:1")).toBe(denied("alice", "del"));
     expect(await alice.ask("GET", "b:1")).toBe(KEY_DENIED);
     await admin.ask("ACL", "SETUSER", "alice", "-set", "+del");
-    expect(await alice.ask("SET", "a:1", "y")).toBe(denied("set"));
+    expect(await alice.ask("SET", "a:1", "y")).toBe(denied("alice", "set"));
     expect(await alice.ask("DEL", "a:1")).toBe(":1\r\n");
   });
 
@@ -174,7 +173,7 @@ describe("users", () => {
     const outcome = await new Promise((resolve) => {
       test.access.view.propose(proposal, client, resolve);
     });
-    const errorText = denied("acl|setuser").slice(1, -2);
+    const errorText = denied("boss", "acl|setuser").slice(1, -2);
     expect(outcome).toEqual({ ok: false, errorText });
     expect(test.access.state.users().get("eve")).toBeUndefined();
   });

@@ -3,7 +3,7 @@ import { request } from "./support/raw-client.ts";
 import { startTestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
 
-/** Requests and the answers redis-server 7.0.15 gives to them. */
+/** Requests and the answers redis-server gives to them. */
 const GOLDEN: readonly (readonly [string, string])[] = [
   ["PING", "+PONG\r\n"],
   ["PING hello", "$5\r\nhello\r\n"],
@@ -84,7 +84,7 @@ describe("connection and server commands", () => {
 
 describe("HELLO", () => {
   const greeting = (id: number): string =>
-    "$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$6\r\n7.0.15\r\n$5\r\nproto\r\n" +
+    "$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$5\r\n8.8.0\r\n$5\r\nproto\r\n" +
     `:PROTO\r\n$2\r\nid\r\n:${id}\r\n$4\r\nmode\r\n$10\r\nstandalone\r\n$4\r\nrole\r\n` +
     "$6\r\nmaster\r\n$7\r\nmodules\r\n*0\r\n";
 

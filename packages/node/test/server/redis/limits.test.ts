@@ -317,7 +317,7 @@ describe("a large request of a client that may not run it", () => {
     await reader.ask("AUTH", "reader", "x");
     const large = 8 * 1024 * 1024;
     reader.write(`*3\r\n$3\r\nSET\r\n$1\r\na\r\n$${large}\r\n`);
-    const denied = "-NOPERM this user has no permissions to run the 'set' command\r\n";
+    const denied = "-NOPERM User reader has no permissions to run the 'set' command\r\n";
     reader.write(Buffer.alloc(64 * 1024, 0x78));
     expect(await reader.expectBytes(denied)).toBe(denied);
     const [client] = [...test.server.clients()].filter((one) => one.user === "reader");

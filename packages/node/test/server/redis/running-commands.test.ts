@@ -44,7 +44,7 @@ describe("commands of Redis Cluster", () => {
 
   it("count slots as Redis does", async () => {
     const client = await (await startTestServer()).connect();
-    // From redis-server 7.0.15.
+    // From redis-server.
     const slots = {
       foo: 12182,
       "a{bc}d": 12685,
@@ -100,7 +100,7 @@ describe("what is only read by people", () => {
   it("LOLWUT draws what it is asked for, and never without an end", async () => {
     const client = await (await startTestServer()).connect();
     const picture = await client.ask("LOLWUT");
-    expect(picture).toContain("Redis ver. 7.0.15\n");
+    expect(picture).toContain("Redis ver. 8.8.0\n");
     expect(picture).toMatch(/-S=+N-/);
     const small = await client.ask("LOLWUT", "VERSION", "5", "20", "5", "6");
     expect(small.split("\n")).toHaveLength(10);

@@ -113,7 +113,7 @@ describe("INFO", () => {
     expect((await infoOf(test, "server")).get("redis_version")).toBe("7.4.0");
     const client = await test.connect();
     expect(await client.ask("HELLO")).toContain("version\r\n$5\r\n7.4.0\r\n");
-    expect(await client.ask("EVAL", "return redis.REDIS_VERSION", "0")).toBe("$5\r\n7.4.0\r\n");
+    expect(await client.ask("EVAL", "return redis.REDIS_VERSION", "0")).toBe("$5\r\n8.8.0\r\n");
   });
 
   it("names process, port, versions and run id", async () => {
@@ -122,7 +122,7 @@ describe("INFO", () => {
     const info = await infoOf(test, "server");
     expect(info.get("process_id")).toBe(String(process.pid));
     expect(info.get("tcp_port")).toBe(String(test.port));
-    expect(info.get("redis_version")).toBe("7.0.15");
+    expect(info.get("redis_version")).toBe("8.8.0");
     expect(info.get("ferrite_version")).toBe(FERRITE_VERSION);
     expect(info.get("run_id")).toMatch(/^[0-9a-f]{40}$/);
     expect(info.get("uptime_in_seconds")).toBe("90061");

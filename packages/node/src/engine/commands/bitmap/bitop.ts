@@ -16,7 +16,6 @@ const AGAINST_OTHERS: ReadonlySet<Operation> = new Set(["diff", "diff1", "andor"
 /** BITOP operation destkey key [key ...] */
 export const bitop: WriteCommand = write("bitop", "bitmap", {
   summary: "Combines strings bit by bit with AND, OR, XOR or NOT and stores the result",
-  differs: "also accepts `DIFF`, `DIFF1`, `ANDOR` and `ONE` of Redis 8.2",
   complexity: "O(N) where N is the number of bytes in the longest string",
   since: "2.6.0",
   arity: -4,

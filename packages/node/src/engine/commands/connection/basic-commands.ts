@@ -77,7 +77,7 @@ function selectInScript({ argv, keyspace, reply }: WriteContext): void {
   reply.ok();
 }
 
-/** RESET: the library name and NO-EVICT are kept, as in Redis 7.0. */
+/** RESET: the library name and NO-EVICT are kept, as in Redis. */
 export const reset: EdgeCommand = edge("reset", "connection", {
   summary: "Resets the connection to its initial state",
   complexity: "O(1)",
@@ -106,7 +106,7 @@ export const reset: EdgeCommand = edge("reset", "connection", {
 /** QUIT */
 export const quit: EdgeCommand = edge("quit", "connection", {
   summary: "Closes the connection",
-  differs: "closes the connection also after `CLIENT REPLY OFF`; Redis 7.0 leaves it open",
+  differs: "closes the connection also after `CLIENT REPLY OFF`; Redis leaves it open",
   complexity: "O(1)",
   since: "1.0.0",
   arity: -1,

@@ -96,7 +96,6 @@ export const clientCapa: EdgeCommand = edge("client|capa", "connection", {
 /** CLIENT INFO */
 export const clientInfo: EdgeCommand = edge("client|info", "connection", {
   summary: "Returns information about this connection",
-  differs: "also returns `lib-name` and `lib-ver`, as Redis 7.2 does",
   complexity: "O(1)",
   since: "6.2.0",
   arity: 2,
@@ -109,7 +108,6 @@ export const clientInfo: EdgeCommand = edge("client|info", "connection", {
 /** CLIENT LIST [TYPE type | ID id [id ...]] */
 export const clientList: EdgeCommand = edge("client|list", "connection", {
   summary: "Returns information about all connections",
-  differs: "also returns `lib-name` and `lib-ver`, as Redis 7.2 does",
   complexity: "O(N) where N is the number of connections",
   since: "2.4.0",
   arity: -2,

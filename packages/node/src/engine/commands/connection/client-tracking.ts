@@ -12,7 +12,7 @@ import type { ClientView } from "../views/client-view.ts";
 export const clientTracking: EdgeCommand = edge("client|tracking", "connection", {
   summary: "Controls invalidation messages for client-side caching",
   differs:
-    "rejects all overlapping prefixes; Redis 7.0 registers some of them despite returning an " +
+    "rejects all overlapping prefixes; Redis registers some of them despite returning an " +
     "error",
   complexity: "O(1), and O(N) in the prefixes",
   since: "6.0.0",

@@ -9,9 +9,7 @@ import { VALUE_TYPES } from "../value-types.ts";
 /** OBJECT ENCODING key */
 const objectEncoding: ReadCommand = read("object|encoding", "generic", {
   summary: "Returns the internal encoding of a value",
-  differs:
-    "a value created by `INCRBYFLOAT`, `BITOP` or `PFMERGE` is reported as if `SET` had " +
-    "created it",
+  differs: "the name can differ, because values are laid out differently",
   complexity: "O(1)",
   since: "2.2.3",
   arity: 3,

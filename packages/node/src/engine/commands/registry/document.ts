@@ -35,11 +35,11 @@ const GROUP_TITLES: Readonly<Record<CommandGroup, string>> = {
 
 const INTRODUCTION = `# Commands
 
-This page lists every Redis 7.0 command with its status in Ferrite, followed by Ferrite's own commands.
+This page lists every Redis 8.8 command with its status in Ferrite, followed by Ferrite's own commands.
 
 | Status | Meaning |
 |---|---|
-| same | Requests, replies and errors match Redis 7.0 byte for byte, or the later version that is named. Probabilistic structures match RedisBloom 2.6, which is part of Redis Stack. |
+| same | Requests, replies and errors match Redis 8.8 byte for byte, or Valkey for a command that only Valkey has. Probabilistic structures match RedisBloom 2.6, which is part of Redis Stack. |
 | **differs** | The command differs from Redis only as described. |
 | **refused** | The command is not supported, and support is not planned. It returns an unknown command error that gives the reason. |
 
@@ -50,13 +50,10 @@ with \`HELP\`.
 \`pnpm pages\` generates this page from the command table.
 `;
 
-/** Matches the Redis versions after 7.0, which is the default for comparisons. */
-const LATER_VERSION = /^(7\.[1-9]|[89]\.|\d\d)/;
-
-/** The reference implementation of each group that Redis 7.0 lacks. */
+/** The reference implementation of each group that Redis has in a module. */
 const LIKENESS: Readonly<Partial<Record<CommandGroup, string>>> = {
   probabilistic: "RedisBloom 2.6",
-  "vector-set": "Redis 8.6",
+  "vector-set": "Redis 8.8",
   json: "RedisJSON in Redis 8",
   search: "Redis 8",
 };
@@ -73,7 +70,7 @@ export function commandsMarkdown(table: CommandTable): string {
     if (group === "ferrite")
       return section(group, "| Command | Description |", ofGroup.map(ownRow));
     const absent = (UNSUPPORTED_BY_GROUP[group] ?? []).filter(isWhole).map(absentRow);
-    const likeness = LIKENESS[group] ?? "Redis 7.0";
+    const likeness = LIKENESS[group] ?? "Redis 8.8";
     return section(group, `| Command | Description | ${likeness} |`, [
       ...ofGroup.map(redisRow),
       ...absent,
@@ -108,10 +105,8 @@ function ownRow({ name, summary }: CommandSpec): Row {
   return { name, cells: [summary] };
 }
 
-function redisRow({ name, summary, differs, since, group }: CommandSpec): Row {
-  const isLater = LIKENESS[group] === undefined && LATER_VERSION.test(since);
-  const same = isLater ? `same as in ${since.replace(/\.0$/, "")}` : "same";
-  return { name, cells: [summary, differs === undefined ? same : `**differs**: ${differs}`] };
+function redisRow({ name, summary, differs }: CommandSpec): Row {
+  return { name, cells: [summary, differs === undefined ? "same" : `**differs**: ${differs}`] };
 }
 
 function absentRow([name, , refused]: UnsupportedCommand): Row {

@@ -1,5 +1,5 @@
 /**
- * Error texts for unknown commands and wrong argument counts, byte for byte as in Redis 7.0. For a Redis command that
+ * Error texts for unknown commands and wrong argument counts, byte for byte as in Redis. For a Redis command that
  * Ferrite lacks, the text starts the same way and continues with the reason.
  */
 import type { Argv } from "../../resp/argv.ts";

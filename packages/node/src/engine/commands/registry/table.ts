@@ -83,7 +83,7 @@ export class CommandTable {
     return entry.subcommands.find(argv.buffer, argv.starts[1], argv.ends[1]);
   }
 
-  /** The Redis 7.0 error for a request that `lookup` rejected. */
+  /** The Redis error for a request that `lookup` rejected. */
   refusal(argv: Argv): string {
     const entry =
       argv.count === 0 ? null : this.#index.find(argv.buffer, argv.starts[0], argv.ends[0]);

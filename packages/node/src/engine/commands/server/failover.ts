@@ -1,5 +1,5 @@
 /**
- * FAILOVER with the syntax of Redis 7.0, as a Raft leadership transfer. Any node accepts it. FORCE is rejected, because
+ * FAILOVER with the syntax of Redis, as a Raft leadership transfer. Any node accepts it. FORCE is rejected, because
  * a node that lacks acknowledged writes cannot become leader.
  */
 import type { LeadershipOutcome } from "../views/leadership-control.ts";

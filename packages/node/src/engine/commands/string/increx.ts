@@ -35,9 +35,12 @@ export const increx: WriteCommand = write("increx", "string", {
     optional(
       oneOf("increment", arg("float", "double", "BYFLOAT"), arg("integer", "integer", "BYINT")),
     ),
-    optional(word("SATURATE")),
-    optional(arg("lowerbound", "string", "LBOUND")),
-    optional(arg("upperbound", "string", "UBOUND")),
+    {
+      ...optional(word("SATURATE")),
+      summary: "Stops at the bound instead of refusing the increment",
+    },
+    { ...optional(arg("lowerbound", "string", "LBOUND")), summary: "The lowest allowed result" },
+    { ...optional(arg("upperbound", "string", "UBOUND")), summary: "The highest allowed result" },
     optional(
       oneOf(
         "expiration",
@@ -48,7 +51,7 @@ export const increx: WriteCommand = write("increx", "string", {
         word("PERSIST"),
       ),
     ),
-    optional(word("ENX")),
+    { ...optional(word("ENX")), summary: "Sets the expiry only if the key has none" },
   ],
   cost: costPerArgument(3 * SEEK_NS),
   run(context) {

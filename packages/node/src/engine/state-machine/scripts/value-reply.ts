@@ -1,5 +1,5 @@
 /**
- * Converts a Lua value to a reply as Redis 7.0 does. Numbers are truncated, lists end at their first nil, and tables with special fields
+ * Converts a Lua value to a reply as Redis does. Numbers are truncated, lists end at their first nil, and tables with special fields
  * represent the RESP types that Lua lacks ({ok = ...}, {err = ...}, {double = ...}, {map = ...}).
  */
 import { asCString } from "../../commands/registry/refusal.ts";

@@ -1,4 +1,4 @@
-/** Expected replies were read from redis-server 7.0.15. */
+/** Expected replies were read from redis-server. */
 import { Verdict } from "@ferrite/acl";
 import { describe, expect, test } from "vitest";
 import { AclWorld, worldWith } from "./acl-world.ts";
@@ -187,7 +187,7 @@ describe("ACL DRYRUN", () => {
     world.judgement = { kind: "judged", verdict, denied };
     for (const protocol of [2, 3] as const) {
       expect(await world.ask(["ACL", "DRYRUN", "default", ...words], protocol)).toBe(
-        bulk(`This user has no permissions to ${text}`),
+        bulk(`User default has no permissions to ${text}`),
       );
     }
   });

@@ -21,11 +21,13 @@ describe("A script", () => {
   it("may do what its user may, whatever keys it has declared", () => {
     expect(asked("return redis.call('GET', 'open:1')")).toBe("$-1");
     expect(asked("return redis.call('GET', 'closed')")).toBe(
-      "-ERR The user executing the script can't access at least one of the keys mentioned in the command arguments",
+      "-ERR ACL failure in script: No permissions to access a key",
     );
-    expect(asked("return redis.call('SET', 'open:1', 1)")).toContain("can't access at least one");
-    expect(asked("return redis.call('DEL', 'open:1')")).toBe(
-      "-ERR The user executing the script can't run this command or subcommand",
+    expect(asked("return redis.call('SET', 'open:1', 1)")).toContain(
+      "No permissions to access a key",
+    );
+    expect(asked("return redis.call('DEL', 'open:1')")).toMatch(
+      /^-ERR ACL failure in script: User \S+ has no permissions to run the 'del' command$/,
     );
     expect(asked("return redis.call('PUBLISH', 'secrets', 1)")).toContain("can't publish");
   });

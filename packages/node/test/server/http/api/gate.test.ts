@@ -39,7 +39,7 @@ describe("without any token in the settings", () => {
     setUser("default", "-info");
     expect(await room.ask("/stats")).toEqual([
       403,
-      { error: "NOPERM this user has no permissions to run the 'info' command" },
+      { error: "NOPERM User default has no permissions to run the 'info' command" },
     ]);
     setUser("default", "resetpass");
     expect(await room.ask("/cluster/status")).toEqual([

@@ -17,6 +17,8 @@ import { replyCombination, storeCombination } from "./combination-reply.ts";
 import { readCombination } from "./combination-request.ts";
 import { intersect, subtract, unite } from "./combinations.ts";
 
+const HISTORY = [["8.8.0", "Added the `COUNT` aggregate."]] as const;
+
 const AGGREGATE: CommandArgument = {
   ...optional(
     oneOf("aggregate", word("SUM"), word("MIN"), word("MAX"), { ...word("COUNT"), since: "8.8.0" }),
@@ -39,6 +41,7 @@ export const zunion: ReadCommand = read("zunion", "sorted-set", {
     AGGREGATE,
     optional(word("WITHSCORES")),
   ],
+  history: HISTORY,
   cost: combinationCost("union", "sorted"),
   run: (context) => replyCombination(context, "zunion", unite),
 });
@@ -58,6 +61,7 @@ export const zunionstore: WriteCommand = write("zunionstore", "sorted-set", {
     optional(multiple(arg("weight", "integer", "WEIGHTS"))),
     AGGREGATE,
   ],
+  history: HISTORY,
   grows: "byCopies",
   cost: combinationCost("union", "storedSorted"),
   run: (context) => storeCombination(context, "zunionstore", unite),
@@ -80,6 +84,7 @@ export const zinter: ReadCommand = read("zinter", "sorted-set", {
     AGGREGATE,
     optional(word("WITHSCORES")),
   ],
+  history: HISTORY,
   cost: combinationCost("intersection", "sorted"),
   run: (context) => replyCombination(context, "zinter", intersect),
 });
@@ -101,6 +106,7 @@ export const zinterstore: WriteCommand = write("zinterstore", "sorted-set", {
     optional(multiple(arg("weight", "integer", "WEIGHTS"))),
     AGGREGATE,
   ],
+  history: HISTORY,
   grows: "byCopies",
   cost: combinationCost("intersection", "storedSorted"),
   run: (context) => storeCombination(context, "zinterstore", intersect),
