@@ -13,7 +13,7 @@ export interface Stream {
 /** An end marker that follows every stream. It is an unknown command, which gets its error even before authentication. */
 const END = "compat:the-end";
 const END_REQUEST = `*1\r\n$${END.length}\r\n${END}\r\n`;
-const END_REPLY = `-ERR unknown command '${END}', with args beginning with: \r\n`;
+const END_REPLY = `-ERR unknown command '${END}'\r\n`;
 const TIMEOUT_MS = 100_000;
 /** Appended to the response if the server closed the connection. */
 const CLOSED = "<closed>";

@@ -30,7 +30,7 @@ describe("with requirepass", () => {
   it("unknown commands and wrong numbers of arguments are told first, as in Redis", async () => {
     const test = await startTestServer({ config });
     const client = await test.connect();
-    const unknown = "-ERR unknown command 'NOPE', with args beginning with: \r\n";
+    const unknown = "-ERR unknown command 'NOPE'\r\n";
     expect(await client.ask("NOPE")).toBe(unknown);
     const arity = "-ERR wrong number of arguments for 'get' command\r\n";
     expect(await client.ask("GET")).toBe(arity);

@@ -203,7 +203,7 @@ it("CLIENT CACHING holds for a whole transaction, and for one request, run or re
   expect(await client.ask("PING")).toBe("+PONG\r\n");
 });
 
-it("a script that reads anything has read the keys of its call; one that only writes has not", async () => {
+it("the keys that a script reads are tracked, and not those that it declares or writes", async () => {
   const test = await startTestServer();
   const writer = await test.connect();
   const client = await tracker(test);
@@ -211,8 +211,8 @@ it("a script that reads anything has read the keys of its call; one that only wr
   await client.ask("EVAL_RO", "return redis.call('PING')", "1", "c");
   await client.ask("EVAL", "return redis.call('GET', 'x')", "2", "d", "e", "f");
   await writer.ask("MSET", ...["a", "b", "c", "d", "e", "f", "x"].flatMap((key) => [key, "2"]));
-  expect(await client.ask("PING")).toBe(invalidate("d"));
-  await expectNext(client, `${invalidate("e")}+PONG\r\n`);
+  expect(await client.ask("PING")).toBe(invalidate("x"));
+  await expectNext(client, "+PONG\r\n");
 });
 
 it("in RESP2 a subscriber hears of it for another connection, until it is gone", async () => {

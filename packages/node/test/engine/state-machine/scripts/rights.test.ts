@@ -29,7 +29,7 @@ describe("A script", () => {
     expect(asked("return redis.call('DEL', 'open:1')")).toMatch(
       /^-ERR ACL failure in script: User \S+ has no permissions to run the 'del' command$/,
     );
-    expect(asked("return redis.call('PUBLISH', 'secrets', 1)")).toContain("can't publish");
+    expect(asked("return redis.call('PUBLISH', 'secrets', 1)")).toContain("No permissions to access a channel");
   });
 
   it("is told so when it asks before", () => {
