@@ -119,6 +119,12 @@ describe("ACL LOG", () => {
       age,
       bulk("client-info"),
       bulk("id=1"),
+      bulk("entry-id"),
+      `:${object[1]}\r\n`,
+      bulk("timestamp-created"),
+      `:${new AclWorld().nowMs}\r\n`,
+      bulk("timestamp-last-updated"),
+      `:${new AclWorld().nowMs}\r\n`,
     );
 
   function worldWithDenials(count: number): AclWorld {
@@ -131,7 +137,7 @@ describe("ACL LOG", () => {
     return world;
   }
 
-  test("shows Redis 7.0's seven fields in RESP2 and RESP3", async () => {
+  test("shows the fields of Redis in RESP2 and RESP3", async () => {
     const world = worldWithDenials(2);
     expect(await world.ask(["ACL", "LOG"])).toBe(
       array(entry(array, "k1\xff", bulk("1.5")), entry(array, "k0\xff", bulk("1.5"))),
