@@ -4,7 +4,6 @@ import { decodeMessagePack } from "@ferrite/storage";
 import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
 import { memberWriteText } from "../../../src/engine/membership/member-writes.ts";
 import type {
-  LeaderMemberWrite,
   MemberWrite,
 } from "../../../src/engine/membership/member-writes.ts";
 import {

@@ -121,7 +121,7 @@ describe("A script", () => {
     const { node, run } = prepared({ busyReplyThresholdMs: 2 });
     node.featureLevel = LEVEL_0_2;
     expect(run("EVAL", "while true do end", "0")).toMatch(
-      /its limit \(busy-reply-threshold\).*Split it, or raise busy-reply-threshold\)/,
+      /the work limit of 2 ms/,
     );
   });
 
