@@ -133,7 +133,9 @@ function readIndexOptions(
     scoreField,
     language,
     options: [...flags],
-    isLegacy,
+    defaultDialect: isLegacy ? 2 : null,
+    isStemmed: !isLegacy,
+    isRanked: !isLegacy,
   };
 }
 

@@ -69,8 +69,11 @@ export interface IndexDefinition {
   readonly language: string;
   /** MAXTEXTFIELDS, NOOFFSETS, NOHL, NOFIELDS and NOFREQS, if they were given. */
   readonly options: readonly string[];
-  /** Release 0.2.0 created the index, so it keeps that release's defaults: dialect 2, no stemming, and key order. */
-  readonly isLegacy: boolean;
+  /** Null: the setting `search-default-dialect`. */
+  readonly defaultDialect: number | null;
+  readonly isStemmed: boolean;
+  /** Whether results are ordered by score unless the search says otherwise. If not, they are in key order. */
+  readonly isRanked: boolean;
   /** In lowercase. Null: `DEFAULT_STOP_WORDS`. */
   readonly stopWords: readonly string[] | null;
   readonly fields: readonly IndexField[];

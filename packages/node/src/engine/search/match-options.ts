@@ -26,7 +26,7 @@ export class MatchOptions {
 
   constructor(index: IndexDefinition, defaultDialect: number) {
     this.#index = index;
-    this.#defaultDialect = index.isLegacy ? 2 : defaultDialect;
+    this.#defaultDialect = index.defaultDialect ?? defaultDialect;
     this.#language = index.language;
   }
 
@@ -77,7 +77,7 @@ export class MatchOptions {
       command,
       filter: operands.length === 1 ? query.filter : { kind: "and", operands },
       nearest: query.nearest,
-      language: this.#isVerbatim || this.#index.isLegacy ? null : this.#language,
+      language: this.#isVerbatim || !this.#index.isStemmed ? null : this.#language,
       scorer: isScored ? (this.scorer ?? "BM25STD") : null,
     };
     return { request, query };
@@ -97,8 +97,7 @@ export class MatchOptions {
   #readLanguage(reader: ArgumentReader): void {
     const language = reader.keyword("LANGUAGE").toLowerCase();
     if (language === "chinese") throw unsupported("LANGUAGE chinese");
-    // Release 0.2.0 accepted any name, and its indexes have no stems.
-    if (LANGUAGES.includes(language) || this.#index.isLegacy) this.#language = language;
+    if (LANGUAGES.includes(language)) this.#language = language;
     else throw new SearchError(`ERR No such language ${quoted(language)}`);
   }
 
@@ -128,12 +127,12 @@ export class MatchOptions {
   }
 }
 
-/** Whether a word of the query can add to a score. If none can, the scores need no statistics. */
-export function hasWords(query: Query): boolean {
-  if ("operands" in query) return query.operands.some(hasWords);
+/** Whether a word or tag of the query can add to a score. If none can, the scores need no statistics. */
+export function hasTerms(query: Query): boolean {
+  if ("operands" in query) return query.operands.some(hasTerms);
   return "operand" in query
-    ? query.kind !== "not" && hasWords(query.operand)
-    : query.kind === "word";
+    ? query.kind !== "not" && hasTerms(query.operand)
+    : query.kind === "word" || query.kind === "tag";
 }
 
 function readDialect(reader: ArgumentReader): number {

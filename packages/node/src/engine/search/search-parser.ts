@@ -63,7 +63,7 @@ export function parseSearch(
   const { request, query } = options.parse("ft.search", text, true);
   const order = sort && { by: sortKey(sort.name, index, query), isDescending: sort.isDescending };
   const hasScores = flags.has("WITHSCORES");
-  const isRankedByDefault = !index.isLegacy && query.nearest === null;
+  const isRankedByDefault = index.isRanked && query.nearest === null;
   const isRanked = order === null && (isRankedByDefault || options.scorer !== null);
   const scorer = limit > 0 && (hasScores || isRanked) ? request.scorer : null;
   return {

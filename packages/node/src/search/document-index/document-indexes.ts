@@ -111,6 +111,10 @@ export class DocumentIndexes implements DocumentSearchView {
     });
   }
 
+  monotonicMs(): number {
+    return performance.now();
+  }
+
   get indexCount(): number {
     return this.#indexes.size;
   }

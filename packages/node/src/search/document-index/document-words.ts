@@ -63,9 +63,9 @@ export class DocumentWords {
 
   /** Returns the stem under which a word of this field is also indexed, or null. */
   stemOf(word: string, field: number): string | null {
-    const { isLegacy, language, fields } = this.#index;
+    const { isStemmed, language, fields } = this.#index;
     const definition = fields[field];
-    if (isLegacy || word.length < STEMMED_BYTES_MIN) return null;
+    if (!isStemmed || word.length < STEMMED_BYTES_MIN) return null;
     if (definition.type !== "TEXT" || definition.isUnstemmed) return null;
     const stem = stemmerOf(language)(word);
     return stem === word ? null : stem;

@@ -25,9 +25,12 @@ export class FilterPlan {
   readonly #scope: SearchScope;
   readonly #language: string | null;
   readonly #scoring: Scoring | null;
+  readonly #scoresTags: boolean;
   readonly #root: Node;
 
-  constructor(scope: SearchScope, { filter, language, scorer, statistics }: MatchRequest) {
+  constructor(scope: SearchScope, { command, filter, language, scorer, statistics }: MatchRequest) {
+    // As in Redis, tags only filter a hybrid search.
+    this.#scoresTags = command !== "ft.hybrid";
     this.#scope = scope;
     this.#language = language;
     this.#scoring =
@@ -71,8 +74,10 @@ export class FilterPlan {
         const scoredTerms = scoring && this.scoredTerms;
         return wordPlan(scope, query, { language: this.#language, scoring, scoredTerms });
       }
-      case "tag":
-        return tagPlan(scope, query);
+      case "tag": {
+        const ofTags = this.#scoresTags ? scoring : null;
+        return tagPlan(scope, query, { scoring: ofTags, scoredTerms: ofTags && this.scoredTerms });
+      }
       case "range":
         return rangePlan(scope, query);
       case "circle":

@@ -132,13 +132,17 @@ export class Postings {
   }
 }
 
-/** Returns the runs of the accepted terms, in their order. `accepts` must not use any map of the index. */
-export function termsIn({ map, start, end }: IdRun, accepts: (term: string) => boolean): TermRun[] {
+/** Returns the runs of the first `most` accepted terms, in their order. `accepts` must not use any map of the index. */
+export function termsIn(
+  { map, start, end }: IdRun,
+  accepts: (term: string) => boolean,
+  most = Infinity,
+): TermRun[] {
   const runs: TermRun[] = [];
   const prefixAt = ({ buffer, keyStart, keyEnd }: MapEntry): string =>
     byteString(buffer, keyStart, keyEnd - ID_BYTES);
   let entry = map.at(start);
-  for (let rank = start; rank < end && entry !== null;) {
+  for (let rank = start; rank < end && entry !== null && runs.length < most;) {
     const first = rank;
     const prefix = prefixAt(entry);
     do {

@@ -11,7 +11,7 @@ import type {
   VectorQuery,
 } from "../../engine/search/query.ts";
 import { foldCase } from "../../engine/search/terms.ts";
-import { hasWords } from "../../engine/search/match-options.ts";
+import { hasTerms } from "../../engine/search/match-options.ts";
 import { BestMatches, contenders, type Match } from "./best-matches.ts";
 import { FilterPlan } from "./filter-plan.ts";
 import { seek, type Matches } from "./id-sets.ts";
@@ -113,7 +113,7 @@ class Found {
       scorer !== null &&
       request.statistics === undefined &&
       scope.access.isRestricted &&
-      hasWords(request.filter);
+      hasTerms(request.filter);
     const filter = new FilterPlan(
       scope,
       needsStatistics ? { ...request, statistics: statisticsOf(scope, request) } : request,

@@ -6,7 +6,7 @@ import { searchCells } from "../../engine/commands/geo/search-cells.ts";
 import { circle, distanceWithin } from "../../engine/commands/geo/search-shape.ts";
 import type { Query, WordQuery } from "../../engine/search/query.ts";
 import { frequencyOf, isInFields } from "./document-words.ts";
-import { kept, keptIn, NO_MATCHES, seek, type Matches } from "./id-sets.ts";
+import { kept, keptIn, NO_MATCHES, scored, seek, type Matches } from "./id-sets.ts";
 import {
   idOf,
   numberOfPosting,
@@ -30,6 +30,9 @@ const DISTANCE_NS = 600;
 const RUN_BYTES = 256;
 /** Precedes a stem in the statistics. It is not a byte, so no word starts with it. */
 const STEM_MARK = "\u0100";
+const TAG_MARK = "\u0101";
+/** Redis expands a pattern to this many tags. Further tags match here too, but add nothing to the score. */
+const SCORED_TAGS_MAX = 200;
 
 export interface Plan {
   /** An upper bound on the number of matches. */
@@ -105,25 +108,50 @@ export function wordPlan(scope: SearchScope, query: WordQuery, options: WordOpti
   };
 }
 
+/** As in Redis, a tag scores like a word that occurs once. */
 export function tagPlan(
   scope: SearchScope,
   { field, term, match }: Extract<Query, { kind: "tag" }>,
+  { scoring, scoredTerms }: Omit<WordOptions, "language">,
 ): Plan {
   const postings = scope.contents.postings[field];
+  const readerOf = (run: TermRun): Plan["run"] => {
+    const name = `${TAG_MARK}${field}:${run.term}`;
+    if (sizeOf(run) > 0) scoredTerms?.set(name, run);
+    return (within) => {
+      const scoreOf = sizeOf(run) === 0 ? undefined : scoring?.ofTerm(name, sizeOf(run));
+      const rate = (_: MapEntry, id: number): number =>
+        scope.hasExpired(id, field) ? NaN : (scoreOf?.(1, id) ?? 0);
+      return readTerm(scope, run, within, rate, scoreOf !== undefined);
+    };
+  };
   if (match === "exact") {
     const run = postings.withTerm(term);
-    const rate = (_: MapEntry, id: number): number => (scope.hasExpired(id, field) ? NaN : 0);
-    return { estimate: sizeOf(run), run: (within) => readTerm(scope, run, within, rate, false) };
+    return { estimate: sizeOf(run), run: readerOf(run) };
   }
   const pattern = scope.patternOf(term, match);
   const candidates = postings.withPrefix(pattern.prefix);
   const runs = (): readonly IdRun[] =>
     match === "prefix" ? [candidates] : expand(scope, postings, pattern);
-  return valuePlan(scope, field, {
+  const plan = valuePlan(scope, field, {
     estimate: sizeOf(candidates),
     ids: () => scope.idsIn(runs()),
     test: (tag) => pattern.test(tag as string),
   });
+  if (scoring === null) return plan;
+  const readers = expand(scope, postings, pattern, SCORED_TAGS_MAX).map(readerOf);
+  return {
+    estimate: plan.estimate,
+    run(within) {
+      const { ids } = plan.run(within);
+      return scored(ids, [
+        scope.union(
+          readers.map((read) => read(ids)),
+          true,
+        ),
+      ]);
+    },
+  };
 }
 
 export function rangePlan(scope: SearchScope, query: Extract<Query, { kind: "range" }>): Plan {
@@ -177,14 +205,23 @@ function valuePlan(
   return { estimate, run: (within) => ({ ids: run(within), scores: null }) };
 }
 
-function expand(scope: SearchScope, postings: Postings, { prefix, test }: TermPattern): TermRun[] {
-  return termsIn(postings.withPrefix(prefix), (term) => {
-    scope.charge(SEEK_NS);
-    scope.chargeText(term);
-    const isMatch = test(term);
-    if (isMatch) scope.charge(0, RUN_BYTES + term.length);
-    return isMatch;
-  });
+function expand(
+  scope: SearchScope,
+  postings: Postings,
+  { prefix, test }: TermPattern,
+  most = Infinity,
+): TermRun[] {
+  return termsIn(
+    postings.withPrefix(prefix),
+    (term) => {
+      scope.charge(SEEK_NS);
+      scope.chargeText(term);
+      const isMatch = test(term);
+      if (isMatch) scope.charge(0, RUN_BYTES + term.length);
+      return isMatch;
+    },
+    most,
+  );
 }
 
 function readVariant(

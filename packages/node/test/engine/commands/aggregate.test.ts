@@ -254,12 +254,14 @@ function hybrid(rest: string): Answer {
 }
 
 describe("FT.HYBRID", () => {
-  it("fuses by reciprocal rank by default", () => {
+  it("fuses by reciprocal rank by default, and reports its execution time", () => {
     node.protocol = 3;
+    let nowMs = 0;
+    node.indexes.monotonicMs = () => (nowMs += 1.5);
     const results = [["__key", "p3", "__score", "0.032522474881"]];
     expect(
       node.send(["FT.HYBRID", "i", "SEARCH", "blue", "VSIM", "@v", blob([0]), "LIMIT", "0", "1"]),
-    ).toEqual(["total_results", 3, "results", results, "warnings", [], "execution_time", ",0"]);
+    ).toEqual(["total_results", 3, "results", results, "warnings", [], "execution_time", ",1.5"]);
   });
 
   it.each([

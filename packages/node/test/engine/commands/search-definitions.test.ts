@@ -52,8 +52,8 @@ describe("FT.CREATE below the level of ranked search", () => {
     node.ask(`FT.CREATE new ${rest}`);
     const both = { scoreField: "rank", options: ["NOFREQS"] };
     expect(node.evaluator.searchIndexes.all()).toMatchObject([
-      { ...both, isLegacy: true, language: "english" },
-      { ...both, isLegacy: false, language: "german" },
+      { ...both, defaultDialect: 2, isStemmed: false, isRanked: false, language: "english" },
+      { ...both, defaultDialect: null, isStemmed: true, isRanked: true, language: "german" },
     ]);
   });
 
@@ -101,7 +101,7 @@ describe("all definitions", () => {
     const copy = new SearchedDocuments().evaluator.searchIndexes;
     copy.restore(searchIndexes.record());
     expect([copy.all(), copy.digest()]).toEqual([searchIndexes.all(), searchIndexes.digest()]);
-    expect(copy.all().map(({ isLegacy }) => isLegacy)).toEqual([true, true, false]);
+    expect(copy.all().map(({ isRanked }) => isRanked)).toEqual([false, false, true]);
     const definition = copy.get("new");
     node.ask("FT.ALIASUPDATE alias old");
     copy.restore(searchIndexes.record());

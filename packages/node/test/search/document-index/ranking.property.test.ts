@@ -57,11 +57,23 @@ function bm25(test: (word: string) => boolean, share = 1): Rate {
       FIELDS.map((field) => countIn(one, field) * Math.max(1, WEIGHTS[field] * share)),
     );
     const having = all.filter((other) => FIELDS.some((field) => countIn(other, field) > 0)).length;
-    const idf = Math.log(1 + (all.length - having + 0.5) / (having + 0.5));
-    const relativeLength = lengthOf(one) / (sum(all.map(lengthOf)) / all.length);
-    return (idf * frequency * 2.2) / (frequency + 1.2 * (0.25 + 0.75 * relativeLength));
+    return termScore(one, all, having, frequency);
   };
 }
+
+function termScore(
+  one: Document,
+  all: readonly Document[],
+  having: number,
+  frequency: number,
+): number {
+  const idf = Math.log(1 + (all.length - having + 0.5) / (having + 0.5));
+  const relativeLength = lengthOf(one) / (sum(all.map(lengthOf)) / all.length || 1);
+  return (idf * frequency * 2.2) / (frequency + 1.2 * (0.25 + 0.75 * relativeLength));
+}
+
+const tagged: Rate = (one, { all }) =>
+  one.tag === "x" ? termScore(one, all, all.filter(({ tag }) => tag === "x").length, 1) : null;
 
 const verbatim = (wanted: string): Rate => bm25((one) => one === wanted);
 const rated = (rates: readonly Rate[], ...given: Parameters<Rate>) =>
@@ -149,7 +161,7 @@ const leaf: fc.Arbitrary<Clause> = fc.oneof(
   fc
     .tuple(fc.constantFrom(...FIELDS), textLeaf)
     .map(([field, { text, rate }]) => ({ text: `@${field}:(${text})`, rate: only(field, rate) })),
-  fc.constant<Clause>({ text: "@tag:{x}", rate: ({ tag }) => (tag === "x" ? 0 : null) }),
+  fc.constantFrom("@tag:{x}", "@tag:{w'x*'}").map((text): Clause => ({ text, rate: tagged })),
   fc
     .tuple(fc.constantFrom(...CITIES), fc.constantFrom(1, 50, 1000, 15_000))
     .map(([centre, radius]): Clause => ({

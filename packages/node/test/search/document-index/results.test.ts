@@ -86,7 +86,7 @@ describe("Words", () => {
     expect(await found("%%cafés%%")).toBe("d1 d0");
     expect(await found("%cafés%")).toBe("d0");
     expect(await found("w'c?f?'", "DIALECT 2")).toBe("d1 d0");
-    expect(await found("@g:{w'a?b'}")).toBe("d0 d1");
+    expect(await found("@g:{w'a?b'}")).toBe("d1 d0");
     expect(await found(String.raw`@g:{w'*\*?'}`)).toBe("d0");
   });
 
@@ -154,14 +154,24 @@ describe("A score", () => {
     expect(await found("@title:kettle")).toBe("d1");
   });
 
-  it("is multiplied by SCORE or SCORE_FIELD, and filters add nothing to it", async () => {
+  it("is multiplied by SCORE or SCORE_FIELD, also for a tag", async () => {
     const { search } = indexed(
       "ON JSON SCORE 0.5 SCORE_FIELD $.s SCHEMA $.g AS g TAG",
       '{"g":"x"}',
       '{"g":"x","s":0.75}',
     );
     expect(await search("*", "NOCONTENT WITHSCORES")).toEqual([2, "d1", "0.75", "d0", "0.5"]);
-    expect(await search("@g:{x}", "NOCONTENT WITHSCORES")).toEqual([2, "d0", "0", "d1", "0"]);
+    const [, first, high, , low] = await search("@g:{x}", "NOCONTENT WITHSCORES");
+    expect(first).toBe("d1");
+    expect(Number(high) / Number(low)).toBeCloseTo(1.5);
+  });
+
+  it("counts the first 200 tags of a pattern, and the others still match", async () => {
+    const tags = Array.from({ length: 203 }, (_, at) => ({ g: `tag${1000 + at}` }));
+    const { search } = indexed("SCHEMA g TAG", ...tags);
+    const reply = await search("@g:{tag*}", "NOCONTENT WITHSCORES LIMIT 199 10");
+    expect(reply.slice(3)).toEqual(["d200", "0", "d201", "0", "d202", "0"]);
+    expect(Number(reply[2])).toBeGreaterThan(0);
   });
 
   it("is a double in RESP3, beside the sort key", async () => {
@@ -247,4 +257,12 @@ describe("A vector field", () => {
     const reply = await search("*=>[KNN 3 @e $q AS d]", "RETURN 1 d PARAMS 2 q", query);
     expect(reply).toEqual([3, "d1", ["d", "0"], "d0", ["d", "1"], "d2", ["d", "1e+200"]]);
   });
+});
+
+it("prints a numeric field that RETURN names from its value, and the whole document as it was stored", async () => {
+  const hashes = indexed("SCHEMA n NUMERIC t TAG", { n: "1.0", t: "1.0" });
+  expect(await hashes.search("*", "RETURN 2 n t")).toEqual([1, "d0", ["n", "1", "t", "1.0"]]);
+  expect(await hashes.search("*")).toEqual([1, "d0", ["n", "1.0", "t", "1.0"]]);
+  const json = indexed("ON JSON SCHEMA $.n AS n NUMERIC", '{"n":2.0}');
+  expect(await json.search("*", "RETURN 2 n $")).toEqual([1, "d0", ["n", "2", "$", '{"n":2.0}']]);
 });

@@ -41,6 +41,8 @@ export class SearchedDocuments extends Asked {
       loop,
       startWorker: () => (this.vectors = new LocalVectors()).worker,
     });
+    // A stopped clock makes replies comparable.
+    this.indexes.monotonicMs = () => 0;
     evaluator.documents = this.indexes;
   }
 

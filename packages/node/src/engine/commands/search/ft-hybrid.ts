@@ -38,6 +38,8 @@ import { scoredPart, summedStatistics } from "./shard-statistics.ts";
 const TEXT = 0;
 const VECTOR = 1;
 const COMBINED = 2;
+/** In a shard's state, the time of its searches follows the two rankings. */
+const ELAPSED = 2;
 
 /** FT.HYBRID index SEARCH query ... VSIM @field vector [KNN ... | RANGE ...] [FILTER query] [COMBINE RRF ... | LINEAR ...] [step ...] */
 export const ftHybrid: ReadCommand = {
@@ -45,7 +47,7 @@ export const ftHybrid: ReadCommand = {
   since: "8.4.0",
   name: "ft.hybrid",
   summary: "Combines the rankings of a text search and a vector search",
-  differs: "`execution_time` is 0, and there is no cursor; see [search](../using/search.md)",
+  differs: "there is no cursor; see [search](../using/search.md)",
   complexity: "O(N) where N is the number of matches, or of vectors that are compared",
   arity: -7,
   arguments: [
@@ -97,10 +99,12 @@ class HybridSearch {
   readonly #index: IndexDefinition;
   readonly #parsed: ParsedHybrid;
   readonly #pipeline: Pipeline;
+  readonly #startedAtMs: number;
 
   constructor(context: KeyContext) {
     const words = argumentsFrom(context.argv, 2);
     this.#context = context;
+    this.#startedAtMs = context.documents?.monotonicMs?.() ?? 0;
     this.#index = readableIndex(context, "ft.hybrid");
     this.#parsed = parseHybrid(words, this.#index, context.searchDialect ?? 1);
     for (const query of this.#parsed.queries) chargeQuery(context, query);
@@ -109,7 +113,7 @@ class HybridSearch {
 
   run(): void {
     const rankings = this.#search(this.#parsed.requests[TEXT]);
-    if (rankings !== undefined) this.#write(rankings);
+    if (rankings !== undefined) this.#write(rankings, 0);
   }
 
   part(given: unknown): unknown {
@@ -118,7 +122,7 @@ class HybridSearch {
       const saved = this.#search(request)?.map((rows) =>
         rows.map((row) => this.#pipeline.saveMatch(row)),
       );
-      return statePart(context, saved);
+      return statePart(context, saved && [...saved, this.#elapsedMs()]);
     });
   }
 
@@ -128,7 +132,12 @@ class HybridSearch {
         .flatMap((state) => sentList(sentList(state)[search]))
         .map((match) => this.#pipeline.restoreMatch(match)),
     );
-    this.#write(rankings);
+    const timesMs = states.map((state) => sentNumber(sentList(state)[ELAPSED] ?? 0));
+    this.#write(rankings, Math.max(...timesMs));
+  }
+
+  #elapsedMs(): number {
+    return (this.#context.documents?.monotonicMs?.() ?? 0) - this.#startedAtMs;
   }
 
   /**
@@ -183,7 +192,8 @@ class HybridSearch {
     return all.rows();
   }
 
-  #write(rankings: Rankings): void {
+  /** `searchMs` is the time that the slowest shard has taken. */
+  #write(rankings: Rankings, searchMs: number): void {
     const { reply } = this.#context;
     const pipeline = this.#pipeline;
     for (const row of this.#fused(rankings)) pipeline.add(row);
@@ -196,8 +206,7 @@ class HybridSearch {
     for (const row of rows) pipeline.write(row);
     reply.simple("warnings");
     reply.array(0);
-    // Clients require this field, but a command has no clock.
     reply.simple("execution_time");
-    reply.double(0);
+    reply.double(Math.round((searchMs + this.#elapsedMs()) * 1e6) / 1e6);
   }
 }

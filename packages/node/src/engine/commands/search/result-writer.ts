@@ -2,6 +2,7 @@
 import { Buffer } from "node:buffer";
 import type { EntryRef } from "@ferrite/storage";
 import {
+  numberOf,
   parseJson,
   parsePath,
   printJson,
@@ -14,9 +15,11 @@ import { formatDouble } from "../../resp/double.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { IndexDefinition } from "../../search/index-definition.ts";
 import type { ParsedSearch } from "../../search/search-parser.ts";
+import { parseDouble } from "../arguments/double.ts";
 import type { KeyContext } from "../command.ts";
 import { COPY_NS, SEEK_NS, WALK_NS } from "../costs.ts";
 import type { SearchHit, SearchResult } from "../views/document-search-view.ts";
+import { numberText as shortNumberText } from "./aggregate/values.ts";
 import { replyBytes } from "./search-command.ts";
 
 /** Significant digits of a distance, as in Redis. */
@@ -26,7 +29,7 @@ const VALUE_BYTES = 128;
 /** A field of the reply: its name and its source. */
 type Column = { readonly name: Buffer } & (
   | { readonly distance: string }
-  | { readonly hashField: Buffer }
+  | { readonly hashField: Buffer; readonly isNumeric: boolean }
   | { readonly path: JsonPath }
 );
 
@@ -46,12 +49,16 @@ export class ResultWriter {
     this.#hasWholeHash = search.returned === null && index.keyType === "HASH";
     for (const [label, source] of search.returned ?? defaultColumns(index, search)) {
       const name = Buffer.from(label, "latin1");
-      const identifier = index.fields.find((field) => field.name === source)?.identifier;
+      const { identifier, type } = index.fields.find((field) => field.name === source) ?? {};
       const place = identifier ?? source;
       if (search.query.distanceNames.includes(source)) {
         this.#columns.push({ name, distance: source });
       } else if (index.keyType === "HASH") {
-        this.#columns.push({ name, hashField: Buffer.from(place, "latin1") });
+        this.#columns.push({
+          name,
+          hashField: Buffer.from(place, "latin1"),
+          isNumeric: type === "NUMERIC",
+        });
       } else if (identifier !== undefined || source.startsWith("$")) {
         this.#charge(place.length * 4, place.length * 64);
         this.#columns.push({ name, path: parsePath(place) });
@@ -116,7 +123,9 @@ export class ResultWriter {
       } else if ("hashField" in column) {
         hashes.open(ref, nowMs);
         if (!hashes.find(column.hashField, 0, column.hashField.length)) continue;
-        fields.push([column.name, hashes.buffer.subarray(hashes.valueStart, hashes.valueEnd)]);
+        const value = hashes.buffer.subarray(hashes.valueStart, hashes.valueEnd);
+        const number = column.isNumeric ? parseDouble(value, 0, value.length) : NaN;
+        fields.push([column.name, Number.isNaN(number) ? value : fieldNumber(number)]);
       } else {
         const start = keyspace.valueStart(ref);
         const text = keyspace.valueBuffer(ref).subarray(start, start + keyspace.valueLength(ref));
@@ -178,6 +187,8 @@ export class ResultWriter {
   #jsonBytes(value: JsonValue): Uint8Array | null {
     if (value === null) return null;
     if (typeof value === "boolean") return Buffer.from(value ? "1" : "0");
+    const number = numberOf(value);
+    if (number !== null) return fieldNumber(number);
     if (typeof value !== "string") return printJson(value, this.#charge);
     this.#context.budget?.require(value.length * COPY_NS, value.length);
     return Buffer.from(value, "latin1");
@@ -259,6 +270,11 @@ function writeSortKey(reply: Reply, value: SearchHit["value"]): void {
 
 function numberText(number: number): string {
   return Number.isFinite(number) ? String(number) : formatDouble(number);
+}
+
+/** As in Redis, a number that RETURN names is printed from its value, so that `1.0` becomes `1`. */
+function fieldNumber(number: number): Buffer {
+  return Buffer.from(shortNumberText(number));
 }
 
 function distanceText(distance: number): string {

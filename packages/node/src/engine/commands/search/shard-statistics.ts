@@ -2,7 +2,7 @@
  * Scores depend on counts over all documents. So a scored query takes two rounds in a sharded cluster: the shards first send their
  * counts, and then search with the sums. A query without words needs only the second round.
  */
-import { hasWords } from "../../search/match-options.ts";
+import { hasTerms } from "../../search/match-options.ts";
 import type { IndexDefinition } from "../../search/index-definition.ts";
 import type { MatchRequest, TextStatistics } from "../../search/query.ts";
 import type { KeyContext } from "../command.ts";
@@ -25,7 +25,7 @@ export function scoredPart<Request extends MatchRequest>(
   given: unknown,
   search: (request: Request) => unknown,
 ): unknown {
-  if (request.scorer === null || !hasWords(request.filter)) return search(request);
+  if (request.scorer === null || !hasTerms(request.filter)) return search(request);
   if (given === undefined) {
     const statistics = resultOf(documentsOf(context).statistics(context, index, request));
     return (

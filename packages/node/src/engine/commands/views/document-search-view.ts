@@ -89,6 +89,8 @@ export interface DocumentSearchView {
     index: IndexDefinition,
     request: MatchRequest,
   ): SearchOutcome<TextStatistics>;
+  /** The clock for the execution times that searches report. */
+  monotonicMs?(): number;
   /** Whether the document's value is on disk. The command must then skip it, and call `awaitValues` before it replies. */
   lacksValue?(context: SearchContext, key: string): boolean;
   /** @throws AwaitedValues if `lacksValue` has returned true */
