@@ -27,7 +27,7 @@ export type { SemanticCacheError } from "./search/semantic-cache/errors.ts";
 export { isCurrent } from "./security/encryption-at-rest/disk-files.ts";
 export { TrackedSnapshots } from "./security/encryption-at-rest/tracked-snapshots.ts";
 export { AuditOff } from "./security/audit/audit-off.ts";
-export type { EvictionPolicy } from "./engine/commands/agreed-settings.ts";
+export type { EvictionPolicy } from "./engine/commands/setting-declarations.ts";
 export { commandCatalogue } from "./engine/commands/registry/catalogue.ts";
 export { UNSUPPORTED_COMMANDS } from "./engine/commands/registry/unsupported-commands.ts";
 export { SemanticCacheCounts } from "./server/http/semantic-cache/cache-counts.ts";

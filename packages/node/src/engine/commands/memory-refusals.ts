@@ -1,6 +1,7 @@
 /** The conditions and errors for rejecting writes that need memory. */
 import type { KeyspaceApi } from "@ferrite/storage";
-import type { AgreedSettings, EvictionPolicy } from "./agreed-settings.ts";
+import type { AgreedSettings } from "./agreed-settings.ts";
+import type { EvictionPolicy } from "./setting-declarations.ts";
 
 /** The error of Redis when `maxmemory` is reached and nothing can be evicted. */
 export const OOM = "OOM command not allowed when used memory > 'maxmemory'.";

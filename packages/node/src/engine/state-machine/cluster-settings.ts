@@ -3,33 +3,23 @@
  * keyspace.
  */
 import type { KeyspaceApi } from "@ferrite/storage";
+import { defaultCollectionLimits, type CollectionLimits } from "@ferrite/storage/collection-limits";
 import {
   AGREED_FIELDS,
   agreedField,
   agreedName,
   defaultAgreedSettings,
-  EVICTION_POLICIES,
+  declarationOf,
+  initialAgreedSettings,
   levelOfField,
   type AgreedSettings,
   SHARED_FIELDS,
   OPTIONAL_FIELDS,
 } from "../commands/agreed-settings.ts";
-import { DEFAULT_CONSISTENCY_LEVELS } from "../commands/arguments/consistency-levels.ts";
 import { LEVEL_0_1 } from "../feature-level.ts";
 
-/** What the state holds until an entry changes it. Clusters of earlier releases have no entry for their read consistency. */
-const DEFAULTS: AgreedSettings = {
-  ...defaultAgreedSettings(),
-  defaultReadConsistency: "session",
-  isolatedShards: "unset",
-};
-
-/** The settings whose values are words. All others are integers. */
-const CHOICES: Partial<Record<keyof AgreedSettings, readonly string[]>> = {
-  maxMemoryPolicy: EVICTION_POLICIES,
-  defaultReadConsistency: DEFAULT_CONSISTENCY_LEVELS,
-  isolatedShards: ["serve", "refuse", "unset"],
-};
+const INITIAL: AgreedSettings = initialAgreedSettings();
+const COLLECTION_LIMITS = Object.keys(defaultCollectionLimits()) as (keyof CollectionLimits)[];
 
 /** The form for snapshots and the state hash. `values` is keyed by setting name. */
 export interface ClusterSettingsRecord {
@@ -41,7 +31,7 @@ type Change = readonly [keyof AgreedSettings, number | string];
 
 export class ClusterSettings {
   readonly #keyspace: Pick<KeyspaceApi, "limits" | "countsUses" | "cold">;
-  #current: AgreedSettings = DEFAULTS;
+  #current: AgreedSettings = INITIAL;
   #revision = 0;
   /** Not part of the replicated state, because snapshots below feature level 12 do not record it. */
   #isConsistencyChosen = false;
@@ -144,7 +134,7 @@ export class ClusterSettings {
   record(): ClusterSettingsRecord | null {
     const isUntouched =
       OPTIONAL_FIELDS.every((field) => this.#current[field] === undefined) &&
-      AGREED_FIELDS.every((field) => this.#current[field] === DEFAULTS[field]);
+      AGREED_FIELDS.every((field) => this.#current[field] === INITIAL[field]);
     if (this.#revision === 0 && isUntouched) return null;
     const fields = [...AGREED_FIELDS, ...OPTIONAL_FIELDS].filter((field) =>
       this.#isReported(field),
@@ -158,7 +148,7 @@ export class ClusterSettings {
 
   /** Newer settings are omitted while they have their default, so that the state equals that of versions without them. */
   #isReported(field: keyof AgreedSettings): boolean {
-    return levelOfField(field) === LEVEL_0_1 || this.#current[field] !== DEFAULTS[field];
+    return levelOfField(field) === LEVEL_0_1 || this.#current[field] !== INITIAL[field];
   }
 
   /** @throws RangeError if this version cannot read the record */
@@ -169,7 +159,7 @@ export class ClusterSettings {
     }
     const changes = readChanges(Object.entries(values).flat());
     if (typeof changes === "string") throw new RangeError(changes);
-    this.#current = DEFAULTS;
+    this.#current = INITIAL;
     this.#take(changes);
     this.#revision = revision;
     this.#hasReplacedSession = false;
@@ -177,24 +167,8 @@ export class ClusterSettings {
 
   #take(changes: readonly Change[]): void {
     this.#current = { ...this.#current, ...Object.fromEntries(changes) };
-    const {
-      defaultReadConsistency: _consistency,
-      isolatedShards: _rule,
-      searchDialect: _dialect,
-      listCompressDepth: _kept,
-      scriptStepsMax: _ofScripts,
-      workMsMax: _work,
-      busyReplyThresholdMs: _threshold,
-      requestMemoryBytesMax: _memory,
-      keyspaceEvents: _events,
-      appliedEdit: _edit,
-      maxDiskBytes: _quota,
-      debugSpillBytes: _spilled,
-      maxMemoryPolicy: policy,
-      ...limits
-    } = this.#current;
-    Object.assign(this.#keyspace.limits, limits);
-    this.#keyspace.countsUses = policy.endsWith("-lfu");
+    for (const limit of COLLECTION_LIMITS) this.#keyspace.limits[limit] = this.#current[limit];
+    this.#keyspace.countsUses = this.#current.maxMemoryPolicy.endsWith("-lfu");
   }
 }
 
@@ -215,8 +189,13 @@ function readChanges(words: readonly string[]): readonly Change[] | string {
 /** The client's node has validated the range. Apply only has to parse the value identically on all nodes. */
 function readValue(field: keyof AgreedSettings, text: string | undefined): number | string | null {
   if (field === "appliedEdit") return text ?? null;
-  const choices = CHOICES[field];
-  if (choices !== undefined) return choices.find((choice) => choice === text) ?? null;
+  const declared = field === "keyspaceEvents" ? null : declarationOf(field);
+  if (declared?.values.kind === "choice") {
+    const { words, aliases = {} } = declared.values;
+    return (
+      [...words, ...Object.keys(aliases), declared.whenAbsent].find((word) => word === text) ?? null
+    );
+  }
   const value = /^-?\d{1,16}$/.test(text ?? "") ? Number(text) : NaN;
   return Number.isSafeInteger(value) ? value : null;
 }

@@ -3,7 +3,7 @@
  * remove the same keys.
  */
 import type { Keyspace } from "@ferrite/storage";
-import type { EvictionPolicy } from "../commands/agreed-settings.ts";
+import type { EvictionPolicy } from "../commands/setting-declarations.ts";
 import { isVolatileOnly } from "../commands/memory-refusals.ts";
 import { KeyEvent } from "../commands/key-event.ts";
 import type { BatchReader } from "./batch.ts";

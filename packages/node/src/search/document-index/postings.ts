@@ -136,7 +136,7 @@ export class Postings {
 export function termsIn(
   { map, start, end }: IdRun,
   accepts: (term: string) => boolean,
-  most = Infinity,
+  most: number = Infinity,
 ): TermRun[] {
   const runs: TermRun[] = [];
   const prefixAt = ({ buffer, keyStart, keyEnd }: MapEntry): string =>

@@ -1,6 +1,6 @@
 /** Three replicas on virtual time whose memory is short: they hold the same keys all the time, and those that are used. */
 import { afterEach, expect, it } from "vitest";
-import type { EvictionPolicy } from "../../../src/engine/commands/agreed-settings.ts";
+import type { EvictionPolicy } from "../../../src/engine/commands/setting-declarations.ts";
 import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
 import { TestCluster, type Pending, type TestNode } from "./cluster.ts";
 

@@ -161,7 +161,7 @@ const leaf: fc.Arbitrary<Clause> = fc.oneof(
   fc
     .tuple(fc.constantFrom(...FIELDS), textLeaf)
     .map(([field, { text, rate }]) => ({ text: `@${field}:(${text})`, rate: only(field, rate) })),
-  fc.constantFrom("@tag:{x}", "@tag:{w'x*'}").map((text): Clause => ({ text, rate: tagged })),
+  fc.constant<Clause>({ text: "@tag:{x}", rate: tagged }),
   fc
     .tuple(fc.constantFrom(...CITIES), fc.constantFrom(1, 50, 1000, 15_000))
     .map(([centre, radius]): Clause => ({

@@ -3,7 +3,7 @@
  * worst. Victims that are evicted together are chosen from one larger sample.
  */
 import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
-import type { EvictionPolicy } from "../../../engine/commands/agreed-settings.ts";
+import type { EvictionPolicy } from "../../../engine/commands/setting-declarations.ts";
 import { isVolatileOnly } from "../../../engine/commands/memory-refusals.ts";
 import {
   BatchBuilder,

@@ -7,7 +7,7 @@
  * This takes time, so eviction starts below the limit. Writes that outpace it wait (`holds`).
  */
 import type { Index, NodeId } from "@ferrite/raft";
-import type { EvictionPolicy } from "../../../engine/commands/agreed-settings.ts";
+import type { EvictionPolicy } from "../../../engine/commands/setting-declarations.ts";
 import { hasEvictable } from "../../../engine/commands/memory-refusals.ts";
 import type { EvictionWord } from "../transport.ts";
 import { Candidates, chooseVictims, goesByUse, keyBatches, type Candidate } from "./candidates.ts";

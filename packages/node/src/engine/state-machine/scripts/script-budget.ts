@@ -1,5 +1,5 @@
 /** Connects the interpreter's meter to the budget of the request, so that Lua code and the commands that it calls share one allowance. */
-import { SCRIPT_STEPS_MAX } from "../../commands/agreed-settings.ts";
+import { SCRIPT_STEPS_MAX } from "../../commands/setting-declarations.ts";
 import type { BudgetView, OverBudget } from "../../commands/views/budget-view.ts";
 import { compiledBytes, LuaError, type LuaRuntime, type LuaValue } from "../../lua/index.ts";
 import { Collection } from "../../lua/values/collection.ts";
