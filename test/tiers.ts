@@ -77,8 +77,8 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/e2e/shards/{joining,independence,announcing}",
     // These go through every data view in a browser, also with collections of a million elements.
     "test/e2e/{console-data,shards/console}",
-    // It builds release 0.2.0. The CI tier builds only the latest release.
-    "test/promises/releases/sharded-search",
+    // It builds the older releases. The CI tier builds only the latest one.
+    "test/promises/releases/full-restart",
     // These restart a released program many times.
     "test/promises/releases/{chosen-consistency,sharded-upgrade}",
     // It needs SeaweedFS.

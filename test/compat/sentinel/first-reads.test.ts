@@ -32,9 +32,9 @@ it.skipIf(INSTALLED === "").for([
     };
     await Promise.all(cluster.nodes.map(({ index }) => start(index)));
     program = FERRITE;
-    for (const { index } of release === null ? [] : cluster.nodes) {
-      await cluster.end(index, "SIGTERM");
-      await start(index);
+    if (release !== null) {
+      for (const { index } of cluster.nodes) await cluster.end(index, "SIGTERM");
+      await Promise.all(cluster.nodes.map(({ index }) => start(index)));
     }
     await cluster.newestLevel();
 

@@ -1,38 +1,17 @@
-/** Collects the packages' exports: values by importing them, and types from their declarations. */
-import { readdirSync, readFileSync } from "node:fs";
+/** Collects the exports of `ferrite-server`, which are the only public ones: values by importing them, and types from their declarations. */
+import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
-import type { Facts, Surface } from "./surface.ts";
-
-/** Internal entry points for this repository's tests. */
-const FOR_OWN_TESTS = ["./simulation", "./testing"];
+import type { Surface } from "./surface.ts";
 
 /** Uses Node.js's own loader. The test runner's would transform every compiled file, which can take minutes. */
 const load = createRequire(import.meta.url);
 
-interface Manifest {
-  readonly name: string;
-  readonly exports: Readonly<Record<string, { readonly types: string; readonly default: string }>>;
-}
-
 export function surveyExports(root: string): Surface {
-  const found: Record<string, Facts> = {};
-  for (const folder of readdirSync(join(root, "packages"))) {
-    const path = join(root, "packages", folder);
-    const { name, exports } = JSON.parse(
-      readFileSync(join(path, "package.json"), "utf8"),
-    ) as Manifest;
-    for (const [door, files] of Object.entries(exports)) {
-      if (FOR_OWN_TESTS.includes(door)) continue;
-      const values = load(join(path, files.default)) as object;
-      const types = declaredIn(join(path, files.types));
-      found[join(name, door)] = {
-        values: Object.keys(values),
-        types: types.filter((type) => !(type in values)),
-      };
-    }
-  }
-  return { package: found };
+  const entry = join(root, "packages/cli/dist/embedding/index");
+  const values = load(`${entry}.js`) as object;
+  const types = declaredIn(`${entry}.d.ts`).filter((type) => !(type in values));
+  return { package: { "ferrite-server": { values: Object.keys(values), types } } };
 }
 
 /** The names that a declaration file exports, including re-exports. */

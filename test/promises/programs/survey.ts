@@ -33,15 +33,10 @@ export function surveyOffers(root: string): Promise<Surface> {
   }));
 }
 
-/**
- * Runs the programs of `release` with `program` as their CLI and cluster. They read their writes through other nodes on
- * new connections, which old versions do not guarantee by default, so reads are made linearizable.
- */
+/** Runs the programs of `release` with `program` as their CLI and cluster. */
 export function runOnNewCluster(release: string, program: string): Promise<Printed> {
   // On a busy machine, a first login at the default cost can take longer than `ferrite status` waits.
   const flags = [
-    "--set",
-    "read-consistency=linearizable",
     "--set",
     "password-hash-iterations=1000",
   ];

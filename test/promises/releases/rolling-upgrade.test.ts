@@ -1,37 +1,22 @@
 /**
- * A cluster of a released version is upgraded node by node under load, and goes back the same way as long as its feature level
+ * A cluster of the latest release is upgraded node by node under load, and goes back the same way as long as its feature level
  * was not raised. Each version leads the other on the way (O13).
  */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import {
   FEATURE_LEVEL_MAX,
-  LEVEL_0_2,
-  LEVEL_0_3,
+  RELEASED_LEVEL,
 } from "../../../packages/node/src/engine/feature-level.ts";
-import { atDepth } from "../../depth.ts";
 import { TestCluster, until } from "../../e2e/harness/cluster.ts";
 import { RespError, type RespValue } from "../../e2e/harness/resp-client.ts";
 import { post } from "../stored-data/answers-life.ts";
 import { LATEST_RELEASE, releasedProgram } from "./released-program.ts";
 import { programsOf, Rollout, switchConsistency, type Version } from "./rollout.ts";
 
-interface Release {
-  readonly commit: string;
-  readonly featureLevel: number;
-  /** Settings that the harness gives and that it has no name for. */
-  readonly lacksSettings: readonly string[];
-  /** What it does not know, so that nobody may do it beside it. */
-  readonly lacks: readonly (readonly string[])[];
-  readonly hasCollections?: true;
-  /** It has the semantic cache. */
-  readonly hasAnswers?: true;
-  /** Further writes that both versions must apply with the same result. */
-  readonly writes?: readonly (readonly string[])[];
-}
-
 const LONG_SCRIPT = "for i = 1, 20000 do redis.call('INCR', 'steps') end return 1";
 
-const WRITES_OF_0_1_0: readonly (readonly string[])[] = [
+/** Both versions must apply these with the same result. */
+const WRITES: readonly (readonly string[])[] = [
   ["HSETEX", "expiring", "EX", "100000", "FIELDS", "1", "field", "value"],
   ["RPUSH", "list", "a", "b"],
   ["XADD", "stream", "*", "field", "value"],
@@ -43,10 +28,6 @@ const WRITES_OF_0_1_0: readonly (readonly string[])[] = [
   ["COPY", "vectors", "copied", "DB", "1", "REPLACE"],
   ["EVAL", "return redis.call('APPEND', KEYS[1], redis.sha1hex(math.random()))", "1", "sums"],
   ["EVAL", "return redis.call('SET', KEYS[1], redis.call('DUMP', KEYS[2]))", "2", "dump", "list"],
-];
-
-const WRITES_OF_0_2_0: readonly (readonly string[])[] = [
-  ...WRITES_OF_0_1_0,
   ["JSON.SET", "document", "$", '{"count":1}'],
   ["JSON.NUMINCRBY", "document", "$.count", "1"],
   ["MSETEX", "1", "conditional", "a", "EX", "100000"],
@@ -54,67 +35,7 @@ const WRITES_OF_0_2_0: readonly (readonly string[])[] = [
   ["XADD", "stream", "IDMPAUTO", "producer", "*", "field", "value"],
 ];
 
-const RELEASES: readonly Release[] = [
-  {
-    commit: "9a2ab65",
-    featureLevel: 1,
-    lacksSettings: ["gossip-port"],
-    lacks: [
-      ["HSET", "hash", "field", "value"],
-      ["HGET", "hash", "field"],
-      ["SETBIT", "bits", "1", "1"],
-      ["MULTI"],
-    ],
-  },
-  {
-    commit: "e527d27",
-    featureLevel: 2,
-    hasCollections: true,
-    lacksSettings: [],
-    lacks: [["MULTI"], ["WATCH", "key"]],
-  },
-  {
-    commit: "7575496",
-    featureLevel: 3,
-    hasCollections: true,
-    hasAnswers: true,
-    lacksSettings: [],
-    lacks: [
-      ["VADD", "vectors", "VALUES", "2", "1", "2", "a"],
-      ["VSIM", "vectors", "ELE", "a"],
-    ],
-  },
-  {
-    commit: "3a89860",
-    featureLevel: 9,
-    hasCollections: true,
-    hasAnswers: true,
-    lacksSettings: [],
-    lacks: [["JSON.SET", "document", "$", "{}"]],
-    writes: WRITES_OF_0_1_0,
-  },
-  {
-    commit: "1e3d5e2",
-    featureLevel: 10,
-    hasCollections: true,
-    hasAnswers: true,
-    lacksSettings: [],
-    lacks: [],
-    writes: WRITES_OF_0_2_0,
-  },
-  {
-    commit: LATEST_RELEASE,
-    featureLevel: 11,
-    hasCollections: true,
-    hasAnswers: true,
-    lacksSettings: [],
-    lacks: [],
-    writes: WRITES_OF_0_2_0,
-  },
-];
-
-describe.each(atDepth(RELEASES.slice(-1), RELEASES))("A cluster of $commit", (release) => {
-  const { commit, featureLevel, lacksSettings, lacks, hasCollections, hasAnswers } = release;
+describe("A cluster of the latest release", () => {
   /** Calls of `useMixed` so far. Each has keys of its own. */
   let rounds = 0;
   const runs: Version[] = ["released", "released", "released"];
@@ -122,11 +43,9 @@ describe.each(atDepth(RELEASES.slice(-1), RELEASES))("A cluster of $commit", (re
   let cluster: TestCluster;
   beforeAll(async () => {
     cluster = await TestCluster.start({
-      // Today's nodes find that the others do not gossip.
       // Snapshots all the time: each version opens those of the other.
       settings: { "gossip-port": "auto", "snapshot-log-bytes": "64kb" },
-      programOf: programsOf(runs, releasedProgram(commit)),
-      settingsUnknownTo: (index) => (runs[index] === "released" ? lacksSettings : []),
+      programOf: programsOf(runs, releasedProgram(LATEST_RELEASE)),
     });
     rollout = new Rollout(cluster, runs);
   });
@@ -134,44 +53,27 @@ describe.each(atDepth(RELEASES.slice(-1), RELEASES))("A cluster of $commit", (re
     await cluster?.close();
   });
 
-  /** While versions are mixed: strings are changed through every node, and nobody begins what one of them can not read. */
+  /** Writes through every node while the versions are mixed. */
   async function useMixed(): Promise<void> {
     rounds++;
-    await rollout.expectConsistencyOfRelease(featureLevel);
+    await rollout.expectConsistency("lease");
     for (const { index, name } of cluster.nodes) {
       const call = (...words: string[]): Promise<RespValue> => cluster.call(index, ...words);
       const key = `changed:${rounds}:${name}`;
       expect(await call("SET", key, "abc")).toBe("OK");
       expect(await call("APPEND", key, "def")).toBe(6);
       expect(await call("SETRANGE", key, "1", "-")).toBe(6);
-      for (const words of lacks) {
-        const refusal =
-          runs[index] === "released"
-            ? `ERR unknown command '${words[0]}'`
-            : `REFUSED ${words[0]} has to wait until all members run a version that knows it`;
-        expect(await call(...words)).toMatchObject({ text: expect.stringContaining(refusal) });
-      }
     }
-    if (hasCollections) await storeLarge();
-    if (hasAnswers) await useAnswers();
+    await storeLarge();
+    await useAnswers();
     for (const { index } of cluster.nodes) {
-      for (const words of release.writes ?? []) {
+      for (const words of WRITES) {
         expect(await cluster.call(index, ...words), words[0]).not.toBeInstanceOf(RespError);
       }
     }
-    await (featureLevel < LEVEL_0_3 ? expectNoTiering() : useColdValues());
-    // This follows other scripts, because release 0.2.0 itself overcharges the first script after a restart.
-    if (featureLevel === LEVEL_0_2) await reachOldWorkLimit();
-    if (featureLevel === LEVEL_0_3) await reachWorkLimit();
+    await useColdValues();
+    await reachWorkLimit();
     await rollout.expectEqualStates();
-  }
-
-  async function expectNoTiering(): Promise<void> {
-    for (const { index } of cluster.nodes.filter((node) => runs[node.index] !== "released")) {
-      expect(await cluster.call(index, "CONFIG", "SET", "maxdisk", "1gb")).toMatchObject({
-        text: expect.stringContaining("REFUSED"),
-      });
-    }
   }
 
   /** Moves new values to disk. Every node reads them, and also those that another mix of versions has stored. */
@@ -206,22 +108,6 @@ describe.each(atDepth(RELEASES.slice(-1), RELEASES))("A cluster of $commit", (re
     expect(await cluster.call(0, "CONFIG", "SET", "request-work-limit", "5000")).toBe("OK");
   }
 
-  /** Beside release 0.2.0, a low `lua-time-limit` must abort a script at the same write on every node. */
-  async function reachOldWorkLimit(): Promise<void> {
-    expect(await cluster.call(0, "CONFIG", "SET", "lua-time-limit", "20")).toBe("OK");
-    for (const { index } of cluster.nodes) {
-      expect(await cluster.call(index, "EVAL", LONG_SCRIPT, "0")).toMatchObject({
-        text: expect.stringMatching(/the work limit of 20 ms.*raise busy-reply-threshold/),
-      });
-      expect(
-        await cluster.call(index, "CONFIG", "SET", "request-work-limit", "9000"),
-      ).toMatchObject({
-        text: expect.stringMatching(runs[index] === "released" ? /^ERR Unknown/ : /REFUSED/),
-      });
-    }
-  }
-
-  /** Later versions lay these out otherwise, but not beside this one. */
   async function storeLarge(): Promise<void> {
     const members = Array.from({ length: 600 }, (_, number) => `member ${number}`);
     await cluster.call(0, "SADD", "large", ...members);
@@ -248,13 +134,13 @@ describe.each(atDepth(RELEASES.slice(-1), RELEASES))("A cluster of $commit", (re
       until(`all nodes are at feature level ${level}`, async () =>
         (await rollout.levels()).every((reached) => reached === level),
       );
-    await reach(featureLevel);
+    await reach(RELEASED_LEVEL);
     for (const index of [0, 1]) {
       await rollout.exchange(index, "today's");
       await useMixed();
     }
     // A rollback is possible until the feature level rises.
-    expect(await rollout.levels()).toEqual([featureLevel, featureLevel, featureLevel]);
+    expect(await rollout.levels()).toEqual([RELEASED_LEVEL, RELEASED_LEVEL, RELEASED_LEVEL]);
     await rollout.takeSnapshot(1);
     await rollout.exchange(1, "released");
     await useMixed();

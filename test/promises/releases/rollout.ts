@@ -1,6 +1,5 @@
 /** The nodes of one Raft group, each of which runs either a released program or today's. */
 import { expect } from "vitest";
-import { LEVEL_0_3 } from "../../../packages/node/src/engine/feature-level.ts";
 import {
   FERRITE,
   report,
@@ -108,19 +107,6 @@ export class Rollout {
     for (const { index, name } of this.#upgradedNodes()) {
       expect(await this.cluster.call(index, "FERRITE.CONSISTENCY"), name).toBe(level);
     }
-  }
-
-  /** Upgraded nodes use the release's default read consistency. Beside release 0.2.0 or an earlier one, it cannot be changed. */
-  async expectConsistencyOfRelease(featureLevel: number): Promise<void> {
-    if (featureLevel >= LEVEL_0_3) return await this.expectConsistency("lease");
-    for (const { index } of this.#upgradedNodes()) {
-      expect(
-        await this.cluster.call(index, "CONFIG", "SET", "default-read-consistency", "lease"),
-      ).toMatchObject({
-        text: expect.stringMatching(/REFUSED .*level/),
-      });
-    }
-    await this.expectConsistency("session");
   }
 
   /** Compares hashes of all that the members hold, at one position of the log. */

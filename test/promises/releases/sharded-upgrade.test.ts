@@ -1,6 +1,6 @@
 /** Two shards of a release are upgraded node by node under load, rolled back, and upgraded again (O13). */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { LEVEL_0_2, RELEASED_LEVEL } from "../../../packages/node/src/engine/feature-level.ts";
+import { RELEASED_LEVEL } from "../../../packages/node/src/engine/feature-level.ts";
 import { until } from "../../e2e/harness/cluster.ts";
 import { JOIN_TOKEN, ShardedCluster } from "../../e2e/harness/sharded-cluster.ts";
 import { LATEST_RELEASE, releasedProgram } from "./released-program.ts";
@@ -11,9 +11,6 @@ const TAGS = ["{b}", "{a}"];
 /** The nodes of each shard that are upgraded and then rolled back. */
 const ROLLED_BACK = [0, 1];
 const TIMEOUT_MS = 600_000;
-
-const LATEST = { commit: LATEST_RELEASE, featureLevel: RELEASED_LEVEL };
-const RELEASES = [{ commit: "1e3d5e2", featureLevel: LEVEL_0_2 }, LATEST];
 
 const OPTIONS = {
   nodes: 3,
@@ -28,10 +25,10 @@ let cluster: ShardedCluster;
 let rollouts: Rollout[];
 let changeCount = 0;
 
-async function startRelease(commit: string): Promise<void> {
+async function startRelease(): Promise<void> {
   cluster = new ShardedCluster(OPTIONS);
   rollouts = [];
-  const released = releasedProgram(commit);
+  const released = releasedProgram(LATEST_RELEASE);
   for (const tag of TAGS) {
     const runs: Version[] = ["released", "released", "released"];
     const shard = await cluster.prepareShard({ programOf: programsOf(runs, released) });
@@ -61,8 +58,8 @@ async function expectOneCluster(): Promise<void> {
   for (const rollout of rollouts) await rollout.expectEqualStates();
 }
 
-describe.each(RELEASES)("Two shards of $commit", ({ commit, featureLevel }) => {
-  beforeEach(() => startRelease(commit), TIMEOUT_MS);
+describe("Two shards of the latest release", () => {
+  beforeEach(startRelease, TIMEOUT_MS);
   afterEach(() => cluster.close());
 
   it(
@@ -73,8 +70,8 @@ describe.each(RELEASES)("Two shards of $commit", ({ commit, featureLevel }) => {
         for (const index of ROLLED_BACK) await exchange(id, index, "today's");
       await expectOneCluster();
       for (const [id, rollout] of rollouts.entries()) {
-        expect(await rollout.levels()).toEqual([featureLevel, featureLevel, featureLevel]);
-        await rollout.expectConsistencyOfRelease(featureLevel);
+        expect(await rollout.levels()).toEqual([RELEASED_LEVEL, RELEASED_LEVEL, RELEASED_LEVEL]);
+        await rollout.expectConsistency("lease");
         await rollout.takeSnapshot(0);
         for (const index of ROLLED_BACK) await exchange(id, index, "released");
       }
@@ -83,7 +80,7 @@ describe.each(RELEASES)("Two shards of $commit", ({ commit, featureLevel }) => {
         for (const index of [0, 1, 2]) await exchange(id, index, "today's");
         await cluster.shards[id].newestLevel();
         await expectOneCluster();
-        if (id === 1) await rollouts[id].expectConsistencyOfRelease(featureLevel);
+        if (id === 1) await rollouts[id].expectConsistency("lease");
       }
       for (const shard of cluster.shards) {
         await expect

@@ -2,12 +2,11 @@
  * Backups that a released version has written are restored whole. Each format is a folder here, named after the commit that wrote
  * it; a new one is recorded with `record.ts`.
  */
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Redis } from "ioredis";
 import { describe, expect, it } from "vitest";
-import { atDepth } from "../../depth.ts";
 import { FERRITE } from "../../e2e/harness/cluster.ts";
 import { runProgram } from "../../e2e/harness/program.ts";
 import { freeClusterPorts, LaunchedFerrite } from "../launch.ts";
@@ -27,19 +26,13 @@ const KINDS = [
   { file: "cold/", contents: "cold.json" },
 ];
 
-const formats = readdirSync(import.meta.dirname, { withFileTypes: true })
-  .filter((entry) => entry.isDirectory())
-  .map(({ name }) => name);
-const cases = atDepth(Object.keys(RELEASE_LEVELS), formats)
+const cases = Object.keys(RELEASE_LEVELS)
   .flatMap((format) => KINDS.map((kind) => ({ ...kind, format })))
   .filter(({ format, file }) => existsSync(join(import.meta.dirname, format, file)));
 
 it("has backups of every kind", () => {
   expect(new Set(cases.map(({ file }) => file)).size).toBe(KINDS.length);
 });
-
-/** The first ones say nothing of settings. */
-type Recorded = Omit<StoredContents, "settings"> & Partial<StoredContents>;
 
 async function restore(backup: string, directory: string): Promise<void> {
   const restored = await runProgram(
@@ -54,7 +47,7 @@ describe.each(cases)("$file of $format", ({ format, file, contents }) => {
   it("is restored with every key, end, user and agreed setting", async () => {
     const source = join(import.meta.dirname, format);
     const text = readFileSync(join(source, contents), "utf8");
-    const { settings = {}, ...recorded } = JSON.parse(text) as Recorded;
+    const { settings = {}, ...recorded } = JSON.parse(text) as StoredContents;
     const stored: StoredContents = { ...recorded, settings };
     const folder = mkdtempSync(join(tmpdir(), "ferrite-promises-"));
     const ports = await freeClusterPorts(1);

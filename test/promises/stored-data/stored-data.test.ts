@@ -1,6 +1,6 @@
 /**
- * Data that a released version has stored opens whole, and goes on. Each format is a folder here, named after the commit
- * that wrote it; a new one is recorded with `record.ts` and added to this list.
+ * Data that a released version has stored opens whole, and goes on. Each release has a folder here, named after its
+ * commit and recorded with `record.ts`.
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -18,22 +18,7 @@ import { freeClusterPorts, LaunchedFerrite, type Ports } from "../launch.ts";
 import { TEST_PASSWORDS } from "./life.ts";
 import { unpack } from "./unpack.ts";
 
-const FORMATS: readonly string[] = [
-  "9a2ab65",
-  "cb91b46",
-  "e527d27",
-  "7575496",
-  "4c34383",
-  "237dcf7",
-  "3515c96",
-  "7bc11e5",
-  "a2e2220",
-  "3a89860",
-  "a21a92e",
-  "b023535",
-  "1e3d5e2",
-  "efd6799",
-];
+const FORMATS: readonly string[] = Object.keys(RELEASE_LEVELS);
 
 /** An expired user is removed by the cluster some moments after the start. */
 const SETTLED = { timeout: 100_000, interval: 200 };
@@ -70,7 +55,7 @@ const all = FORMATS.flatMap((format) => KINDS.map((kind) => ({ format, kind, of:
 /** The CI tier opens the single nodes of every release and the cluster of the latest one. The long tier opens all. */
 const cases = atDepth(
   all.filter(({ format, kind }) =>
-    kind.nodeCount === 1 ? format in RELEASE_LEVELS : format === LATEST_RELEASE,
+    kind.nodeCount === 1 || format === LATEST_RELEASE,
   ),
   all,
 );

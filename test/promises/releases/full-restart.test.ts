@@ -1,0 +1,91 @@
+/** A cluster of a release before the previous one refuses a rolling upgrade, and is upgraded by restarting all its nodes. */
+import { expect, it, onTestFinished } from "vitest";
+import { FEATURE_LEVEL_MAX, RELEASED_LEVEL } from "../../../packages/node/src/engine/feature-level.ts";
+import { FERRITE, TestCluster, until } from "../../e2e/harness/cluster.ts";
+import { JOIN_TOKEN, ShardedCluster } from "../../e2e/harness/sharded-cluster.ts";
+import { RELEASE_LEVELS, releasedProgram } from "./released-program.ts";
+
+const TIMEOUT = { timeout: 600_000 };
+const ADVICE = "stop all nodes and start the new version on each";
+
+function reaches(cluster: TestCluster, index: number, level: number): Promise<void> {
+  return until(`node ${index} is at feature level ${level}`, async () => {
+    return (await cluster.status(index)).get("feature_level") === level;
+  });
+}
+
+it.for(Object.entries(RELEASE_LEVELS).filter(([, level]) => level < RELEASED_LEVEL))(
+  "three nodes of %s",
+  TIMEOUT,
+  async ([commit, level]) => {
+    const released = releasedProgram(commit);
+    const programs = [released, released, released];
+    const cluster = await TestCluster.start({
+      programOf: (index) => programs[index],
+      // The first release has no gossip.
+      settingsUnknownTo: (index) => (programs[index] === released && level === 1 ? ["gossip-port"] : []),
+    });
+    onTestFinished(() => cluster.close());
+    await reaches(cluster, 0, level);
+    expect(await cluster.call(0, "INCR", "count")).toBe(1);
+
+    // A single upgraded node is refused. The others keep serving, and it can go back.
+    await cluster.end(0, "SIGTERM");
+    programs[0] = FERRITE;
+    cluster.spawn(0);
+    await cluster.says(0, ADVICE);
+    expect(await cluster.call(1, "INCR", "count")).toBe(2);
+    await cluster.end(0, "SIGTERM");
+    programs[0] = released;
+    cluster.spawn(0);
+    await cluster.ready(0);
+    expect(await cluster.call(0, "INCR", "count")).toBe(3);
+
+    // A quorum of upgraded nodes serves all commands of the previous release.
+    for (const { index } of cluster.nodes) await cluster.end(index, "SIGKILL");
+    programs.fill(FERRITE);
+    for (const index of [0, 1]) cluster.spawn(index);
+    for (const index of [0, 1]) await cluster.ready(index);
+    expect((await cluster.status(1)).get("feature_level")).toBe(RELEASED_LEVEL);
+    expect(await cluster.call(1, "INCR", "count")).toBe(4);
+    expect(await cluster.call(1, "JSON.SET", "document", "$", "[1]")).toBe("OK");
+
+    cluster.spawn(2);
+    await cluster.ready(2);
+    for (const { index } of cluster.nodes) {
+      await reaches(cluster, index, FEATURE_LEVEL_MAX);
+      expect(await cluster.call(index, "GET", "count")).toBe("4");
+      expect(await cluster.call(index, "JSON.GET", "document")).toBe("[1]");
+      await until("a snapshot follows the upgrade", async () => {
+        return Number((await cluster.status(index)).get("snapshot_index")) > 0;
+      });
+    }
+  },
+);
+
+it.for([0, 1])("two shards of 0.2.0, of which shard %i is upgraded first", TIMEOUT, async (early) => {
+  const released = releasedProgram("1e3d5e2");
+  const programs = [released, released];
+  const cluster = new ShardedCluster({ settings: { shards: "2", "join-token": JOIN_TOKEN } });
+  onTestFinished(() => cluster.close());
+  for (const id of [0, 1]) await cluster.prepareShard({ programOf: () => programs[id] });
+  await Promise.all([0, 1].map((id) => cluster.startShard(id)));
+  await cluster.settled(2);
+  for (const key of ["{a}", "{b}"]) expect(await cluster.call("SET", key, key)).toBe("OK");
+  const upgrade = async (id: number): Promise<void> => {
+    await cluster.shards[id].end(0, "SIGTERM");
+    programs[id] = FERRITE;
+    cluster.shards[id].spawn(0);
+  };
+
+  await upgrade(early);
+  await cluster.shards[1].says(0, ADVICE);
+
+  await upgrade(1 - early);
+  for (const shard of cluster.shards) {
+    await shard.ready(0);
+    await shard.newestLevel();
+  }
+  await cluster.settled(2);
+  for (const key of ["{a}", "{b}"]) expect(await cluster.call("GET", key)).toBe(key);
+});
