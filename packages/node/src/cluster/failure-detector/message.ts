@@ -16,7 +16,7 @@ export type ProbeKind = (typeof KINDS)[number];
 export interface ProbeMessage {
   /**
    * "pong" replies to "ping". "ask" requests an indirect probe of `target`, and "reached" or "unreached" gives its result.
-   * busy: the sender, which is or follows the leader `target`, has been running commands for `nonce` ms. Release 0.1.0 drops it.
+   * busy: the sender, which is or follows the leader `target`, has been running commands for `nonce` ms.
    */
   readonly kind: ProbeKind;
   /** A reply repeats the nonce of its request. */

@@ -166,7 +166,7 @@ describe("the feature level", () => {
     expect(leader.step()).toBeNull();
     leader.nowMs += RAISE_WAIT_MS;
     expect(leader.step()).toEqual({ step: "raise", level: RELEASED_LEVEL });
-    leader.nowMs += RAISE_WAIT_MS;
+    leader.members.raise(RELEASED_LEVEL, "1.2.3");
     expect(leader.step()).toBeNull();
   });
 

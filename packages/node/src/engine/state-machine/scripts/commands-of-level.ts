@@ -1,5 +1,5 @@
 /**
- * Hides commands above the cluster's feature level from scripts. Older members do not know those commands, and a script must behave
+ * Hides commands above the cluster's feature level from scripts. Members of the previous release and replayed logs do not know those commands, and a script must behave
  * identically on every node.
  */
 import type { CommandSpec, RunnableCommand, WriteCommand } from "../../commands/command.ts";
