@@ -98,6 +98,7 @@ function streamRequests(): string[][] {
     ...(random.oneIn(30) ? NEW_STREAM : []),
     request,
     ["XPENDING", "s", "g"],
+    ["XINFO", "STREAM", "s", "FULL"],
     ["XPENDING", "s", "g", "IDLE", HOUR_MS, "-", "+", "20"],
   ];
 }

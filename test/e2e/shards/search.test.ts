@@ -99,17 +99,25 @@ async function resp3(group: TestCluster): Promise<string> {
   const socket = connect(group.nodes[0].port, "127.0.0.1");
   socket.write(Buffer.concat([["HELLO", "3"], ["PING"], ...SEARCHES, ["QUIT"]].map(encodeRequest)));
   const text = Buffer.concat(await socket.toArray()).toString("latin1");
-  return text.slice(text.indexOf("+PONG"));
+  return text.slice(text.indexOf("+PONG")).replaceAll(/execution_time\r\n,[\d.]+/g, "");
+}
+
+async function searchAll(group: TestCluster): Promise<RespValue[]> {
+  return (await ask(group, SEARCHES)).map((reply) => {
+    if (!Array.isArray(reply) || reply.at(-2) !== "execution_time") return reply;
+    expect(Number(reply.at(-1))).toBeGreaterThan(0);
+    return reply.slice(0, -1);
+  });
 }
 
 it("Any node replies as an unsharded cluster does, in RESP2 and RESP3", async () => {
-  const expected = await ask(plain, SEARCHES);
+  const expected = await searchAll(plain);
   expect(expected.filter((reply) => reply instanceof RespError)).toHaveLength(2);
   const bytes = await resp3(plain);
   expect(bytes).toContain(`total_results\r\n:${DOCUMENTS}`);
   for (const shard of cluster.shards) {
     expect(await shard.call(0, "DBSIZE")).toBeLessThan(DOCUMENTS);
-    expect(await ask(shard, SEARCHES)).toEqual(expected);
+    expect(await searchAll(shard)).toEqual(expected);
     expect(await resp3(shard)).toBe(bytes);
     const info = (await shard.call(0, "FT.INFO", "hashes")) as RespValue[];
     expect(info[info.indexOf("num_docs") + 1]).toBe(DOCUMENTS);
@@ -138,12 +146,12 @@ it("A search finds what was just written to another shard, and is refused in a t
 });
 
 it("Searches neither miss nor repeat a document while slots move", async () => {
-  const expected = await ask(plain, SEARCHES);
+  const expected = await searchAll(plain);
   await cluster.addShard();
   const state = { isMoving: true, rounds: 0 };
   const moved = cluster.rebalance().finally(() => (state.isMoving = false));
   const searched = cluster.shards.map(async (shard) => {
-    for (; state.isMoving; state.rounds++) expect(await ask(shard, SEARCHES)).toEqual(expected);
+    for (; state.isMoving; state.rounds++) expect(await searchAll(shard)).toEqual(expected);
   });
   await Promise.all([moved, ...searched]);
   expect(state.rounds).toBeGreaterThan(0);

@@ -20,6 +20,8 @@ export interface OlderRedis {
   readonly acceptsAnyEntriesRead: boolean;
   /** XINFO STREAM has no fields for idempotent writes. */
   readonly hidesIdempotency: boolean;
+  /** XINFO STREAM FULL has no `nacked-count`, whatever the mark. */
+  readonly hidesReleasedCount: true;
   /** Scripts may not pass BLOCK to XREAD and XREADGROUP. */
   readonly refusesBlockInScripts: boolean;
   /** Scripts have no table `os`. */
@@ -49,6 +51,7 @@ function olderRedis(mark: number): OlderRedis {
     hidesIdempotency: mark < 806,
     refusesBlockInScripts: mark < 702,
     lacksOsLibrary: mark < 704,
+    hidesReleasedCount: true,
     hasOlderParsers: true,
     lacksNewerLua: true,
   };

@@ -13,7 +13,8 @@ export function replyGroupInFull(context: KeyContext, rank: number, most: number
   const { head, group } = keyspace.streams;
   const name = group.openAt(rank);
   const { record } = group;
-  reply.map(7);
+  const showsReleased = !context.olderRedis?.hidesReleasedCount;
+  reply.map(showsReleased ? 8 : 7);
   reply.bulkText("name");
   reply.bulkRange(name.buffer, name.start, name.end);
   reply.bulkText("last-delivered-id");
@@ -24,6 +25,10 @@ export function replyGroupInFull(context: KeyContext, rank: number, most: number
   replyIfKnown(reply, lagOf(head, record));
   reply.bulkText("pel-count");
   reply.integer(record.pending.count);
+  if (showsReleased) {
+    reply.bulkText("nacked-count");
+    reply.integer(group.releasedCount);
+  }
   reply.bulkText("pending");
   replyPending(context, Math.min(record.pending.count, most));
   reply.bulkText("consumers");

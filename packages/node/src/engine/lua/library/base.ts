@@ -31,6 +31,8 @@ const ADDRESS_STEP = 64;
 /** The cost of compiling source text. */
 const STEPS_PER_CHARACTER = 8;
 const COMPILE_WORK = 128;
+/** The compiler leaves garbage of about twice the size of the chunk. A collection refunds it. */
+const COMPILER_PEAK_FACTOR = 3;
 const COLLECT_OPTIONS: ReadonlySet<string> = new Set([
   "stop",
   "restart",
@@ -202,7 +204,7 @@ function load(
     const source = read();
     spendSteps(source.length * STEPS_PER_CHARACTER);
     const bytes = compiledBytes(source);
-    spendUnderBudget(COMPILE_WORK, bytes);
+    spendUnderBudget(COMPILE_WORK, meter.collects ? bytes * COMPILER_PEAK_FACTOR : bytes);
     if (!meter.collects) return chunkFunction(compile(source, chunkName, nestedCalls));
     // The chunk keeps parts of both strings, where a collection does not replace them.
     spendString(chunkName.length);
