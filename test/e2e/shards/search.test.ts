@@ -156,7 +156,7 @@ it("Searches neither miss nor repeat a document while slots move", async () => {
   await Promise.all([moved, ...searched]);
   expect(state.rounds).toBeGreaterThan(0);
   expect(await cluster.shards[2].call(0, "DBSIZE")).toBeGreaterThan(0);
-  expect(await ask(cluster.shards[2], SEARCHES)).toEqual(expected);
+  expect(await searchAll(cluster.shards[2])).toEqual(expected);
 });
 
 it("A search fails with the name of a shard that is down, and works when it is back", async () => {

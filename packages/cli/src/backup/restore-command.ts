@@ -76,6 +76,13 @@ async function restore(world: World, path: string, options: RestoreFlags): Promi
     const losses = new Losses();
     const source = { path, to, flags: options, shardId, segments, onlyVerifies: false, losses };
     const { machine, header } = await loadRestored(world, source);
+    if (header.isEncryptedAtRest === true && !config.atRestEncryption && !options.allowPlaintext) {
+      throw new CliError(
+        "badArgument",
+        "the backup is of a cluster that is encrypted at rest, but the data directory would be " +
+          "plaintext: pass the node's at-rest settings with --config, or pass --allow-plaintext",
+      );
+    }
     const logger = offlineLogger(world, config);
     const { clusterId } = await createCluster(machine, { config, logger, segments });
     const directory = shortPath(world.workingDirectory, config.dataDir);

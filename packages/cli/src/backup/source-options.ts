@@ -22,7 +22,11 @@ export function withSourceOptions(command: Command): Command {
       "file with the passphrase or key of an encrypted backup (repeatable)",
       (file, before?: readonly string[]) => [...(before ?? []), file],
     )
-    .option("--allow-plaintext", "accept unencrypted files although a key is given", false)
+    .option(
+      "--allow-plaintext",
+      "accept unencrypted files although a key is given, and restore encrypted data unencrypted",
+      false,
+    )
     .addOption(
       new Option("--require-encryption", "reject unencrypted files even if no key is given")
         .default(false)

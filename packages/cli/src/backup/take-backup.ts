@@ -213,6 +213,7 @@ function factsOf({ held, state }: HeldPart, version: string): BackupFacts {
     createdMs: Date.now(),
     sizeBytes,
     configuration,
+    ...(held.isEncryptedAtRest ? { isEncryptedAtRest: true } : {}),
     ...state,
   };
 }

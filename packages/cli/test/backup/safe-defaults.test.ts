@@ -57,6 +57,17 @@ it.each([[["-"]], [["refused/"]], [["refused/", "--every", "1h"]], [["refused/",
   },
 );
 
+it("restores an encrypted cluster unencrypted only with --allow-plaintext", async () => {
+  expect(await ferrite(["backup", "sealed.backup", "--port", node.port]).status).toBe(0);
+  const words = ["restore", "sealed.backup", "--dir", "unsealed"];
+  mkdirSync(join(folder, "unsealed"));
+  const { world, status } = ferrite(words);
+  expect(await status).not.toBe(0);
+  expect(world.errors).toContain("the data directory would be plaintext");
+  expect(readdirSync(join(folder, "unsealed"))).toEqual([]);
+  expect(await ferrite([...words, "--allow-plaintext"]).status).toBe(0);
+});
+
 it("--allow-plaintext backs up an encrypted cluster without a key", async () => {
   const words = ["backup", "plain.backup", "--allow-plaintext", "--port", node.port];
   expect(await ferrite(words, {}).status).toBe(0);

@@ -75,6 +75,8 @@ export interface BackupHeader {
   /** Absent if the snapshot names no segment. */
   readonly cold?: BackupSegments | undefined;
   readonly configuration: Configuration;
+  /** Set in the state backup of a cluster that is encrypted at rest, since release 0.4.0. */
+  readonly isEncryptedAtRest?: boolean | undefined;
   /** Absent for an unsharded cluster. */
   readonly shard?: BackupShard | undefined;
   readonly compression: "zstd" | "gzip" | "none";
@@ -122,6 +124,7 @@ const headerSchema: z.ZodType<BackupHeader> = z.object({
     learners: ids,
     learnersNext: ids,
   }),
+  isEncryptedAtRest: z.boolean().optional(),
   shard: z.object({ id: count, set: z.uuid(), ids: z.array(count) }).optional(),
   compression: z.enum(["zstd", "gzip", "none"]),
   blockBytes: z.int().min(1024).max(FRAME_BYTES).optional(),
