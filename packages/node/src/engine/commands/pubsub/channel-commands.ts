@@ -28,13 +28,13 @@ function runPublish(context: EdgeContext, isShard: boolean): void {
     });
     return reply.integer(pubsub.allReceivers(publication));
   }
-  // Deliver first, so that a publisher that is also subscribed gets the message before the reply.
+  // Reserve the reply first, so that a publisher that is also subscribed gets the message after it, as in Redis.
+  const answer = context.answersNow ? null : context.answerLater(sizeBytes);
   const here = pubsub.deliver(publication);
-  if (context.answersNow) {
+  if (answer === null) {
     pubsub.relay(publication, null);
     return reply.integer(pubsub.allReceivers(publication));
   }
-  const answer = context.answerLater(sizeBytes);
   pubsub.relay(publication, client.lastWriteIndex, (elsewhere) => {
     answer((later) =>
       typeof elsewhere === "string" ? later.error(elsewhere) : later.integer(here + elsewhere),

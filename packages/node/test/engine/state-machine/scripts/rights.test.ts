@@ -14,7 +14,7 @@ function asked(script: string): string {
   );
   evaluator.userId = users.get("reader")!.id;
   const reply = evaluator.run(encodeWords(["EVAL", script, "0"])).toString("latin1");
-  return reply.replace(/ script: .*/s, "").trim();
+  return reply.replace(/ script: [\da-f]{40}.*/s, "").trim();
 }
 
 describe("A script", () => {
@@ -29,7 +29,9 @@ describe("A script", () => {
     expect(asked("return redis.call('DEL', 'open:1')")).toMatch(
       /^-ERR ACL failure in script: User \S+ has no permissions to run the 'del' command$/,
     );
-    expect(asked("return redis.call('PUBLISH', 'secrets', 1)")).toContain("No permissions to access a channel");
+    expect(asked("return redis.call('PUBLISH', 'secrets', 1)")).toContain(
+      "No permissions to access a channel",
+    );
   });
 
   it("is told so when it asks before", () => {
