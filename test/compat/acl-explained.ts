@@ -4,7 +4,7 @@
  */
 import type { ReplyNode } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { printReply, readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
-import { CLIENT_FIELDS, explainClusterDifference } from "./cluster-explained.ts";
+import { explainClusterDifference, maskClientFields } from "./cluster-explained.ts";
 
 interface Mask {
   /** Matches the request, in upper case and joined by spaces. */
@@ -86,7 +86,7 @@ function withoutDefaultFlag(flags: ReplyNode): ReplyNode {
 function hideClients(reply: ReplyNode): ReplyNode {
   return mapTexts(reply, (text, type) => {
     if (type !== ":" && /^\d+(\.\d+(e-\d+)?)?$/.test(text)) return "AGE";
-    return type === ":" && /^\d{13}$/.test(text) ? "TIME" : text.replaceAll(CLIENT_FIELDS, "$1=N");
+    return type === ":" && /^\d{13}$/.test(text) ? "TIME" : maskClientFields(text);
   });
 }
 

@@ -10,13 +10,16 @@ const WORDS = ["ON", "off", "YES", "no", "TYPE", "ID", "normal", "SYNC", "ASYNC"
 const TYPES = ["normal", "master", "replica", "slave", "pubsub", "NORMAL", "nonsense"];
 const SETTINGS = ["maxmemory", "save", "timeout", "MAXCLIENTS", "nosuch", "", "databases"];
 
-/** No request may depend on other connections, or close or mute its own. */
+/**
+ * No request may depend on other connections, or close or mute its own. None has a wrong password, because Redis 8.8
+ * omits that error while earlier replies of the pipeline are pending.
+ */
 const MAKERS: readonly Maker[] = [
   (random) => ["PING", ...some(random, 2)],
   (random) => ["ECHO", ...some(random, 2)],
   (random) => ["SELECT", number(random)],
   (random) => ["HELLO", random.pick(["2", "3", "1", "x", ""]), ...helloOptions(random)],
-  (random) => ["AUTH", ...random.pick([["default", "x"], ["nobody", "x"], ["x"], ["a", "b", "c"]])],
+  (random) => ["AUTH", ...random.pick([["default", "x"], ["x"], ["a", "b", "c"]])],
   (random) => ["CLIENT", "SETNAME", random.pick(NAMES)],
   () => ["CLIENT", "GETNAME"],
   () => ["CLIENT", "INFO"],
@@ -107,11 +110,10 @@ function helloOptions(random: Prng): string[] {
     [],
     ["SETNAME", random.pick(NAMES)],
     ["AUTH", "default", ""],
-    ["AUTH", "nobody", "x"],
     ["AUTH", "default"],
     ["SETNAME"],
     ["AUTH", "default", "x", "SETNAME", random.pick(NAMES)],
-    ["SETNAME", "early", "AUTH", "nobody", "x"],
+    ["SETNAME", "early", "NONSENSE"],
     ["NONSENSE"],
   ]);
 }

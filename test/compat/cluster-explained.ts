@@ -14,8 +14,15 @@ interface Mask {
 }
 
 /** Fields of CLIENT INFO and CLIENT LIST that depend on the server or the time. */
-export const CLIENT_FIELDS: RegExp =
-  /\b(id|addr|laddr|fd|age|idle|qbuf|qbuf-free|argv-mem|rbs|rbp|obl|oll|omem|tot-mem|events|tot-net-in|tot-net-out|tot-cmds)=\S*/g;
+const CLIENT_FIELDS =
+  /\b(id|addr|laddr|fd|age|idle|qbuf|qbuf-free|argv-mem|rbs|rbp|obl|oll|omem|omem-shared|omem-unshared|tot-mem|events|tot-net-in|tot-net-out|tot-cmds)=\S*/g;
+
+/** Masks those fields, and drops the counters of Redis's event loop, which Ferrite lacks. */
+export function maskClientFields(text: string): string {
+  return text
+    .replace(CLIENT_FIELDS, "$1=N")
+    .replace(/ (read-events|avg-pipeline-len-\w+)=\d+/g, "");
+}
 
 const MASKS: readonly Mask[] = [
   {
@@ -34,8 +41,7 @@ const MASKS: readonly Mask[] = [
   },
   {
     request: /^CLIENT (INFO|LIST)\b/,
-    hide: (text) =>
-      text.replace(/^[$=]\d+/, (length) => `${length[0]}N`).replace(CLIENT_FIELDS, "$1=N"),
+    hide: (text) => maskClientFields(text).replace(/^[$=]\d+/, (length) => `${length[0]}N`),
     reason: "sockets and buffers are each server's own",
   },
   {

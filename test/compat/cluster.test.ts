@@ -187,7 +187,7 @@ describe.skipIf(missing !== null)("A cluster answers as redis-server does", () =
 
     test.each(PASSWORD_STREAMS)("$name", async ({ sent }) => {
       const { port } = cluster.nodes[index];
-      await compareStreams(port, sent, withoutIds);
+      await compareStreams(port, sent, (text) => withoutWrongPass(withoutIds(text)));
     });
   });
 
@@ -353,6 +353,11 @@ const OTHERWISE: ReadonlySet<string> = new Set([
   "memory|help",
   "object|help",
 ]);
+
+/** Redis 8.8 omits this error while earlier replies are pending. acl-conversations.test.ts compares it. */
+function withoutWrongPass(text: string): string {
+  return text.replaceAll(/-WRONGPASS [^\r]*\r\n/g, "");
+}
 
 function textsOf(reply: Buffer): string[] {
   const { node } = readReply(reply)!;

@@ -154,11 +154,11 @@ async function read(session: Session, key: string): Promise<unknown> {
   return name === "hash" ? pairsOf(texts).toSorted() : texts;
 }
 
-/** Without what follows from how the entries are stored, and without the lag, which Redis 7.0 derives wrongly. */
+/** Without what follows from how the entries are stored, and without the active time, which the older format lacks. */
 function streamFacts(reply: ReplyNode): readonly string[] {
   const items = reply.kind === "aggregate" ? (reply.items ?? []) : [];
   return items
-    .map((item) => printReply(item).replaceAll(/\nlag\r\n[:$]-?\d+/gu, "\nlag"))
+    .map((item) => printReply(item).replaceAll(/\nactive-time\r\n:-?\d+/gu, "\nactive-time"))
     .filter((_, place, all) => !/radix-tree/u.test(all[place - (place % 2)]));
 }
 

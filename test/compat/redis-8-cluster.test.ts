@@ -8,6 +8,7 @@ import {
 import { RawClient } from "../../packages/node/test/server/redis/support/raw-client.ts";
 import { TestCluster, until } from "../e2e/harness/cluster.ts";
 import { freePorts } from "../e2e/harness/free-ports.ts";
+import { maskClientFields } from "./cluster-explained.ts";
 import { missingRedis, startRedis } from "./redis-server.ts";
 import { SocketTarget } from "./socket-target.ts";
 
@@ -110,7 +111,10 @@ async function converse(port: number): Promise<string[]> {
     for (; (await reply).startsWith(">"); reply = client.reply()) heard.push(await reply);
     heard.push(`${request}: ${await reply}`);
   }
-  return [...heard, ...(await client.ask("CLIENT", "INFO")).match(/ (watch=\d|[a-z-]+=)/g)!];
+  return [
+    ...heard,
+    ...maskClientFields(await client.ask("CLIENT", "INFO")).match(/ (watch=\d|[a-z-]+=)/g)!,
+  ];
 }
 
 test.skipIf(missingRedis() !== null)(

@@ -124,7 +124,7 @@ describe("CLIENT", () => {
     const line =
       `id=1 addr=127.0.0.1:${localPort} laddr=127.0.0.1:${test.port} fd=-1 name=me age=5 idle=0 flags=N ` +
       "db=0 sub=0 psub=0 ssub=0 multi=-1 watch=0 qbuf=26 qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 " +
-      "obl=0 oll=0 omem=0 tot-mem=26 events=r cmd=client|info user=default redir=-1 resp=2 " +
+      "obl=0 oll=0 omem=0 omem-shared=0 omem-unshared=0 tot-mem=26 events=r cmd=client|info user=default redir=-1 resp=2 " +
       "lib-name=mylib lib-ver=1.2.3 io-thread=0 tot-net-in=N tot-net-out=15 tot-cmds=N\n";
     const info = await client.ask("CLIENT", "INFO");
     expect(info.split("\r\n")[1].replace(/(tot-net-in|tot-cmds)=[1-9]\d*/g, "$1=N")).toBe(line);

@@ -31,6 +31,8 @@ export function clientLine(client: ClientView, nowMs: number): string {
     ["obl", output],
     ["oll", 0],
     ["omem", output],
+    ["omem-shared", 0],
+    ["omem-unshared", output],
     ["tot-mem", input + output],
     ["events", output > 0 ? "rw" : "r"],
     ["cmd", client.lastCommandName],

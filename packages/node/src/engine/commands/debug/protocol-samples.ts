@@ -38,10 +38,10 @@ const SAMPLES: Readonly<Record<string, Sample>> = {
   },
   push: ({ reply, client }) => {
     if (client.protocol === 2) return reply.error("ERR RESP2 is not supported by this command");
+    reply.bulkText("Some real reply following the push reply");
     reply.push(2);
     reply.bulkText("server-cpu-usage");
-    reply.integer(42);
-    return reply.bulkText("Some real reply following the push reply");
+    return reply.integer(42);
   },
   verbatim: ({ reply }) => reply.verbatim("txt", "This is a verbatim\nstring"),
   true: ({ reply }) => reply.boolean(true),

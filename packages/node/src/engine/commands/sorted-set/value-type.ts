@@ -1,6 +1,6 @@
 import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
 import type { ValueOutput } from "../../rdb/value-output.ts";
-import { formatDouble } from "../../resp/double.ts";
+import { shortDecimal } from "../../resp/short-decimal.ts";
 import type { Digest } from "../digest.ts";
 import { OLDEST_REDIS } from "../../rdb/payload.ts";
 import type { ValueTypeSpec } from "../value-type-spec.ts";
@@ -23,7 +23,7 @@ function digestSortedSet({ sortedSets }: KeyspaceApi, ref: EntryRef, digest: Dig
   while (members.next()) {
     const pair = digest.part();
     pair.append(members.buffer.subarray(members.start, members.end));
-    pair.append(formatDouble(members.score));
+    pair.append(shortDecimal(members.score));
     digest.add(pair.bytes);
   }
 }
