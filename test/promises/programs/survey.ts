@@ -36,10 +36,7 @@ export function surveyOffers(root: string): Promise<Surface> {
 /** Runs the programs of `release` with `program` as their CLI and cluster. */
 export function runOnNewCluster(release: string, program: string): Promise<Printed> {
   // On a busy machine, a first login at the default cost can take longer than `ferrite status` waits.
-  const flags = [
-    "--set",
-    "password-hash-iterations=1000",
-  ];
+  const flags = ["--set", "password-hash-iterations=1000"];
   return withCluster(program, flags, (cluster) =>
     runReleasedPrograms(release, { ferrite: program, cluster }),
   );

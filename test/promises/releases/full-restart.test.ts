@@ -1,6 +1,9 @@
 /** A cluster of a release before the previous one refuses a rolling upgrade, and is upgraded by restarting all its nodes. */
 import { expect, it, onTestFinished } from "vitest";
-import { FEATURE_LEVEL_MAX, RELEASED_LEVEL } from "../../../packages/node/src/engine/feature-level.ts";
+import {
+  FEATURE_LEVEL_MAX,
+  RELEASED_LEVEL,
+} from "../../../packages/node/src/engine/feature-level.ts";
 import { FERRITE, TestCluster, until } from "../../e2e/harness/cluster.ts";
 import { JOIN_TOKEN, ShardedCluster } from "../../e2e/harness/sharded-cluster.ts";
 import { RELEASE_LEVELS, releasedProgram } from "./released-program.ts";
@@ -23,7 +26,8 @@ it.for(Object.entries(RELEASE_LEVELS).filter(([, level]) => level < RELEASED_LEV
     const cluster = await TestCluster.start({
       programOf: (index) => programs[index],
       // The first release has no gossip.
-      settingsUnknownTo: (index) => (programs[index] === released && level === 1 ? ["gossip-port"] : []),
+      settingsUnknownTo: (index) =>
+        programs[index] === released && level === 1 ? ["gossip-port"] : [],
     });
     onTestFinished(() => cluster.close());
     await reaches(cluster, 0, level);
@@ -63,29 +67,41 @@ it.for(Object.entries(RELEASE_LEVELS).filter(([, level]) => level < RELEASED_LEV
   },
 );
 
-it.for([0, 1])("two shards of 0.2.0, of which shard %i is upgraded first", TIMEOUT, async (early) => {
-  const released = releasedProgram("1e3d5e2");
-  const programs = [released, released];
-  const cluster = new ShardedCluster({ settings: { shards: "2", "join-token": JOIN_TOKEN } });
-  onTestFinished(() => cluster.close());
-  for (const id of [0, 1]) await cluster.prepareShard({ programOf: () => programs[id] });
-  await Promise.all([0, 1].map((id) => cluster.startShard(id)));
-  await cluster.settled(2);
-  for (const key of ["{a}", "{b}"]) expect(await cluster.call("SET", key, key)).toBe("OK");
-  const upgrade = async (id: number): Promise<void> => {
-    await cluster.shards[id].end(0, "SIGTERM");
-    programs[id] = FERRITE;
-    cluster.shards[id].spawn(0);
-  };
+it.for([0, 1])(
+  "two shards of 0.2.0, of which shard %i is upgraded first",
+  TIMEOUT,
+  async (early) => {
+    const released = releasedProgram("1e3d5e2");
+    const programs = [released, released];
+    const cluster = new ShardedCluster({ settings: { shards: "2", "join-token": JOIN_TOKEN } });
+    onTestFinished(() => cluster.close());
+    for (const id of [0, 1]) await cluster.prepareShard({ programOf: () => programs[id] });
+    await Promise.all([0, 1].map((id) => cluster.startShard(id)));
+    // The second shard serves its key once half of the slots have moved there.
+    for (const [id, key] of [
+      [1, "{a}"],
+      [0, "{b}"],
+    ] as const) {
+      await until(
+        `shard ${id} has stored ${key}`,
+        async () => (await cluster.shards[id].call(0, "SET", key, key)) === "OK",
+      );
+    }
+    const upgrade = async (id: number): Promise<void> => {
+      await cluster.shards[id].end(0, "SIGTERM");
+      programs[id] = FERRITE;
+      cluster.shards[id].spawn(0);
+    };
 
-  await upgrade(early);
-  await cluster.shards[1].says(0, ADVICE);
+    await upgrade(early);
+    await cluster.shards[1].says(0, ADVICE);
 
-  await upgrade(1 - early);
-  for (const shard of cluster.shards) {
-    await shard.ready(0);
-    await shard.newestLevel();
-  }
-  await cluster.settled(2);
-  for (const key of ["{a}", "{b}"]) expect(await cluster.call("GET", key)).toBe(key);
-});
+    await upgrade(1 - early);
+    for (const shard of cluster.shards) {
+      await shard.ready(0);
+      await shard.newestLevel();
+    }
+    await cluster.settled(2);
+    for (const key of ["{a}", "{b}"]) expect(await cluster.call("GET", key)).toBe(key);
+  },
+);

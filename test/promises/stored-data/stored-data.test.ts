@@ -54,9 +54,7 @@ it.each(KINDS)("has packed answers in the newest format, $name", ({ name }) => {
 const all = FORMATS.flatMap((format) => KINDS.map((kind) => ({ format, kind, of: kind.name })));
 /** The CI tier opens the single nodes of every release and the cluster of the latest one. The long tier opens all. */
 const cases = atDepth(
-  all.filter(({ format, kind }) =>
-    kind.nodeCount === 1 || format === LATEST_RELEASE,
-  ),
+  all.filter(({ format, kind }) => kind.nodeCount === 1 || format === LATEST_RELEASE),
   all,
 );
 describe.each(cases)("The data of $format, $of", ({ format, kind }) => {

@@ -4,6 +4,8 @@
 type Instead = string | null;
 
 const IGNORED_GROUPS: readonly (readonly [Instead, string])[] = [
+  // A setting of earlier Ferrite releases.
+  ["request-work-limit", "lua-step-limit"],
   // Persistence.
   [null, "rdbcompression rdbchecksum dbfilename rdb-del-sync-files rdb-save-incremental-fsync"],
   [null, "appendfilename appenddirname auto-aof-rewrite-percentage auto-aof-rewrite-min-size"],

@@ -11,7 +11,8 @@ import {
   type SettingDeclaration,
 } from "./setting-declarations.ts";
 
-export type AgreedField = keyof DeclaredSettings;
+/** The settings that users can change. The state also holds the former `lua-step-limit`, which logs of earlier releases obey. */
+export type AgreedField = Exclude<keyof DeclaredSettings, "scriptStepsMax">;
 
 export interface AgreedSettings extends DeclaredSettings {
   /** The bits of `KEYSPACE_EVENTS`, once the cluster has a value. */
@@ -36,18 +37,21 @@ export function workLimitMs(settings: AgreedSettings, featureLevel: number): num
   return thresholdMs > WORK_MS_MAX ? Math.max(thresholdMs, workMsMax) : workMsMax;
 }
 
-export const AGREED_FIELDS: readonly AgreedField[] = Object.keys(
+export const STORED_FIELDS = Object.keys(
   SETTING_DECLARATIONS,
-) as AgreedField[];
+) as readonly (keyof DeclaredSettings)[];
+export const AGREED_FIELDS: readonly AgreedField[] = STORED_FIELDS.filter(
+  (field) => field !== "scriptStepsMax",
+);
 
-export function declarationOf(field: AgreedField): SettingDeclaration<number | string> {
+export function declarationOf(field: keyof DeclaredSettings): SettingDeclaration<number | string> {
   return SETTING_DECLARATIONS[field];
 }
 
 function settingsOf(
   valueOf: (declared: SettingDeclaration<number | string>) => number | string,
 ): AgreedSettings {
-  const entries = AGREED_FIELDS.map((field) => [field, valueOf(declarationOf(field))]);
+  const entries = STORED_FIELDS.map((field) => [field, valueOf(declarationOf(field))]);
   return Object.fromEntries(entries) as AgreedSettings;
 }
 

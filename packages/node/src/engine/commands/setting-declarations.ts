@@ -232,10 +232,7 @@ export const SETTING_DECLARATIONS: {
     level: LEVEL_0_1,
     values: { kind: "integer", min: 1000, max: UNLIMITED },
     default: SCRIPT_STEPS_MAX,
-    about:
-      "A value below the default aborts a Lua script or function after that many interpreter " +
-      "steps, and undoes its changes. Otherwise only `request-work-limit` limits how long " +
-      "a script runs. Below feature level 10, the step limit applies at every value.",
+    about: "No longer a setting. It limits the steps of scripts only below feature level 12.",
   },
   workMsMax: {
     name: "request-work-limit",

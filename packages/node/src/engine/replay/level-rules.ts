@@ -1,12 +1,18 @@
 /**
- * The rules of apply that releases before the previous one lacked. Clients write only from `RELEASED_LEVEL` on, so
- * each function is false only while an old log is replayed. A rule belongs here only if that log would otherwise store
+ * The rules of apply that have changed between releases. Clients write only from `RELEASED_LEVEL` on, so the
+ * rules of lower levels matter only while an old log is replayed. A rule belongs here only if that log would otherwise store
  * other data. Old replies and messages are not reproduced.
  *
  * Two more parts serve replay: a script finds no command whose `needsLevel` is above the level of its entry, and
  * `state-machine/scripts/legacy-charges.ts` has the costs of scripts without a budget.
  */
-import { LEVEL_0_1, LEVEL_0_2, LEVEL_0_3, LEVEL_FIRST_RELEASE } from "../feature-level.ts";
+import {
+  LEVEL_0_1,
+  LEVEL_0_2,
+  LEVEL_0_3,
+  LEVEL_0_4,
+  LEVEL_FIRST_RELEASE,
+} from "../feature-level.ts";
 
 /** No release wrote the levels between those of the first release and of 0.1.0, so their rules are gone. */
 export function canReplay(level: number): boolean {
@@ -85,4 +91,11 @@ export function hasShardRepair(level: number): boolean {
 /** A move of slots sends large values in chunks, and each of its entries frees a bounded number of pages. */
 export function movesInChunks(level: number): boolean {
   return level >= LEVEL_0_3;
+}
+
+// Until release 0.3.0. This one also holds during a rolling upgrade.
+
+/** A script is stopped after the steps of the former setting `lua-step-limit`. */
+export function obeysStepLimit(level: number): boolean {
+  return level < LEVEL_0_4;
 }

@@ -14,6 +14,7 @@ import {
   levelOfField,
   type AgreedSettings,
   SHARED_FIELDS,
+  STORED_FIELDS,
   OPTIONAL_FIELDS,
 } from "../commands/agreed-settings.ts";
 import { LEVEL_0_1 } from "../feature-level.ts";
@@ -134,9 +135,9 @@ export class ClusterSettings {
   record(): ClusterSettingsRecord | null {
     const isUntouched =
       OPTIONAL_FIELDS.every((field) => this.#current[field] === undefined) &&
-      AGREED_FIELDS.every((field) => this.#current[field] === INITIAL[field]);
+      STORED_FIELDS.every((field) => this.#current[field] === INITIAL[field]);
     if (this.#revision === 0 && isUntouched) return null;
-    const fields = [...AGREED_FIELDS, ...OPTIONAL_FIELDS].filter((field) =>
+    const fields = [...STORED_FIELDS, ...OPTIONAL_FIELDS].filter((field) =>
       this.#isReported(field),
     );
     const values = fields.map((field) => [agreedName(field), String(this.#current[field])]);
@@ -176,7 +177,8 @@ function readChanges(words: readonly string[]): readonly Change[] | string {
   const changes: Change[] = [];
   for (let at = 0; at < words.length; at += 2) {
     const field =
-      OPTIONAL_FIELDS.find((one) => agreedName(one) === words[at]) ?? agreedField(words[at]);
+      agreedField(words[at]) ??
+      [...STORED_FIELDS, ...OPTIONAL_FIELDS].find((one) => agreedName(one) === words[at]);
     const value = field === undefined ? null : readValue(field, words[at + 1]);
     if (field === undefined || value === null) {
       return `ERR the cluster can not agree on ${words[at]} ${words[at + 1]}`;

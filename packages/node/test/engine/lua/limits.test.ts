@@ -42,7 +42,7 @@ describe("a script that does not end by itself", () => {
     "local function f(...) return ... end while true do f(unpack({}, 1, 7000)) end",
   ])("is ended: %s", (script) => {
     const error = errorOf(script, small);
-    expect(error.limit).toMatch(/^lua-(step|memory)-limit$/);
+    expect(error.limit).toMatch(/^(interpreter steps|lua-memory-limit)$/);
     expect(error.value).toBe(`script reached the limit ${error.limit}`);
   });
 });

@@ -1,7 +1,7 @@
 import type { LuaValue } from "./value.ts";
 
 /** The causes of errors that a script cannot catch: a limit, or "stop" if the host ends the script with a complete message. */
-export type LuaLimitName = "lua-step-limit" | "lua-memory-limit" | "stop";
+export type LuaLimitName = "interpreter steps" | "lua-memory-limit" | "stop";
 
 /** An error raised in a script. The interpreter throws no other kind. */
 export class LuaError extends Error {

@@ -1,7 +1,7 @@
 /** Limits of scripts. `LuaLimits` are settings of the runtime; the others are Lua's own. */
 export interface LuaLimits {
   /**
-   * `lua-step-limit`: instructions, and the equivalent work of library functions. Ten million take 0.2 s, or 1 s with
+   * For loading libraries and for old log entries: instructions, and the equivalent work of library functions. Ten million take 0.2 s, or 1 s with
    * only the most expensive functions. Every node is blocked meanwhile.
    */
   readonly stepsMax: number;

@@ -65,7 +65,7 @@ export function stopMeter(): void {
 
 export function spendSteps(count: number): void {
   meter.stepsLeft -= count;
-  if (meter.stepsLeft < 0) throw limitError("lua-step-limit");
+  if (meter.stepsLeft < 0) throw limitError("interpreter steps");
   if (meter.budget !== null) spendWork(count);
 }
 

@@ -11,7 +11,7 @@ import { loadingLibrary, redisLibrary, osLibrary } from "./redis-library.ts";
 import type { ScriptCommands } from "./script-commands.ts";
 import { entriesOf } from "./table-entries.ts";
 import type { Sha1 } from "../../commands/views/sha1.ts";
-import { chargesScriptsEqually } from "../../replay/level-rules.ts";
+import { chargesScriptsEqually, obeysStepLimit } from "../../replay/level-rules.ts";
 
 /** `lua-memory-limit`: the total that one script may allocate, including garbage. V8 may hold a multiple of it. */
 const SCRIPT_BYTES_MAX = 128 * 1024 * 1024;
@@ -92,7 +92,8 @@ export class Runtimes {
 
   /** Applies the current cluster-wide limits. */
   #limited(runtime: LuaRuntime): LuaRuntime {
-    const { scriptStepsMax: stepsMax } = this.#parts.settings.current;
+    const { scriptStepsMax } = this.#parts.settings.current;
+    const stepsMax = obeysStepLimit(this.#parts.level()) ? scriptStepsMax : Number.MAX_SAFE_INTEGER;
     if (runtime.limits.stepsMax !== stepsMax) runtime.limits = { ...runtime.limits, stepsMax };
     return runtime;
   }

@@ -220,7 +220,7 @@ export class LoadMeter implements MeterBudget {
   }
 
   outOfWork(): LuaError {
-    return limitError("lua-step-limit");
+    return limitError("interpreter steps");
   }
 
   outOfMemory(): LuaError {

@@ -313,7 +313,7 @@ export class ScriptCommands {
     script.pause();
     budget.settle();
     script.resume();
-    // The call still counts toward `lua-step-limit`. Subtract the steps directly, because `admit` has already charged
+    // The call still counts toward the step limit of old entries. Subtract the steps directly, because `admit` has already charged
     // the work.
     meter.stepsLeft -= COMMAND_STEPS;
     spendSteps(this.#steps);

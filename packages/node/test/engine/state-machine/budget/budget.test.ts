@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { encodeWords } from "../../../../../../test/compat/requests.ts";
 import type { AgreedSettings } from "../../../../src/engine/commands/agreed-settings.ts";
-import { LEVEL_0_2, LEVEL_0_3 } from "../../../../src/engine/feature-level.ts";
+import { LEVEL_0_2, LEVEL_0_3, LEVEL_0_4 } from "../../../../src/engine/feature-level.ts";
 import { MEMORY_ROOM_BYTES_MIN } from "../../../../src/engine/state-machine/budget/budget.ts";
 import {
   dataBytesBelow,
@@ -120,9 +120,7 @@ describe("A script", () => {
   it("is stopped by busy-reply-threshold in a log of release 0.2.0", () => {
     const { node, run } = prepared({ busyReplyThresholdMs: 2 });
     node.featureLevel = LEVEL_0_2;
-    expect(run("EVAL", "while true do end", "0")).toMatch(
-      /the work limit of 2 ms/,
-    );
+    expect(run("EVAL", "while true do end", "0")).toMatch(/the work limit of 2 ms/);
   });
 
   it("is charged for a command before that runs", () => {
@@ -133,12 +131,16 @@ describe("A script", () => {
     expect(run("EXISTS", "k")).toBe(":0\r\n");
   });
 
-  it("obeys lua-step-limit only below its default", () => {
+  it("obeys a lowered lua-step-limit only below feature level 12", () => {
     const script = "for i = 1, 6e6 do end return 1";
-    expect(prepared().run("EVAL", script, "0")).toBe(":1\r\n");
-    expect(prepared({ scriptStepsMax: 1000 }).run("EVAL", script, "0")).toContain(
-      "(lua-step-limit)",
-    );
+    const replyAt = (level: number, settings: Partial<AgreedSettings>): string => {
+      const { node, run } = prepared(settings);
+      node.featureLevel = level;
+      return run("EVAL", script, "0");
+    };
+    expect(replyAt(LEVEL_0_3, {})).toBe(":1\r\n");
+    expect(replyAt(LEVEL_0_3, { scriptStepsMax: 1000 })).toContain("(interpreter steps)");
+    expect(replyAt(LEVEL_0_4, { scriptStepsMax: 1000 })).toBe(":1\r\n");
   });
 
   it.each([

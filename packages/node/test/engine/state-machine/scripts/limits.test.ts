@@ -12,7 +12,7 @@ import { sha1 } from "../../../../src/platform/os/sha1.ts";
 import { LEVEL_0_2 } from "../../../../src/engine/feature-level.ts";
 import { Evaluator } from "../../commands/evaluator.ts";
 
-const STEPS_ENDED = /^-ERR the script has reached its limit \(lua-step-limit\) and was ended/;
+const STEPS_ENDED = /^-ERR the script has reached its limit \(interpreter steps\) and was ended/;
 
 /** Old log entries are replayed with these limits. The tests of the budget are in `../budget`. */
 function withoutBudget(): Evaluator {

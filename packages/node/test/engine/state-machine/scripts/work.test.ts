@@ -192,7 +192,7 @@ describe("A library", () => {
     redis.register_function('f', function() return 7 end)`;
 
   it("is not loaded when that is too much work", () => {
-    expect(run(newNode(), "FUNCTION", "LOAD", library)).toMatch(/^-ERR .*lua-step-limit/);
+    expect(run(newNode(), "FUNCTION", "LOAD", library)).toMatch(/^-ERR .*interpreter steps/);
   });
 });
 
