@@ -15,7 +15,13 @@ import { runOnNewCluster, surveyOffers, type Survey } from "./survey.ts";
 const ROOT = join(import.meta.dirname, "../../..");
 
 /** What was wrong then and is right now, by the sentence that tells of the loss, each with its reason. */
-const CORRECTED: Readonly<Record<string, string>> = {};
+const CORRECTED: Readonly<Record<string, string>> = {
+  'the command "ferrite.backup|stored" has arity "-3" and not "3"': "it also takes the interval of a log archive",
+};
+
+/** COMMAND describes these commands as Redis 8.8 does. */
+const AS_IN_REDIS_8 =
+  /^the command "(?:(?:blmove|b[lr]pop|brpoplpush|bzpopm(?:ax|in))" has flags|wait(?:aof)?" has (?:flags|categories)|command\|getkeys(?:andflags)?" has arity) /;
 
 /** Without shards or Sentinel ports, no node is a replica. The changelog has the upgrade step. */
 const REPLICA_FIELD =
@@ -43,7 +49,7 @@ describe.skipIf(!canRun)("Programs of the latest release", () => {
     const losses = lossesSince(then.surface, today.surface).filter(
       (loss) => !REPLICA_FIELD.test(loss),
     );
-    expect(losses.filter((loss) => !(loss in CORRECTED))).toEqual([]);
+    expect(losses.filter((loss) => !(loss in CORRECTED) && !AS_IN_REDIS_8.test(loss))).toEqual([]);
   });
 
   it.each(Object.keys(then.printed))("print today what they printed then: %s", (name) => {

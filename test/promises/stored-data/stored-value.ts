@@ -7,8 +7,10 @@ export type StoredValue = string | number | null | readonly StoredValue[];
 /** A field, its value, and when it expires: Unix time in ms, -1 for never. */
 export type StoredField = readonly [field: string, value: string, expiresAtMs: number];
 
-/** XINFO fields that describe the memory layout. */
-const LAYOUT_FACTS = new Set<StoredValue>(["radix-tree-keys", "radix-tree-nodes"]);
+/** XINFO fields that describe the memory layout, or that the recorded releases did not report by default. */
+const UNRECORDED_FACTS = new Set<StoredValue>([
+  "radix-tree-keys", "radix-tree-nodes", "idmp-duration", "idmp-maxsize", "pids-tracked", "iids-tracked", "iids-added", "iids-duplicates", "active-time", "nacked-count",
+]);
 
 type Ask = (command: string, ...words: readonly (string | Buffer)[]) => Promise<StoredValue>;
 
@@ -31,7 +33,7 @@ export async function readValue(
     case "hash":
       return readHash(ask, name);
     case "stream":
-      return withoutLayout(await ask("XINFO", "STREAM", name, "FULL", "COUNT", "0"));
+      return recordedFacts(await ask("XINFO", "STREAM", name, "FULL", "COUNT", "0"));
     case "MBbloom--":
       return readChunks(ask, "BF.SCANDUMP", name);
     case "MBbloomCF":
@@ -93,9 +95,25 @@ async function readChunks(ask: Ask, command: string, name: Buffer): Promise<Stor
 }
 
 /** `facts` alternates names and values. */
-function withoutLayout(facts: StoredValue): StoredValue {
+function recordedFacts(facts: StoredValue): StoredValue {
   const words = facts as readonly StoredValue[];
-  return words.filter((_, at) => !LAYOUT_FACTS.has(words[at - (at % 2)]));
+  return words.flatMap((word, at): StoredValue[] => {
+    const name = words[at - (at % 2)];
+    if (UNRECORDED_FACTS.has(name)) return [];
+    const isNested = at % 2 === 1 && (name === "groups" || name === "consumers");
+    return [isNested ? (word as readonly StoredValue[]).map(recordedFacts) : word];
+  });
+}
+
+/** Releases up to 0.3.0 printed doubles with 17 digits. This gives each its shortest form, which is the same double. */
+export function withShortDoubles(type: string, value: StoredValue): StoredValue {
+  const shorten = (part: StoredValue): StoredValue => {
+    if (typeof part === "string") return /^-?\d+(\.\d+)?(e[+-]\d+)?$/.test(part) ? String(Number(part)) : part;
+    return Array.isArray(part) ? part.map(shorten) : part;
+  };
+  if (type === "zset") return (value as readonly string[]).map((word, at) => (at % 2 === 1 ? shorten(word) : word));
+  if (type === "TopK-TYPE") return (value as readonly StoredValue[]).map((part, at) => (at === 0 ? shorten(part) : part));
+  return type === "TDIS-TYPE" || type === "vectorset" ? shorten(value) : value;
 }
 
 /** A reply with its byte strings as text. */

@@ -52,7 +52,7 @@ it.each(atDepth(["efd6799"], ["3a89860", "1e3d5e2", "efd6799"]))(
     for (const { index } of cluster.nodes) {
       expect(await nodes.contents(index)).toEqual({
         ...contents,
-        keys: { ...contents.keys, [UNCOMMITTED_KEY]: uncommitted },
+        keys: { ...contentsAt(contents, Date.now()).keys, [UNCOMMITTED_KEY]: uncommitted },
       });
     }
     await expect
@@ -66,7 +66,7 @@ it("opens a directory that has run under every release in turn", async () => {
   expect(contents.keys["levels"].value).toBe(`${Object.values(RELEASE_LEVELS).join()},`);
   const nodes = await prepared(1, "every-release");
   await checkAcrossRestarts(nodes, async () => {
-    expect(await nodes.contents()).toEqual(contents);
+    expect(await nodes.contents()).toEqual(contentsAt(contents, Date.now()));
     // Only the index that release 0.3.0 created stems its words.
     const matches = async (index: string, query: string): Promise<unknown> =>
       ((await nodes.run("FT.SEARCH", index, query, "NOCONTENT")) as unknown[])[0];
