@@ -16,7 +16,8 @@ const ROOT = join(import.meta.dirname, "../../..");
 
 /** What was wrong then and is right now, by the sentence that tells of the loss, each with its reason. */
 const CORRECTED: Readonly<Record<string, string>> = {
-  'the command "ferrite.backup|stored" has arity "-3" and not "3"': "it also takes the interval of a log archive",
+  'the command "ferrite.backup|stored" has arity "-3" and not "3"':
+    "it also takes the interval of a log archive",
 };
 
 /** COMMAND describes these commands as Redis 8.8 does. */

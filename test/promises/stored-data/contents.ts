@@ -4,7 +4,13 @@ import type { AskedQuestion } from "./answers-life.ts";
 import { SCRIPT_HASHES } from "./applications-life.ts";
 import { AGREED_SETTINGS } from "./collections-life.ts";
 import { CHANGED_SETTINGS } from "./kinds.ts";
-import { plain, readValue, withShortDoubles, type StoredField, type StoredValue } from "./stored-value.ts";
+import {
+  plain,
+  readValue,
+  withShortDoubles,
+  type StoredField,
+  type StoredValue,
+} from "./stored-value.ts";
 
 export interface StoredKey {
   readonly type: string;
@@ -112,7 +118,12 @@ async function readKey(client: Redis, name: Buffer): Promise<StoredKey | null> {
   if (value === null) return null;
   const follows =
     typeof value === "string" && (encoding !== "raw" || value.length > EMBEDDED_BYTES_MAX);
-  return { type, value: withShortDoubles(type, value), expiresAtMs, ...(follows ? {} : { encoding }) };
+  return {
+    type,
+    value: withShortDoubles(type, value),
+    expiresAtMs,
+    ...(follows ? {} : { encoding }),
+  };
 }
 
 /** Returns the contents without the keys, fields and users that have expired by `nowMs`. */
@@ -120,7 +131,8 @@ export function contentsAt(contents: StoredContents, nowMs: number): StoredConte
   const isThere = (expiresAtMs: number): boolean => expiresAtMs === -1 || expiresAtMs > nowMs;
   const keyThen = ([name, key]: [string, StoredKey]): [string, StoredKey][] => {
     if (!isThere(key.expiresAtMs)) return [];
-    if (key.type !== "hash") return [[name, { ...key, value: withShortDoubles(key.type, key.value) }]];
+    if (key.type !== "hash")
+      return [[name, { ...key, value: withShortDoubles(key.type, key.value) }]];
     const fields = (key.value as readonly StoredField[]).filter(([, , endsMs]) => isThere(endsMs));
     return fields.length === 0 ? [] : [[name, { ...key, value: fields }]];
   };

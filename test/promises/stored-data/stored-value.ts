@@ -9,7 +9,16 @@ export type StoredField = readonly [field: string, value: string, expiresAtMs: n
 
 /** XINFO fields that describe the memory layout, or that the recorded releases did not report by default. */
 const UNRECORDED_FACTS = new Set<StoredValue>([
-  "radix-tree-keys", "radix-tree-nodes", "idmp-duration", "idmp-maxsize", "pids-tracked", "iids-tracked", "iids-added", "iids-duplicates", "active-time", "nacked-count",
+  "radix-tree-keys",
+  "radix-tree-nodes",
+  "idmp-duration",
+  "idmp-maxsize",
+  "pids-tracked",
+  "iids-tracked",
+  "iids-added",
+  "iids-duplicates",
+  "active-time",
+  "nacked-count",
 ]);
 
 type Ask = (command: string, ...words: readonly (string | Buffer)[]) => Promise<StoredValue>;
@@ -108,11 +117,18 @@ function recordedFacts(facts: StoredValue): StoredValue {
 /** Releases up to 0.3.0 printed doubles with 17 digits. This gives each its shortest form, which is the same double. */
 export function withShortDoubles(type: string, value: StoredValue): StoredValue {
   const shorten = (part: StoredValue): StoredValue => {
-    if (typeof part === "string") return /^-?\d+(\.\d+)?(e[+-]\d+)?$/.test(part) ? String(Number(part)) : part;
+    if (typeof part === "string")
+      return /^-?\d+(\.\d+)?(e[+-]\d+)?$/.test(part) ? String(Number(part)) : part;
     return Array.isArray(part) ? part.map(shorten) : part;
   };
-  if (type === "zset") return (value as readonly string[]).map((word, at) => (at % 2 === 1 ? shorten(word) : word));
-  if (type === "TopK-TYPE") return (value as readonly StoredValue[]).map((part, at) => (at === 0 ? shorten(part) : part));
+  // RESP3 has pairs of member and score, and RESP2 alternates them.
+  const withScore = (part: StoredValue, at: number): StoredValue => {
+    if (Array.isArray(part)) return part.map(withScore);
+    return at % 2 === 1 ? shorten(part) : part;
+  };
+  if (type === "zset") return withScore(value, 0);
+  if (type === "TopK-TYPE")
+    return (value as readonly StoredValue[]).map((part, at) => (at === 0 ? shorten(part) : part));
   return type === "TDIS-TYPE" || type === "vectorset" ? shorten(value) : value;
 }
 

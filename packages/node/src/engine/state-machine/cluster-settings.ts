@@ -149,7 +149,8 @@ export class ClusterSettings {
 
   /** Newer settings are omitted while they have their default, so that the state equals that of versions without them. */
   #isReported(field: keyof AgreedSettings): boolean {
-    return levelOfField(field) === LEVEL_0_1 || this.#current[field] !== INITIAL[field];
+    const isOriginal = levelOfField(field) === LEVEL_0_1 && field !== "scriptStepsMax";
+    return isOriginal || this.#current[field] !== INITIAL[field];
   }
 
   /** @throws RangeError if this version cannot read the record */

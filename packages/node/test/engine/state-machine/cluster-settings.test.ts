@@ -107,6 +107,26 @@ describe("settings of the cluster", () => {
     expect(chosen.replacedSession).toBeNull();
   });
 
+  it("record the same settings as release 0.3.0, whose members compare the state hash", () => {
+    const { settings } = fresh();
+    settings.begin([], false);
+    expect(Object.keys(settings.record()!.values).toSorted()).toEqual([
+      "hash-max-listpack-entries",
+      "hash-max-listpack-value",
+      "hll-sparse-max-bytes",
+      "list-compress-depth",
+      "list-max-listpack-size",
+      "maxmemory-policy",
+      "set-max-intset-entries",
+      "stream-node-max-bytes",
+      "stream-node-max-entries",
+      "zset-max-listpack-entries",
+      "zset-max-listpack-value",
+    ]);
+    expect(settings.change(["lua-step-limit", "2000"])).toBeNull();
+    expect(settings.record()!.values).toHaveProperty("lua-step-limit", "2000");
+  });
+
   it("share the search dialect with other shards, and omit its default as release 0.2.0 does", () => {
     const [first, other] = [fresh().settings, fresh()];
     first.begin([], false);
