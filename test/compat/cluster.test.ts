@@ -382,5 +382,6 @@ function withoutIds(text: string): string {
   return text
     .replaceAll(/(\$2\r\nid\r\n):\d+/g, "$1:N")
     .replaceAll(/(\$4\r\nrole\r\n)\$\d+\r\n(master|replica)/g, "$1R")
+    .replaceAll(/(modules\r\n)\*1\r\n[^]*?args\r\n/g, "$1")
     .replaceAll(/^:\d+\r\n/gm, ":N\r\n");
 }

@@ -1,5 +1,4 @@
 import { describe, expect, it } from "vitest";
-import { HELLO_LOGINS_MAX } from "../../../src/engine/commands/connection/hello.ts";
 import { WAITING_INPUT_BYTES_MAX } from "../../../src/server/redis/client/client-turns.ts";
 import { request } from "./support/raw-client.ts";
 import { startTestServer } from "./support/test-server.ts";
@@ -86,19 +85,19 @@ describe("with requirepass", () => {
     expect(await client.ask("CLIENT", "GETNAME")).toBe("$2\r\nme\r\n");
   });
 
-  it("HELLO takes more options than a stack could hold, in their order, and so many logins", async () => {
+  it("HELLO takes more options than a stack could hold, and uses the last of each kind", async () => {
     const test = await startTestServer({ config });
     const client = await test.connect();
     expect(await client.ask("AUTH", "secret")).toBe(OK);
-    const options = Array.from({ length: HELLO_LOGINS_MAX }, (_, at) => [
-      ["AUTH", "default", "secret"],
+    const options = Array.from({ length: 10_000 }, (_, at) => [
+      ["AUTH", "default", "wrong"],
       ["SETNAME", `n${at}`],
     ]).flat(2);
-    expect(await client.ask("HELLO", "3", ...options, "AUTH", "default", "secret")).toBe(
-      "-ERR HELLO accepts AUTH at most 10000 times\r\n",
-    );
+    expect(await client.ask("HELLO", "3", ...options)).toBe(WRONGPASS);
     expect(await client.ask("CLIENT", "GETNAME")).toBe("$-1\r\n");
-    expect(await client.ask("HELLO", "3", ...options)).toMatch(/^%7\r\n/);
+    expect(await client.ask("HELLO", "3", ...options, "AUTH", "default", "secret")).toMatch(
+      /^%7\r\n/,
+    );
     expect(await client.ask("CLIENT", "GETNAME")).toBe("$5\r\nn9999\r\n");
   });
 

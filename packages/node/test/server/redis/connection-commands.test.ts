@@ -102,12 +102,12 @@ describe("HELLO", () => {
     expect(await client.ask("GET", "none")).toBe("$-1\r\n");
   });
 
-  it("takes options in their order up to the first that is wrong", async () => {
+  it("changes nothing if an option is wrong", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const answer = await client.ask("HELLO", "3", "SETNAME", "me", "FOO");
     expect(answer).toBe("-ERR Syntax error in HELLO option 'FOO'\r\n");
-    expect(await client.ask("CLIENT", "GETNAME")).toBe("$2\r\nme\r\n");
+    expect(await client.ask("CLIENT", "GETNAME")).toBe("$-1\r\n");
     expect(await client.ask("GET", "none")).toBe("$-1\r\n");
   });
 });

@@ -6,7 +6,7 @@ import { parseInteger } from "../arguments/integer.ts";
 import { arg, edge, multiple, oneOf, optional, word } from "../builders.ts";
 import type { EdgeCommand } from "../command.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
-import { asCString, quotedArgument, subcommandSyntaxText } from "../registry/refusal.ts";
+import { quotedArgument, subcommandSyntaxText } from "../registry/refusal.ts";
 import { secretsOfQuoted } from "../secret-arguments.ts";
 import type { AclLogEntry } from "../views/access-view.ts";
 import { replyBytes } from "./byte-string.ts";
@@ -59,7 +59,7 @@ function refusalOf(verdict: Verdict, what: string): string {
   }
   if (verdict === Verdict.Database) return "access the database";
   const kind = verdict === Verdict.Key ? "key" : "channel";
-  return `access the '${asCString(what)}' ${kind}`;
+  return `access the '${what}' ${kind}`;
 }
 
 /**
