@@ -1,7 +1,6 @@
 /**
  * Compares ACL LIST and ACL GETUSER of both servers by meaning. The two drop
- * different redundant command rules. So Ferrite's rules are set on a
- * probe user in redis-server, which must print them like its own. Everything else is compared as is, and each ACL LIST
+ * different redundant command rules, so the commands that the rules allow are compared. Everything else is compared as is, and each ACL LIST
  * line must agree with ACL GETUSER.
  */
 import { readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
@@ -10,8 +9,6 @@ import { textsOf } from "./acl-vocabulary.ts";
 import { encodeWords } from "./requests.ts";
 import type { Session } from "./target.ts";
 
-/** A user name that no scenario uses. */
-const PROBE = "probe";
 /** Ferrite prints this flag, which has no effect, only if a rule has set it. */
 const DEFAULT_FLAG = "sanitize-payload";
 
@@ -41,16 +38,14 @@ export async function compareUsers(
     const own = expected.get(name)!;
     const their = actual.get(name);
     if (their === undefined) continue;
-    const read = await asRedisPrints(theirs, their);
+    const read = await withMeaning(theirs, their);
     const isComposed = [own, their].every((user) => compose(name, user) === user.line);
-    if (isComposed && compose(name, own) === compose(name, read)) continue;
+    if (isComposed && compose(name, await withMeaning(theirs, own)) === compose(name, read))
+      continue;
     differences.push(
-      [
-        `user ${JSON.stringify(name)}`,
-        `  redis:   ${own.line}`,
-        `  ferrite: ${their.line}`,
-        `  which redis prints as: ${compose(name, read)}`,
-      ].join("\n"),
+      [`user ${JSON.stringify(name)}`, `  redis:   ${own.line}`, `  ferrite: ${their.line}`].join(
+        "\n",
+      ),
     );
   }
   return { differences, compared: names.length };
@@ -88,24 +83,41 @@ function withoutPasswords(line: string, prefix: string): string {
   return prefix + plainPattern(rules.replaceAll(/"([^" ]*\))"/g, "$1"));
 }
 
-/** Returns the user with its command rules as redis-server normalizes them. */
-async function asRedisPrints(theirs: Session, user: Described): Promise<Described> {
+/** Returns the user with the allowed commands in place of its command rules. */
+async function withMeaning(theirs: Session, user: Described): Promise<Described> {
   const selectors: Selector[] = [];
   for (const selector of user.selectors) {
-    selectors.push({ ...selector, commands: await readBack(theirs, selector.commands) });
+    selectors.push({ ...selector, commands: await allowedBy(theirs, selector.commands) });
   }
-  return { ...user, commands: await readBack(theirs, user.commands), selectors };
+  return { ...user, commands: await allowedBy(theirs, user.commands), selectors };
 }
 
-/** Returns redis-server's normalized form of these command rules, or its error. */
-async function readBack(theirs: Session, commands: string): Promise<string> {
-  const [taken, reply] = await theirs.exchange([
-    encodeWords(["ACL", "SETUSER", PROBE, ...commands.split(" ")]),
-    encodeWords(["ACL", "GETUSER", PROBE]),
-    encodeWords(["ACL", "DELUSER", PROBE]),
-  ]);
-  if (taken.toString() !== "+OK\r\n") return taken.toString("latin1");
-  return selectorOf(fieldsOf(readReply(reply)!.node)).commands;
+const commandLists = new Map<string, readonly string[]>();
+
+/** The commands of a category in redis-server. */
+async function commandsOf(theirs: Session, category: string): Promise<readonly string[]> {
+  if (!commandLists.has(category)) {
+    const request = category === "all" ? ["COMMAND", "LIST"] : ["ACL", "CAT", category];
+    const [reply] = await theirs.exchange([encodeWords(request)]);
+    commandLists.set(category, textsOf(readReply(reply)!.node));
+  }
+  return commandLists.get(category)!;
+}
+
+/** Applies the rules in order, and lists the commands, subcommands and first arguments that they allow. */
+async function allowedBy(theirs: Session, rules: string): Promise<string> {
+  const all = await commandsOf(theirs, "all");
+  let allowed: string[] = [];
+  for (const rule of rules.toLowerCase().split(" ")) {
+    const name = rule.slice(1);
+    const named = new Set(name.startsWith("@") ? await commandsOf(theirs, name.slice(1)) : [name]);
+    const isCovered = (each: string): boolean => named.has(each) || named.has(each.split("|")[0]);
+    const isFirstArgument = !name.startsWith("@") && !all.includes(name);
+    if (isFirstArgument && allowed.includes(name.split("|")[0])) continue;
+    allowed = allowed.filter((each) => !isCovered(each));
+    if (rule.startsWith("+")) allowed.push(...(isFirstArgument ? [name] : all.filter(isCovered)));
+  }
+  return allowed.toSorted().join();
 }
 
 /** Builds the expected ACL LIST line from ACL GETUSER. */

@@ -21,7 +21,7 @@ const CLIENT_FIELDS =
 export function maskClientFields(text: string): string {
   return text
     .replace(CLIENT_FIELDS, "$1=N")
-    .replace(/ (read-events|avg-pipeline-len-\w+)=\d+/g, "");
+    .replace(/ (read-events|avg-pipeline-len-\w+)=\S+/g, "");
 }
 
 const MASKS: readonly Mask[] = [
