@@ -21,8 +21,9 @@ const MASKS: readonly Mask[] = [
   },
   {
     request: /^ACL LOG\b/,
-    hide: hideClients,
-    reason: "ages, sockets and buffers are each server's own; a login waits for its hash here",
+    hide: (reply) => hideClients(hideEntryIds(reply)),
+    reason:
+      "entry IDs, times, sockets and buffers are each server's own; a login waits for its hash here",
   },
   {
     request: /^ACL SETUSER /,
@@ -80,6 +81,17 @@ function withoutDefaultFlag(flags: ReplyNode): ReplyNode {
     (flag) => flag.kind !== "bulk" || flag.text !== "sanitize-payload",
   );
   return { ...flags, items };
+}
+
+/** The IDs count all denials since the server started, including those of earlier conversations. */
+function hideEntryIds(node: ReplyNode): ReplyNode {
+  if (node.kind !== "aggregate" || node.items === null) return node;
+  const items = node.items.map((item, at, all) => {
+    const name = all[at - 1];
+    const isId = name?.kind === "bulk" && name.text === "entry-id";
+    return isId ? mapTexts(item, () => "ID") : hideEntryIds(item);
+  });
+  return { ...node, items };
 }
 
 /** Masks an ACL LOG entry's times, and client fields that depend on the server or the time. */

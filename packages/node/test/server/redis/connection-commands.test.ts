@@ -245,14 +245,14 @@ describe("CLIENT", () => {
     expect(await client.expectBytes("+RESET\r\n$-1\r\n")).toBe("+RESET\r\n$-1\r\n");
   });
 
-  it("RESET ends NO-TOUCH, and NO-EVICT stays", async () => {
+  it("RESET ends NO-TOUCH and NO-EVICT", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("CLIENT", "NO-TOUCH", "ON");
     await client.ask("CLIENT", "NO-EVICT", "ON");
     expect(await client.ask("CLIENT", "INFO")).toContain(" flags=eT ");
     await client.ask("RESET");
-    expect(await client.ask("CLIENT", "INFO")).toContain(" flags=e ");
+    expect(await client.ask("CLIENT", "INFO")).toContain(" flags=N ");
   });
 });
 

@@ -77,7 +77,7 @@ function selectInScript({ argv, keyspace, reply }: WriteContext): void {
   reply.ok();
 }
 
-/** RESET: the library name and NO-EVICT are kept, as in Redis. */
+/** RESET: the library name is kept, as in Redis. */
 export const reset: EdgeCommand = edge("reset", "connection", {
   summary: "Resets the connection to its initial state",
   complexity: "O(1)",
@@ -93,6 +93,7 @@ export const reset: EdgeCommand = edge("reset", "connection", {
     client.database = 0;
     client.isMonitor = false;
     client.noTouch = false;
+    client.noEvict = false;
     server.pubsub.forget(client);
     server.tracking.end(client);
     client.chooseConsistency(null);
