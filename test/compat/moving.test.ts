@@ -270,9 +270,10 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
       ["XDEL", "log", "7-0", "7-3", "7-11999"],
       ["PEXPIREAT", "log", "4102444800123"],
     ]);
+    // The import does not carry the active time of consumers.
     const told = async (session: NodeSession): Promise<string> =>
       JSON.stringify(await session.askOne("XINFO", "STREAM", "log", "FULL")).replace(
-        /"radix-tree-keys",\d+,"radix-tree-nodes",\d+/u,
+        /"radix-tree-keys",\d+,"radix-tree-nodes",\d+|"active-time",-?\d+/gu,
         "",
       );
     for (const option of [[], ["--scan"]]) {
