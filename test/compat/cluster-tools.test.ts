@@ -74,7 +74,7 @@ describe.skipIf(skipTools)("redis-cli", () => {
         "(integer) 2",
         '"2"',
         "(nil)",
-        "(error) ERR unknown command 'nosuch', with args beginning with:",
+        "(error) ERR unknown command 'nosuch'",
         '1) "2"',
         "2) (nil)",
         "",
