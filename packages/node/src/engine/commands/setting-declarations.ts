@@ -254,7 +254,7 @@ export const SETTING_DECLARATIONS: {
     about:
       "A value above the default raises the work limit to that many milliseconds, unless " +
       "`request-work-limit` is higher. Other values have no effect: clients wait for a running " +
-      "script and never get BUSY. At feature level 10, every positive value is the work limit.",
+      "script and never get BUSY.",
   },
   requestMemoryBytesMax: {
     name: "request-memory-limit",

@@ -147,6 +147,12 @@ describe("a redis.conf that nobody has changed", () => {
     expect(config.otherOutputBufferLimits?.pubsub?.hardBytes).toBe(32 * MEBIBYTE);
   });
 
+  it("accepts the former lua-step-limit, and names its replacement", () => {
+    expect(warningsOf({ file: file("lua-step-limit 1000") })).toContain(
+      "lua-step-limit (see request-work-limit)",
+    );
+  });
+
   it("names once what means nothing here, with the setting that does the job", () => {
     const warnings = warningsOf({ file: file(SHIPPED + DEBIAN + SHIPPED) });
     for (const name of ["pidfile", "hz", "daemonize", "appendonly", "tcp-backlog"]) {
