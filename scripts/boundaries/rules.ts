@@ -88,7 +88,8 @@ export const modules: Readonly<Record<string, Layers>> = {
     ["state-machine"],
     ["commands"],
     ["membership"],
-    ["resp", "rdb", "lua", "vectors", "json", "search", "shards", "feature-level.ts"],
+    ["resp", "rdb", "lua", "vectors", "json", "search", "shards", "replay"],
+    ["feature-level.ts"],
   ],
   platform: [["tls"], ["files", "logging", "os"]],
 };

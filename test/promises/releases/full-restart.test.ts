@@ -87,6 +87,10 @@ it.for([0, 1])(
         async () => (await cluster.shards[id].call(0, "SET", key, key)) === "OK",
       );
     }
+    await until("all moves have ended", async () => {
+      const list = await cluster.shards[0].call(0, "FERRITE.SHARD", "LIST");
+      return JSON.stringify(list).includes('"moves",[]');
+    });
     const upgrade = async (id: number): Promise<void> => {
       await cluster.shards[id].end(0, "SIGTERM");
       programs[id] = FERRITE;

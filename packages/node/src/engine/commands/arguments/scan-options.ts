@@ -1,7 +1,7 @@
 /** Parses the cursor and options of SCAN, HSCAN, SSCAN and ZSCAN. */
 import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
 import type { Argv } from "../../resp/argv.ts";
-import type { KeyContext } from "../command.ts";
+import type { OlderRedis } from "../../replay/older-redis.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "./integer.ts";
 
@@ -64,7 +64,10 @@ const DIGITS_MAX = 20;
  * Parses a cursor as Redis does: a plain negative integer is refused, and any other text goes to C's `strtoull`, which
  * skips leading whitespace, allows a sign and wraps a negative number around 2^64. Returns null for an invalid cursor.
  */
-export function parseCursor({ argv, olderRedis }: KeyContext, index: number): bigint | null {
+export function parseCursor(
+  { argv, olderRedis }: { readonly argv: Argv; readonly olderRedis?: OlderRedis | undefined },
+  index: number,
+): bigint | null {
   let text = argv.latin1(index);
   if (olderRedis?.hasOlderParsers) text ||= "0";
   else if ((parseInteger(argv.buffer, argv.starts[index], argv.ends[index]) ?? 0) < 0) return null;
