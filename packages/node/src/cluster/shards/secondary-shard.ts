@@ -188,9 +188,13 @@ export class SecondaryShard {
       return reason;
     }
     const reply = outcome.body as SyncReply;
-    if (reply.isMinority === undefined) return outdatedShard(FIRST_SHARD);
+    // From feature level 11 on, the first shard records a group's level before it replies.
+    const listed = (reply.parts.map ?? record?.map)?.shards.find(
+      ({ clusterId }) => clusterId === request.group.clusterId,
+    );
+    if (listed !== undefined && listed.level === undefined) return outdatedShard(FIRST_SHARD);
     this.#reasons.clear();
-    this.#isFirstInMinority = reply.isMinority;
+    this.#isFirstInMinority = reply.isMinority === true;
     const error = yield* this.#copy(request, record, reply);
     this.#hasAsked ||= error === null;
     const excludedIndex = record?.excludedIndex;
