@@ -188,7 +188,7 @@ export class SecondaryShard {
       return reason;
     }
     const reply = outcome.body as SyncReply;
-    // From feature level 11 on, the first shard records a group's level before it replies.
+    // A first shard of release 0.2.0 records no level. A later one does so by its second reply.
     const listed = (reply.parts.map ?? record?.map)?.shards.find(
       ({ clusterId }) => clusterId === request.group.clusterId,
     );
