@@ -21,7 +21,7 @@ file to \`dir\`/\`dbfilename\`, make the Redis user its owner, and start Redis. 
 Of a sharded cluster, the file has every key once, from one consistent snapshot of each shard. --backup takes
 any file of the set, or its folder. It does not replay an archived log.
 
-The file needs Redis 5 or later: 7.0 if it contains streams, 7.4 for expiring hash fields, 8.0 for vector sets and
+The file needs Redis 5 or later: 7.0 if it contains streams (8.8 after XNACK), 7.4 for expiring hash fields, 8.0 for vector sets and
 JSON. The last line of output gives the version. For an older Redis, --for skips and counts the keys that it does not
 support. Probabilistic structures (BF, CF, CMS, TOPK, TDIGEST) are always skipped and counted.
 

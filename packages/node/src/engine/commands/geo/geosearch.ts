@@ -53,7 +53,7 @@ const GEOSEARCHSTORE_FORM: SearchForm = { kind: "searchstore", mayStore: true };
 export const geosearchstore: WriteCommand = write("geosearchstore", "geo", {
   summary: "Stores the members inside a circle, a box or a polygon",
   differs:
-    "also accepts `BYPOLYGON` from Valkey; about one stored distance in a thousand differs in the last of its 17 digits",
+    "also accepts `BYPOLYGON` from Valkey, whose stored distances can differ in the last three digits; otherwise about one stored distance in a thousand differs in the last of its 17 digits",
   complexity: "O(N+log(M)) for N members in the grid cells around the shape and M inside it",
   since: "6.2.0",
   arity: -8,

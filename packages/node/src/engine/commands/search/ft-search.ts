@@ -31,8 +31,7 @@ export const ftSearch: ReadCommand = {
   kind: "read",
   name: "ft.search",
   summary: "Finds the documents of a search index that match a query",
-  differs:
-    "only words add to a score, and there is no highlighting; see [search](../using/search.md)",
+  differs: "there is no highlighting; see [search](../using/search.md)",
   complexity: "O(N) where N is the number of matches, or of vectors that are compared",
   arity: -3,
   flags: ["readonly", "noscript"],
