@@ -39,6 +39,14 @@ const REQUESTS_PER_NODE = 10;
 const RESET_RETRIES = 20;
 const NODES = [0, 1, 2];
 const PASSWORD = "sesame";
+const REFUSED_OF_VALKEY = [
+  "client|import-source",
+  "clusterscan",
+  "cluster|cancelslotmigrations",
+  "cluster|flushslot",
+  "cluster|getslotmigrations",
+  "commandlog",
+];
 
 describe.skipIf(missing !== null)("A cluster answers as redis-server does", () => {
   let redis: RedisServer;
@@ -198,7 +206,9 @@ describe.skipIf(missing !== null)("A cluster answers as redis-server does", () =
     const [list] = await theirs.exchange([encodeWords(["COMMAND", "LIST"])]);
     const absent = textsOf(list).filter((name) => table.byName(name) === null);
     // Rules may name all of them.
-    expect(UNSUPPORTED_COMMANDS.map(([name]) => name)).toEqual(absent.toSorted());
+    expect(UNSUPPORTED_COMMANDS.map(([name]) => name)).toEqual(
+      [...absent, ...REFUSED_OF_VALKEY].toSorted(),
+    );
     const requests = absent
       .filter((name) => !name.includes("|"))
       .map((name) => encodeWords([name, "a"]));

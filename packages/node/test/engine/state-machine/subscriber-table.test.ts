@@ -78,7 +78,7 @@ function feedOf(names: readonly string[]) {
       }),
   });
   for (const name of names) {
-    subscriptions.add({} as ClientView, "channel", name);
+    subscriptions.add({ name: "" } as ClientView, "channel", name);
     feed.changed("channel", name);
   }
   const commit = (): void => {
