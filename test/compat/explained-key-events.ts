@@ -23,6 +23,10 @@ export function explainKeyEvents(
       return isMadeLonger(words) && withoutBirth(theirs).length === 0 && theirs.changed.length === 0
         ? "a string that was made longer has changed, though no field fitted"
         : null;
+    case "SET":
+      return hasPastExpiry(words) && theirs.events.every((event) => event.startsWith("del "))
+        ? "a value whose expiry has passed is stored and then expires, where Redis deletes the key"
+        : null;
     case "PFADD":
       return isSilentThere && ours.changed.length === 1
         ? "elements before the one that met the damage are in"
@@ -43,6 +47,11 @@ function isSameButExpired(theirs: KeyEvents, ours: KeyEvents): boolean {
     ]),
   );
   return expired.length > 0 && left === right;
+}
+
+function hasPastExpiry(words: readonly string[]): boolean {
+  const at = words.findLastIndex((word, index) => index > 2 && /^[ep]xat$/i.test(word));
+  return at >= 0 && Number(words[at + 1]) * (/^e/i.test(words[at]) ? 1000 : 1) < Date.now();
 }
 
 function isMadeLonger(words: readonly string[]): boolean {
