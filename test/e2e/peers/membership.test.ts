@@ -125,7 +125,7 @@ describe("a new node", () => {
       region: "",
       hasJoinToken: false,
     });
-    expect(a.network.featureLevelOf(joiner.identity.id)).toBe(3);
+    expect(a.network.featureLevelOf(joiner.identity.id)).toBe(33);
     expect(joiner.network.formationProblem).toMatch(
       /Asking to join cluster .*ferrite member add node-4/,
     );
