@@ -24,20 +24,21 @@ const EXPIRED = "x";
 /** Of a request, or of what came of it, in the text of a difference. */
 const SHOWN_CHARACTERS = 300;
 
-const PROFILES: readonly Profile[] = ["field-expiry",
-      "mixed",
-      "floats",
-      "bitmaps",
-      "hyperloglogs",
-      "hashes",
-      "sets",
-      "lists",
-      "sort",
-      "sortedSets",
-      "geo",
-      "streams",
-      "types",
-    ];
+const PROFILES: readonly Profile[] = [
+  "field-expiry",
+  "mixed",
+  "floats",
+  "bitmaps",
+  "hyperloglogs",
+  "hashes",
+  "sets",
+  "lists",
+  "sort",
+  "sortedSets",
+  "geo",
+  "streams",
+  "types",
+];
 
 describe.skipIf(missingRedis() !== null)("redis-server and Ferrite", () => {
   let redis: RedisServer;

@@ -168,7 +168,14 @@ it("restores a backup into a new cluster", async () => {
   await ferrite("backup", backup, "--key-file", keyFile, ...to(0));
   const restored = await TestCluster.prepare({ nodes: 1 });
   onTestFinished(() => restored.close());
-  await ferrite("restore", backup, "--key-file", keyFile, "--allow-plaintext", ...restored.flags(0));
+  await ferrite(
+    "restore",
+    backup,
+    "--key-file",
+    keyFile,
+    "--allow-plaintext",
+    ...restored.flags(0),
+  );
   restored.spawn(0);
   await restored.ready(0);
   expect(await restored.call(0, "HGET", "hash", "field")).toBe("value");

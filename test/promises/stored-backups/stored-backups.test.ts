@@ -47,8 +47,7 @@ describe.each(cases)("$file of $format", ({ format, file, contents }) => {
   it("is restored with every key, end, user and agreed setting", async () => {
     const source = join(import.meta.dirname, format);
     const text = readFileSync(join(source, contents), "utf8");
-    const { settings = {}, ...recorded } = JSON.parse(text) as StoredContents;
-    const stored: StoredContents = { ...recorded, settings };
+    const stored = JSON.parse(text) as StoredContents;
     const folder = mkdtempSync(join(tmpdir(), "ferrite-promises-"));
     const ports = await freeClusterPorts(1);
     const client = new Redis({ port: ports.clients[0], lazyConnect: true });

@@ -77,7 +77,7 @@ it("very many consumers hear in several rounds that their stream has expired", (
   leader.isSendingBehind = () => false;
   cluster.runUntil("all answers", () => answers().length === READERS);
   cluster.settle();
-  expect(answers().filter((answer) => answer.startsWith("-UNBLOCKED"))).toHaveLength(READERS);
+  expect(answers().filter((answer) => answer.startsWith("-NOGROUP"))).toHaveLength(READERS);
   expect(new Set(cluster.nodes.map(({ replica }) => replica.machine.stateHash())).size).toBe(1);
 });
 

@@ -3,9 +3,7 @@ import { EntryKind, encodeConfiguration, type Configuration } from "@ferrite/raf
 import { decodeMessagePack } from "@ferrite/storage";
 import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
 import { memberWriteText } from "../../../src/engine/membership/member-writes.ts";
-import type {
-  MemberWrite,
-} from "../../../src/engine/membership/member-writes.ts";
+import type { MemberWrite } from "../../../src/engine/membership/member-writes.ts";
 import {
   BatchBuilder,
   BatchKind,

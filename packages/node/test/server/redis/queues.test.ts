@@ -42,6 +42,10 @@ describe("the input buffer", () => {
     ["a pipeline that waits", () => 0, 0],
     ["a pipeline that is taken more slowly than it comes", () => 0, 500],
   ])("copies a byte only a few times as it grows: %s", (_what, expectedBehind, takenBytes) => {
+    // Other tests may have left large spare buffers in this process. Small ones displace them.
+    const small = Array.from({ length: SPARE_BUFFERS_MAX }, () => new InputBuffer());
+    for (const each of small) each.append(Buffer.alloc(40_000), { from: 0, to: 40_000 }, 0);
+    for (const each of small) each.consumeTo(each.end);
     const buffer = new InputBuffer();
     const piece = Buffer.alloc(1000);
     let copiedBytes = 0;

@@ -30,9 +30,7 @@ describe("A large request of which only the beginning is here (S20, S23)", () =>
   });
 
   it("is refused first for being no command, then for its number of arguments, as one that is here", () => {
-    expect(evaluate(["nonsense"], 2)).toBe(
-      "ERR unknown command 'nonsense'",
-    );
+    expect(evaluate(["nonsense"], 2)).toBe("ERR unknown command 'nonsense'");
     expect(evaluate([], 1)).toBe("ERR unknown command ''");
     expect(evaluate(["set"], 2)).toBe("ERR wrong number of arguments for 'set' command");
     expect(evaluate(["client", "nonsense"], 3)).toBe(
