@@ -75,7 +75,7 @@ it("follows SELECT in pipelines, transactions and scripts", async () => {
     (await as(rules, "MULTI", "SET b 1", "SELECT 1", "EXEC", "SET b 1")).slice(3),
   ).toMatchObject([["OK", "OK"], DENIED]);
   expect(await as(rules, "EVAL redis.call('SELECT',1);redis.call('SET','b',1) 0")).toMatchObject([
-    containing("access the database"),
+    containing("access database"),
   ]);
   expect(await admin("ACL LOG 1")).toMatchObject([expect.arrayContaining(["database", "lua"])]);
 });

@@ -60,7 +60,7 @@ async function expectUsers(node: number): Promise<void> {
   const client = await cluster.client(node);
   expect(await client.call("AUTH", "kept", "kept-password")).toBe("OK");
   expect(await client.call("SET", "kept:a", "1")).toBe("OK");
-  expect(errorText(await client.call("SET", "other", "1"))).toMatch(/^NOPERM .*keys/);
+  expect(errorText(await client.call("SET", "other", "1"))).toMatch(/^NOPERM .*a key/);
   expect(await client.call("AUTH", "reader", "reader-password")).toBe("OK");
   expect(errorText(await client.call("SET", "a", "1"))).toMatch(/^NOPERM /);
   expect(await client.call("GET", "a")).toBeNull();
