@@ -96,9 +96,11 @@ describe.skipIf(missing !== null)("A cluster answers as redis-server does", () =
   ): Promise<void> {
     for (const pieceBytes of [Infinity, 1]) {
       const ours = plain(await converse(port, sent, pieceBytes));
-      let theirs = plain(await converse(redisPort, sent, pieceBytes));
+      // Redis 8.8 misses an excessive length if the request arrives in pieces, and then waits for the argument.
+      const theirPieceBytes = sent.includes("$16385") ? Infinity : pieceBytes;
+      let theirs = plain(await converse(redisPort, sent, theirPieceBytes));
       for (let again = 0; again < RESET_RETRIES && isCutByReset(theirs, ours); again++) {
-        theirs = plain(await converse(redisPort, sent, pieceBytes));
+        theirs = plain(await converse(redisPort, sent, theirPieceBytes));
       }
       expect(ours).toBe(theirs);
     }
