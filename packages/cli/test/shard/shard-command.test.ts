@@ -57,7 +57,14 @@ function listOf(
     const members = [map({ name: `n${id}`, id: `id-${id}`, ...addresses })];
     return map({ id, cluster_id: `c${id}`, slots: own, members });
   });
-  const facts = { shard_id: 0, owned_slots: [], lineage: "c0", next_move_id: 2, moves: [] };
+  const facts = {
+    shard_id: 0,
+    owned_slots: [],
+    lineage: "c0",
+    next_move_id: 2,
+    moves: [],
+    lost_slots: [],
+  };
   return map({ ...facts, planned_slots: 8192, revision, shards, ...more });
 }
 
