@@ -6,7 +6,8 @@ import { restored, snapshotOf } from "../../../../../storage/test/keyspace/snaps
 import { LEVEL_0_1 } from "../../../../src/engine/feature-level.ts";
 import { Evaluator } from "../../commands/evaluator.ts";
 
-const ENDED = /^-ERR the script has reached its limit \(lua-(?:step|memory)-limit\) and was ended/;
+const ENDED =
+  /^-ERR the script has reached its limit \((?:interpreter steps|lua-memory-limit)\) and was ended/;
 /** Allows work of 3.2 million steps. */
 const STEPS_MAX = 100_000;
 
