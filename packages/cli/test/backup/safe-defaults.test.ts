@@ -107,7 +107,10 @@ it("the archive's deadline advances only while the log is stored, and a restore 
   let last = await token(node);
   for (const [at, source] of ["kept/", `kept/${backup}`, `kept/${backup}`].entries()) {
     const dir = join(folder, `restored-${at}`);
-    expect(await ferrite(["restore", source, "--dir", dir, "--node-name", "n1"]).status).toBe(0);
+    expect(
+      await ferrite(["restore", source, "--dir", dir, "--node-name", "n1", "--allow-plaintext"])
+        .status,
+    ).toBe(0);
     const restored = await OneNode.start(() => Promise.resolve({ dir, "node-name": "n1" }));
     const [first, second] = [await token(restored), await token(restored)];
     await restored.stop();
