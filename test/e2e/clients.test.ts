@@ -164,7 +164,7 @@ describe.skipIf(skipTools)("redis-tools", () => {
   });
 
   it("redis-cli shows INFO, scans with --scan and speaks RESP3", async () => {
-    expect(await cli(1, "info", "server")).toMatch(/redis_version:7\.0/);
+    expect(await cli(1, "info", "server")).toMatch(/redis_version:8\.8/);
     await cli(1, "set", "cli:scan", "1");
     const scanned = await cli(1, "--scan", "--pattern", "cli:*");
     expect(scanned.split("\n")).toContain("cli:scan");

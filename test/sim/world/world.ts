@@ -438,7 +438,8 @@ class World {
     let sinceMs = this.#scheduler.nowMs;
     await this.#runUntil(sinceMs + SETTLE_MS, () => {
       const { nowMs } = this.#scheduler;
-      if (!hasLeader(nodes) || !isCaughtUp(nodes)) sinceMs = nowMs;
+      const isForming = nodes.some((node) => node.replica?.machine.members.awaitsRaise === true);
+      if (isForming || !hasLeader(nodes) || !isCaughtUp(nodes)) sinceMs = nowMs;
       return nowMs - sinceMs >= WELL_MS;
     });
   }

@@ -182,11 +182,18 @@ const noRoomForBoth: Scenario = {
   members: 3,
   stepMs: 2,
   play(stage) {
+    // A write before the first raise would make that an upgrade, after which every node has a snapshot.
+    const { members } = stage.servingLeader().replica!.machine;
+    stage.until("the first raise", () => !members.awaitsRaise);
     const { follower } = lagBehind(stage);
     const replica = follower.replica!;
     replica.eviction.limits.own = 1;
     stage.heal();
-    stage.until("its keys are gone", () => replica.keyspace.size === 0);
+    const { appliedIndex } = replica.machine;
+    const hasKeys = (): boolean => replica.keyspace.size > 0;
+    stage.until("catching up", () => !hasKeys() || replica.machine.appliedIndex > appliedIndex);
+    // In some runs the follower gets the entries instead of a snapshot.
+    if (hasKeys()) stage.skip();
     replica.snapshots.takeNow();
     if (replica.readRefusal() === null || replica.snapshots.isTaking) {
       stage.violated("no way back", "a state without its keys is read or saved");

@@ -87,7 +87,7 @@ function readOptions(argv: Argv): Options | string {
     if (argv.isWord(index, "FORCE")) options.isForced = true;
     else if (hasValue && argv.isWord(index, "IDS")) {
       const count = integerAt(argv, index + 1);
-      if (!(count > 0)) return "ERR numids must be a positive integer";
+      if (!(count > 0 && count < 2 ** 31)) return "ERR numids must be a positive integer";
       options.first = index + 2;
       options.end = options.first + count;
       if (options.end > argv.count) return "ERR number of IDs doesn't match numids";
