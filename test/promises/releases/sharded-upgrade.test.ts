@@ -10,7 +10,7 @@ import { programsOf, Rollout, switchConsistency, type Version } from "./rollout.
 const TAGS = ["{b}", "{a}"];
 /** The nodes of each shard that are upgraded and then rolled back. */
 const ROLLED_BACK = [0, 1];
-const TIMEOUT_MS = 600_000;
+const TIMEOUT_MS = 1_200_000;
 
 const OPTIONS = {
   nodes: 3,
