@@ -33,6 +33,16 @@ it("finds the members inside a concave polygon, with their distances from its ce
   expect(text("GEOSEARCH g BYPOLYGON 3 0 0 0 3 3 0 BYRADIUS 1 m")).toContain("ERR syntax error");
 });
 
+it("refuses a polygon beyond the work limit before it parses the vertices", () => {
+  const { settings } = node.evaluator;
+  settings.current = { ...settings.current, workMsMax: 10 };
+  // The key is missing and the last vertex is invalid, so only a charge before parsing gives this error.
+  expect(text(`GEOSEARCHSTORE to g BYPOLYGON 2001 ${"1 2 ".repeat(2000)}x x`)).toContain(
+    "request-work-limit",
+  );
+  expect(node.ask(`GEOSEARCHSTORE to g BYPOLYGON 100${" 1 2".repeat(100)}`)).toBe(0);
+});
+
 it.each([
   "HSETEX h NX FIELDS 1 a 1",
   "GEOSEARCHSTORE h g BYPOLYGON 3 0 0 0 3 3 0",

@@ -1,4 +1,5 @@
 import { ValueType } from "@ferrite/storage";
+import { LEVEL_0_4 } from "../../feature-level.ts";
 import { addResult } from "../combination-costs.ts";
 import type { Cost } from "../views/budget-view.ts";
 import { candidateRanges } from "./matches.ts";
@@ -14,10 +15,17 @@ const NUMBER_NS = 1500;
 /** For each vertex of a polygon: its share of the centre, and the test of one member against its edge. */
 const VERTEX_NS = 20_000;
 const EDGE_NS = 10;
+/** A search without a polygon needs no more arguments than this. */
+const PLAIN_ARGUMENTS_MAX = 20;
 
 export function searchCost(form: SearchForm): Cost {
   return (estimate) => {
     const { keyspace } = estimate;
+    // Parsing a polygon computes its centre, so the arguments are charged before they are parsed.
+    if (estimate.featureLevel >= LEVEL_0_4) {
+      estimate.work((estimate.argv.count - PLAIN_ARGUMENTS_MAX) * VERTEX_NS);
+      if (estimate.isOverBudget) return;
+    }
     const key = form.kind === "searchstore" ? 2 : 1;
     const ref = estimate.find(key, ValueType.SortedSet);
     const request = new SearchArguments(estimate, ref, form).read();
