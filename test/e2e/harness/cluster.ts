@@ -282,6 +282,7 @@ export class TestCluster {
     while (Date.now() < startedMs + READY_TIMEOUT_MS) {
       for (const node of this.nodes) {
         if (this.#children[node.index] === null) continue;
+        // A node that is starting or has just been killed gives no reply, and is asked again in the next round.
         const info = await this.call(node.index, "INFO", "raft").catch(() => null);
         if (typeof info === "string" && info.includes("raft_role:leader")) return node.index;
       }
