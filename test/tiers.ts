@@ -63,6 +63,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/sim/{simulator,canaries,restored-state,shards/{every-step,stopped-moves,independence}}",
     "test/sim/{shards/{pipelines,move-cost},tiering/{every-step,corrupt-values}}",
     "test/compat/{leaving,moving,cluster-tools,libraries/{bullmq,other-languages}}",
+    "test/compat/export-targets",
     "test/compat/migration/{cluster,failover}",
     "test/compat/sentinel/{other-languages,first-reads}",
     "test/compat/ai-libraries/ai-libraries",

@@ -14,6 +14,9 @@ export const REDIS_SERVER: string =
   process.env["REDIS_SERVER"] ?? join(CACHE, "ferrite-ci-redis-8.8/bin/redis-server");
 /** Debian's Redis 7.0, which is only a peer for import and export. */
 export const OLDER_REDIS_SERVER = "redis-server";
+/** Valkey 9, which is also only a peer. */
+export const VALKEY_SERVER: string =
+  process.env["VALKEY_SERVER"] ?? join(CACHE, "ferrite-ci-valkey-9.1/bin/valkey-server");
 const READY_TIMEOUT_MS = 100_000;
 const READY_POLL_MS = 20;
 
@@ -28,6 +31,13 @@ export function missingRedis(): string | null {
   return installedVersion(REDIS_SERVER) === REDIS_VERSION
     ? null
     : `skipped: ${REDIS_SERVER} is not redis-server ${REDIS_VERSION}; run "source .ci/tools" or set REDIS_SERVER`;
+}
+
+/** Like `missingRedis`, for tests that need both servers. */
+export function missingRedisOrValkey(): string | null {
+  return installedVersion(VALKEY_SERVER).startsWith("9.")
+    ? missingRedis()
+    : `skipped: ${VALKEY_SERVER} is not valkey-server 9; run "source .ci/tools" or set VALKEY_SERVER`;
 }
 
 /** The socket file appears before the server listens, and the server refuses requests while it loads. */
@@ -70,6 +80,7 @@ export async function startRedis(
   });
   const deadline = Date.now() + READY_TIMEOUT_MS;
   while (!(await answersPing(path))) {
+    if (child.exitCode !== null) throw new Error(`${binary} exited with status ${child.exitCode}`);
     if (Date.now() > deadline) throw new Error("redis-server did not serve in time");
     await new Promise((resolve) => setTimeout(resolve, READY_POLL_MS));
   }

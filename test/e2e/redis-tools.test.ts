@@ -51,6 +51,8 @@ it.skipIf(missingRedis() !== null)(
     };
     for (const rules of ["+@all ~h", "+@all -ferrite.backup ~*", "+@all ~* db=0"])
       await expect(download(rules)).rejects.toThrow("NOPERM");
+    await expect(download("+ferrite.backup %R~*")).rejects.toThrow("would lack 1 Bloom filter");
+    await call("DEL skipped");
     await download("+ferrite.backup %R~*");
     expect((await run("redis-check-rdb", [file])).stdout).toMatch(
       /Checksum OK.*4 keys read.*1 expires/s,

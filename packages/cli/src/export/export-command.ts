@@ -1,39 +1,49 @@
 /** `ferrite export`: writes the cluster's keys to an RDB file that Redis can load. */
+import type { Omission } from "@ferrite/node/backup";
+import { ANY_REDIS, type RdbTarget } from "@ferrite/node/rdb";
 import { Command } from "commander";
 import { withConnection, type ConnectionFlags } from "../connection/connection-options.ts";
 import { backupLocation } from "../backup/backup-location.ts";
 import { Losses } from "../backup/losses.ts";
 import { withSourceOptions, type SourceFlags } from "../backup/source-options.ts";
 import { CliError } from "../errors.ts";
+import { keyText } from "../terminal/key-text.ts";
 import { bytesText } from "../terminal/progress-line.ts";
 import type { World } from "../world.ts";
 import type { Exported } from "./export-keys.ts";
-import { redisVersion, WIDESPREAD_REDIS, type RedisVersion } from "./redis-version.ts";
-import { searchIndexesText } from "../terminal/search-indexes-text.ts";
+import { exportTarget, versionText } from "./export-target.ts";
 
 const FILE_DEFAULT = "dump.rdb";
+/** The exit status if the file was written, but lacks something. */
+const INCOMPLETE = 2;
+/** The most omitted keys that the output names. It counts all. */
+const NAMED_KEYS_MAX = 10;
+/** A file that needs a newer Redis gets a hint about `--for`. */
+const WIDESPREAD_REDIS = 700;
 
 const NOTES = `
-The file is a consistent snapshot of all keys and includes every write acknowledged before the export. The cluster keeps
+The file is a consistent snapshot of all keys and functions, and includes every write acknowledged before the export. The cluster keeps
 serving. The user needs permission to run FERRITE.BACKUP and to read all keys. To load the file, stop Redis, copy the
 file to \`dir\`/\`dbfilename\`, make the Redis user its owner, and start Redis. Redis ignores it if \`appendonly yes\` is set.
 
 Of a sharded cluster, the file has every key once, from one consistent snapshot of each shard. --backup takes
 any file of the set, or its folder. It does not replay an archived log.
 
-The file needs Redis 5 or later: 7.0 if it contains streams (8.8 after XNACK), 7.4 for expiring hash fields, 8.0 for vector sets and
-JSON. The last line of output gives the version. For an older Redis, --for skips and counts the keys that it does not
-support. Probabilistic structures (BF, CF, CMS, TOPK, TDIGEST) are always skipped and counted.
+The last line of output gives the oldest version that loads the file. --for leaves out what the given server does not
+support. Probabilistic structures (BF, CF, CMS, TOPK, TDIGEST) and the definitions of search indexes are always left out.
+
+The exit status is 0 if the file has everything, 2 if something was left out, and 1 after an error.
 
 Examples:
   $ ferrite export dump.rdb
   $ ferrite export - | ssh new-server 'cat > /var/lib/redis/dump.rdb'
   $ ferrite export dump.rdb --for 7.0                      for an older Redis
+  $ ferrite export dump.rdb --for valkey-9.0               for Valkey
   $ ferrite export dump.rdb --backup monday.backup         from a backup, without a cluster`;
 
 interface ExportFlags extends ConnectionFlags, SourceFlags {
   readonly backup?: string;
-  readonly for?: RedisVersion;
+  readonly for?: RdbTarget;
 }
 
 /** `finish` receives the exit status. */
@@ -43,9 +53,9 @@ export function exportCommand(world: World, finish: (code: number) => void): Com
       new Command("export")
         .argument("[file]", "the RDB file to write, or - for standard output", FILE_DEFAULT)
         .option(
-          "--for <version>",
-          "the Redis version that must load the file, such as 7.0",
-          redisVersion,
+          "--for <server>",
+          "the server that must load the file: a Redis version such as 7.0, or valkey-9.0",
+          exportTarget,
         )
         .option(
           "--backup <backup>",
@@ -53,9 +63,9 @@ export function exportCommand(world: World, finish: (code: number) => void): Com
         ),
     ),
   )
-    .description("export the cluster's keys to a Redis RDB file")
+    .description("export the cluster's keys and functions to an RDB file for Redis or Valkey")
     .addHelpText("after", NOTES)
-    .action(async (target: string, flags: ExportFlags) => {
+    .action(async (file: string, flags: ExportFlags) => {
       if (flags.requireEncryption && flags.backup === undefined) {
         throw new CliError(
           "badArgument",
@@ -65,7 +75,7 @@ export function exportCommand(world: World, finish: (code: number) => void): Com
       if (flags.fromCluster !== undefined && flags.backup === undefined) {
         throw new CliError("badArgument", "--from-cluster needs --backup with a folder");
       }
-      const place = await backupLocation(world, target);
+      const place = await backupLocation(world, file);
       if (place.kind === "stream" && world.isTerminal) {
         const fix = "redirect it to a file or program";
         throw new CliError(
@@ -79,39 +89,60 @@ export function exportCommand(world: World, finish: (code: number) => void): Com
         place.kind === "stream"
           ? world.writeBytes(pieces)
           : place.store.write(place.name ?? FILE_DEFAULT, pieces);
-      const { backup, for: redis = null } = flags;
+      const { backup, for: target = ANY_REDIS } = flags;
       const losses = new Losses();
+      const leftOutKeys: string[] = [];
+      const onOmitted = ({ kind, key }: Omission): void => {
+        if (key === undefined || leftOutKeys.length === NAMED_KEYS_MAX) return;
+        const part = kind === "key" ? "" : "a part of ";
+        leftOutKeys.push(`${part}${keyText(key.name)} (${key.type}) in database ${key.database}`);
+      };
+      const options = { ...flags, target, onOmitted, losses };
       const exported =
         backup === undefined
-          ? await exportCluster(world, { ...flags, redis, losses }, write)
-          : await exportBackup(world, backup, { ...flags, redis, losses }, write);
+          ? await exportCluster(world, options, write)
+          : await exportBackup(world, backup, options, write);
       const path = place.kind === "stream" ? null : place.store.pathOf(place.name ?? FILE_DEFAULT);
-      const line = flags.json
-        ? JSON.stringify({ path, ...exported, lostKeys: losses.count || undefined })
-        : await text(path, exported, redis);
-      if (place.kind === "stream") world.complain(line);
-      else world.print(line);
-      finish(losses.report(world, "the file has all other keys"));
+      const lines = flags.json
+        ? [
+            JSON.stringify({
+              path,
+              ...fields(exported, target),
+              lostKeys: losses.count || undefined,
+            }),
+          ]
+        : [...leftOutKeys.map((key) => `left out: ${key}`), text(path, exported, target)];
+      for (const line of lines) {
+        if (place.kind === "stream") world.complain(line);
+        else world.print(line);
+      }
+      const status = losses.report(world, "the file has all other keys");
+      finish(status === 0 && exported.omissions.text !== "" ? INCOMPLETE : status);
     });
 }
 
-async function text(
-  path: string | null,
-  exported: Exported,
-  wanted: RedisVersion | null,
-): Promise<string> {
-  // It loads the value type registry, which other commands must not wait for.
-  const { leftOutText } = await import("./export-keys.ts");
-  const { keys, index, sizeBytes, redis, leftOutTypes, leftOutSearchIndexes } = exported;
-  const count = keys === 1 ? "1 key" : `${keys} keys`;
-  const leftOut = [
-    ...(leftOutTypes === undefined ? [] : [leftOutText(leftOutTypes)]),
-    ...(leftOutSearchIndexes === undefined ? [] : [searchIndexesText(leftOutSearchIndexes)]),
-  ];
-  const missing = leftOut.length === 0 ? "" : `; left out: ${leftOut.join(", ")}`;
-  // Suggest `--for`, because older versions of Redis are widespread.
-  const isNew = wanted === null && redisVersion(redis) > WIDESPREAD_REDIS;
+/** For `--json`. A count of omissions is absent if it is 0. */
+function fields({ since, omissions, ...counts }: Exported, { server }: RdbTarget): object {
+  const leftOut = Object.values(omissions.keys).reduce((sum, count) => sum + count, 0);
+  return {
+    ...counts,
+    [server]: versionText(since),
+    ...(leftOut === 0 ? {} : { leftOut, leftOutTypes: omissions.keys }),
+    leftOutSearchIndexes: omissions.others.searchIndex,
+    leftOutLibraries: omissions.others.library,
+    streamsWithoutIdempotentIds: omissions.others.idempotentIds,
+    streamsWithoutReleasedEntries: omissions.others.releasedEntries,
+  };
+}
+
+function text(path: string | null, exported: Exported, target: RdbTarget): string {
+  const { keys, libraries, index, sizeBytes, since, omissions } = exported;
+  const functions = libraries === 1 ? "1 function library" : `${libraries} function libraries`;
+  const count = `${keys === 1 ? "1 key" : `${keys} keys`}${libraries === 0 ? "" : ` and ${functions}`}`;
+  const server = `${target.server === "redis" ? "Redis" : "Valkey"} ${versionText(since)}`;
+  const isNew = target === ANY_REDIS && since > WIDESPREAD_REDIS;
   const older = isNew ? " (--for 7.0 writes one for an older Redis)" : "";
+  const missing = omissions.text === "" ? "" : `; left out: ${omissions.text}`;
   const where = path ?? "standard output";
-  return `${where}: ${count} at index ${index}, ${bytesText(sizeBytes)}, for Redis ${redis} and later${older}${missing}`;
+  return `${where}: ${count} at index ${index}, ${bytesText(sizeBytes)}, for ${server} and later${older}${missing}`;
 }

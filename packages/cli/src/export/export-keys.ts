@@ -2,15 +2,16 @@
 import {
   openBackup,
   openState,
-  readStateKeys,
+  OmissionCounts,
+  snapshotRdbPieces,
   totalSegmentBytes,
   type BackupState,
   type OpenBackup,
   type ReadSegment,
-  type StateKey,
-  skippedKeysNoun,
+  type SnapshotSource,
+  type Omission,
 } from "@ferrite/node/backup";
-import { rdbPieces, type WrittenKey, OLDEST_REDIS } from "@ferrite/node/rdb";
+import { OLDEST_SERVERS, type RdbTarget } from "@ferrite/node/rdb";
 import { withCliErrors } from "../backup/backup-problem.ts";
 import { readPlace } from "../backup/backup-location.ts";
 import { ArchiveSecrets } from "../backup/archive-secrets.ts";
@@ -22,26 +23,21 @@ import { openShardPart, segmentFolderOf } from "../backup/shard-parts.ts";
 import type { ConnectionFlags } from "../connection/connection-options.ts";
 import { ProgressLine } from "../terminal/progress-line.ts";
 import type { World } from "../world.ts";
-import { versionText, type RedisVersion } from "./redis-version.ts";
 
 export interface Exported {
   readonly keys: number;
+  readonly libraries: number;
   /** The log index of the snapshot. In a sharded cluster, it is that of the first shard. */
   readonly index: number;
   readonly sizeBytes: number;
-  /** The oldest Redis that loads the file. */
-  readonly redis: string;
-  /** The number of keys that were left out; absent if there are none. */
-  readonly leftOut?: number;
-  /** The same count by type, as TYPE names it. */
-  readonly leftOutTypes?: Readonly<Record<string, number>>;
-  /** The number of index definitions, which are never exported; absent when there are none. */
-  readonly leftOutSearchIndexes?: number;
+  /** The oldest version of the target's server that loads the file. */
+  readonly since: number;
+  readonly omissions: OmissionCounts;
 }
 
 export interface ExportOptions {
-  /** Keys that this version cannot load are left out. Null means the newest version. */
-  readonly redis: RedisVersion | null;
+  readonly target: RdbTarget;
+  readonly onOmitted: (omission: Omission) => void;
   /** Receives the keys whose cold values are unreadable. */
   readonly losses: Losses;
 }
@@ -111,14 +107,16 @@ interface State {
 async function exportState(
   world: World,
   { states, index, totalBytes }: State,
-  { redis, losses }: ExportOptions,
+  { target, onOmitted, losses }: ExportOptions,
   write: WriteFile,
 ): Promise<Exported> {
   const line = new ProgressLine(world.screens.notices);
   let doneBytes = 0;
-  const choice = new KeyChoice(redis);
+  const written = { key: 0, library: 0 };
+  let since = OLDEST_SERVERS[target.server];
+  const omissions = new OmissionCounts();
   const show = (progress = ""): void =>
-    line.show(() => ({ doneBytes, totalBytes, note: `${choice.keys} keys${progress}` }));
+    line.show(() => ({ doneBytes, totalBytes, note: `${written.key} keys${progress}` }));
   const read = async function* (pieces: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     for await (const piece of pieces) {
       doneBytes += piece.length;
@@ -126,14 +124,7 @@ async function exportState(
       yield piece;
     }
   };
-  let leftOutSearchIndexes = 0;
-  const reading = {
-    onSearchIndexes: (count: number) => (leftOutSearchIndexes = count),
-    onLost: losses.onLost,
-    redisMax: redis ?? Infinity,
-    onProgress: (elements: number, noun: string) => show(`, ${elements} elements of a ${noun}`),
-  };
-  const choose = async function* (): AsyncGenerator<WrittenKey> {
+  const sources = async function* (): AsyncGenerator<SnapshotSource> {
     for (const open of states) {
       const state = await open();
       const readSegment: ReadSegment = (segment, startBytes) => {
@@ -141,8 +132,7 @@ async function exportState(
         show();
         return state.readSegment(segment, startBytes);
       };
-      const keys = readStateKeys(read(state.snapshot), { ...reading, readSegment });
-      for await (const key of keys) if (choice.takes(key)) yield key;
+      yield { snapshot: read(state.snapshot), readSegment };
     }
   };
   const seconds = Math.floor(Date.now() / 1000);
@@ -151,46 +141,24 @@ async function exportState(
     ["ferrite-index", String(index)],
     ["ctime", String(seconds)],
   ]);
+  const pieces = snapshotRdbPieces(sources(), {
+    target,
+    facts,
+    onLost: losses.onLost,
+    onProgress: (elements, noun) => show(`, ${elements} elements of a ${noun}`),
+    onWritten: (kind, version) => {
+      written[kind]++;
+      since = Math.max(since, version);
+    },
+    onOmitted: (omission) => {
+      omissions.add(omission);
+      onOmitted(omission);
+    },
+  });
   try {
-    const sizeBytes = await write(rdbPieces(choose(), facts));
-    const { keys, since, leftOut: leftOutTypes } = choice;
-    const leftOut = Object.values(leftOutTypes).reduce((sum, count) => sum + count, 0);
-    const missing = leftOut === 0 ? {} : { leftOut, leftOutTypes };
-    const indexes = leftOutSearchIndexes === 0 ? {} : { leftOutSearchIndexes };
-    return { keys, index, sizeBytes, redis: versionText(since), ...missing, ...indexes };
+    const sizeBytes = await write(pieces);
+    return { keys: written.key, libraries: written.library, index, sizeBytes, since, omissions };
   } finally {
     line.clear();
   }
-}
-
-/** Decides which keys are exported, and counts them for the report. */
-class KeyChoice {
-  keys = 0;
-  /** The oldest Redis that can load all accepted keys. */
-  since: RedisVersion = OLDEST_REDIS;
-  /** The number of skipped keys by type. */
-  readonly leftOut: Record<string, number> = {};
-  readonly #redisMax: RedisVersion;
-
-  constructor(redisMax: RedisVersion | null) {
-    this.#redisMax = redisMax ?? Infinity;
-  }
-
-  takes({ type, redisSince }: StateKey): boolean {
-    if (redisSince === null || redisSince > this.#redisMax) {
-      this.leftOut[type] = (this.leftOut[type] ?? 0) + 1;
-      return false;
-    }
-    this.since = Math.max(this.since, redisSince);
-    this.keys++;
-    return true;
-  }
-}
-
-/** Formats the counts of skipped keys. */
-export function leftOutText(types: Readonly<Record<string, number>>): string {
-  return Object.entries(types)
-    .map(([type, count]) => `${count} ${skippedKeysNoun(type, count)}`)
-    .toSorted()
-    .join(", ");
 }

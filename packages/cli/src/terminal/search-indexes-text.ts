@@ -1,4 +1,4 @@
-/** The message of `ferrite import` and `ferrite export` about skipped search index definitions. */
+/** The message of `ferrite import` about skipped search index definitions. */
 export function searchIndexesText(count: number): string {
   return count === 1
     ? "the definition of 1 search index (create it again with FT.CREATE)"

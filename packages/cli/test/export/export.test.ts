@@ -66,8 +66,11 @@ describe("ferrite export", () => {
 
   it("writes keys of a cluster, or of a backup, to an RDB file, and says what it leaves out", async () => {
     const words = ["--port", node.port, "--for", "7.2"];
-    const { printed, errors } = await node.run(["export", path("a.rdb"), ...words]);
-    expect(errors).toBe("");
+    const { code, printed, errors } = await node.run(["export", path("a.rdb"), ...words]);
+    expect([code, errors]).toEqual([2, ""]);
+    expect(printed).toContainEqual(
+      expect.stringMatching(/^left out: "?seen"? \(MBbloom--\) in database 0$/),
+    );
     expect(printed.join("\n")).toMatch(
       /a\.rdb: 3 keys at index \d+, 2\.5 MB, for Redis 5\.0 and later; left out: 1 Bloom filter, 1 hash with expiring fields$/,
     );
@@ -88,10 +91,10 @@ describe("ferrite export", () => {
     expect(printed.join("\n")).toMatch(
       /c\.rdb: 4 keys .*, for Redis 7\.4 and later \(--for 7\.0 writes one for an older Redis\); left out: 1 Bloom filter$/,
     );
-    for (const version of ["4.0", "seven", "7.", "-1"]) {
+    for (const version of ["4.0", "seven", "7.", "-1", "valkey-6"]) {
       const { code, errors } = await node.run(["export", path("d.rdb"), "--for", version]);
       expect(code).toBe(1);
-      expect(errors).toContain("It must be a Redis version of 5.0 or later, such as 7.2.");
+      expect(errors).toContain("It must be a Redis version of 5.0 or later, such as 7.2");
     }
   });
 

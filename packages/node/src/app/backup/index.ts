@@ -37,5 +37,6 @@ export {
   type ShardFacts,
   type StateFacts,
 } from "../export/state-head.ts";
-export { readStateKeys, skippedKeysNoun, type StateKey } from "../export/state-keys.ts";
+export { OmissionCounts, type Omission } from "../export/omissions.ts";
+export { snapshotRdbPieces, type SnapshotSource } from "../export/snapshot-rdb.ts";
 export type { Survivor } from "./survivor.ts";

@@ -7,9 +7,10 @@ import type {
   RdbDownload,
   SendRdb,
 } from "../../engine/commands/views/backups-view.ts";
-import { rdbPieces } from "../../engine/rdb/file-writer.ts";
+import { ANY_REDIS } from "../../engine/rdb/target.ts";
+import { OmissionCounts } from "./omissions.ts";
 import { gather, type ReadSegment } from "./segment-reading.ts";
-import { readStateKeys, type StateKey } from "./state-keys.ts";
+import { findOmissions, snapshotRdbPieces } from "./snapshot-rdb.ts";
 
 const PIECE_BYTES = 256 * 1024;
 /**
@@ -60,12 +61,29 @@ async function send(ports: RdbDownloadPorts, download: RdbDownload): Promise<str
   if (held.sizeBytes * MEMORY_FACTOR > ports.freeMemoryBytes()) {
     return `OOM an RDB download needs ${MEMORY_FACTOR} times the size of the data in memory as free memory on the node; use \`ferrite export\` instead`;
   }
+  const snapshot = (): AsyncGenerator<Buffer> => heldPieces(ports, mark, 0, held.sizeBytes);
+  // Once the file has begun, `redis-cli` can no longer be told that it is incomplete.
+  const omissions = new OmissionCounts();
+  await findOmissions(snapshot(), { target: ANY_REDIS, onOmitted: omissions.add });
+  if (omissions.text !== "") {
+    return `ERR the RDB file would lack ${omissions.text}; \`ferrite export\` writes everything else, and \`ferrite backup\` everything`;
+  }
   client.push(Buffer.from(`$EOF:${mark}\r\n`));
   const facts = new Map([
     ["ferrite-index", String(held.index)],
     ["ctime", String(Math.floor(Date.now() / 1000))],
   ]);
-  for await (const piece of rdbPieces(exportableKeys(ports, mark, held.sizeBytes), facts)) {
+  const readSegment: ReadSegment = ({ sizeBytes }, startBytes) =>
+    gather(heldPieces(ports, mark, held.sizeBytes + startBytes, sizeBytes), sizeBytes);
+  const pieces = snapshotRdbPieces([{ snapshot: snapshot(), readSegment }], {
+    target: ANY_REDIS,
+    facts,
+    onWritten: ports.mayBlock,
+    onOmitted: () => {
+      throw new Error("Redis cannot load a part of the snapshot");
+    },
+  });
+  for await (const piece of pieces) {
     for (let at = 0; at < piece.length; at += PIECE_BYTES) {
       await drained(download, ports.stallMsMax ?? STALL_MS_MAX);
       client.push(piece.subarray(at, at + PIECE_BYTES));
@@ -83,26 +101,6 @@ async function drained({ client, isWanted }: RdbDownload, stallMsMax: number): P
     await delay(POLL_MS);
   }
   throw new Error("the client has disconnected or lost its permission");
-}
-
-async function* exportableKeys(
-  ports: RdbDownloadPorts,
-  name: string,
-  sizeBytes: number,
-): AsyncGenerator<StateKey> {
-  let skipped = 0;
-  const readSegment: ReadSegment = (segment, startBytes) =>
-    gather(heldPieces(ports, name, sizeBytes + startBytes, segment.sizeBytes), segment.sizeBytes);
-  for await (const key of readStateKeys(heldPieces(ports, name, 0, sizeBytes), { readSegment })) {
-    if (key.redisSince === null) skipped++;
-    else yield key;
-    ports.mayBlock();
-  }
-  if (skipped > 0)
-    ports.logger.warn(
-      { skipped },
-      "an RDB download left out probabilistic structures, which Redis cannot read",
-    );
 }
 
 async function* heldPieces(

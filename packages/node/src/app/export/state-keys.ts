@@ -7,9 +7,9 @@ import {
   type EntryRef,
   type SnapshotRecord,
 } from "@ferrite/storage";
-import type { Exporter, ValueTypeSpec } from "../../engine/commands/value-type-spec.ts";
+import type { Exporter, StreamPart, ValueTypeSpec } from "../../engine/commands/value-type-spec.ts";
 import { typeName, VALUE_TYPES } from "../../engine/commands/value-types.ts";
-import { OLDEST_REDIS } from "../../engine/rdb/payload.ts";
+import { ANY_REDIS, canRead, OLDEST_SERVERS, type RdbTarget } from "../../engine/rdb/target.ts";
 import { ValueOutput } from "../../engine/rdb/value-output.ts";
 import { ShardState } from "../../engine/shards/shard-state.ts";
 import type { StateHeader } from "../../engine/state-machine/state-header.ts";
@@ -28,7 +28,7 @@ import { keyspaceStart, stateHeader } from "./state-head.ts";
 
 const KEYS_PER_TICK = 8192;
 
-/** Probabilistic structures have neither `value` nor `encoded`, because Redis could not read them. */
+/** A key that the target cannot read has neither `value` nor `encoded`. */
 export interface StateKey {
   readonly database: number;
   readonly name: Buffer;
@@ -38,29 +38,27 @@ export interface StateKey {
   readonly value: Buffer | null;
   /** Set for the other types: the RDB type byte and value. */
   readonly encoded: Buffer | null;
-  /** The oldest Redis that reads `value` or `encoded`; 704 is 7.4. Null if the key has neither. */
-  readonly redisSince: number | null;
+  /** The oldest version of the target's server that reads `value` or `encoded`. Null if the key has neither. */
+  readonly since: number | null;
+  /** The parts that `encoded` lacks. */
+  readonly omittedParts?: readonly StreamPart[];
   /** In Unix ms. May be in the past. */
   readonly expireAtMs: number | null;
 }
 
 export interface KeyReading {
-  /** Keys of a type that this version of Redis cannot read in any form come without `encoded`. Default: no limit. */
-  readonly redisMax?: number;
+  /** Default: any version of Redis. */
+  readonly target?: RdbTarget;
+  /** Yields only the keys of types that the target cannot read in any form, which needs no encoding and no segments. */
+  readonly onlyUnreadableTypes?: boolean;
   /** Called periodically while a large value is encoded, with the number of finished elements and the noun for its type. */
   readonly onProgress?: (elements: number, noun: string) => void;
-  /** Called with the number of search indexes, whose definitions are not among the keys. */
-  readonly onSearchIndexes?: (count: number) => void;
+  /** Called before the first key. */
+  readonly onHeader?: (header: StateHeader) => void;
   /** Needed if the snapshot has cold values. It is called after the last piece, for every segment in order. */
   readonly readSegment?: ReadSegment;
   /** Called instead of yielding a key whose cold value is corrupt. Default: throw. */
   readonly onLost?: OnLost;
-}
-
-/** What to call `count` keys of the type with this name, when an export skips them. */
-export function skippedKeysNoun(name: string, count: number): string {
-  const type = Object.values(VALUE_TYPES).find((one) => one.name === name);
-  return type?.nouns[count === 1 ? 0 : 1] ?? name;
 }
 
 /**
@@ -72,6 +70,8 @@ export async function* readStateKeys(
   pieces: AsyncIterable<Buffer>,
   reading: KeyReading = {},
 ): AsyncGenerator<StateKey> {
+  const { target = ANY_REDIS, onlyUnreadableTypes = false } = reading;
+  let timeMs = 0;
   let strings: StateKey[] = [];
   let segmentBytes: Buffer = Buffer.alloc(0);
   const coldValues: ColdValues = {
@@ -84,7 +84,7 @@ export async function* readStateKeys(
   const slots = new ShardState();
   const takeString = (record: Readonly<SnapshotRecord>): void => {
     const { buffer, keyStart, keyEnd, valueEnd, expireAtMs, database } = record;
-    if (slots.hides(buffer, keyStart, keyEnd)) return;
+    if (onlyUnreadableTypes || slots.hides(buffer, keyStart, keyEnd)) return;
     strings.push({
       database,
       // Copied, because the reader reuses its buffer.
@@ -92,14 +92,16 @@ export async function* readStateKeys(
       type: typeName(ValueType.String),
       value: Buffer.from(buffer.subarray(keyEnd, valueEnd)),
       encoded: null,
-      redisSince: OLDEST_REDIS,
+      since: OLDEST_SERVERS[target.server],
       expireAtMs: expireAtMs === 0 ? null : expireAtMs,
     });
   };
   const reader = keyspace.restore({ takeString, onInvalid: reading.onLost });
-  const onHeader = ({ hashSeed = 0, searchIndexes = [], shard, cold }: StateHeader): void => {
+  const onHeader = (header: StateHeader): void => {
+    const { hashSeed = 0, shard, cold } = header;
+    timeMs = header.timeMs;
     slots.restore(shard ?? null);
-    reading.onSearchIndexes?.(searchIndexes.length);
+    reading.onHeader?.(header);
     keyspace.hashSeed = hashSeed;
     keyspace.cold.segments.restore(cold ?? null);
   };
@@ -109,17 +111,20 @@ export async function* readStateKeys(
     strings = [];
   }
   reader.end();
-  const encoder = new ValueEncoder(keyspace, reading);
+  const encoder = new ValueEncoder(keyspace, { ...reading, target, timeMs });
   const { sealed } = keyspace.cold.segments;
   const refsBySegment = new Map(Array.from(sealed.keys(), (id) => [id, [] as EntryRef[]]));
   let visited = 0;
   for (const ref of visibleEntries(keyspace, slots)) {
     const refs = refsBySegment.get(keyspace.cold.segmentIdOf(ref));
-    if (refs === undefined) yield await encoder.keyOf(ref);
+    if (onlyUnreadableTypes) {
+      if (!hasForm(VALUE_TYPES[keyspace.type(ref)], target)) yield await encoder.keyOf(ref);
+    } else if (refs === undefined) yield await encoder.keyOf(ref);
     else refs.push(ref);
     // Cold keys produce no output here, so nothing else would let a node's event loop run.
     if (++visited % KEYS_PER_TICK === 0) await setImmediate();
   }
+  if (onlyUnreadableTypes) return;
   const segments = Array.from(sealed.values(), ({ segment }) => segment);
   const { readSegment = withoutSegments, onLost = refuseLost } = reading;
   for await (const { segment, bytes } of readSegments(segments, readSegment)) {
@@ -145,18 +150,29 @@ function* visibleEntries(keyspace: Keyspace, slots: ShardState): Generator<Entry
   } while (cursor !== 0n);
 }
 
+function hasForm({ rdb }: ValueTypeSpec, target: RdbTarget): boolean {
+  return Object.values(rdb?.forms ?? {}).some((readers) => canRead(target, readers));
+}
+
+interface Encoding extends Pick<KeyReading, "onProgress"> {
+  readonly target: RdbTarget;
+  /** The time of the snapshot. */
+  readonly timeMs: number;
+}
+
 class ValueEncoder {
   readonly #keyspace: Keyspace;
-  readonly #reading: KeyReading;
+  readonly #encoding: Encoding;
   readonly #exporters = new Map<ValueTypeSpec, Exporter>();
 
-  constructor(keyspace: Keyspace, reading: KeyReading) {
+  constructor(keyspace: Keyspace, encoding: Encoding) {
     this.#keyspace = keyspace;
-    this.#reading = reading;
+    this.#encoding = encoding;
   }
 
   async keyOf(ref: EntryRef): Promise<StateKey> {
     const keyspace = this.#keyspace;
+    const { target } = this.#encoding;
     const expireAtMs = keyspace.expireAtMs(ref);
     const type = VALUE_TYPES[keyspace.type(ref)];
     const key = {
@@ -167,27 +183,39 @@ class ValueEncoder {
     if (keyspace.type(ref) === ValueType.String && keyspace.cold.isCold(ref)) {
       const at = keyspace.valueStart(ref);
       const value = keyspace.valueBuffer(ref).subarray(at, at + keyspace.valueLength(ref));
-      return { ...key, value, encoded: null, redisSince: OLDEST_REDIS };
+      return { ...key, value, encoded: null, since: OLDEST_SERVERS[target.server] };
     }
-    const encoded = await this.#encode(type, ref);
-    const redisSince = encoded === null ? null : type.rdb!.forms[encoded[0]];
-    return { ...key, value: null, encoded, redisSince };
+    const unreadable = { ...key, value: null, encoded: null, since: null };
+    if (!hasForm(type, target)) return unreadable;
+    const omittedParts: StreamPart[] = [];
+    const encoded = await this.#encode(type, ref, (part) => omittedParts.push(part));
+    const readers = type.rdb!.forms[encoded[0]];
+    if (!canRead(target, readers)) return unreadable;
+    return { ...key, value: null, encoded, since: readers[target.server]!, omittedParts };
   }
 
-  async #encode(type: ValueTypeSpec, ref: EntryRef): Promise<Buffer | null> {
-    const { rdb, nouns } = type;
-    const { redisMax = Infinity, onProgress } = this.#reading;
-    if (rdb === null || Object.values(rdb.forms).every((since) => since > redisMax)) return null;
+  async #encode(
+    type: ValueTypeSpec,
+    ref: EntryRef,
+    onOmitted: (part: StreamPart) => void,
+  ): Promise<Buffer> {
+    const rdb = type.rdb!;
+    const { target, timeMs, onProgress } = this.#encoding;
     const output = new ValueOutput();
     if (rdb.newExporter === null) {
       // Passing 0 as the current time includes expired fields, just as expired keys are included.
-      rdb.dump(this.#keyspace, ref, output, 0);
+      rdb.dump(this.#keyspace, ref, output, {
+        nowMs: 0,
+        target,
+        idempotentIdsAtMs: timeMs,
+        onOmitted,
+      });
       return output.bytes;
     }
     const exporter = this.#exporters.get(type) ?? rdb.newExporter();
     this.#exporters.set(type, exporter);
     for (const elements of exporter(this.#keyspace, ref, output)) {
-      onProgress?.(elements, nouns[0]);
+      onProgress?.(elements, type.nouns[0]);
       // Lets the process handle an interrupt.
       await setImmediate();
     }

@@ -1,5 +1,6 @@
 /** What a value type declares for the commands and tools that handle keys of every type. `value-types.ts` lists the declarations. */
 import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
+import type { FormReaders, RdbTarget } from "../rdb/target.ts";
 import type { ValueOutput } from "../rdb/value-output.ts";
 import type { Digest } from "./digest.ts";
 
@@ -34,12 +35,30 @@ export interface ValueTypeSpec {
 
 /** How the type is written in Redis' RDB format. */
 export interface RdbSpec {
-  /** For each RDB type byte that is written, the oldest Redis that reads it; 704 is 7.4. `rdb/value-reader.ts` must read each. */
-  readonly forms: Readonly<Record<number, number>>;
+  /** For each RDB type byte that is written, the servers that read it. `rdb/value-reader.ts` must read each. */
+  readonly forms: Readonly<Record<number, FormReaders>>;
   /** Writes the type byte and the value, as in the reply of DUMP. */
-  readonly dump: (keyspace: KeyspaceApi, ref: EntryRef, output: ValueOutput, nowMs: number) => void;
+  readonly dump: (
+    keyspace: KeyspaceApi,
+    ref: EntryRef,
+    output: ValueOutput,
+    options: DumpOptions,
+  ) => void;
   /** Creates the writer for one export. Null: an export contains what `dump` writes. */
   readonly newExporter: (() => Exporter) | null;
+}
+
+/** The parts of a stream that an older server has no form for. */
+export type StreamPart = "idempotentIds" | "releasedEntries";
+
+export interface DumpOptions {
+  /** Hash fields that have expired by this time are omitted. */
+  readonly nowMs: number;
+  /** If the target reads no form that can hold the value, the value is written in one that it does not read. */
+  readonly target: RdbTarget;
+  /** A stream is written with the idempotent IDs that it remembers at this time. Null omits all. */
+  readonly idempotentIdsAtMs: number | null;
+  readonly onOmitted?: (part: StreamPart) => void;
 }
 
 /** Writes the type byte and the value. It yields the number of finished elements now and then; the keyspace must not change meanwhile. */

@@ -1,8 +1,10 @@
 /**
- * Writes keys as an RDB file of version 9, which Redis 5 and later can load (7.0 and later if it has streams). Strings
- * are written raw; Redis detects integers itself.
+ * Writes function libraries and keys as an RDB file. Its header has version 9, because Redis refuses a file with a newer
+ * version than its own, but reads every type that it knows from an older one. Strings are written raw; Redis detects
+ * integers itself.
  */
 import { Crc64 } from "./crc64.ts";
+import { ANY_REDIS, canRead, VALKEY_9, type RdbTarget } from "./target.ts";
 
 /** The opcodes of an RDB file (`RDB_OPCODE_...` in Redis). */
 export const Part = {
@@ -21,7 +23,6 @@ export const Part = {
 } as const;
 
 const STRING_TYPE = 0;
-const VERSION = "0009";
 /** Output is yielded once it reaches this size. */
 const PIECE_BYTES = 256 * 1024;
 
@@ -40,13 +41,18 @@ export interface WrittenKey {
   readonly expireAtMs: number | null;
 }
 
+export interface WrittenLibrary {
+  readonly code: Uint8Array;
+}
+
 /** `facts` are the file's auxiliary fields, such as ctime. */
 export async function* rdbPieces(
-  keys: AsyncIterable<WrittenKey>,
+  contents: AsyncIterable<WrittenKey | WrittenLibrary>,
   facts: ReadonlyMap<string, string>,
+  target: RdbTarget = ANY_REDIS,
 ): AsyncGenerator<Buffer> {
   const pieces = new PieceBuilder();
-  pieces.add(Buffer.from(`REDIS${VERSION}`));
+  pieces.add(Buffer.from(canRead(target, VALKEY_9) ? "VALKEY080" : "REDIS0009"));
   for (const [name, value] of facts) {
     pieces.add(Buffer.of(Part.Fact));
     pieces.addString(Buffer.from(name));
@@ -54,12 +60,17 @@ export async function* rdbPieces(
   }
   let database = 0;
   pieces.add(Buffer.of(Part.Database, database));
-  for await (const key of keys) {
-    if ((key.database ?? 0) !== database) {
-      database = key.database ?? 0;
+  for await (const item of contents) {
+    if ("code" in item) {
+      pieces.add(Buffer.of(Part.Function));
+      pieces.addString(item.code);
+      continue;
+    }
+    if ((item.database ?? 0) !== database) {
+      database = item.database ?? 0;
       pieces.add(Buffer.of(Part.Database, database));
     }
-    addKey(pieces, key);
+    addKey(pieces, item);
     if (pieces.length >= PIECE_BYTES) yield pieces.take();
   }
   pieces.add(Buffer.of(Part.End));

@@ -19,7 +19,8 @@ const FOOTER_BYTES: number = 2 + CHECKSUM_BYTES;
 
 /** The footer for a type and value. */
 export function payloadFooter(value: Uint8Array): Buffer {
-  if (value[0] >= STREAM_8_6) return footerOf(value, REDIS_8_8);
+  if (value[0] >= STREAM_8_6)
+    return footerOf(value, value[0] === STREAM_8_6 ? REDIS_8_6 : REDIS_8_8);
   return footerOf(value, value[0] < EXPIRING_HASH_MIN ? REDIS_7_0 : REDIS_7_4);
 }
 
@@ -50,6 +51,3 @@ function checksumOf(value: Uint8Array, version: Uint8Array): Buffer {
   checksum.update(version, 0, version.length);
   return checksum.digest();
 }
-
-/** Redis 5.0, the oldest version that reads an exported value. */
-export const OLDEST_REDIS = 500;

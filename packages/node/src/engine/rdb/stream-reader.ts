@@ -16,14 +16,17 @@ const FLAG_SAME_FIELDS = 2;
 /** Limits an entry's fields and a node's entries. No client request can have more words. */
 const COUNT_MAX: number = 1024 * 1024;
 
+export const STREAM_5_0 = 15;
+export const STREAM_7_0 = 19;
+export const STREAM_7_2 = 21;
 export const STREAM_8_6 = 26;
 export const STREAM_8_8 = 27;
 
 /** The layout version of each RDB type. */
 export const STREAM_VERSIONS: ReadonlyMap<number, number> = new Map([
-  [15, 1],
-  [19, 2],
-  [21, 3],
+  [STREAM_5_0, 1],
+  [STREAM_7_0, 2],
+  [STREAM_7_2, 3],
   [STREAM_8_6, 4],
   [STREAM_8_8, 5],
 ]);

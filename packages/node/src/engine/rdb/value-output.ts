@@ -65,6 +65,12 @@ export class ValueOutput {
     this.#length = this.#bytes.writeDoubleLE(value, this.#length);
   }
 
+  /** Signed and little-endian. */
+  int64(value: number): void {
+    this.signed(value | 0, 4);
+    this.signed(Math.floor(value / 2 ** 32), 4);
+  }
+
   /** Signed and little-endian; `width` is at most 6. */
   signed(value: number, width: number): void {
     this.#room(width);

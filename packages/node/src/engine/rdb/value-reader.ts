@@ -33,6 +33,9 @@ const TEXT_MINUS_INFINITY = 255;
 const NODE_PLAIN = 1;
 const NODE_PACKED = 2;
 
+/** Only the release candidates of Redis 7.4 gave this type another meaning. */
+export const VALKEY_EXPIRING_HASH = 22;
+
 /** By the ID of the module type, without its version. */
 const MODULE_READERS: ReadonlyMap<bigint | null, ReadModuleValue> = new Map([
   [VECTOR_SET_MODULE, readVectorSet],
@@ -57,6 +60,7 @@ const READERS: Readonly<Record<number, ReadValue>> = {
   17: packedSortedSet(listpack),
   18: readNodes,
   20: packedSet(listpack),
+  [VALKEY_EXPIRING_HASH]: readValkeyHash,
   24: readExpiringHash,
   25: readExpiringPackedHash,
   ...Object.fromEntries([...STREAM_VERSIONS].map(([type, version]) => [type, stream(version)])),
@@ -196,6 +200,17 @@ function readPackedNode(node: Buffer, visitor: ValueVisitor): void {
   while (cells.next()) {
     if (cells.integer === null) visitor.element(node, cells.start, cells.end);
     else visitInteger(cells.integer, visitor);
+  }
+}
+
+/** Valkey 9: each field is followed by its expiry, or by -1 for none. */
+function readValkeyHash(input: ValueInput, visitor: ValueVisitor): void {
+  visitor.hash();
+  for (let left = input.count(); left > 0; left -= 1) {
+    const name = input.string();
+    const value = input.string();
+    const expiry = input.take(8).readBigInt64LE(0);
+    visitor.field(name, value, expiry === -1n ? 0 : Math.max(timeOf(expiry), 1));
   }
 }
 

@@ -1,4 +1,5 @@
 /** The subcommands of DEBUG. As in Redis, they form a single command, so ACL rules cannot tell them apart. */
+import { ANY_REDIS } from "../../rdb/target.ts";
 import { ValueOutput } from "../../rdb/value-output.ts";
 import { answerLater } from "../acl/answer-later.ts";
 import type { LaterContext } from "../command.ts";
@@ -88,7 +89,7 @@ function runObject({ argv, client, reply, server: { replica } }: LaterContext): 
   if (ref === 0) return reply.error(NO_SUCH_KEY);
   const packed = new ValueOutput();
   const type = VALUE_TYPES[keyspace.type(ref)];
-  type.rdb?.dump(keyspace, ref, packed, nowMs);
+  type.rdb?.dump(keyspace, ref, packed, { nowMs, target: ANY_REDIS, idempotentIdsAtMs: null });
   const idle = Math.floor(keyspace.idleSeconds(ref, nowMs));
   const facts = [
     `Value at:0x${ref.toString(16)}`,

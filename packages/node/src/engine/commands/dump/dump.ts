@@ -1,5 +1,7 @@
 import { ValueType, type EntryRef } from "@ferrite/storage";
+import { LEVEL_0_4 } from "../../feature-level.ts";
 import { payloadFooter } from "../../rdb/payload.ts";
+import { ANY_REDIS } from "../../rdb/target.ts";
 import { ValueOutput } from "../../rdb/value-output.ts";
 import { KEY, keyAt, read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
@@ -33,7 +35,9 @@ export const dump: ReadCommand = read("dump", "generic", {
       return;
     }
     const output = new ValueOutput();
-    rdb.dump(keyspace, ref, output, nowMs);
+    // In a script, the reply must be that of the members of the previous release.
+    const idempotentIdsAtMs = (context.featureLevel ?? LEVEL_0_4) >= LEVEL_0_4 ? nowMs : null;
+    rdb.dump(keyspace, ref, output, { nowMs, target: ANY_REDIS, idempotentIdsAtMs });
     output.raw(payloadFooter(output.bytes));
     reply.bulk(output.bytes);
   },

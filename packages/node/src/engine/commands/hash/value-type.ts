@@ -1,8 +1,9 @@
 import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
 import type { ValueOutput } from "../../rdb/value-output.ts";
 import type { Digest } from "../digest.ts";
-import { OLDEST_REDIS } from "../../rdb/payload.ts";
-import type { ValueTypeSpec } from "../value-type-spec.ts";
+import { canRead, OLDEST_SERVERS, VALKEY_9 } from "../../rdb/target.ts";
+import { VALKEY_EXPIRING_HASH } from "../../rdb/value-reader.ts";
+import type { DumpOptions, ValueTypeSpec } from "../value-type-spec.ts";
 
 const RDB_HASH = 4;
 const RDB_EXPIRING_HASH = 24;
@@ -19,7 +20,11 @@ export const hashType: ValueTypeSpec = {
   sizeInScripts: () => 0,
   digest: digestHash,
   rdb: {
-    forms: { [RDB_HASH]: OLDEST_REDIS, [RDB_EXPIRING_HASH]: 704 },
+    forms: {
+      [RDB_HASH]: OLDEST_SERVERS,
+      [RDB_EXPIRING_HASH]: { redis: 704 },
+      [VALKEY_EXPIRING_HASH]: VALKEY_9,
+    },
     dump: writeHash,
     newExporter: null,
   },
@@ -41,7 +46,7 @@ function writeHash(
   { hashes }: KeyspaceApi,
   ref: EntryRef,
   output: ValueOutput,
-  nowMs: number,
+  { nowMs, target }: DumpOptions,
 ): void {
   hashes.open(ref, nowMs);
   const deadlines = hashes.haveDeadlines ? deadlinesOf(hashes) : [];
@@ -50,19 +55,19 @@ function writeHash(
     Infinity,
   );
   const isExpiring = earliestMs < Infinity;
-  output.byte(isExpiring ? RDB_EXPIRING_HASH : RDB_HASH);
-  if (isExpiring) {
-    const time = Buffer.alloc(8);
-    time.writeBigInt64LE(BigInt(earliestMs));
-    output.raw(time);
-  }
+  const expiringForm = canRead(target, VALKEY_9) ? VALKEY_EXPIRING_HASH : RDB_EXPIRING_HASH;
+  const form = isExpiring ? expiringForm : RDB_HASH;
+  output.byte(form);
+  if (form === RDB_EXPIRING_HASH) output.int64(earliestMs);
   output.length(hashes.length);
   hashes.begin();
   for (let rank = 0; hashes.next(); rank += 1) {
-    // RDB stores the offset from the earliest expiry plus 1, or 0 for no expiry.
-    if (isExpiring) output.length(deadlines[rank] === 0 ? 0 : deadlines[rank] - earliestMs + 1);
+    // Redis stores the offset from the earliest expiry plus 1, or 0 for no expiry.
+    if (form === RDB_EXPIRING_HASH)
+      output.length(deadlines[rank] === 0 ? 0 : deadlines[rank] - earliestMs + 1);
     output.string(hashes.buffer, hashes.fieldStart, hashes.fieldEnd);
     output.string(hashes.buffer, hashes.valueStart, hashes.valueEnd);
+    if (form === VALKEY_EXPIRING_HASH) output.int64(deadlines[rank] === 0 ? -1 : deadlines[rank]);
   }
 }
 

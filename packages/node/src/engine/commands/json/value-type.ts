@@ -14,7 +14,7 @@ export const jsonType: ValueTypeSpec = {
   encoding: () => "raw",
   ...PLAIN_BYTES,
   rdb: {
-    forms: { [MODULE_VALUE]: 800 },
+    forms: { [MODULE_VALUE]: { redis: 800, valkey: 800 } },
     dump: (keyspace, ref, output) => writeJson(storedText(keyspace, ref), output),
     newExporter: null,
   },

@@ -1,7 +1,7 @@
 import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
 import type { ValueOutput } from "../../rdb/value-output.ts";
 import type { Digest } from "../digest.ts";
-import { OLDEST_REDIS } from "../../rdb/payload.ts";
+import { OLDEST_SERVERS } from "../../rdb/target.ts";
 import type { ValueTypeSpec } from "../value-type-spec.ts";
 
 const RDB_LIST = 1;
@@ -13,7 +13,7 @@ export const listType: ValueTypeSpec = {
   length: ({ lists }, ref) => lists.length(ref),
   sizeInScripts: ({ lists }, ref) => lists.length(ref),
   digest: digestList,
-  rdb: { forms: { [RDB_LIST]: OLDEST_REDIS }, dump: writeList, newExporter: null },
+  rdb: { forms: { [RDB_LIST]: OLDEST_SERVERS }, dump: writeList, newExporter: null },
   nouns: ["list", "lists"],
 };
 

@@ -1,7 +1,7 @@
 import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
 import type { ValueOutput } from "../../rdb/value-output.ts";
 import type { Digest } from "../digest.ts";
-import { OLDEST_REDIS } from "../../rdb/payload.ts";
+import { OLDEST_SERVERS } from "../../rdb/target.ts";
 import type { ValueTypeSpec } from "../value-type-spec.ts";
 
 const RDB_SET = 2;
@@ -13,7 +13,7 @@ export const setType: ValueTypeSpec = {
   length: ({ sets }, ref) => sets.open(ref).length,
   sizeInScripts: ({ sets }, ref) => sets.open(ref).length,
   digest: digestSet,
-  rdb: { forms: { [RDB_SET]: OLDEST_REDIS }, dump: writeSet, newExporter: null },
+  rdb: { forms: { [RDB_SET]: OLDEST_SERVERS }, dump: writeSet, newExporter: null },
   nouns: ["set", "sets"],
 };
 

@@ -2,7 +2,7 @@ import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
 import type { ValueOutput } from "../../rdb/value-output.ts";
 import { shortDecimal } from "../../resp/short-decimal.ts";
 import type { Digest } from "../digest.ts";
-import { OLDEST_REDIS } from "../../rdb/payload.ts";
+import { OLDEST_SERVERS } from "../../rdb/target.ts";
 import type { ValueTypeSpec } from "../value-type-spec.ts";
 
 const RDB_SORTED_SET = 5;
@@ -14,7 +14,7 @@ export const sortedSetType: ValueTypeSpec = {
   length: ({ sortedSets }, ref) => sortedSets.length(ref),
   sizeInScripts: ({ sortedSets }, ref) => sortedSets.length(ref),
   digest: digestSortedSet,
-  rdb: { forms: { [RDB_SORTED_SET]: OLDEST_REDIS }, dump: writeSortedSet, newExporter: null },
+  rdb: { forms: { [RDB_SORTED_SET]: OLDEST_SERVERS }, dump: writeSortedSet, newExporter: null },
   nouns: ["sorted set", "sorted sets"],
 };
 

@@ -1,23 +1,53 @@
 /**
- * Serializes a stream in the RDB format of Redis 7.0 (see `engine/rdb/stream-reader.ts`): listpacks of entries, each
- * keyed by its first ID, and then the consumer groups. Only a stream with released entries needs the format of Redis 8.8.
+ * Serializes a stream in Redis's RDB format (see `engine/rdb/stream-reader.ts`): listpacks of entries, each keyed by its
+ * first ID, then the consumer groups, and then the idempotent IDs. A higher type number adds parts to the layout.
  */
 import { StreamId, type EntryRef, type KeyspaceApi, type Streams } from "@ferrite/storage";
 import { ListpackOutput } from "../../rdb/listpack-output.ts";
-import { STREAM_8_8 } from "../../rdb/stream-reader.ts";
+import {
+  STREAM_5_0,
+  STREAM_7_0,
+  STREAM_7_2,
+  STREAM_8_6,
+  STREAM_8_8,
+} from "../../rdb/stream-reader.ts";
+import { canRead, OLDEST_SERVERS, type RdbTarget } from "../../rdb/target.ts";
 import type { ValueOutput } from "../../rdb/value-output.ts";
+import type { DumpOptions, RdbSpec } from "../value-type-spec.ts";
 
 const FIRST_ID = new StreamId();
 
-export const RDB_STREAM = 19;
+export const STREAM_FORMS: RdbSpec["forms"] = {
+  [STREAM_5_0]: OLDEST_SERVERS,
+  [STREAM_7_0]: { ...OLDEST_SERVERS, redis: 700 },
+  [STREAM_7_2]: { ...OLDEST_SERVERS, redis: 702 },
+  [STREAM_8_6]: { redis: 806 },
+  [STREAM_8_8]: { redis: 808 },
+};
 const ENTRIES_MAX = 100;
 const HAS_OWN_FIELDS = 0;
+const NO_NAME = { buffer: Buffer.alloc(0), start: 0, end: 0 };
 
-export function writeStream({ streams }: KeyspaceApi, ref: EntryRef, output: ValueOutput): void {
+export function writeStream(
+  { streams }: KeyspaceApi,
+  ref: EntryRef,
+  output: ValueOutput,
+  { target, idempotentIdsAtMs, onOmitted }: DumpOptions,
+): void {
   streams.open(ref);
-  const { head } = streams;
-  const is88 = hasReleasedEntries(streams);
-  output.byte(is88 ? STREAM_8_8 : RDB_STREAM);
+  const { head, idempotentIds } = streams;
+  const producers = idempotentIdsAtMs === null ? [] : idempotentIds.producers(idempotentIdsAtMs);
+  const isIdempotent =
+    producers.length > 0 || (idempotentIdsAtMs !== null && idempotentIds.hasOwnLimits);
+  const hasReleased = hasReleasedEntries(streams);
+  const neededForm = hasReleased ? STREAM_8_8 : isIdempotent ? STREAM_8_6 : STREAM_7_0;
+  const form =
+    target.version === Infinity && canRead(target, STREAM_FORMS[neededForm])
+      ? neededForm
+      : newestForm(target);
+  if (form < STREAM_8_8 && hasReleased) onOmitted?.("releasedEntries");
+  if (form < STREAM_8_6 && producers.length > 0) onOmitted?.("idempotentIds");
+  output.byte(form);
   output.length(Math.ceil(head.length / ENTRIES_MAX));
   streams.range.openForwards(new StreamId());
   for (let written = 0; written < head.length; written += ENTRIES_MAX) {
@@ -25,15 +55,33 @@ export function writeStream({ streams }: KeyspaceApi, ref: EntryRef, output: Val
   }
   output.length(head.length);
   writeId(head.lastId, output);
-  writeId(head.firstId, output);
-  writeId(head.maxDeletedId, output);
-  output.length(BigInt.asUintN(64, BigInt(head.added)));
+  if (form >= STREAM_7_0) {
+    writeId(head.firstId, output);
+    writeId(head.maxDeletedId, output);
+    output.length(BigInt.asUintN(64, BigInt(head.added)));
+  }
   output.length(head.groups.count);
-  for (let rank = 0; rank < head.groups.count; rank += 1) writeGroup(streams, rank, is88, output);
-  if (!is88) return;
-  // The settings of idempotent writes, no producers, and two counters.
-  const { durationSeconds, idsPerProducerMax } = streams.idempotentIds.summary();
-  for (const number of [durationSeconds, idsPerProducerMax, 0, 0, 0]) output.length(number);
+  for (let rank = 0; rank < head.groups.count; rank += 1) writeGroup(streams, rank, form, output);
+  if (form < STREAM_8_6) return;
+  const { durationSeconds, idsPerProducerMax, added, duplicates } = idempotentIds.summary();
+  for (const number of [durationSeconds, idsPerProducerMax, producers.length])
+    output.length(number);
+  for (const { name, ids } of producers) {
+    output.string(name);
+    output.length(ids.length);
+    for (const { id, entryId } of ids) {
+      output.string(id);
+      writeId({ buffer: entryId }, output);
+    }
+  }
+  for (const counter of [added, duplicates])
+    output.length(idempotentIdsAtMs === null ? 0 : counter);
+}
+
+function newestForm(target: RdbTarget): number {
+  return Object.keys(STREAM_FORMS)
+    .map(Number)
+    .findLast((form) => canRead(target, STREAM_FORMS[form]))!;
 }
 
 function hasReleasedEntries({ head, group }: Streams): boolean {
@@ -80,50 +128,55 @@ function above({ buffer }: StreamId, { buffer: base }: StreamId, at: number): nu
     : BigInt.asIntN(64, buffer.readBigUInt64BE(at) - base.readBigUInt64BE(at));
 }
 
-function writeId(id: StreamId, output: ValueOutput): void {
+function writeId(id: Pick<StreamId, "buffer">, output: ValueOutput): void {
   output.length(id.buffer.readBigUInt64BE(0));
   output.length(id.buffer.readBigUInt64BE(8));
 }
 
-function writeGroup({ group }: Streams, rank: number, is88: boolean, output: ValueOutput): void {
+function writeGroup({ group }: Streams, rank: number, form: number, output: ValueOutput): void {
   const { buffer, start, end } = group.openAt(rank);
   output.string(buffer, start, end);
   const { record } = group;
   writeId(record.lastId, output);
-  output.length(BigInt.asUintN(64, BigInt(record.entriesRead)));
+  if (form >= STREAM_7_0) output.length(BigInt.asUintN(64, BigInt(record.entriesRead)));
   output.length(record.pending.count);
   const released: (readonly [sequence: number, id: Buffer])[] = [];
   for (let isThere = group.seekPending(FIRST_ID); isThere; isThere = group.nextPending()) {
     output.raw(group.pendingId.buffer);
     if (group.pending.isReleased)
       released.push([group.pending.deliveredAtMs, Buffer.from(group.pendingId.buffer)]);
-    writeTime(group.pending.reportedAtMs, output);
+    output.int64(group.pending.reportedAtMs);
     output.length(BigInt.asUintN(64, BigInt(group.pending.deliveries)));
   }
-  output.length(record.consumers.count);
-  for (let each = 0; each < record.consumers.count; each += 1)
-    writeConsumer(group, each, is88, output);
-  if (!is88) return;
-  output.length(released.length);
-  for (const [, id] of released.toSorted(([one], [other]) => one - other)) output.raw(id);
+  const releasedIds = released.toSorted(([one], [other]) => one - other).map(([, id]) => id);
+  writeConsumers(group, form, form < STREAM_8_8 ? releasedIds : [], output);
+  if (form < STREAM_8_8) return;
+  output.length(releasedIds.length);
+  for (const id of releasedIds) output.raw(id);
 }
 
-function writeConsumer(
+/**
+ * Before Redis 8.8, every pending entry has an owner. `ownerless` entries therefore go to the consumer with the empty
+ * name, from which any other can claim them at once.
+ */
+function writeConsumers(
   group: Streams["group"],
-  rank: number,
-  is88: boolean,
+  form: number,
+  ownerless: readonly Buffer[],
   output: ValueOutput,
 ): void {
-  const { buffer, start, end } = group.consumerAt(rank);
-  output.string(buffer, start, end);
-  const { number, seenAtMs, activeAtMs } = group.consumer;
-  writeTime(seenAtMs, output);
-  if (is88) writeTime(activeAtMs, output);
-  output.length(group.ownedCount(number));
-  group.forEachOwnedId(number, (id) => output.raw(id.buffer));
-}
-
-function writeTime(ms: number, output: ValueOutput): void {
-  output.signed(ms | 0, 4);
-  output.signed(Math.floor(ms / 2 ** 32), 4);
+  const addsOwner = ownerless.length > 0 && !group.findConsumer(NO_NAME);
+  const { count } = group.record.consumers;
+  output.length(count + Number(addsOwner));
+  for (let rank = addsOwner ? -1 : 0; rank < count; rank += 1) {
+    const { buffer, start, end } = rank < 0 ? NO_NAME : group.consumerAt(rank);
+    output.string(buffer, start, end);
+    const { number, seenAtMs, activeAtMs } = group.consumer;
+    output.int64(rank < 0 ? 0 : seenAtMs);
+    if (form >= STREAM_7_2) output.int64(rank < 0 ? -1 : activeAtMs);
+    const adopted = start === end ? ownerless : [];
+    output.length((rank < 0 ? 0 : group.ownedCount(number)) + adopted.length);
+    if (rank >= 0) group.forEachOwnedId(number, (id) => output.raw(id.buffer));
+    for (const id of adopted) output.raw(id);
+  }
 }

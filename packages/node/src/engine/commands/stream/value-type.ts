@@ -1,8 +1,7 @@
 import { StreamId, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
-import { STREAM_8_8 } from "../../rdb/stream-reader.ts";
 import type { Digest } from "../digest.ts";
 import type { ValueTypeSpec } from "../value-type-spec.ts";
-import { RDB_STREAM, writeStream } from "./dumped-stream.ts";
+import { STREAM_FORMS, writeStream } from "./dumped-stream.ts";
 
 export const streamType: ValueTypeSpec = {
   name: "stream",
@@ -14,7 +13,7 @@ export const streamType: ValueTypeSpec = {
   },
   sizeInScripts: () => 0,
   digest: digestStream,
-  rdb: { forms: { [RDB_STREAM]: 700, [STREAM_8_8]: 808 }, dump: writeStream, newExporter: null },
+  rdb: { forms: STREAM_FORMS, dump: writeStream, newExporter: null },
   nouns: ["stream", "streams"],
 };
 

@@ -1,6 +1,6 @@
 import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
 import type { ValueOutput } from "../../rdb/value-output.ts";
-import { OLDEST_REDIS } from "../../rdb/payload.ts";
+import { OLDEST_SERVERS } from "../../rdb/target.ts";
 import { PLAIN_BYTES, type ValueTypeSpec } from "../value-type-spec.ts";
 
 const RDB_STRING = 0;
@@ -12,7 +12,7 @@ export const stringType: ValueTypeSpec = {
   redisType: 0,
   encoding: stringEncoding,
   ...PLAIN_BYTES,
-  rdb: { forms: { [RDB_STRING]: OLDEST_REDIS }, dump: writeString, newExporter: null },
+  rdb: { forms: { [RDB_STRING]: OLDEST_SERVERS }, dump: writeString, newExporter: null },
   nouns: ["string", "strings"],
 };
 

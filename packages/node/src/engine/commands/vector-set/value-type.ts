@@ -21,7 +21,11 @@ export const vectorSetType: ValueTypeSpec = {
   },
   sizeInScripts: vectorSetSize,
   digest: digestVectorSet,
-  rdb: { forms: { [MODULE_VALUE]: 800 }, dump: dumpVectorSet, newExporter: newVectorSetExporter },
+  rdb: {
+    forms: { [MODULE_VALUE]: { redis: 800 } },
+    dump: dumpVectorSet,
+    newExporter: newVectorSetExporter,
+  },
   nouns: ["vector set", "vector sets"],
 };
 

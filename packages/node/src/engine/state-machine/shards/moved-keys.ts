@@ -4,7 +4,7 @@
  *   u32 key length | u32 value length | f64 expiry in Unix ms, or 0 | u8 value type | key | value
  *
  * The type 255 deletes the key. Strings and probabilistic structures are their own bytes, and other values are as DUMP writes them,
- * without its footer. A stream begins with its idempotent IDs, which DUMP omits. Numbers are little-endian.
+ * without its footer. A stream begins with the stored records of its idempotent IDs. Numbers are little-endian.
  *
  * From feature level 11 on, the type 254 has the next chunk of a large value (`Keyspace.largeValues`). The expiry counts with the last one.
  */
@@ -21,6 +21,7 @@ import { wholeOf } from "../../commands/dump/restored-value.ts";
 import { VALUE_TYPES } from "../../commands/value-types.ts";
 import { Crc64 } from "../../rdb/crc64.ts";
 import { RdbValueError } from "../../rdb/errors.ts";
+import { ANY_REDIS } from "../../rdb/target.ts";
 import { ValueInput } from "../../rdb/value-input.ts";
 import { ValueOutput } from "../../rdb/value-output.ts";
 import { readValue } from "../../rdb/value-reader.ts";
@@ -47,7 +48,7 @@ export function movedKey(keyspace: Keyspace, key: Buffer, nowMs: number): Buffer
   } else {
     const output = new ValueOutput();
     if (type === ValueType.Stream) writeIdempotentIds(keyspace, ref, output);
-    rdb.dump(keyspace, ref, output, nowMs);
+    rdb.dump(keyspace, ref, output, { nowMs, target: ANY_REDIS, idempotentIdsAtMs: null });
     value = output.bytes;
   }
   return recordOf(key, type, keyspace.expireAtMs(ref), [value]);

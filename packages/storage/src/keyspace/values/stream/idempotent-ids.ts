@@ -32,6 +32,12 @@ export interface IdempotencySummary {
   readonly duplicates: number;
 }
 
+export interface IdempotentProducer {
+  readonly name: Buffer;
+  /** Oldest first. */
+  readonly ids: { readonly id: Buffer; readonly entryId: Buffer }[];
+}
+
 const DEFAULTS: IdempotencySummary = {
   durationSeconds: 100,
   idsPerProducerMax: 100,
@@ -55,6 +61,31 @@ export class IdempotentIds {
       value.readUIntBE(index * NUMBER_BYTES, NUMBER_BYTES),
     );
     return { durationSeconds, idsPerProducerMax, added, duplicates };
+  }
+
+  /** Whether XCFGSET has changed a limit from its default. */
+  get hasOwnLimits(): boolean {
+    const { durationSeconds, idsPerProducerMax } = this.summary();
+    return (
+      durationSeconds !== DEFAULTS.durationSeconds ||
+      idsPerProducerMax !== DEFAULTS.idsPerProducerMax
+    );
+  }
+
+  /** Copies of the IDs that have not expired. */
+  producers(nowMs: number): IdempotentProducer[] {
+    if (this.#root.count === 0) return [];
+    const producers = new Map<string, IdempotentProducer>();
+    const end = this.#rank(NEWEST);
+    for (let rank = this.#rank(BY_AGE, oldestStamp(this.summary(), nowMs)); rank < end; rank += 1) {
+      const names = this.#get(BY_AGE, this.#stampAt(rank))!;
+      const name = names.subarray(2, 2 + names.readUInt16BE(0));
+      const producer = producers.get(name.toString("latin1")) ?? { name, ids: [] };
+      producers.set(name.toString("latin1"), producer);
+      const entryId = this.#get(BY_ID, names)!.subarray(STAMP_BYTES);
+      producer.ids.push({ id: names.subarray(2 + name.length), entryId });
+    }
+    return [...producers.values()];
   }
 
   /** Sets the limits and forgets all IDs. */

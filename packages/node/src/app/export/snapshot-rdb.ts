@@ -1,0 +1,93 @@
+/** Converts snapshots to an RDB file with their keys and function libraries. */
+import { rdbPieces, type WrittenKey, type WrittenLibrary } from "../../engine/rdb/file-writer.ts";
+import { canRead, OLDEST_SERVERS, VALKEY_9, type RdbTarget } from "../../engine/rdb/target.ts";
+import type { StateHeader } from "../../engine/state-machine/state-header.ts";
+import type { Omission } from "./omissions.ts";
+import type { ReadSegment } from "./segment-reading.ts";
+import { readStateKeys, type KeyReading } from "./state-keys.ts";
+
+const LIBRARY_READERS = { ...OLDEST_SERVERS, redis: 700 };
+
+export interface SnapshotSource {
+  readonly snapshot: AsyncIterable<Buffer>;
+  readonly readSegment: ReadSegment;
+}
+
+export interface RdbConversion extends Pick<KeyReading, "onProgress" | "onLost"> {
+  readonly target: RdbTarget;
+  /** The file's auxiliary fields, such as ctime. */
+  readonly facts: ReadonlyMap<string, string>;
+  readonly onOmitted: (omission: Omission) => void;
+  /** Called for each key and library in the file, with the oldest version of the target's server that loads it from there. */
+  readonly onWritten?: (kind: "key" | "library", since: number) => void;
+}
+
+/**
+ * `sources` are one snapshot, or one of each shard. Every shard has the libraries and search indexes, so only those of
+ * the first source count. @throws BackupError, or KeyspaceError if a snapshot is truncated or corrupt
+ */
+export function snapshotRdbPieces(
+  sources: Iterable<SnapshotSource> | AsyncIterable<SnapshotSource>,
+  conversion: RdbConversion,
+): AsyncGenerator<Buffer> {
+  return rdbPieces(contentsOf(sources, conversion), conversion.facts, conversion.target);
+}
+
+/**
+ * Reports the libraries, search indexes and types of keys that the target cannot load, without converting anything. For
+ * the newest version of a server, that is every whole key that `snapshotRdbPieces` omits.
+ */
+export async function findOmissions(
+  snapshot: AsyncIterable<Buffer>,
+  { target, onOmitted }: Pick<RdbConversion, "target" | "onOmitted">,
+): Promise<void> {
+  const onHeader = (header: StateHeader): void => void librariesOf(header, { target, onOmitted });
+  for await (const key of readStateKeys(snapshot, { target, onHeader, onlyUnreadableTypes: true }))
+    onOmitted({ kind: "key", key });
+}
+
+async function* contentsOf(
+  sources: Iterable<SnapshotSource> | AsyncIterable<SnapshotSource>,
+  conversion: RdbConversion,
+): AsyncGenerator<WrittenKey | WrittenLibrary> {
+  const { target, onOmitted, onWritten } = conversion;
+  const headerSince = canRead(target, VALKEY_9) ? VALKEY_9.valkey! : 0;
+  let libraries: readonly WrittenLibrary[] | undefined;
+  const onHeader = (header: StateHeader): void => {
+    libraries ??= librariesOf(header, conversion);
+  };
+  for await (const { snapshot, readSegment } of sources) {
+    for await (const key of readStateKeys(snapshot, { ...conversion, readSegment, onHeader })) {
+      for (const kind of key.omittedParts ?? []) onOmitted({ kind, key });
+      if (key.since === null) onOmitted({ kind: "key", key });
+      else {
+        onWritten?.("key", Math.max(key.since, headerSince));
+        yield key;
+      }
+    }
+  }
+  for (const library of libraries ?? []) {
+    onWritten?.("library", Math.max(LIBRARY_READERS[target.server], headerSince));
+    yield library;
+  }
+}
+
+/** Returns the libraries that the target loads, and reports the others and the search indexes. */
+function librariesOf(
+  { scripts, searchIndexes = [] }: StateHeader,
+  { target, onOmitted }: Pick<RdbConversion, "target" | "onOmitted">,
+): readonly WrittenLibrary[] {
+  for (let left = searchIndexes.length; left > 0; left--) onOmitted({ kind: "searchIndex" });
+  return (scripts?.libraries ?? []).filter(({ code }) => {
+    const loads =
+      canRead(target, LIBRARY_READERS) && (target.server === "valkey" || !needsValkey(code));
+    if (!loads) onOmitted({ kind: "library" });
+    return loads;
+  });
+}
+
+/** Redis lacks Valkey's global `server`, and refuses a whole file if one of its libraries fails to load. */
+function needsValkey(code: Uint8Array): boolean {
+  const text = Buffer.from(code).toString("latin1");
+  return /\bserver\.register_function\b/u.test(text) && !/\blocal server\b/u.test(text);
+}

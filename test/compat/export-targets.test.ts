@@ -1,0 +1,188 @@
+/** Each real server loads the file that `ferrite export --for` writes for it. */
+import { execFile } from "node:child_process";
+import { dirname, join } from "node:path";
+import { promisify } from "node:util";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import type { NodeSession } from "../../packages/cli/src/connection/node-session.ts";
+import { OneNode } from "../../packages/cli/test/user/one-node.ts";
+import { eventually } from "../e2e/harness/eventually.ts";
+import { freePorts } from "../e2e/harness/free-ports.ts";
+import { openSession } from "./key-contents.ts";
+import {
+  missingRedisOrValkey,
+  OLDER_REDIS_SERVER,
+  REDIS_SERVER,
+  startRedis,
+  VALKEY_SERVER,
+} from "./redis-server.ts";
+
+const LATER_MS = 4_102_444_800_123;
+const library = (name: string, global: string): string[] => [
+  "FUNCTION",
+  "LOAD",
+  `#!lua name=${name}\n${global}.register_function('${name}', function() return 1 end)`,
+];
+const requests = (...lines: string[]): string[][] => lines.map((line) => line.split(" "));
+
+/** Converts a reply of alternating names and values. */
+function fieldsOf(reply: unknown): Record<string, unknown> {
+  const words = reply as readonly unknown[];
+  return Object.fromEntries(
+    words.flatMap((name, at) => (at % 2 === 0 ? [[String(name), words[at + 1]]] : [])),
+  );
+}
+
+describe.skipIf(missingRedisOrValkey() !== null)("an exported file", () => {
+  let node: OneNode;
+  let ours: NodeSession;
+  let orderId: unknown;
+
+  beforeAll(async () => {
+    node = await OneNode.start();
+    ours = openSession(Number(node.port));
+    await ours.ask([
+      library("one", "redis"),
+      ...requests(
+        `HSET session user ada code 1234 long ${"x".repeat(500)}`,
+        `HPEXPIREAT session ${LATER_MS} FIELDS 1 code`,
+        ...[1, 2, 3, 4, 5].map((id) => `XADD jobs ${id}-1 job ${id}`),
+        "XGROUP CREATE jobs workers 0",
+        "XREADGROUP GROUP workers busy COUNT 3 STREAMS jobs >",
+        "XGROUP CREATECONSUMER jobs workers idle",
+        "XDEL jobs 5-1",
+        "XNACK jobs workers FAIL IDS 1 2-1",
+        "XADD orders 1-1 item pen",
+        "XCFGSET orders IDMP-DURATION 3600",
+      ),
+    ]);
+    orderId = await ours.askOne("XADD", "orders", "IDMP", "shop", "17", "*", "item", "book");
+  });
+  afterAll(async () => {
+    ours.close();
+    await node.stop();
+  });
+
+  async function load(binary: string, path: string): Promise<NodeSession> {
+    const [port] = await freePorts(1);
+    const server = await startRedis(port, path, [], binary);
+    const session = openSession(port);
+    onTestFinished(async () => {
+      session.close();
+      await server.stop();
+    });
+    await eventually(async () => expect(await session.askOne("XLEN", "jobs")).toBe(4));
+    return session;
+  }
+
+  async function exportTo(binary: string, ...options: string[]) {
+    const path = join(node.directory, "exported.rdb");
+    const { code, printed } = await node.run(["export", path, "--port", node.port, ...options]);
+    return { code, summary: printed.at(-1), theirs: await load(binary, path) };
+  }
+
+  async function expectStream(theirs: NodeSession): Promise<void> {
+    expect(fieldsOf(await theirs.askOne("XINFO", "STREAM", "jobs"))).toMatchObject({
+      "last-generated-id": "5-1",
+      "max-deleted-entry-id": "5-1",
+      "entries-added": 5,
+    });
+    const same = requests("XRANGE jobs - +", "XRANGE orders - +");
+    expect(await theirs.ask(same)).toEqual(await ours.ask(same));
+    const [group] = (await theirs.askOne("XINFO", "GROUPS", "jobs")) as unknown[];
+    expect(fieldsOf(group)).toMatchObject({
+      pending: 3,
+      "last-delivered-id": "3-1",
+      "entries-read": 3,
+    });
+    // Only the released entry can be claimed without waiting.
+    expect(
+      await theirs.askOne("XAUTOCLAIM", "jobs", "workers", "next", "3600000", "0", "JUSTID"),
+    ).toEqual(["0-0", ["2-1"], []]);
+  }
+
+  async function expectEverything(theirs: NodeSession): Promise<void> {
+    const same = requests(
+      "XPENDING jobs workers",
+      "HPEXPIRETIME session FIELDS 2 user code",
+      "FCALL one 0",
+    );
+    expect(await theirs.ask(same)).toEqual(await ours.ask(same));
+    await expectStream(theirs);
+    expect(await theirs.askOne("XADD", "orders", "IDMP", "shop", "17", "*", "item", "book")).toBe(
+      orderId,
+    );
+    expect(fieldsOf(await theirs.askOne("XINFO", "STREAM", "orders"))).toMatchObject({
+      length: 2,
+      "idmp-duration": 3600,
+      "iids-added": 1,
+    });
+  }
+
+  test.each([[[]], [["--for", "8.8"]]])(
+    "gives Redis 8.8 everything, with the options %j",
+    async (options) => {
+      const { code, summary, theirs } = await exportTo(REDIS_SERVER, ...options);
+      expect(summary).toMatch(/3 keys and 1 function library .* for Redis 8\.8 and later/);
+      expect(code).toBe(0);
+      await expectEverything(theirs);
+    },
+  );
+
+  test("from redis-cli --rdb has the same contents", async () => {
+    const path = join(node.directory, "downloaded.rdb");
+    await promisify(execFile)(join(dirname(REDIS_SERVER), "redis-cli"), [
+      "-p",
+      node.port,
+      "--rdb",
+      path,
+    ]);
+    await expectEverything(await load(REDIS_SERVER, path));
+  });
+
+  test("gives Valkey 9 its own form of expiring fields, and reports the parts of streams that it lacks", async () => {
+    const { code, summary, theirs } = await exportTo(VALKEY_SERVER, "--for", "valkey-9.0");
+    expect(code).toBe(2);
+    for (const part of [
+      "for Valkey 9.0 and later",
+      "the XNACK state of 1 stream",
+      "the idempotent IDs of 1 stream",
+    ])
+      expect(summary).toContain(part);
+    expect(
+      await theirs.ask(
+        requests("HPEXPIRETIME session FIELDS 2 user code", "HSTRLEN session long", "FCALL one 0"),
+      ),
+    ).toEqual([[-1, LATER_MS], 500, 1]);
+    const consumers = (await theirs.askOne("XINFO", "CONSUMERS", "jobs", "workers")) as unknown[];
+    expect(consumers.map(fieldsOf)).toMatchObject([
+      { name: "", pending: 1 },
+      { name: "busy", pending: 2 },
+      { name: "idle", inactive: -1 },
+    ]);
+    await expectStream(theirs);
+  });
+
+  test("gives Redis 7.0 the streams and functions, but no hash with expiring fields", async () => {
+    const { code, summary, theirs } = await exportTo(OLDER_REDIS_SERVER, "--for", "7.0");
+    expect([code, summary]).toEqual([2, expect.stringContaining("1 hash with expiring fields")]);
+    expect(await theirs.ask(requests("EXISTS session", "FCALL one 0"))).toEqual([0, 1]);
+    await expectStream(theirs);
+  });
+
+  test("for Redis 6.2 has streams in their first form, and no functions", async () => {
+    const { summary, theirs } = await exportTo(OLDER_REDIS_SERVER, "--for", "6.2");
+    expect(summary).toMatch(/for Redis 5\.0 and later; left out: .*1 function library/);
+    expect(await theirs.askOne("XPENDING", "jobs", "workers")).toMatchObject({ 0: 3 });
+  });
+
+  test("has a library that registers through Valkey's `server` only if it is for Valkey", async () => {
+    await ours.ask([library("two", "server")]);
+    const redis = await exportTo(REDIS_SERVER);
+    expect([redis.code, redis.summary]).toEqual([
+      2,
+      expect.stringMatching(/left out: 1 function library$/),
+    ]);
+    const { theirs } = await exportTo(VALKEY_SERVER, "--for", "valkey-9");
+    expect(await theirs.askOne("FCALL", "two", "0")).toBe(1);
+  });
+});
