@@ -13,7 +13,11 @@ import { VALUE_BYTES_MAX, DATABASES } from "./limits.ts";
 import type { RdbFile } from "./rdb-file.ts";
 import { KeyWriter } from "./key-writer.ts";
 
+type Sessions = Pick<DatabaseSessions, "first" | "of">;
+
 export interface CopyOptions {
+  /** The sessions write nothing. */
+  readonly dryRun?: boolean;
   readonly onConflict: OnConflict;
   /** The policy for function libraries, if it differs from that for keys. */
   readonly onLibraryConflict?: OnConflict;
@@ -45,19 +49,23 @@ export async function checkFile(
 export async function copyFile(
   world: World,
   file: RdbFile,
-  { onConflict, onLibraryConflict = onConflict, names }: CopyOptions,
-  cluster: DatabaseSessions,
+  { onConflict, onLibraryConflict = onConflict, names, dryRun = false }: CopyOptions,
+  cluster: Sessions,
   report: ImportReport = new ImportReport(names),
 ): Promise<ImportReport> {
   const writer = new KeyWriters(cluster, report, onConflict);
   try {
-    const libraries = await readFile(world, file, { report, sink: writer, verb: "written" });
+    const libraries = await readFile(world, file, {
+      report,
+      sink: writer,
+      verb: dryRun ? "checked" : "written",
+    });
     await writer.finish();
     await writeLibraries(cluster.first, libraries, { report, onConflict: onLibraryConflict });
     return report;
   } catch (error) {
     await writer.settle();
-    throw withWrittenCount(error, report);
+    throw dryRun ? error : withWrittenCount(error, report);
   }
 }
 
@@ -121,6 +129,7 @@ async function importKeys(
   const nowMs = Date.now();
   for (let key = await reader.next(); key !== null; key = await reader.next()) {
     if (key.expireAtMs !== null && key.expireAtMs <= nowMs) report.leaveOut("expired", key.name);
+    else if (reader.isImporting(key.name)) report.leaveOut("importing", key.name);
     else if (key.database >= DATABASES) report.leaveOut("database", key.name, String(key.database));
     else if (key.value !== null || key.encoded !== null) await sink.write(key);
     else if (key.kind === "string") report.leaveOut("tooLong", key.name);
@@ -132,12 +141,12 @@ async function importKeys(
 
 /** Routes each key to the writer of its database. */
 class KeyWriters {
-  readonly #cluster: DatabaseSessions;
+  readonly #cluster: Sessions;
   readonly #report: ImportReport;
   readonly #onConflict: OnConflict;
   readonly #byDatabase = new Map<number, KeyWriter>();
 
-  constructor(cluster: DatabaseSessions, report: ImportReport, onConflict: OnConflict) {
+  constructor(cluster: Sessions, report: ImportReport, onConflict: OnConflict) {
     this.#cluster = cluster;
     this.#report = report;
     this.#onConflict = onConflict;

@@ -15,7 +15,7 @@ import type { ImportReport } from "./import-report.ts";
 import type { OnConflict } from "./key-request.ts";
 import { compareRedis, copyRedis } from "./live/copy-redis.ts";
 import type { Ending } from "./live/replication.ts";
-import { findRdbFile } from "./rdb-file.ts";
+import { findRdbFile, type RdbFile } from "./rdb-file.ts";
 import { appended, sourceLocation, withSource, type SourceFlags } from "./source/source-options.ts";
 
 interface ImportFlags extends ConnectionFlags, SourceFlags {
@@ -203,7 +203,7 @@ function endingOf(world: World, flags: ImportFlags): Ending {
 
 async function importFile(world: World, path: string, flags: ImportFlags): Promise<ImportReport> {
   const file = await findRdbFile(world, path);
-  if (flags.dryRun) return checkFile(world, file, flags);
+  if (flags.dryRun) return dryRunFile(world, file, flags);
   // Connect first, so that a missing node is reported before minutes of reading.
   const cluster = await DatabaseSessions.openCluster(world, flags);
   try {
@@ -211,6 +211,24 @@ async function importFile(world: World, path: string, flags: ImportFlags): Promi
     return await copyFile(world, file, flags, cluster);
   } finally {
     cluster.close();
+  }
+}
+
+async function dryRunFile(world: World, file: RdbFile, flags: ImportFlags): Promise<ImportReport> {
+  const cluster = await DatabaseSessions.openCluster(world, flags).catch((error: unknown) => {
+    if (!(error instanceof CliError) || !["unreachable", "passwordNeeded"].includes(error.code))
+      throw error;
+    world.complain(
+      `ferrite: ${error.message}; the dry run assumes an empty cluster without shards`,
+    );
+    return null;
+  });
+  try {
+    // Imported late, because it is slow to load.
+    const { dryRunSessions } = await import("./dry-run.ts");
+    return await copyFile(world, file, flags, await dryRunSessions(cluster));
+  } finally {
+    cluster?.close();
   }
 }
 

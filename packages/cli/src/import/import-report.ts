@@ -14,6 +14,7 @@ const REASONS = {
   notDeleted: (database: string): string =>
     `to delete in database ${database}, which the source lacked after a resynchronization but ` +
     "the cluster may have had before the import",
+  importing: () => "of slots that the server was importing; the node that owns them has the data",
   expired: () => "that had expired",
 } as const;
 
@@ -81,9 +82,11 @@ export class ImportReport {
     return group;
   }
 
-  /** True if nothing but expired keys was left out. */
+  /** True if nothing but expired keys and unfinished copies was left out. */
   get isComplete(): boolean {
-    const isKept = this.#sorted().some(({ reason }) => reason !== "expired");
+    const isKept = this.#sorted().some(
+      ({ reason }) => reason !== "expired" && reason !== "importing",
+    );
     return !isKept && this.#leftOutDefinitions().length === 0;
   }
 

@@ -1,7 +1,10 @@
 /** Builds the commands that write a key, as one request or in parts. */
 import { hasReducedVectors, payloadFooter, cutStream } from "@ferrite/node/rdb";
-import type { Word } from "../connection/resp-value.ts";
+import { refused } from "../connection/node-session.ts";
+import type { RespError, Word } from "../connection/resp-value.ts";
+import { CliError } from "../errors.ts";
 import type { RdbKey } from "../rdb/rdb-reader.ts";
+import { keyText } from "../terminal/key-text.ts";
 import { valueParts } from "./value-parts.ts";
 
 /** What happens to keys that already exist in the cluster. */
@@ -16,11 +19,20 @@ export function keyOfRequest([name, first = "", second = ""]: readonly Word[]): 
   return typeof key === "string" ? Buffer.from(key) : key;
 }
 
+export function refusedKey(name: Uint8Array, reply: RespError): CliError {
+  return new CliError("refused", `key ${keyText(name)}: ${refused(reply).message}`);
+}
+
+/** The lowest `proto-max-bulk-len` that a node can have. */
+export const BULK_BYTES_MIN: number = 1024 * 1024;
+/** Longer strings are written in parts, well before they reach the default of `proto-max-bulk-len`. */
+const WHOLE_STRING_BYTES_MAX: number = 16 * 1024 * 1024;
 /** Larger collections are written in parts. */
 const WHOLE_BYTES_MAX = 512 * 1024;
 
-export function isWrittenWhole({ encoded }: Writable): boolean {
-  if (encoded === null || encoded.length <= WHOLE_BYTES_MAX) return true;
+export function isWrittenWhole({ value, encoded }: Writable): boolean {
+  if (encoded === null) return value === null || value.length <= WHOLE_STRING_BYTES_MAX;
+  if (encoded.length <= WHOLE_BYTES_MAX) return true;
   return hasReducedVectors(encoded);
 }
 
@@ -39,11 +51,11 @@ export function keyRequest(key: Writable, onConflict: OnConflict): readonly Word
 
 /** The commands for a key that is written in parts. Without `replaces`, the key must not exist yet. */
 export function* partRequests(
-  { name, kind, encoded, expireAtMs }: Writable,
+  { name, kind, value, encoded, expireAtMs }: Writable,
   replaces: boolean,
 ): Generator<readonly Word[]> {
-  if (encoded === null) return;
-  if (kind === "stream") yield* streamParts(name, encoded, replaces);
+  if (encoded === null) yield* stringParts(name, value!, replaces);
+  else if (kind === "stream") yield* streamParts(name, encoded, replaces);
   else {
     // Parse first, so that a corrupt value deletes nothing.
     const parts = valueParts(name, encoded);
@@ -51,6 +63,15 @@ export function* partRequests(
     yield* parts;
   }
   if (expireAtMs !== null) yield ["PEXPIREAT", name, String(expireAtMs)];
+}
+
+/** The end comes first, so that the string is allocated only once. */
+function* stringParts(name: Buffer, value: Buffer, replaces: boolean): Generator<readonly Word[]> {
+  if (replaces) yield ["UNLINK", name];
+  for (let end = value.length; end > 0; end -= BULK_BYTES_MIN) {
+    const start = Math.max(end - BULK_BYTES_MIN, 0);
+    yield ["SETRANGE", name, String(start), value.subarray(start, end)];
+  }
 }
 
 /**

@@ -1,10 +1,16 @@
 /** Writes keys with ordinary commands, in pipelined batches. */
 import { isDeepStrictEqual } from "node:util";
 import { contentsOf, payloadContent } from "@ferrite/node/rdb";
-import { refused, type Requester } from "../connection/node-session.ts";
+import { type Requester } from "../connection/node-session.ts";
 import { RespError, type RespValue, type Word } from "../connection/resp-value.ts";
 import type { ImportReport } from "./import-report.ts";
-import { isWrittenWhole, keyRequest, type OnConflict, type Writable } from "./key-request.ts";
+import {
+  isWrittenWhole,
+  keyRequest,
+  refusedKey,
+  type OnConflict,
+  type Writable,
+} from "./key-request.ts";
 import { writeInParts } from "./write-in-parts.ts";
 
 const BATCH_KEYS = 512;
@@ -69,16 +75,16 @@ export class KeyWriter {
 
   async #run(batch: readonly Pending[]): Promise<void> {
     const replies = await this.#session.ask(batch.map(({ request }) => request));
-    let refusal: RespError | null = null;
+    let refusal: Error | null = null;
     const conflicts: Writable[] = [];
     for (const [at, { key }] of batch.entries()) {
       const reply = replies[at] ?? null;
       const isThere = reply instanceof RespError && reply.text.startsWith("BUSYKEY");
       if (reply === null || isThere) conflicts.push(key);
-      else if (reply instanceof RespError) refusal ??= reply;
+      else if (reply instanceof RespError) refusal ??= refusedKey(key.name, reply);
       else this.#report.written++;
     }
-    if (refusal !== null) throw refused(refusal);
+    if (refusal !== null) throw refusal;
     if (conflicts.length > 0) await this.#compare(conflicts);
   }
 

@@ -1,10 +1,10 @@
-/** Writes a large collection in batches of commands. It is partially visible until it is complete. */
+/** Writes a large value in batches of commands. It is partially visible until it is complete. */
 import { RdbValueError } from "@ferrite/node/rdb";
-import { refused, type Requester } from "../connection/node-session.ts";
+import { type Requester } from "../connection/node-session.ts";
 import { RespError, type Word } from "../connection/resp-value.ts";
 import { CliError } from "../errors.ts";
 import { keyText } from "../terminal/key-text.ts";
-import { partRequests, type Writable } from "./key-request.ts";
+import { BULK_BYTES_MIN, partRequests, refusedKey, type Writable } from "./key-request.ts";
 
 const BATCH_WORDS = 16_000;
 const BATCH_BYTES = 4 * 1024 * 1024;
@@ -20,7 +20,7 @@ export async function writeInParts(
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
     if (await tryParts(cluster, key, mayBeThere || attempt > 0)) return;
   }
-  const text = `the cluster failed ${ATTEMPTS_MAX} times while one large ${key.kind} was written`;
+  const text = `the cluster failed ${ATTEMPTS_MAX} times while the large ${key.kind} ${keyText(key.name)} was written`;
   throw new CliError("refused", `${cluster.where}: ${text}; \`ferrite doctor\` may say why`);
 }
 
@@ -29,12 +29,28 @@ async function tryParts(cluster: Requester, key: Writable, replaces: boolean): P
   const mayRunTwice = key.kind !== "list" && key.kind !== "stream";
   const { repeats } = cluster;
   for (const batch of batchesOf(requestsOf(key, replaces))) {
+    await checkWordLengths(cluster, key.name, batch);
     const replies = await cluster.ask(batch);
     if (!mayRunTwice && cluster.repeats !== repeats) return false;
     const refusal = replies.find((reply) => reply instanceof RespError);
-    if (refusal !== undefined) throw refused(refusal);
+    if (refusal !== undefined) throw refusedKey(key.name, refusal);
   }
   return true;
+}
+
+/** A node closes the connection at a word above its limit, which would look like an outage. @throws CliError refused */
+async function checkWordLengths(
+  cluster: Requester,
+  name: Buffer,
+  batch: readonly (readonly Word[])[],
+): Promise<void> {
+  const longest = batch.flat().reduce((bytes, word) => Math.max(bytes, word.length), 0);
+  if (longest <= BULK_BYTES_MIN) return;
+  const [setting] = await cluster.ask([["CONFIG", "GET", "proto-max-bulk-len"]]);
+  // A user that may not read the setting has to try.
+  if (!Array.isArray(setting) || !(longest > Number(setting[1]))) return;
+  const text = `it has a part of ${longest} bytes; raise proto-max-bulk-len on the cluster's nodes`;
+  throw new CliError("refused", `key ${keyText(name)}: ${text}`);
 }
 
 function* requestsOf(key: Writable, replaces: boolean): Generator<readonly Word[]> {

@@ -1,5 +1,5 @@
 /**
- * The value types of RDB files up to Redis 8.8 and Valkey 9, and how to skip each. The layouts follow `rdbLoadObject`
+ * The value types of RDB files up to Redis 8.10 and Valkey 9, and how to skip each. The layouts follow `rdbLoadObject`
  * in Redis.
  */
 import { RdbError } from "./errors.ts";
@@ -71,6 +71,8 @@ export const OBJECT_TYPES: Readonly<Record<number, ObjectType>> = {
   26: stream(4),
   27: stream(5),
   28: { kind: "array", skip: skipArray },
+  29: { kind: "hash", skip: (input) => skipTemplateNames(input).then(() => input.skipString()) },
+  31: { kind: "hash", skip: async (input) => input.skipStrings(await skipTemplateNames(input)) },
 };
 
 /** Valkey shares the types up to Redis 7.2, from which it was forked. */
@@ -126,6 +128,14 @@ async function skipTimedFields(input: RdbInput): Promise<void> {
 async function skipExpiringPacked(input: RdbInput): Promise<void> {
   await input.source.skip(TIME_BYTES);
   await input.skipString();
+}
+
+/** Returns the number of field names, which are in a listpack (form 0) or counted strings. */
+async function skipTemplateNames(input: RdbInput): Promise<number> {
+  if ((await input.length()) === 0) return (await input.listpack()).length;
+  const count = await input.length();
+  await input.skipStrings(count);
+  return count;
 }
 
 async function skipArray(input: RdbInput): Promise<void> {

@@ -9,8 +9,10 @@
  */
 import type { ByteSource } from "./byte-source.ts";
 import { RdbError } from "./errors.ts";
-import { undoLzf } from "@ferrite/node/rdb";
+import { listpack, RdbValueError, undoLzf } from "@ferrite/node/rdb";
 
+/** The longest string that Redis accepts by default. */
+const STRING_BYTES_MAX: number = 512 * 1024 * 1024;
 const LENGTH_32 = 0x80;
 const LENGTH_64 = 0x81;
 const IN_PLACE_OF_STRING = 3;
@@ -56,6 +58,25 @@ export class RdbInput {
     const text = undoLzf(stored, head.length);
     if (text === null) throw new RdbError(offset, "a compressed string is corrupt");
     return text;
+  }
+
+  /** A string that cannot be skipped. */
+  async requiredString(): Promise<Buffer> {
+    const { offset } = this.source;
+    const string = await this.string(STRING_BYTES_MAX);
+    if (string === null) throw new RdbError(offset, "a string is longer than 512 MiB");
+    return string;
+  }
+
+  /** The elements of a listpack. */
+  async listpack(): Promise<Buffer[]> {
+    const { offset } = this.source;
+    const bytes = await this.requiredString();
+    try {
+      return [...listpack(bytes)];
+    } catch (error) {
+      throw error instanceof RdbValueError ? new RdbError(offset, error.message) : error;
+    }
   }
 
   async skipString(): Promise<void> {

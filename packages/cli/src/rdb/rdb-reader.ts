@@ -3,22 +3,32 @@
  *
  *   "REDIS" version (4 digits) | parts | 255 | CRC-64 of everything before, or zeros
  *
- * Each part starts with an opcode, and is either a key or metadata of the file, a database or the next key.
+ * Each part starts with an opcode, and is either a key or metadata of the file, a database or the next key. A new version
+ * only adds types and opcodes, so a file of any version is read as long as it contains known ones.
  */
 import { isKnownValue, isKnownValueType, Part } from "@ferrite/node/rdb";
+import { hasSlot, joinSlots, slotOf, type SlotRanges } from "@ferrite/node/slots";
+import { keyText } from "../terminal/key-text.ts";
 import type { ByteSource } from "./byte-source.ts";
 import { RdbError } from "./errors.ts";
+import { HashTemplates, TEMPLATE_OPCODE, TEMPLATE_TYPES } from "./hash-templates.ts";
 import {
   OBJECT_TYPES,
   skipModuleParts,
   STRING_TYPE,
   VALKEY_TYPES,
-  type ObjectType,
   type ValueKind,
 } from "./object-types.ts";
 import { RdbInput } from "./rdb-input.ts";
 
 const CHECKSUM_BYTES = 8;
+/** Files of Redis 2.4 and older end without a checksum. */
+const WITH_CHECKSUM = 5;
+/** In Valkey, this opcode names slots that are being imported. In Redis, it has what modules have attached to the next key. */
+const SLOT_IMPORT_OR_KEY_METADATA = 243;
+const METADATA_CLASS_BYTES = 4;
+/** Types count up from 0 and opcodes down from 255. An unknown byte below this one is taken for a type. */
+const TYPE_END = 128;
 
 /** The ID of the module type `ft_index0`, without the ten bits of its version. Its data begins with the number of indexes. */
 const SEARCH_MODULE = 0x1fb7f8a775ec74n;
@@ -46,55 +56,80 @@ export class RdbReader {
   version = 0;
   /** The number of search index definitions skipped so far. */
   searchIndexes = 0;
+  /** The slots that Valkey was importing. Their keys are unfinished copies that no client could see. */
+  importingSlots: SlotRanges = [];
   readonly #input: RdbInput;
+  readonly #templates: HashTemplates;
   readonly #valueBytesMax: number;
-  #types = OBJECT_TYPES;
+  #isValkey = false;
   #database = 0;
   #expireAtMs: number | null = null;
 
   constructor(source: ByteSource, valueBytesMax: number) {
     this.#input = new RdbInput(source);
+    this.#templates = new HashTemplates(this.#input);
     this.#valueBytesMax = valueBytesMax;
   }
 
-  /** The next key, or null at the end. @throws RdbError for truncated, corrupt or unknown data */
+  /** Whether the key is in one of `importingSlots`. */
+  isImporting(name: Buffer): boolean {
+    return this.importingSlots.length > 0 && hasSlot(this.importingSlots, slotOf(name));
+  }
+
+  /** The next key, or null at the end. The source is then just behind the checksum. @throws RdbError for truncated, corrupt or unknown data */
   async next(): Promise<RdbKey | null> {
     const { source } = this.#input;
     if (this.version === 0) {
       const { version, isValkey } = checkMagic(await source.take(MAGIC_BYTES));
       this.version = version;
-      if (isValkey) this.#types = VALKEY_TYPES;
+      this.#isValkey = isValkey;
     }
     for (;;) {
       const { offset } = source;
       const part = await source.takeByte();
       if (part === Part.End) {
-        await this.#checkSum();
+        if (this.version >= WITH_CHECKSUM) await this.#checkSum();
         return null;
       }
-      const type = this.#types[part];
-      if (type !== undefined) return this.#key(part, type);
+      if (part < TYPE_END) return this.#key(part, offset);
       await this.#takePart(part, offset);
     }
   }
 
-  async #key(part: number, type: ObjectType): Promise<RdbKey> {
-    const input = this.#input;
-    const { offset } = input.source;
-    const name = await input.string(this.#valueBytesMax);
+  async #key(part: number, offset: number): Promise<RdbKey> {
+    const name = await this.#input.string(this.#valueBytesMax);
     if (name === null) throw new RdbError(offset, "a key exceeds the maximum length");
-    let value: Buffer | null = null;
-    let encoded: Buffer | null = null;
-    if (part === STRING_TYPE) value = await input.string(this.#valueBytesMax);
-    else if (isKnownValueType(part)) {
-      input.source.keep();
-      await type.skip(input);
-      encoded = Buffer.concat([Buffer.of(part), input.source.keptBytes()]);
-      if (!isKnownValue(encoded)) encoded = null;
-    } else await type.skip(input);
     const expireAtMs = this.#expireAtMs;
     this.#expireAtMs = null;
-    return { database: this.#database, name, kind: type.kind, expireAtMs, value, encoded };
+    try {
+      const { kind, value, encoded } = await this.#value(part, offset);
+      return { database: this.#database, name, kind, expireAtMs, value, encoded };
+    } catch (error) {
+      if (!(error instanceof RdbError)) throw error;
+      throw new RdbError(
+        error.offset,
+        `key ${keyText(name)} in database ${this.#database}: ${error.message}`,
+      );
+    }
+  }
+
+  async #value(part: number, offset: number): Promise<Pick<RdbKey, "kind" | "value" | "encoded">> {
+    const input = this.#input;
+    if (part === STRING_TYPE)
+      return { kind: "string", value: await input.string(this.#valueBytesMax), encoded: null };
+    if (!this.#isValkey && TEMPLATE_TYPES.includes(part))
+      return { kind: "hash", value: null, encoded: await this.#templates.readHash(part) };
+    const type = (this.#isValkey ? VALKEY_TYPES : OBJECT_TYPES)[part];
+    if (type === undefined) throw this.#unknown(`value type ${part}`, offset);
+    const isKept = isKnownValueType(part);
+    if (isKept) input.source.keep();
+    await type.skip(input);
+    const encoded = isKept ? Buffer.concat([Buffer.of(part), input.source.keptBytes()]) : null;
+    return {
+      kind: type.kind,
+      value: null,
+      encoded: encoded !== null && isKnownValue(encoded) ? encoded : null,
+    };
   }
 
   /** Reads a part that is not a key. */
@@ -124,13 +159,42 @@ export class RdbReader {
         return this.#takeLibrary(offset);
       case Part.ModuleFacts:
         return this.#skipModuleFacts();
+      case SLOT_IMPORT_OR_KEY_METADATA:
+        return this.#isValkey ? this.#takeSlotImport() : this.#skipKeyMetadata();
       case Part.EarlyFunction:
         throw new RdbError(
           offset,
           "the file contains functions in the format of Redis 7.0 release candidates",
         );
       default:
-        throw new RdbError(offset, `unknown opcode ${part}`);
+        if (part === TEMPLATE_OPCODE && !this.#isValkey) return this.#templates.readTemplate();
+        throw this.#unknown(`opcode ${part}`, offset);
+    }
+  }
+
+  #unknown(what: string, offset: number): RdbError {
+    const server = this.#isValkey ? "Valkey" : "Redis";
+    return new RdbError(
+      offset,
+      `unknown ${what}; the file has ${server}'s RDB version ${this.version}, and Ferrite knows the formats up to Redis 8.10 and Valkey 9.1`,
+    );
+  }
+
+  /** The name of a migration, and its ranges of slots. */
+  async #takeSlotImport(): Promise<void> {
+    const input = this.#input;
+    await input.skipString();
+    const ranges: [number, number][] = [];
+    for (let left = await input.length(); left > 0; left--)
+      ranges.push([await input.length(), await input.length()]);
+    this.importingSlots = joinSlots(this.importingSlots, ranges);
+  }
+
+  async #skipKeyMetadata(): Promise<void> {
+    const input = this.#input;
+    for (let left = await input.length(); left > 0; left--) {
+      await input.source.skip(METADATA_CLASS_BYTES);
+      await skipModuleParts(input);
     }
   }
 
@@ -170,12 +234,7 @@ export class RdbReader {
   }
 }
 
-/** RDB versions by Redis release: 7 is 3.2, 9 is 5.0 and 6, 10 is 7.0, 11 is 7.2, 12 is 7.4 and 8.0, and 14 is 8.8. */
-const RDB_VERSION_MIN = 7;
-const RDB_VERSION_MAX = 14;
 const MAGIC_BYTES = 9;
-/** Valkey 9 has its own version numbers. */
-const VALKEY_VERSION = 80;
 
 interface FileKind {
   readonly version: number;
@@ -193,21 +252,13 @@ const OTHERS: readonly (readonly [RegExp, string])[] = [
   [/^\x28\xb5\x2f\xfd/, "it is compressed by zstd: `zstd -dc FILE | ferrite import -` reads it"],
 ];
 
-/** Parses the first bytes of an RDB file. @throws RdbError for another kind of file or an unknown version */
+/** Parses the first bytes of an RDB file. @throws RdbError for another kind of file */
 function checkMagic(bytes: Buffer): FileKind {
   const text = bytes.toString("latin1");
-  const [, name, digits] = /^(REDIS|VALKEY)(\d{3,4})$/.exec(text) ?? [];
+  const [, name, digits] = /^(REDIS|VALKEY)(?!0+$)(\d{3,4})$/.exec(text) ?? [];
   if (name === undefined) {
     const other = OTHERS.find(([pattern]) => pattern.test(text))?.[1];
     throw new RdbError(0, `this is not an RDB file${other === undefined ? "" : `: ${other}`}`);
   }
-  const version = Number(digits);
-  const isValkey = name === "VALKEY";
-  const [min, max] = isValkey
-    ? [VALKEY_VERSION, VALKEY_VERSION]
-    : [RDB_VERSION_MIN, RDB_VERSION_MAX];
-  if (version >= min && version <= max) return { version, isValkey };
-  const range =
-    min === max ? `version ${min} is supported` : `versions ${min} to ${max} are supported`;
-  throw new RdbError(name.length, `the file has RDB version ${version}; ${range}`);
+  return { version: Number(digits), isValkey: name === "VALKEY" };
 }

@@ -146,6 +146,7 @@ describe("ferrite import", () => {
     expect(cut.errors).toBe(
       `ferrite: ${path}, byte ${bytes.length - 9}: the file is truncated here`,
     );
+    await session.askOne("FUNCTION", "FLUSH");
     const tried = await bring(FIXTURE, "--dry-run", "--json");
     expect(JSON.parse(tried.printed.join(""))).toMatchObject({ written: KEYS, libraries: 1 });
     expect(await session.askOne("DBSIZE")).toBe(0);

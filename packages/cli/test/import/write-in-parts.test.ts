@@ -131,7 +131,7 @@ describe("A collection that is written in parts", () => {
     cluster.isLost = () => true;
     const key = keyOf("list", dumped(filled([["RPUSH", "key", "a"]])));
     await expect(writeInParts(cluster, key, NEW)).rejects.toThrow(
-      "a cluster: the cluster failed 10 times while one large list was written",
+      'a cluster: the cluster failed 10 times while the large list "key" was written',
     );
     expect(cluster.batches).toBe(ATTEMPTS_MAX);
   });
@@ -153,7 +153,7 @@ describe("A collection that is written in parts", () => {
     const cluster = new Cluster();
     cluster.asked.ask("SET key old");
     const key = keyOf("list", dumped(filled([["RPUSH", "key", "a"]])));
-    await expect(writeInParts(cluster, key, NEW)).rejects.toThrow("WRONGTYPE");
+    await expect(writeInParts(cluster, key, NEW)).rejects.toThrow('key "key": -WRONGTYPE');
   });
 
   it("tells the lag of groups of a stream of Redis 6.2, which did not count what they have read", async () => {

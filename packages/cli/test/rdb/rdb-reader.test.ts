@@ -1,7 +1,8 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { ByteSource } from "../../src/rdb/byte-source.ts";
-import { Crc64, rdbPieces, type WrittenKey } from "@ferrite/node/rdb";
+import { contentsOf, Crc64, rdbPieces, type WrittenKey } from "@ferrite/node/rdb";
+import { ListpackOutput } from "../../../node/src/engine/rdb/listpack-output.ts";
 import { RdbError } from "../../src/rdb/errors.ts";
 import { RdbReader, type RdbKey } from "../../src/rdb/rdb-reader.ts";
 
@@ -140,8 +141,8 @@ describe("What older and other programs have written", () => {
   });
 
   it.each([
-    ["REDIS0015", 5, "the file has RDB version 15; versions 7 to 14 are supported"],
-    ["VALKEY099", 6, "the file has RDB version 99; version 80 is supported"],
+    ["REDIS0016\u0028\u0001k", 9, 'key "k" in database 0: unknown value type 40'],
+    ["VALKEY082\u0018\u0001k", 9, "unknown value type 24; the file has Valkey's RDB version 82"],
     ["*2\r\n$6\r\nSELECT", 0, "this is not an RDB file: this is an append-only file"],
     ["\u001f\u008b\b\0\0\0\0\0\0\0", 0, "this is not an RDB file: it is compressed by gzip"],
     ["FERRITEB\0\0\0\0", 0, "this is not an RDB file: it is a Ferrite backup"],
@@ -165,6 +166,67 @@ describe("What older and other programs have written", () => {
     ],
   ])("is refused with the place: %s", async (_what, part, message) => {
     await expect(readAll(file("0009", part))).rejects.toThrow(message);
+  });
+});
+
+const text = (word: string): number[] => [word.length, ...Buffer.from(word)];
+
+function packed(...cells: (string | number)[]): number[] {
+  const row = new ListpackOutput();
+  for (const cell of cells) {
+    if (typeof cell === "number") row.integer(cell);
+    else row.string(Buffer.from(cell), 0, cell.length);
+  }
+  const bytes = row.finish();
+  return [bytes.length, ...bytes];
+}
+
+describe("A file of a newer server", () => {
+  const NAMES = [2, ...text("age"), ...text("name")];
+  const VALUES = [0xc0, 36, ...text("ada")];
+  const TEMPLATE = [242, 7, ...NAMES];
+
+  it.each(["0006", "0016", "0079"])(
+    "is read with version %s if its types are known",
+    async (version) => {
+      const { keys } = await readAll(file(version, [0, ...text("a"), ...text("b")]));
+      expect(keys).toMatchObject([{ value: Buffer.from("b") }]);
+    },
+  );
+
+  it.each([
+    [29, [0, ...packed("age", "name"), ...packed(7, 36, "ada")]],
+    [29, [1, ...NAMES, ...packed(7, 36, "ada")]],
+    [30, packed(7, 36, "ada")],
+    [31, [0, ...packed("age", "name"), ...VALUES]],
+    [31, [1, ...NAMES, ...VALUES]],
+    [32, [7, ...VALUES]],
+  ])("has Redis 8.10's template hash of type %i as an ordinary hash", async (type, value) => {
+    const bytes = file("0015", TEMPLATE, [type, ...text("h"), ...value], [0, ...text("a"), 0]);
+    const { keys } = await readAll(bytes, { pieceBytes: 3 });
+    const plain = Buffer.from([
+      4,
+      2,
+      ...text("age"),
+      ...text("36"),
+      ...text("name"),
+      ...text("ada"),
+    ]);
+    expect(keys.map(({ kind }) => kind)).toEqual(["hash", "string"]);
+    expect(contentsOf(keys[0].encoded!)).toEqual(contentsOf(plain));
+  });
+
+  it.each([
+    [[32, ...text("h"), 8, ...VALUES], 'key "h" in database 0: the file has no hash template 8'],
+    [[30, ...text("h"), ...packed(7, 36)], "a hash has 1 values for the 2 fields of its template"],
+  ])("is refused if a hash does not fit a template", async (key, message) => {
+    await expect(readAll(file("0015", TEMPLATE, key))).rejects.toThrow(message);
+  });
+
+  it("keeps the expiry of a key to which a module has attached metadata", async () => {
+    const metadata = [243, 1, ...Buffer.from("name"), 5, ...text("xy"), 0];
+    const bytes = file("0015", [252, 9, 0, 0, 0, 0, 0, 0, 0], metadata, [0, ...text("a"), 0]);
+    expect((await readAll(bytes)).keys).toMatchObject([{ name: Buffer.from("a"), expireAtMs: 9 }]);
   });
 });
 

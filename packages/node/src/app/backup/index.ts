@@ -25,6 +25,7 @@ export { logPartFacts, replayPart, type LogPartFacts, type RestorePoint } from "
 export type { CommandPosition, LogRest } from "./log-rest.ts";
 export { Recovery, type Recovered } from "./recover-survivor.ts";
 export { checkEmpty, createCluster, loadBackup } from "./restore-backup.ts";
+export { ScratchState } from "./scratch-state.ts";
 export { salvageSegments } from "./salvage.ts";
 export { keyCountProblem, SnapshotCheck, verificationBytesMax } from "./snapshot-check.ts";
 export { SnapshotStubs, type KeyStub } from "./snapshot-stubs.ts";

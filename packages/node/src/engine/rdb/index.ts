@@ -9,6 +9,8 @@ export { ANY_REDIS, OLDEST_SERVERS, type RdbTarget } from "./target.ts";
 export { cutStream } from "./cut-stream.ts";
 export { contentsOf } from "./value-contents.ts";
 export { ValueInput } from "./value-input.ts";
+export { ValueOutput } from "./value-output.ts";
+export { listpack } from "./packed-rows.ts";
 export { isKnownValue, isKnownValueType, readValue } from "./value-reader.ts";
 export type { ValueVisitor, VectorElement, VectorSetFacts } from "./value-visitor.ts";
 export { Part } from "./file-writer.ts";

@@ -28,10 +28,10 @@ export function dumpLibraries(codes: readonly string[]): Buffer {
 /** Returns the source of each library, or Redis's error text. */
 export function readLibraries(
   payload: Buffer,
-  versionMax: number,
+  asRelease03: boolean,
   beforeUnpacking?: (length: number) => void,
 ): readonly string[] | string {
-  const content = checkedContent(payload, versionMax);
+  const content = checkedContent(payload, asRelease03);
   if (content === null) return "ERR DUMP payload version or checksum are wrong";
   const input = new ValueInput(content, CODE_BYTES_MAX, beforeUnpacking);
   const codes: string[] = [];

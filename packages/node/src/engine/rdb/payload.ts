@@ -4,24 +4,33 @@
  *   | type | value | format version u16 | CRC-64 of all preceding bytes |
  */
 import { Crc64 } from "./crc64.ts";
+import { TEMPLATE_HASH_PACKED } from "./template-hash.ts";
 import { STREAM_8_6 } from "./stream-reader.ts";
+import { VALKEY_EXPIRING_HASH } from "./value-reader.ts";
 
 /** RDB versions. A payload has the oldest one that knows its type. */
 export const REDIS_7_0 = 10;
-export const REDIS_7_4 = 12;
+const REDIS_7_4 = 12;
 export const REDIS_8_6 = 13;
-/** The newest version that is read. Later ones may give the same bytes another meaning. */
-export const REDIS_8_8 = 14;
-/** The first RDB type for hashes with expiring fields. */
-const EXPIRING_HASH_MIN = 22;
+const REDIS_8_8 = 14;
+const REDIS_8_10 = 15;
+/** Valkey numbers its versions from here. Its types from `VALKEY_EXPIRING_HASH` on are not those of Redis. */
+const VALKEY_9_0 = 80;
 const CHECKSUM_BYTES = 8;
 const FOOTER_BYTES: number = 2 + CHECKSUM_BYTES;
+const NO_CHECKSUM = Buffer.alloc(CHECKSUM_BYTES);
 
 /** The footer for a type and value. */
 export function payloadFooter(value: Uint8Array): Buffer {
-  if (value[0] >= STREAM_8_6)
-    return footerOf(value, value[0] === STREAM_8_6 ? REDIS_8_6 : REDIS_8_8);
-  return footerOf(value, value[0] < EXPIRING_HASH_MIN ? REDIS_7_0 : REDIS_7_4);
+  return footerOf(value, versionOf(value[0]));
+}
+
+function versionOf(type: number): number {
+  if (type < VALKEY_EXPIRING_HASH) return REDIS_7_0;
+  if (type === VALKEY_EXPIRING_HASH) return VALKEY_9_0;
+  if (type < STREAM_8_6) return REDIS_7_4;
+  if (type === STREAM_8_6) return REDIS_8_6;
+  return type < TEMPLATE_HASH_PACKED ? REDIS_8_8 : REDIS_8_10;
 }
 
 export function footerOf(content: Uint8Array, version: number): Buffer {
@@ -31,18 +40,32 @@ export function footerOf(content: Uint8Array, version: number): Buffer {
   return footer;
 }
 
-/** The type and value, or null if the version or checksum is wrong. */
-export function payloadContent(payload: Buffer, versionMax: number = REDIS_8_8): Buffer | null {
-  const content = checkedContent(payload, versionMax);
-  return content === null || content.length === 0 ? null : content;
+/**
+ * The type and value, or null if the checksum is wrong or the type belongs to the other server than the version. See
+ * `checkedContent`.
+ */
+export function payloadContent(payload: Buffer, asRelease03 = false): Buffer | null {
+  const content = checkedContent(payload, asRelease03);
+  if (content === null || content.length === 0) return null;
+  const [type] = content;
+  const isValkey = payload.readUInt16LE(content.length) >= VALKEY_9_0;
+  return type < VALKEY_EXPIRING_HASH || isValkey === (type === VALKEY_EXPIRING_HASH)
+    ? content
+    : null;
 }
 
-/** The bytes before the footer, possibly none; null if the version or checksum is wrong. */
-export function checkedContent(payload: Buffer, versionMax: number): Buffer | null {
+/**
+ * The bytes before the footer, possibly none, or null if the checksum is wrong. A new version only adds types, so every
+ * version is accepted. As in Redis 8.8, a checksum of zero means that there is none. With `asRelease03`, the checksum
+ * is required and the version must be that of Redis 8.6 or older.
+ */
+export function checkedContent(payload: Buffer, asRelease03: boolean): Buffer | null {
   const end = payload.length - FOOTER_BYTES;
-  if (end < 0 || payload.readUInt16LE(end) > versionMax) return null;
-  const checksum = checksumOf(payload.subarray(0, end), payload.subarray(end, end + 2));
-  return checksum.equals(payload.subarray(end + 2)) ? payload.subarray(0, end) : null;
+  if (end < 0 || (asRelease03 && payload.readUInt16LE(end) > REDIS_8_6)) return null;
+  const content = payload.subarray(0, end);
+  const written = payload.subarray(end + 2);
+  if (!asRelease03 && written.equals(NO_CHECKSUM)) return content;
+  return checksumOf(content, payload.subarray(end, end + 2)).equals(written) ? content : null;
 }
 
 function checksumOf(value: Uint8Array, version: Uint8Array): Buffer {

@@ -39,7 +39,15 @@ const WITH_RELEASED_ENTRIES = 5;
 export type EntryVisitor = Pick<ValueVisitor, "entry">;
 export type GroupVisitor = Pick<
   ValueVisitor,
-  "group" | "pending" | "consumer" | "consumerPending" | "released"
+  | "group"
+  | "pending"
+  | "consumer"
+  | "consumerPending"
+  | "released"
+  | "idempotencyLimits"
+  | "producer"
+  | "idempotentId"
+  | "idempotencyCounters"
 >;
 
 export function readStream(input: ValueInput, visitor: ValueVisitor, version: number): void {
@@ -62,20 +70,23 @@ export function readFacts(input: ValueInput, version: number, entries: number): 
 
 export function readGroups(input: ValueInput, visitor: GroupVisitor, version: number): void {
   for (let left = input.count(); left > 0; left -= 1) readGroup(input, visitor, version);
-  if (version >= WITH_PRODUCERS) skipProducers(input);
+  if (version >= WITH_PRODUCERS) readProducers(input, visitor);
 }
 
-/** Skips the state of idempotent writes: two settings, the IDs of each producer, and two counters. */
-function skipProducers(input: ValueInput): void {
-  readId(input);
+/** Reads the state of idempotent writes: two settings, the IDs of each producer, and two counters. */
+function readProducers(input: ValueInput, visitor: GroupVisitor): void {
+  const limits = [input.length(), input.length()] as const;
+  visitor.idempotencyLimits?.(...limits);
   for (let producers = input.count(); producers > 0; producers -= 1) {
-    input.string();
+    const name = input.string();
+    visitor.producer?.(name);
     for (let left = input.count(); left > 0; left -= 1) {
-      input.string();
-      readId(input);
+      const record = [input.string(), readId(input)] as const;
+      visitor.idempotentId?.(...record);
     }
   }
-  readId(input);
+  const counters = [input.length(), input.length()] as const;
+  visitor.idempotencyCounters?.(...counters);
 }
 
 /** Returns the number of entries that are not deleted. Holds one entry at a time: a compressed node can be much longer. */
@@ -128,8 +139,8 @@ function readGroup(input: ValueInput, visitor: GroupVisitor, version: number): v
   for (let left = input.count(); left > 0; left -= 1) {
     const consumer = input.string();
     const seenAtMs = input.int64();
-    if (version >= WITH_ACTIVE_TIME) input.take(8);
-    visitor.consumer({ name: consumer, seenAtMs });
+    const activeAtMs = version >= WITH_ACTIVE_TIME ? input.int64() : null;
+    visitor.consumer({ name: consumer, seenAtMs, activeAtMs });
     for (let owned = input.count(); owned > 0; owned -= 1) {
       visitor.consumerPending(input.take(ID_BYTES));
     }

@@ -33,6 +33,15 @@ export class ValueInput {
     return this.#at === this.#bytes.length;
   }
 
+  /** Another reader of the remaining bytes. */
+  fork(): ValueInput {
+    return new ValueInput(
+      this.#bytes.subarray(this.#at),
+      this.#stringBytesMax,
+      this.#beforeUnpacking,
+    );
+  }
+
   /** Returns a view, not a copy. */
   take(count: number): Buffer {
     return this.#bytes.subarray(this.#skip(count), this.#at);

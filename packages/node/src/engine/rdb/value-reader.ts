@@ -1,4 +1,4 @@
-/** Parses a value by its RDB type. The layouts are those of `rdbLoadObject` in Redis 3.2 to 8. */
+/** Parses a value by its RDB type. The layouts are those of `rdbLoadObject` in Redis 3.2 to 8.10 and Valkey 9. */
 import { RdbValueError } from "./errors.ts";
 import { visitInteger } from "./integer-text.ts";
 import { JSON_MODULE, readJson } from "./json-value.ts";
@@ -18,6 +18,12 @@ import {
   type PackedRow,
 } from "./packed-rows.ts";
 import { readStream, STREAM_VERSIONS } from "./stream-reader.ts";
+import {
+  readPackedTemplateHash,
+  readPlainTemplateHash,
+  TEMPLATE_HASH_PACKED,
+  TEMPLATE_HASH_PLAIN,
+} from "./template-hash.ts";
 import type { ValueInput } from "./value-input.ts";
 import type { ValueVisitor } from "./value-visitor.ts";
 import { readVectorSet, VECTOR_SET_MODULE } from "./vector-set-reader.ts";
@@ -63,6 +69,8 @@ const READERS: Readonly<Record<number, ReadValue>> = {
   [VALKEY_EXPIRING_HASH]: readValkeyHash,
   24: readExpiringHash,
   25: readExpiringPackedHash,
+  [TEMPLATE_HASH_PACKED]: readPackedTemplateHash,
+  [TEMPLATE_HASH_PLAIN]: readPlainTemplateHash,
   ...Object.fromEntries([...STREAM_VERSIONS].map(([type, version]) => [type, stream(version)])),
 };
 

@@ -28,6 +28,8 @@ export interface StreamPending {
 export interface StreamConsumer {
   readonly name: Buffer;
   readonly seenAtMs: number;
+  /** -1 if the consumer never got an entry. Null in old layouts. */
+  readonly activeAtMs: number | null;
 }
 
 export interface VectorSetFacts {
@@ -78,6 +80,11 @@ export interface ValueVisitor {
   consumerPending(id: StreamId): void;
   /** An ID from `pending` that XNACK has released. These follow the consumers, in the order of their release. */
   released(id: StreamId): void;
+  /** From Redis 8.6 on, these four follow the groups. The IDs belong to the preceding producer, and are oldest first. */
+  idempotencyLimits?(durationSeconds: number, idsPerProducerMax: number): void;
+  producer?(name: Buffer): void;
+  idempotentId?(id: Buffer, entryId: StreamId): void;
+  idempotencyCounters?(added: number, duplicates: number): void;
   /** Elements follow. */
   vectorSet(facts: VectorSetFacts): void;
   vectorElement(element: VectorElement): void;

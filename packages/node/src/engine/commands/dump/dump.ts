@@ -10,6 +10,10 @@ import { VALUE_TYPES } from "../value-types.ts";
 import { READ_NS } from "../costs.ts";
 import type { Estimate } from "../views/budget-view.ts";
 
+/** The cost of collecting one idempotent ID of a stream. */
+const DUMPED_ID_NS = 15_000;
+const DUMPED_ID_BYTES = 512;
+
 /** DUMP key */
 export const dump: ReadCommand = read("dump", "generic", {
   summary: "Serializes the value of a key for RESTORE",
@@ -37,6 +41,11 @@ export const dump: ReadCommand = read("dump", "generic", {
     const output = new ValueOutput();
     // In a script, the reply must be that of the members of the previous release.
     const idempotentIdsAtMs = (context.featureLevel ?? LEVEL_0_4) >= LEVEL_0_4 ? nowMs : null;
+    if (idempotentIdsAtMs !== null && keyspace.type(ref) === ValueType.Stream) {
+      keyspace.streams.open(ref);
+      const { ids } = keyspace.streams.idempotentIds.tracked(nowMs);
+      context.budget?.require(ids * DUMPED_ID_NS, ids * DUMPED_ID_BYTES);
+    }
     rdb.dump(keyspace, ref, output, { nowMs, target: ANY_REDIS, idempotentIdsAtMs });
     output.raw(payloadFooter(output.bytes));
     reply.bulk(output.bytes);

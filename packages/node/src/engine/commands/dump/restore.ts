@@ -14,7 +14,7 @@ import { parseInteger } from "../arguments/integer.ts";
 import { findKey } from "../lookup.ts";
 import { STRING_BYTES_MAX } from "../string/value.ts";
 import { BuiltValue } from "./built-value.ts";
-import { isReadableAt, payloadVersionMax } from "./payload-version.ts";
+import { isReadableAt, checksFooterAsRelease03 } from "./payload-version.ts";
 import { READ_NS, unpackingCharge } from "../costs.ts";
 import { type Estimate, OverBudget } from "../views/budget-view.ts";
 
@@ -75,7 +75,7 @@ function runRestore(context: WriteContext): void {
     reply.error(expireAtMs);
     return;
   }
-  const content = payloadContent(argv.bytes(3), payloadVersionMax(context));
+  const content = payloadContent(argv.bytes(3), checksFooterAsRelease03(context));
   if (content === null) {
     reply.error("ERR DUMP payload version or checksum are wrong");
     return;

@@ -3,6 +3,8 @@ import { StreamId, type ByteRange, type Streams } from "@ferrite/storage";
 import type { EntryFields } from "../../rdb/entry-fields.ts";
 import { RdbValueError } from "../../rdb/errors.ts";
 import { readUpTo } from "../stream/stream-lag.ts";
+import { IDEMPOTENT_ID_BYTES_MAX } from "../stream/trim-options.ts";
+import { IDEMPOTENCY_SETTINGS } from "../stream/xcfgset.ts";
 import { RestoredPending } from "./restored-pending.ts";
 import type {
   StreamConsumer,
@@ -11,14 +13,23 @@ import type {
   StreamPending,
 } from "../../rdb/value-visitor.ts";
 
+/** Half of what the counters of idempotent writes can hold. */
+const COUNTER_MAX = 2 ** 47;
+
 export class RestoredStream {
   readonly #streams: Streams;
   readonly #id: StreamId = new StreamId();
+  readonly #nowMs: number;
+  readonly #producerNames = new Set<string>();
+  #producer: Buffer = Buffer.alloc(0);
+  /** The time of the producer's last ID. */
+  #rememberedAtMs = 0;
   #group: ByteRange | null = null;
   #pending: RestoredPending = new RestoredPending();
 
   constructor(streams: Streams, key: ByteRange, nowMs: number) {
     this.#streams = streams;
+    this.#nowMs = nowMs;
     streams.make(key, nowMs);
   }
 
@@ -60,10 +71,11 @@ export class RestoredStream {
     if (!this.#pending.add(pending)) throw new RdbValueError("a group waits twice for an entry");
   }
 
-  consumer({ name, seenAtMs }: StreamConsumer): void {
+  consumer({ name, seenAtMs, activeAtMs }: StreamConsumer): void {
     const { group } = this.#streams;
     if (group.findConsumer(wholeOf(name))) throw new RdbValueError("a group has a consumer twice");
-    group.see(wholeOf(name), timeOf(seenAtMs));
+    if (activeAtMs !== null && activeAtMs >= 0) group.see(wholeOf(name), timeOf(activeAtMs));
+    group.see(wholeOf(name), timeOf(seenAtMs), activeAtMs === null);
   }
 
   consumerPending(id: Buffer): void {
@@ -79,6 +91,44 @@ export class RestoredStream {
     if (!pending.claim(id))
       throw new RdbValueError("a released entry is not pending or has an owner");
     this.#streams.group.release(this.#id.copy(id, 0), counterOf(pending.deliveries));
+  }
+
+  idempotencyLimits(...limits: [durationSeconds: number, idsPerProducerMax: number]): void {
+    if (limits.some((limit, at) => limit < 1 || limit > IDEMPOTENCY_SETTINGS[at].max))
+      throw new RdbValueError("a limit of idempotent writes is out of range");
+    const { idempotentIds } = this.#streams;
+    const { durationSeconds, idsPerProducerMax } = idempotentIds.summary();
+    if (limits[0] !== durationSeconds || limits[1] !== idsPerProducerMax)
+      idempotentIds.reset(...limits);
+  }
+
+  producer(name: Buffer): void {
+    const text = name.toString("latin1");
+    if (this.#producerNames.has(text)) throw new RdbValueError("a stream has a producer twice");
+    this.#producerNames.add(text);
+    this.#producer = name;
+    this.#rememberedAtMs = 0;
+  }
+
+  /** As in Redis, the age of an ID is that of its entry. */
+  idempotentId(id: Buffer, entryId: Buffer): void {
+    // XADD refuses longer IDs, so they can never be repeated here.
+    if (Math.max(id.length, this.#producer.length) > IDEMPOTENT_ID_BYTES_MAX) return;
+    const addedAtMs = Math.min(Number(entryId.readBigUInt64BE(0)), this.#nowMs);
+    this.#rememberedAtMs = Math.max(this.#rememberedAtMs, addedAtMs);
+    this.#streams.idempotentIds.remember(
+      this.#producer,
+      id,
+      this.#rememberedAtMs,
+      this.#id.copy(entryId, 0),
+    );
+  }
+
+  idempotencyCounters(added: number, duplicates: number): void {
+    this.#streams.idempotentIds.raiseCounters(
+      Math.min(added, COUNTER_MAX),
+      Math.min(duplicates, COUNTER_MAX),
+    );
   }
 
   end(): void {

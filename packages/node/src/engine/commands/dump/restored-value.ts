@@ -14,6 +14,8 @@ import type {
 import { LEVEL_0_4 } from "../../feature-level.ts";
 import type { WriteContext } from "../command.ts";
 import { restoreJson } from "../json/value-type.ts";
+import { IDEMPOTENT_ID_BYTES, IDEMPOTENT_ID_NS } from "../stream/costs.ts";
+import { IDEMPOTENT_ID_BYTES_MAX } from "../stream/trim-options.ts";
 import { RestoredStream } from "./restored-stream.ts";
 import { RestoredVectorSet } from "../vector-set/restored-vector-set.ts";
 import type { BudgetView } from "../views/budget-view.ts";
@@ -41,6 +43,7 @@ export class RestoredValue implements ValueVisitor {
   #finish: () => void = () => undefined;
   /** The number of elements, members or fields stored so far. */
   #parts = 0;
+  #producerBytes = 0;
   #unchargedNs = 0;
   #unchargedBytes = 0;
 
@@ -158,7 +161,10 @@ export class RestoredValue implements ValueVisitor {
 
   consumer(consumer: StreamConsumer): void {
     this.budget?.require(RECORD_NS, RECORD_BYTES);
-    this.#stream?.consumer(consumer);
+    // Release 0.3.0 ignores the active time.
+    this.#stream?.consumer(
+      this.#featureLevel < LEVEL_0_4 ? { ...consumer, activeAtMs: null } : consumer,
+    );
   }
 
   consumerPending(id: Buffer): void {
@@ -167,6 +173,28 @@ export class RestoredValue implements ValueVisitor {
 
   released(id: Buffer): void {
     this.#stream?.released(id);
+  }
+
+  idempotencyLimits(durationSeconds: number, idsPerProducerMax: number): void {
+    this.#stream?.idempotencyLimits(durationSeconds, idsPerProducerMax);
+  }
+
+  producer(name: Buffer): void {
+    this.budget?.require(RECORD_NS, RECORD_BYTES + name.length);
+    this.#producerBytes = Math.min(name.length, IDEMPOTENT_ID_BYTES_MAX);
+    this.#stream?.producer(name);
+  }
+
+  idempotentId(id: Buffer, entryId: Buffer): void {
+    this.budget?.require(
+      IDEMPOTENT_ID_NS,
+      IDEMPOTENT_ID_BYTES + 3 * this.#producerBytes + 2 * id.length,
+    );
+    this.#stream?.idempotentId(id, entryId);
+  }
+
+  idempotencyCounters(added: number, duplicates: number): void {
+    this.#stream?.idempotencyCounters(added, duplicates);
   }
 
   vectorSet(facts: VectorSetFacts): void {

@@ -1,6 +1,6 @@
 /** FUNCTION and its subcommands. */
 import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
-import { payloadVersionMax } from "../dump/payload-version.ts";
+import { checksFooterAsRelease03 } from "../dump/payload-version.ts";
 import { dumpLibraries, readLibraries } from "../../rdb/libraries.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -193,7 +193,7 @@ const functionRestore: WriteCommand = write("function|restore", "scripting", {
     }
     const codes = readLibraries(
       argv.bytes(2),
-      payloadVersionMax(context),
+      checksFooterAsRelease03(context),
       unpackingCharge(context),
     );
     if (typeof codes === "string") return reply.error(codes);

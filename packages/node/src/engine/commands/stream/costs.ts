@@ -13,8 +13,8 @@ const ENTRY_NS = 600;
 const PENDING_NS = 5000;
 const PENDING_BYTES = 64;
 /** The cost of looking up and storing an idempotent ID, and of removing old ones. */
-const IDEMPOTENT_ID_NS = 60_000;
-const IDEMPOTENT_ID_BYTES = 128;
+export const IDEMPOTENT_ID_NS = 60_000;
+export const IDEMPOTENT_ID_BYTES = 128;
 const OPEN_BRACKET = 0x28;
 
 const from = new StreamId();

@@ -20,7 +20,7 @@ const NO_STRATEGY = "ERR syntax error, XTRIM must be called with a trimming stra
 const WITHOUT_TILDE = "ERR syntax error, LIMIT cannot be used without the special ~ option";
 
 /** The longest producer ID, and the longest idempotent ID. */
-const IDEMPOTENT_ID_BYTES_MAX = 1024;
+export const IDEMPOTENT_ID_BYTES_MAX = 1024;
 
 const LETTERS_MIN = 0x41;
 

@@ -30,9 +30,9 @@ export const xcfgset: WriteCommand = write("xcfgset", "stream", {
     if (argv.count === 2) return reply.error("ERR At least one parameter must be specified");
     const given: (number | undefined)[] = [];
     for (let index = 2; index < argv.count; index += 2) {
-      const option = OPTIONS.findIndex(({ name }) => argv.isWord(index, name));
+      const option = IDEMPOTENCY_SETTINGS.findIndex(({ name }) => argv.isWord(index, name));
       if (option < 0 || index + 1 === argv.count) return reply.error(SYNTAX_ERROR);
-      const { name, max, unit } = OPTIONS[option];
+      const { name, max, unit } = IDEMPOTENCY_SETTINGS[option];
       if (given[option] !== undefined) return reply.error(`ERR ${name} specified multiple times`);
       const value = integerAt(argv, index + 1);
       if (Number.isNaN(value)) return reply.error(NOT_AN_INTEGER);
@@ -51,7 +51,11 @@ export const xcfgset: WriteCommand = write("xcfgset", "stream", {
   },
 });
 
-const OPTIONS = [
+export const IDEMPOTENCY_SETTINGS: readonly {
+  readonly name: string;
+  readonly max: number;
+  readonly unit: string;
+}[] = [
   { name: "IDMP-DURATION", max: 86_400, unit: "seconds" },
   { name: "IDMP-MAXSIZE", max: 10_000, unit: "entries" },
 ];

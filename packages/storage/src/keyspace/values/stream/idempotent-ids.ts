@@ -96,6 +96,17 @@ export class IdempotentIds {
     this.#save({ ...summary, durationSeconds, idsPerProducerMax });
   }
 
+  /** The count of added IDs never falls, because it makes the stamps unique. */
+  raiseCounters(added: number, duplicates: number): void {
+    const summary = this.summary();
+    if (added <= summary.added && duplicates <= summary.duplicates) return;
+    this.#save({
+      ...summary,
+      added: Math.max(added, summary.added),
+      duplicates: Math.max(duplicates, summary.duplicates),
+    });
+  }
+
   /** How many producers and IDs have not expired. */
   tracked(nowMs: number): { readonly producers: number; readonly ids: number } {
     const oldest = oldestStamp(this.summary(), nowMs);

@@ -1,0 +1,74 @@
+/** The payloads that RESTORE accepts from feature level 12 on. */
+import { expect, it } from "vitest";
+import { LEVEL_0_4 } from "../../../src/engine/feature-level.ts";
+import { footerOf } from "../../../src/engine/rdb/payload.ts";
+import { Asked } from "../commands/asked.ts";
+
+const payloadOf = (version: number, content: readonly number[]): Buffer =>
+  Buffer.concat([Buffer.from(content), footerOf(Buffer.from(content), version)]);
+const HASH = [4, 1, 1, 0x61, 1, 0x62];
+const VALKEY_HASH = [22, ...HASH.slice(1), ...Buffer.alloc(8, 0xff)];
+const TEMPLATE_HASH = [31, 1, ...HASH.slice(1)];
+
+function askedAt(level: number): Asked {
+  const asked = new Asked();
+  asked.evaluator.featureLevel = level;
+  return asked;
+}
+
+it.each([
+  ["a later version of Redis", payloadOf(16, HASH)],
+  ["Valkey's version", payloadOf(80, HASH)],
+  ["Valkey's hash", payloadOf(80, VALKEY_HASH)],
+  ["a template hash", payloadOf(15, TEMPLATE_HASH)],
+  ["no checksum", Buffer.from([...HASH, 10, ...Buffer.alloc(9)])],
+])(
+  "accepts a payload with %s, but not in a cluster with members of release 0.3.0",
+  (_, payload) => {
+    const [older, newer] = [askedAt(LEVEL_0_4 - 1), askedAt(LEVEL_0_4)];
+    expect(older.send(["RESTORE", "h", "0", payload])).toMatch(/^-ERR DUMP payload version/);
+    expect(newer.send(["RESTORE", "h", "0", payload])).toBe("OK");
+    expect(newer.ask("HGETALL h")).toEqual(["a", "b"]);
+  },
+);
+
+it.each([
+  ["Valkey's type with Redis's version", payloadOf(12, VALKEY_HASH)],
+  ["Redis's type with Valkey's version", payloadOf(82, TEMPLATE_HASH)],
+  ["an unknown type", payloadOf(16, [40, 0])],
+])("refuses %s", (_, payload) => {
+  for (const level of [LEVEL_0_4 - 1, LEVEL_0_4])
+    expect(askedAt(level).send(["RESTORE", "h", "0", payload])).toMatch(/^-ERR/);
+});
+
+function dumpedStream(asked: Asked): Buffer {
+  return Buffer.from(asked.ask("DUMP s") as string, "latin1");
+}
+
+it("carries the idempotent IDs of a stream in order, with its limits and counters", () => {
+  const asked = new Asked();
+  asked.ask("XADD s 1-1 f v");
+  asked.ask("XCFGSET s IDMP-MAXSIZE 2");
+  const add = (key: string, ids: string): unknown => asked.ask(`XADD ${key} IDMP ${ids} * f v`);
+  const entryIds = ["p 1", "q 1", "p 2", "p 3", "q 1"].map((ids) => add("s", ids));
+  expect(asked.send(["RESTORE", "copy", "0", dumpedStream(asked)])).toBe("OK");
+  expect(asked.ask("XINFO STREAM copy")).toEqual(asked.ask("XINFO STREAM s"));
+  expect(add("copy", "q 1")).toBe(entryIds[1]);
+  add("copy", "p 4");
+  expect(add("copy", "p 3")).toBe(entryIds[3]);
+  expect(add("copy", "p 2")).not.toBe(entryIds[2]);
+  asked.evaluator.keyspace.makeRoom();
+  asked.evaluator.keyspace.checkInvariants();
+});
+
+it("dumps a stream in the form of Redis 7.0 below level 12, and once its IDs have expired", () => {
+  let nowMs = 1_800_000_000_000;
+  const asked = new Asked({ nowMs: () => nowMs });
+  asked.ask("XADD s IDMP p 1 * f v");
+  expect(dumpedStream(asked)[0]).toBe(26);
+  asked.evaluator.featureLevel = LEVEL_0_4 - 1;
+  expect(dumpedStream(asked)[0]).toBe(19);
+  asked.evaluator.featureLevel = LEVEL_0_4;
+  nowMs += 101_000;
+  expect(dumpedStream(asked)[0]).toBe(19);
+});
