@@ -11,7 +11,7 @@ import { VALKEY_EXPIRING_HASH } from "./value-reader.ts";
 /** RDB versions. A payload has the oldest one that knows its type. */
 export const REDIS_7_0 = 10;
 const REDIS_7_4 = 12;
-export const REDIS_8_6 = 13;
+const REDIS_8_6 = 13;
 const REDIS_8_8 = 14;
 const REDIS_8_10 = 15;
 /** Valkey numbers its versions from here. Its types from `VALKEY_EXPIRING_HASH` on are not those of Redis. */

@@ -2,7 +2,7 @@
 import * as fc from "fast-check";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
-import { checkedContent, payloadFooter, REDIS_8_6 } from "../../../src/engine/rdb/payload.ts";
+import { checkedContent, payloadFooter } from "../../../src/engine/rdb/payload.ts";
 import { Asked, type Answer } from "./asked.ts";
 
 const NOW_MS = 1_800_000_000_000;
@@ -105,7 +105,7 @@ describe.each([
       return [answer, asked.ask(answer === "OK" ? read : "GET to")];
     };
     onTestFinished(() => asked.evaluator.keyspace.checkInvariants());
-    return { content: checkedContent(payload, REDIS_8_6)!, restore };
+    return { content: checkedContent(payload, true)!, restore };
   }
 
   it("is refused when it has a member twice, or is cut, and the key keeps its value", () => {
