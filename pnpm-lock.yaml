@@ -56,6 +56,9 @@ importers:
       '@peculiar/x509':
         specifier: 2.2.0
         version: 2.2.0
+      '@smithy/core':
+        specifier: 3.44.0
+        version: 3.44.0
       commander:
         specifier: 15.1.0
         version: 15.1.0
@@ -113,6 +116,9 @@ importers:
       '@peculiar/x509':
         specifier: 2.2.0
         version: 2.2.0
+      '@smithy/core':
+        specifier: 3.44.0
+        version: 3.44.0
       commander:
         specifier: 15.1.0
         version: 15.1.0

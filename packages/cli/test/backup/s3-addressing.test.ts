@@ -69,12 +69,29 @@ it.each([
   ["", false],
   ["path", true],
 ])("for AWS itself, the style %j forces the path: %s", async (style, forcesPathStyle) => {
-  const { world } = await startS3({
+  await startS3({
     ...KEYS,
     AWS_ENDPOINT_URL: "",
     AWS_S3_ADDRESSING_STYLE: style,
   });
-  expect(await readS3Settings(world)).toMatchObject({ endpoint: null, forcesPathStyle });
+  expect(await readS3Settings()).toMatchObject({ endpoint: null, forcesPathStyle });
+});
+
+it("sends a backup to the store in the profile's services section", async () => {
+  const [other, fixture] = [
+    await startS3(),
+    await startS3({ ...KEYS, AWS_ENDPOINT_URL: "", AWS_DEFAULT_PROFILE: "shop" }),
+  ];
+  const profile = `[profile shop]\nendpoint_url = ${other.s3.endpoint}\nservices = own\n`;
+  const config = join(fixture.home, "config");
+  writeFileSync(
+    config,
+    `${profile}[services own]\ns3 =\n  endpoint_url = ${fixture.s3.endpoint}\n`,
+  );
+  expect(await hostFor(fixture)).toBe("127.0.0.1");
+  writeFileSync(config, profile);
+  await expect(fixture.open()).rejects.toThrow("has no section [services own]");
+  expect(other.s3.lastHeaders).toEqual({});
 });
 
 it("rejects an unknown addressing style", async () => {

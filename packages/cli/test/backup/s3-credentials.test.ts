@@ -71,6 +71,13 @@ const ROLES: Record<string, (home: string, url: string, identity: string) => voi
     );
     writeFileSync(join(home, "credentials"), `[base]\n${KEY_LINES}`);
   },
+  "a profile's web identity": (home, _, identity) => {
+    writeFileSync(join(home, "token"), identity);
+    writeFileSync(
+      join(home, "config"),
+      `[default]\nrole_arn = ${ROLE}\nweb_identity_token_file = ${join(home, "token")}\n`,
+    );
+  },
   "an instance role": (_, url) => {
     setVariables({ AWS_EC2_METADATA_SERVICE_ENDPOINT: url, AWS_EC2_METADATA_DISABLED: "false" });
   },
@@ -134,12 +141,10 @@ it.each([
     `source_profile = base\n[profile base]\n${KEY_LINES}role_arn = ${ROLE}2\nsource_profile = base`,
     `Credential=${ACCESS_KEY}/`,
   ],
-  ["a web identity", "web_identity_token_file = HOME/token", "WebIdentityToken=identity"],
 ])("assumes the role of a profile with keys and %s", async (_, lines, proof) => {
   const { s3, home, open } = await startS3({});
   const issuer = await startIssuer();
-  writeFileSync(join(home, "token"), "identity");
-  writeFileSync(join(home, "config"), KEYS_AND_ROLE + lines.replace("HOME", home));
+  writeFileSync(join(home, "config"), KEYS_AND_ROLE + lines);
   await (await open()).list();
   expect(s3.lastHeaders["x-amz-security-token"]).toBe("session-1");
   expect(issuer.proof).toContain(proof);
@@ -164,8 +169,8 @@ it.each([
   ],
   ["source_profile = typo", "check the profile default"],
   ["credential_source = Environment", "check the profile default"],
-  ["web_identity_token_file = /nonexistent", "ENOENT"],
-  ["source_profile: default", '"key = value" lines'],
+  ["web_identity_token_file = /nonexistent", "its role was not assumed"],
+  ["source_profile: default", "line 5: the AWS SDK ignores this line"],
 ])(
   "uses neither the keys nor the machine's role if a profile's role has %j",
   async (lines, message) => {
@@ -206,10 +211,9 @@ it("runs credential_process, and does not quote its command line when it fails",
 
 it.each([
   ["indented keys", PROFILE.replaceAll("aws_", "  aws_")],
-  ["colons", PROFILE.replaceAll(" =", ":")],
-  ["upper-case keys and CRLF", PROFILE.replaceAll("aws_", "AWS_").replaceAll("\n", "\r\n")],
+  ["colons in another profile", `${PROFILE}[other]\nregion: other\n`],
+  ["CRLF", PROFILE.replaceAll("\n", "\r\n")],
   ["a Windows-1252 comment", Buffer.from(`# Schlüssel\n${PROFILE}`, "latin1")],
-  ["UTF-16", Buffer.from(`\ufeff${PROFILE}`, "utf16le")],
   ["nested settings", `[default]\nsts =\n  region = nested\n${KEY_LINES}[other]\nregion = other\n`],
 ])("reads a credentials file with %s", async (_, contents) => {
   const { s3, home, open } = await startS3({});
@@ -218,13 +222,27 @@ it.each([
   expect(s3.lastHeaders.authorization).toContain("/us-east-1/s3/");
 });
 
+it.each([
+  ["colons", PROFILE.replaceAll(" =", ":"), "line 2: the AWS SDK ignores"],
+  ["upper-case keys", PROFILE.replaceAll("aws_", "AWS_"), "line 2: the AWS SDK ignores"],
+  ["two spaces in a title", "[profile  default]\n", "line 1: the AWS SDK ignores"],
+  ["UTF-16", Buffer.from(`\ufeff${PROFILE}`, "utf16le"), "must be saved as UTF-8"],
+])("refuses a file with %s instead of using the machine's role", async (_, contents, message) => {
+  const { home, open } = await startS3({});
+  const issuer = await startIssuer();
+  ROLES["an instance role"](home, issuer.url, "");
+  writeFileSync(join(home, "config"), contents);
+  await expect(open()).rejects.toThrow(message);
+  expect(issuer.sessions).toBe(0);
+});
+
 it.each(["AWS_PROFILE", "AWS_DEFAULT_PROFILE"])(
   "prefers variables to the profile in %s",
   async (name) => {
     const { s3, home, open } = await startS3({ ...KEYS, [name]: "shop" });
     writeFileSync(
       join(home, "config"),
-      `[profile  shop]\nregion: auto\n${KEY_LINES.replace(SECRET_KEY, "wrong")}`,
+      `[profile shop]\nregion = auto\n${KEY_LINES.replace(SECRET_KEY, "wrong")}`,
     );
     await (await open()).list();
     expect(s3.lastHeaders.authorization).toContain("/auto/s3/");

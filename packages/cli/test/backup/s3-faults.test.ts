@@ -183,7 +183,7 @@ it("accepts an empty 200 reply to a deletion, which has no body in any case", as
 
 it.each([...FAILURES, ""])("does not take %j for the contents of a backup", async (body) => {
   const { s3, open } = await startS3();
-  s3.fault = { request: /^GET/, status: 200, body, count: 1 };
+  s3.fault = { request: /^GET/, status: 200, body, count: Infinity };
   await expect(buffer((await open()).read("file"))).rejects.toMatchObject({ code: "unreachable" });
 });
 
@@ -199,11 +199,43 @@ it.each([200, 503])("retries when the connection breaks within a %i reply", asyn
 
 it("reports an interrupted download as such, and not as a corrupt backup", async () => {
   const { s3, open } = await startS3();
-  s3.fault = { request: /^GET/, status: 200, body: "contents", count: 1, breaksOff: true };
+  s3.fault = { request: /^GET/, status: 200, body: "contents", count: Infinity, breaksOff: true };
   await expect(buffer((await open()).read("file"))).rejects.toThrow(
     "file: the transfer from S3 was interrupted",
   );
 });
+
+it("continues a download that breaks more often than a request is attempted", async () => {
+  const { s3, open } = await startS3();
+  const store = await open();
+  await write(store, TWO_PARTS);
+  s3.downloadBytesMax = 1_000_000;
+  expect((await buffer(store.read("file"))).equals(TWO_PARTS)).toBe(true);
+  expect(s3.lastHeaders.range).toMatch(/^bytes=\d+-$/);
+});
+
+it("does not continue a download with another version of the object", async () => {
+  const { s3, open } = await startS3();
+  const store = await open();
+  await write(store, SMALL);
+  s3.downloadBytesMax = 100;
+  const pieces = store.read("file")[Symbol.asyncIterator]();
+  await pieces.next();
+  await write(store, THREE_PARTS.subarray(1, 1001));
+  await expect(pieces.next()).rejects.toThrow("PreconditionFailed");
+});
+
+it.each([301, 307, 400])(
+  "follows a redirect with status %i to the bucket's region, once",
+  async (status) => {
+    const { s3, open } = await startS3();
+    s3.redirect = { region: "eu-north-1", status, count: 0 };
+    const store = await open();
+    await write(store, TWO_PARTS);
+    expect(await store.list()).toEqual([{ name: "file", sizeBytes: TWO_PARTS.length }]);
+    expect(s3.redirect.count).toBe(1);
+  },
+);
 
 it("reports the store's own error", async () => {
   const { open } = await startS3();

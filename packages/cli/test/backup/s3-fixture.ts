@@ -1,5 +1,6 @@
 /** A mock of S3 and an environment that leads only to it, for the duration of one test. */
 import { mkdtempSync, rmSync } from "node:fs";
+import { globalAgent } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished, vi } from "vitest";
@@ -29,7 +30,10 @@ export function setVariables(variables: Variables): void {
 export async function startS3(variables: Variables = KEYS): Promise<S3Fixture> {
   const s3 = await S3StandIn.start();
   const home = mkdtempSync(join(tmpdir(), "ferrite-s3-"));
+  // A request for AWS itself fails before it leaves the process.
+  globalAgent.options.lookup = (name, _, done) => done(new Error(`${name} is not the mock`), "");
   onTestFinished(async () => {
+    delete globalAgent.options.lookup;
     vi.unstubAllEnvs();
     rmSync(home, { recursive: true });
     await s3.close();
@@ -44,6 +48,8 @@ export async function startS3(variables: Variables = KEYS): Promise<S3Fixture> {
     AWS_EC2_METADATA_SERVICE_ENDPOINT: s3.endpoint,
     AWS_EC2_METADATA_DISABLED: "true",
     AWS_MAX_ATTEMPTS: "2",
+    // Ferrite may set it, and this restores it after the test.
+    AWS_PROFILE: "",
     ...variables,
   });
   const world = new FakeWorld();

@@ -35,6 +35,10 @@ export class S3StandIn {
   lastHeaders: IncomingMessage["headers"] = {};
   fault: Fault | null = null;
   bucket: string = BUCKET;
+  /** With a region, a request that is signed for another one gets this status. */
+  redirect: { readonly region: string; readonly status: number; count: number } | null = null;
+  /** The connection of a download closes after this many bytes. */
+  downloadBytesMax: number = Infinity;
 
   private constructor() {
     this.#server = createServer((request, response) => {
@@ -72,6 +76,12 @@ export class S3StandIn {
     if (this.#injectFault(request, response)) return;
     const url = new URL(request.url ?? "", this.endpoint);
     if (!isSigned(request, url, body)) return refuse(403, "SignatureDoesNotMatch");
+    const { redirect } = this;
+    if (redirect !== null && !request.headers.authorization!.includes(`/${redirect.region}/`)) {
+      redirect.count++;
+      response.setHeader("x-amz-bucket-region", redirect.region);
+      return refuse(redirect.status, "PermanentRedirect");
+    }
     const [subdomain, port] = (request.headers.host ?? "").split(`.${DOMAIN}:`);
     const fullPath = port === undefined ? url.pathname : `/${subdomain}${url.pathname}`;
     const [, bucket, ...path] = decodeURIComponent(fullPath).split("/");
@@ -84,7 +94,7 @@ export class S3StandIn {
         if (key === "") return void response.end(this.#list(query));
         if (!this.objects.has(key)) return refuse(404, "NoSuchKey");
         if (this.archived.has(key)) return refuse(403, "InvalidObjectState");
-        return void response.end(this.objects.get(key));
+        return this.#download(this.objects.get(key)!, request, response);
       case "PUT":
         this.puts.push({
           sizeBytes: body.length,
@@ -111,6 +121,19 @@ export class S3StandIn {
         else this.#uploads.delete(upload);
         return void response.writeHead(204).end();
     }
+  }
+
+  #download(object: Buffer, { headers }: IncomingMessage, response: ServerResponse): void {
+    const etag = `"${createHash("md5").update(object).digest("hex")}"`;
+    if ((headers["if-match"] ?? etag) !== etag)
+      return void response.writeHead(412).end(errorXml("PreconditionFailed"));
+    const start = Number(/\d+/.exec(headers.range ?? "0")![0]);
+    const body = object.subarray(start);
+    if (start > 0)
+      response.setHeader("content-range", `bytes ${start}-${object.length - 1}/${object.length}`);
+    response.writeHead(start > 0 ? 206 : 200, { etag, "content-length": body.length });
+    if (body.length <= this.downloadBytesMax) response.end(body);
+    else response.write(body.subarray(0, this.downloadBytesMax), () => response.destroy());
   }
 
   #injectFault({ method, url }: IncomingMessage, response: ServerResponse): boolean {

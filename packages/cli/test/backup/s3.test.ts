@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { run } from "../../src/program.ts";
 import { OneNode } from "../user/one-node.ts";
 import { askNode } from "./ask-node.ts";
-import { KEYS, LOCATION, startS3 } from "./s3-fixture.ts";
+import { KEYS, LOCATION, setVariables, startS3 } from "./s3-fixture.ts";
 import { ACCESS_KEY, errorXml, SECRET_KEY } from "./s3-stand-in.ts";
 
 let node: OneNode;
@@ -16,15 +16,15 @@ afterAll(() => node.stop());
 
 it("keeps the newest backups in a bucket, and verifies one from there", async () => {
   const { s3 } = await startS3();
-  const environment = { ...KEYS, AWS_ENDPOINT_URL: `${s3.endpoint}/` };
+  setVariables({ AWS_ENDPOINT_URL: `${s3.endpoint}/` });
   for (let count = 0; count < 4; count++) {
     await askNode(node.port, ["INCR", "count"]);
     const args = ["backup", LOCATION, "--keep", "3", "--json", "--port", node.port];
-    const { errors, printed } = await node.run(args, { environment });
+    const { errors, printed } = await node.run(args);
     expect(errors).toBe("");
     const { path, removed } = JSON.parse(printed[0] ?? "") as { path: string; removed: string[] };
     expect(removed).toHaveLength(count < 3 ? 0 : 1);
-    const verified = await node.run(["backup", "verify", path], { environment });
+    const verified = await node.run(["backup", "verify", path]);
     expect(verified.printed).toContain("intact: the backup can be restored");
   }
   expect(s3.objects.size).toBe(3);

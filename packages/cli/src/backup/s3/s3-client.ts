@@ -9,6 +9,8 @@ import { printable } from "../../terminal/table.ts";
 import { replyFailure } from "./s3-reply.ts";
 import type { S3Settings } from "./s3-settings.ts";
 
+/** A region becomes part of a host name. */
+const REGION = /^[a-z\d][a-z\d-]{0,62}$/;
 const CONNECT_TIMEOUT_MS = 10_000;
 const SILENCE_TIMEOUT_MS = 300_000;
 
@@ -23,13 +25,14 @@ const CONFIRMATIONS: ReadonlyMap<string | undefined, string> = new Map([
 type SdkError = Error & Partial<S3ServiceException> & { readonly code?: string };
 
 export function createS3Client(settings: S3Settings): S3Client {
-  const { credentials, profile, region, endpoint, forcesPathStyle, maxAttempts } = settings;
+  const { credentials, profile, endpoint, forcesPathStyle, maxAttempts } = settings;
+  let { region } = settings;
   // The store receives all data, and the credential providers open connections whose options we cannot set.
   delete process.env["NODE_TLS_REJECT_UNAUTHORIZED"];
   const client = new S3Client({
     credentials,
     profile,
-    region,
+    region: () => Promise.resolve(region),
     maxAttempts,
     ...(endpoint === null ? {} : { endpoint }),
     // Otherwise the SDK uses the path only for an IP address, or for a bucket name that is not valid in a host name.
@@ -52,6 +55,21 @@ export function createS3Client(settings: S3Settings): S3Client {
       if (!("Body" in input && input.Body instanceof Uint8Array)) return next(args);
       const digest = createHash("md5").update(input.Body).digest("base64");
       return next({ ...args, input: { ...input, ContentMD5: digest } });
+    },
+    { step: "initialize" },
+  );
+  // The SDK's `followRegionRedirects` forgets the region after each request, and so would send every part twice.
+  client.middlewareStack.add(
+    (next) => async (args) => {
+      const tried = region;
+      try {
+        return await next(args);
+      } catch (error) {
+        const actual = (error as SdkError).$response?.headers["x-amz-bucket-region"] ?? tried;
+        if (actual === tried || !REGION.test(actual)) throw error;
+        region = actual;
+        return next(args);
+      }
     },
     { step: "initialize" },
   );

@@ -26,8 +26,8 @@ export async function s3Location(
   }
   const [, bucket = "", path = ""] = match;
   const end = path.lastIndexOf("/") + 1;
-  const settings = await readS3Settings(world);
-  const { advice, hasFixedKeys, assumesRole } = settings;
+  const settings = await readS3Settings();
+  const { advice, hasFixedKeys, assumesRole, maxAttempts } = settings;
   const client = createS3Client(settings);
   try {
     const { expiration } = await client.config.credentials();
@@ -38,6 +38,11 @@ export async function s3Location(
     throw new CliError(code, `no credentials for S3: ${advice} (${describeSdkError(error)})`);
   }
   hadCredentials.add(world);
-  const store = new S3Store(client, { bucket, prefix: path.slice(0, end), hasFixedKeys });
+  const store = new S3Store(client, {
+    bucket,
+    prefix: path.slice(0, end),
+    hasFixedKeys,
+    maxAttempts,
+  });
   return { store, name: path.slice(end) || null };
 }

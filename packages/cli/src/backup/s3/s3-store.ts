@@ -1,10 +1,12 @@
 /** Backups under one prefix of a bucket in S3 or a compatible store. */
+import { setTimeout as sleep } from "node:timers/promises";
 import {
   AbortMultipartUploadCommand,
   DeleteObjectCommand,
   GetObjectCommand,
   ListObjectsV2Command,
   S3ServiceException,
+  type GetObjectCommandOutput,
   type S3Client,
 } from "@aws-sdk/client-s3";
 import { Upload } from "@aws-sdk/lib-storage";
@@ -18,6 +20,8 @@ export const PART_BYTES_MIN: number = 8 * 1024 * 1024;
 const PARTS_PLANNED = 5000;
 /** The start of a download that is checked for an error document. No backup file begins like one. */
 const CHECKED_BYTES = 1024;
+/** The pause before a download is resumed grows by this much with each attempt. */
+const RESUME_DELAY_MS = 100;
 const EXPECTED_BYTES_DEFAULT: number = 256 * 1024 ** 3;
 
 export interface S3StoreOptions {
@@ -25,6 +29,8 @@ export interface S3StoreOptions {
   /** Empty, or ending with a slash. */
   readonly prefix: string;
   readonly hasFixedKeys: boolean;
+  /** A download ends when this many attempts in a row have added nothing to it. */
+  readonly maxAttempts: number;
 }
 
 export class S3Store implements BackupStore {
@@ -117,26 +123,30 @@ export class S3Store implements BackupStore {
     return sizeBytes;
   }
 
+  /** An interrupted download continues where it stopped, provided that the object is still the same. */
   async *read(name: string): AsyncGenerator<Buffer> {
-    const { Body, ETag } = await this.#reply(
-      name,
-      this.#client.send(new GetObjectCommand(this.#object(name))),
-    );
-    let isEmpty = true;
-    try {
-      for await (const piece of Body as AsyncIterable<Buffer>) {
-        const failure = isEmpty ? reportedFailure(piece.toString("utf8", 0, CHECKED_BYTES)) : null;
-        if (failure !== null) throw new Error(failure);
-        isEmpty = false;
-        yield piece;
+    let first: GetObjectCommandOutput | undefined;
+    let doneBytes = 0;
+    for (let attempts = 1; ; attempts++) {
+      const rest = doneBytes === 0 ? {} : { Range: `bytes=${doneBytes}-`, IfMatch: first!.ETag };
+      const command = new GetObjectCommand({ ...this.#object(name), ...rest });
+      const reply = await this.#reply(name, this.#client.send(command));
+      if (doneBytes === 0) first = reply;
+      try {
+        for await (const piece of checkedBody(reply, doneBytes, first!.ETag)) {
+          doneBytes += piece.length;
+          attempts = 0;
+          yield piece;
+        }
+        return;
+      } catch (error) {
+        if (doneBytes > 0 && doneBytes === first!.ContentLength) return;
+        if (attempts >= this.#options.maxAttempts) {
+          const text = `the transfer from S3 was interrupted: ${describeSdkError(error)}`;
+          throw new CliError("unreachable", `${this.pathOf(name)}: ${text}`);
+        }
       }
-      // An object that is really empty has an ETag.
-      if (isEmpty && ETag === undefined) throw new Error("the reply is empty");
-    } catch (error) {
-      throw new CliError(
-        "unreachable",
-        `${this.pathOf(name)}: the transfer from S3 was interrupted: ${describeSdkError(error)}`,
-      );
+      await sleep(attempts * RESUME_DELAY_MS);
     }
   }
 
@@ -184,4 +194,27 @@ export class S3Store implements BackupStore {
     }
     return new CliError(error.$metadata.httpStatusCode === 404 ? "notFound" : "refused", text);
   }
+}
+
+/** Yields the body of a reply that must continue the object with this ETag at `startBytes`. */
+async function* checkedBody(
+  { Body, ETag, ContentRange }: GetObjectCommandOutput,
+  startBytes: number,
+  expectedTag: string | undefined,
+): AsyncGenerator<Buffer> {
+  const continues =
+    ETag === expectedTag && ContentRange?.startsWith(`bytes ${startBytes}-`) === true;
+  let isEmpty = true;
+  for await (const piece of Body as AsyncIterable<Buffer>) {
+    if (startBytes > 0 && !continues) throw new Error("the store did not continue it");
+    const failure =
+      isEmpty && startBytes === 0
+        ? reportedFailure(piece.toString("utf8", 0, CHECKED_BYTES))
+        : null;
+    if (failure !== null) throw new Error(failure);
+    isEmpty = false;
+    yield piece;
+  }
+  // An object that is really empty has an ETag.
+  if (isEmpty && (ETag === undefined || startBytes > 0)) throw new Error("the reply is empty");
 }
