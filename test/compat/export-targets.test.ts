@@ -22,6 +22,13 @@ const library = (name: string, global: string): string[] => [
   "LOAD",
   `#!lua name=${name}\n${global}.register_function('${name}', function() return 1 end)`,
 ];
+const USERS = {
+  shop: ">secret ~shop:* &shop:* +@all -@json +json.get -flushall -ferrite.backup -config|set",
+  reader: "nopass %R~* +@read -keys +select|2 +ferrite.status (~shop:* +@hash)",
+  odd: "nopass ~it's (~shop:* +get)",
+  guest: "nopass ~* +get -hello expire-at=4102444800 ops-per-sec=10",
+  tenant: "nopass ~* +get db=1",
+};
 const requests = (...lines: string[]): string[][] => lines.map((line) => line.split(" "));
 
 /** Converts a reply of alternating names and values. */
@@ -173,6 +180,84 @@ describe.skipIf(missingRedisOrValkey() !== null)("an exported file", () => {
     const { summary, theirs } = await exportTo(OLDER_REDIS_SERVER, "--for", "6.2");
     expect(summary).toMatch(/for Redis 5\.0 and later; left out: .*1 function library/);
     expect(await theirs.askOne("XPENDING", "jobs", "workers")).toMatchObject({ 0: 3 });
+  });
+
+  test.each([
+    ["8.8", REDIS_SERVER],
+    ["7.0", OLDER_REDIS_SERVER],
+    ["valkey-9.1", VALKEY_SERVER],
+  ])("comes with users that %s loads and that may do no more than here", async (target, binary) => {
+    await ours.ask(
+      requests(
+        ...Object.entries(USERS).map(([name, rules]) => `ACL SETUSER ${name} reset on ${rules}`),
+      ),
+    );
+    const path = join(node.directory, "users.acl");
+    const words = ["export", join(node.directory, "unused.rdb"), "--users", path, "--for", target];
+    const { code, printed } = await node.run([...words, "--port", node.port]);
+    expect(code).toBe(2);
+    expect(printed).toContain('user "shop": set its password again');
+    expect(printed).toContain(
+      'user "guest": it is off, because the server cannot enforce expire-at, ops-per-sec, -hello',
+    );
+    expect(printed).toContainEqual(expect.stringMatching(/^user "shop": it has lost .*json\.\*/));
+    const [port] = await freePorts(1);
+    const server = await startRedis(port, null, ["--aclfile", path], binary);
+    const theirs = openSession(port);
+    onTestFinished(async () => {
+      theirs.close();
+      await server.stop();
+    });
+    const commands = (await theirs.askOne("COMMAND", "LIST")) as string[];
+    const probes = ["shop", "reader", "odd"].flatMap((user) =>
+      commands.flatMap((command) =>
+        ["shop:1", "other"].flatMap((word) =>
+          [0, 1, 2, 3].map((count) => [
+            "ACL",
+            "DRYRUN",
+            user,
+            ...command.split("|"),
+            ...Array<string>(count).fill(word),
+          ]),
+        ),
+      ),
+    );
+    const [there, here] = [await theirs.ask(probes), await ours.ask(probes)];
+    expect(there.filter((reply) => reply === "OK").length).toBeGreaterThan(500);
+    const infos = await theirs.ask(commands.map((command) => ["COMMAND", "INFO", command]));
+    const countsKeys = new Set(
+      commands.filter((_, at) => JSON.stringify(infos[at]).includes("movablekeys")),
+    );
+    const gained = probes.filter(([, , , command], at) => {
+      // A denial is a string, and an error is about the number of arguments.
+      const denial = here[at];
+      if (there[at] !== "OK" || typeof denial !== "string" || denial === "OK") return false;
+      // Redis 7.0 and Valkey check no key of a PFMERGE without sources, whatever the rules are.
+      if (command === "pfmerge" && probes[at].length === 5) return false;
+      // With an invalid key count, Ferrite denies the request, and Redis refuses it when it runs.
+      return !(countsKeys.has(command) && denial.includes("key"));
+    });
+    expect(gained.map((words) => words.join(" "))).toEqual([]);
+    const allowed = [
+      "shop SET shop:1 v",
+      "shop COMMAND",
+      "reader GET other",
+      "reader SELECT 2",
+      "odd GET shop:1",
+    ];
+    expect(await theirs.ask(requests(...allowed.map((line) => `ACL DRYRUN ${line}`)))).toEqual(
+      allowed.map(() => "OK"),
+    );
+    expect(await theirs.askOne("ACL", "DRYRUN", "shop", "SYNC")).toContain("no permissions");
+    const logIn = (...credentials: string[]): Promise<unknown> =>
+      theirs.askOne("AUTH", ...credentials);
+    await expect(logIn("shop", "secret")).rejects.toThrow("WRONGPASS");
+    await expect(logIn("guest", "x")).rejects.toThrow("WRONGPASS");
+    const tenant = await logIn("tenant", "x").catch(() => "off");
+    expect(tenant).toBe(binary === VALKEY_SERVER ? "OK" : "off");
+    await logIn("default", "x");
+    await theirs.askOne("ACL", "SETUSER", "shop", ">secret");
+    expect(await logIn("shop", "secret")).toBe("OK");
   });
 
   test("has a library that registers through Valkey's `server` only if it is for Valkey", async () => {

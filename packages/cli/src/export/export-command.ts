@@ -1,4 +1,5 @@
 /** `ferrite export`: writes the cluster's keys to an RDB file that Redis can load. */
+import { Readable } from "node:stream";
 import type { Omission } from "@ferrite/node/backup";
 import { ANY_REDIS, type RdbTarget } from "@ferrite/node/rdb";
 import { Command } from "commander";
@@ -44,6 +45,7 @@ Examples:
 interface ExportFlags extends ConnectionFlags, SourceFlags {
   readonly backup?: string;
   readonly for?: RdbTarget;
+  readonly users?: string;
 }
 
 /** `finish` receives the exit status. */
@@ -57,6 +59,7 @@ export function exportCommand(world: World, finish: (code: number) => void): Com
           "the server that must load the file: a Redis version such as 7.0, or valkey-9.0",
           exportTarget,
         )
+        .option("--users <file>", "also write the users, without their passwords, to this ACL file")
         .option(
           "--backup <backup>",
           "export this backup, or a folder's newest one, instead of a running cluster",
@@ -74,6 +77,11 @@ export function exportCommand(world: World, finish: (code: number) => void): Com
       }
       if (flags.fromCluster !== undefined && flags.backup === undefined) {
         throw new CliError("badArgument", "--from-cluster needs --backup with a folder");
+      }
+      if (flags.users === "-")
+        throw new CliError("badArgument", "--users needs the name of a file");
+      if (flags.users !== undefined && (flags.for?.version ?? Infinity) < WIDESPREAD_REDIS) {
+        throw new CliError("badArgument", "--users needs Redis 7.0 or later, or Valkey");
       }
       const place = await backupLocation(world, file);
       if (place.kind === "stream" && world.isTerminal) {
@@ -103,29 +111,61 @@ export function exportCommand(world: World, finish: (code: number) => void): Com
           ? await exportCluster(world, options, write)
           : await exportBackup(world, backup, options, write);
       const path = place.kind === "stream" ? null : place.store.pathOf(place.name ?? FILE_DEFAULT);
+      const userNotes =
+        flags.users === undefined ? [] : await writeUsers(world, flags.users, exported, target);
       const lines = flags.json
         ? [
             JSON.stringify({
               path,
               ...fields(exported, target),
               lostKeys: losses.count || undefined,
+              userNotes: flags.users === undefined ? undefined : userNotes,
             }),
           ]
-        : [...leftOutKeys.map((key) => `left out: ${key}`), text(path, exported, target)];
+        : [
+            ...userNotes,
+            ...leftOutKeys.map((key) => `left out: ${key}`),
+            text(path, exported, target),
+          ];
       for (const line of lines) {
         if (place.kind === "stream") world.complain(line);
         else world.print(line);
       }
       const status = losses.report(world, "the file has all other keys");
-      finish(status === 0 && exported.omissions.text !== "" ? INCOMPLETE : status);
+      finish(
+        status === 0 && (exported.omissions.text !== "" || userNotes.length > 0)
+          ? INCOMPLETE
+          : status,
+      );
     });
 }
 
+/** Returns what the file lacks. */
+async function writeUsers(
+  world: World,
+  path: string,
+  { users }: Exported,
+  target: RdbTarget,
+): Promise<readonly string[]> {
+  const { exportUsers } = await import("@ferrite/node/backup");
+  const { file, notes } = exportUsers(users, target);
+  const place = await backupLocation(world, path);
+  if (place.kind === "store")
+    await place.store.write(place.name ?? "users.acl", Readable.from([file]));
+  return notes.map(([name, note]) => `user ${keyText(name)}: ${note}`);
+}
+
 /** For `--json`. A count of omissions is absent if it is 0. */
-function fields({ since, omissions, ...counts }: Exported, { server }: RdbTarget): object {
+function fields(
+  { keys, libraries, index, sizeBytes, since, omissions }: Exported,
+  { server }: RdbTarget,
+): object {
   const leftOut = Object.values(omissions.keys).reduce((sum, count) => sum + count, 0);
   return {
-    ...counts,
+    keys,
+    libraries,
+    index,
+    sizeBytes,
     [server]: versionText(since),
     ...(leftOut === 0 ? {} : { leftOut, leftOutTypes: omissions.keys }),
     leftOutSearchIndexes: omissions.others.searchIndex,

@@ -10,6 +10,7 @@ import {
   type ReadSegment,
   type SnapshotSource,
   type Omission,
+  type UserTableRecord,
 } from "@ferrite/node/backup";
 import { OLDEST_SERVERS, type RdbTarget } from "@ferrite/node/rdb";
 import { withCliErrors } from "../backup/backup-problem.ts";
@@ -33,6 +34,7 @@ export interface Exported {
   /** The oldest version of the target's server that loads the file. */
   readonly since: number;
   readonly omissions: OmissionCounts;
+  readonly users: UserTableRecord;
 }
 
 export interface ExportOptions {
@@ -114,6 +116,7 @@ async function exportState(
   let doneBytes = 0;
   const written = { key: 0, library: 0 };
   let since = OLDEST_SERVERS[target.server];
+  let users: UserTableRecord | undefined;
   const omissions = new OmissionCounts();
   const show = (progress = ""): void =>
     line.show(() => ({ doneBytes, totalBytes, note: `${written.key} keys${progress}` }));
@@ -145,6 +148,7 @@ async function exportState(
     target,
     facts,
     onLost: losses.onLost,
+    onUsers: (record) => (users = record),
     onProgress: (elements, noun) => show(`, ${elements} elements of a ${noun}`),
     onWritten: (kind, version) => {
       written[kind]++;
@@ -157,7 +161,15 @@ async function exportState(
   });
   try {
     const sizeBytes = await write(pieces);
-    return { keys: written.key, libraries: written.library, index, sizeBytes, since, omissions };
+    return {
+      keys: written.key,
+      libraries: written.library,
+      index,
+      sizeBytes,
+      since,
+      omissions,
+      users: users!,
+    };
   } finally {
     line.clear();
   }

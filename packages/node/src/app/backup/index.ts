@@ -38,6 +38,8 @@ export {
   type ShardFacts,
   type StateFacts,
 } from "../export/state-head.ts";
+export type { UserTableRecord } from "@ferrite/acl";
+export { exportUsers } from "../export/exported-users.ts";
 export { OmissionCounts, type Omission } from "../export/omissions.ts";
 export { snapshotRdbPieces, type SnapshotSource } from "../export/snapshot-rdb.ts";
 export type { Survivor } from "./survivor.ts";

@@ -18,6 +18,8 @@ export interface RdbConversion extends Pick<KeyReading, "onProgress" | "onLost">
   /** The file's auxiliary fields, such as ctime. */
   readonly facts: ReadonlyMap<string, string>;
   readonly onOmitted: (omission: Omission) => void;
+  /** Called with the users of the first source, which an RDB file cannot hold. */
+  readonly onUsers?: (users: StateHeader["users"]) => void;
   /** Called for each key and library in the file, with the oldest version of the target's server that loads it from there. */
   readonly onWritten?: (kind: "key" | "library", since: number) => void;
 }
@@ -54,6 +56,7 @@ async function* contentsOf(
   const headerSince = canRead(target, VALKEY_9) ? VALKEY_9.valkey! : 0;
   let libraries: readonly WrittenLibrary[] | undefined;
   const onHeader = (header: StateHeader): void => {
+    if (libraries === undefined) conversion.onUsers?.(header.users);
     libraries ??= librariesOf(header, conversion);
   };
   for await (const { snapshot, readSegment } of sources) {
