@@ -57,9 +57,6 @@ it.skipIf(missingRedis() !== null)(
     expect((await run("redis-check-rdb", [file])).stdout).toMatch(
       /Checksum OK.*4 keys read.*1 expires/s,
     );
-    expect(await call("SYNC")).toMatchObject({
-      text: expect.stringContaining("cannot replicate") as string,
-    });
   },
 );
 

@@ -117,6 +117,17 @@ export const READERS: Readonly<Record<string, Reader>> = {
     // On a busy machine, the new nodes are still starting.
     scenes: { "ferrite status": { before: "eventually 'ferrite status > /dev/null'" } },
   },
+  "docs/operating/redis-replicas.md": {
+    has: `begin '${NODE_IS_UP}' "ferrite start --data-dir $HOME/.ferrite/node1"
+      printf '10.0.0.5 new-server\\n127.0.0.1 node1\\n' >> /etc/hosts
+      begin 'Ready to accept' 'redis-server --bind 10.0.0.5 --protected-mode no'
+      redis-cli set greeting hello${SHARD_NODE}`,
+    scenes: {
+      "ferrite import --from redis://new-server --compare": {
+        before: "eventually 'redis-cli -h new-server get greeting | grep hello'",
+      },
+    },
+  },
   "docs/reference/benchmarks.md": {
     scenes: {
       "pnpm bench semantic-cache --python python3": SUITE,

@@ -226,17 +226,17 @@ describe("live changes", () => {
     [
       "client-output-buffer-limit",
       "normal 1mb 0 0 pubsub 1 1 1",
-      "normal 1048576 0 0 slave 0 0 0 pubsub 1 1 1",
+      "normal 1048576 0 0 slave 268435456 0 0 pubsub 1 1 1",
     ],
     [
       "client-output-buffer-limit",
       "normal 0 0 0",
-      "normal 0 0 0 slave 0 0 0 pubsub 33554432 8388608 60",
+      "normal 0 0 0 slave 268435456 0 0 pubsub 33554432 8388608 60",
     ],
     [
       "client-output-buffer-limit",
       "",
-      "normal 268435456 0 0 slave 0 0 0 pubsub 33554432 8388608 60",
+      "normal 268435456 0 0 slave 268435456 0 0 pubsub 33554432 8388608 60",
     ],
     [
       "client-output-buffer-limit",

@@ -96,6 +96,7 @@ export class NodeEdge {
     const view = new LiveReplicaView({
       locationOf: () => undefined,
       ...undamaged,
+      config: () => config,
       logger: { warn: () => undefined },
     });
     this.#life = life;

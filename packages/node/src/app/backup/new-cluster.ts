@@ -172,7 +172,7 @@ function headerFor(machine: StateMachine, self: Member): StateHeader {
     levelVersion,
     alarms: [],
   };
-  // The new cluster has no blocked clients.
-  const { waiting: _waiting, ...header } = machine.header();
+  // The new cluster has no blocked clients, and a Redis replica of the old one may have writes that it lacks.
+  const { waiting: _waiting, feed: _feed, ...header } = machine.header();
   return { ...header, sessions: [], anchors: [], members };
 }

@@ -1,16 +1,16 @@
-/** Streams a snapshot to `redis-cli --rdb`, converted as `ferrite export` converts it. */
+/** Streams a snapshot to `redis-cli --rdb` or to a replica, converted as `ferrite export` converts it. */
+import { randomBytes } from "node:crypto";
 import { setImmediate, setTimeout as delay } from "node:timers/promises";
 import type { SnapshotMeta } from "@ferrite/raft";
 import type { Logger } from "pino";
-import type {
-  BackupsView,
-  RdbDownload,
-  SendRdb,
-} from "../../engine/commands/views/backups-view.ts";
-import { ANY_REDIS } from "../../engine/rdb/target.ts";
-import { OmissionCounts } from "./omissions.ts";
+import type { BackupsView } from "../../engine/commands/views/backups-view.ts";
+import type { SyncRequest } from "../../engine/commands/views/feed-view.ts";
+import { ANY_REDIS, type RdbTarget } from "../../engine/rdb/target.ts";
+import type { FeedRecord } from "../../engine/state-machine/feed/change-feed.ts";
+import { OmissionCounts, type Omission } from "./omissions.ts";
 import { gather, type ReadSegment } from "./segment-reading.ts";
 import { findOmissions, snapshotRdbPieces } from "./snapshot-rdb.ts";
+import { keyspaceStart, stateHeader } from "./state-head.ts";
 
 const PIECE_BYTES = 256 * 1024;
 /**
@@ -22,6 +22,7 @@ const MEMORY_FACTOR = 3;
 /** A client that reads nothing for this long is disconnected. */
 const STALL_MS_MAX = 60_000;
 const POLL_MS = 5;
+const MARK_BYTES = 20;
 
 export interface RdbDownloadPorts {
   readonly backups: Pick<BackupsView, "begin" | "read" | "end">;
@@ -32,75 +33,127 @@ export interface RdbDownloadPorts {
   readonly stallMsMax?: number;
 }
 
-/** A node serves one download at a time. */
-export function rdbSender(ports: RdbDownloadPorts): SendRdb {
-  let isSending = false;
-  return (download, done) => {
-    if (isSending) return done("ERR this node is already sending an RDB file; try again later");
-    isSending = true;
-    const finish = (errorText: string | null): void => {
-      isSending = false;
-      ports.backups.end(download.mark);
-      done(errorText);
-    };
-    return void send(ports, download).then(finish, (error: unknown) => {
-      ports.logger.warn({ err: error }, "an RDB download failed; the client's file is incomplete");
-      download.client.close(false);
-      finish(null);
-    });
-  };
+export interface RdbDownload extends Pick<SyncRequest, "client" | "handshake" | "isWanted"> {
+  /** Called before the first byte is sent, with the position of the snapshot in the replication stream. */
+  readonly onStart: (feed: FeedRecord | undefined) => void;
+  /** Only a replica gets a file that lacks something. */
+  readonly onOmitted: (omission: Omission) => void;
 }
 
-async function send(ports: RdbDownloadPorts, download: RdbDownload): Promise<string | null> {
-  const { client, mark, isWanted } = download;
-  const reader = { hasGone: () => !isWanted() };
+/** The message is meant for the client. */
+export class SyncRefused extends Error {
+  override readonly name: string = "SyncRefused";
+}
+
+/** A node serves one download at a time. */
+export class RdbSender {
+  readonly #ports: RdbDownloadPorts;
+  #isSending = false;
+
+  constructor(ports: RdbDownloadPorts) {
+    this.#ports = ports;
+  }
+
+  /** @throws SyncRefused, or the error that has interrupted the file */
+  async send(download: RdbDownload): Promise<void> {
+    if (this.#isSending)
+      throw new SyncRefused("ERR this node is already sending an RDB file; try again later");
+    this.#isSending = true;
+    const name = randomBytes(MARK_BYTES).toString("hex");
+    try {
+      await send(this.#ports, download, name);
+    } finally {
+      this.#isSending = false;
+      this.#ports.backups.end(name);
+    }
+  }
+}
+
+async function send(ports: RdbDownloadPorts, download: RdbDownload, name: string): Promise<void> {
+  const { client, handshake, isWanted } = download;
+  const reader = { hasGone: () => false };
   const held = await new Promise<SnapshotMeta | string>((resolve) =>
-    ports.backups.begin(mark, { isFresh: true, withSegments: true, reader }, resolve),
+    ports.backups.begin(name, { isFresh: true, withSegments: true, reader }, resolve),
   );
-  if (typeof held === "string") return held;
+  if (typeof held === "string") throw new SyncRefused(held);
   if (held.sizeBytes * MEMORY_FACTOR > ports.freeMemoryBytes()) {
-    return `OOM an RDB download needs ${MEMORY_FACTOR} times the size of the data in memory as free memory on the node; use \`ferrite export\` instead`;
+    throw new SyncRefused(
+      `OOM an RDB download needs ${MEMORY_FACTOR} times the size of the data in memory as free memory on the node; use \`ferrite export\` instead`,
+    );
   }
-  const snapshot = (): AsyncGenerator<Buffer> => heldPieces(ports, mark, 0, held.sizeBytes);
-  // Once the file has begun, `redis-cli` can no longer be told that it is incomplete.
-  const omissions = new OmissionCounts();
-  await findOmissions(snapshot(), { target: ANY_REDIS, onOmitted: omissions.add });
-  if (omissions.text !== "") {
-    return `ERR the RDB file would lack ${omissions.text}; \`ferrite export\` writes everything else, and \`ferrite backup\` everything`;
-  }
-  client.push(Buffer.from(`$EOF:${mark}\r\n`));
+  const read = (startBytes: number, sizeBytes: number): Promise<Buffer> =>
+    gather(heldPieces(ports, name, startBytes, sizeBytes), sizeBytes);
+  const snapshot = (): AsyncGenerator<Buffer> => heldPieces(ports, name, 0, held.sizeBytes);
+  const target = targetOf(handshake.valkeyVersion);
+  if (!handshake.wantsStream) await refuseOmissions(snapshot(), target);
   const facts = new Map([
     ["ferrite-index", String(held.index)],
     ["ctime", String(Math.floor(Date.now() / 1000))],
   ]);
-  const readSegment: ReadSegment = ({ sizeBytes }, startBytes) =>
-    gather(heldPieces(ports, mark, held.sizeBytes + startBytes, sizeBytes), sizeBytes);
-  const pieces = snapshotRdbPieces([{ snapshot: snapshot(), readSegment }], {
-    target: ANY_REDIS,
-    facts,
-    onWritten: ports.mayBlock,
-    onOmitted: () => {
-      throw new Error("Redis cannot load a part of the snapshot");
-    },
-  });
-  for await (const piece of pieces) {
+  const readSegment: ReadSegment = ({ sizeBytes }, at) => read(held.sizeBytes + at, sizeBytes);
+  const file = (onOmitted: RdbDownload["onOmitted"]): AsyncGenerator<Buffer> =>
+    snapshotRdbPieces([{ snapshot: snapshot(), readSegment }], {
+      target,
+      facts,
+      onWritten: ports.mayBlock,
+      onOmitted,
+    });
+  // For a client that needs the length first, the snapshot is converted twice, so that the file is never held.
+  let lengthBytes = 0;
+  for await (const piece of handshake.readsMark ? [] : file(() => undefined))
+    lengthBytes += piece.length;
+  const headerEnd = keyspaceStart(await read(0, 4))!;
+  const { feed } = stateHeader(await read(0, headerEnd), headerEnd);
+  const mark = randomBytes(MARK_BYTES).toString("hex");
+  let isFirst = true;
+  for await (const piece of file(handshake.wantsStream ? download.onOmitted : refuseOmission)) {
+    if (isFirst) {
+      download.onStart(feed);
+      client.push(Buffer.from(handshake.readsMark ? `$EOF:${mark}\r\n` : `$${lengthBytes}\r\n`));
+      isFirst = false;
+    }
     for (let at = 0; at < piece.length; at += PIECE_BYTES) {
-      await drained(download, ports.stallMsMax ?? STALL_MS_MAX);
+      if (!(await drained(client, isWanted, ports)))
+        throw new Error("the client has disconnected or lost its permission");
       client.push(piece.subarray(at, at + PIECE_BYTES));
     }
   }
-  client.push(Buffer.from(mark));
-  return null;
+  if (handshake.readsMark) client.push(Buffer.from(mark));
 }
 
-async function drained({ client, isWanted }: RdbDownload, stallMsMax: number): Promise<void> {
+function targetOf(valkeyVersion: string | null): RdbTarget {
+  if (valkeyVersion === null) return ANY_REDIS;
+  const [major, minor] = valkeyVersion.split(".").map(Number);
+  return { server: "valkey", version: major * 100 + minor };
+}
+
+/** Once the file has begun, `redis-cli` can no longer be told that it is incomplete. @throws SyncRefused */
+async function refuseOmissions(snapshot: AsyncIterable<Buffer>, target: RdbTarget): Promise<void> {
+  const omissions = new OmissionCounts();
+  await findOmissions(snapshot, { target, onOmitted: omissions.add });
+  if (omissions.text === "") return;
+  throw new SyncRefused(
+    `ERR the RDB file would lack ${omissions.text}; \`ferrite export\` writes everything else, and \`ferrite backup\` everything`,
+  );
+}
+
+function refuseOmission(): never {
+  throw new Error("Redis cannot load a part of the snapshot");
+}
+
+/** Waits until the client has room for another piece. Returns false if `isWanted` does. @throws if the client stops reading */
+export async function drained(
+  client: SyncRequest["client"],
+  isWanted: () => boolean,
+  { stallMsMax = STALL_MS_MAX }: RdbDownloadPorts,
+): Promise<boolean> {
   await setImmediate();
   for (let waitedMs = 0; isWanted(); waitedMs += POLL_MS) {
-    if (client.outputBufferBytes() <= PIECE_BYTES) return;
+    if (client.outputBufferBytes() <= PIECE_BYTES) return true;
     if (waitedMs >= stallMsMax) throw new Error("the client has stopped reading");
     await delay(POLL_MS);
   }
-  throw new Error("the client has disconnected or lost its permission");
+  return false;
 }
 
 async function* heldPieces(

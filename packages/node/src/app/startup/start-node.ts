@@ -215,6 +215,7 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
   if (probes !== null) parts.add("pings", () => probes.stop());
   const view = new LiveReplicaView({
     logger,
+    config: () => settings.current(),
     replica: running.replica,
     genesis: links.genesis,
     self: links.self,

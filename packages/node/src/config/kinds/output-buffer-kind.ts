@@ -1,7 +1,4 @@
-/**
- * Parses `client-output-buffer-limit`: groups of `class hard soft seconds`. Replicas are never clients in Ferrite, so
- * the limit of their class is stored and shown but has no effect.
- */
+/** Parses `client-output-buffer-limit`: groups of `class hard soft seconds`. */
 import {
   accept,
   formatBytes,

@@ -20,7 +20,6 @@ const IGNORED_GROUPS: readonly (readonly [Instead, string])[] = [
   [null, "replica-announced replica-ignore-disk-write-errors propagation-error-behavior"],
   [null, "min-replicas-max-lag min-slaves-max-lag tls-replication tls-cluster"],
   [null, "dual-channel-replication-enabled replica-full-sync-buffer-limit repl-mptcp import-mode"],
-  ["log-cache-bytes", "repl-backlog-size"],
   ["member-priority", "replica-priority slave-priority"],
   ["client-announce", "replica-announce-ip replica-announce-port slave-announce-ip"],
   ["client-announce", "slave-announce-port"],

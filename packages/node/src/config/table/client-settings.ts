@@ -165,13 +165,13 @@ export const CLIENT_SETTINGS: SettingTable<ClientConfig> = {
     name: "client-output-buffer-limit",
     group: "clients",
     kind: outputBufferLimits,
-    defaultText: "normal 256mb 0 0 pubsub 32mb 8mb 60",
+    defaultText: "normal 256mb 0 0 replica 256mb 0 0 pubsub 32mb 8mb 60",
     about:
       "Limits on the replies buffered for a client that does not read them. The client is " +
       "disconnected when it exceeds the hard limit, or stays above the soft limit for the given " +
       "seconds. 0 means no limit. Subscribers use the class `pubsub`. As in Redis, each line of " +
-      "a file sets one or more client classes; the `replica` class is accepted but has no " +
-      "effect.",
+      "a file sets one or more client classes. For Redis replicas only the hard limit of the " +
+      "class `replica` counts, and it limits how far they may fall behind.",
     live: true,
   },
   maxMemoryBytes: {

@@ -11,6 +11,7 @@ export interface StorageConfig {
   readonly repairDamagedDisk: boolean;
   readonly snapshotLogBytes: number;
   readonly logCacheBytesMax: number;
+  readonly replBacklogBytes: number;
 }
 
 export const STORAGE_SETTINGS: SettingTable<StorageConfig> = {
@@ -50,5 +51,15 @@ export const STORAGE_SETTINGS: SettingTable<StorageConfig> = {
     about:
       "Amount of the Raft log cached in memory. A follower that lags further behind is served " +
       "from the leader's disk.",
+  },
+  replBacklogBytes: {
+    name: "repl-backlog-size",
+    group: "storage",
+    kind: bytes({ min: 1, max: 64 * GIBIBYTE }),
+    defaultText: "64mb",
+    about:
+      "Amount of the replication stream that each node keeps in memory, so that a Redis replica " +
+      "can resume without a full copy. It is used only while the cluster has such replicas.",
+    live: true,
   },
 };

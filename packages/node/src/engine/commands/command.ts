@@ -17,6 +17,7 @@ import type { ClientView, Unblock } from "./views/client-view.ts";
 import type { DocumentSearchView, SearchReader } from "./views/document-search-view.ts";
 import type { ElementSearchView } from "./views/element-search-view.ts";
 import type { ServerView } from "./views/server-view.ts";
+import type { EffectsView } from "./views/feed-view.ts";
 import type { WaitQueues } from "./wait-queues.ts";
 import type { BudgetView, Cost } from "./views/budget-view.ts";
 import type { SearchIndexes } from "./search-indexes.ts";
@@ -300,6 +301,8 @@ export interface WriteContext extends KeyContext {
   /** See `CommandTable.renames`. */
   readonly renames?: string;
   readonly audience?: AudienceView | null;
+  /** The stream for Redis replicas, while there is one. */
+  readonly effects?: EffectsView | null;
   readonly scripts: ScriptsView;
   readonly computations: Computations;
   /** Only for a command without key specifications, and absent in scripts. */

@@ -19,6 +19,7 @@ import {
   versionMarkAt,
   versionMarkEnd,
 } from "./command-record.ts";
+import type { ChangeFeed } from "./feed/change-feed.ts";
 import type { KeyChanges } from "./key-changes.ts";
 import type { WriteClient } from "./write-client.ts";
 import type { Budget } from "./budget/budget.ts";
@@ -120,6 +121,10 @@ export class ApplyContext implements WriteContext {
     this.commandStart = renamesEnd(buffer, renamesAt, end);
     this.renames = renamesIn(buffer, renamesAt, this.commandStart);
     return this.commandStart;
+  }
+
+  get effects(): ChangeFeed | null {
+    return this.changes.feed;
   }
 
   get outlet(): ScriptOutlet | null {

@@ -5,7 +5,6 @@
 import type { Keyspace } from "@ferrite/storage";
 import type { WriteCommand } from "../commands/command.ts";
 import { isFull, KEYSPACE_FULL } from "../commands/memory-refusals.ts";
-import type { Reply } from "../resp/reply.ts";
 import type { ApplyContext } from "./apply-context.ts";
 import type { ApplyListener } from "./apply-listener.ts";
 import { RequestStopped, type AtomicRequests } from "./atomic-requests.ts";
@@ -116,12 +115,13 @@ export class CommandsInApply {
     try {
       budget?.admit(command.cost, argv, nowMs);
       command.run(context);
+      context.effects?.ran(command, context);
       budget?.settle();
       client?.writeRan?.(command, argv);
     } catch (error) {
       budget?.release();
       if (keyspace.journal.isOpen) throw stopFor(command, error, listener);
-      threw(command, error, reply, listener);
+      threw(command, error, context, listener);
     }
   }
 
@@ -137,8 +137,9 @@ export class CommandsInApply {
     keyspace.makeRoom();
     try {
       command.run(context);
+      context.effects?.ran(command, context);
     } catch (error) {
-      threw(command, error, context.reply, listener);
+      threw(command, error, context, listener);
     }
     return true;
   }
@@ -164,8 +165,10 @@ export class CommandsInApply {
       budget?.begin();
       budget?.admit(command.cost, argv, nowMs);
       command.waits!.serve(context, index);
+      context.effects?.ran(command, context);
+      context.effects?.endRequest();
     } catch (error) {
-      threw(command, error, reply, listener);
+      threw(command, error, context, listener);
     }
   }
 }
@@ -200,7 +203,7 @@ function stopFor({ name }: WriteCommand, error: unknown, listener: ApplyListener
 function threw(
   { name }: WriteCommand,
   error: unknown,
-  reply: Reply,
+  { reply, changes }: ApplyContext,
   listener: ApplyListener,
 ): void {
   if (error instanceof OverBudget) return reply.error(error.replyText);
@@ -210,4 +213,5 @@ function threw(
   reply.error(INTERNAL_ERROR);
   // Part of the reply may already be written, and part of the write applied.
   reply.breakOff?.();
+  changes.endFeed();
 }

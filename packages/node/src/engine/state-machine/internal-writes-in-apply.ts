@@ -11,6 +11,7 @@ import type { ApplyListener } from "./apply-listener.ts";
 import type { ClusterSettings } from "./cluster-settings.ts";
 import { BatchKind, NODE_ACTOR_ID, uuidText, type BatchReader } from "./batch.ts";
 import { unreadableEntry } from "./errors.ts";
+import { ChangeFeed } from "./feed/change-feed.ts";
 import { InternalWrite, readInternalWrite } from "./internal-writes.ts";
 import type { MembersInApply } from "./members-in-apply.ts";
 import { applyUsersWrite, usersWriteKind, type UsersWriteKind } from "./users-writes.ts";
@@ -19,6 +20,7 @@ import type { WaitingService } from "./waiting-service.ts";
 import { applyWaitingWrite } from "./waiting-writes.ts";
 import { NODE_ONLY, type WriteCheck } from "./write-check.ts";
 import { withSharedSettings } from "../shards/map-changes.ts";
+import { ALL_SLOTS, formatSlots } from "../shards/slots.ts";
 import { watchingRule } from "./shards/isolation-in-apply.ts";
 import { applyShardWrite, type ShardParts } from "./shards/shards-in-apply.ts";
 
@@ -81,6 +83,7 @@ export class InternalWritesInApply {
       const { waiting, subscribers } = this.#parts;
       if (words[0] === InternalWrite.Subscribers)
         return replyCount(reply, subscribers.apply(words.slice(1)));
+      if (words[0] === InternalWrite.RenewFeed) return this.#renewFeed(place, words[1], reply);
       const waiters = applyWaitingWrite(waiting, words, reader.originKey, listener);
       if (waiters !== null) return replyCount(reply, waiters);
     }
@@ -116,7 +119,22 @@ export class InternalWritesInApply {
       if (command !== null) return check.commandRefusal(this.#reader, timeMs, command);
       return this.#reader.recordUserId === NODE_ACTOR_ID ? null : NODE_ONLY;
     };
-    return applyShardWrite(shardParts, word, { index, listener, refusal });
+    const { shards, changes } = shardParts;
+    const ownedSlots = (): string => formatSlots(shards.record?.owned ?? ALL_SLOTS);
+    const before = ownedSlots();
+    const outcome = applyShardWrite(shardParts, word, { index, listener, refusal });
+    // The keys of a slot come and go without commands, so replicas need a new copy.
+    if (ownedSlots() !== before) changes.endFeed();
+    changes.feed?.followLibraries();
+    return outcome;
+  }
+
+  #renewFeed({ timeMs }: WritePlace, id: string, reply: Reply): void {
+    const { changes, keyspace, scripts, members } = this.#parts.shardParts;
+    if (members.level < LEVEL_0_4) return reply.error("ERR unknown internal write in the log");
+    const first = { id, offset: 0, renewedAtMs: timeMs };
+    (changes.feed ??= new ChangeFeed(first, keyspace, scripts.libraries)).renew(timeMs);
+    return reply.ok();
   }
 
   #changeSettings({ timeMs }: WritePlace, [name, ...words]: readonly string[], reply: Reply): void {
@@ -197,6 +215,8 @@ export class InternalWritesInApply {
     const { membership, settings, shardParts } = this.#parts;
     const before = shardParts.members.level;
     membership.raise(words);
+    // Another release may translate the same writes into other bytes.
+    shardParts.changes.endFeed();
     this.#parts.anchors.nameKey ??= words.at(3);
     const { level } = shardParts.members;
     if (before === FEATURE_LEVEL_MIN && level >= LEVEL_0_3) settings.adoptNewDefaults();

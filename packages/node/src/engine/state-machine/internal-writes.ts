@@ -37,6 +37,8 @@ export const InternalWrite = {
   GiveBack: "waiting.return",
   /** The subscriber counts of a node (subscriber-table.ts), from feature level 12. */
   Subscribers: "subscribers",
+  /** A node has a Redis replica (feed/change-feed.ts), from feature level 12. The word is the ID for a new stream. */
+  RenewFeed: "feed.renew",
   /** Writes of a sharded cluster (shards/shard-writes.ts). */
   Shard: "shard",
   CopyShared: "shard.copy",

@@ -4,6 +4,7 @@ import { ENTRIES_RELEASED, KeyEvent } from "../commands/key-event.ts";
 import type { ApplyTimeSlice } from "./apply-time-slice.ts";
 import type { ChangedKey } from "./spills.ts";
 import { ChangeStamps } from "./change-stamps.ts";
+import type { ChangeFeed, FeedListener } from "./feed/change-feed.ts";
 import { HELD_EVENT_BYTES, HeldEvents } from "./held-events.ts";
 
 /** A local listener for key changes, such as WATCH, client-side caching or keyspace notifications. */
@@ -79,6 +80,9 @@ export class KeyChanges implements KeyObserver {
   reads: AwaitedReads | null = null;
   /** Part of the replicated state from the feature level that introduces WATCH. */
   readonly stamps: ChangeStamps = new ChangeStamps();
+  /** Part of the replicated state, and null unless Redis replicas follow the cluster. */
+  feed: ChangeFeed | null = null;
+  feedListener: FeedListener | null = null;
   isCounting = false;
   /** Called when all keys of database 0 are removed. */
   onFlush: (() => void) | null = null;
@@ -104,6 +108,7 @@ export class KeyChanges implements KeyObserver {
   /** A request that can be rolled back begins. */
   begin(): void {
     this.stamps.begin();
+    this.feed?.begin();
     this.#readyBefore = this.waiting?.readyCount ?? 0;
     this.#expiredBefore = this.#expiredCount;
     this.#changedBefore = this.changedKeys?.length ?? 0;
@@ -116,6 +121,7 @@ export class KeyChanges implements KeyObserver {
 
   rollBack(): void {
     this.stamps.rollBack();
+    this.feed?.rollBack();
     if (this.waiting !== null) this.waiting.readyCount = this.#readyBefore;
     this.#held.forget();
     this.#expiredCount = this.#expiredBefore;
@@ -129,6 +135,7 @@ export class KeyChanges implements KeyObserver {
     if (this.isCounting && kind !== KeyEvent.Expired)
       this.stamps.note(buffer, start, end, database);
     this.changedKeys?.push({ key: Buffer.from(buffer.subarray(start, end)), database });
+    this.feed?.note(buffer, start, end, event);
     const { changeListener, waiting, reads } = this;
     if (waiting !== null && waiting.isAwaited)
       waiting.keyChanged(buffer, start, end, database, event);
@@ -147,6 +154,7 @@ export class KeyChanges implements KeyObserver {
   happened(buffer: Uint8Array, start: number, end: number, kind: KeyEvent, event: string): void {
     const { changeListener, waiting } = this;
     const { database } = this.#place;
+    if (kind === KeyEvent.Stream) this.feed?.note(buffer, start, end, event);
     if (event === GROUP_IS_GONE || event === ENTRIES_RELEASED)
       waiting?.keyChanged(buffer, start, end, database, event);
     if (event === ENTRIES_RELEASED) return;
@@ -180,6 +188,10 @@ export class KeyChanges implements KeyObserver {
     this.changed(buffer, start, end, KeyEvent.Expired, "expired");
   }
 
+  fieldExpired(buffer: Uint8Array, start: number, end: number): void {
+    this.feed?.fieldExpired(buffer, start, end);
+  }
+
   keyOverdue(buffer: Uint8Array, start: number, end: number, fields: number): void {
     this.changeListener?.keyOverdue?.(buffer, start, end, fields, this.#place.database);
   }
@@ -191,7 +203,13 @@ export class KeyChanges implements KeyObserver {
     return count;
   }
 
+  /** A database was flushed. Null means all databases. */
   allChanged(database: number | null): void {
+    this.feed?.add([database === null ? "FLUSHALL" : "FLUSHDB", "ASYNC"]);
+    this.#notifyAll(database);
+  }
+
+  #notifyAll(database: number | null): void {
     const { changeListener, waiting, reads } = this;
     if ((database ?? 0) === 0) this.onFlush?.();
     if (waiting !== null) waiting.allChanged();
@@ -203,13 +221,27 @@ export class KeyChanges implements KeyObserver {
   /** Two databases were swapped. */
   exchanged(first: number, second: number): void {
     if (this.isCounting) this.stamps.noteAll();
-    this.allChanged(first);
-    this.allChanged(second);
+    this.feed?.add(["SWAPDB", String(first), String(second)]);
+    this.#notifyAll(first);
+    this.#notifyAll(second);
+  }
+
+  /** Passes the effects of a finished entry on to replicas. */
+  endEntry(timeMs: number): void {
+    if (this.feed?.endEntry(timeMs, this.feedListener) === false) this.endFeed();
+  }
+
+  /** The next replica starts a stream with another ID, so all replicas need a full copy. */
+  endFeed(): void {
+    this.feed = null;
+    this.feedListener?.interrupted();
   }
 
   /** Takes over the listeners of the state that this one replaces. */
   replace(other: KeyChanges): void {
     this.changeListener = other.changeListener;
+    this.feedListener = other.feedListener;
+    this.feedListener?.interrupted();
     this.reads = other.reads;
     if (this.reads !== null) this.reads.allChanged();
     if (this.changeListener !== null && this.changeListener.listens)

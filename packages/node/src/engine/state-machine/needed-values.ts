@@ -83,6 +83,8 @@ export class NeededValues {
   readonly records: number[] = [];
   /** Other values may be read as well: those that a script has not declared, or those beyond the limit. */
   isIncomplete = false;
+  /** Like `isIncomplete`, but without the requests that are rolled back if such a read fails, which scripts and SORT are from level 12. */
+  mayFailRead = false;
   /** One of the values names further ones, which can be found once it is loaded. */
   namesMore = false;
   readonly #keyspace: KeyspaceApi;
@@ -117,6 +119,7 @@ export class NeededValues {
     // After SWAPDB, the later commands of an entry find other values than they would now.
     if (command.group === "scripting" || command.name === "swapdb" || hasPatterns)
       this.isIncomplete = true;
+    if (command.name === "swapdb") this.mayFailRead = true;
     withDatabase(keyspace, database, () => {
       forEachColdKey(keyspace, command, argv, (ref) => this.add(ref));
       if (hasPatterns && command.name.startsWith("sort")) this.#addSortKeys(argv);
@@ -209,6 +212,6 @@ export class NeededValues {
     if (this.#bytes <= NEEDED_BYTES_MAX || this.places.length === 0) {
       this.places.push(place);
       this.records.push(this.#record);
-    } else this.isIncomplete = true;
+    } else this.isIncomplete = this.mayFailRead = true;
   }
 }

@@ -6,10 +6,39 @@ import type { Keyspace } from "@ferrite/storage";
 import type { EvictionPolicy } from "../commands/setting-declarations.ts";
 import { isVolatileOnly } from "../commands/memory-refusals.ts";
 import { KeyEvent } from "../commands/key-event.ts";
-import type { BatchReader } from "./batch.ts";
+import type { ApplyListener } from "./apply-listener.ts";
+import { BatchKind, type BatchReader } from "./batch.ts";
+import type { ClusterSettings } from "./cluster-settings.ts";
 import type { KeyChanges } from "./key-changes.ts";
 import { SlotState, type ShardState } from "../shards/shard-state.ts";
 import { slotOf } from "../shards/slots.ts";
+
+interface RemovalParts {
+  readonly keyspace: Keyspace;
+  readonly changes: KeyChanges;
+  readonly shards: ShardState;
+  readonly settings: ClusterSettings;
+  readonly timeMs: number;
+}
+
+/** Applies a batch of kind "expiry" or "eviction". */
+export function applyRemovals(
+  parts: RemovalParts,
+  reader: BatchReader,
+  listener: ApplyListener,
+): void {
+  const { keyspace, changes, shards, timeMs } = parts;
+  const { maxMemoryPolicy: policy } = parts.settings.current;
+  const isExpiry = reader.kind === BatchKind.Expiry;
+  let evicted = 0;
+  keyspace.database = reader.database;
+  listener.removing?.(isExpiry ? "expire-cycle" : "eviction-cycle");
+  if (isExpiry) applyExpiry(keyspace, reader, { timeMs, changes });
+  else evicted = applyEviction(keyspace, reader, { policy, timeMs, changes, shards });
+  listener.removing?.(null);
+  keyspace.database = 0;
+  if (evicted > 0) listener.evicted?.(evicted);
+}
 
 /**
  * Removes keys and hash fields that have expired at the entry's time, so a key that was rewritten meanwhile stays. Each entry also frees

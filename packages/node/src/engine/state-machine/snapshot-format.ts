@@ -135,6 +135,7 @@ function checkHeader(value: unknown): StateHeader {
     ...(searchIndexes === undefined ? {} : { searchIndexes }),
     ...(shard === undefined ? {} : { shard }),
     ...(cold === undefined ? {} : { cold }),
+    ...(header.feed === undefined ? {} : { feed: header.feed }),
     ...(hashSeed === undefined ? {} : { hashSeed }),
     ...(changes === undefined ? {} : { changes }),
   };

@@ -9,6 +9,7 @@ import { canonicalJson } from "./canonical-json.ts";
 import type { ChangeStampsRecord } from "./change-stamps.ts";
 import type { ClusterSettings, ClusterSettingsRecord } from "./cluster-settings.ts";
 import { ReplicaError } from "./errors.ts";
+import { ChangeFeed, type FeedRecord } from "./feed/change-feed.ts";
 import type { KeyChanges } from "./key-changes.ts";
 import { checkLevel } from "./members-in-apply.ts";
 import type { Scripts, ScriptsRecord } from "./scripts/scripts.ts";
@@ -47,6 +48,8 @@ export interface StateHeader {
   readonly shard?: ShardRecord;
   /** The segments of cold values. Absent until tiering is used. */
   readonly cold?: ColdRecord;
+  /** The position of the stream for Redis replicas. Absent while there is none. */
+  readonly feed?: FeedRecord;
   /** When keys changed last, for WATCH. Absent in snapshots of the first release. */
   readonly changes?: ChangeStampsRecord;
 }
@@ -76,6 +79,7 @@ export function headerOf(parts: StateParts): StateHeader {
   const computations = parts.computations.record();
   const searchIndexes = parts.searchIndexes.record();
   const cold = parts.keyspace.cold.segments.record();
+  const feed = parts.changes.feed?.record();
   return {
     sessions: parts.sessions.records(),
     timeMs: parts.timeMs,
@@ -91,6 +95,7 @@ export function headerOf(parts: StateParts): StateHeader {
     ...(searchIndexes === null ? {} : { searchIndexes }),
     ...(parts.shards.record === null ? {} : { shard: parts.shards.record }),
     ...(cold === null ? {} : { cold }),
+    ...(feed === undefined ? {} : { feed }),
     hashSeed: parts.keyspace.hashSeed,
     changes: parts.changes.stamps.record(),
   };
@@ -112,6 +117,12 @@ export function restoreParts(parts: StateParts, header: StateHeader): void {
   readable("search indexes", () => parts.searchIndexes.restore(header.searchIndexes ?? null));
   readable("slots", () => parts.shards.restore(header.shard ?? null));
   readable("cold segments", () => parts.keyspace.cold.segments.restore(header.cold ?? null));
+  readable("position of the replication stream", () => {
+    const { feed } = header;
+    parts.changes.feed = feed
+      ? new ChangeFeed(feed, parts.keyspace, parts.scripts.libraries)
+      : null;
+  });
   const { level, levelVersion: version } = parts.members;
   checkLevel({ level, version, supportedLevel: parts.supportedLevel }, "BAD_SNAPSHOT");
   if (header.hashSeed !== undefined) parts.keyspace.hashSeed = header.hashSeed;
@@ -142,6 +153,7 @@ export function partsHash(parts: StateParts): string {
     ...(searchIndexes === null ? [] : [{ searchIndexes }]),
     ...(parts.shards.record === null ? [] : [{ shard: parts.shards.record }]),
     ...(cold === null ? [] : [{ cold }]),
+    ...(parts.changes.feed === null ? [] : [{ feed: parts.changes.feed.record() }]),
   ]);
   return `${parts.timeMs}-${parts.users.stateHash()}-${small}`;
 }

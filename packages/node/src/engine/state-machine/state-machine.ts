@@ -31,7 +31,7 @@ import { isInternalWrite } from "./internal-writes.ts";
 import { MembersInApply } from "./members-in-apply.ts";
 import { InternalWritesInApply, type WritePlace } from "./internal-writes-in-apply.ts";
 import { Lookahead } from "./lookahead.ts";
-import { applyEviction, applyExpiry } from "./removals-in-apply.ts";
+import { applyRemovals } from "./removals-in-apply.ts";
 import { CommandsOfLevel } from "./scripts/commands-of-level.ts";
 import { Scripts } from "./scripts/scripts.ts";
 import { applySpill, readSpillParameters, spillChanged } from "./spills.ts";
@@ -274,6 +274,7 @@ export class StateMachine {
     } else if (entry.kind === EntryKind.Configuration) {
       this.#configure(entry, listener);
     }
+    this.changes.endEntry(this.#timeMs);
     this.#appliedIndex = entry.index;
     this.#appliedTerm = entry.term;
   }
@@ -323,7 +324,7 @@ export class StateMachine {
     this.changes.changedKeys = this.settings.current.debugSpillBytes > 0 ? [] : null;
     if (reader.kind === BatchKind.Spill) return this.#applySpill(entry);
     if (reader.kind === BatchKind.Expiry || reader.kind === BatchKind.Eviction) {
-      this.#removeKeys(reader, listener);
+      applyRemovals(this, reader, listener);
       const place = { index: entry.index, timeMs: this.#timeMs, node: "" };
       return { clients: null, place, hasCommands: false, ran: 0, awaited: null };
     }
@@ -391,6 +392,7 @@ export class StateMachine {
         return false;
       }
       begun.ran++;
+      this.changes.feed?.endRequest();
       if (this.#context.audience.awaitsMessage) this.#context.audience.report(listener, place.node);
       if (this.changes.changedKeys !== null) this.#spillChanged(false);
       this.#observer?.commandFinished(begun.ran);
@@ -478,19 +480,5 @@ export class StateMachine {
     const bytesMin = this.settings.current.debugSpillBytes || Infinity;
     spillChanged(this.keyspace, this.changes.changedKeys!, bytesMin);
     if (seals) this.keyspace.cold.segments.seal();
-  }
-
-  #removeKeys(reader: BatchReader, listener: ApplyListener): void {
-    const { keyspace, changes, shards, timeMs } = this;
-    const { maxMemoryPolicy: policy } = this.settings.current;
-    const isExpiry = reader.kind === BatchKind.Expiry;
-    let evicted = 0;
-    keyspace.database = reader.database;
-    listener.removing?.(isExpiry ? "expire-cycle" : "eviction-cycle");
-    if (isExpiry) applyExpiry(keyspace, reader, { timeMs, changes });
-    else evicted = applyEviction(keyspace, reader, { policy, timeMs, changes, shards });
-    listener.removing?.(null);
-    keyspace.database = 0;
-    if (evicted > 0) listener.evicted?.(evicted);
   }
 }

@@ -13,6 +13,7 @@ const NOT_BY_CATEGORY: ReadonlySet<string> = new Set([
   "lastsave",
   "latency|histogram",
   "latency|latest",
+  "replconf",
   "role",
   "slowlog|get",
   "slowlog|len",

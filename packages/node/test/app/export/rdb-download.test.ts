@@ -2,7 +2,7 @@ import { expect, it, vi } from "vitest";
 import type { SnapshotMeta } from "@ferrite/raft";
 import { snapshotOf } from "../../../../storage/test/keyspace/snapshot-taking.ts";
 import { Keyspace } from "@ferrite/storage";
-import { rdbSender, type RdbDownloadPorts } from "../../../src/app/export/rdb-download.ts";
+import { RdbSender, type RdbDownloadPorts } from "../../../src/app/export/rdb-download.ts";
 
 /** A header that is an empty map, and no keys. */
 const STATE = Buffer.concat([
@@ -14,11 +14,12 @@ function prepared(ports: Partial<RdbDownloadPorts> = {}, waitingBytes = 0) {
   const end = vi.fn<() => void>();
   const sent: Uint8Array[] = [];
   const client = {
+    address: "",
     push: (bytes: Uint8Array) => void sent.push(bytes),
     outputBufferBytes: () => waitingBytes,
     close: vi.fn<() => void>(),
   };
-  const send = rdbSender({
+  const sender = new RdbSender({
     backups: {
       begin: (_name, _how, done) => done({ index: 1, sizeBytes: STATE.length } as SnapshotMeta),
       read: (_name, _range, done) => done(STATE),
@@ -29,33 +30,51 @@ function prepared(ports: Partial<RdbDownloadPorts> = {}, waitingBytes = 0) {
     mayBlock: () => undefined,
     ...ports,
   });
-  const download = (isWanted = true) =>
-    new Promise((resolve) => send({ client, mark: "mark", isWanted: () => isWanted }, resolve));
-  return { download, client, end, text: () => Buffer.concat(sent).toString("latin1") };
+  const handshake = {
+    readsMark: true,
+    wantsStream: false,
+    valkeyVersion: null,
+    host: null,
+    port: 0,
+  };
+  const download = (isWanted = true, readsMark = true) =>
+    sender.send({
+      client,
+      handshake: { ...handshake, readsMark },
+      isWanted: () => isWanted,
+      onStart: () => undefined,
+      onOmitted: () => undefined,
+    });
+  return { download, end, text: () => Buffer.concat(sent).toString("latin1") };
 }
 
 it("serves one download at a time", async () => {
   const { download, text } = prepared();
-  expect(await Promise.all([download(), download()])).toEqual([
-    null,
-    expect.stringContaining("already sending"),
-  ]);
-  expect(text()).toMatch(/^\$EOF:mark\r\nREDIS0009.*mark$/s);
-  expect(await download()).toBeNull();
+  const first = download();
+  await expect(download()).rejects.toThrow("already sending");
+  await first;
+  expect(text()).toMatch(/^\$EOF:(\w{40})\r\nREDIS00.*\1$/s);
+  await expect(download()).resolves.toBeUndefined();
+});
+
+it("sends the length first to a client that does not read marks", async () => {
+  const { download, text } = prepared();
+  await download(true, false);
+  const [, length, file] = /^\$(\d+)\r\n(REDIS00.*)$/s.exec(text())!;
+  expect(file).toHaveLength(Number(length));
 });
 
 it("refuses without enough memory, and releases the snapshot", async () => {
   const { download, end, text } = prepared({ freeMemoryBytes: () => STATE.length });
-  expect(await download()).toMatch(/^OOM .*ferrite export/);
+  await expect(download()).rejects.toThrow(/^OOM .*ferrite export/);
   expect([text(), end.mock.calls.length]).toEqual(["", 1]);
 });
 
 it.each([
-  ["stops reading", Infinity, true],
-  ["loses its permission", 0, false],
-])("disconnects a client that %s, without the final mark", async (_, waitingBytes, isWanted) => {
-  const { download, client, text } = prepared({ stallMsMax: 10 }, waitingBytes);
-  await download(isWanted);
-  expect(client.close).toHaveBeenCalledWith(false);
-  expect(text()).toBe("$EOF:mark\r\n");
+  ["stopped reading", Infinity, true],
+  ["lost its permission", 0, false],
+])("fails without the final mark if the client has %s", async (cause, waitingBytes, isWanted) => {
+  const { download, text } = prepared({ stallMsMax: 10 }, waitingBytes);
+  await expect(download(isWanted)).rejects.toThrow(cause);
+  expect(text()).toMatch(/^\$EOF:\w{40}\r\n$/);
 });

@@ -7,6 +7,8 @@ export interface KeyObserver {
   keyMade(buffer: Uint8Array, start: number, end: number): void;
   /** An expired key is removed. */
   keyExpired(buffer: Uint8Array, start: number, end: number): void;
+  /** An expired hash field, whose name is given, is removed. */
+  fieldExpired?(buffer: Uint8Array, start: number, end: number): void;
   /** A lookup skipped expired data that is not yet removed. `fields` is the number of hash fields, or 0 for the whole key. */
   keyOverdue(buffer: Uint8Array, start: number, end: number, fields: number): void;
 }

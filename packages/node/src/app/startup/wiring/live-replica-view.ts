@@ -9,7 +9,7 @@ import { standbyMembers, type Location } from "../../../engine/membership/region
 import { CommitHistory } from "../../../cluster/standby/standby-lag.ts";
 import type { AccessState, AuditAnchors } from "../../../engine/commands/views/access-state.ts";
 import type { DamageFacts } from "../../../cluster/disk-repair/group-disk.ts";
-import type { BackupsView, SendRdb } from "../../../engine/commands/views/backups-view.ts";
+import type { BackupsView } from "../../../engine/commands/views/backups-view.ts";
 import type { SavesView } from "../../../engine/commands/views/saves-view.ts";
 import type { StateChecksView } from "../../../engine/commands/views/state-checks-view.ts";
 import type { DiskFacts } from "../../../engine/commands/views/disk-facts.ts";
@@ -24,12 +24,13 @@ import type {
 } from "../../../engine/commands/views/replica-view.ts";
 import { TIERING_OFF, type TieringFacts } from "../../../engine/commands/views/tiering-facts.ts";
 import type { Replica } from "../../../cluster/replica/replica.ts";
-import { rdbSender, type RdbDownloadPorts } from "../../export/rdb-download.ts";
+import { ReplicaSource, type ReplicaSourcePorts } from "../../export/replica-source.ts";
 import { memoryLimit } from "../../../platform/os/memory-limit.ts";
 
 export interface LiveReplicaViewOptions {
   readonly replica: Replica;
-  readonly logger: RdbDownloadPorts["logger"];
+  readonly logger: ReplicaSourcePorts["logger"];
+  readonly config: ReplicaSourcePorts["config"];
   readonly genesis: Genesis;
   /** This node with its bound addresses. */
   readonly self: Member;
@@ -46,7 +47,7 @@ export class LiveReplicaView implements ReplicaView {
   /** Set when the node starts serving, if gossip is on. */
   gossip: GossipView = GOSSIP_OFF;
   readonly liveness: LivenessView;
-  readonly sendRdb: SendRdb;
+  readonly source: ReplicaSource;
   readonly #replica: Replica;
   readonly #self: Member;
   readonly #locationOf: LiveReplicaViewOptions["locationOf"];
@@ -55,7 +56,9 @@ export class LiveReplicaView implements ReplicaView {
 
   constructor(options: LiveReplicaViewOptions) {
     this.#replica = options.replica;
-    this.sendRdb = rdbSender({
+    this.source = new ReplicaSource({
+      replica: options.replica,
+      config: options.config,
       backups: this.backups,
       logger: options.logger,
       freeMemoryBytes: () => memoryLimit().bytes - process.memoryUsage.rss(),

@@ -25,7 +25,7 @@ export class EntryGate {
   /** The value for which the entry has paused last, and the loads from before that. */
   #awaited: AwaitedValue | null = null;
   readonly #earlierLoads: ColdLoad[] = [];
-  #isIncomplete = false;
+  #mayFailRead = false;
   #namesMore = false;
   #retryAtMs = 0;
 
@@ -83,7 +83,7 @@ export class EntryGate {
       return false;
     }
     // A read that nothing has prepared would stop the node, unless its request can be rolled back.
-    if (this.#isIncomplete) {
+    if (this.#mayFailRead) {
       if (tier.repairs.isSeeking) return false;
       const dropped = tier.repairs.dropped();
       if (dropped !== undefined)
@@ -96,7 +96,7 @@ export class EntryGate {
     this.#awaited = awaited;
     if (this.#load !== null) this.#earlierLoads.push(this.#load);
     this.#load = null;
-    this.#isIncomplete = false;
+    this.#mayFailRead = false;
   }
 
   /** Returns whether the values name further ones. */
@@ -113,7 +113,8 @@ export class EntryGate {
       (place) => loader.find(place) === undefined,
     );
     needed.addEntry(entry);
-    this.#isIncomplete = needed.isIncomplete;
+    this.#mayFailRead =
+      machine.members.level >= LEVEL_0_4 ? needed.mayFailRead : needed.isIncomplete;
     if (needed.places.length === 0) return false;
     this.#needed = needed;
     const earlier = this.#load;

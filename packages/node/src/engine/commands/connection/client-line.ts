@@ -53,6 +53,7 @@ function clientFlags(client: ClientView): string {
   const { tracking, transaction } = client;
   const letters: readonly (readonly [string, boolean])[] = [
     ["O", client.isMonitor],
+    ["S", client.isReplica],
     ["P", client.subscriptions !== null],
     ["x", transaction.queuedCommands >= 0],
     ["b", client.isBlocked],

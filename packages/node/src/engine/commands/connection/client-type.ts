@@ -22,7 +22,8 @@ export function unknownClientType(argv: Argv, index: number): string {
   return `ERR Unknown client type '${quotedArgument(argv, index)}'`;
 }
 
-/** No client is a master or replica, because nodes use their own peer links. */
-export function clientTypeOf({ subscriptions }: ClientView): ClientType {
+/** No client is a master, because nodes use their own peer links. */
+export function clientTypeOf({ subscriptions, isReplica }: ClientView): ClientType {
+  if (isReplica) return "replica";
   return subscriptions === null ? "normal" : "pubsub";
 }

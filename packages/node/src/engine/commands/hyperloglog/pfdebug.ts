@@ -1,5 +1,5 @@
 import { arg, KEY, keyAt, write } from "../builders.ts";
-import type { KeyContext, WriteCommand } from "../command.ts";
+import type { KeyContext, WriteCommand, WriteContext } from "../command.ts";
 import { findString } from "../string/value.ts";
 import { readRegister } from "./dense-registers.ts";
 import type { HyperLogLogDraft } from "./draft.ts";
@@ -36,13 +36,16 @@ export const pfdebug: WriteCommand = write("pfdebug", "hyperloglog", {
 });
 
 /** Converts the value to the dense encoding and returns it, or null after an error reply. */
-function makeDense(context: KeyContext, ref: number): HyperLogLogDraft | null {
+function makeDense(context: WriteContext, ref: number): HyperLogLogDraft | null {
   const draft = takeDraft(context, ref);
   if (draft === null || !draft.makeDense()) {
     context.reply.error(CORRUPTED);
     return null;
   }
-  if (!isDense(context, ref)) storeDraft(context, 2, ref);
+  if (!isDense(context, ref)) {
+    storeDraft(context, 2, ref);
+    context.effects?.addRequest();
+  }
   return draft;
 }
 

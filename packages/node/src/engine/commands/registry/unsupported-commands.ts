@@ -17,8 +17,6 @@ const OTHER_RESHARDING = "slots move as a whole, by `ferrite shard` or `CLUSTER 
 const MAP_IN_LOG = "the slot map is kept in the Raft log, and epochs rise by themselves";
 const NO_SLOT_INDEX = "keys are not filed by slots; `SCAN` goes through all of them";
 const OTHER_MEMBERS = "members are changed by `FERRITE.MEMBER`, and leaders by `FERRITE.LEADER`";
-const NO_REPLICAS_OF_REDIS =
-  "nodes follow the log of their cluster; `ferrite export` has the data for a Redis";
 const OTHER_WAY = "`ferrite export` and `ferrite import` take keys from one server to another";
 const OTHER_FAILOVER = "`FAILOVER` hands leadership over";
 const GOSSIP = "`FERRITE.GOSSIP` tells who reaches whom";
@@ -47,7 +45,6 @@ export const UNSUPPORTED_BY_GROUP: Readonly<
   server: [
     ...recent("commandlog", "admin slow dangerous", "`SLOWLOG` lists slow commands"),
     ...recent("trimslots", "keyspace write slow dangerous", OTHER_RESHARDING),
-    ["psync", "admin slow dangerous", NO_REPLICAS_OF_REDIS],
     ["restore-asking", "keyspace write slow dangerous", OTHER_RESHARDING],
   ],
   cluster: [

@@ -14,7 +14,7 @@ import { shutdown } from "./shutdown.ts";
 import { time } from "./time.ts";
 import { wait } from "./wait.ts";
 import { waitaof } from "./waitaof.ts";
-import { replconf, sync } from "./sync.ts";
+import { psync, replconf, sync } from "./sync.ts";
 
 export const serverCommands: readonly CommandSpec[] = [
   bgrewriteaof,
@@ -34,6 +34,7 @@ export const serverCommands: readonly CommandSpec[] = [
   save,
   shutdown,
   slaveof,
+  psync,
   replconf,
   swapdb,
   sync,

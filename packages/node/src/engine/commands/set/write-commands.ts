@@ -86,10 +86,26 @@ export const spop: WriteCommand = write("spop", "set", {
       reply.nullBulk();
       return;
     }
-    context.keyspace.sets.deleteAt(randomRank(context, length), reply);
+    popRanks(context, (pop) => pop(randomRank(context, length)));
     reportElementRemoval(context, 1, KeyEvent.Set, "spop", context.keyspace.sets.isMissing);
   },
 });
+
+/** Removes the members of the open set whose ranks `draw` names, and replies with them. */
+function popRanks(
+  { argv, keyspace, reply, effects }: WriteContext,
+  draw: (pop: (rank: number) => void) => void,
+): void {
+  const members: Buffer[] = [];
+  const sink = effects && {
+    bulkRange(buffer: Buffer, start: number, end: number): void {
+      reply.bulkRange(buffer, start, end);
+      members.push(Buffer.from(buffer.subarray(start, end)));
+    },
+  };
+  draw((rank) => keyspace.sets.deleteAt(rank, sink ?? reply));
+  if (members.length > 0) effects?.add(["SREM", argv.bytes(1), ...members]);
+}
 
 function popSeveral(context: WriteContext): void {
   const { argv, keyspace, reply } = context;
@@ -109,16 +125,17 @@ function popSeveral(context: WriteContext): void {
   if (count === length) {
     replyMembers(context, set);
     keyspace.remove(argv.buffer, argv.starts[1], argv.ends[1], context.nowMs);
-    if (length > 0) reportElementRemoval(context, 1, KeyEvent.Set, "spop", true);
+    if (length === 0) return;
+    context.effects?.add(["UNLINK", argv.bytes(1)]);
+    reportElementRemoval(context, 1, KeyEvent.Set, "spop", true);
     return;
   }
   reply.set(count);
   let removed = 0;
-  drawRanks(context, { count, length }, (rank) => {
-    // Ranks come in ascending order, and each removal shifts the later ones down.
-    keyspace.sets.deleteAt(rank - removed, reply);
-    removed++;
-  });
+  // Ranks come in ascending order, and each removal shifts the later ones down.
+  popRanks(context, (pop) =>
+    drawRanks(context, { count, length }, (rank) => pop(rank - removed++)),
+  );
   if (count > 0) reportElementRemoval(context, 1, KeyEvent.Set, "spop", false);
 }
 

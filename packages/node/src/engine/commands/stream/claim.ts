@@ -3,7 +3,7 @@ import { addCounters, type Counter, type StreamId } from "@ferrite/storage";
 import { LEVEL_0_4 } from "../../feature-level.ts";
 import { INT64_MAX } from "../arguments/integer.ts";
 import type { WriteContext } from "../command.ts";
-import { touchConsumer } from "./touch-consumer.ts";
+import { deliver, touchConsumer } from "./group-changes.ts";
 
 export interface Claim {
   /** The index of the consumer argument. */
@@ -21,11 +21,10 @@ export function claimEntry(
   id: StreamId,
   before: Counter,
 ): void {
-  const { group } = context.keyspace.streams;
   touchConsumer(context, 1, claim.consumer);
   const deliveries =
     claim.deliveries ?? (claim.keepsCount ? before : oneMoreDelivery(context, before));
-  group.deliver(id, group.consumer.number, claim.deliveredAtMs, deliveries);
+  deliver(context, { key: 1, group: claim.consumer - 1 }, id, claim.deliveredAtMs, deliveries);
 }
 
 /** The highest count marks an entry that XNACK has declared fatal, so it does not wrap around. */

@@ -40,7 +40,10 @@ export const xack: WriteCommand = write("xack", "stream", {
       parseId(context, index, id);
       if (keyspace.streams.group.acknowledge(id)) acknowledged += 1;
     }
-    if (acknowledged > 0) closeGroup(context, 2);
+    if (acknowledged > 0) {
+      closeGroup(context, 2);
+      context.effects?.addRequest();
+    }
     reply.integer(acknowledged);
   },
 });

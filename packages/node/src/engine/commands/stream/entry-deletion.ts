@@ -52,6 +52,7 @@ export function deleteEntries(context: WriteContext, acknowledges: boolean): voi
     reply.integer(deleteEntry(context, policy, acknowledges));
   }
   streams.close();
+  context.effects?.addRequest();
   if (streams.head.length < lengthBefore) context.changed(1, KeyEvent.Stream, "xdel");
 }
 

@@ -8,7 +8,7 @@ import { oneMoreDelivery } from "./claim.ts";
 import { IdList } from "./id-list.ts";
 import { closeGroup } from "./open-stream.ts";
 import type { ReadOptions } from "./read-options.ts";
-import { touchConsumer } from "./touch-consumer.ts";
+import { deliver, noteProgress, touchConsumer } from "./group-changes.ts";
 import { countRead } from "./stream-lag.ts";
 import { replyDelivered, replyEntry, replyForwards } from "./reply-entry.ts";
 
@@ -49,12 +49,13 @@ export function deliverNew(
   do ids.add(range.entry.id);
   while (ids.count < options.most && range.next());
   touchConsumer(context, keyIndex, options.group + 1, !options.isAcknowledged);
-  const consumer = group.consumer.number;
+  const target = { key: keyIndex, group: options.group };
   for (let place = 0; place < ids.count; place += 1) {
     const id = ids.at(place);
     countRead(head, group.record, id, context.featureLevel);
-    if (!options.isAcknowledged) group.deliver(id, consumer, context.nowMs, 1);
+    if (!options.isAcknowledged) deliver(context, target, id, context.nowMs, 1);
   }
+  noteProgress(context, keyIndex, options.group);
   closeGroup(context, options.group);
   return { keyIndex, ids, first };
 }
@@ -76,12 +77,8 @@ export function deliverAgain(
     from.copyOf(group.pendingId);
     ids.add(from);
     if (streams.has(from)) {
-      group.deliver(
-        from,
-        consumer,
-        context.nowMs,
-        oneMoreDelivery(context, group.pending.deliveries),
-      );
+      const deliveries = oneMoreDelivery(context, group.pending.deliveries);
+      deliver(context, { key: keyIndex, group: options.group }, from, context.nowMs, deliveries);
     }
     isMore = from.increment();
   }
@@ -124,7 +121,8 @@ function claimIdle(
     const { deliveries, reportedAtMs } = group.pending;
     ids.add(id);
     before.push({ idleMs: Math.floor(nowMs) - reportedAtMs, deliveries });
-    group.deliver(id, group.consumer.number, nowMs, oneMoreDelivery(context, deliveries));
+    const target = { key: keyIndex, group: options.group };
+    deliver(context, target, id, nowMs, oneMoreDelivery(context, deliveries));
   }
   if (ids.count > 0) closeGroup(context, options.group);
   return { ids, before, nextIdleInMs };

@@ -17,9 +17,17 @@ const BACK = 100_000_000;
 const text = Buffer.alloc(TEXT_BYTES_MAX);
 
 export function replyId(reply: Reply, id: StreamId): void {
+  reply.bulkRange(text, 0, writeId(id));
+}
+
+export function idText(id: StreamId): string {
+  return text.toString("latin1", 0, writeId(id));
+}
+
+function writeId(id: StreamId): number {
   const dash = writeHalf(id.buffer, 0, 0);
   text[dash] = DASH;
-  reply.bulkRange(text, 0, writeHalf(id.buffer, HALF_BYTES, dash + 1));
+  return writeHalf(id.buffer, HALF_BYTES, dash + 1);
 }
 
 /** Writes 64 bits as a decimal number and returns where it ends. */

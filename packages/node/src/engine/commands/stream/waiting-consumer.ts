@@ -6,7 +6,7 @@ import { deliverAvailable, deliverNew, replyDelivery } from "./group-delivery.ts
 import { closeGroup, openGroup, openStream, noGroup } from "./open-stream.ts";
 import { readOptions } from "./read-options.ts";
 import { replyKeys } from "./reply-streams.ts";
-import { touchConsumer } from "./touch-consumer.ts";
+import { touchConsumer } from "./group-changes.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 
 /** The most entries that are counted to decide how many consumers to wake. The others are woken after these are served. */

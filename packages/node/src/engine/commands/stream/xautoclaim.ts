@@ -12,7 +12,7 @@ import { parseRangeStart } from "./parse-stream-id.ts";
 import { replyDelivered } from "./reply-entry.ts";
 import { replyId } from "./stream-id-text.ts";
 import { autoClaimCost } from "./costs.ts";
-import { noteAttempt } from "./touch-consumer.ts";
+import { dropDeleted, noteAttempt } from "./group-changes.ts";
 
 /** XAUTOCLAIM key group consumer min-idle-time start [COUNT count] [JUSTID] */
 export const xautoclaim: WriteCommand = write("xautoclaim", "stream", {
@@ -113,7 +113,7 @@ function claimIdle(context: WriteContext, options: Options & { readonly minIdleM
     addEffort(ATTEMPT_STEPS);
     from.copyOf(group.pendingId);
     if (!streams.has(from)) {
-      group.acknowledge(from);
+      dropDeleted(context, from);
       deleted.add(from);
     } else if (group.pending.idleMs(nowMs) >= options.minIdleMs || options.minIdleMs <= 0) {
       claimEntry(context, claim, from, group.pending.deliveries);

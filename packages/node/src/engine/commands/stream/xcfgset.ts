@@ -46,6 +46,7 @@ export const xcfgset: WriteCommand = write("xcfgset", "stream", {
     if (seconds !== durationSeconds || ids !== idsPerProducerMax) {
       streams.idempotentIds.reset(seconds, ids);
       streams.close();
+      context.effects?.addRequest();
     }
     reply.ok();
   },

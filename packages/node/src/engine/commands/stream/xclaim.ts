@@ -11,7 +11,7 @@ import { INVALID_ID, readId } from "./parse-stream-id.ts";
 import { replyDelivered } from "./reply-entry.ts";
 import { replyId } from "./stream-id-text.ts";
 import { namedEntriesCost } from "./costs.ts";
-import { noteAttempt } from "./touch-consumer.ts";
+import { dropDeleted, noteAttempt, noteProgress } from "./group-changes.ts";
 
 /** XCLAIM key group consumer min-idle-time id [id ...] [IDLE ms] [TIME unix-time-milliseconds] [RETRYCOUNT count] [FORCE] [JUSTID] [LASTID id] */
 export const xclaim: WriteCommand = write("xclaim", "stream", {
@@ -72,7 +72,10 @@ function runXclaim(context: WriteContext): void {
     return;
   }
   const { lastId } = keyspace.streams.group.record;
-  if (options.lastId.compare(lastId) > 0) lastId.copyOf(options.lastId);
+  if (options.lastId.compare(lastId) > 0) {
+    lastId.copyOf(options.lastId);
+    noteProgress(context, 1, 2);
+  }
   noteAttempt(context, 1, 3);
   const claimed = new IdList();
   for (let index = FIRST_ID; index < options.idsEnd; index += 1) {
@@ -93,7 +96,7 @@ function claim(context: WriteContext, options: Options, minIdleMs: number): bool
   const { streams } = keyspace;
   const { group } = streams;
   if (!streams.has(id)) {
-    group.acknowledge(id);
+    dropDeleted(context, id);
     return false;
   }
   const isPending = group.findPending(id);

@@ -17,7 +17,7 @@ import {
 } from "./group-arguments.ts";
 import { closeGroup, openGroup } from "./open-stream.ts";
 import { parseId, readEdge } from "./parse-stream-id.ts";
-import { touchConsumer } from "./touch-consumer.ts";
+import { touchConsumer } from "./group-changes.ts";
 
 /** XGROUP CREATE key groupname <id | $> [MKSTREAM] [ENTRIESREAD entries_read] */
 const xgroupCreate: WriteCommand = write("xgroup|create", "stream", {

@@ -10,7 +10,7 @@ import { portionOf, readOptions, readTimeoutMsOf, type ReadOptions } from "./rea
 import { replyKeys } from "./reply-streams.ts";
 import { newEntriesFor, serveConsumer } from "./waiting-consumer.ts";
 import { groupReadCost } from "./costs.ts";
-import { noteAttempt } from "./touch-consumer.ts";
+import { noteAttempt } from "./group-changes.ts";
 
 /** XREADGROUP GROUP group consumer [COUNT count] [BLOCK milliseconds] [CLAIM min-idle-time] [NOACK] STREAMS key [key ...] id [id ...] */
 export const xreadgroup: WriteCommand = write("xreadgroup", "stream", {

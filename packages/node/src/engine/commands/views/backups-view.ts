@@ -1,6 +1,5 @@
 /** Backups in progress on this node: retained snapshots, and readers that follow the log. */
 import type { Index, SnapshotMeta } from "@ferrite/raft";
-import type { ClientView } from "./client-view.ts";
 
 /**
  * The client that began a backup. The backup outlives this client, because another connection may continue reading it.
@@ -44,14 +43,3 @@ export interface BackupsView {
    */
   log(name: string, after: Index): Uint8Array | string | null;
 }
-
-export interface RdbDownload {
-  readonly client: Pick<ClientView, "push" | "outputBufferBytes" | "close">;
-  /** 40 random characters that delimit the file at both ends. */
-  readonly mark: string;
-  /** False once the client has left or lost its permission. */
-  readonly isWanted: () => boolean;
-}
-
-/** `done` gets an error if nothing was sent. After a later failure, the connection is closed without the final mark. */
-export type SendRdb = (download: RdbDownload, done: (errorText: string | null) => void) => void;

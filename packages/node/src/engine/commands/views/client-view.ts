@@ -54,6 +54,10 @@ export interface ClientView {
   readonly commandCount: number;
   /** Whether the client has run MONITOR. */
   isMonitor: boolean;
+  /** Whether the client receives the replication stream. */
+  isReplica: boolean;
+  /** The connection is closed, or will be after its pending replies. */
+  readonly isClosing: boolean;
   /**
    * Set by CLIENT REPLY. "skipNext" drops the next command's reply and then reverts to "on". The connection ensures
    * that the command that set the mode does not count as that command.

@@ -5,7 +5,8 @@ import type { LocatedMember } from "../../membership/regions.ts";
 import type { ScriptsView } from "./scripts-view.ts";
 import type { ClusterSettingsView } from "./cluster-settings-view.ts";
 import type { MembershipControl } from "./membership-view.ts";
-import type { BackupsView, SendRdb } from "./backups-view.ts";
+import type { BackupsView } from "./backups-view.ts";
+import type { ReplicaSourceView } from "./feed-view.ts";
 import type { SavesView } from "./saves-view.ts";
 import type { StateChecksView } from "./state-checks-view.ts";
 import type { AccessState, AuditAnchors } from "./access-state.ts";
@@ -116,7 +117,7 @@ export interface ReplicaView {
   /** Comparisons of the members' states. */
   readonly checks: StateChecksView;
   readonly backups: BackupsView;
-  readonly sendRdb: SendRdb;
+  readonly source: ReplicaSourceView;
   /** Reports stalls and corruption of the log's disk. */
   disk(): DiskFacts;
   tiering(): TieringFacts;

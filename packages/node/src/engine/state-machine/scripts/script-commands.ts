@@ -38,6 +38,7 @@ import {
 import { formatDouble, formatScore } from "../../resp/double.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Computations } from "../../commands/computations.ts";
+import type { ChangeFeed } from "../feed/change-feed.ts";
 import type { KeyChanges } from "../key-changes.ts";
 import type { WriteCheck } from "../write-check.ts";
 import type { WriteLookup } from "../write-client.ts";
@@ -346,6 +347,7 @@ export class ScriptCommands {
       else if (command.kind === "write") {
         keyspace.makeRoom();
         command.run(context);
+        context.effects?.ran(command, context);
       }
     } finally {
       this.#steps = AMPLE - meter.stepsLeft;
@@ -413,6 +415,10 @@ class NestedContext implements ScriptContext {
 
   random(): number {
     return this.#caller!.random();
+  }
+
+  get effects(): ChangeFeed | null {
+    return this.#changes.feed;
   }
 
   get settings(): AgreedSettings {

@@ -59,6 +59,7 @@ export abstract class ClientState implements ClientView {
   /** Set while a queued command of its transaction runs. */
   queuedRead: QueuedRead | undefined = undefined;
   changesUsers = false;
+  isReplica = false;
   lastInteractionAtMs: number;
   lastWriteIndex = 0;
   receivedBytes = 0;
@@ -207,6 +208,7 @@ export abstract class ClientState implements ClientView {
 
   abstract readonly sentinel: SentinelPort | null;
   abstract isMonitor: boolean;
+  abstract readonly isClosing: boolean;
   abstract readonly isBlocked: boolean;
   abstract readonly transaction: TransactionView;
   abstract readonly unblock: Unblock;

@@ -38,7 +38,7 @@ export abstract class ClientStream extends ClientState implements Guest, Notifie
   /** Bytes that are not decoded yet. */
   protected readonly input: InputBuffer = new InputBuffer();
   protected readonly uptake: ReplyUptake;
-  protected isClosing = false;
+  isClosing = false;
   protected isGone = false;
   readonly #stream: ByteStream;
   /** Whether reading is paused because too much input is waiting. */
@@ -238,9 +238,9 @@ export abstract class ClientStream extends ClientState implements Guest, Notifie
     if (this.uptake.look(nowMs)) this.lastInteractionAtMs = nowMs;
   }
 
-  /** Whether the client is a subscriber or monitor, which receives data without sending requests. */
+  /** Whether the client is a subscriber, monitor or replica, which receives data without sending requests. */
   get listens(): boolean {
-    return this.subscriptions !== null || this.isMonitor;
+    return this.subscriptions !== null || this.isMonitor || this.isReplica;
   }
 
   /** Called by the server for connections marked dirty. */

@@ -333,7 +333,19 @@ export class FakeReplica implements WritePath, ReplicaView {
     propose: (_changes, _actorId, done) => done(null),
   };
   readonly checks: FakeStateChecks = new FakeStateChecks();
-  readonly sendRdb: ReplicaView["sendRdb"] = (_, done) => done("ERR there are no snapshots here");
+  readonly source: ReplicaView["source"] = {
+    sync: (request) => request.answer("ERR there are no snapshots here"),
+    acknowledge: () => undefined,
+    facts: () => ({
+      stream: null,
+      replicas: [],
+      backlogBytes: 0,
+      backlogBytesMax: 0,
+      fullSyncs: 0,
+      partialSyncs: 0,
+      skipped: 0,
+    }),
+  };
   readonly backups: ReplicaView["backups"] = {
     markStored: () => "ERR there are no snapshots here",
     markArchived: () => "ERR there are no snapshots here",

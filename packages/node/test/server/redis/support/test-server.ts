@@ -346,6 +346,7 @@ export function testConfig(overrides: Partial<NodeConfig> = {}): NodeConfig {
     logSegmentBytes: 64 * MEBIBYTE,
     snapshotLogBytes: 64 * MEBIBYTE,
     logCacheBytesMax: 64 * MEBIBYTE,
+    replBacklogBytes: 64 * 1024 * 1024,
     peerFrameBytesMax: 80 * MEBIBYTE,
     logLevel: "info",
     logFormat: "json",

@@ -410,6 +410,7 @@ export class Hashes {
   #sweep(): number {
     const count = Math.min(this.#hidden, SWEPT_FIELDS_MAX);
     this.#deadlines.takeFirst(this.#ref, count, ({ buffer, start, end }) => {
+      this.#entries.live.observer?.fieldExpired?.(buffer, start + HASH_PREFIX_BYTES, end);
       this.#tree.delete(this.#root, buffer, start, end);
     });
     this.#hideExpired();

@@ -5,11 +5,13 @@ import type { InfoLine } from "./info-line.ts";
 export function statisticsLines({
   counters,
   pubsub,
+  replica,
   slowLog,
   statistics,
   tls,
   tracking,
 }: ServerView): readonly InfoLine[] {
+  const { fullSyncs, partialSyncs } = replica.source.facts();
   return [
     ["total_connections_received", counters.connectionsReceived],
     ["total_commands_processed", counters.commandsProcessed],
@@ -23,8 +25,8 @@ export function statisticsLines({
     ["instantaneous_input_repl_kbps", "0.00"],
     ["instantaneous_output_repl_kbps", "0.00"],
     ["rejected_connections", counters.rejectedConnections],
-    ["sync_full", 0],
-    ["sync_partial_ok", 0],
+    ["sync_full", fullSyncs],
+    ["sync_partial_ok", partialSyncs],
     ["sync_partial_err", 0],
     ["expired_keys", counters.expiredKeys],
     ["expired_stale_perc", "0.00"],

@@ -34,6 +34,9 @@ function removeRange(context: WriteContext, find: FindRange | string, event: str
   const range = ref === 0 ? { from: 0, to: 0 } : find(keyspace, ref, false);
   if (range.to > range.from) {
     const left = keyspace.sortedSets.removeRange(ref, range);
+    // A range of names is undefined among different scores, so replicas get the ranks.
+    const { argv, effects } = context;
+    effects?.add(["ZREMRANGEBYRANK", argv.bytes(1), String(range.from), String(range.to - 1)]);
     reportElementRemoval(context, 1, KeyEvent.SortedSet, event, left === 0);
   }
   reply.integer(Math.max(range.to - range.from, 0));

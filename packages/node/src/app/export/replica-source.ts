@@ -1,0 +1,281 @@
+/** Serves SYNC and PSYNC: an RDB file, and then the replication stream. engine/state-machine/feed/DESIGN.md has the design. */
+import { randomBytes } from "node:crypto";
+import { InternalClient } from "../../cluster/replica/internal-client.ts";
+import type { Replica } from "../../cluster/replica/replica.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import { splitAddress } from "../../engine/commands/arguments/host-and-port.ts";
+import type {
+  ConnectedReplica,
+  FeedFacts,
+  ReplicaSourceView,
+  SyncRequest,
+} from "../../engine/commands/views/feed-view.ts";
+import { NODE_ACTOR_ID } from "../../engine/state-machine/batch.ts";
+import type { FeedListener } from "../../engine/state-machine/feed/change-feed.ts";
+import { encodeInternalWrite, InternalWrite } from "../../engine/state-machine/internal-writes.ts";
+import { FeedBacklog } from "./feed-backlog.ts";
+import { OmissionCounts } from "./omissions.ts";
+import { drained, RdbSender, SyncRefused, type RdbDownloadPorts } from "./rdb-download.ts";
+
+const TICK_MS = 1000;
+/** Redis gives up on a source that is silent for 60 seconds (`repl-timeout`). */
+const TICKS_PER_PING = 10;
+const ID_BYTES = 20;
+const LINE_FEED = Buffer.from("\n");
+const STREAM_ENDED = "the replication stream was interrupted, so the replica needs a new copy";
+
+export interface ReplicaSourcePorts extends RdbDownloadPorts {
+  readonly replica: Pick<Replica, "machine" | "resubmit">;
+  readonly config: () => Pick<NodeConfig, "replBacklogBytes" | "otherOutputBufferLimits">;
+}
+
+interface Link {
+  readonly request: SyncRequest;
+  state: ConnectedReplica["state"];
+  /** The offset from which the stream must be kept for this client, or Infinity. */
+  next: number;
+  acknowledged: number;
+  heardAtMs: number;
+  /** Why the link must end, or null. */
+  failure: Error | null;
+}
+
+export class ReplicaSource implements ReplicaSourceView, FeedListener {
+  readonly #ports: ReplicaSourcePorts;
+  readonly #files: RdbSender;
+  readonly #backlog = new FeedBacklog();
+  readonly #links = new Map<SyncRequest["client"], Link>();
+  /** The kinds of skipped writes that were logged since the last replica came. */
+  readonly #logged = new Set<string>();
+  readonly #counts = { fullSyncs: 0, partialSyncs: 0, skipped: 0 };
+  #timer: NodeJS.Timeout | undefined;
+  #sleepers: (() => void)[] = [];
+
+  constructor(ports: ReplicaSourcePorts) {
+    this.#ports = ports;
+    this.#files = new RdbSender(ports);
+    ports.replica.machine.changes.feedListener = this;
+  }
+
+  sync(request: SyncRequest): void {
+    const link: Link = {
+      request,
+      state: "wait_bgsave",
+      next: Infinity,
+      acknowledged: 0,
+      heardAtMs: performance.now(),
+      failure: null,
+    };
+    if (this.#links.size === 0) {
+      let ticks = 0;
+      this.#timer = setInterval(() => this.#tick(++ticks), TICK_MS).unref();
+    }
+    this.#links.set(request.client, link);
+    void this.#serve(link)
+      .catch((error: unknown) => this.#giveUp(link, error))
+      .finally(() => {
+        this.#links.delete(request.client);
+        if (this.#links.size === 0) clearInterval(this.#timer);
+      });
+  }
+
+  acknowledge(client: SyncRequest["client"], offset: number): void {
+    const link = this.#links.get(client);
+    if (link === undefined) return;
+    link.acknowledged = offset;
+    link.heardAtMs = performance.now();
+    this.#wake();
+  }
+
+  facts(): FeedFacts {
+    const replicas = this.#replicas().map(({ request, state, acknowledged, heardAtMs }) => ({
+      host: request.handshake.host ?? splitAddress(request.client.address).host,
+      port: request.handshake.port,
+      state,
+      offset: acknowledged,
+      silentMs: performance.now() - heardAtMs,
+    }));
+    const stream = this.#ports.replica.machine.changes.feed;
+    const backlogBytes = this.#backlog.end - this.#backlog.start;
+    const backlogBytesMax = this.#ports.config().replBacklogBytes;
+    return { ...this.#counts, stream, backlogBytes, backlogBytesMax, replicas };
+  }
+
+  // ---- From apply ---------------------------------------------------------------------------------------------
+
+  appended(id: string, offset: number, commands: readonly Buffer[]): void {
+    const backlog = this.#backlog;
+    const { replBacklogBytes, otherOutputBufferLimits } = this.#ports.config();
+    const lagBytesMax = otherOutputBufferLimits?.replica?.hardBytes || Infinity;
+    backlog.append(id, offset, commands);
+    let needed = backlog.end - replBacklogBytes;
+    for (const link of this.#links.values()) {
+      if (backlog.end - link.next > lagBytesMax) {
+        const limit = `${lagBytesMax} bytes (client-output-buffer-limit replica)`;
+        this.#fail(link, `the replica is behind by more than ${limit}`);
+      }
+      needed = Math.min(needed, link.next);
+    }
+    backlog.trim(needed);
+    this.#wake();
+  }
+
+  skipped(nouns: string): void {
+    this.#counts.skipped++;
+    if (this.#links.size === 0 || this.#logged.has(nouns)) return;
+    this.#logged.add(nouns);
+    this.#ports.logger.warn(
+      { lacking: nouns },
+      `Redis replicas do not receive the writes to ${nouns}`,
+    );
+  }
+
+  interrupted(): void {
+    this.#backlog.clear();
+    for (const link of this.#links.values())
+      if (link.next < Infinity) this.#fail(link, STREAM_ENDED);
+    this.#wake();
+  }
+
+  // ---- One client ---------------------------------------------------------------------------------------------
+
+  async #serve(link: Link): Promise<void> {
+    const { request } = link;
+    const { client, handshake, position } = request;
+    const backlog = this.#backlog;
+    if (handshake.wantsStream) {
+      // Once this write is applied, the node has everything that the replica may have got from another node.
+      await this.#renew();
+      if (backlog.id === null) await this.#sleep();
+      if (backlog.id === null) throw new SyncRefused(STREAM_ENDED);
+      this.#logged.clear();
+    }
+    if (handshake.wantsStream && position !== null && backlog.has(position.id, position.offset)) {
+      this.#counts.partialSyncs++;
+      link.next = link.acknowledged = position.offset;
+      request.answer(null);
+      client.push(Buffer.from(`+CONTINUE ${position.id}\r\n`));
+    } else await this.#copy(link);
+    if (!handshake.wantsStream) return client.close(true);
+    link.state = "online";
+    while (this.#continues(link)) {
+      if (link.next === backlog.end) {
+        await this.#sleep();
+        continue;
+      }
+      const bytes = backlog.read(link.next);
+      link.next += bytes.length;
+      client.push(bytes);
+      await drained(client, () => this.#continues(link), this.#ports);
+    }
+    client.close(false);
+  }
+
+  async #copy(link: Link): Promise<void> {
+    const { request } = link;
+    const { client, handshake, position } = request;
+    if (handshake.wantsStream) link.next = this.#backlog.end;
+    const omissions = new OmissionCounts();
+    await this.#files.send({
+      client,
+      handshake,
+      isWanted: () => this.#continues(link),
+      onOmitted: (omission) => {
+        this.#counts.skipped++;
+        omissions.add(omission);
+      },
+      onStart: (feed) => {
+        if (handshake.wantsStream) {
+          if (feed === undefined || !this.#backlog.has(feed.id, feed.offset))
+            throw new SyncRefused(STREAM_ENDED);
+          link.next = feed.offset;
+        }
+        link.state = "send_bulk";
+        request.answer(null);
+        const { id = "0".repeat(2 * ID_BYTES), offset = 0 } = feed ?? {};
+        if (position !== null) client.push(Buffer.from(`+FULLRESYNC ${id} ${offset}\r\n`));
+      },
+    });
+    this.#counts.fullSyncs++;
+    const lacking = omissions.text;
+    if (lacking !== "")
+      this.#ports.logger.warn(
+        { client: client.address, lacking },
+        `a Redis replica's copy lacks ${lacking}`,
+      );
+    // Redis recognizes the final mark only at the end of what it has read, so the stream waits for its acknowledgement.
+    const sentAtMs = performance.now();
+    while (
+      handshake.wantsStream &&
+      handshake.readsMark &&
+      link.heardAtMs < sentAtMs &&
+      this.#continues(link)
+    )
+      await this.#sleep();
+  }
+
+  /** False once the client has left or lost its permission. @throws the failure of the link */
+  #continues({ request, failure }: Link): boolean {
+    if (failure !== null) throw failure;
+    return request.isWanted();
+  }
+
+  #fail(link: Link, reason: string): void {
+    link.failure ??= new SyncRefused(reason);
+    link.next = Infinity;
+  }
+
+  #giveUp({ request, state }: Link, error: unknown): void {
+    const { client, handshake } = request;
+    if (state === "wait_bgsave" && error instanceof SyncRefused) {
+      // After any other error, Redis would forget its position and need a full copy.
+      const text = handshake.wantsStream ? `NOMASTERLINK ${error.message}` : error.message;
+      return request.answer(text);
+    }
+    const message = "a replica or an RDB download was disconnected";
+    this.#ports.logger.warn({ client: client.address, err: error }, message);
+    client.close(false);
+  }
+
+  // ---- All clients --------------------------------------------------------------------------------------------
+
+  #replicas(): Link[] {
+    return [...this.#links.values()].filter(({ request }) => request.handshake.wantsStream);
+  }
+
+  #tick(ticks: number): void {
+    for (const { state, request } of this.#links.values()) {
+      if (state === "wait_bgsave") request.client.push(LINE_FEED);
+    }
+    this.#wake();
+    if (ticks % TICKS_PER_PING !== 0 || this.#replicas().length === 0) return;
+    this.#renew().catch((error: unknown) => {
+      this.#ports.logger.warn({ err: error }, "this node cannot send a ping to Redis replicas");
+    });
+  }
+
+  /** Starts the stream on all nodes, or adds a ping to it. @throws SyncRefused */
+  #renew(): Promise<void> {
+    const write = encodeInternalWrite(InternalWrite.RenewFeed, [
+      randomBytes(ID_BYTES).toString("hex"),
+    ]);
+    const { replica } = this.#ports;
+    const from = { userId: NODE_ACTOR_ID, aclRevision: replica.machine.users.revision };
+    return new Promise((resolve, reject) => {
+      const client = new InternalClient((outcome) =>
+        outcome.ok ? resolve() : reject(new SyncRefused(outcome.errorText)),
+      );
+      const refusal = replica.resubmit(write, client, from);
+      if (refusal !== null) reject(new SyncRefused(refusal));
+    });
+  }
+
+  /** Resolves when the stream grows or ends, a replica acknowledges, or the timer ticks. */
+  #sleep(): Promise<void> {
+    return new Promise((resolve) => void this.#sleepers.push(resolve));
+  }
+
+  #wake(): void {
+    if (this.#sleepers.length > 0) for (const resolve of this.#sleepers.splice(0)) resolve();
+  }
+}

@@ -1,0 +1,206 @@
+/** Produces the replication stream during apply. Its ID and length are replicated state. See DESIGN.md. */
+import type { Keyspace } from "@ferrite/storage";
+import type { WriteCommand, WriteContext } from "../../commands/command.ts";
+import type { EffectsView, EffectWord } from "../../commands/views/feed-view.ts";
+import type { LibrariesView } from "../../commands/views/scripts-view.ts";
+import { encodeRequest } from "../../resp/multibulk.ts";
+import { addEffects, type Effects, type KeyChange } from "./effects.ts";
+
+/** The stream ends when no node has had a replica for this long, in log time. */
+export const FEED_IDLE_MS = 3_600_000;
+/** The stream also ends when the effects of one entry need more memory than this. */
+export const ENTRY_EFFECT_BYTES_MAX: number = 256 * 1024 * 1024;
+/** The memory of a command that waits for the end of its entry, besides its bytes. */
+const COMMAND_BYTES = 96;
+
+const MULTI = encodeRequest(["MULTI"]);
+const EXEC = encodeRequest(["EXEC"]);
+const PING = encodeRequest(["PING"]);
+
+export interface FeedRecord {
+  /** The replication ID. */
+  readonly id: string;
+  /** The number of bytes that the stream has had up to the last finished entry. */
+  readonly offset: number;
+  readonly renewedAtMs: number;
+}
+
+/** The local receiver of the stream. It never influences apply. */
+export interface FeedListener {
+  /** An entry has added `commands`, which begin at `offset` of the stream `id`. */
+  appended(id: string, offset: number, commands: readonly Buffer[]): void;
+  /** A write was left out because Redis has no form for it. `nouns` names the kind in the plural. */
+  skipped(nouns: string): void;
+  /** The stream has ended, or this node has skipped a part of it by installing a snapshot. */
+  interrupted(): void;
+}
+
+export class ChangeFeed implements EffectsView, Effects {
+  readonly id: string;
+  offset: number;
+  renewedAtMs: number;
+  readonly #keyspace: Keyspace;
+  readonly #libraries: LibrariesView;
+  /** The code of the libraries that replicas have, by name. */
+  #codes: ReadonlyMap<string, string>;
+  /** The commands of the current entry. Those from `#requestStart` on belong to the current request. */
+  #commands: Buffer[] = [];
+  #requestStart = 0;
+  #requestCommands = 0;
+  #heldBytes = 0;
+  #database = 0;
+  #skipped: string[] = [];
+  /** What the running command has reported. */
+  #changes: KeyChange[] = [];
+  #addsRequest = false;
+  #expiredFields: Buffer[] = [];
+  #rollBack: (() => void) | null = null;
+
+  /** @throws RangeError if the record is malformed */
+  constructor(record: FeedRecord, keyspace: Keyspace, libraries: LibrariesView) {
+    const isValid = typeof record.id === "string" && Number.isSafeInteger(record.offset);
+    if (!isValid || !Number.isFinite(record.renewedAtMs)) throw new RangeError("it is malformed");
+    this.id = record.id;
+    this.offset = record.offset;
+    this.renewedAtMs = record.renewedAtMs;
+    this.#keyspace = keyspace;
+    this.#libraries = libraries;
+    this.#codes = codesOf(libraries);
+  }
+
+  record(): FeedRecord {
+    return { id: this.id, offset: this.offset, renewedAtMs: this.renewedAtMs };
+  }
+
+  /** A node has a replica. The ping tells all replicas that their source is alive. */
+  renew(timeMs: number): void {
+    this.renewedAtMs = timeMs;
+    this.#commands.push(PING);
+  }
+
+  // ---- What apply reports -------------------------------------------------------------------------------------
+
+  /** The key `buffer[start, end)` of the selected database has had the keyspace event `event`. */
+  note(buffer: Uint8Array, start: number, end: number, event: string): void {
+    const key = Buffer.from(buffer.subarray(start, end));
+    if (event === "expired" || event === "evicted") this.add(["UNLINK", key]);
+    else if (event === "hexpired") this.add(["HDEL", key, ...this.#expiredFields.splice(0)]);
+    else this.#changes.push({ key, event, database: this.#keyspace.database });
+  }
+
+  /** An expired hash field is removed. The event `hexpired` follows, unless the hash is still being built. */
+  fieldExpired(buffer: Uint8Array, start: number, end: number): void {
+    this.#expiredFields.push(Buffer.from(buffer.subarray(start, end)));
+  }
+
+  addRequest(): void {
+    this.#addsRequest = true;
+  }
+
+  /** A write has finished, possibly within a script or transaction. */
+  ran(command: WriteCommand, context: WriteContext): void {
+    const changes = this.#changes;
+    const addsRequest = this.#addsRequest;
+    this.#forgetCommand();
+    if (addsRequest || changes.length > 0) addEffects(this, command, context, changes);
+    if (command.name === "ft.create") this.skip("search indexes");
+    if (command.name.startsWith("function|")) this.followLibraries();
+  }
+
+  /** Adds the changes of the function libraries since the last call. */
+  followLibraries(): void {
+    const before = this.#codes;
+    this.#codes = codesOf(this.#libraries);
+    // All deletions come first, because a function may have moved to another library.
+    for (const [name, code] of before) {
+      if (this.#codes.get(name) !== code) this.add(["FUNCTION", "DELETE", name]);
+    }
+    for (const [name, code] of this.#codes) {
+      if (before.get(name) !== code) this.add(["FUNCTION", "LOAD", Buffer.from(code, "latin1")]);
+    }
+  }
+
+  add(words: readonly EffectWord[], database: number = this.#keyspace.database): void {
+    for (const { length } of words) this.#heldBytes += length;
+    this.#heldBytes += COMMAND_BYTES;
+    if (this.#heldBytes > ENTRY_EFFECT_BYTES_MAX) return;
+    this.#select(database);
+    this.#commands.push(encodeRequest(words));
+    this.#requestCommands++;
+  }
+
+  skip(nouns: string): void {
+    this.#skipped.push(nouns);
+  }
+
+  // ---- Requests and entries -----------------------------------------------------------------------------------
+
+  /** A request that can be rolled back begins. */
+  begin(): void {
+    const commands = this.#commands.length;
+    const skipped = this.#skipped.length;
+    const requestCommands = this.#requestCommands;
+    const heldBytes = this.#heldBytes;
+    const database = this.#database;
+    const codes = this.#codes;
+    this.#rollBack = () => {
+      this.#commands.length = commands;
+      this.#skipped.length = skipped;
+      this.#requestCommands = requestCommands;
+      this.#heldBytes = heldBytes;
+      this.#database = database;
+      this.#codes = codes;
+      this.#forgetCommand();
+    };
+  }
+
+  rollBack(): void {
+    this.#rollBack!();
+  }
+
+  /** Makes the effects of a request atomic for replicas. */
+  endRequest(): void {
+    if (this.#requestCommands > 1) {
+      this.#commands.splice(this.#requestStart, 0, MULTI);
+      this.#commands.push(EXEC);
+    }
+    this.#requestStart = this.#commands.length;
+    this.#requestCommands = 0;
+  }
+
+  /** Passes the effects of a finished entry on. Returns false if the stream has ended. */
+  endEntry(timeMs: number, listener: FeedListener | null): boolean {
+    if (this.#heldBytes > ENTRY_EFFECT_BYTES_MAX) return false;
+    if (this.#commands.length > 0) this.#passOn(listener);
+    if (this.#skipped.length > 0)
+      for (const nouns of this.#skipped.splice(0)) listener?.skipped(nouns);
+    return timeMs - this.renewedAtMs <= FEED_IDLE_MS;
+  }
+
+  #passOn(listener: FeedListener | null): void {
+    // A full copy ends between two entries, and leaves its replica in database 0.
+    this.#select(0);
+    const { offset } = this;
+    const commands = this.#commands;
+    for (const { length } of commands) this.offset += length;
+    this.#commands = [];
+    this.#requestStart = this.#requestCommands = this.#heldBytes = 0;
+    listener?.appended(this.id, offset, commands);
+  }
+
+  #select(database: number): void {
+    if (database === this.#database) return;
+    this.#database = database;
+    this.#commands.push(encodeRequest(["SELECT", String(database)]));
+  }
+
+  #forgetCommand(): void {
+    if (this.#changes.length > 0) this.#changes = [];
+    this.#addsRequest = false;
+    this.#expiredFields.length = 0;
+  }
+}
+
+function codesOf(libraries: LibrariesView): ReadonlyMap<string, string> {
+  return new Map(libraries.all.map(({ name, code }) => [name, code]));
+}

@@ -1,0 +1,288 @@
+/**
+ * Translates a finished write into commands that give a replica the same result, whatever its clock, random numbers and
+ * rounding. A write without a rule is sent as the new values of its keys, which is always right but can be long.
+ */
+import { ValueType, type EntryRef } from "@ferrite/storage";
+import { withDatabase } from "../../commands/arguments/database.ts";
+import type { WriteCommand, WriteContext } from "../../commands/command.ts";
+import { openGroup } from "../../commands/stream/open-stream.ts";
+import { idText } from "../../commands/stream/stream-id-text.ts";
+import { TrimOptions } from "../../commands/stream/trim-options.ts";
+import { VALUE_TYPES } from "../../commands/value-types.ts";
+import type { EffectWord } from "../../commands/views/feed-view.ts";
+import { payloadFooter } from "../../rdb/payload.ts";
+import { ANY_REDIS } from "../../rdb/target.ts";
+import { ValueOutput } from "../../rdb/value-output.ts";
+import type { Argv } from "../../resp/argv.ts";
+import { formatScore } from "../../resp/double.ts";
+
+export interface KeyChange {
+  readonly key: Buffer;
+  readonly database: number;
+  /** The name of the keyspace event. */
+  readonly event: string;
+}
+
+export interface Effects {
+  /** The default is the selected database. */
+  add(words: readonly EffectWord[], database?: number): void;
+  /** Reports a change that Redis has no form for. */
+  skip(nouns: string): void;
+}
+
+type Rule = (effects: Effects, context: WriteContext, changes: readonly KeyChange[]) => void;
+
+/** The number of fields in one HSET of a whole hash. */
+const FIELDS_PER_COMMAND = 512;
+
+const SCORE_OPTIONS = ["NX", "XX", "GT", "LT", "CH", "INCR"];
+
+const asRequested: Rule = (effects, { argv }) => effects.add(wordsOf(argv, 0));
+/** The command adds its effects itself (`WriteContext.effects`), or has none. */
+const addedByCommand: Rule = () => undefined;
+
+const RULES: ReadonlyMap<string, Rule> = rulesByName([
+  ["append setrange setbit bitfield pfadd pfdebug", asRequested],
+  ["lpush lpushx rpush rpushx lpop rpop lset linsert lrem ltrim lmove rpoplpush", asRequested],
+  ["sadd srem smove hset hmset hdel", asRequested],
+  ["zrem zpopmin zpopmax", asRequested],
+  ["zadd zincrby geoadd", addScores],
+  ["zremrangebylex zremrangebyrank zremrangebyscore", addedByCommand],
+  ["xack xackdel xdel xdelex xnack xsetid xcfgset", asRequested],
+  ["xgroup|destroy xgroup|delconsumer", asRequested],
+  ["xgroup|create xgroup|setid", addGroupPosition],
+  ["spop xreadgroup xclaim xautoclaim xgroup|createconsumer", addedByCommand],
+  ["fetch_or_compute_error", addedByCommand],
+  [
+    "blpop brpop bzpopmin bzpopmax",
+    (effects, _, [{ event, key }]) => effects.add([upper(event), key]),
+  ],
+  ["lmpop blmpop zmpop bzmpop", addCountedPop],
+  ["blmove", (effects, { argv }) => effects.add(["LMOVE", ...wordsOf(argv, 1, 5)])],
+  ["brpoplpush", (effects, { argv }) => effects.add(["RPOPLPUSH", ...wordsOf(argv, 1, 3)])],
+  ["rename renamenx copy move", addTransfer],
+  ["hsetnx hincrby hincrbyfloat", addOneField],
+  ["hsetex", (effects, context) => addNamedFields(effects, context, true)],
+  [
+    "hexpire hpexpire hexpireat hpexpireat hpersist hgetex hgetdel",
+    (effects, context) => addNamedFields(effects, context, false),
+  ],
+  ["xadd xtrim", addEntryOrTrim],
+]);
+
+export function addEffects(
+  effects: Effects,
+  { name, group }: WriteCommand,
+  context: WriteContext,
+  changes: readonly KeyChange[],
+): void {
+  const isOfModule = group === "json" || group === "vector-set";
+  (RULES.get(name) ?? (isOfModule ? asRequested : addNewValues))(effects, context, changes);
+}
+
+function rulesByName(rules: readonly (readonly [string, Rule])[]): ReadonlyMap<string, Rule> {
+  return new Map(rules.flatMap(([names, rule]) => names.split(" ").map((name) => [name, rule])));
+}
+
+function wordsOf(argv: Argv, start: number, end: number = argv.count): EffectWord[] {
+  const words: EffectWord[] = [];
+  for (let index = start; index < end; index++) words.push(argv.bytes(index));
+  return words;
+}
+
+function upper(event: string): string {
+  return event.toUpperCase();
+}
+
+function addNewValues(
+  effects: Effects,
+  context: WriteContext,
+  changes: readonly KeyChange[],
+): void {
+  const { keyspace, nowMs } = context;
+  for (const { key, event } of changes) {
+    const ref = keyspace.find(key, 0, key.length, nowMs);
+    if (ref === 0) effects.add(["UNLINK", key]);
+    else if (event === "expire" || event === "persist") addExpiry(effects, context, key, ref);
+    else addValue(effects, context, key, ref);
+  }
+}
+
+function addExpiry(effects: Effects, { keyspace }: WriteContext, key: Buffer, ref: EntryRef): void {
+  const atMs = keyspace.expireAtMs(ref);
+  effects.add(atMs === 0 ? ["PERSIST", key] : ["PEXPIREAT", key, String(atMs)]);
+}
+
+function addValue(effects: Effects, context: WriteContext, key: Buffer, ref: EntryRef): void {
+  const { keyspace, nowMs } = context;
+  const type = keyspace.type(ref);
+  const atMs = keyspace.expireAtMs(ref);
+  if (type === ValueType.String) {
+    const start = keyspace.valueStart(ref);
+    const value = keyspace.valueBuffer(ref).subarray(start, start + keyspace.valueLength(ref));
+    effects.add(atMs === 0 ? ["SET", key, value] : ["SET", key, value, "PXAT", String(atMs)]);
+    return;
+  }
+  if (type === ValueType.Hash) return addHash(effects, context, key, ref);
+  const { rdb, nouns } = VALUE_TYPES[type];
+  // Redis cannot restore the DUMP of a vector set, which lacks the graph.
+  if (rdb === null || type === ValueType.VectorSet) {
+    if (rdb !== null) effects.add(["UNLINK", key]);
+    return effects.skip(nouns[1]);
+  }
+  const output = new ValueOutput();
+  rdb.dump(keyspace, ref, output, { nowMs, target: ANY_REDIS, idempotentIdsAtMs: nowMs });
+  output.raw(payloadFooter(output.bytes));
+  effects.add(["RESTORE", key, String(atMs), output.bytes, "REPLACE", "ABSTTL"]);
+}
+
+/** Redis and Valkey cannot restore each other's hashes with expiring fields, so a hash is sent as commands. */
+function addHash(effects: Effects, context: WriteContext, key: Buffer, ref: EntryRef): void {
+  const { hashes } = context.keyspace;
+  const fields: Buffer[] = [];
+  for (hashes.open(ref, 0); hashes.next();) {
+    fields.push(Buffer.from(hashes.buffer.subarray(hashes.fieldStart, hashes.fieldEnd)));
+  }
+  effects.add(["UNLINK", key]);
+  for (let at = 0; at < fields.length; at += FIELDS_PER_COMMAND) {
+    addFields(effects, context, { key, fields: fields.slice(at, at + FIELDS_PER_COMMAND) }, true);
+  }
+  if (context.keyspace.expireAtMs(ref) !== 0) addExpiry(effects, context, key, ref);
+}
+
+function addOneField(effects: Effects, context: WriteContext): void {
+  const { argv } = context;
+  addFields(effects, context, { key: argv.bytes(1), fields: [argv.bytes(2)] }, true);
+}
+
+/** The fields follow `FIELDS numfields`, and with `hasValues` each is followed by its value. */
+function addNamedFields(effects: Effects, context: WriteContext, hasValues: boolean): void {
+  const { argv } = context;
+  let at = 2;
+  while (!argv.isWord(at, "FIELDS")) at++;
+  const fields = Array.from({ length: Number(argv.latin1(at + 1)) }, (_, rank) =>
+    argv.bytes(at + 2 + rank * (hasValues ? 2 : 1)),
+  );
+  addFields(effects, context, { key: argv.bytes(1), fields }, hasValues);
+}
+
+/** Sends the present state of hash fields. Expired fields count until they are removed, as they do on a replica. */
+function addFields(
+  effects: Effects,
+  { keyspace, nowMs }: WriteContext,
+  { key, fields }: { readonly key: Buffer; readonly fields: readonly Buffer[] },
+  withValues: boolean,
+): void {
+  const { hashes } = keyspace;
+  hashes.open(keyspace.find(key, 0, key.length, nowMs), 0);
+  const pairs: Buffer[] = [];
+  const missing: Buffer[] = [];
+  const byDeadline = new Map<number, Buffer[]>();
+  for (const field of fields) {
+    if (!hashes.find(field, 0, field.length)) {
+      missing.push(field);
+      continue;
+    }
+    if (withValues) pairs.push(field, hashes.buffer.subarray(hashes.valueStart, hashes.valueEnd));
+    const { deadlineMs } = hashes;
+    if (!byDeadline.has(deadlineMs)) byDeadline.set(deadlineMs, []);
+    byDeadline.get(deadlineMs)!.push(field);
+  }
+  if (pairs.length > 0) effects.add(["HSET", key, ...pairs]);
+  for (const [deadlineMs, names] of byDeadline) {
+    const named = ["FIELDS", String(names.length), ...names];
+    if (deadlineMs !== 0) effects.add(["HPEXPIREAT", key, String(deadlineMs), ...named]);
+    // HSET has removed the deadlines already.
+    else if (!withValues) effects.add(["HPERSIST", key, ...named]);
+  }
+  if (missing.length > 0) effects.add(["HDEL", key, ...missing]);
+}
+
+/** Servers parse and round numbers differently, so each member is sent with the score that it has now. */
+function addScores(
+  effects: Effects,
+  { argv, keyspace, nowMs }: WriteContext,
+  [{ key }]: readonly KeyChange[],
+): void {
+  const ref = keyspace.find(key, 0, key.length, nowMs);
+  const step = argv.isWord(0, "GEOADD") ? 3 : 2;
+  const words: EffectWord[] = ["ZADD", key];
+  let at = 2;
+  while (SCORE_OPTIONS.some((option) => argv.isWord(at, option))) at++;
+  for (at += step - 1; at < argv.count; at += step) {
+    const score = keyspace.sortedSets.find(ref, argv.buffer, argv.starts[at], argv.ends[at]);
+    if (!Number.isNaN(score)) words.push(formatScore(score), argv.bytes(at));
+  }
+  effects.add(words);
+}
+
+/** The request ends with a side, or with `COUNT count`. */
+function addCountedPop(
+  effects: Effects,
+  { argv }: WriteContext,
+  [{ event, key }]: readonly KeyChange[],
+): void {
+  const last = argv.latin1(argv.count - 1);
+  effects.add([upper(event), key, /^\d+$/.test(last) ? last : "1"]);
+}
+
+/** The last change is that of the destination. */
+function addTransfer(effects: Effects, context: WriteContext, changes: readonly KeyChange[]): void {
+  const { keyspace, nowMs } = context;
+  const { key, database } = changes.at(-1)!;
+  const { rdb, nouns } = withDatabase(
+    keyspace,
+    database,
+    () => VALUE_TYPES[keyspace.type(keyspace.find(key, 0, key.length, nowMs))],
+  );
+  if (rdb !== null) return asRequested(effects, context, changes);
+  effects.add(["UNLINK", key], database);
+  effects.skip(nouns[1]);
+}
+
+/** Names the ID of the new entry, and the exact length that a trim has left. */
+function addEntryOrTrim(
+  effects: Effects,
+  context: WriteContext,
+  changes: readonly KeyChange[],
+): void {
+  const { argv, keyspace, nowMs } = context;
+  const [{ key, event }] = changes;
+  const options = new TrimOptions(context, event === "xadd");
+  options.read();
+  keyspace.streams.open(keyspace.find(key, 0, key.length, nowMs));
+  const { head } = keyspace.streams;
+  const { policy, producer, idempotentId, index } = options;
+  const trim = changes.at(-1)!.event === "xtrim" ? ["MAXLEN", String(head.length)] : [];
+  if (trim.length > 0 && policy !== null && policy !== "KEEPREF") trim.push(policy);
+  if (event === "xtrim") return effects.add(["XTRIM", key, ...trim]);
+  const idempotency =
+    producer === 0 ? [] : wordsOf(argv, producer - 1, (idempotentId || producer) + 1);
+  effects.add([
+    "XADD",
+    key,
+    ...idempotency,
+    ...trim,
+    idText(head.lastId),
+    ...wordsOf(argv, index + 1),
+  ]);
+}
+
+/** Servers correct an impossible ENTRIESREAD differently, so the group is sent as it is now. */
+function addGroupPosition(
+  effects: Effects,
+  context: WriteContext,
+  [{ key, event }]: readonly KeyChange[],
+): void {
+  const { argv, keyspace, nowMs } = context;
+  const ref = keyspace.find(key, 0, key.length, nowMs);
+  keyspace.streams.open(ref);
+  openGroup(context, ref, 3);
+  const { lastId, entriesRead } = keyspace.streams.group.record;
+  const options = [
+    ...(event === "xgroup-create" ? ["MKSTREAM"] : []),
+    "ENTRIESREAD",
+    String(entriesRead),
+  ];
+  effects.add([...wordsOf(argv, 0, 4), idText(lastId), ...options]);
+}

@@ -1,0 +1,161 @@
+import { expect, it } from "vitest";
+import { randomWrites } from "../../../../../test/compat/replication/random-writes.ts";
+import { BACKLOG_BLOCK_BYTES, FeedBacklog } from "../../../src/app/export/feed-backlog.ts";
+import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
+import { BatchKind } from "../../../src/engine/state-machine/batch.ts";
+import {
+  ENTRY_EFFECT_BYTES_MAX,
+  FEED_IDLE_MS,
+} from "../../../src/engine/state-machine/feed/change-feed.ts";
+import {
+  encodeInternalWrite,
+  InternalWrite,
+} from "../../../src/engine/state-machine/internal-writes.ts";
+import { ColdMachine, transaction } from "./cold-machine.ts";
+
+const renew = (id: string) => encodeInternalWrite(InternalWrite.RenewFeed, [id]);
+
+function fed() {
+  const node = new ColdMachine();
+  const lines: string[] = [];
+  const listen = () => {
+    node.machine.changes.feedListener = {
+      appended: (_id, _offset, commands) => {
+        for (const command of commands) {
+          const parts = command.toString("latin1").split("\r\n");
+          lines.push(parts.filter((_, at) => at > 0 && at % 2 === 0).join(" "));
+        }
+      },
+      skipped: (nouns) => lines.push(`(skipped ${nouns})`),
+      interrupted: () => lines.push("(interrupted)"),
+    };
+  };
+  node.apply([renew("first")]);
+  listen();
+  const effectsOf = (...records: (string | Buffer)[]) => {
+    node.apply(records);
+    return lines.splice(0);
+  };
+  return { node, lines, listen, effectsOf };
+}
+
+const script = (text: string) => encodeRequest(["EVAL", text, "0"]);
+
+it("sends absolute times, generated IDs and popped members, and nothing for a write without effect", () => {
+  const { effectsOf } = fed();
+  expect(effectsOf("SET a 1 EX 5", "SET a 2 NX", "XADD s * f v", "SADD m x y", "DEL none")).toEqual(
+    ["SET a 1 PXAT 6000", "XADD s 1000-0 f v", "SADD m x y"],
+  );
+  expect(effectsOf("SPOP m")).toEqual([expect.stringMatching(/^SREM m [xy]$/)]);
+});
+
+it("wraps the effects of one request in MULTI, and ends each entry in database 0", () => {
+  const { effectsOf } = fed();
+  expect(effectsOf(transaction("INCR a", "SELECT 3", "RPUSH l x"))).toEqual([
+    "MULTI",
+    "SET a 1",
+    "SELECT 3",
+    "RPUSH l x",
+    "EXEC",
+    "SELECT 0",
+  ]);
+});
+
+it("sends nothing of a request that was undone", () => {
+  const { node, effectsOf } = fed();
+  node.machine.settings.change(["request-work-limit", "5"]);
+  const stopped = script("redis.call('SELECT', 2); redis.call('SET', 'a', 1); while true do end");
+  expect(effectsOf("SET b 1", stopped, "SET c 1")).toEqual(["SET b 1", "SET c 1"]);
+});
+
+it("sends the pop of a blocked client after the push that has served it", () => {
+  const { effectsOf } = fed();
+  expect(effectsOf("BLPOP other l 0")).toEqual([]);
+  expect(effectsOf("RPUSH l x")).toEqual(["RPUSH l x", "LPOP l"]);
+});
+
+it("sends the removal of expired and evicted keys and of expired fields", () => {
+  const { node, lines, effectsOf } = fed();
+  effectsOf("SET a 1 PX 5", "SET b 1", "HSET h f 1 g 2", "HPEXPIRE h 5 FIELDS 1 f");
+  node.timeMs += 10;
+  node.removeKeys(BatchKind.Expiry, ["a", "h"]);
+  node.machine.settings.change(["maxmemory-policy", "allkeys-lru"]);
+  node.removeKeys(BatchKind.Eviction, ["b"]);
+  expect(lines).toEqual(["UNLINK a", "HDEL h f", "UNLINK b"]);
+});
+
+it("reports a value that Redis has no form for, and removes the key that it replaces", () => {
+  const { effectsOf } = fed();
+  expect(effectsOf("BF.ADD filter x", "RENAME filter other")).toEqual([
+    "UNLINK other",
+    ...Array.from({ length: 2 }, () => "(skipped Bloom filters)"),
+  ]);
+});
+
+it("sends JSON commands as they are", () => {
+  expect(fed().effectsOf("JSON.SET doc $ [1]", "JSON.ARRAPPEND doc $ 2")).toEqual([
+    "JSON.SET doc $ [1]",
+    "JSON.ARRAPPEND doc $ 2",
+  ]);
+});
+
+it("ends the stream when no node has renewed it for an hour, and begins another with a new ID", () => {
+  const { node, effectsOf } = fed();
+  node.timeMs += FEED_IDLE_MS;
+  expect(effectsOf(renew("ignored"))).toEqual(["PING"]);
+  node.timeMs += FEED_IDLE_MS + 1;
+  expect(effectsOf("SET a 1")).toEqual(["SET a 1", "(interrupted)"]);
+  expect([effectsOf("SET a 2"), node.machine.header().feed]).toEqual([[], undefined]);
+  effectsOf(renew("second"));
+  expect(node.machine.header().feed).toMatchObject({ id: "second", offset: 14 });
+});
+
+it("ends the stream instead of holding the effects of an entry that exceeds the limit", () => {
+  const { node, effectsOf } = fed();
+  const times = ENTRY_EFFECT_BYTES_MAX / 2 ** 22 + 1;
+  effectsOf("SETRANGE a 4194303 x");
+  expect(effectsOf(...Array.from({ length: times }, () => "BITOP NOT b a"))).toEqual([
+    "(interrupted)",
+  ]);
+  expect(node.apply(["STRLEN b", "APPEND b x"])).toContain(":4194305");
+});
+
+it.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12])(
+  "produces the same bytes on a node without the client, with cold values and after restarts (seed %d)",
+  (seed) => {
+    const [own, other] = [fed(), fed()];
+    for (const { node } of [own, other]) node.machine.settings.change(["request-work-limit", "5"]);
+    const writes = randomWrites(seed, 200, true).map((words) =>
+      encodeRequest(words.map((word) => Buffer.from(word, "latin1"))),
+    );
+    for (const [at, write] of writes.entries()) {
+      own.node.timeMs = other.node.timeMs = 1000 + at;
+      own.node.apply([write]);
+      other.node.apply([write], false);
+      if (at % 50 !== 0) continue;
+      for (const { node } of [own, other]) node.spill(["a", "b", "c", "K"]);
+      other.node.restart();
+      other.listen();
+    }
+    expect(other.lines).toEqual(own.lines);
+    expect(own.lines.length).toBeGreaterThan(20);
+    expect(other.node.machine.header().feed).toEqual(own.node.machine.header().feed);
+  },
+);
+
+it("keeps a backlog whose bytes can be read across its blocks", () => {
+  const backlog = new FeedBacklog();
+  const bytes = Buffer.from(
+    Array.from({ length: 2 * BACKLOG_BLOCK_BYTES + 9 }, (_, at) => at % 251),
+  );
+  backlog.append("id", 100, [bytes.subarray(0, 7), bytes.subarray(7)]);
+  backlog.trim(100 + BACKLOG_BLOCK_BYTES + 5);
+  expect([100, backlog.start, backlog.end + 1].map((at) => backlog.has("id", at))).toEqual([
+    false,
+    true,
+    false,
+  ]);
+  const first = backlog.read(backlog.start + 5);
+  const read = Buffer.concat([first, backlog.read(backlog.start + 5 + first.length)]);
+  expect(read.equals(bytes.subarray(BACKLOG_BLOCK_BYTES + 5))).toBe(true);
+});
