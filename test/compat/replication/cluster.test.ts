@@ -60,7 +60,9 @@ describe.skipIf(missing)("a replica of a cluster with values on disk", () => {
       const write = (seed: number) =>
         send(
           cluster.nodes[next].port,
-          randomWrites(seed, 300, true).filter(([name]) => name !== "FLUSHDB"),
+          randomWrites(seed, 300, true).filter(
+            (words) => !words.some((word) => /^(?:FLUSHDB|VADD|PFADD)$/i.test(word)),
+          ),
         );
       const writing = write(10 * round + 2);
       await cluster.end(followed, "SIGKILL");

@@ -119,8 +119,18 @@ const REDIS_8: readonly Maker[] = [
   (g) => ["XADD", "t", "IDMP", "producer", g.word(["1", "2", "3"]), "*", "a", "b"],
   (g) => ["XADD", "t", "IDMPAUTO", "producer", "*", "a", g.text()],
   (g) => ["XREADGROUP", "GROUP", "g", g.word(["c1", "c2"]), "CLAIM", "1", "STREAMS", "s", ">"],
-  (g) => ["VADD", g.key(), "VALUES", "2", "1", "2", g.word(["x", "y"]), "SETATTR", '{"a":1}'],
-  (g) => ["VREM", g.key(), g.word(["x", "y"])],
+  (g) => [
+    "VADD",
+    g.oneIn(8) ? g.key() : "vectors",
+    "VALUES",
+    "2",
+    "1",
+    "2",
+    g.word(["x", "y"]),
+    "SETATTR",
+    '{"a":1}',
+  ],
+  (g) => ["VREM", "vectors", g.word(["x", "y"])],
 ];
 
 /** A few of the requests are grouped into transactions, or run by a script. */
@@ -128,10 +138,7 @@ export function randomWrites(seed: number, count: number, hasRedis8: boolean): s
   const random = new Prng(seed);
   const profiles = hasRedis8 ? [...PROFILES, "redis-8-streams" as const] : PROFILES;
   const generator = new CommandGenerator(random, profiles[seed % profiles.length]);
-  // RESTORE cannot send a vector set, so a run has only one of the two.
-  const others = [...OTHERS, ...(hasRedis8 ? REDIS_8 : [])].filter(
-    (make) => !String(make).includes(seed % 2 === 0 ? "VADD" : "COPY_BY_DUMP"),
-  );
+  const others = [...OTHERS, ...(hasRedis8 ? REDIS_8 : [])];
   const next = (): string[] =>
     random.oneIn(3) ? random.pick(others)(generator) : generator.next();
   return Array.from({ length: count }).flatMap(() => {

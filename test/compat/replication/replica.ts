@@ -1,4 +1,6 @@
 /** A real Redis or Valkey that follows Ferrite, and the comparison of their data. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, vi } from "vitest";
 import type { NodeSession } from "../../../packages/cli/src/connection/node-session.ts";
 import { RespError, type RespValue } from "../../../packages/cli/src/connection/resp-value.ts";
@@ -9,6 +11,8 @@ import { REDIS_SERVER, startRedis } from "../redis-server.ts";
 import { SocketTarget } from "../socket-target.ts";
 
 export const DATABASES: readonly string[] = ["0", "1", "2"];
+
+const LOG = "replica.log";
 
 export interface Replica {
   readonly port: number;
@@ -22,7 +26,7 @@ export async function startReplica(
   binary: string = REDIS_SERVER,
 ): Promise<Replica> {
   const [port] = await freePorts(1);
-  const options = ["--replicaof", "127.0.0.1", String(sourcePort), ...more];
+  const options = ["--replicaof", "127.0.0.1", String(sourcePort), "--logfile", LOG, ...more];
   const server = await startRedis(port, null, options, binary);
   const session = openSession(port);
   const stop = async (): Promise<void> => {
@@ -64,6 +68,12 @@ export async function expectEqualData(
   { label = "", databases = DATABASES } = {},
 ): Promise<void> {
   await caughtUp(source, replica);
+  const [, directory] = strings(await replica.askOne("CONFIG", "GET", "dir"));
+  const log = readFileSync(join(directory, LOG), "latin1").split("\n");
+  expect(
+    log.filter((line) => line.includes("CRITICAL")),
+    label,
+  ).toEqual([]);
   await vi.waitFor(
     async () => {
       const [ours, theirs] = [await dataOf(source, databases), await dataOf(replica, databases)];
@@ -71,7 +81,6 @@ export async function expectEqualData(
     },
     { timeout: 5000, interval: 20 },
   );
-  expect((await infoOf(replica))["unexpected_error_replies"], label).toBe("0");
 }
 
 async function dataOf(

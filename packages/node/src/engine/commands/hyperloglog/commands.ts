@@ -79,6 +79,7 @@ function addToDraft(context: WriteContext, ref: number): void {
     // As in Redis, elements added before the corruption was found are kept.
     storeDraft(context, 1, ref);
     context.changed(1, KeyEvent.String, "pfadd");
+    if (isCorrupt) context.effects?.giveUp();
   }
   if (isCorrupt) reply.error(CORRUPTED);
   else reply.integer(isChanged ? 1 : 0);

@@ -10,6 +10,8 @@ export interface EffectsView {
   add(words: readonly EffectWord[]): void;
   /** The request has changed something without a key event, and has the same effect on a replica. */
   addRequest(): void;
+  /** Ends the stream, because only a full copy can express the change. */
+  giveUp(): void;
 }
 
 /** What a client has declared with REPLCONF before it asks for the data. */

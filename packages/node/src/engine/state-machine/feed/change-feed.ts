@@ -129,6 +129,10 @@ export class ChangeFeed implements EffectsView, Effects {
     this.#requestCommands++;
   }
 
+  giveUp(): void {
+    this.#heldBytes = Infinity;
+  }
+
   skip(nouns: string): void {
     this.#skipped.push(nouns);
   }

@@ -28,6 +28,8 @@ export interface Effects {
   add(words: readonly EffectWord[], database?: number): void;
   /** Reports a change that Redis has no form for. */
   skip(nouns: string): void;
+  /** Ends the stream, because only a full copy can express the change. */
+  giveUp(): void;
 }
 
 type Rule = (effects: Effects, context: WriteContext, changes: readonly KeyChange[]) => void;
@@ -125,11 +127,9 @@ function addValue(effects: Effects, context: WriteContext, key: Buffer, ref: Ent
   }
   if (type === ValueType.Hash) return addHash(effects, context, key, ref);
   const { rdb, nouns } = VALUE_TYPES[type];
+  if (rdb === null) return effects.skip(nouns[1]);
   // Redis cannot restore the DUMP of a vector set, which lacks the graph.
-  if (rdb === null || type === ValueType.VectorSet) {
-    if (rdb !== null) effects.add(["UNLINK", key]);
-    return effects.skip(nouns[1]);
-  }
+  if (type === ValueType.VectorSet) return effects.giveUp();
   const output = new ValueOutput();
   rdb.dump(keyspace, ref, output, { nowMs, target: ANY_REDIS, idempotentIdsAtMs: nowMs });
   output.raw(payloadFooter(output.bytes));
@@ -229,12 +229,13 @@ function addCountedPop(
 /** The last change is that of the destination. */
 function addTransfer(effects: Effects, context: WriteContext, changes: readonly KeyChange[]): void {
   const { keyspace, nowMs } = context;
-  const { key, database } = changes.at(-1)!;
-  const { rdb, nouns } = withDatabase(
-    keyspace,
-    database,
-    () => VALUE_TYPES[keyspace.type(keyspace.find(key, 0, key.length, nowMs))],
+  const { key, database, event } = changes.at(-1)!;
+  const type = withDatabase(keyspace, database, () =>
+    keyspace.type(keyspace.find(key, 0, key.length, nowMs)),
   );
+  const { rdb, nouns } = VALUE_TYPES[type];
+  // Redis cannot copy a vector set.
+  if (type === ValueType.VectorSet && event === "copy_to") return effects.giveUp();
   if (rdb !== null) return asRequested(effects, context, changes);
   effects.add(["UNLINK", key], database);
   effects.skip(nouns[1]);
