@@ -1,7 +1,13 @@
 /** The payloads that RESTORE accepts from feature level 12 on. */
+import { ValueType } from "@ferrite/storage";
 import { expect, it } from "vitest";
 import { LEVEL_0_4 } from "../../../src/engine/feature-level.ts";
 import { footerOf } from "../../../src/engine/rdb/payload.ts";
+import {
+  movedKey,
+  readMovedKeys,
+  storeMovedKey,
+} from "../../../src/engine/state-machine/shards/moved-keys.ts";
 import { Asked } from "../commands/asked.ts";
 
 const payloadOf = (version: number, content: readonly number[]): Buffer =>
@@ -71,4 +77,24 @@ it("dumps a stream in the form of Redis 7.0 below level 12, and once its IDs hav
   asked.evaluator.featureLevel = LEVEL_0_4;
   nowMs += 101_000;
   expect(dumpedStream(asked)[0]).toBe(19);
+});
+
+it("moves a stream with released entries to another shard with each idempotent ID once", () => {
+  const [source, target] = [new Asked(), new Asked()];
+  for (const line of ["XADD s 1-1 f v", "XCFGSET s IDMP-MAXSIZE 5", "XGROUP CREATE s g 0"])
+    source.ask(line);
+  const entryId = source.ask("XADD s IDMP p 1 * f v");
+  source.ask("XREADGROUP GROUP g c STREAMS s >");
+  expect(source.ask("XNACK s g FAIL IDS 1 1-1")).toBe(1);
+  const nowMs = 1_800_000_000_000;
+  const [moved] = readMovedKeys(
+    movedKey(source.evaluator.keyspace, Buffer.from("s"), nowMs),
+    false,
+  );
+  const { keyspace } = target.evaluator;
+  storeMovedKey(keyspace, moved, { type: ValueType.Stream, nowMs, featureLevel: LEVEL_0_4 });
+  expect(target.ask("XINFO STREAM s FULL")).toEqual(source.ask("XINFO STREAM s FULL"));
+  expect(target.ask("XADD s IDMP p 1 * f v")).toBe(entryId);
+  keyspace.makeRoom();
+  keyspace.checkInvariants();
 });
