@@ -45,7 +45,6 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "packages/node/test/app/startup/progress-recorder",
     "packages/storage/test/disk/worker-log-writer",
     "test/repository/{container,suites}",
-    "test/sim/mutations/mutations",
     // These need promtool, Helm, Kubernetes or Nomad.
     "test/repository/{alerts,nomad-job,kubernetes/manifests}",
     // It counts objects on the heap, which takes minutes in a process that has run many other files.
@@ -72,7 +71,9 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/{compat/shards/clients,e2e/shards/topology}",
     "test/e2e/{clients,held-memory,lagging-follower,large-values,long-log,small-heap}",
     "test/security/{three-nodes/auth-flood,tls-rotation/rotation}",
+    "test/{sim/mutations/mutations,compat/cluster,security/three-nodes/users-survive}",
     // These wait for timeouts under load.
+    "test/{e2e/lease-reads,security/user-recovery}",
     "packages/cli/test/backup/{archive,safe-defaults,verified-backups}",
     "test/e2e/clients/cluster-wide",
     "test/e2e/{broken-output,liveness,log-output,resting-memory,slow-writes}",
