@@ -11,17 +11,15 @@ export class FeedBacklog {
   /** All but the last are full. Bytes never change once they are written, so views of them can be sent. */
   #blocks: Buffer[] = [];
 
-  /** `offset` is the end of the previous call's commands, unless `clear` was called since. */
-  append(id: string, offset: number, commands: readonly Buffer[]): void {
+  /** `offset` is the end of the previous call's bytes, unless `clear` was called since. */
+  append(id: string, offset: number, bytes: Buffer): void {
     if (this.id === null) [this.id, this.start, this.end] = [id, offset, offset];
-    for (const command of commands) {
-      for (let at = 0; at < command.length;) {
-        const used = (this.end - this.start) % BACKLOG_BLOCK_BYTES;
-        if (used === 0) this.#blocks.push(Buffer.allocUnsafeSlow(BACKLOG_BLOCK_BYTES));
-        const copied = command.copy(this.#blocks.at(-1)!, used, at);
-        at += copied;
-        this.end += copied;
-      }
+    for (let at = 0; at < bytes.length;) {
+      const used = (this.end - this.start) % BACKLOG_BLOCK_BYTES;
+      if (used === 0) this.#blocks.push(Buffer.allocUnsafeSlow(BACKLOG_BLOCK_BYTES));
+      const copied = bytes.copy(this.#blocks.at(-1)!, used, at);
+      at += copied;
+      this.end += copied;
     }
   }
 

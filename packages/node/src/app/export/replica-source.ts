@@ -103,11 +103,11 @@ export class ReplicaSource implements ReplicaSourceView, FeedListener {
 
   // ---- From apply ---------------------------------------------------------------------------------------------
 
-  appended(id: string, offset: number, commands: readonly Buffer[]): void {
+  appended(id: string, offset: number, bytes: Buffer): void {
     const backlog = this.#backlog;
     const { replBacklogBytes, otherOutputBufferLimits } = this.#ports.config();
     const lagBytesMax = otherOutputBufferLimits?.replica?.hardBytes || Infinity;
-    backlog.append(id, offset, commands);
+    backlog.append(id, offset, bytes);
     let needed = backlog.end - replBacklogBytes;
     for (const link of this.#links.values()) {
       if (backlog.end - link.next > lagBytesMax) {

@@ -20,11 +20,15 @@ function fed() {
   const lines: string[] = [];
   const listen = () => {
     node.machine.changes.feedListener = {
-      appended: (_id, _offset, commands) => {
-        for (const command of commands) {
-          const parts = command.toString("latin1").split("\r\n");
-          lines.push(parts.filter((_, at) => at > 0 && at % 2 === 0).join(" "));
-        }
+      appended: (_id, _offset, bytes) => {
+        for (const command of `\r\n${bytes.toString("latin1")}`.split(/\r\n\*\d+/).slice(1))
+          lines.push(
+            command
+              .replace(/\r\n$/, "")
+              .split(/\r\n\$\d+\r\n/)
+              .slice(1)
+              .join(" "),
+          );
       },
       skipped: (nouns) => lines.push(`(skipped ${nouns})`),
       interrupted: () => lines.push("(interrupted)"),
@@ -148,7 +152,8 @@ it("keeps a backlog whose bytes can be read across its blocks", () => {
   const bytes = Buffer.from(
     Array.from({ length: 2 * BACKLOG_BLOCK_BYTES + 9 }, (_, at) => at % 251),
   );
-  backlog.append("id", 100, [bytes.subarray(0, 7), bytes.subarray(7)]);
+  backlog.append("id", 100, bytes.subarray(0, 7));
+  backlog.append("id", 107, bytes.subarray(7));
   backlog.trim(100 + BACKLOG_BLOCK_BYTES + 5);
   expect([100, backlog.start, backlog.end + 1].map((at) => backlog.has("id", at))).toEqual([
     false,

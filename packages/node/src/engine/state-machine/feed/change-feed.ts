@@ -3,6 +3,7 @@ import type { Keyspace } from "@ferrite/storage";
 import type { WriteCommand, WriteContext } from "../../commands/command.ts";
 import type { EffectsView, EffectWord } from "../../commands/views/feed-view.ts";
 import type { LibrariesView } from "../../commands/views/scripts-view.ts";
+import { RespReply } from "../../resp/encoder.ts";
 import { encodeRequest } from "../../resp/multibulk.ts";
 import { addEffects, type Effects, type KeyChange } from "./effects.ts";
 
@@ -10,8 +11,8 @@ import { addEffects, type Effects, type KeyChange } from "./effects.ts";
 export const FEED_IDLE_MS = 3_600_000;
 /** The stream also ends when the effects of one entry need more memory than this. */
 export const ENTRY_EFFECT_BYTES_MAX: number = 256 * 1024 * 1024;
-/** The memory of a command that waits for the end of its entry, besides its bytes. */
-const COMMAND_BYTES = 96;
+/** The most that RESP adds to a word. */
+const WORD_BYTES = 16;
 
 const MULTI = encodeRequest(["MULTI"]);
 const EXEC = encodeRequest(["EXEC"]);
@@ -27,8 +28,8 @@ export interface FeedRecord {
 
 /** The local receiver of the stream. It never influences apply. */
 export interface FeedListener {
-  /** An entry has added `commands`, which begin at `offset` of the stream `id`. */
-  appended(id: string, offset: number, commands: readonly Buffer[]): void;
+  /** An entry has added `bytes` at `offset` of the stream `id`. They are valid only during the call. */
+  appended(id: string, offset: number, bytes: Buffer): void;
   /** A write was left out because Redis has no form for it. `nouns` names the kind in the plural. */
   skipped(nouns: string): void;
   /** The stream has ended, or this node has skipped a part of it by installing a snapshot. */
@@ -44,7 +45,7 @@ export class ChangeFeed implements EffectsView, Effects {
   /** The code of the libraries that replicas have, by name. */
   #codes: ReadonlyMap<string, string>;
   /** The commands of the current entry. Those from `#requestStart` on belong to the current request. */
-  #commands: Buffer[] = [];
+  readonly #commands: RespReply = new RespReply();
   #requestStart = 0;
   #requestCommands = 0;
   #heldBytes = 0;
@@ -75,14 +76,14 @@ export class ChangeFeed implements EffectsView, Effects {
   /** A node has a replica. The ping tells all replicas that their source is alive. */
   renew(timeMs: number): void {
     this.renewedAtMs = timeMs;
-    this.#commands.push(PING);
+    this.#commands.raw(PING);
   }
 
   // ---- What apply reports -------------------------------------------------------------------------------------
 
-  /** The key `buffer[start, end)` of the selected database has had the keyspace event `event`. */
+  /** The key `buffer[start, end)` of the selected database has had the keyspace event `event`. A command's keys stay valid until `ran`. */
   note(buffer: Uint8Array, start: number, end: number, event: string): void {
-    const key = Buffer.from(buffer.subarray(start, end));
+    const key = new Uint8Array(buffer.buffer, buffer.byteOffset + start, end - start);
     if (event === "expired" || event === "evicted") this.add(["UNLINK", key]);
     else if (event === "hexpired") this.add(["HDEL", key, ...this.#expiredFields.splice(0)]);
     else this.#changes.push({ key, event, database: this.#keyspace.database });
@@ -121,11 +122,10 @@ export class ChangeFeed implements EffectsView, Effects {
   }
 
   add(words: readonly EffectWord[], database: number = this.#keyspace.database): void {
-    for (const { length } of words) this.#heldBytes += length;
-    this.#heldBytes += COMMAND_BYTES;
+    for (const { length } of words) this.#heldBytes += WORD_BYTES + length;
     if (this.#heldBytes > ENTRY_EFFECT_BYTES_MAX) return;
     this.#select(database);
-    this.#commands.push(encodeRequest(words));
+    this.#write(words);
     this.#requestCommands++;
   }
 
@@ -141,14 +141,14 @@ export class ChangeFeed implements EffectsView, Effects {
 
   /** A request that can be rolled back begins. */
   begin(): void {
-    const commands = this.#commands.length;
+    const mark = this.#commands.mark();
     const skipped = this.#skipped.length;
     const requestCommands = this.#requestCommands;
     const heldBytes = this.#heldBytes;
     const database = this.#database;
     const codes = this.#codes;
     this.#rollBack = () => {
-      this.#commands.length = commands;
+      this.#commands.truncate(mark);
       this.#skipped.length = skipped;
       this.#requestCommands = requestCommands;
       this.#heldBytes = heldBytes;
@@ -164,18 +164,22 @@ export class ChangeFeed implements EffectsView, Effects {
 
   /** Makes the effects of a request atomic for replicas. */
   endRequest(): void {
+    const commands = this.#commands;
     if (this.#requestCommands > 1) {
-      this.#commands.splice(this.#requestStart, 0, MULTI);
-      this.#commands.push(EXEC);
+      commands.raw(MULTI);
+      const bytes = commands.peekPending();
+      bytes.copyWithin(this.#requestStart + MULTI.length, this.#requestStart);
+      bytes.set(MULTI, this.#requestStart);
+      commands.raw(EXEC);
     }
-    this.#requestStart = this.#commands.length;
+    this.#requestStart = commands.pendingBytes;
     this.#requestCommands = 0;
   }
 
   /** Passes the effects of a finished entry on. Returns false if the stream has ended. */
   endEntry(timeMs: number, listener: FeedListener | null): boolean {
     if (this.#heldBytes > ENTRY_EFFECT_BYTES_MAX) return false;
-    if (this.#commands.length > 0) this.#passOn(listener);
+    if (this.#commands.pendingBytes > 0) this.#passOn(listener);
     if (this.#skipped.length > 0)
       for (const nouns of this.#skipped.splice(0)) listener?.skipped(nouns);
     return timeMs - this.renewedAtMs <= FEED_IDLE_MS;
@@ -184,18 +188,25 @@ export class ChangeFeed implements EffectsView, Effects {
   #passOn(listener: FeedListener | null): void {
     // A full copy ends between two entries, and leaves its replica in database 0.
     this.#select(0);
-    const { offset } = this;
-    const commands = this.#commands;
-    for (const { length } of commands) this.offset += length;
-    this.#commands = [];
+    listener?.appended(this.id, this.offset, this.#commands.peekPending());
+    this.offset += this.#commands.pendingBytes;
+    this.#commands.discard();
     this.#requestStart = this.#requestCommands = this.#heldBytes = 0;
-    listener?.appended(this.id, offset, commands);
   }
 
   #select(database: number): void {
     if (database === this.#database) return;
     this.#database = database;
-    this.#commands.push(encodeRequest(["SELECT", String(database)]));
+    this.#write(["SELECT", String(database)]);
+  }
+
+  #write(words: readonly EffectWord[]): void {
+    const commands = this.#commands;
+    commands.array(words.length);
+    for (const word of words) {
+      if (typeof word === "string") commands.bulkText(word);
+      else commands.bulk(word);
+    }
   }
 
   #forgetCommand(): void {

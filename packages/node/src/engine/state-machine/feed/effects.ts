@@ -17,7 +17,7 @@ import type { Argv } from "../../resp/argv.ts";
 import { formatScore } from "../../resp/double.ts";
 
 export interface KeyChange {
-  readonly key: Buffer;
+  readonly key: Uint8Array;
   readonly database: number;
   /** The name of the keyspace event. */
   readonly event: string;
@@ -110,12 +110,17 @@ function addNewValues(
   }
 }
 
-function addExpiry(effects: Effects, { keyspace }: WriteContext, key: Buffer, ref: EntryRef): void {
+function addExpiry(
+  effects: Effects,
+  { keyspace }: WriteContext,
+  key: Uint8Array,
+  ref: EntryRef,
+): void {
   const atMs = keyspace.expireAtMs(ref);
   effects.add(atMs === 0 ? ["PERSIST", key] : ["PEXPIREAT", key, String(atMs)]);
 }
 
-function addValue(effects: Effects, context: WriteContext, key: Buffer, ref: EntryRef): void {
+function addValue(effects: Effects, context: WriteContext, key: Uint8Array, ref: EntryRef): void {
   const { keyspace, nowMs } = context;
   const type = keyspace.type(ref);
   const atMs = keyspace.expireAtMs(ref);
@@ -137,7 +142,7 @@ function addValue(effects: Effects, context: WriteContext, key: Buffer, ref: Ent
 }
 
 /** Redis and Valkey cannot restore each other's hashes with expiring fields, so a hash is sent as commands. */
-function addHash(effects: Effects, context: WriteContext, key: Buffer, ref: EntryRef): void {
+function addHash(effects: Effects, context: WriteContext, key: Uint8Array, ref: EntryRef): void {
   const { hashes } = context.keyspace;
   const fields: Buffer[] = [];
   for (hashes.open(ref, 0); hashes.next();) {
@@ -170,7 +175,7 @@ function addNamedFields(effects: Effects, context: WriteContext, hasValues: bool
 function addFields(
   effects: Effects,
   { keyspace, nowMs }: WriteContext,
-  { key, fields }: { readonly key: Buffer; readonly fields: readonly Buffer[] },
+  { key, fields }: { readonly key: Uint8Array; readonly fields: readonly Buffer[] },
   withValues: boolean,
 ): void {
   const { hashes } = keyspace;
