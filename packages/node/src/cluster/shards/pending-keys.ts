@@ -27,7 +27,7 @@ export interface Batch {
 }
 
 export class PendingKeys {
-  readonly #machine: Pick<StateMachine, "keyspace" | "timeMs">;
+  readonly #machine: Pick<StateMachine, "keyspace" | "expiryTimeMs">;
   readonly #recordBytesMax: number;
   readonly #exportOptions: ExportOptions;
   /** In the order in which they are sent. */
@@ -42,7 +42,7 @@ export class PendingKeys {
   #finishes = false;
 
   constructor(
-    machine: Pick<StateMachine, "keyspace" | "timeMs">,
+    machine: Pick<StateMachine, "keyspace" | "expiryTimeMs">,
     frameBytesMax: number,
     chunkBytes: number,
   ) {
@@ -83,8 +83,8 @@ export class PendingKeys {
     for (const name of this.#names) {
       if (cold?.lackingBytes(name)) return false;
       const key = Buffer.from(name, "latin1");
-      const { keyspace, timeMs } = this.#machine;
-      const ref = keyspace.find(key, 0, key.length, timeMs);
+      const { keyspace, expiryTimeMs } = this.#machine;
+      const ref = keyspace.find(key, 0, key.length, expiryTimeMs);
       const record = this.#wholeRecord(key, ref);
       if (record === null && ref === 0) return this.#tooLarge(key);
       if (record === null) {
@@ -111,13 +111,13 @@ export class PendingKeys {
 
   /** Null if the value is too large for one record. */
   #wholeRecord(key: Buffer, ref: EntryRef): Buffer | null {
-    const { keyspace, timeMs } = this.#machine;
+    const { keyspace, expiryTimeMs } = this.#machine;
     const bytesMax = this.#exportOptions.chunkBytes;
     // The estimate can miss a long element, and the exact size is cheap only for a small value.
     const isLarge =
       ref !== 0 &&
       (keyspace.entryBytes(ref) > bytesMax || keyspace.sizes.exactBytes(ref) > bytesMax);
-    const record = isLarge ? null : movedKey(keyspace, key, timeMs);
+    const record = isLarge ? null : movedKey(keyspace, key, expiryTimeMs);
     return record !== null && record.length <= this.#recordBytesMax ? record : null;
   }
 

@@ -51,7 +51,7 @@ export class SlotIndex {
     for (let slot = 0, cursor = 0; slot < SLOT_COUNT;) {
       const groups = this.update();
       if (groups === null) return "RETRY this node no longer leads its shard";
-      const { keyspace, shards, timeMs: nowMs } = this.#node.replica.machine;
+      const { keyspace, shards, expiryTimeMs: nowMs } = this.#node.replica.machine;
       let count = groups.isBuilt ? STEP_KEYS : 0;
       if (count === 0) groups.build(STEP_KEYS);
       const visitKey = (ref: EntryRef): void => {

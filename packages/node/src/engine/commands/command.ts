@@ -175,10 +175,7 @@ export interface CommandFacts {
   /** Lower case. */
   readonly name: string;
   readonly summary: string;
-  /**
-   * How and why the command differs from Redis. Absent if users notice no
-   * difference.
-   */
+  /** How and why the command differs from Redis. Absent if users notice no difference. */
   readonly differs?: string;
   readonly complexity: string;
   readonly since: string;
@@ -298,6 +295,8 @@ export interface WriteContext extends KeyContext {
   readonly userId: number;
   /** The receiving node was at `maxmemory` and had nothing to evict. Set only for scripts. */
   readonly lacksMemory: boolean;
+  /** The command comes from the replication stream of another server, which may use forms that clients cannot. */
+  readonly isImported?: boolean;
   /** See `CommandTable.renames`. */
   readonly renames?: string;
   readonly audience?: AudienceView | null;

@@ -4,6 +4,7 @@
  */
 import type { Keyspace } from "@ferrite/storage";
 import type { WriteCommand } from "../commands/command.ts";
+import { isImportCommand } from "../commands/ferrite/import.ts";
 import { isFull, KEYSPACE_FULL } from "../commands/memory-refusals.ts";
 import type { ApplyContext } from "./apply-context.ts";
 import type { ApplyListener } from "./apply-listener.ts";
@@ -11,6 +12,8 @@ import { RequestStopped, type AtomicRequests } from "./atomic-requests.ts";
 import { LEVEL_0_4 } from "../feature-level.ts";
 import type { BatchReader } from "./batch.ts";
 import { ownMemoryError } from "./errors.ts";
+import type { ImportTable } from "./import-table.ts";
+import { ImportsInApply } from "./imports-in-apply.ts";
 import type { Waiter } from "./waiter.ts";
 import type { Asker, WriteCheck } from "./write-check.ts";
 import type { WriteClient, WriteLookup } from "./write-client.ts";
@@ -25,6 +28,7 @@ export interface CommandsInApplyParts {
   readonly check: WriteCheck;
   readonly shards: ShardState;
   readonly atomic: AtomicRequests;
+  readonly imports: ImportTable;
   /** Positioned at the current record, which names the user. */
   readonly reader: BatchReader;
   /** Whether `denyoom` commands are rejected when the keyspace is full. */
@@ -33,9 +37,11 @@ export interface CommandsInApplyParts {
 
 export class CommandsInApply {
   readonly #parts: CommandsInApplyParts;
+  readonly #imports: ImportsInApply;
 
   constructor(parts: CommandsInApplyParts) {
     this.#parts = parts;
+    this.#imports = new ImportsInApply(parts);
   }
 
   /** Runs the current record's command from `context.argv` and replies to `context.reply`. */
@@ -45,9 +51,23 @@ export class CommandsInApply {
     context.budget?.begin();
     // Only a peer of another version, or a faulty one, can put this into the log.
     if (command === null) context.reply.error("ERR unknown write command in the log");
+    else if (isImportCommand(command)) this.#runImport(command, context, listener, client);
     else if (this.#mayStopMidway(command, context))
       this.#runAtomically(command, context, listener, client);
     else this.runWrite(command, context, listener, client, reader);
+  }
+
+  #runImport(
+    command: WriteCommand,
+    context: ApplyContext,
+    listener: ApplyListener,
+    client: WriteClient | undefined,
+  ): void {
+    context.client = client;
+    this.#imports.run(command, context, (imported) =>
+      this.runWrite(imported, context, listener, undefined, this.#parts.reader),
+    );
+    client?.writeRan?.(command, context.argv);
   }
 
   /** Other commands are refused before they change anything, and their cold values are loaded first. SORT and FT.DROPINDEX find their keys as they run. */

@@ -2,6 +2,7 @@
  * Finds the cold values that a request or a log entry will read, so that they can be loaded first. A value that is
  * overlooked here is still read correctly, but that read blocks the event loop.
  */
+import { isImportCommand } from "../commands/ferrite/import.ts";
 import { EntryKind, type Entry } from "@ferrite/raft";
 import type { ColdPlace, EntryRef, KeyspaceApi } from "@ferrite/storage";
 import { nameIn, usableDatabase, withDatabase } from "../commands/arguments/database.ts";
@@ -117,8 +118,8 @@ export class NeededValues {
     const keyspace = this.#keyspace;
     const hasPatterns = (command.unnamedKeysOf?.(argv) ?? null) !== null;
     // After SWAPDB, the later commands of an entry find other values than they would now.
-    if (command.group === "scripting" || command.name === "swapdb" || hasPatterns)
-      this.isIncomplete = true;
+    const runsOthers = command.group === "scripting" || isImportCommand(command);
+    if (runsOthers || command.name === "swapdb" || hasPatterns) this.isIncomplete = true;
     if (command.name === "swapdb") this.mayFailRead = true;
     withDatabase(keyspace, database, () => {
       forEachColdKey(keyspace, command, argv, (ref) => this.add(ref));

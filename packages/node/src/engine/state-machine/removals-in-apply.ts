@@ -9,6 +9,7 @@ import { KeyEvent } from "../commands/key-event.ts";
 import type { ApplyListener } from "./apply-listener.ts";
 import { BatchKind, type BatchReader } from "./batch.ts";
 import type { ClusterSettings } from "./cluster-settings.ts";
+import type { ImportTable } from "./import-table.ts";
 import type { KeyChanges } from "./key-changes.ts";
 import { SlotState, type ShardState } from "../shards/shard-state.ts";
 import { slotOf } from "../shards/slots.ts";
@@ -18,7 +19,9 @@ interface RemovalParts {
   readonly changes: KeyChanges;
   readonly shards: ShardState;
   readonly settings: ClusterSettings;
+  readonly imports: ImportTable;
   readonly timeMs: number;
+  readonly expiryTimeMs: number;
 }
 
 /** Applies a batch of kind "expiry" or "eviction". */
@@ -33,10 +36,11 @@ export function applyRemovals(
   let evicted = 0;
   keyspace.database = reader.database;
   listener.removing?.(isExpiry ? "expire-cycle" : "eviction-cycle");
-  if (isExpiry) applyExpiry(keyspace, reader, { timeMs, changes });
+  if (isExpiry) applyExpiry(keyspace, reader, { timeMs: parts.expiryTimeMs, changes });
   else evicted = applyEviction(keyspace, reader, { policy, timeMs, changes, shards });
   listener.removing?.(null);
   keyspace.database = 0;
+  parts.imports.countEvicted(evicted);
   if (evicted > 0) listener.evicted?.(evicted);
 }
 

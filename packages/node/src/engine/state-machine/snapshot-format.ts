@@ -133,6 +133,7 @@ function checkHeader(value: unknown): StateHeader {
     ...(header.subscribers === undefined ? {} : { subscribers: header.subscribers }),
     ...(computations === undefined ? {} : { computations }),
     ...(searchIndexes === undefined ? {} : { searchIndexes }),
+    ...(header.imports === undefined ? {} : { imports: header.imports }),
     ...(shard === undefined ? {} : { shard }),
     ...(cold === undefined ? {} : { cold }),
     ...(header.feed === undefined ? {} : { feed: header.feed }),

@@ -10,6 +10,7 @@ import type { ChangeStampsRecord } from "./change-stamps.ts";
 import type { ClusterSettings, ClusterSettingsRecord } from "./cluster-settings.ts";
 import { ReplicaError } from "./errors.ts";
 import { ChangeFeed, type FeedRecord } from "./feed/change-feed.ts";
+import type { ImportTable, RunningImport } from "./import-table.ts";
 import type { KeyChanges } from "./key-changes.ts";
 import { checkLevel } from "./members-in-apply.ts";
 import type { Scripts, ScriptsRecord } from "./scripts/scripts.ts";
@@ -44,6 +45,8 @@ export interface StateHeader {
   readonly computations?: readonly ComputationRecord[];
   /** Absent if there are no indexes. */
   readonly searchIndexes?: SearchIndexesRecord;
+  /** Absent if no import is running. */
+  readonly imports?: readonly RunningImport[];
   /** Absent in an unsharded cluster. */
   readonly shard?: ShardRecord;
   /** The segments of cold values. Absent until tiering is used. */
@@ -66,6 +69,7 @@ export interface StateParts {
   readonly scripts: Scripts;
   readonly computations: Computations;
   readonly searchIndexes: SearchIndexes;
+  readonly imports: ImportTable;
   readonly shards: ShardState;
   readonly supportedLevel: number;
   readonly timeMs: number;
@@ -78,6 +82,7 @@ export function headerOf(parts: StateParts): StateHeader {
   const subscribers = parts.scripts.subscribers.record();
   const computations = parts.computations.record();
   const searchIndexes = parts.searchIndexes.record();
+  const imports = parts.imports.record();
   const cold = parts.keyspace.cold.segments.record();
   const feed = parts.changes.feed?.record();
   return {
@@ -93,6 +98,7 @@ export function headerOf(parts: StateParts): StateHeader {
     ...(subscribers === null ? {} : { subscribers }),
     ...(computations === null ? {} : { computations }),
     ...(searchIndexes === null ? {} : { searchIndexes }),
+    ...(imports === null ? {} : { imports }),
     ...(parts.shards.record === null ? {} : { shard: parts.shards.record }),
     ...(cold === null ? {} : { cold }),
     ...(feed === undefined ? {} : { feed }),
@@ -115,6 +121,7 @@ export function restoreParts(parts: StateParts, header: StateHeader): void {
   readable("subscribers", () => parts.scripts.subscribers.restore(header.subscribers ?? null));
   readable("computations", () => parts.computations.restore(header.computations ?? null));
   readable("search indexes", () => parts.searchIndexes.restore(header.searchIndexes ?? null));
+  readable("imports", () => parts.imports.restore(header.imports ?? null));
   readable("slots", () => parts.shards.restore(header.shard ?? null));
   readable("cold segments", () => parts.keyspace.cold.segments.restore(header.cold ?? null));
   readable("position of the replication stream", () => {
@@ -138,6 +145,7 @@ export function partsHash(parts: StateParts): string {
   const subscribers = parts.scripts.subscribersDigest();
   const computations = parts.computations.record();
   const searchIndexes = parts.searchIndexes.digest();
+  const imports = parts.imports.record();
   const cold = parts.keyspace.cold.segments.digest();
   const small = canonicalJson([
     parts.sessions.records(),
@@ -151,6 +159,7 @@ export function partsHash(parts: StateParts): string {
     ...(subscribers === null ? [] : [{ subscribers }]),
     ...(computations === null ? [] : [computations]),
     ...(searchIndexes === null ? [] : [{ searchIndexes }]),
+    ...(imports === null ? [] : [{ imports }]),
     ...(parts.shards.record === null ? [] : [{ shard: parts.shards.record }]),
     ...(cold === null ? [] : [{ cold }]),
     ...(parts.changes.feed === null ? [] : [{ feed: parts.changes.feed.record() }]),

@@ -26,6 +26,8 @@ import { ClusterSettings } from "./cluster-settings.ts";
 import { CommandsInApply } from "./commands-in-apply.ts";
 import { readCommandRecord } from "./command-record.ts";
 import { ReplicaError, unreadableEntry } from "./errors.ts";
+import { BEFORE_EXPIRY_MS } from "../commands/ferrite/import.ts";
+import { ImportTable } from "./import-table.ts";
 import { KeyChanges } from "./key-changes.ts";
 import { isInternalWrite } from "./internal-writes.ts";
 import { MembersInApply } from "./members-in-apply.ts";
@@ -91,6 +93,7 @@ export class StateMachine {
   readonly computations: Computations;
   readonly searchIndexes: SearchIndexes;
   readonly shards: ShardState = new ShardState();
+  readonly imports: ImportTable = new ImportTable();
   readonly supportedLevel: number;
   /** The entry that upgraded an existing cluster to the level of this version, if this machine has applied it. Otherwise 0. */
   upgradeIndex = 0;
@@ -142,6 +145,7 @@ export class StateMachine {
     const atomic = new AtomicRequests(this);
     this.#commands = new CommandsInApply({
       atomic,
+      imports: this.imports,
       keyspace: this.keyspace,
       commands: options.commands,
       check,
@@ -222,6 +226,11 @@ export class StateMachine {
   /** Time of the newest applied batch, in Unix ms. */
   get timeMs(): number {
     return this.#timeMs;
+  }
+
+  /** The time by which keys are removed or left out of a slot move. While an import runs, no key has expired by it. */
+  get expiryTimeMs(): number {
+    return this.imports.keepsExpired(this.#timeMs) ? BEFORE_EXPIRY_MS : this.#timeMs;
   }
 
   /**

@@ -31,7 +31,7 @@ class Move {
     this.target.evaluator.keyspace = new Keyspace({ hashSeed: TARGET_SEED });
     const machine = {
       keyspace: this.source.evaluator.keyspace,
-      get timeMs() {
+      get expiryTimeMs() {
         return clock.nowMs;
       },
     };

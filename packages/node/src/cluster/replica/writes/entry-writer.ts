@@ -16,6 +16,7 @@ import {
 import type { EntryPool } from "../../../engine/state-machine/entry-pool.ts";
 import { CommitPush, type CommitPushPorts } from "./commit-push.ts";
 import { CapacityCheck } from "./capacity-check.ts";
+import { BEFORE_EXPIRY_MS } from "../../../engine/commands/ferrite/import.ts";
 import { ExpiryCycle, UserExpiryCycle } from "./expiry-cycle.ts";
 import { ForwardedWrites } from "./forwarding.ts";
 import type { LogicalClock } from "../logical-clock.ts";
@@ -162,9 +163,10 @@ export class EntryWriter {
   /** Leader only. Appends entries for expired keys and users. */
   tick(monotonicMs: number): void {
     const { clock } = this.#ports;
-    const { keyspace, users, changes } = this.#ports.machine();
+    const { keyspace, users, changes, imports } = this.#ports.machine();
+    const expiryTimeMs = imports.keepsExpired(clock.nowMs()) ? BEFORE_EXPIRY_MS : clock.nowMs();
     const keys = this.expiresActively
-      ? this.#keyExpiry.tick(keyspace, clock.nowMs(), monotonicMs, changes.stamps.count)
+      ? this.#keyExpiry.tick(keyspace, expiryTimeMs, monotonicMs, changes.stamps.count)
       : [];
     for (const entry of keys) this.#propose(entry);
     // Only shard 0 removes expired users. The other shards copy its users.

@@ -6,6 +6,7 @@ import { ferriteBackup } from "./backup/backup.ts";
 import { ferriteConsistency } from "./consistency.ts";
 import { ferriteDoctor } from "./doctor.ts";
 import { ferriteGossip } from "./gossip.ts";
+import { ferriteImport } from "./import.ts";
 import { ferriteLeader } from "./leader/leader.ts";
 import { ferriteMember } from "./member/member.ts";
 import { ferriteShard } from "./shard/shard.ts";
@@ -19,6 +20,7 @@ export const ferriteCommands: readonly CommandSpec[] = [
   ferriteConsistency,
   ferriteDoctor,
   ferriteGossip,
+  ferriteImport,
   ferriteLeader,
   ferriteMember,
   ferriteShard,

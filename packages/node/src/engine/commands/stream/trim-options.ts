@@ -1,6 +1,6 @@
 /** Parses the options of XADD and XTRIM, and the ID of a new entry. */
 import { StreamId, type StreamTrim } from "@ferrite/storage";
-import type { KeyContext } from "../command.ts";
+import type { KeyContext, WriteContext } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { INVALID_ID, readId, readNewId } from "./parse-stream-id.ts";
@@ -24,7 +24,8 @@ export const IDEMPOTENT_ID_BYTES_MAX = 1024;
 
 const LETTERS_MIN = 0x41;
 
-type Request = Pick<KeyContext, "argv" | "keyspace" | "featureLevel">;
+type Request = Pick<KeyContext, "argv" | "keyspace" | "featureLevel"> &
+  Pick<WriteContext, "isImported">;
 
 const newId = new StreamId();
 const minId = new StreamId();
@@ -81,7 +82,7 @@ export class TrimOptions {
     const given = readNewId(argv.buffer, argv.starts[index], argv.ends[index], this.id);
     this.given = given ?? "nothing";
     if (given === null) return INVALID_ID;
-    return this.producer === 0
+    return this.producer === 0 || this.#context.isImported === true
       ? null
       : "ERR syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs";
   }
@@ -186,6 +187,8 @@ export class TrimOptions {
     const hasStrategy = this.#length !== null || this.#minId !== null;
     if (!hasStrategy && this.#limit !== null && this.#limit > 0) return WITHOUT_STRATEGY;
     if (!hasStrategy && !this.#isAdding) return NO_STRATEGY;
+    // Redis replicates an approximate trim as an exact one, and leaves its LIMIT in the command.
+    if (this.#context.isImported === true && !this.#isApproximate) this.#limit = null;
     return this.#limit !== null && !this.#isApproximate ? WITHOUT_TILDE : null;
   }
 

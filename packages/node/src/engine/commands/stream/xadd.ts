@@ -88,6 +88,7 @@ function runXadd(context: WriteContext): void {
   const message = options.producer === 0 ? null : idempotentIdOf(argv, options);
   if (
     message !== null &&
+    options.given === "nothing" &&
     streams.idempotentIds.recognize(message.producer, message.id, nowMs, options.id)
   ) {
     streams.close();

@@ -39,6 +39,7 @@ export interface MoveParts {
   readonly members: { readonly level: number };
   readonly settings: ClusterSettings;
   readonly timeMs: number;
+  readonly expiryTimeMs: number;
   advanceTime(timeMs: number): void;
 }
 
@@ -218,7 +219,7 @@ function importBatch(
 
 /** Returns the change in the number of keys, or an error reply. */
 function storeKeys(parts: MoveParts, batch: Buffer): StepOutcome {
-  const { shards, keyspace, changes, timeMs: nowMs } = parts;
+  const { shards, keyspace, changes, expiryTimeMs: nowMs } = parts;
   const sizeBefore = keyspace.size;
   const makeRoom = roomMaker(parts);
   try {
@@ -249,7 +250,7 @@ function storeKeys(parts: MoveParts, batch: Buffer): StepOutcome {
 }
 
 function storeChunk(parts: MoveParts, { key, value, expireAtMs }: MovedKey): void {
-  const { keyspace, changes, settings, timeMs: nowMs } = parts;
+  const { keyspace, changes, settings, expiryTimeMs: nowMs } = parts;
   const { buffer, start, end } = key;
   const outcome = keyspace.largeValues.import(key, value, nowMs);
   // The earlier chunks may have been evicted. An unfinished value has no expiry, so only the `allkeys-` policies can

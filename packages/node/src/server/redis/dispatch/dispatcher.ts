@@ -8,6 +8,7 @@
  *                                           -> read, PING, ECHO, TIME -----> Pipeline.putAside
  *                                           -> AUTH, WAIT, CLIENT ... -----> stays, until all before it is answered
  */
+import { isImportCommand, renamedImportRefusal } from "../../../engine/commands/ferrite/import.ts";
 import type {
   CommandSpec,
   ReadCommand,
@@ -157,8 +158,9 @@ export class Dispatcher {
     }
     switch (command.kind) {
       case "write": {
-        const outcome =
+        let outcome =
           command.asRead === undefined ? null : this.#takeScript(command, argv, end - start);
+        if (isImportCommand(command)) outcome = renamedImportRefusal(client.table, argv);
         if (typeof outcome === "string") return this.#reject(command, argv, outcome);
         if (outcome !== null) return outcome;
         if (command.grows !== undefined) this.#pipeline.expectGrowth(command, argv);

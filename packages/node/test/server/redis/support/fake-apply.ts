@@ -9,6 +9,7 @@ import { ApplyContext } from "../../../../src/engine/state-machine/apply-context
 import type { ApplyListener } from "../../../../src/engine/state-machine/apply-listener.ts";
 import { BatchReader } from "../../../../src/engine/state-machine/batch.ts";
 import { readCommandRecord } from "../../../../src/engine/state-machine/command-record.ts";
+import { ImportTable } from "../../../../src/engine/state-machine/import-table.ts";
 import { CommandsInApply } from "../../../../src/engine/state-machine/commands-in-apply.ts";
 import { KeyChanges } from "../../../../src/engine/state-machine/key-changes.ts";
 import { isTransaction } from "../../../../src/engine/state-machine/transaction-record.ts";
@@ -69,6 +70,7 @@ export class FakeApply {
     const check = { refusal: () => null, prefixRefusal: () => null } as unknown as WriteCheck;
     const atomic = new AtomicRequests({ keyspace, changes, shards });
     this.#commands = new CommandsInApply({
+      imports: new ImportTable(),
       atomic,
       keyspace,
       commands: table,
