@@ -64,7 +64,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/compat/{leaving,moving,cluster-tools,libraries/{bullmq,other-languages}}",
     "test/compat/{export-targets,current-servers}",
     "packages/cli/test/import/dry-run",
-    "test/compat/migration/{cluster,failover}",
+    "test/compat/migration/{cluster,failover,replay,under-load}",
     "test/compat/replication/{cluster,effects}",
     "test/compat/sentinel/{other-languages,first-reads}",
     "test/compat/ai-libraries/ai-libraries",

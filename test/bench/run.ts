@@ -32,6 +32,10 @@ const BENCHMARKS: ReadonlyMap<string, readonly [program: string, about: string]>
       "Throughput and write pauses of the default read consistency against `session`",
     ],
   ],
+  [
+    "migration",
+    ["migration/main.ts", "A cutover from a busy Redis, across a failover and a leader kill"],
+  ],
   ["network-latency", ["distance/main.ts", "Writes with a high latency between the nodes"]],
   ["scale", ["scale/main.ts", "Ten times the usual keys, connections, value size and users"]],
   ["search", ["search/main.ts", "FT.SEARCH: query time, build time and index memory"]],

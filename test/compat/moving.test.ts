@@ -223,14 +223,14 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
     },
   );
 
-  test("does not go on when it is not told which keys a command has changed", async () => {
-    await theirs.askOne("SADD", "set", "1");
+  test("does not go on when it may not copy the key of a command that Ferrite lacks", async () => {
     const world = new FakeWorld();
-    const copied = bringWithout("-command|getkeys", world, "--follow");
+    await theirs.askOne("XADD", "stream", "1-1", "a", "b");
+    const copied = bringWithout("-dump", world, "--follow");
     await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are copied");
-    await theirs.askOne("SORT", "set", "STORE", "sorted");
+    await theirs.askOne("XIDMPRECORD", "stream", "producer", "id", "1-1");
     expect(await copied).toBe(1);
-    expect(world.errors).toContain('does not report which keys its command "SORT" changed: NOPERM');
+    expect(world.errors).toContain('refuses DUMP of "stream": NOPERM');
   });
 
   test("says where its address belongs", async () => {
@@ -280,7 +280,9 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
       await ours.ask([["FLUSHALL"], ["CONFIG", "RESETSTAT"]]);
       const world = new FakeWorld();
       expect(await bring(world, ...option), world.errors).toBe(0);
-      expect(await ours.askOne("INFO", "commandstats")).toContain("cmdstat_xadd:calls=11997,");
+      expect(await ours.askOne("INFO", "commandstats")).toMatch(
+        option.length === 0 ? /import\|apply:calls=(?:[5-9]|\d\d)/ : "cmdstat_xadd:calls=11997,",
+      );
       expect(await told(ours)).toBe(await told(theirs));
       await expectSame();
     }
@@ -414,8 +416,7 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
 
   test("says what to do about a server that takes no replicas", async () => {
     const world = new FakeWorld();
-    const from = `redis://127.0.0.1:${node.port}`;
-    expect(await run(["import", "--from", from, "--port", node.port], world)).toBe(1);
-    expect(world.errors).toMatch(/does not accept replicas \(unknown command 'PSYNC'.*--scan/);
+    expect(await bringWithout("-psync", world, "--follow")).toBe(1);
+    expect(world.errors).toMatch(/does not accept replicas \(NOPERM.*--scan/);
   });
 });

@@ -90,8 +90,12 @@ describe.skipIf(missingRedis() !== null)("ferrite import from a Redis Cluster", 
     await whileRunning(() => seen.errors.includes(`primary 127.0.0.1:${source.servers[3].port}`));
     const copied = seconds();
     writeFileSync(signal, "");
-    expect(await exited, seen.errors + seen.output).toBe(0);
+    await whileRunning(() => seen.output.endsWith("\n"));
     load.isWanted = false;
+    for (const primary of source.servers.slice(1, 4))
+      await primary.call("CLIENT", "KILL", "TYPE", "normal");
+    await writing;
+    expect(await exited, seen.errors + seen.output).toBe(0);
     const { cutover } = JSON.parse(seen.output) as { cutover: { pausedMs: number } };
     expect(cutover).toMatchObject({ verified: true, comparison: { different: 0 } });
     report(
@@ -122,8 +126,6 @@ describe.skipIf(missingRedis() !== null)("ferrite import from a Redis Cluster", 
       lines: [`${size} keys compared, 1 difference`, `Different expiry time: 1 key: "${planted}"`],
     });
     report(`--compare of ${size} keys: ${Math.round(performance.now() - comparedFrom)} ms`);
-    for (const primary of primaries) await primary.call("CLIENT", "UNPAUSE");
-    await writing;
   });
 
   test("follows a slot that moves to a new primary, and refuses to finish during the move", async () => {

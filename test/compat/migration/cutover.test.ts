@@ -1,5 +1,5 @@
 /** The comparison and the cutover, against a real server. */
-import { writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { RespError } from "../../../packages/cli/src/connection/resp-value.ts";
@@ -165,20 +165,44 @@ test.each([
 describe.skipIf(missingRedis() !== null)("ferrite import --cutover", () => {
   const blockedWriters = "blocked_clients:1";
 
-  test("leaves the source paused after it has verified the last write", async () => {
+  test("keeps the source paused beyond --pause-timeout while a writer waits", async () => {
     const { source, target, sides } = await startSides();
     const state = { count: 0, isWanted: true };
     const writing = (async (): Promise<void> => {
       while (state.isWanted) state.count = Number(await source.call("INCR", "count"));
     })();
-    const { code, lines } = await runImport(...sides, "--cutover", ...LONG_PAUSE);
+    const job = startImport([...sides, "--cutover", "--pause-timeout", "1500"]);
+    await job.prints("Point the clients at Ferrite now");
     await source.hasInfo(blockedWriters);
     state.isWanted = false;
-    expect(code).toBe(0);
-    expect(lines.at(-2)).toMatch(/^Cutover verified after a write pause of \d+ ms\.$/);
-    expect(await target.call("GET", "count")).toBe(String(state.count));
+    const { count } = state;
+    expect(job.world.printed.at(-2)).toMatch(/^Cutover verified after a write pause of \d+ ms\.$/);
+    expect(await target.call("GET", "count")).toBe(String(count));
+    await eventually(async () =>
+      expect(await source.call("INFO", "commandstats")).toMatch(/client\|pause:calls=\d\d/),
+    );
+    expect(await source.call("GET", "count")).toBe(String(count));
+    expect(await job.stop()).toBe(2);
+    expect(job.world.errors).toContain("clients are waiting at the source with writes");
     await source.call("CLIENT", "UNPAUSE");
     await writing;
+  });
+
+  test("reports a write that slips through after the verification, and does not copy it", async () => {
+    const { source, target, sides } = await startSides();
+    const signal = join(temporaryFolder(), "now");
+    const job = startImport([...sides, "--cutover-when", signal]);
+    await job.says(`until ${signal} exists`);
+    writeFileSync(signal, "");
+    await job.prints("Point the clients at Ferrite now");
+    await source.ask([
+      ["CLIENT", "UNPAUSE"],
+      ["SET", "late", "1"],
+    ]);
+    rmSync(signal);
+    expect(await job.exited).toBe(3);
+    expect(job.world.errors).toContain('1 write after the cutover, which Ferrite lacks: "late"');
+    expect(await target.call("EXISTS", "late")).toBe(0);
   });
 
   test("does not pause a source that differs already", async () => {

@@ -1,5 +1,6 @@
 /** An import that follows a primary through Sentinel, and one whose source breaks. */
 import { join } from "node:path";
+import { Redis } from "ioredis";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { FakeWorld } from "../../../packages/cli/test/fixtures/fake-world.ts";
 import { eventually } from "../../e2e/harness/eventually.ts";
@@ -91,15 +92,42 @@ describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
     expect(await target.call("INFO", "keyspace")).toMatch(/db0:keys=4,.*\s+db2:keys=1,\S*\s*$/);
   });
 
-  test("keeps a pause shorter than Sentinel's timeout", async () => {
-    const { primary, sentinel, world, from } = await startMonitored();
-    const { to } = await startTarget();
-    await primary.call("SET", "a", "1");
-    expect(await startImport([...from, ...to, "--cutover"], world).exited, world.errors).toBe(0);
+  test("holds the source beyond Sentinel's timeout, until the manual's recipe has moved its clients", async () => {
+    const { primary, replica, sentinel, world, from } = await startMonitored();
+    const { target, to } = await startTarget();
+    await target.call("CONFIG", "SET", "requirepass", "data-secret");
+    world.environment = { ...world.environment, FERRITE_PASSWORD: "data-secret" };
+    const client = new Redis({
+      sentinels: [{ host: "127.0.0.1", port: sentinel.port }],
+      name: "Shop",
+      password: "data-secret",
+      sentinelPassword: "sentinel-secret",
+      maxRetriesPerRequest: null,
+    });
+    // The client reports each connection that it loses.
+    client.on("error", () => undefined);
+    onTestFinished(() => client.disconnect());
+    await client.incr("count");
+    const job = startImport([...from, ...to, "--cutover"], world);
+    await job.prints("Point the clients at Ferrite now");
     expect(world.errors).toContain(`the pause is limited to ${DOWN_AFTER_MS * 0.8} ms`);
-    // This waits for the end of the pause.
-    await primary.call("SET", "a", "2");
-    await sentinel.hasInfo(`status=ok,address=127.0.0.1:${primary.port},`);
+    const waiting = client.incr("count");
+    await sentinel.hasInfo("status=odown");
+    await eventually(async () =>
+      expect(await sentinel.call("SENTINEL", "REPLICAS", "Shop").then(String)).toContain("s_down"),
+    );
+    await replica.hasInfo("role:slave");
+
+    await sentinel.call("SENTINEL", "REMOVE", "Shop");
+    await sentinel.call("SENTINEL", "MONITOR", "Shop", "127.0.0.1", String(target.port), "1");
+    await sentinel.call("SENTINEL", "SET", "Shop", "auth-pass", "data-secret");
+    await primary.call("CLIENT", "KILL", "TYPE", "normal");
+    expect(await waiting).toBe(2);
+    expect(await job.exited, world.errors).toBe(0);
+    expect(world.errors).toContain("no client is left at the source");
+    expect(await new Server(target.port, "data-secret").call("GET", "count")).toBe("2");
+    expect(await primary.call("GET", "count")).toBe("1");
+    await sentinel.hasInfo(`status=ok,address=127.0.0.1:${target.port},`);
   });
 
   test("works over TLS, with the permissions that the manual lists", async () => {
@@ -147,9 +175,9 @@ describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
   });
 
   test.each([
-    ["deletes what the source has deleted", [], 0, null],
-    ["deletes nothing in a cluster that had keys", [["SET", "own", "1"]], 2, "1"],
-  ])("after the backlog has overflowed, %s", async (_, own, code, deleted) => {
+    ["deletes what the source has deleted", []],
+    ["keeps the keys that the cluster had before", [["SET", "own", "1"]]],
+  ])("after the backlog has overflowed, %s", async (_, own) => {
     const [source, { target, to }] = await Promise.all([Server.start(), startTarget()]);
     const proxy = await GatedProxy.before(source.port);
     onTestFinished(() => proxy.close());
@@ -168,10 +196,9 @@ describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
     }
     proxy.pass();
     await following.says("replicating again");
-    expect(await following.stop(), following.world.errors).toBe(code);
-    expect(await target.call("GET", "deleted")).toBe(deleted);
-    expect(await target.call("DBSIZE")).toBe(1000 + 2 * own.length);
-    expect(following.world.output.includes('"deleted"')).toBe(own.length > 0);
+    expect(await following.stop(), following.world.errors).toBe(0);
+    expect(await target.call("GET", "deleted")).toBe(null);
+    expect(await target.call("DBSIZE")).toBe(1000 + own.length);
   });
 
   test("keeps the copy when the source restarts without its data", async () => {

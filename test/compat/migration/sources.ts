@@ -168,6 +168,8 @@ export interface Import {
   readonly exited: Promise<number>;
   /** Waits for a notice, and fails if the import ends without it. */
   says(text: string): Promise<void>;
+  /** Like `says`, for standard output. */
+  prints(text: string): Promise<void>;
   /** Presses Ctrl-C. */
   stop(): Promise<number>;
 }
@@ -181,6 +183,10 @@ export function startImport(words: readonly string[], world: FakeWorld = new Fak
     async says(text) {
       await eventually(() => expect(hasExited || world.errors.includes(text)).toBe(true));
       expect(world.errors).toContain(text);
+    },
+    async prints(text) {
+      await eventually(() => expect(hasExited || world.output.includes(text)).toBe(true));
+      expect(world.output, world.errors).toContain(text);
     },
     stop() {
       world.fakeProcess.emit("SIGINT");

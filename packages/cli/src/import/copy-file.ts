@@ -8,12 +8,13 @@ import type { World } from "../world.ts";
 import type { DatabaseSessions } from "./database-sessions.ts";
 import { ImportReport } from "./import-report.ts";
 import type { OnConflict } from "./key-request.ts";
+import type { DatabaseKey } from "./key-scan.ts";
 import { writeLibraries } from "./library-writer.ts";
 import { VALUE_BYTES_MAX, DATABASES } from "./limits.ts";
 import type { RdbFile } from "./rdb-file.ts";
 import { KeyWriter } from "./key-writer.ts";
 
-type Sessions = Pick<DatabaseSessions, "first" | "of">;
+export type Sessions = Pick<DatabaseSessions, "first" | "of">;
 
 export interface CopyOptions {
   /** The sessions write nothing. */
@@ -23,16 +24,33 @@ export interface CopyOptions {
   readonly onLibraryConflict?: OnConflict;
   /** How many skipped keys are listed for each reason. */
   readonly names: number;
+  /** Writes follow the snapshot and may renew its keys, so expired keys are imported too. */
+  readonly keepsExpired?: boolean;
+  /** Is called for each key that is imported. */
+  readonly onKey?: (key: DatabaseKey) => void;
+  /** Receives the auxiliary fields of the file. */
+  readonly onFacts?: (facts: ReadonlyMap<string, string>) => void;
+  /** Reads what follows the snapshot in the file, after its keys are written. */
+  readonly readRest?: (source: ByteSource) => Promise<void>;
+}
+
+/** The options for a snapshot that is followed by writes. */
+export function snapshotOptions(
+  onConflict: OnConflict,
+  onKey: (key: DatabaseKey) => void,
+): Omit<CopyOptions, "names"> {
+  return { onConflict: "replace", onLibraryConflict: onConflict, keepsExpired: true, onKey };
 }
 
 /** Reads the whole file and writes nothing. @throws CliError damaged, or refused for a database that `cluster` lacks */
 export async function checkFile(
   world: World,
   file: RdbFile,
-  { names }: CopyOptions,
+  options: CopyOptions,
   cluster?: DatabaseSessions,
+  report: ImportReport = new ImportReport(options.names),
 ): Promise<ImportReport> {
-  const report = new ImportReport(names);
+  const source = new ByteSource(file.open());
   const count: KeySink = {
     write({ database }) {
       cluster?.requireDatabase(database);
@@ -40,8 +58,15 @@ export async function checkFile(
       return Promise.resolve();
     },
   };
-  const libraries = await readFile(world, file, { report, sink: count, verb: "read" });
+  const libraries = await readFile(world, file, {
+    source,
+    options,
+    report,
+    sink: count,
+    verb: "read",
+  });
   report.libraries = libraries.length;
+  await options.readRest?.(source);
   return report;
 }
 
@@ -49,19 +74,24 @@ export async function checkFile(
 export async function copyFile(
   world: World,
   file: RdbFile,
-  { onConflict, onLibraryConflict = onConflict, names, dryRun = false }: CopyOptions,
+  options: CopyOptions,
   cluster: Sessions,
-  report: ImportReport = new ImportReport(names),
+  report: ImportReport = new ImportReport(options.names),
 ): Promise<ImportReport> {
+  const { onConflict, onLibraryConflict = onConflict, dryRun = false } = options;
+  const source = new ByteSource(file.open());
   const writer = new KeyWriters(cluster, report, onConflict);
   try {
     const libraries = await readFile(world, file, {
+      source,
+      options,
       report,
       sink: writer,
       verb: dryRun ? "checked" : "written",
     });
     await writer.finish();
     await writeLibraries(cluster.first, libraries, { report, onConflict: onLibraryConflict });
+    await options.readRest?.(source);
     return report;
   } catch (error) {
     await writer.settle();
@@ -79,6 +109,8 @@ function withWrittenCount(error: unknown, { written }: ImportReport): unknown {
 }
 
 interface Reading {
+  readonly source: ByteSource;
+  readonly options: CopyOptions;
   readonly report: ImportReport;
   readonly sink: KeySink;
   readonly verb: string;
@@ -86,8 +118,7 @@ interface Reading {
 
 /** Resolves with the code of each function library. */
 async function readFile(world: World, file: RdbFile, reading: Reading): Promise<readonly Buffer[]> {
-  const { report, sink, verb } = reading;
-  const source = new ByteSource(file.open());
+  const { source, options, report, sink, verb } = reading;
   const line = new ProgressLine(world.screens.notices);
   let keys = 0;
   const shown: KeySink = {
@@ -98,11 +129,17 @@ async function readFile(world: World, file: RdbFile, reading: Reading): Promise<
         totalBytes: file.sizeBytes,
         note: `${keys} keys ${verb}`,
       }));
+      options.onKey?.({ database: key.database, name: key.name.toString("latin1") });
       await sink.write(key);
     },
   };
   try {
-    return await importKeys(new RdbReader(source, VALUE_BYTES_MAX), report, shown);
+    // Expiry is decided by the local clock, so a key that expires within the clock skew may count either way.
+    const nowMs = options.keepsExpired === true ? 0 : Date.now();
+    const reader = new RdbReader(source, VALUE_BYTES_MAX);
+    const libraries = await importKeys(reader, report, shown, nowMs);
+    options.onFacts?.(reader.facts);
+    return libraries;
   } catch (error) {
     if (!(error instanceof RdbError)) throw error;
     const text = `${file.name}, byte ${error.offset}: ${error.message}`;
@@ -124,9 +161,8 @@ async function importKeys(
   reader: RdbReader,
   report: ImportReport,
   sink: KeySink,
+  nowMs: number,
 ): Promise<readonly Buffer[]> {
-  // Expiry is decided by the local clock, so a key that expires within the clock skew may count either way.
-  const nowMs = Date.now();
   for (let key = await reader.next(); key !== null; key = await reader.next()) {
     if (key.expireAtMs !== null && key.expireAtMs <= nowMs) report.leaveOut("expired", key.name);
     else if (reader.isImporting(key.name)) report.leaveOut("importing", key.name);

@@ -11,6 +11,7 @@ import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
 import { DATABASES } from "./limits.ts";
 import { openImportSession } from "./import-session.ts";
+import type { OnConflict } from "./key-request.ts";
 import { scanKeys } from "./key-scan.ts";
 import { ShardRouter } from "./shard-router.ts";
 
@@ -20,7 +21,7 @@ export class DatabaseSessions {
   readonly #open: (database: number) => Promise<RetryingSession>;
   readonly #sessions = new Map<number, Promise<RetryingSession>>();
   /** Null unless this is a sharded cluster. */
-  #router: ShardRouter | null = null;
+  router: ShardRouter | null = null;
 
   private constructor(
     first: RetryingSession,
@@ -43,8 +44,8 @@ export class DatabaseSessions {
       const [hello] = await sessions.first.ask([["HELLO"]]);
       const found =
         readFields(hello)?.get("mode") === "cluster" ? await findShards(world, flags) : null;
-      if (found !== null) sessions.#router = new ShardRouter(world, flags, found);
-      await sessions.#router?.all();
+      if (found !== null) sessions.router = new ShardRouter(world, flags, found);
+      await sessions.router?.all();
       return sessions;
     } catch (error) {
       sessions.close();
@@ -53,12 +54,12 @@ export class DatabaseSessions {
   }
 
   hasDatabase(database: number): boolean {
-    return database < (this.#router === null ? DATABASES : 1);
+    return database < (this.router === null ? DATABASES : 1);
   }
 
   /** @throws CliError if the cluster cannot take keys of this database */
   requireDatabase(database: number): void {
-    if (this.#router === null || database === 0 || database >= DATABASES) return;
+    if (this.router === null || database === 0 || database >= DATABASES) return;
     throw new CliError(
       "refused",
       `the source has keys in database ${database}, but a sharded cluster has only database 0`,
@@ -68,7 +69,7 @@ export class DatabaseSessions {
   /** @throws CliError, also if the database does not exist */
   of(database: number): Promise<Requester> {
     this.requireDatabase(database);
-    if (this.#router !== null) return Promise.resolve(this.#router);
+    if (this.router !== null) return Promise.resolve(this.router);
     const there = this.#sessions.get(database);
     if (there !== undefined) return there;
     const opened = this.#open(database);
@@ -78,18 +79,21 @@ export class DatabaseSessions {
 
   /** The number of keys in each non-empty database. @throws CliError */
   async sizes(): Promise<ReadonlyMap<number, number>> {
-    return databaseSizes((await this.#router?.all()) ?? [this.first]);
+    return databaseSizes((await this.router?.all()) ?? [this.first]);
   }
 
   /** The keys of all shards. See `scanKeys`. */
   async *scan(database: number): AsyncGenerator<readonly string[]> {
-    for (const shard of (await this.#router?.all()) ?? [await this.of(database)]) {
-      yield* scanKeys(shard);
-    }
+    for (const shard of await this.shards(database)) yield* scanKeys(shard);
+  }
+
+  /** A session with the database at each shard. @throws CliError */
+  async shards(database: number): Promise<readonly Requester[]> {
+    return (await this.router?.all()) ?? [await this.of(database)];
   }
 
   close(): void {
-    this.#router?.close();
+    this.router?.close();
     for (const session of this.#sessions.values()) endSession(session);
   }
 }
@@ -106,6 +110,20 @@ export async function databaseSizes(
     }
   }
   return sizes;
+}
+
+/** Writes that are replayed always overwrite keys in the cluster. Returns whether it has any. @throws CliError */
+export async function requireNoConflicts(
+  cluster: DatabaseSessions,
+  onConflict: OnConflict,
+): Promise<boolean> {
+  const size = keyCount(await cluster.sizes());
+  if (size === 0 || onConflict === "replace") return size > 0;
+  throw new CliError(
+    "refused",
+    `the cluster has ${size === 1 ? "a key" : `${size} keys`}: empty it, or let the source's ` +
+      "keys overwrite existing ones (`--on-conflict replace`)",
+  );
 }
 
 export function keyCount(sizes: ReadonlyMap<number, number>): number {

@@ -5,13 +5,12 @@
 import { ScratchState } from "@ferrite/node/backup";
 import { Requester } from "../connection/node-session.ts";
 import { encodeCommands, RespError, type RespValue, type Word } from "../connection/resp-value.ts";
-import type { DatabaseSessions } from "./database-sessions.ts";
+import type { Sessions } from "./copy-file.ts";
 import { ImportReport } from "./import-report.ts";
 import { keyOfRequest } from "./key-request.ts";
 import { readLibraries } from "./library-writer.ts";
 
 type Request = readonly Word[];
-type Sessions = Pick<DatabaseSessions, "first" | "of">;
 
 const READS: ReadonlySet<Word> = new Set(["EXISTS", "STRLEN", "GET", "DUMP"]);
 

@@ -1,4 +1,4 @@
-/** `ferrite import`: copies keys from an RDB file or a running Redis. */
+/** `ferrite import`: copies keys from an RDB file, an append-only file or a running Redis. */
 import { existsSync } from "node:fs";
 import { Command, Option } from "commander";
 import {
@@ -7,15 +7,17 @@ import {
   type ConnectionFlags,
 } from "../connection/connection-options.ts";
 import { CliError } from "../errors.ts";
+import type { ByteSource } from "../rdb/byte-source.ts";
 import { stopSignal } from "../stop-signal.ts";
 import { SIGNAL_EXIT_CODES, type World } from "../world.ts";
+import { checkAppendOnly, copyAppendOnly, findInput, hasCommands } from "./append-only.ts";
 import { checkFile, copyFile } from "./copy-file.ts";
 import { DatabaseSessions } from "./database-sessions.ts";
 import type { ImportReport } from "./import-report.ts";
 import type { OnConflict } from "./key-request.ts";
 import { compareRedis, copyRedis } from "./live/copy-redis.ts";
+import type { CutoverReport } from "./live/cutover.ts";
 import type { Ending } from "./live/replication.ts";
-import { findRdbFile, type RdbFile } from "./rdb-file.ts";
 import { appended, sourceLocation, withSource, type SourceFlags } from "./source/source-options.ts";
 
 interface ImportFlags extends ConnectionFlags, SourceFlags {
@@ -49,17 +51,18 @@ replication continues until Ctrl-C, also after a failover at the source. All pri
 Managed services often do not allow replicas: --scan copies their keys one by one, and may miss concurrent writes.
 
 A cutover compares both sides, pauses writes at the source, and copies and compares the last changes. If the sides are
-equal, the source stays paused until --pause-timeout has passed, and the clients must move to Ferrite in that time.
-Otherwise writes resume at once.
+equal, the source stays paused until its clients have left, Ctrl-C is pressed or the file of --cutover-when is
+removed, and then for --pause-timeout more. Otherwise writes resume at once.
 
 Any node of a sharded cluster can be named; each key goes to its shard. Keys in databases other than 0 are refused.
 
 The exit status is 0 if all unexpired keys were imported, 2 if some were left out (they are counted and listed), 3
-if a comparison found differences, and 1 if the import failed. An import can be repeated: a key that already has the same value is not a conflict.
+if a comparison found differences or a write slipped through a cutover, and 1 if the import failed. An import can be repeated: a key that already has the same value is not a conflict.
 
 Examples:
   $ ferrite import dump.rdb --dry-run
   $ ferrite import dump.rdb
+  $ ferrite import /var/lib/redis/appendonlydir
   $ ssh old-server cat /var/lib/redis/dump.rdb | ferrite import -
   $ ferrite import --from redis://old-server --follow
   $ ferrite import --from redis://old-server --cutover-when switch-now
@@ -69,7 +72,7 @@ Examples:
 /** `finish` receives the exit status. */
 export function importCommand(world: World, finish: (code: number) => void): Command {
   const command = new Command("import")
-    .argument("[file]", "a Redis RDB file; - is standard input")
+    .argument("[file]", "an RDB file, an append-only file or an appendonlydir; - is standard input")
     .addOption(
       new Option(
         "--on-conflict <what>",
@@ -96,7 +99,7 @@ export function importCommand(world: World, finish: (code: number) => void): Com
     )
     .option(
       "--pause-timeout <ms>",
-      `how long a cutover pauses the source's writes at most (default: ${PAUSE_MS_DEFAULT})`,
+      `how long a cutover may take to verify, and how long the source stays paused after the import (default: ${PAUSE_MS_DEFAULT})`,
       wholeNumber(PAUSE_MS_MAX),
     )
     .option("--compare", "with --from: name the keys that differ, without writing", false)
@@ -112,7 +115,7 @@ export function importCommand(world: World, finish: (code: number) => void): Com
       NAMES_DEFAULT,
     );
   return withConnection(withSource(command))
-    .description("import keys from an RDB file or a running Redis")
+    .description("import keys from an RDB file, an append-only file or a running Redis")
     .addHelpText("after", NOTES)
     .action(async (path: string | undefined, flags: ImportFlags) => {
       checkFlags(path, flags);
@@ -172,24 +175,31 @@ async function runImport(
   path: string | undefined,
   flags: ImportFlags,
 ): Promise<number> {
-  const { report, cutover } =
-    path === undefined
-      ? await copyRedis(world, {
-          source: sourceLocation(flags.from!, flags),
-          cluster: flags,
-          onConflict: flags.onConflict,
-          names: flags.names,
-          isScan: flags.scan,
-          indexAliases: flags.indexAlias ?? [],
-          ending: endingOf(world, flags),
-        })
-      : { report: await importFile(world, path, flags), cutover: null };
-  const lines = flags.json
-    ? [JSON.stringify({ ...report.toJSON(), ...(cutover === null ? {} : { cutover }) })]
-    : [...report.lines(flags.dryRun), ...(cutover?.lines() ?? [])];
-  for (const line of lines) world.print(line);
-  if (cutover !== null && cutover.comparison.different > 0) return DIFFERENT_EXIT_CODE;
-  return report.isComplete ? 0 : INCOMPLETE_EXIT_CODE;
+  let code = 0;
+  const print = (report: ImportReport, cutover: CutoverReport | null): void => {
+    const lines = flags.json
+      ? [JSON.stringify({ ...report.toJSON(), ...(cutover === null ? {} : { cutover }) })]
+      : [...report.lines(flags.dryRun), ...(cutover?.lines() ?? [])];
+    for (const line of lines) world.print(line);
+    if (cutover !== null && cutover.comparison.different > 0) code = DIFFERENT_EXIT_CODE;
+    else if (!report.isComplete) code = INCOMPLETE_EXIT_CODE;
+  };
+  if (path !== undefined) {
+    print(await importFile(world, path, flags), null);
+    return code;
+  }
+  const held = await copyRedis(world, {
+    source: sourceLocation(flags.from!, flags),
+    cluster: flags,
+    onConflict: flags.onConflict,
+    names: flags.names,
+    isScan: flags.scan,
+    indexAliases: flags.indexAlias ?? [],
+    ending: endingOf(world, flags),
+    onCopied: print,
+  });
+  if (held === "slipped") return DIFFERENT_EXIT_CODE;
+  return held === "waiting" ? INCOMPLETE_EXIT_CODE : code;
 }
 
 function endingOf(world: World, flags: ImportFlags): Ending {
@@ -202,33 +212,55 @@ function endingOf(world: World, flags: ImportFlags): Ending {
 }
 
 async function importFile(world: World, path: string, flags: ImportFlags): Promise<ImportReport> {
-  const file = await findRdbFile(world, path);
-  if (flags.dryRun) return dryRunFile(world, file, flags);
+  const files = await findInput(world, path);
+  const [file] = files;
   // Connect first, so that a missing node is reported before minutes of reading.
-  const cluster = await DatabaseSessions.openCluster(world, flags);
+  const cluster = await openTarget(world, flags);
   try {
-    if (file.isKept) await checkFile(world, file, flags, cluster);
-    return await copyFile(world, file, flags, cluster);
+    const snapshot = { hasCommands: false };
+    const options = {
+      ...flags,
+      readRest: async (source: ByteSource) =>
+        void (snapshot.hasCommands = await hasCommands(source)),
+    };
+    // Imported late, because it is slow to load.
+    const dryRun = flags.dryRun
+      ? await (await import("./dry-run.ts")).dryRunSessions(cluster ?? null)
+      : undefined;
+    if (!file.isAppendOnly) {
+      if (file.isKept && dryRun === undefined) await checkFile(world, file, options, cluster);
+      const report = snapshot.hasCommands
+        ? null
+        : await copyFile(world, file, options, dryRun ?? cluster!);
+      if (report !== null && !snapshot.hasCommands) return report;
+      if (!file.isKept) {
+        const fix = "empty the cluster, and import the data from a file";
+        throw new CliError(
+          "refused",
+          `${file.name} has commands after a snapshot that does not announce them: ${fix}`,
+        );
+      }
+    }
+    if (dryRun !== undefined) return await checkAppendOnly(world, files, flags, cluster, dryRun);
+    if (file.isKept) await checkAppendOnly(world, files, flags, cluster);
+    return await copyAppendOnly(world, files, flags, cluster!);
   } finally {
-    cluster.close();
+    cluster?.close();
   }
 }
 
-async function dryRunFile(world: World, file: RdbFile, flags: ImportFlags): Promise<ImportReport> {
-  const cluster = await DatabaseSessions.openCluster(world, flags).catch((error: unknown) => {
-    if (!(error instanceof CliError) || !["unreachable", "passwordNeeded"].includes(error.code))
-      throw error;
+/** Only a dry run continues without a cluster. */
+async function openTarget(world: World, flags: ImportFlags): Promise<DatabaseSessions | undefined> {
+  try {
+    return await DatabaseSessions.openCluster(world, flags);
+  } catch (error) {
+    const isAbsent =
+      error instanceof CliError && ["unreachable", "passwordNeeded"].includes(error.code);
+    if (!flags.dryRun || !isAbsent) throw error;
     world.complain(
       `ferrite: ${error.message}; the dry run assumes an empty cluster without shards`,
     );
-    return null;
-  });
-  try {
-    // Imported late, because it is slow to load.
-    const { dryRunSessions } = await import("./dry-run.ts");
-    return await copyFile(world, file, flags, await dryRunSessions(cluster));
-  } finally {
-    cluster?.close();
+    return undefined;
   }
 }
 

@@ -11,9 +11,9 @@ const REASONS = {
   database: (database: string) => `in database ${database}; Ferrite has 0 to 15`,
   tooLong: () => "with a value of more than 512 MiB",
   conflict: () => "with a different value in the cluster (`--on-conflict replace` overwrites it)",
-  notDeleted: (database: string): string =>
-    `to delete in database ${database}, which the source lacked after a resynchronization but ` +
-    "the cluster may have had before the import",
+  notReplayed: (reason: string) => `with a write that could not be replayed (${reason})`,
+  command: (name: string) => `named by the command ${name}, which was skipped`,
+  evicted: () => "that the cluster evicted during the import; raise its maxmemory and start over",
   importing: () => "of slots that the server was importing; the node that owns them has the data",
   expired: () => "that had expired",
 } as const;
@@ -34,7 +34,7 @@ export class ImportReport {
   written = 0;
   /** Keys that already had the same value, usually from an earlier import. */
   unchanged = 0;
-  /** Keys that were rewritten because they changed while a running Redis was copied. */
+  /** The writes that were replayed after the snapshot, and the keys that were copied again. */
   changed = 0;
   /** The number of function libraries written. */
   libraries = 0;
@@ -45,6 +45,8 @@ export class ImportReport {
   leftOutSearchIndexes = 0;
   /** What could not be copied of a running server's indexes and aliases, each with its reason. */
   searchProblems: readonly string[] = [];
+  /** What else was left out, such as the truncated end of an append-only file. */
+  readonly problems: string[] = [];
   readonly #leftOutLibraries: string[] = [];
   readonly #namesMax: number;
   readonly #groups = new Map<string, Group>();
@@ -72,6 +74,11 @@ export class ImportReport {
   leaveOutLibrary(name: string | null, refusal: string): void {
     const which = name === null ? "functions" : `function library ${keyText(Buffer.from(name))}`;
     this.#leftOutLibraries.push(`${which}: ${refusal}`);
+  }
+
+  /** A later write may have recreated a part of an evicted key. */
+  leaveOutEvicted(count: number): void {
+    if (count > 0) this.leaveOutUnnamed("evicted", count, null);
   }
 
   leaveOutUnnamed(reason: LeftOutReason, count: number, detail: string | null): Group {
@@ -121,6 +128,7 @@ export class ImportReport {
       ...(searchIndexes === 0 ? {} : { searchIndexes }),
       ...(leftOutSearchIndexes === 0 ? {} : { leftOutSearchIndexes }),
       ...(searchProblems.length === 0 ? {} : { searchProblems }),
+      ...(this.problems.length === 0 ? {} : { problems: this.problems }),
     };
     return { written, unchanged, changed, leftOut, libraries, functions, ...indexes };
   }
@@ -129,7 +137,7 @@ export class ImportReport {
     const { leftOutSearchIndexes: count, searchProblems } = this;
     const isUnexplained = count > 0 && searchProblems.length === 0;
     const indexes = isUnexplained ? [searchIndexesText(count)] : searchProblems;
-    return [...this.#leftOutLibraries, ...indexes];
+    return [...this.#leftOutLibraries, ...indexes, ...this.problems];
   }
 
   #sorted(): readonly Group[] {

@@ -8,10 +8,13 @@ export interface DatabaseKey {
 }
 
 /** A key may appear in more than one batch. @throws CliError */
-export async function* scanKeys(server: Requester): AsyncGenerator<readonly string[]> {
+export async function* scanKeys(
+  server: Requester,
+  command: readonly string[] = ["SCAN"],
+): AsyncGenerator<readonly string[]> {
   for (let cursor = "0"; ;) {
     const { repeats } = server;
-    const reply = await server.askOne("SCAN", cursor, "COUNT", String(KEYS_AT_ONCE));
+    const reply = await server.askOne(...command, cursor, "COUNT", String(KEYS_AT_ONCE));
     if (server.repeats !== repeats && cursor !== "0") {
       // The new connection may lead to another process, in which the cursor means something else.
       cursor = "0";
@@ -29,17 +32,23 @@ export function keyId({ database, name }: DatabaseKey): string {
   return `${database} ${name}`;
 }
 
-/** Removes the first `countMax` IDs from a set or a map, and returns their keys. */
-export function takeKeys(
-  ids: { keys(): Iterable<string>; delete(id: string): boolean },
+/** The keys of the first `countMax` IDs of a set or a map. */
+export function firstKeys(
+  ids: { keys(): Iterable<string> },
   countMax: number,
 ): readonly DatabaseKey[] {
   const keys: DatabaseKey[] = [];
   for (const id of ids.keys()) {
     if (keys.length >= countMax) break;
     keys.push(keyOfId(id));
-    ids.delete(id);
   }
+  return keys;
+}
+
+/** Like `firstKeys`, and removes them. */
+export function takeKeys(ids: Map<string, unknown>, countMax: number): readonly DatabaseKey[] {
+  const keys = firstKeys(ids, countMax);
+  for (const key of keys) ids.delete(keyId(key));
   return keys;
 }
 

@@ -11,6 +11,7 @@ import {
   type OnConflict,
   type Writable,
 } from "./key-request.ts";
+import { ChannelWriter } from "./replay/channel-writer.ts";
 import { writeInParts } from "./write-in-parts.ts";
 
 const BATCH_KEYS = 512;
@@ -88,8 +89,13 @@ export class KeyWriter {
     if (conflicts.length > 0) await this.#compare(conflicts);
   }
 
-  /** Writes a large collection, which is partially visible until it is complete. */
+  /** Writes a large collection, which is partially visible until it is complete unless it goes through a channel. */
   async #writeParts(key: Writable): Promise<void> {
+    if (this.#session instanceof ChannelWriter) {
+      await this.#session.replaceInParts(key);
+      this.#report.written++;
+      return;
+    }
     const [isThere] = await this.#session.ask([["EXISTS", key.name]]);
     if (isThere !== 0 && this.#onConflict === "skip") return this.#compare([key]);
     await writeInParts(this.#session, key, { mayBeThere: isThere !== 0 });

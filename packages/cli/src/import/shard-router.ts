@@ -19,7 +19,7 @@ import { keyOfRequest } from "./key-request.ts";
 
 /** A node redirects as soon as it has given slots away, and its map names their new owner a little later. */
 const REDIRECT_DELAY_MS = 50;
-const REDIRECTS_MAX = 1200;
+export const REDIRECTS_MAX = 1200;
 
 type Request = readonly Word[];
 
@@ -43,10 +43,10 @@ export class ShardRouter extends Requester {
     this.#askedId = members.find(({ name }) => name === asked)?.id ?? null;
   }
 
-  /** A session with each shard that owns slots. @throws CliError if one is unreachable */
-  all(): Promise<readonly Requester[]> {
-    const owners = this.#shards.filter(({ slots }) => slots.length > 0);
-    return Promise.all(owners.map(({ id }) => this.#sessionOf(id)));
+  /** A session with each shard that owns slots, or with every shard. @throws CliError if one is unreachable */
+  all(includesEmpty = false): Promise<readonly Requester[]> {
+    const owners = this.#shards.filter(({ slots }) => includesEmpty || slots.length > 0);
+    return Promise.all(owners.map(({ id }) => this.sessionOf(id)));
   }
 
   /** Requests for one key run in their order: after one is redirected, so are the later ones. */
@@ -60,15 +60,15 @@ export class ShardRouter extends Requester {
           "the shards keep redirecting a key; see `ferrite shard list`",
         );
       }
-      const byOwner = Map.groupBy(left, (at) => this.#ownerOf(requests[at]));
+      const byOwner = Map.groupBy(left, (at) => this.ownerOf(keyOfRequest(requests[at])));
       const askShard = async ([id, positions]: [number, number[]]): Promise<number[]> => {
-        const session = await this.#sessionOf(id);
+        const session = await this.sessionOf(id);
         const { repeats } = session;
         const own = await session.ask(positions.map((at) => requests[at]));
         this.repeats += session.repeats - repeats;
         for (const [index, at] of positions.entries()) replies[at] = own[index];
         const moved = positions.filter((at) => isMoved(replies[at]));
-        if (moved.length > 0) await this.#readMap(session);
+        if (moved.length > 0) await this.awaitMove(session);
         return moved;
       };
       left = (await Promise.all(Array.from(byOwner, askShard))).flat();
@@ -80,20 +80,26 @@ export class ShardRouter extends Requester {
     for (const session of this.#sessions.values()) endSession(session);
   }
 
-  #ownerOf(request: Request): number {
-    const slot = slotOf(keyOfRequest(request));
+  /** The ID of the shard that has the key. */
+  ownerOf(key: Uint8Array): number {
+    const slot = slotOf(key);
     return this.#shards.find(({ slots }) => hasSlot(slots, slot))!.id;
   }
 
-  async #readMap(session: Requester): Promise<void> {
+  /** Reads the slot map after a shard has refused a key. @throws CliError */
+  async awaitMove(session: Requester): Promise<void> {
     await sleep(REDIRECT_DELAY_MS);
+    await this.readMap(session);
+  }
+
+  async readMap(session: Requester): Promise<void> {
     const list = await readShardList(session);
     if (list === null || list.revision <= this.#revision) return;
     this.#revision = list.revision;
     this.#shards = shardsOf(list, this.#askedId, this.#flags);
   }
 
-  #sessionOf(id: number): Promise<RetryingSession> {
+  sessionOf(id: number): Promise<RetryingSession> {
     let session = this.#sessions.get(id);
     if (session !== undefined) return session;
     const known = this.#shards.find((shard) => shard.id === id)!;

@@ -7,7 +7,7 @@ import { RdbError } from "./errors.ts";
 
 export class ByteSource {
   readonly #pieces: AsyncIterator<Uint8Array>;
-  #checksum = new Crc64();
+  readonly #checksum = new Crc64();
   #piece: Buffer = Buffer.alloc(0);
   /** The number of consumed bytes of the current chunk. */
   #at = 0;
@@ -38,13 +38,6 @@ export class ByteSource {
     const kept = [...(this.#kept ?? []), this.#piece.subarray(this.#keptFrom, this.#at)];
     this.#kept = null;
     return kept.length === 1 ? kept[0] : Buffer.concat(kept);
-  }
-
-  /** Resets the offset and the checksum at the current position. */
-  resetPosition(): void {
-    this.#sumUp();
-    this.#checksum = new Crc64();
-    this.#bytesBefore = -this.#at;
   }
 
   /** The checksum of all consumed bytes. */

@@ -244,9 +244,8 @@ interface FileKind {
 
 /** Formats that users mistake for RDB files, each with advice. */
 const OTHERS: readonly (readonly [RegExp, string])[] = [
-  [/^\*\d+\r\n\$/, "this is an append-only file; `redis-cli bgsave` writes an RDB file"],
   [/^FERRITEB/, "it is a Ferrite backup: `ferrite export dump.rdb --backup FILE` converts it"],
-  [/^file /, "this is the manifest of an append-only file; `redis-cli bgsave` writes an RDB file"],
+  [/^file /, "this is the manifest of an append-only file; name the folder that holds it"],
   // oxlint-disable-next-line no-control-regex -- that is how such files begin
   [/^\x1f\x8b/, "it is compressed by gzip: `gunzip -c FILE | ferrite import -` reads it"],
   [/^\x28\xb5\x2f\xfd/, "it is compressed by zstd: `zstd -dc FILE | ferrite import -` reads it"],

@@ -1,9 +1,11 @@
+import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { createServer, Socket, type AddressInfo } from "node:net";
 import { afterEach, expect, it, onTestFinished, vi } from "vitest";
 import { NodeSession } from "../../src/connection/node-session.ts";
 import { CliError } from "../../src/errors.ts";
-import { CHANGED_KEYS_MAX, ChangeQueue } from "../../src/import/live/change-queue.ts";
+import { ProgressSignal } from "../../src/import/live/progress-signal.ts";
+import { Spool, SPOOL_MEMORY_BYTES_MAX } from "../../src/import/live/temporary-files.ts";
 import { ReplicaLink, SNAPSHOT_SILENCE_MS } from "../../src/import/live/replica-link.ts";
 import {
   OUTAGE_TIMEOUT_MS,
@@ -13,15 +15,18 @@ import {
 
 afterEach(() => void vi.restoreAllMocks());
 
-it("the queue is full at CHANGED_KEYS_MAX different keys, until some are taken", () => {
-  const queue = new ChangeQueue();
-  for (let at = 1; at < CHANGED_KEYS_MAX; at++) queue.add({ database: 0, name: String(at) });
-  const isFullAfter = (name: string): boolean => {
-    queue.add({ database: 0, name });
-    return queue.isFull;
-  };
-  expect(["1", "new"].map(isFullAfter)).toEqual([false, true]);
-  expect([queue.take(1), queue.isFull]).toEqual([[{ database: 0, name: "1" }], false]);
+it("a spool returns its bytes in order, also beyond SPOOL_MEMORY_BYTES_MAX", async () => {
+  const spool = new Spool();
+  onTestFinished(() => spool.close());
+  const pieces = Array.from({ length: 25 }, () => randomBytes(SPOOL_MEMORY_BYTES_MAX / 8));
+  const read: Buffer[] = [];
+  for (const [at, piece] of pieces.entries()) {
+    await spool.write(piece);
+    if (at % 12 === 0) read.push(await spool.read());
+  }
+  while (read.at(-1)!.length > 0) read.push(await spool.read());
+  expect(Buffer.concat(read).equals(Buffer.concat(pieces))).toBe(true);
+  expect(read.length).toBeGreaterThan(pieces.length + 1);
 });
 
 it("the import fails once the source has been unreachable for more than OUTAGE_TIMEOUT_MS", async () => {
@@ -33,10 +38,10 @@ it("the import fails once the source has been unreachable for more than OUTAGE_T
   const notices: string[] = [];
   const links = new SourceLinks({
     source: { topology: { primaries: [], refresh } },
-    queue: new ChangeQueue(),
+    progress: new ProgressSignal(),
     notify: (text: string) => notices.push(text),
   } as unknown as SourceLinksOptions);
-  await links.start(() => Promise.resolve());
+  await links.start();
   await expect(links.failure).rejects.toThrow("no node responds");
   expect([timesMs, notices]).toEqual([[], ["no node responds; trying again"]]);
 });

@@ -143,7 +143,6 @@ describe("What older and other programs have written", () => {
   it.each([
     ["REDIS0016\u0028\u0001k", 9, 'key "k" in database 0: unknown value type 40'],
     ["VALKEY082\u0018\u0001k", 9, "unknown value type 24; the file has Valkey's RDB version 82"],
-    ["*2\r\n$6\r\nSELECT", 0, "this is not an RDB file: this is an append-only file"],
     ["\u001f\u008b\b\0\0\0\0\0\0\0", 0, "this is not an RDB file: it is compressed by gzip"],
     ["FERRITEB\0\0\0\0", 0, "this is not an RDB file: it is a Ferrite backup"],
     ["hello, world", 0, "this is not an RDB file"],

@@ -12,10 +12,13 @@ const VALUES_BYTES_MAX = 4 * PAGE_BYTES;
 /** The number of elements from which the servers estimate the size of a collection. */
 const SIZE_SAMPLES = "1000";
 
-interface Facts {
+export interface Facts {
   readonly type: string;
   /** Infinity if the key does not expire. */
   readonly expireAtMs: number;
+}
+
+interface SizedFacts extends Facts {
   /** Null if the server does not report it. */
   sizeBytes: number | null;
 }
@@ -39,14 +42,14 @@ export async function compareKeys(
 ): Promise<ReadonlyMap<string, DifferenceKind>> {
   const keys = names.map(toBytes);
   const [sourceFacts, clusterFacts] = await Promise.all([
-    readFacts(sides.source, keys, hasExpireTime),
-    readFacts(sides.cluster, keys, true),
+    readSizedFacts(sides.source, keys, hasExpireTime),
+    readSizedFacts(sides.cluster, keys, true),
   ]);
   const differences = new Map<string, DifferenceKind>();
   const values: Value[] = [];
   for (const [at, name] of names.entries()) {
     const [theirs, ours] = [sourceFacts[at], clusterFacts[at]];
-    const kind = factsDifference(theirs, ours, hasExpireTime ? 0 : CLOCK_TOLERANCE_MS);
+    const kind = factsDifference(theirs, ours, hasExpireTime);
     if (kind !== null) differences.set(name, kind);
     else if (theirs.type !== "none") {
       const isKnown = theirs.sizeBytes !== null && ours.sizeBytes !== null;
@@ -72,7 +75,7 @@ export async function readAll(
   return replies.map((reply, at) => accepted(side, requests[at][0] as string, reply));
 }
 
-async function readFacts(
+export async function readFacts(
   side: Requester,
   keys: readonly Buffer[],
   hasExpireTime: boolean,
@@ -85,12 +88,22 @@ async function readFacts(
     ]),
   );
   const originMs = hasExpireTime ? 0 : Date.now();
-  const facts = keys.map((_, at): Facts => {
+  return keys.map((_, at): Facts => {
     const time = replies[2 * at + 1] as number;
     // The time is -2 if the key has vanished since TYPE.
     const type = time === -2 ? "none" : (replies[2 * at] as string);
-    return { type, expireAtMs: time < 0 ? Infinity : originMs + time, sizeBytes: null };
+    return { type, expireAtMs: time < 0 ? Infinity : originMs + time };
   });
+}
+
+async function readSizedFacts(
+  side: Requester,
+  keys: readonly Buffer[],
+  hasExpireTime: boolean,
+): Promise<readonly SizedFacts[]> {
+  const facts = (await readFacts(side, keys, hasExpireTime)).map(
+    ({ type, expireAtMs }): SizedFacts => ({ type, expireAtMs, sizeBytes: null }),
+  );
   const present = [...keys.keys()].filter((at) => facts[at].type !== "none");
   const sizes = await side.ask(
     present.map((at) =>
@@ -105,7 +118,12 @@ async function readFacts(
   return facts;
 }
 
-function factsDifference(theirs: Facts, ours: Facts, toleranceMs: number): DifferenceKind | null {
+export function factsDifference(
+  theirs: Facts,
+  ours: Facts,
+  hasExpireTime: boolean,
+): DifferenceKind | null {
+  const toleranceMs = hasExpireTime ? 0 : CLOCK_TOLERANCE_MS;
   if (theirs.type !== ours.type) {
     if (ours.type === "none") return "missing";
     return theirs.type === "none" ? "extra" : "type";

@@ -25,6 +25,7 @@ export function compareWhole(
   ours: RespValue,
 ): DifferenceKind | null {
   if (theirs === ours) return null;
+  if (type === "string" && withoutEstimate(theirs) === withoutEstimate(ours)) return null;
   if (type === "string" || theirs === null || ours === null) return "value";
   if (typeof theirs !== "string" || typeof ours !== "string") return "unreadable";
   if (type === JSON_TYPE) return isDeepStrictEqual(parsed(theirs), parsed(ours)) ? null : "value";
@@ -38,6 +39,13 @@ export function compareWhole(
   );
   if (isDeepStrictEqual(first, second)) return null;
   return type === "vectorset" && hasCloseVectors(one, other) ? null : "value";
+}
+
+/** PFCOUNT in Redis caches its result in the header of a HyperLogLog, which PFCOUNT in Ferrite does not. */
+function withoutEstimate(value: RespValue): RespValue {
+  return typeof value === "string" && value.startsWith("HYLL")
+    ? value.slice(0, 8) + value.slice(16)
+    : value;
 }
 
 /** The line of a hash field begins with its expiry time, which is 0 for none. */

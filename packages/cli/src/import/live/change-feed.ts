@@ -1,91 +1,134 @@
-/** Reads the replication stream of one link, and queues the keys that it changes. */
+/**
+ * One snapshot and the replication stream that follows it. The stream may arrive over several links, also from the
+ * successor of its first primary.
+ */
+import type { SlotRanges } from "@ferrite/node/slots";
 import { CliError } from "../../errors.ts";
-import { DATABASES } from "../limits.ts";
-import type { ChangeQueue } from "./change-queue.ts";
-import type { CommandKeys } from "./changed-keys.ts";
-import type { ReplicaLink, ReplicationPosition } from "./replica-link.ts";
+import { RdbError } from "../../rdb/errors.ts";
+import { StreamReader, type Unit } from "../replay/stream-reader.ts";
+import type { Primary } from "../source/source-topology.ts";
+import type { ReplicaLink } from "./replica-link.ts";
+import { Spool, type SnapshotFile } from "./temporary-files.ts";
 
-/** Commands that change keys without naming them. */
-const SWEEPING = new Set(["flushall", "flushdb", "swapdb"]);
-/** Commands that change a search index, in their public and their replicated forms. */
-const INDEX_COMMAND = /^_?ft\._?(?:create|alter|drop|alias|syn)/;
+/** The precision with which the arrival time of a write is kept. */
+const ARRIVAL_PRECISION_MS = 50;
 
-export interface ChangeFeedOptions {
-  readonly queue: ChangeQueue;
-  readonly commandKeys: CommandKeys;
-  /** Reports changed keys, as latin1, in a database that Ferrite does not have. */
-  readonly onElsewhere: (database: number, keys: readonly string[]) => void;
-}
-
-export class ChangeFeed implements ReplicationPosition {
-  readonly id: string;
-  /** The keys of all writes up to this replication offset have been queued. */
+export class ChangeFeed {
+  /** The replication ID to which the offsets belong. */
+  id: string;
+  /** The primary as of the latest check. */
+  primary: Primary;
+  /** Null once the consumer has taken it. */
+  snapshot: SnapshotFile | null;
+  /** Whether the snapshot is in the cluster. */
+  isLoaded = false;
+  /** Whether the cluster may have keys of an earlier feed that the snapshot lacks. */
+  readonly isSuccessor: boolean;
+  /** Whether another feed has replaced this one, or the import has ended. */
+  isRetired = false;
+  receivedOffset: number;
+  /** All writes up to this offset have been handled. */
   offset: number;
-  /** The database that the stream has selected. */
-  database: number;
-  isClosed = false;
-  readonly #link: ReplicaLink;
-  readonly #options: ChangeFeedOptions;
+  /** The offset after the latest write that has been handled. The consumer sets it. */
+  lastWriteOffset: number;
+  /** Like `offset`, but it includes the bytes of an unfinished command. */
+  #handledOffset: number;
+  readonly #spool = new Spool();
+  readonly #reader: StreamReader;
+  /** When the bytes from each offset on arrived, in Unix milliseconds. */
+  readonly #arrivals: { readonly offset: number; readonly atMs: number }[] = [];
+  #link: ReplicaLink | null = null;
 
-  constructor(link: ReplicaLink, database: number, options: ChangeFeedOptions) {
-    this.#link = link;
-    this.#options = options;
+  /** `link` has delivered the snapshot. */
+  constructor(link: ReplicaLink, primary: Primary, snapshot: SnapshotFile, isSuccessor: boolean) {
     this.id = link.id;
-    this.offset = link.offset;
-    this.database = database;
+    this.primary = primary;
+    this.snapshot = snapshot;
+    this.isSuccessor = isSuccessor;
+    this.receivedOffset = this.offset = this.lastWriteOffset = this.#handledOffset = link.offset;
+    this.#reader = new StreamReader(link.offset);
   }
 
-  /** Runs until it is closed. @throws CliError, which is "unreachable" if the link broke */
-  async run(): Promise<void> {
-    const { queue } = this.#options;
-    while (!this.isClosed) {
-      await this.#take(await this.#link.nextCommand());
-      this.offset = this.#link.offset;
-      queue.signal();
-      while (queue.isFull) await queue.progress;
-    }
+  get slots(): SlotRanges {
+    return this.primary.slots;
   }
 
-  close(): void {
-    this.isClosed = true;
-    this.#link.close();
+  get isLinked(): boolean {
+    return this.#link !== null;
   }
 
-  async #take(words: readonly Buffer[]): Promise<void> {
-    const { queue, commandKeys, onElsewhere } = this.#options;
-    const name = words[0]?.toString("latin1").toLowerCase() ?? "";
-    if (name === "select") {
-      this.database = Number(words[1]?.toString("latin1"));
-    } else if (name === "replconf") {
-      this.#link.acknowledge();
-    } else if (name === "function") {
-      queue.writeCount++;
-      queue.libraryCommands.push(words);
-    } else if (INDEX_COMMAND.test(name)) {
-      queue.writeCount++;
-      queue.hasIndexChanges = true;
-      if (name.includes("alias")) queue.aliasNames.push(words[1].toString());
-    } else if (SWEEPING.has(name)) {
-      if (this.database >= DATABASES && name === "flushdb") return;
-      const what = `the source ran ${name.toUpperCase()}, which replaced its keys`;
-      throw new CliError("refused", `${what}: start over with an empty cluster`);
-    } else {
-      const keys = await commandKeys.of(words);
-      if (keys.length > 0) queue.writeCount++;
-      for (const database of new Set([this.database, this.#targetOf(name, words)])) {
-        if (database >= DATABASES) onElsewhere(database, keys);
-        else for (const key of keys) queue.add({ database, name: key });
+  /** Whether everything that has arrived has been handled. */
+  get isDrained(): boolean {
+    return this.isLoaded && this.#handledOffset === this.receivedOffset;
+  }
+
+  /** Receives from `link` until `unlink` is called. @throws CliError, which is "unreachable" if the link broke */
+  async receive(link: ReplicaLink, onBytes: () => void): Promise<void> {
+    this.#link = link;
+    this.id = link.id;
+    try {
+      for (;;) {
+        const piece = await link.nextPiece();
+        if (this.#link !== link) return;
+        const atMs = Date.now();
+        if (atMs - (this.#arrivals.at(-1)?.atMs ?? 0) > ARRIVAL_PRECISION_MS) {
+          this.#arrivals.push({ offset: this.receivedOffset, atMs });
+        }
+        this.receivedOffset += piece.length;
+        await this.#spool.write(piece);
+        onBytes();
       }
+    } catch (error) {
+      if (this.#link !== link) return;
+      this.unlink();
+      throw error;
     }
   }
 
-  /** The destination database of MOVE and COPY, and otherwise the selected database. */
-  #targetOf(name: string, words: readonly Buffer[]): number {
-    // Avoid decoding the arguments of other commands, which may be long.
-    if (name !== "move" && name !== "copy") return this.database;
-    const texts = words.map((word) => word.toString("latin1"));
-    if (name === "move") return Number(texts[2]);
-    const at = texts.findIndex((text, index) => index > 2 && text.toLowerCase() === "db");
-    return at > 0 ? Number(texts[at + 1]) : this.database;
+  /** Sets the database in which the stream begins. */
+  select(database: number): void {
+    this.#reader.database = database;
+  }
+
+  unlink(): void {
+    this.#link?.close();
+    this.#link = null;
+  }
+
+  async retire(): Promise<void> {
+    this.unlink();
+    this.isRetired = true;
+    const { snapshot } = this;
+    this.snapshot = null;
+    await Promise.all([this.#spool.close(), snapshot?.close()]);
+  }
+
+  /** Passes the next units to `handle`. Returns false if nothing has arrived. @throws CliError */
+  async consume(handle: (units: readonly Unit[]) => Promise<void>): Promise<boolean> {
+    const piece = await this.#spool.read();
+    if (piece.length === 0) return false;
+    await handle(this.#unitsOf(piece));
+    this.offset = this.#reader.offset;
+    this.#handledOffset += piece.length;
+    this.arrivalMs(this.offset);
+    return true;
+  }
+
+  /** When the byte before `offset` arrived. It forgets the times of earlier bytes. */
+  arrivalMs(offset: number): number {
+    const arrivals = this.#arrivals;
+    while (arrivals.length > 1 && arrivals[1].offset < offset) arrivals.shift();
+    return arrivals[0].atMs;
+  }
+
+  #unitsOf(piece: Buffer): readonly Unit[] {
+    try {
+      return this.#reader.read(piece);
+    } catch (error) {
+      if (!(error instanceof RdbError)) throw error;
+      // The code is not "unreachable", because a reconnect would receive the same data.
+      const text = "the data received from the source is not a replication stream";
+      throw new CliError("refused", text, { cause: error });
+    }
   }
 }

@@ -1,4 +1,4 @@
-/** Determines the keys that a replicated command may have changed, from the source's own COMMAND table. */
+/** Asks the source about the commands that Ferrite does not know: which keys they change, and whether they are renamed. */
 import type { Requester } from "../../connection/node-session.ts";
 import { RespError, type RespValue } from "../../connection/resp-value.ts";
 import { CliError } from "../../errors.ts";
@@ -21,6 +21,7 @@ interface KeyPositions {
 export class CommandKeys {
   readonly #session: Requester;
   readonly #positions: ReadonlyMap<string, KeyPositions>;
+  readonly #originalNames = new Map<string, string | null>();
 
   private constructor(session: Requester, places: ReadonlyMap<string, KeyPositions>) {
     this.#session = session;
@@ -36,6 +37,19 @@ export class CommandKeys {
 
   has(command: string): boolean {
     return this.#positions.has(command);
+  }
+
+  /** The name that the command has without `rename-command`, or null if the source does not say. @throws CliError */
+  async originalName(name: string): Promise<string | null> {
+    if (this.has(name)) return name;
+    if (!this.#originalNames.has(name)) {
+      const [reply] = await this.#session.ask([["COMMAND", "INFO", Buffer.from(name, "latin1")]]);
+      const entries = Array.isArray(reply)
+        ? (reply as readonly RespValue[]).flatMap(positionsOf)
+        : [];
+      this.#originalNames.set(name, entries.at(0)?.[0] ?? null);
+    }
+    return this.#originalNames.get(name) ?? null;
   }
 
   /** The command's keys, as latin1. @throws CliError if the source does not report them */

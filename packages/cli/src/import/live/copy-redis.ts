@@ -6,9 +6,11 @@ import type { World } from "../../world.ts";
 import { compareAll, type Sides } from "../compare/comparison.ts";
 import { ComparisonReport } from "../compare/comparison-report.ts";
 import type { CopyOptions } from "../copy-file.ts";
-import { DatabaseSessions, keyCount } from "../database-sessions.ts";
+import { DatabaseSessions, requireNoConflicts } from "../database-sessions.ts";
 import { counted, ImportReport } from "../import-report.ts";
 import { openImportSession } from "../import-session.ts";
+import { ImportChannel } from "../replay/import-channel.ts";
+import { loadFactsOf, Replayer } from "../replay/replayer.ts";
 import { IndexCopier } from "../search/index-copier.ts";
 import type { SourceLocation } from "../source/source-options.ts";
 import { SourceSessions } from "../source/source-sessions.ts";
@@ -17,6 +19,8 @@ import { CommandKeys } from "./changed-keys.ts";
 import type { CutoverReport } from "./cutover.ts";
 import { Replication, type Ending } from "./replication.ts";
 import { scanRedis } from "./scan-redis.ts";
+import { settingDifferences } from "./setting-differences.ts";
+import type { HoldOutcome } from "./source-hold.ts";
 import { StatusLine } from "./status-line.ts";
 
 interface Locations {
@@ -29,11 +33,8 @@ export interface CopyRedisOptions extends CopyOptions, Locations {
   /** Copy with SCAN, for a source that does not accept replicas. */
   readonly isScan: boolean;
   readonly indexAliases: readonly string[];
-}
-
-export interface ImportResult {
-  readonly report: ImportReport;
-  readonly cutover: CutoverReport | null;
+  /** Is called when the copy is over. After a successful cutover, the source is then still held. */
+  readonly onCopied: (report: ImportReport, cutover: CutoverReport | null) => void;
 }
 
 interface Connected {
@@ -44,20 +45,12 @@ interface Connected {
   readonly opened: { close(): void }[];
 }
 
-/** @throws CliError */
-export function copyRedis(world: World, options: CopyRedisOptions): Promise<ImportResult> {
+/** Resolves with null unless a cutover has succeeded. @throws CliError */
+export function copyRedis(world: World, options: CopyRedisOptions): Promise<HoldOutcome | null> {
   const { onConflict, ending } = options;
   return withSides(world, options, ending.kind !== "caughtUp", async (connected) => {
     const { sides, commandKeys } = connected;
-    const size = keyCount(await sides.cluster.sizes());
-    // Changes at the source always overwrite keys in the cluster.
-    if (size > 0 && onConflict === "skip") {
-      throw new CliError(
-        "refused",
-        `the cluster has ${size === 1 ? "a key" : `${size} keys`}: empty it, or let the source's ` +
-          "keys overwrite existing ones (`--on-conflict replace`)",
-      );
-    }
+    await requireNoConflicts(sides.cluster, onConflict);
     const report = new ImportReport(options.names);
     const indexes = commandKeys.has("ft._list")
       ? await openIndexCopier(world, options, connected, report)
@@ -65,10 +58,22 @@ export function copyRedis(world: World, options: CopyRedisOptions): Promise<Impo
     if (options.isScan) {
       await sides.source.whileUnchanged(() => scanRedis(world, sides, report, onConflict));
       await indexes?.copy();
-      return { report, cutover: null };
+      options.onCopied(report, null);
+      return null;
     }
-    const parts = { ...options, ...connected, report, indexes, wasEmpty: size === 0 };
-    return { report, cutover: await new Replication(world, parts).run() };
+    const factsOf = await loadFactsOf();
+    const channel = await ImportChannel.open(sides.cluster);
+    try {
+      const ownKeys = await Replayer.readOwnKeys(channel);
+      const onCopied = (cutover: CutoverReport | null): void => {
+        connected.status.clear();
+        options.onCopied(report, cutover);
+      };
+      const parts = { world, report, indexes, channel, factsOf, ownKeys, onCopied };
+      return await new Replication({ ...options, ...connected, ...parts }).run();
+    } finally {
+      await channel.close();
+    }
   });
 }
 
@@ -109,6 +114,8 @@ async function withSides<T>(
     const cluster = await DatabaseSessions.openCluster(world, locations.cluster);
     opened.push(cluster);
     const commandKeys = await CommandKeys.read(await source.of(0));
+    for (const notice of await settingDifferences(source.at(topology.primaries[0]), cluster.first))
+      status.notify(notice);
     const sides = { source, cluster, hasExpireTime: commandKeys.has("pexpiretime") };
     return await work({ sides, commandKeys, status, opened });
   } catch (error) {

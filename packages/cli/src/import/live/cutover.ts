@@ -1,24 +1,27 @@
 /**
  * Pauses writes at the source and verifies that the cluster has the same keys. All keys are compared before the pause,
- * so during it only the keys that have changed since need to be compared.
+ * so during it only the keys that have been written since need a quick check.
  */
 import { CliError } from "../../errors.ts";
 import { untilStopped } from "../../stop-signal.ts";
 import { compareAll, compareSome, type Sides } from "../compare/comparison.ts";
 import { ComparisonReport, type Difference } from "../compare/comparison-report.ts";
+import { findSuspects } from "../compare/quick-comparison.ts";
 import { counted } from "../import-report.ts";
-import { keyId, takeKeys } from "../key-scan.ts";
+import { keyId, takeKeys, type DatabaseKey } from "../key-scan.ts";
 import { KEYS_AT_ONCE } from "../limits.ts";
 import { accepted, reconnecting, type Primary } from "../source/source-topology.ts";
-import type { ChangeQueue } from "./change-queue.ts";
 import type { Follower } from "./follower.ts";
+import type { SlippedWrites } from "./source-hold.ts";
 import type { SourceLinks } from "./source-links.ts";
 
 /** With this many changed keys, the comparison of all keys is interrupted to compare them. */
 const UNVERIFIED_KEYS_MAX = 50_000;
 /** How often the changed keys are compared before the pause, to leave few for the pause. */
 const ROUNDS_MAX = 8;
-const PAUSED_KEYS_WANTED = 500;
+const PAUSED_KEYS_WANTED = 100;
+/** How often a key is compared again in full if it was written during its comparison. */
+const RETRIES_MAX = 2;
 /** A paused primary does not reply to Sentinel, so the pause takes only this share of Sentinel's timeout. */
 const SENTINEL_TIMEOUT_SHARE = 0.8;
 
@@ -26,7 +29,9 @@ export interface CutoverOptions {
   readonly sides: Sides;
   readonly follower: Follower;
   readonly links: SourceLinks;
-  readonly queue: ChangeQueue;
+  /** Rejects with the error that ends the import. */
+  readonly failure: Promise<never>;
+  readonly slipped: SlippedWrites;
   readonly pauseTimeoutMs: number;
   readonly names: number;
   readonly stop: AbortSignal;
@@ -37,7 +42,7 @@ export class CutoverReport {
   comparison: ComparisonReport;
   /** From the start of the pause to the result. Null if writes were not paused. */
   pausedMs: number | null = null;
-  /** When the pause ends, in Unix milliseconds. Null unless the cutover succeeded. */
+  /** When the pause ends unless it is renewed, in Unix milliseconds. Null unless the cutover succeeded. */
   pausedUntilMs: number | null = null;
 
   constructor(names: number) {
@@ -60,10 +65,9 @@ export class CutoverReport {
     if (pausedUntilMs === null) {
       return [`No cutover: the sides differ. Writes resumed after a pause of ${pausedMs} ms.`];
     }
-    const seconds = Math.max(0, Math.floor((pausedUntilMs - Date.now()) / 1000));
     return [
       `Cutover verified after a write pause of ${pausedMs} ms.`,
-      `Point the clients at Ferrite now. The source accepts writes again in ${seconds} s, and they are not copied.`,
+      "Point the clients at Ferrite now. The source stays paused until they have left it, or until you press Ctrl-C.",
     ];
   }
 }
@@ -72,8 +76,9 @@ export class Cutover {
   status = "comparing";
   readonly #options: CutoverOptions;
   readonly #report: CutoverReport;
-  /** The keys that were copied after they had last been compared. */
-  readonly #unverified = new Set<string>();
+  /** The keys that were written after they had last been checked, each with the number of its latest write. */
+  readonly #unverified = new Map<string, number>();
+  #writeCount = 0;
 
   constructor(options: CutoverOptions) {
     this.#options = options;
@@ -83,7 +88,7 @@ export class Cutover {
   /** The source stays paused only if the report says so. @throws CliError */
   async run(): Promise<CutoverReport> {
     const { follower, links, sides } = this.#options;
-    follower.copiedKeys = this.#unverified;
+    follower.onWritten = (key) => this.#unverified.set(keyId(key), ++this.#writeCount);
     await this.#guarded(sides.source.requireNoMigration());
     while (!(await this.#guarded(this.#compareAll()))) {
       this.#options.notify("the source's primaries have changed; the comparison starts again");
@@ -97,7 +102,7 @@ export class Cutover {
 
   /** Returns false after a failover or a moved slot, which makes SCAN miss keys. */
   async #compareAll(): Promise<boolean> {
-    const { follower, links, queue, sides, names } = this.#options;
+    const { follower, links, sides, names } = this.#options;
     if ((await follower.catchUp()).some(({ isPrimary }) => !isPrimary)) {
       throw new CliError(
         "refused",
@@ -108,40 +113,51 @@ export class Cutover {
     this.#unverified.clear();
     const comparison = new ComparisonReport(names);
     this.#report.comparison = comparison;
+    let busy: readonly DatabaseKey[] = [];
+    let since = this.#writeCount;
     for await (const { compared, differences } of compareAll(sides)) {
       comparison.compared += compared;
       this.status = `${counted(comparison.compared)} compared`;
-      await this.#confirm(differences);
-      if (queue.size >= KEYS_AT_ONCE) await follower.catchUp();
-      if (this.#unverified.size >= UNVERIFIED_KEYS_MAX) await this.#compareUnverified();
+      const written = await this.#confirm(differences, since);
+      if (busy.length < KEYS_AT_ONCE) busy = [...busy, ...written];
+      if (this.#unverified.size >= UNVERIFIED_KEYS_MAX) await this.#checkUnverified();
       if (links.generation !== generation) return false;
+      since = this.#writeCount;
     }
-    for (let round = 0; round < ROUNDS_MAX; round++) {
-      await follower.catchUp();
-      if (this.#unverified.size <= PAUSED_KEYS_WANTED) break;
-      await this.#compareUnverified();
+    for (let retry = 0; retry < RETRIES_MAX; retry++) busy = await this.#compareInFull(busy);
+    for (let round = 0; round < ROUNDS_MAX && this.#unverified.size > PAUSED_KEYS_WANTED; round++) {
+      await this.#checkUnverified();
     }
     await follower.catchUp();
     return links.generation === generation;
   }
 
-  async #compareUnverified(): Promise<void> {
+  async #checkUnverified(): Promise<void> {
+    const { sides, follower } = this.#options;
     for (let left = this.#unverified.size; left > 0; left -= KEYS_AT_ONCE) {
-      await this.#confirm(await this.#compareNextUnverified());
+      const suspects = await findSuspects(sides, takeKeys(this.#unverified, KEYS_AT_ONCE));
+      if (suspects.length > 0) await follower.catchUp();
+      await this.#compareInFull(suspects.filter((key) => !this.#unverified.has(keyId(key))));
     }
   }
 
-  #compareNextUnverified(): Promise<readonly Difference[]> {
-    return compareSome(this.#options.sides, takeKeys(this.#unverified, KEYS_AT_ONCE));
+  /** See `#confirm`. */
+  async #compareInFull(keys: readonly DatabaseKey[]): Promise<readonly DatabaseKey[]> {
+    const since = this.#writeCount;
+    return this.#confirm(await compareSome(this.#options.sides, keys), since);
   }
 
-  /** Reports the differences that no write explains. The keys of the others are compared again later. */
-  async #confirm(differences: readonly Difference[]): Promise<void> {
-    if (differences.length === 0) return;
+  /** Reports the differences that no write after the number `since` explains, and returns the others, which are checked later. */
+  async #confirm(
+    differences: readonly Difference[],
+    since: number,
+  ): Promise<readonly DatabaseKey[]> {
+    if (differences.length === 0) return [];
     await this.#options.follower.catchUp();
-    for (const difference of differences) {
-      if (!this.#unverified.has(keyId(difference))) this.#report.comparison.add(difference);
-    }
+    const isWritten = (key: DatabaseKey): boolean =>
+      (this.#unverified.get(keyId(key)) ?? 0) > since;
+    for (const each of differences) if (!isWritten(each)) this.#report.comparison.add(each);
+    return differences.filter(isWritten);
   }
 
   async #pauseAndVerify(generation: number): Promise<void> {
@@ -181,21 +197,22 @@ export class Cutover {
     limitMs: number,
     generation: number,
   ): Promise<void> {
-    const { follower, links, queue, sides } = this.#options;
+    const { follower, links, slipped, sides } = this.#options;
     await Promise.all(primaries.map((one) => this.#client(one, "PAUSE", String(limitMs), "WRITE")));
     const before = await follower.catchUp();
-    const { writeCount } = queue;
+    follower.onSlipped = slipped.add;
     this.#options.notify("writes are paused at the source, and the last changes are copied");
     while (this.#unverified.size > 0) {
-      for (const each of await this.#compareNextUnverified()) this.#report.comparison.add(each);
+      const suspects = await findSuspects(sides, takeKeys(this.#unverified, KEYS_AT_ONCE));
+      for (const each of await compareSome(sides, suspects)) this.#report.comparison.add(each);
     }
     const after = await follower.catchUp();
     // A replica that has left its primary may have been promoted, which the topology shows only later.
     const hasLostReplica = after.some(({ replicas }, at) => replicas < before[at]?.replicas);
-    if (links.generation !== generation || hasLostReplica) {
+    if (links.generation !== generation || hasLostReplica || follower.hasMigratingKeys) {
       throw noCutover("the source had a failover, lost a replica or moved slots during the pause");
     }
-    if (queue.writeCount !== writeCount || this.#unverified.size > 0) {
+    if (slipped.count > 0 || this.#unverified.size > 0) {
       throw noCutover("the source accepted writes during the pause");
     }
     await sides.source.requireNoMigration();
@@ -218,8 +235,8 @@ export class Cutover {
 
   /** Ends the wait for `work` on Ctrl-C or a failed link, so that the pause is lifted before the connections close. */
   async #guarded<T>(work: Promise<T>): Promise<T> {
-    const { stop, links } = this.#options;
-    const result = await untilStopped(Promise.race([work, links.failure]), stop);
+    const { stop, failure } = this.#options;
+    const result = await untilStopped(Promise.race([work, failure]), stop);
     if (stop.aborted) throw noCutover("the import was interrupted");
     return result as T;
   }

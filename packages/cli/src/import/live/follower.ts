@@ -1,166 +1,376 @@
 /**
- * Copies the queued changes and repairs stale slots. It does one step at a time, so an older value never overwrites a
- * newer one.
+ * Loads the snapshots, replays the streams and copies uncertain keys. It does one step at a time, so an older value never
+ * overwrites a newer one.
  */
 import { isDeepStrictEqual } from "node:util";
-import { untilStopped } from "../../stop-signal.ts";
+import { hasSlot, joinSlots, slotOf, type SlotRanges } from "@ferrite/node/slots";
+import { RespError } from "../../connection/resp-value.ts";
+import { CliError } from "../../errors.ts";
+import { keyText } from "../../terminal/key-text.ts";
 import { bytesText } from "../../terminal/progress-line.ts";
-import { compareAll, type ComparedBatch, type Sides } from "../compare/comparison.ts";
+import type { World } from "../../world.ts";
+import type { Sides } from "../compare/comparison.ts";
+import { checkFile, copyFile, snapshotOptions, type CopyOptions } from "../copy-file.ts";
 import { counted, type ImportReport } from "../import-report.ts";
-import type { OnConflict } from "../key-request.ts";
-import { keyId, toBytes, type DatabaseKey } from "../key-scan.ts";
-import { readLibraries, runLibraryCommand, writeLibraries } from "../library-writer.ts";
+import { toBytes, type DatabaseKey } from "../key-scan.ts";
+import { runLibraryCommand } from "../library-writer.ts";
 import { DATABASES, KEYS_AT_ONCE } from "../limits.ts";
+import { channelSessions } from "../replay/channel-writer.ts";
+import type { ImportChannel } from "../replay/import-channel.ts";
+import { KeySet } from "../replay/key-set.ts";
+import { optionOf } from "../replay/plain-writes.ts";
+import {
+  INDEX_COMMAND,
+  isWrite,
+  Replayer,
+  SWEEPING,
+  type FactsOf,
+  type WriteOrigin,
+} from "../replay/replayer.ts";
+import type { StreamCommand, Unit } from "../replay/stream-reader.ts";
 import type { IndexCopier } from "../search/index-copier.ts";
-import type { ChangeQueue } from "./change-queue.ts";
-import { KeyCopier } from "./key-copier.ts";
+import { unreachable } from "../source/source-topology.ts";
+import type { ChangeFeed } from "./change-feed.ts";
+import type { CommandKeys } from "./changed-keys.ts";
+import { isRedirect } from "./key-copier.ts";
+import type { ProgressSignal } from "./progress-signal.ts";
 import type { PrimaryState, SourceLinks } from "./source-links.ts";
+import { UncertainKeys } from "./uncertain-keys.ts";
 
-export interface FollowerOptions {
+export interface FollowerOptions extends CopyOptions {
+  readonly world: World;
   readonly sides: Sides;
-  readonly queue: ChangeQueue;
+  readonly channel: ImportChannel;
   readonly links: SourceLinks;
+  readonly progress: ProgressSignal;
+  readonly commandKeys: CommandKeys;
+  readonly factsOf: FactsOf;
+  /** See `ReplayerOptions`. */
+  readonly ownKeys: KeySet;
   readonly indexes: IndexCopier | null;
   readonly report: ImportReport;
-  readonly onConflict: OnConflict;
-  /** If the cluster had keys of its own, a key that the source lacks may be one of them and must not be deleted. */
-  readonly wasEmpty: boolean;
-}
-
-interface Repair {
-  readonly batches: AsyncGenerator<ComparedBatch>;
-  readonly generation: number;
-  compared: number;
 }
 
 export class Follower {
-  /** If set, receives the ID of every key that is copied. */
-  copiedKeys: Set<string> | null = null;
+  /** The number of writes that the primaries have reported. */
+  writeCount = 0;
+  /** If set, it is called for every key that has been written in the cluster. */
+  onWritten: ((key: DatabaseKey) => void) | null = null;
+  /** If set, writes are no longer replayed, and it receives the keys of each. */
+  onSlipped: ((keys: readonly Buffer[]) => void) | null = null;
   readonly #options: FollowerOptions;
-  #repair: Repair | null = null;
+  readonly #replayer: Replayer;
+  readonly #uncertain: UncertainKeys;
+  #staleKeys: {
+    readonly generation: number;
+    readonly batches: AsyncGenerator<readonly DatabaseKey[]>;
+  } | null = null;
   #lastLibraryCommand: readonly Buffer[] = [];
-  /** When the oldest change of the batch that is being copied was queued. */
-  #copyingSinceMs = Infinity;
+  /** How often the search indexes have changed, and how many of these changes are copied. */
+  readonly #indexChanges = { seen: 0, copied: 0 };
+  #isStopped = false;
 
   constructor(options: FollowerOptions) {
     this.#options = options;
+    const replayer = new Replayer(options);
+    this.#replayer = replayer;
+    const onCopied = (key: DatabaseKey): void => this.onWritten?.(key);
+    this.#uncertain = new UncertainKeys({ ...options, replayer, onCopied });
   }
 
-  /** The lag is the age of the oldest change that is known and not yet copied. */
+  /** The lag is the age of the oldest write that is known and not yet replayed. */
   get status(): string {
-    const { queue, links, report } = this.#options;
-    const sinceMs = Math.min(this.#copyingSinceMs, queue.oldestMs, links.unreadSinceMs);
-    const lagSeconds = Math.max(0, performance.now() - sinceMs) / 1000;
+    const { links, report } = this.#options;
+    const lagSeconds = Math.max(0, performance.now() - links.unreadSinceMs) / 1000;
     return [
       `lag ${lagSeconds.toFixed(1)} s`,
       ...(links.isLinked ? [] : ["waiting for a primary"]),
-      ...(this.#repair === null ? [] : [`${counted(this.#repair.compared)} checked again`]),
-      `${counted(queue.size)} queued`,
+      ...(links.feeds.some((feed) => feed.isSuccessor && !feed.isLoaded)
+        ? ["loading a new snapshot"]
+        : []),
+      `${counted(this.#replayer.uncertain.size + this.#uncertain.migrating.size)} queued`,
       `${bytesText(links.unreadBytes)} unread`,
       `${report.changed} changes copied`,
     ].join(", ");
   }
 
-  /** @throws CliError */
-  async keepUp(stop: AbortSignal): Promise<void> {
-    while (!stop.aborted) {
-      const { progress } = this.#options.queue;
-      if (!(await this.#step())) await untilStopped(progress, stop);
+  /** Whether keys have left their primary and could not be read at another one yet. */
+  get hasMigratingKeys(): boolean {
+    return this.#uncertain.migrating.size > 0;
+  }
+
+  /** Works until `stop` is called. @throws CliError */
+  async run(): Promise<void> {
+    const { progress } = this.#options;
+    while (!this.#isStopped) {
+      const { next } = progress;
+      if (await this.#step()) progress.signal();
+      else await next;
     }
   }
 
-  /**
-   * Copies all writes that the source has acknowledged until now. Then it stops, because a busy source never runs out of
-   * changes. @throws CliError
-   */
+  stop(): void {
+    this.#isStopped = true;
+    this.#options.progress.signal();
+  }
+
+  /** Resolves when the cluster has all writes that the source has acknowledged until now. */
   async catchUp(): Promise<readonly PrimaryState[]> {
-    const { queue, links } = this.#options;
+    const { links, progress } = this.#options;
+    const replayer = this.#replayer;
     for (;;) {
       const states = await links.check();
-      const isCurrent = (): boolean => links.isLinked && states.every(({ feed }) => !feed.isClosed);
-      const isBehind = (): boolean =>
-        links.staleSlots.length > 0 || states.some(({ feed, offset }) => feed.offset < offset);
-      while (isCurrent() && isBehind()) {
-        const { progress } = queue;
-        if (!(await this.#step())) await progress;
-      }
-      // The queue is ordered, so this count covers every key that changed before the check.
-      for (let left = queue.size; left > 0 && isCurrent(); left -= KEYS_AT_ONCE) {
-        await this.#copyQueued();
-      }
-      await this.#copyDefinitions();
-      if (isCurrent() && !isBehind()) return states;
+      const { generation } = links;
+      const isCurrent = (): boolean =>
+        links.generation === generation && states.every(({ feed }) => feed.isLinked);
+      const hasArrived = ({ feed, offset }: PrimaryState): boolean =>
+        feed.isLoaded && feed.offset >= offset;
+      await progress.until(
+        () => !isCurrent() || (links.staleSlots.length === 0 && states.every(hasArrived)),
+      );
+      // Keys that become uncertain from now on are not waited for, because a busy source never runs out of them.
+      this.#uncertain.review();
+      const { uncertainCount } = replayer;
+      const { seen } = this.#indexChanges;
+      const isCopied = (): boolean =>
+        (replayer.uncertain.values().next().value ?? Infinity) > uncertainCount &&
+        this.#indexChanges.copied >= seen;
+      progress.signal();
+      await progress.until(() => !isCurrent() || isCopied());
+      if (isCurrent()) return states;
     }
   }
 
   /** Returns false if there was nothing to do. */
   async #step(): Promise<boolean> {
-    const { queue, links } = this.#options;
+    const { links } = this.#options;
+    let hasWorked = await this.#loadSnapshots();
+    this.#uncertain.review();
+    for (const feed of links.feeds.filter(({ isLoaded }) => isLoaded)) {
+      if (await feed.consume((units) => this.#replay(feed, units))) hasWorked = true;
+    }
     // A server without a link may have lost its keys, which must not be copied as deletions.
-    if (!links.isLinked) return false;
-    const hasWork = queue.size > 0 || links.staleSlots.length > 0;
-    await this.#copyQueued();
-    await this.#copyDefinitions();
-    if (links.staleSlots.length > 0) await this.#repairBatch();
-    return hasWork;
+    if (!links.isLinked) return hasWorked;
+    if (await this.#doubtStaleKeys()) hasWorked = true;
+    if (await this.#uncertain.copySome(links.feeds)) hasWorked = true;
+    const changes = this.#indexChanges;
+    const { seen } = changes;
+    if (changes.copied === seen) return hasWorked;
+    await this.#options.indexes?.copy();
+    changes.copied = seen;
+    return true;
   }
 
-  async #copyQueued(): Promise<void> {
-    const { queue } = this.#options;
-    this.#copyingSinceMs = queue.oldestMs;
-    await this.#copy(queue.take(KEYS_AT_ONCE));
-    this.#copyingSinceMs = Infinity;
+  /** All snapshots are checked before any is written. */
+  async #loadSnapshots(): Promise<boolean> {
+    const options = this.#options;
+    const { world, sides, channel, links, report, ownKeys } = options;
+    const loads = links.feeds.flatMap((feed) => {
+      const file = feed.snapshot;
+      feed.snapshot = null;
+      return file === null ? [] : [{ feed, file, keys: feed.isSuccessor ? new KeySet() : null }];
+    });
+    try {
+      for (const { file, keys } of loads) {
+        const checking = snapshotOptions(options.onConflict, (key) => keys?.add(key));
+        await checkFile(world, file, { ...options, ...checking }, sides.cluster);
+      }
+      const writing = snapshotOptions(options.onConflict, (key) => void ownKeys.delete(key));
+      for (const { feed, file, keys } of loads) {
+        const { written } = report;
+        // A replica passes on the stream of its primary, which does not begin with SELECT.
+        const onFacts = (facts: ReadonlyMap<string, string>): void =>
+          feed.select(Number(facts.get("repl-stream-db") ?? 0));
+        await copyFile(
+          world,
+          file,
+          { ...options, ...writing, onFacts },
+          channelSessions(channel),
+          report,
+        );
+        if (keys !== null) {
+          const removed = await this.#removeOthers(feed.slots, keys);
+          report.written = Math.max(written - removed, keys.size);
+        }
+        this.#indexChanges.seen++;
+        feed.isLoaded = true;
+      }
+    } finally {
+      await Promise.all(loads.map(({ file }) => file.close()));
+    }
+    return loads.length > 0;
   }
 
-  async #copy(keys: readonly DatabaseKey[]): Promise<void> {
-    const { sides, report } = this.#options;
-    for (const [database, group] of Map.groupBy(keys, (key) => key.database)) {
-      const cluster = await sides.cluster.of(database);
-      const source = await sides.source.of(database);
-      const copier = new KeyCopier({ ...sides, source, cluster, report, pass: "later" });
-      await copier.copy(group.map(({ name }) => name));
-      for (const key of group) this.copiedKeys?.add(keyId(key));
+  /** Removes the imported keys of `slots` that the source no longer has, and returns their number. */
+  async #removeOthers(slots: SlotRanges, kept: KeySet): Promise<number> {
+    let removed = 0;
+    for await (const keys of this.#importedKeys(slots)) {
+      const others = keys.filter((key) => !kept.has(key));
+      await this.#options.channel.remove(others);
+      removed += others.length;
+    }
+    return removed;
+  }
+
+  async *#importedKeys(slots: SlotRanges): AsyncGenerator<readonly DatabaseKey[]> {
+    const { channel, ownKeys } = this.#options;
+    for await (const keys of channel.scan()) {
+      yield keys.filter((key) => isInSlots(key.name, slots) && !ownKeys.has(key));
     }
   }
 
-  async #copyDefinitions(): Promise<void> {
-    const { queue, sides, indexes, report } = this.#options;
-    for (const command of queue.libraryCommands.splice(0)) {
+  async #replay(feed: ChangeFeed, units: readonly Unit[]): Promise<void> {
+    const { links, sides } = this.#options;
+    const isCluster = sides.source.topology.kind === "cluster";
+    const gone =
+      isCluster && this.onSlipped === null ? await this.#migratedKeys(feed, units) : null;
+    const isUnowned = (name: string): boolean =>
+      gone !== null &&
+      (gone.has(name) || !isInSlots(name, feed.slots) || isInSlots(name, links.staleSlots));
+    for (const { commands, offset } of units) {
+      const origin: WriteOrigin = {
+        atMs: feed.arrivalMs(offset),
+        unit: offset,
+        stateOf: (key) =>
+          isUnowned(key.name) ? "unknown" : this.#uncertain.stateOf(key, feed, offset),
+      };
+      for (const command of commands.filter(isWrite)) {
+        feed.lastWriteOffset = offset;
+        this.writeCount++;
+        if (this.onSlipped !== null) this.onSlipped(this.#namedKeys(command));
+        else if (!this.#add(command, origin)) await this.#takeOther(command, origin);
+      }
+    }
+    await this.#flush();
+  }
+
+  async #flush(): Promise<void> {
+    for (const key of await this.#replayer.flush()) this.onWritten?.(key);
+  }
+
+  #add(command: StreamCommand, origin: WriteOrigin): boolean {
+    // SORT may read any key, also one whose copy is newer than this write.
+    const isUnknown = command.name === "sort" && this.#uncertain.hasCopiesAhead;
+    const isAdded = this.#replayer.add(
+      command,
+      isUnknown ? { ...origin, stateOf: () => "unknown" } : origin,
+    );
+    if (isAdded) this.#options.report.changed++;
+    return isAdded;
+  }
+
+  #namedKeys({ words }: StreamCommand): readonly Buffer[] {
+    const keys = this.#options.factsOf(words)?.keys ?? [];
+    return keys.filter(({ isWritten }) => isWritten).map(({ index }) => words[index]);
+  }
+
+  /** MIGRATE is replicated as DEL, so the primary is asked which of the deleted keys have moved to another node. */
+  async #migratedKeys(feed: ChangeFeed, units: readonly Unit[]): Promise<ReadonlySet<string>> {
+    const keys = units
+      .flatMap(({ commands }) => commands)
+      .flatMap(({ name, words }) => (name === "del" || name === "unlink" ? words.slice(1) : []));
+    if (keys.length === 0) return new Set();
+    const server = this.#options.sides.source.at(feed.primary);
+    const replies = await server.ask(keys.map((key) => ["TYPE", key])).catch(unreachable);
+    // A key that has moved after all is copied when its slot has a new owner.
+    if (replies instanceof CliError) return new Set();
+    const moved = keys.filter(
+      (_, at) => replies[at] instanceof RespError && isRedirect(replies[at]),
+    );
+    return new Set(moved.map((key) => key.toString("latin1")));
+  }
+
+  /** Handles a write of which Ferrite knows no key. @throws CliError if its effect cannot be followed */
+  async #takeOther(command: StreamCommand, origin: WriteOrigin): Promise<void> {
+    const { sides, links, report, indexes, commandKeys } = this.#options;
+    const { name, words, database } = command;
+    const slots = flushedSlots(command);
+    if (slots !== null) return links.markStale(slots);
+    if (name === "function") {
       // A library is loaded on every primary of a cluster, and each one reports it.
-      if (isDeepStrictEqual(command, this.#lastLibraryCommand)) continue;
-      this.#lastLibraryCommand = command;
-      if (await runLibraryCommand(sides.cluster.first, command, report)) report.changed++;
-    }
-    if (!queue.hasIndexChanges) return;
-    queue.hasIndexChanges = false;
-    for (const name of queue.aliasNames.splice(0)) indexes?.aliasNames.add(name);
-    await indexes?.copy();
-  }
-
-  /** Compares the next keys of the stale slots, and copies or deletes those that differ. */
-  async #repairBatch(): Promise<void> {
-    const { sides, links, queue, report, wasEmpty, onConflict } = this.#options;
-    const { generation, staleSlots } = links;
-    if (this.#repair?.generation !== generation) {
-      await this.#repair?.batches.return(undefined);
-      this.#repair = { batches: compareAll(sides, staleSlots), generation, compared: 0 };
-    }
-    const { done, value } = await this.#repair.batches.next();
-    if (done === true) {
-      this.#repair = null;
-      if (links.generation === generation) links.staleSlots = [];
-      const libraries = await readLibraries(await sides.source.of(0), report);
-      await writeLibraries(sides.cluster.first, libraries, { report, onConflict });
-      queue.hasIndexChanges = true;
+      if (isDeepStrictEqual(words, this.#lastLibraryCommand)) return;
+      this.#lastLibraryCommand = words;
+      if (await runLibraryCommand(sides.cluster.first, words, report)) report.changed++;
       return;
     }
-    this.#repair.compared += value.compared;
-    for (const { database, name, kind } of value.differences) {
-      if (database >= DATABASES) {
-        report.leaveOutOnce("changedElsewhere", toBytes(name), String(database));
-      } else if (kind === "extra" && !wasEmpty) {
-        report.leaveOutOnce("notDeleted", toBytes(name), String(database));
-      } else queue.add({ database, name });
+    if (INDEX_COMMAND.test(name)) {
+      if (name.includes("alias")) indexes?.aliasNames.add(words[1].toString());
+      this.#indexChanges.seen++;
+      return;
     }
+    if (name === "flushdb" && database >= DATABASES) return;
+    await this.#flush();
+    if (SWEEPING.has(name)) throw cannotFollow(`${name.toUpperCase()}, which replaced its keys`);
+    const original = await commandKeys.originalName(name);
+    if (original !== null && original !== name) {
+      const restored = { name: original, words: words.with(0, toBytes(original)), database };
+      if (isWrite(restored) && !this.#add(restored, origin))
+        await this.#takeOther(restored, origin);
+      return;
+    }
+    const keys = await commandKeys.of(words);
+    for (const key of keys) this.#replayer.doubt({ database, name: key }, name);
+    if (keys.length > 0) return;
+    // A name that the source does not list may be the secret name of a renamed command.
+    throw cannotFollow(
+      `${original === null ? "a command" : keyText(words[0])}, which names no key`,
+    );
   }
+
+  /** Makes the next keys of the stale slots uncertain. Returns false if there is nothing to do now. */
+  async #doubtStaleKeys(): Promise<boolean> {
+    const { links } = this.#options;
+    const { generation, staleSlots } = links;
+    if (staleSlots.length === 0 || this.#replayer.uncertain.size > KEYS_AT_ONCE) return false;
+    if (this.#staleKeys?.generation !== generation) {
+      await this.#staleKeys?.batches.return(undefined);
+      this.#staleKeys = { generation, batches: this.#keysOfBothSides(staleSlots) };
+    }
+    const { done, value } = await this.#staleKeys.batches.next();
+    if (done !== true) for (const key of value) this.#replayer.doubt(key, "a stale slot");
+    else if (links.generation === generation) {
+      this.#uncertain.retryMigrating();
+      links.staleSlots = [];
+    }
+    return true;
+  }
+
+  async *#keysOfBothSides(slots: SlotRanges): AsyncGenerator<readonly DatabaseKey[]> {
+    const { source } = this.#options.sides;
+    for (const database of (await source.sizes()).keys()) {
+      for await (const names of source.scan(database, slots)) {
+        yield names.filter((name) => isInSlots(name, slots)).map((name) => ({ database, name }));
+      }
+    }
+    yield* this.#importedKeys(slots);
+  }
+}
+
+function isInSlots(name: string, slots: SlotRanges): boolean {
+  return slots.length > 0 && hasSlot(slots, slotOf(toBytes(name)));
+}
+
+/** The slots whose keys the command has deleted, or null if it is not a command on slots. */
+function flushedSlots({ name, words }: StreamCommand): SlotRanges | null {
+  const numbers = (from: number): number[] =>
+    words
+      .slice(from)
+      .map((word) => Number(word.toString()))
+      .filter((each) => Number.isInteger(each));
+  const ranges = (ends: readonly number[]): SlotRanges =>
+    ends.reduce<SlotRanges>(
+      (all, end, at) => (at % 2 === 0 ? all : joinSlots(all, [[ends[at - 1], end]])),
+      [],
+    );
+  if (name === "sflush") return ranges(numbers(1));
+  // TRIMSLOTS RANGES count first last ...
+  if (name === "trimslots") return ranges(numbers(3));
+  const subcommand = name === "cluster" && words.length > 1 ? optionOf(words[1]) : "";
+  if (subcommand === "flushslot") return numbers(2).map((slot) => [slot, slot]);
+  // Valkey replicates the state of a slot migration with these.
+  return subcommand === "syncslots" || subcommand === "setslot" ? [] : null;
+}
+
+function cannotFollow(what: string): CliError {
+  return new CliError("refused", `the source ran ${what}: start over with an empty cluster`);
 }

@@ -1,18 +1,15 @@
-/**
- * Copies the current value of keys from the source to the cluster. This is idempotent, so the change feed only has to
- * name a key.
- */
+/** Copies the current value of keys from the source to the cluster. */
 import { isKnownValue } from "@ferrite/node/rdb";
-import { refused, type Requester } from "../../connection/node-session.ts";
+import type { Requester } from "../../connection/node-session.ts";
 import { RespError, type RespValue, type Word } from "../../connection/resp-value.ts";
-import { CliError } from "../../errors.ts";
 import type { ValueKind } from "../../rdb/object-types.ts";
 import { keyText } from "../../terminal/key-text.ts";
-import { printable } from "../../terminal/table.ts";
 import type { ImportReport } from "../import-report.ts";
-import { isWrittenWhole, keyRequest, type Writable } from "../key-request.ts";
+import { isWrittenWhole, keyRequest, refusedKey, type Writable } from "../key-request.ts";
 import { toBytes } from "../key-scan.ts";
 import { FOOTER_BYTES } from "../limits.ts";
+import { ChannelWriter } from "../replay/channel-writer.ts";
+import { accepted } from "../source/source-topology.ts";
 import { writeInParts } from "../write-in-parts.ts";
 
 /** The limit on values held in memory at a time, except for a single larger value. */
@@ -21,11 +18,23 @@ const VALUES_BYTES_MAX = 4 * 1024 * 1024;
 /** The assumed size of a value whose size the source does not report. */
 const ASSUMED_BYTES: number = 64 * 1024;
 
+const REPLICATION = ["INFO", "replication"];
+/** The replies for each key: its type, expiry time and value. */
+const REPLIES_PER_KEY = 3;
+
 interface Facts {
   readonly name: string;
-  readonly kind: ValueKind;
+  readonly type: RespValue;
   readonly lengthBytes: number;
-  readonly expireAtMs: number | null;
+}
+
+/** Follows the copy of keys that the cluster has already. A key for which it gets no call was not copied. */
+export interface CopyObserver {
+  /** Receives INFO from just before and after the next values were read. They are written only if it returns true. */
+  read(before: string, after: string): boolean;
+  /** The key is not at this server. */
+  moved(name: string): void;
+  copied(name: string): void;
 }
 
 export interface KeyCopierOptions {
@@ -33,8 +42,8 @@ export interface KeyCopierOptions {
   readonly source: Requester;
   readonly cluster: Requester;
   readonly report: ImportReport;
-  /** Whether keys count as copied for the first time or as changed. */
-  readonly pass: "first" | "later";
+  /** Without it, the keys count as copied for the first time. */
+  readonly observer?: CopyObserver;
   /** Redis before 7 has only PTTL, which is off by the latency of the reply. */
   readonly hasExpireTime: boolean;
 }
@@ -50,82 +59,92 @@ export class KeyCopier {
 
   /** The names are latin1. @throws CliError if either side refused a command */
   async copy(names: readonly string[]): Promise<void> {
-    const present: Facts[] = [];
-    const gone: string[] = [];
-    const facts = await this.#readFacts(names);
-    for (const [at, name] of names.entries()) {
-      const each = facts[at] ?? null;
-      if (each === null) gone.push(name);
-      else present.push(each);
+    for (let left = names; left.length > 0;) {
+      const changed: string[] = [];
+      for (const group of groupBySize(await this.#readFacts(left))) {
+        changed.push(...(await this.#copyValues(group)));
+      }
+      left = changed;
     }
-    const isKnownHere = this.#options.pass === "later";
-    // One DEL for each key, because they may belong to different shards.
-    if (isKnownHere && gone.length > 0)
-      await this.#write(gone.map((name) => ["DEL", toBytes(name)]));
-    for (const group of groupBySize(present)) await this.#copyValues(group);
   }
 
-  /** Returns null for each key that does not exist. */
-  async #readFacts(names: readonly string[]): Promise<readonly (Facts | null)[]> {
-    const { hasExpireTime } = this.#options;
-    const command = hasExpireTime ? "PEXPIRETIME" : "PTTL";
-    const requests = names.flatMap((name) => [
-      ["TYPE", toBytes(name)],
-      [command, toBytes(name)],
-    ]);
-    const replies = await this.#read(requests);
-    const nowMs = Date.now();
+  async #readFacts(names: readonly string[]): Promise<readonly Facts[]> {
+    const types = await this.#read(names.map((name) => ["TYPE", toBytes(name)]));
     const lengths = await this.#read(
       names.map((name, at) =>
-        replies[2 * at] === "string"
-          ? ["STRLEN", toBytes(name)]
-          : ["MEMORY", "USAGE", toBytes(name)],
+        types[at] === "string" ? ["STRLEN", toBytes(name)] : ["MEMORY", "USAGE", toBytes(name)],
       ),
     );
     return names.map((name, at) => {
-      const [type, time, length] = [replies[2 * at], replies[2 * at + 1], lengths[at]];
-      if (type === "none") return null;
-      const kind = type as ValueKind;
-      const lengthBytes = typeof length === "number" ? length : ASSUMED_BYTES;
-      return { name, kind, lengthBytes, expireAtMs: expiry(time, hasExpireTime ? 0 : nowMs) };
+      const length = types[at] === "none" ? 0 : lengths[at];
+      return {
+        name,
+        type: types[at],
+        lengthBytes: typeof length === "number" ? length : ASSUMED_BYTES,
+      };
     });
   }
 
-  async #copyValues(group: readonly Facts[]): Promise<void> {
-    const { report, pass } = this.#options;
-    const values = await this.#read(
-      group.map(({ name, kind }) => [kind === "string" ? "GET" : "DUMP", toBytes(name)]),
+  /** Returns the keys that have changed their type since it was read. */
+  async #copyValues(group: readonly Facts[]): Promise<readonly string[]> {
+    const { observer, hasExpireTime } = this.#options;
+    const reads = group.flatMap(({ name, type }) => [
+      ["TYPE", toBytes(name)],
+      [hasExpireTime ? "PEXPIRETIME" : "PTTL", toBytes(name)],
+      [type === "string" ? "GET" : "DUMP", toBytes(name)],
+    ]);
+    // One pipeline leaves other clients little time to write between the two offsets.
+    const all = await this.#read(
+      observer === undefined ? reads : [REPLICATION, ...reads, REPLICATION],
     );
+    if (observer?.read(all[0] as string, all.at(-1) as string) === false) return [];
+    const replies = observer === undefined ? all : all.slice(1, -1);
+    const originMs = hasExpireTime ? 0 : Date.now();
+    const changed: string[] = [];
+    const copied: string[] = [];
     const requests: (readonly Word[])[] = [];
-    let copied = 0;
-    for (const [at, facts] of group.entries()) {
-      const value = values[at];
-      const name = toBytes(facts.name);
-      if (value instanceof RespError && facts.kind !== "string") {
-        // The source cannot DUMP this type, such as a probabilistic structure in another Ferrite cluster.
-        report.leaveOutOnce(pass === "first" ? "type" : "changed", name, facts.kind);
-        requests.push(["DEL", name]);
-        continue;
+    for (const [at, { name, type }] of group.entries()) {
+      const own = replies.slice(REPLIES_PER_KEY * at, REPLIES_PER_KEY * (at + 1));
+      const [typeNow, time, value] = own;
+      if (own.some((reply) => reply instanceof RespError && isRedirect(reply)))
+        observer?.moved(name);
+      else if (typeNow !== type) changed.push(name);
+      else {
+        const key = {
+          name: toBytes(name),
+          kind: type as ValueKind,
+          expireAtMs: expiry(time, originMs),
+        };
+        requests.push(...(await this.#requestsFor(key, value)));
+        copied.push(name);
       }
-      if (typeof value !== "string") {
-        // The key was deleted or changed its type since the first query. The feed will report that change too.
-        requests.push(["DEL", name]);
-        continue;
-      }
-      const key = asWritable(facts, toBytes(value));
-      if (key === null) {
-        report.leaveOutOnce(pass === "first" ? "type" : "changed", name, facts.kind);
-        requests.push(["DEL", name]);
-        continue;
-      }
-      copied++;
-      this.copiedBytes += value.length;
-      if (isWrittenWhole(key)) requests.push(keyRequest(key, "replace") ?? ["DEL", name]);
-      else await writeInParts(this.#options.cluster, key, { mayBeThere: true });
     }
-    await this.#write(requests);
-    if (pass === "first") report.written += copied;
-    else report.changed += copied;
+    const written = await this.#options.cluster.ask(requests);
+    for (const [at, reply] of written.entries()) {
+      if (reply instanceof RespError) throw refusedKey(requests[at][1] as Buffer, reply);
+    }
+    for (const name of copied) observer?.copied(name);
+    return changed;
+  }
+
+  /** Returns what is left to write. A large value is written at once. */
+  async #requestsFor(facts: KeyFacts, value: RespValue): Promise<readonly (readonly Word[])[]> {
+    const { cluster, report, observer } = this.#options;
+    const isFirst = observer === undefined;
+    const key = typeof value === "string" ? asWritable(facts, toBytes(value)) : null;
+    if (key === null) {
+      // A string without a value has just been deleted or replaced. Any other value has a type that cannot be copied.
+      const isGone = value === null || facts.kind === "string";
+      if (!isGone) report.leaveOutOnce(isFirst ? "type" : "changed", facts.name, facts.kind);
+      return isFirst && isGone ? [] : [["UNLINK", facts.name]];
+    }
+    if (isFirst) report.written++;
+    else report.changed++;
+    this.copiedBytes += (key.value ?? key.encoded!).length;
+    if (isWrittenWhole(key)) return [keyRequest(key, "replace")!];
+    if (cluster instanceof ChannelWriter) await cluster.replaceInParts(key);
+    else await writeInParts(cluster, key, { mayBeThere: true });
+    return [];
   }
 
   /** @throws CliError if the source refuses a command, which must not be mistaken for a missing key or expiry */
@@ -134,30 +153,31 @@ export class KeyCopier {
     const replies = await source.ask(requests);
     for (const [at, reply] of replies.entries()) {
       const [command, name] = requests[at];
-      if (!(reply instanceof RespError) || isHarmless(command, reply)) continue;
-      const what = `${command.toString()} of ${keyText(Buffer.from(name))}`;
-      throw new CliError("refused", `${source.where} refuses ${what}: ${printable(reply.text)}`);
+      if (!(reply instanceof RespError) || isRedirect(reply) || isHarmless(command, reply))
+        continue;
+      accepted(source, `${command.toString()} of ${keyText(Buffer.from(name))}`, reply);
     }
     return replies;
   }
+}
 
-  async #write(requests: readonly (readonly Word[])[]): Promise<void> {
-    const replies = await this.#options.cluster.ask(requests);
-    const refusal = replies.find((reply) => reply instanceof RespError);
-    if (refusal !== undefined) throw refused(refusal);
-  }
+export function isRedirect({ text }: RespError): boolean {
+  return /^(?:MOVED|ASK|TRYAGAIN) /.test(text);
 }
 
 /** The length is optional, and a key may have changed its type or have one that the source cannot DUMP. */
 function isHarmless(command: Word, { text }: RespError): boolean {
   if (command === "STRLEN" || command === "MEMORY") return true;
-  return command === "DUMP" ? !/^NOPERM|unknown command/i.test(text) : text.startsWith("WRONGTYPE");
+  return command === "DUMP"
+    ? !/^(?:NOPERM|LOADING|BUSY|CLUSTERDOWN|MASTERDOWN)|unknown command/i.test(text)
+    : text.startsWith("WRONGTYPE");
 }
 
+type KeyFacts = Pick<Writable, "name" | "kind" | "expireAtMs">;
+
 /** Returns null for a type that Ferrite does not support. */
-function asWritable({ name, kind, expireAtMs }: Facts, bytes: Buffer): Writable | null {
-  const key = { name: toBytes(name), kind, expireAtMs };
-  if (kind === "string") return { ...key, value: bytes, encoded: null };
+function asWritable(key: KeyFacts, bytes: Buffer): Writable | null {
+  if (key.kind === "string") return { ...key, value: bytes, encoded: null };
   const encoded = bytes.subarray(0, -FOOTER_BYTES);
   return isKnownValue(encoded) ? { ...key, value: null, encoded } : null;
 }

@@ -6,7 +6,6 @@
  *   $length, or $EOF:mark (40)    precedes the RDB file; the mark is repeated after it
  *   *3 $3 SET ...                 the writes from `offset` on; the source disconnects without regular ACKs
  */
-import type { FileHandle } from "node:fs/promises";
 import type { Socket } from "node:net";
 import type { NodeSession } from "../../connection/node-session.ts";
 import { encodeCommands, RespError } from "../../connection/resp-value.ts";
@@ -22,9 +21,6 @@ const MARK_BYTES = 40;
 const ACKNOWLEDGE_INTERVAL_MS = 1000;
 /** A primary sends a line feed every second while it prepares a snapshot. This is the default of `repl-timeout`. */
 export const SNAPSHOT_SILENCE_MS = 60_000;
-/** The limits for one command. Redis 7 accepts this many arguments, of 512 MiB each by default. */
-const WORDS_MAX: number = 2 ** 31 - 1;
-const WORD_BYTES_MAX: number = 1024 * 1024 * 1024;
 const HUNG_UP =
   "the source closed the replication link; check its log (if the write volume was too high, " +
   "raise its client-output-buffer-limit for replicas)";
@@ -39,12 +35,13 @@ export interface ReplicationPosition {
 export class ReplicaLink {
   /** The primary's replication ID, which is new after a failover. */
   id = "";
+  /** The replication offset at which the commands begin. */
+  offset = 0;
   /** If false, a snapshot precedes the commands. */
   isContinued = false;
   readonly #where: string;
   readonly #socket: Socket;
   readonly #source: ByteSource;
-  #firstOffset = 0;
   #timer: NodeJS.Timeout | undefined;
 
   private constructor(where: string, socket: Socket) {
@@ -95,50 +92,35 @@ export class ReplicaLink {
     if (what === undefined) throw refusesReplicas(this.#where, answer.replace(/^-/, ""));
     this.isContinued = from !== null && what === "CONTINUE";
     this.id = id ?? from?.id ?? "";
-    this.#firstOffset = this.isContinued ? from!.offset : Number(offset);
-    this.#source.resetPosition();
+    this.offset = this.isContinued ? from!.offset : Number(offset);
     if (this.isContinued) this.#acknowledgeRegularly();
   }
 
-  /** The replication offset that has been read. */
-  get offset(): number {
-    return this.#firstOffset + this.#source.offset;
-  }
-
-  /** Writes the snapshot to `file`, or discards it, and reports the running total to `onBytes`. */
-  async receiveSnapshot(file: FileHandle | null, onBytes: (count: number) => void): Promise<void> {
+  /** Passes the snapshot to `write`, piece by piece. */
+  async receiveSnapshot(write: (piece: Buffer) => Promise<void>): Promise<void> {
     const head = await this.#line();
     const mark = /^\$EOF:(.{40})$/.exec(head)?.[1];
     const length = /^\$(\d+)$/.exec(head)?.[1];
-    this.#source.resetPosition();
-    if (mark !== undefined) await this.#receiveUntil(Buffer.from(mark, "latin1"), file, onBytes);
-    else if (length !== undefined) await this.#receive(Number(length), file, onBytes);
+    if (mark !== undefined) await this.#receiveUntil(Buffer.from(mark, "latin1"), write);
+    else if (length !== undefined) await this.#receive(Number(length), write);
     else throw new CliError("refused", `${this.#where}: ${head}`);
-    this.#source.resetPosition();
     this.#acknowledgeRegularly();
   }
 
-  /** The next command of the replication stream. */
-  async nextCommand(): Promise<readonly Buffer[]> {
-    const count = await this.#count("*", WORDS_MAX);
-    const words: Buffer[] = [];
-    for (let each = 0; each < count; each++) {
-      const length = await this.#count("$", WORD_BYTES_MAX);
-      words.push(await this.#source.take(length));
-      await this.#source.skip(2);
-    }
-    return words;
+  /** The next bytes of the replication stream. */
+  nextPiece(): Promise<Buffer> {
+    return this.#source.takeSome(PIECE_BYTES);
   }
 
   /** The offset is always 0, so that WAIT does not count this link and FAILOVER does not choose it. */
-  acknowledge(): void {
+  #acknowledge(): void {
     this.#socket.write(encodeCommands([["REPLCONF", "ACK", "0"]]));
   }
 
   #acknowledgeRegularly(): void {
     this.#socket.setTimeout(0);
-    this.#timer = setInterval(() => this.acknowledge(), ACKNOWLEDGE_INTERVAL_MS);
-    this.acknowledge();
+    this.#timer = setInterval(() => this.#acknowledge(), ACKNOWLEDGE_INTERVAL_MS);
+    this.#acknowledge();
   }
 
   close(): void {
@@ -146,41 +128,23 @@ export class ReplicaLink {
     this.#socket.destroy();
   }
 
-  async #receive(
-    length: number,
-    file: FileHandle | null,
-    onBytes: (count: number) => void,
-  ): Promise<void> {
+  async #receive(length: number, write: (piece: Buffer) => Promise<void>): Promise<void> {
     for (let left = length; left > 0;) {
       const piece = await this.#source.takeSome(Math.min(left, PIECE_BYTES));
-      await file?.write(piece);
+      await write(piece);
       left -= piece.length;
-      onBytes(length - left);
     }
   }
 
   /** The source sends nothing after the mark until the first ACK, so the mark is at the end of the received bytes. */
-  async #receiveUntil(
-    mark: Buffer,
-    file: FileHandle | null,
-    onBytes: (count: number) => void,
-  ): Promise<void> {
-    let count = 0;
+  async #receiveUntil(mark: Buffer, write: (piece: Buffer) => Promise<void>): Promise<void> {
     let tail: Buffer = Buffer.alloc(0);
     while (!tail.equals(mark)) {
       const bytes = Buffer.concat([tail, await this.#source.takeSome(PIECE_BYTES)]);
       const end = Math.max(0, bytes.length - MARK_BYTES);
-      await file?.write(bytes.subarray(0, end));
+      await write(bytes.subarray(0, end));
       tail = bytes.subarray(end);
-      onBytes((count += end));
     }
-  }
-
-  async #count(kind: string, max: number): Promise<number> {
-    const line = await this.#line();
-    const count = Number(line.slice(1));
-    if (line.startsWith(kind) && /^\d{1,16}$/.test(line.slice(1)) && count <= max) return count;
-    throw noReplication(this.#where);
   }
 
   /** Reads a line without its terminator. Empty lines are keep-alives and are skipped. */

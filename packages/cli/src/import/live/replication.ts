@@ -1,18 +1,14 @@
-/** Copies the snapshot of every primary, and then the keys that have changed since. */
+/** Copies the snapshot of every primary, replays the writes that follow it, and ends the import as the options say. */
 import { existsSync } from "node:fs";
-import { formatHostPort } from "@ferrite/node/config";
 import { CliError } from "../../errors.ts";
+import { pause, untilStopped } from "../../stop-signal.ts";
 import { bytesText } from "../../terminal/progress-line.ts";
-import type { World } from "../../world.ts";
-import { checkFile, copyFile, type CopyOptions } from "../copy-file.ts";
 import { keyCount } from "../database-sessions.ts";
 import { counted } from "../import-report.ts";
-import { toBytes } from "../key-scan.ts";
-import { ChangeQueue } from "./change-queue.ts";
-import type { CommandKeys } from "./changed-keys.ts";
 import { Cutover, noCutover, type CutoverReport } from "./cutover.ts";
 import { Follower, type FollowerOptions } from "./follower.ts";
-import { SnapshotFiles } from "./snapshot-files.ts";
+import { ProgressSignal } from "./progress-signal.ts";
+import { SourceHold, type HoldOutcome } from "./source-hold.ts";
 import { SourceLinks } from "./source-links.ts";
 import type { StatusLine } from "./status-line.ts";
 
@@ -25,134 +21,120 @@ const STILL_WRITTEN =
 export type Ending =
   | { readonly kind: "caughtUp" }
   | { readonly kind: "stopped"; readonly stop: AbortSignal }
-  | {
-      readonly kind: "cutover";
-      readonly stop: AbortSignal;
-      /** The cutover begins when this file exists. Null means at once. */
-      readonly file: string | null;
-      readonly pauseTimeoutMs: number;
-    };
+  | CutoverEnding;
 
-export interface ReplicationOptions extends CopyOptions, Omit<FollowerOptions, "queue" | "links"> {
-  readonly commandKeys: CommandKeys;
+export interface CutoverEnding {
+  readonly kind: "cutover";
+  readonly stop: AbortSignal;
+  /** The cutover begins when this file exists. Null means at once. */
+  readonly file: string | null;
+  readonly pauseTimeoutMs: number;
+}
+
+export interface ReplicationOptions extends Omit<FollowerOptions, "links" | "progress"> {
   readonly status: StatusLine;
   readonly ending: Ending;
+  /** Is called when the copy is over. After a successful cutover, the source is then still held. */
+  readonly onCopied: (cutover: CutoverReport | null) => void;
 }
 
 export class Replication {
-  readonly #world: World;
   readonly #options: ReplicationOptions;
-  readonly #queue = new ChangeQueue();
+  readonly #progress = new ProgressSignal();
   readonly #links: SourceLinks;
   readonly #follower: Follower;
-  readonly #snapshots = new SnapshotFiles();
+  /** Rejects with the error that ends the import. */
+  #failure: Promise<never>;
 
-  constructor(world: World, options: ReplicationOptions) {
-    const { sides, commandKeys, status, report } = options;
-    const queue = this.#queue;
-    this.#world = world;
+  constructor(options: ReplicationOptions) {
+    const { sides, status } = options;
+    const progress = this.#progress;
     this.#options = options;
-    this.#links = new SourceLinks({
-      source: sides.source,
-      queue,
-      commandKeys,
-      notify: status.notify,
-      onElsewhere: (database, keys) => {
-        for (const key of keys) {
-          report.leaveOutOnce("changedElsewhere", toBytes(key), String(database));
-        }
-      },
-    });
-    this.#follower = new Follower({ ...options, queue, links: this.#links });
+    this.#links = new SourceLinks({ source: sides.source, progress, notify: status.notify });
+    this.#follower = new Follower({ ...options, progress, links: this.#links });
+    this.#failure = this.#links.failure;
   }
 
-  /** Resolves with null unless a cutover was requested. @throws CliError */
-  async run(): Promise<CutoverReport | null> {
-    const { ending, status } = this.#options;
+  /** Resolves with null unless a cutover has succeeded. @throws CliError */
+  async run(): Promise<HoldOutcome | null> {
+    const { ending, sides, status, channel, report, onCopied } = this.#options;
     const links = this.#links;
     const follower = this.#follower;
     try {
-      await Promise.race([links.failure, this.#copyAndFollow()]);
-      if (ending.kind !== "cutover") return null;
-      const { notify } = status;
-      const parts = { follower, links, queue: this.#queue, notify };
-      const cutover = new Cutover({ ...this.#options, ...ending, ...parts });
-      notify("comparing both sides before the pause");
-      status.show(() => `cutover: ${cutover.status}, ${follower.status}`);
-      return await cutover.run();
+      const total = keyCount(await sides.source.sizes());
+      status.show(() => `receiving the snapshot: ${bytesText(links.snapshotBytes)}`);
+      await Promise.race([links.start(), this.#failure]);
+      status.log(() => `copying: ${report.written} of ${counted(total)}, ${follower.status}`);
+      const working = follower.run();
+      const failed = working.then(() => links.failure);
+      this.#failure = Promise.race([links.failure, channel.failure, failed]);
+      await Promise.race([this.#failure, this.#follow()]);
+      if (ending.kind === "cutover") return await this.#cutOver(ending);
+      follower.stop();
+      await working;
+      report.leaveOutEvicted(await channel.close());
+      onCopied(null);
+      return null;
     } finally {
-      links.close();
-      await this.#snapshots.close();
+      follower.stop();
+      await links.close();
     }
   }
 
-  async #copyAndFollow(): Promise<void> {
-    const { ending, status, indexes, report } = this.#options;
+  async #follow(): Promise<void> {
+    const { ending, status, report } = this.#options;
     const follower = this.#follower;
-    await this.#copySnapshots();
-    await indexes?.copy();
+    await this.#progress.until(() => this.#links.feeds.every(({ isLoaded }) => isLoaded));
     status.show(() => `following: ${follower.status}`);
     await follower.catchUp();
     // The summary comes only at the end, which is too late to decide against a switch.
     if (ending.kind !== "caughtUp") for (const line of report.leftOutLines()) status.notify(line);
     if (ending.kind === "cutover") {
-      if (ending.file !== null) await this.#followUntilExists(ending.file, ending.stop);
+      if (ending.file !== null) await this.#waitForFile(ending.file, ending.stop);
       if (ending.stop.aborted) throw noCutover("the import was interrupted");
       return;
     }
     if (ending.kind === "stopped") {
       if (!ending.stop.aborted) status.notify(`${ALL_ARE_HERE} Ctrl-C`);
-      await follower.keepUp(ending.stop);
+      await untilStopped(this.#failure, ending.stop);
       await follower.catchUp();
     }
-    await this.#requireAllFollowed();
-    if (this.#queue.size > 0) status.notify(STILL_WRITTEN);
-  }
-
-  async #copySnapshots(): Promise<void> {
-    const options = this.#options;
-    const { sides, status, report } = options;
-    const snapshots = this.#snapshots;
-    const total = keyCount(await sides.source.sizes());
-    status.show(() => `receiving the snapshot: ${bytesText(snapshots.receivedBytes)}`);
-    await this.#links.start((link, primary) =>
-      snapshots.receive(link, `the snapshot of ${formatHostPort(primary)}`),
-    );
-    status.log(() => "checking the snapshot");
-    for (const file of snapshots.files) await checkFile(this.#world, file, options, sides.cluster);
-    status.log(() => `copying: ${report.written} of ${counted(total)}, ${this.#follower.status}`);
-    const onLibraryConflict = options.onConflict;
-    const wanted = { ...options, onConflict: "replace", onLibraryConflict } as const;
-    for (const file of snapshots.files) {
-      await copyFile(this.#world, file, wanted, sides.cluster, report);
+    const { writeCount } = follower;
+    await this.#options.sides.source.requireNoMigration();
+    await follower.catchUp();
+    if (follower.hasMigratingKeys) {
+      throw new CliError("refused", "the source is moving a slot: import again when it has moved");
     }
-    await snapshots.close();
+    if (follower.writeCount > writeCount) status.notify(STILL_WRITTEN);
   }
 
-  async #followUntilExists(path: string, stop: AbortSignal): Promise<void> {
-    const found = new AbortController();
-    const timer = setInterval(() => existsSync(path) && found.abort(), FILE_CHECK_INTERVAL_MS);
-    // If a link fails, `keepUp` never returns, and the timer must not keep the process alive.
-    timer.unref();
-    try {
-      this.#options.status.notify(`${ALL_ARE_HERE} ${path} exists`);
-      await this.#follower.keepUp(AbortSignal.any([stop, found.signal]));
-    } finally {
-      clearInterval(timer);
+  async #waitForFile(path: string, stop: AbortSignal): Promise<void> {
+    this.#options.status.notify(`${ALL_ARE_HERE} ${path} exists`);
+    while (!stop.aborted && !existsSync(path) && !this.#links.isClosed) {
+      await pause(FILE_CHECK_INTERVAL_MS, stop);
     }
   }
 
-  /** A node is followed once it owns a slot, but it accepts writes while its first slot is still arriving. */
-  async #requireAllFollowed(): Promise<void> {
-    const { source } = this.#options.sides;
-    const followed = new Set(source.topology.primaries.map(({ id }) => id));
-    const migrating = await source.migratingSlots();
-    const unseen = migrating.find(({ destination }) => !followed.has(destination));
-    if (unseen === undefined) return;
-    throw new CliError(
-      "refused",
-      `the source is moving slot ${unseen.slot} to a new node, so keys of that slot may be ` +
-        "missing: import again when the move has finished",
-    );
+  async #cutOver(ending: CutoverEnding): Promise<HoldOutcome | null> {
+    const { status, channel, onCopied } = this.#options;
+    const follower = this.#follower;
+    const parts = {
+      ...this.#options,
+      ...ending,
+      follower,
+      links: this.#links,
+      failure: this.#failure,
+      notify: status.notify,
+    };
+    const hold = new SourceHold(parts);
+    const cutover = new Cutover({ ...parts, slipped: hold.slipped });
+    status.notify("comparing both sides before the pause");
+    status.show(() => `cutover: ${cutover.status}, ${follower.status}`);
+    const report = await cutover.run();
+    status.show(() => hold.status);
+    onCopied(report);
+    if (report.pausedUntilMs === null) return null;
+    const [outcome] = await Promise.all([hold.run(report.pausedUntilMs), channel.close()]);
+    return outcome;
   }
 }

@@ -28,7 +28,7 @@ export async function scanRedis(
         continue;
       }
       const sides = { source: await source.of(database), cluster: await cluster.of(database) };
-      const copier = new KeyCopier({ ...sides, report, pass: "first", hasExpireTime });
+      const copier = new KeyCopier({ ...sides, report, hasExpireTime });
       for await (const keys of source.scan(database)) {
         await copier.copy(keys);
         line.show(() => ({

@@ -1,26 +1,32 @@
 /** Keeps one replication link to every primary of the source, across broken connections, failovers and moved slots. */
 import { isDeepStrictEqual } from "node:util";
 import { formatHostPort } from "@ferrite/node/config";
-import { joinSlots, withoutSlots, type SlotRanges } from "@ferrite/node/slots";
+import { commonSlots, joinSlots, withoutSlots, type SlotRanges } from "@ferrite/node/slots";
 import { CliError } from "../../errors.ts";
-import { pause } from "../../stop-signal.ts";
+import { pause, untilStopped } from "../../stop-signal.ts";
 import type { SourceSessions } from "../source/source-sessions.ts";
 import { readInfo, reconnecting, unreachable, type Primary } from "../source/source-topology.ts";
-import { ChangeFeed, type ChangeFeedOptions } from "./change-feed.ts";
+import { ChangeFeed } from "./change-feed.ts";
+import type { ProgressSignal } from "./progress-signal.ts";
 import { ReplicaLink } from "./replica-link.ts";
+import { receiveSnapshot } from "./temporary-files.ts";
 
 /** A longer outage needs an operator. */
 export const OUTAGE_TIMEOUT_MS = 600_000;
 const CHECK_INTERVAL_MS = 1000;
 
-export interface SourceLinksOptions extends ChangeFeedOptions {
+export interface SourceLinksOptions {
+  readonly progress: ProgressSignal;
   readonly source: SourceSessions;
   readonly notify: (text: string) => void;
 }
 
 interface Followed {
-  primary: Primary;
   readonly feed: ChangeFeed;
+  /** Identifies the process of the server. */
+  readonly runId: string | undefined;
+  /** When the server last passed a check. */
+  checkedAtMs: number;
   /** The primary's offset at the latest check. */
   writtenOffset: number;
   /** The oldest check whose offset the feed may not have reached. */
@@ -37,21 +43,26 @@ export interface PrimaryState {
 }
 
 export class SourceLinks {
-  /** Slots in which the streams may have missed changes or reported lost ones. The consumer resets it. */
+  /** Slots that have changed their owner or were flushed, so that their keys must be copied. The consumer resets it. */
   staleSlots: SlotRanges = [];
-  /** Rises whenever slots become stale. */
+  /** Rises with every failover and new snapshot, and whenever slots become stale. */
   generation = 0;
+  snapshotBytes = 0;
+  isClosed = false;
   /** Rejects with the error that ends the import. */
   readonly failure: Promise<never>;
   readonly #fail: (error: unknown) => void;
   readonly #options: SourceLinksOptions;
-  /** By address. It includes the closed feeds that a new link may continue. */
+  /** By address. It includes the feeds without a link, which a new link may continue. */
   readonly #followed = new Map<string, Followed>();
   readonly #opening = new Set<{ close(): void }>();
   #nextCheck = Promise.withResolvers<readonly PrimaryState[]>();
   #wake = new AbortController();
   #outageSinceMs = Infinity;
-  #isClosed = false;
+  /** The slots that any feed has had. */
+  #followedSlots: SlotRanges = [];
+  #checking: Promise<void> = Promise.resolve();
+  #isChecking = false;
 
   constructor(options: SourceLinksOptions) {
     this.#options = options;
@@ -60,13 +71,17 @@ export class SourceLinks {
     this.#fail = reject;
   }
 
+  get feeds(): readonly ChangeFeed[] {
+    return Array.from(this.#followed.values(), ({ feed }) => feed);
+  }
+
   /** Whether every primary has a working link. */
   get isLinked(): boolean {
     const { primaries } = this.#options.source.topology;
-    return primaries.every((one) => this.#at(one)?.feed.isClosed === false);
+    return primaries.every((one) => this.#at(one)?.feed.isLinked === true);
   }
 
-  /** The bytes that the primaries had written at the latest check and that have not been read. */
+  /** The bytes that the primaries had written at the latest check and that have not been replayed. */
   get unreadBytes(): number {
     return [...this.#followed.values()].reduce(
       (sum, { feed, writtenOffset }) => sum + Math.max(0, writtenOffset - feed.offset),
@@ -82,24 +97,22 @@ export class SourceLinks {
     return Math.min(this.#outageSinceMs, ...behind.map(({ mark }) => mark.atMs));
   }
 
-  /**
-   * Links to every primary, passes the links to `receive`, which must read their snapshots, and starts to follow.
-   * @throws CliError
-   */
-  async start(receive: (link: ReplicaLink, primary: Primary) => Promise<void>): Promise<void> {
+  /** Links to every primary, receives the snapshots, and starts to check the links. @throws CliError */
+  async start(): Promise<void> {
     const { source, notify } = this.#options;
     await Promise.all(
       source.topology.primaries.map(async (primary) => {
         try {
-          await this.#link(primary, null, (link) => receive(link, primary));
+          await this.#link(primary, undefined, await readInfo(source.at(primary), "server"));
         } catch (error) {
           if (source.topology.kind === "server") throw error;
-          // The next check links to this primary or its successor, and its keys are copied one by one.
+          // The next check links to this primary or its successor.
           notify(`${unreachable(error).message}; trying again`);
         }
       }),
     );
-    this.#supervise().catch(this.#fail);
+    this.#isChecking = !this.isClosed;
+    this.#checking = this.#supervise().catch(this.#fail);
   }
 
   /** Resolves after the next check that begins from now on and finds every primary linked. */
@@ -108,11 +121,25 @@ export class SourceLinks {
     return this.#nextCheck.promise;
   }
 
-  close(): void {
-    this.#isClosed = true;
+  /** The links stay open, but from now on no link is replaced. */
+  async stopChecking(): Promise<void> {
+    this.#isChecking = false;
+    this.#wake.abort();
+    await untilStopped(this.#checking, AbortSignal.timeout(CHECK_INTERVAL_MS));
+  }
+
+  async close(): Promise<void> {
+    this.isClosed = true;
+    this.#isChecking = false;
     this.#wake.abort();
     for (const each of this.#opening) each.close();
-    for (const { feed } of this.#followed.values()) feed.close();
+    await Promise.all(this.feeds.map((feed) => feed.retire()));
+  }
+
+  markStale(slots: SlotRanges): void {
+    if (slots.length === 0) return;
+    this.staleSlots = joinSlots(this.staleSlots, slots);
+    this.generation++;
   }
 
   #at(primary: Primary): Followed | undefined {
@@ -120,7 +147,7 @@ export class SourceLinks {
   }
 
   async #supervise(): Promise<void> {
-    while (!this.#isClosed) {
+    while (this.#isChecking) {
       const check = this.#nextCheck;
       this.#nextCheck = Promise.withResolvers();
       this.#wake = new AbortController();
@@ -133,13 +160,13 @@ export class SourceLinks {
         this.#outageSinceMs = Infinity;
         check.resolve(outcome);
       }
-      this.#options.queue.signal();
+      this.#options.progress.signal();
       await pause(CHECK_INTERVAL_MS, this.#wake.signal);
     }
   }
 
   #noteOutage({ message }: CliError): void {
-    if (this.#outageSinceMs !== Infinity || this.#isClosed) return;
+    if (this.#outageSinceMs !== Infinity || this.isClosed) return;
     this.#outageSinceMs = performance.now();
     this.#options.notify(`${message}; trying again`);
   }
@@ -147,13 +174,19 @@ export class SourceLinks {
   async #checkAll(): Promise<readonly PrimaryState[]> {
     const { topology } = this.#options.source;
     await topology.refresh();
+    if (!this.#isChecking) return [];
     const { primaries } = topology;
     const current = new Set(primaries.map((primary) => formatHostPort(primary)));
     const former = [...this.#followed].filter(([address]) => !current.has(address));
-    for (const [, { feed }] of former) feed.close();
+    for (const [, { feed }] of former) feed.unlink();
     const states: PrimaryState[] = [];
     for (const primary of primaries) states.push(await this.#check(primary));
-    for (const [address] of former) this.#followed.delete(address);
+    // No primary has continued these feeds, so their slots have moved.
+    for (const [address, { feed }] of this.#followed) {
+      if (current.has(address)) continue;
+      this.#followed.delete(address);
+      await feed.retire();
+    }
     return states;
   }
 
@@ -165,7 +198,7 @@ export class SourceLinks {
     if (!isPrimary && source.topology.kind !== "server") {
       throw new CliError("unreachable", `${server.where} is no longer a primary`);
     }
-    if (this.#at(primary)?.feed.isClosed !== false) {
+    if (this.#at(primary)?.feed.isLinked !== true) {
       if (!mayLink) throw new CliError("unreachable", `${server.where} closed the new link`);
       await this.#relink(primary, facts);
       // A full synchronization may have started a new history, so the offset is read again.
@@ -174,88 +207,138 @@ export class SourceLinks {
     const followed = this.#at(primary)!;
     const { feed } = followed;
     if (facts.get("master_replid") !== feed.id) {
-      feed.close();
+      feed.unlink();
       throw new CliError("unreachable", `${server.where} has a new replication ID`);
     }
-    this.#markStale(withoutSlots(primary.slots, followed.primary.slots));
+    this.#takeSlots(feed, primary);
     const offset = Number(facts.get("master_repl_offset"));
     if (Number.isNaN(offset)) {
       throw new CliError("refused", `${server.where}: INFO does not report a replication offset`);
     }
-    followed.primary = primary;
+    followed.checkedAtMs = performance.now();
     followed.writtenOffset = offset;
     if (feed.offset >= followed.mark.offset) followed.mark = { offset, atMs: performance.now() };
     return { primary, feed, offset, isPrimary, replicas: Number(facts.get("connected_slaves")) };
   }
 
-  /** Continues the stream that the primary shares its history with, or starts a new one for a new shard. */
+  #takeSlots(feed: ChangeFeed, primary: Primary): void {
+    this.markStale(withoutSlots(primary.slots, feed.slots));
+    this.#followedSlots = joinSlots(this.#followedSlots, primary.slots);
+    feed.primary = primary;
+  }
+
+  /** Continues the stream that the primary shares its history with, or starts a new one. */
   async #relink(primary: Primary, facts: ReadonlyMap<string, string>): Promise<void> {
+    const { source, notify } = this.#options;
     const address = formatHostPort(primary);
     const history = [facts.get("master_replid"), facts.get("master_replid2")];
-    const closed = [...this.#followed.values()].filter(({ feed }) => feed.isClosed);
-    const before = closed.find(({ feed }) => history.includes(feed.id));
-    const hasSameSlots = (one: Followed): boolean =>
-      isDeepStrictEqual(one.primary.slots, primary.slots);
-    if (before === undefined && closed.some(hasSameSlots)) {
-      // Following a server that has lost its data would delete what may be the last copy.
-      throw new CliError(
-        "refused",
-        `${address} does not continue the data that was copied, as after a restart without ` +
-          "persistence. The cluster keeps its keys; to copy the source as it is now, start over " +
-          "with an empty cluster",
+    const unlinked = [...this.#followed.values()].filter(({ feed }) => !feed.isLinked);
+    const before = unlinked.find(({ feed }) => history.includes(feed.id));
+    const hasSameSlots = ({ feed }: Followed): boolean =>
+      isDeepStrictEqual(feed.slots, primary.slots);
+    if (before === undefined && unlinked.some(hasSameSlots)) {
+      await this.#drain(unlinked);
+      throw lostData(
+        `${address} does not continue the data that was copied, as after a restart without persistence`,
       );
     }
-    // The snapshot is not needed, because only the keys that differ are copied.
-    const link = await this.#link(primary, before?.feed ?? null, (full) =>
-      full.receiveSnapshot(null, () => undefined),
-    );
-    if (link.isContinued && link.id === before?.feed.id) {
-      this.#markStale(withoutSlots(primary.slots, before.primary.slots));
-      return;
+    const server = await readInfo(source.at(primary), "server");
+    // A server with a new replication ID has the former history up to this offset.
+    const sharedOffset = Number(facts.get("second_repl_offset")) - 1;
+    const id = before?.feed.id;
+    const isBehind =
+      before !== undefined && id !== history[0] && sharedOffset < before.feed.receivedOffset;
+    if (isBehind && hasRestarted(before, primary, server)) {
+      await this.#drain([before]);
+      if (sharedOffset < before.feed.lastWriteOffset) {
+        throw lostData(
+          `${address} has restarted from an older snapshot and lacks writes that were copied`,
+        );
+      }
     }
-    // Even a continued stream is not enough after a failover: values are read from the primary, so they may be newer
-    // than the stream, and the new primary may never have received them.
-    this.#markStale(primary.slots);
-    const how = link.isContinued ? "continuing" : "replicating again";
-    this.#options.notify(`${how} from the primary ${address}; its keys are checked again`);
+    const followedSlots = this.#followedSlots;
+    const feed = await this.#link(primary, before, server);
+    if (before === undefined) this.markStale(commonSlots(primary.slots, followedSlots));
+    if (feed === before?.feed && feed.id === id) return;
+    this.generation++;
+    const how = feed === before?.feed ? "continuing" : "replicating again";
+    const loss = isBehind
+      ? "; it lacks the last writes of its predecessor, which are taken back"
+      : "";
+    notify(`${how} from the primary ${address}${loss}`);
+  }
+
+  /** Waits until the cluster has all that these feeds have received, because that may be the only copy. */
+  #drain(followed: readonly Followed[]): Promise<void> {
+    return this.#options.progress.until(() => followed.every(({ feed }) => feed.isDrained));
   }
 
   async #link(
     primary: Primary,
-    from: ChangeFeed | null,
-    receive: (link: ReplicaLink) => Promise<void>,
-  ): Promise<ReplicaLink> {
+    before: Followed | undefined,
+    server: ReadonlyMap<string, string>,
+  ): Promise<ChangeFeed> {
+    const address = formatHostPort(primary);
     const session = await this.#options.source.topology.connect(primary);
     this.#opening.add(session);
     let link: ReplicaLink;
+    let feed = before?.feed;
     try {
-      if (this.#isClosed) session.close();
-      link = await ReplicaLink.open(session, from);
-      if (!link.isContinued) await receive(link);
+      if (this.isClosed) session.close();
+      link = await ReplicaLink.open(
+        session,
+        feed === undefined ? null : { id: feed.id, offset: feed.receivedOffset },
+      );
+      if (feed === undefined || !link.isContinued) {
+        const onBytes = (count: number): void => void (this.snapshotBytes += count);
+        const snapshot = await receiveSnapshot(link, `the snapshot of ${address}`, onBytes);
+        feed = new ChangeFeed(link, before?.feed.primary ?? primary, snapshot, this.#isChecking);
+      }
     } catch (error) {
       session.close();
       throw error;
     } finally {
       this.#opening.delete(session);
     }
-    const feed = new ChangeFeed(link, from?.database ?? 0, this.#options);
-    const mark = { offset: feed.offset, atMs: performance.now() };
-    this.#followed.set(formatHostPort(primary), { primary, feed, writtenOffset: 0, mark });
-    if (this.#isClosed) feed.close();
-    this.#follow(feed).catch(this.#fail);
-    return link;
+    const replaced = [before?.feed, this.#at(primary)?.feed].filter((old) => old !== feed);
+    if (before !== undefined) this.#followed.delete(formatHostPort(before.feed.primary));
+    this.#takeSlots(feed, primary);
+    const atMs = performance.now();
+    const mark = before?.feed === feed ? before.mark : { offset: feed.offset, atMs };
+    this.#followed.set(address, {
+      feed,
+      runId: server.get("run_id"),
+      checkedAtMs: atMs,
+      writtenOffset: 0,
+      mark,
+    });
+    this.#follow(feed, link).catch(this.#fail);
+    for (const old of this.isClosed ? [...replaced, feed] : replaced) await old?.retire();
+    return feed;
   }
 
-  async #follow(feed: ChangeFeed): Promise<void> {
-    const problem = await feed.run().catch(unreachable);
-    if (problem !== undefined && !feed.isClosed) this.#noteOutage(problem);
-    feed.close();
-    this.#options.queue.signal();
+  async #follow(feed: ChangeFeed, link: ReplicaLink): Promise<void> {
+    const { progress } = this.#options;
+    const problem = await feed.receive(link, () => progress.signal()).catch(unreachable);
+    if (problem !== undefined && this.#isChecking) this.#noteOutage(problem);
+    progress.signal();
   }
+}
 
-  #markStale(slots: SlotRanges): void {
-    if (slots.length === 0) return;
-    this.staleSlots = joinSlots(this.staleSlots, slots);
-    this.generation++;
-  }
+/** A replica that takes over was running while its primary was, which a restarted server was not. */
+function hasRestarted(
+  before: Followed,
+  primary: Primary,
+  server: ReadonlyMap<string, string>,
+): boolean {
+  if (formatHostPort(before.feed.primary) === formatHostPort(primary))
+    return server.get("run_id") !== before.runId;
+  const uptimeMsMax = (Number(server.get("uptime_in_seconds")) + 1) * 1000;
+  return performance.now() - uptimeMsMax > before.checkedAtMs;
+}
+
+/** Following a server that has lost data would delete what may be the last copy. */
+function lostData(what: string): CliError {
+  const fix = "to copy the source as it is now, start over with an empty cluster";
+  return new CliError("refused", `${what}. The cluster keeps its keys; ${fix}`);
 }

@@ -37,6 +37,11 @@ export class StatusLine {
     this.#world.complain(`ferrite: ${text}`);
   };
 
+  /** Removes the line from the terminal until it is next drawn. */
+  clear(): void {
+    this.#line.clear();
+  }
+
   close(): void {
     clearInterval(this.#timer);
     this.#line.clear();

@@ -2,12 +2,16 @@
 import { formatHostPort } from "@ferrite/node/config";
 import { ALL_SLOTS, commonSlots, hasSlot, type SlotRanges } from "@ferrite/node/slots";
 import type { Requester } from "../../connection/node-session.ts";
+import { RespError } from "../../connection/resp-value.ts";
 import { RetryingSession } from "../../connection/retrying-session.ts";
 import { CliError } from "../../errors.ts";
 import { databaseSizes } from "../database-sessions.ts";
 import { scanKeys } from "../key-scan.ts";
 import { SourceRouter, type Route } from "./source-router.ts";
 import { accepted, reconnecting, type Address, type SourceTopology } from "./source-topology.ts";
+
+/** Redis has 16 databases by default. */
+const DATABASES_COUNTED_MAX = 1024;
 
 export class SourceSessions {
   readonly topology: SourceTopology;
@@ -35,11 +39,11 @@ export class SourceSessions {
   }
 
   /** One server. A failed request is not retried. */
-  at(address: Address): Requester {
-    const name = formatHostPort(address);
+  at(address: Address, database = 0): Requester {
+    const name = `${formatHostPort(address)} ${database}`;
     const known = this.#byServer.get(name);
     if (known !== undefined) return known;
-    const router = new SourceRouter(this.topology, { only: address });
+    const router = new SourceRouter(this.topology, { only: address, database });
     this.#byServer.set(name, router);
     this.#opened.add(router);
     return router;
@@ -51,10 +55,30 @@ export class SourceSessions {
       this.topology.primaries.map(({ slots }) => this.#shard(slots, {})),
     );
     try {
-      return await databaseSizes(shards);
+      const sizes = await databaseSizes(shards);
+      return sizes.size > 0 ? sizes : await this.#countKeys();
     } finally {
       for (const shard of shards) this.#release(shard);
     }
+  }
+
+  /** Some services, such as ElastiCache Serverless, list no databases in INFO, so each one is asked for its size. */
+  async #countKeys(): Promise<ReadonlyMap<number, number>> {
+    const sizes = new Map<number, number>();
+    for (const primary of this.topology.primaries) {
+      const server = await this.topology.connect(primary);
+      try {
+        for (let database = 0; database < DATABASES_COUNTED_MAX; database++) {
+          const keys = Number(await server.askOne("DBSIZE"));
+          if (keys > 0) sizes.set(database, (sizes.get(database) ?? 0) + keys);
+          const [selected] = await server.ask([["SELECT", String(database + 1)]]);
+          if (selected instanceof RespError) break;
+        }
+      } finally {
+        server.close();
+      }
+    }
+    return sizes;
   }
 
   /** The keys of all primaries that have any of `slots`. See `scanKeys`. */
@@ -71,7 +95,7 @@ export class SourceSessions {
   }
 
   /** The slots that are being migrated key by key or have just reached a new node, each with the ID of its destination. @throws CliError */
-  async migratingSlots(): Promise<readonly { slot: string; destination: string }[]> {
+  async #migratingSlots(): Promise<readonly { slot: string; destination: string }[]> {
     if (this.topology.kind !== "cluster") return [];
     const tables = await Promise.all(
       this.topology.primaries.map(async (primary) => {
@@ -105,15 +129,24 @@ export class SourceSessions {
 
   /** @throws CliError */
   async requireNoMigration(): Promise<void> {
-    const migrating = (await this.migratingSlots()).at(0);
+    const migrating = (await this.#migratingSlots()).at(0);
     if (migrating === undefined) return;
     const fix = "let the resharding finish, or repair it with `redis-cli --cluster fix`";
     throw new CliError("refused", `the source is moving slot ${migrating.slot}: ${fix}`);
   }
 
+  /** Closes all connections. Sessions that are requested afterwards open new ones. */
+  closeSessions(): void {
+    this.topology.disconnect();
+    for (const each of this.#opened) each.close();
+    this.#opened.clear();
+    this.#byDatabase.clear();
+    this.#byServer.clear();
+  }
+
   close(): void {
     this.topology.close();
-    for (const each of this.#opened) each.close();
+    this.closeSessions();
   }
 
   /** A session with the primary that has the first of `slots`, and after an outage with its successor. */

@@ -89,9 +89,15 @@ export class SourceTopology {
     return refreshed;
   }
 
+  /** Closes the connection to the informant. The next refresh opens a new one. */
+  disconnect(): void {
+    this.#session?.close();
+    this.#session = null;
+  }
+
   close(): void {
     this.#isClosed = true;
-    this.#session?.close();
+    this.disconnect();
   }
 
   #requireOpen(): void {
@@ -195,7 +201,9 @@ export async function readInfo(
 /** Returns a reply that is not an error. @throws CliError, which is "unreachable" if the error is temporary */
 export function accepted({ where }: Requester, command: string, reply: RespValue): RespValue {
   if (!(reply instanceof RespError)) return reply;
-  const code = /^(?:LOADING|BUSY|CLUSTERDOWN)\b/.test(reply.text) ? "unreachable" : "refused";
+  const code = /^(?:LOADING|BUSY|CLUSTERDOWN|MASTERDOWN)\b/.test(reply.text)
+    ? "unreachable"
+    : "refused";
   throw new CliError(code, `${where} refuses ${command}: ${printable(reply.text)}`);
 }
 

@@ -1,0 +1,234 @@
+/**
+ * Keeps the source paused after a cutover, until its clients are gone or the operator confirms. A write that the source
+ * accepts meanwhile is not copied, because the clients of Ferrite may have changed its key, so it is reported.
+ */
+import { existsSync } from "node:fs";
+import { formatHostPort } from "@ferrite/node/config";
+import type { Requester } from "../../connection/node-session.ts";
+import { CliError } from "../../errors.ts";
+import { pause } from "../../stop-signal.ts";
+import { keyText } from "../../terminal/key-text.ts";
+import { printable } from "../../terminal/table.ts";
+import type { Sides } from "../compare/comparison.ts";
+import { nameList } from "../import-report.ts";
+import { accepted, readInfo, reconnecting, type Address } from "../source/source-topology.ts";
+import type { ChangeFeed } from "./change-feed.ts";
+import type { SourceLinks } from "./source-links.ts";
+
+const RENEW_INTERVAL_MS = 250;
+/** The source must be without clients for this long, because a client may be about to reconnect. */
+const QUIET_MS = 3000;
+/** The limit on the wait for the last bytes of the stream. */
+const DRAIN_TIMEOUT_MS = 10_000;
+/** Further keys of slipped writes are not counted. */
+const SLIPPED_KEYS_MAX = 100_000;
+const ADDRESSES_SHOWN = 3;
+
+/** "waiting" means that writes wait at the source, which will run them when the pause ends. */
+export type HoldOutcome = "clean" | "waiting" | "slipped";
+
+/** The writes that the source has accepted since it was paused. */
+export class SlippedWrites {
+  count = 0;
+  readonly #keys = new Set<string>();
+
+  readonly add = (keys: readonly Buffer[]): void => {
+    this.count++;
+    for (const key of keys) if (this.#keys.size < SLIPPED_KEYS_MAX) this.#keys.add(keyText(key));
+  };
+
+  text(namesMax: number): string {
+    const writes = this.count === 1 ? "1 write" : `${this.count} writes`;
+    const names = nameList([...this.#keys].slice(0, namesMax), this.#keys.size);
+    return `the source accepted ${writes} after the cutover, which Ferrite lacks${names}`;
+  }
+}
+
+export interface SourceHoldOptions {
+  readonly sides: Sides;
+  readonly links: SourceLinks;
+  readonly stop: AbortSignal;
+  readonly file: string | null;
+  readonly pauseTimeoutMs: number;
+  readonly names: number;
+  readonly notify: (text: string) => void;
+}
+
+interface HeldServer {
+  readonly address: Address;
+  /** Null for a replica. */
+  readonly feed: ChangeFeed | null;
+  pausedUntilMs: number;
+  /** The replication offset at the latest renewal. */
+  offset: number;
+  clients: readonly Client[];
+  /** Whether a failed renewal has been reported. */
+  isReported: boolean;
+}
+
+interface Client {
+  readonly address: string | null;
+  readonly isBlocked: boolean;
+}
+
+export class SourceHold {
+  readonly slipped: SlippedWrites = new SlippedWrites();
+  readonly #options: SourceHoldOptions;
+  readonly #servers = new Map<string, HeldServer>();
+  /** Why a write may have gone unnoticed. */
+  #doubt: string | null = null;
+
+  constructor(options: SourceHoldOptions) {
+    this.#options = options;
+  }
+
+  get status(): string {
+    const clients = this.#clients();
+    const known = clients.flatMap(({ address }) => address ?? []).slice(0, ADDRESSES_SHOWN);
+    return `the source is paused; clients left: ${clients.length}${known.length === 0 ? "" : ` (${known.join(", ")})`}`;
+  }
+
+  /** The primaries are paused until `pausedUntilMs`. @throws CliError if a write may have gone unnoticed */
+  async run(pausedUntilMs: number): Promise<HoldOutcome> {
+    const { sides, links, stop, file, pauseTimeoutMs, names, notify } = this.#options;
+    // Sentinel may name Ferrite as the primary from now on, and the importer's own connections must not count as clients.
+    await links.stopChecking();
+    sides.source.closeSessions();
+    for (const feed of links.feeds) this.#add(feed.primary, feed, pausedUntilMs);
+    let reported = 0;
+    for (let quietSinceMs = Date.now(); ;) {
+      const isConfirmed = stop.aborted || (file !== null && !existsSync(file));
+      await Promise.all(Array.from(this.#servers.values(), (server) => this.#renew(server)));
+      if (this.#clients().length > 0) quietSinceMs = Date.now();
+      if (isConfirmed || Date.now() - quietSinceMs >= QUIET_MS) break;
+      if (reported === 0 && (reported = this.slipped.count) > 0)
+        notify("a write has slipped through the pause");
+      await pause(Math.min(RENEW_INTERVAL_MS, pauseTimeoutMs / 4), stop);
+    }
+    await this.#drain();
+    const seconds = Math.floor(pauseTimeoutMs / 1000);
+    const left = this.#clients();
+    notify(
+      `${left.length === 0 ? "no client is left at the source" : `clients left at the source: ${left.length}`}; ` +
+        `shut it down, because it accepts writes again in ${seconds} s`,
+    );
+    if (this.slipped.count > 0) notify(this.slipped.text(names));
+    if (this.#doubt !== null) {
+      throw new CliError(
+        "refused",
+        `the source may have accepted writes after the cutover: ${this.#doubt}`,
+      );
+    }
+    if (this.slipped.count > 0) return "slipped";
+    if (!left.some(({ isBlocked }) => isBlocked)) return "clean";
+    notify("clients are waiting at the source with writes, which Ferrite will not get");
+    return "waiting";
+  }
+
+  #clients(): readonly Client[] {
+    return [...this.#servers.values()].flatMap(({ clients }) => clients);
+  }
+
+  #add(address: Address, feed: ChangeFeed | null, pausedUntilMs: number): void {
+    const name = formatHostPort(address);
+    if (this.#servers.has(name)) return;
+    this.#servers.set(name, {
+      address,
+      feed,
+      pausedUntilMs,
+      offset: 0,
+      clients: [],
+      isReported: false,
+    });
+  }
+
+  async #renew(held: HeldServer): Promise<void> {
+    const { sides, pauseTimeoutMs, notify } = this.#options;
+    const server = sides.source.at(held.address);
+    const untilMs = Date.now() + pauseTimeoutMs;
+    try {
+      const [reply] = await reconnecting(() =>
+        server.ask([["CLIENT", "PAUSE", String(pauseTimeoutMs), "WRITE"]]),
+      );
+      accepted(server, "CLIENT PAUSE", reply);
+      held.pausedUntilMs = untilMs;
+      held.clients = await reconnecting(() => readClients(server));
+      if (held.feed !== null)
+        this.#check(held, held.feed, await reconnecting(() => readInfo(server, "replication")));
+    } catch (error) {
+      if (!(error instanceof CliError)) throw error;
+      // A server that has been shut down accepts no writes, and its link has delivered all that it had.
+      const isShutDown = isRefusedConnection(error);
+      if (isShutDown || held.feed === null) held.clients = [];
+      else if (Date.now() < held.pausedUntilMs)
+        held.clients = [{ address: null, isBlocked: false }];
+      else {
+        held.clients = [];
+        this.#doubt ??= error.message;
+      }
+      if (!isShutDown && !held.isReported)
+        notify(`${error.message}; its pause could not be renewed`);
+      held.isReported ||= !isShutDown;
+    }
+  }
+
+  #check(held: HeldServer, feed: ChangeFeed, facts: ReadonlyMap<string, string>): void {
+    const where = formatHostPort(held.address);
+    held.offset = Number(facts.get("master_repl_offset"));
+    if (facts.get("role") !== "master" || facts.get("master_replid") !== feed.id) {
+      this.#doubt ??= `${where} has restarted or is no longer the primary`;
+    }
+    if (this.#options.sides.source.topology.kind === "server") return;
+    // Sentinel takes a paused primary for failed. A paused replica is not promoted, and would accept no write if it were.
+    for (const [name, value] of facts) {
+      const [, host, port] = /^ip=([^,]+),port=([1-9]\d*),/.exec(value) ?? [];
+      if (/^slave\d+$/.test(name) && host !== undefined)
+        this.#add({ host, port: Number(port) }, null, 0);
+    }
+  }
+
+  /** Waits until the streams have been read as far as the primaries have written them. */
+  async #drain(): Promise<void> {
+    const timeout = AbortSignal.timeout(DRAIN_TIMEOUT_MS);
+    for (const { feed, offset, address } of this.#servers.values()) {
+      if (feed === null) continue;
+      const isReading = (): boolean => feed.offset < offset && (feed.isLinked || !feed.isDrained);
+      while (isReading() && !timeout.aborted) await pause(10, timeout);
+      if (feed.offset < offset)
+        this.#doubt ??= `the replication link to ${formatHostPort(address)} broke`;
+    }
+  }
+}
+
+/** The connections that may write: all but this one, replication links and Sentinels. */
+async function readClients(server: Requester): Promise<readonly Client[]> {
+  const [list] = await server.ask([["CLIENT", "LIST"]]);
+  if (typeof list === "string") {
+    return list
+      .split("\n")
+      .filter((line) => line !== "" && !/ name=sentinel-| flags=\w*[SM]/.test(line))
+      .filter(
+        (_, at, lines) =>
+          at !== lines.findLastIndex((each) => / cmd=client(?:\|list)? /.test(each)),
+      )
+      .map((line) => ({
+        address: printable(/ addr=(\S+)/.exec(line)?.[1] ?? ""),
+        isBlocked: / flags=\w*b/.test(line),
+      }));
+  }
+  // A user without CLIENT LIST learns only the numbers, which include Sentinels and a replica's link to its primary.
+  const facts = await readInfo(server, "default");
+  const own = facts.get("master_link_status") === "up" ? 2 : 1;
+  const length = Number(facts.get("connected_clients")) - own;
+  return Array.from({ length }, (_, at) => ({
+    address: null,
+    isBlocked: at < Number(facts.get("blocked_clients")),
+  }));
+}
+
+function isRefusedConnection(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  return (
+    (error as NodeJS.ErrnoException).code === "ECONNREFUSED" || isRefusedConnection(error.cause)
+  );
+}

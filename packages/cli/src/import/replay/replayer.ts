@@ -1,0 +1,225 @@
+/**
+ * Applies the writes of a replication stream or an append-only file in their order. A write that cannot be replayed
+ * makes its keys *uncertain*. Later writes that name an uncertain key are dropped, and make their keys uncertain too.
+ */
+import type { RequestFacts } from "@ferrite/node/request-facts";
+import { slotOf } from "@ferrite/node/slots";
+import type { ImportReport } from "../import-report.ts";
+import { keyId, toBytes, type DatabaseKey } from "../key-scan.ts";
+import { DATABASES } from "../limits.ts";
+import {
+  bytesOf,
+  TRANSACTION_WORDS_MAX,
+  type ImportChannel,
+  type Write,
+} from "./import-channel.ts";
+import { KeySet } from "./key-set.ts";
+import { optionOf, plainWrites, unlinkOf } from "./plain-writes.ts";
+import type { StreamCommand } from "./stream-reader.ts";
+
+/** The default of `proto-max-bulk-len`. A node closes the connection at a longer word. */
+const COMMAND_BYTES_MAX: number = 64 * 1024 * 1024;
+/** Commands that a stream may contain although they change nothing that is imported. */
+const NO_WRITES = new Set(["ping", "replconf", "publish", "spublish", "script", "pfcount"]);
+/** The importer cannot read the values of the first group, and a script depends on more than its keys. */
+const UNREPLAYED_GROUPS = new Set(["probabilistic", "scripting", "search", "ferrite"]);
+/** Commands that change a search index, in their public and their replicated forms. */
+export const INDEX_COMMAND: RegExp = /^_?ft\.(?!sug)/;
+/** Commands that change keys without naming them. */
+export const SWEEPING: ReadonlySet<string> = new Set(["flushall", "flushdb", "swapdb"]);
+
+export type FactsOf = (words: readonly Buffer[]) => RequestFacts | null;
+
+/** The module is imported late, because it is slow to load. */
+export async function loadFactsOf(): Promise<FactsOf> {
+  return (await import("@ferrite/node/request-facts")).factsOfRequest;
+}
+
+export function isReplayed(facts: RequestFacts): boolean {
+  return facts.isWrite && !UNREPLAYED_GROUPS.has(facts.group);
+}
+
+export function isWrite({ name }: StreamCommand): boolean {
+  return !NO_WRITES.has(name);
+}
+
+/**
+ * How the cluster's copy of a key relates to a write: it is the value before the write, it includes the write already,
+ * or neither is known.
+ */
+export type CopyState = "before" | "after" | "unknown";
+
+export interface WriteOrigin {
+  /** When the source ran the write, in Unix milliseconds. */
+  readonly atMs: number;
+  /** Writes with the same number belong to one transaction. */
+  readonly unit: number;
+  readonly stateOf?: (key: DatabaseKey) => CopyState;
+}
+
+interface NamedKey extends DatabaseKey {
+  readonly isWritten: boolean;
+}
+
+interface KeyedWrite extends Write {
+  readonly keys: readonly NamedKey[];
+  readonly hasUnnamedKeys: boolean;
+}
+
+export interface ReplayerOptions {
+  readonly channel: ImportChannel;
+  readonly report: ImportReport;
+  readonly factsOf: FactsOf;
+  /** The cluster's own keys: those that it had before the import and that the source has not written. */
+  readonly ownKeys: KeySet;
+  /** Is called with a reason when a key becomes uncertain. */
+  readonly onUncertain?: (key: DatabaseKey, reason: string) => void;
+}
+
+export class Replayer {
+  /** The uncertain keys by their IDs, each with a rising number. The consumer removes those that it has copied. */
+  readonly uncertain: Map<string, number> = new Map();
+  /** The number of the latest uncertain key. */
+  uncertainCount = 0;
+  readonly #options: ReplayerOptions;
+  #writes: KeyedWrite[] = [];
+
+  constructor(options: ReplayerOptions) {
+    this.#options = options;
+  }
+
+  /** The keys that the cluster has before the import. @throws CliError */
+  static async readOwnKeys(channel: ImportChannel): Promise<KeySet> {
+    const ownKeys = new KeySet();
+    for await (const keys of channel.scan()) for (const key of keys) ownKeys.add(key);
+    return ownKeys;
+  }
+
+  /** Queues the command for `flush`. Returns false if Ferrite knows no keys of it. @throws CliError */
+  add(command: StreamCommand, origin: WriteOrigin): boolean {
+    for (const words of plainWrites(command, origin.atMs)) {
+      const facts = this.#options.factsOf(words);
+      if (facts === null || facts.keys.length === 0) return false;
+      const keys = this.#inRange(keysOf(command, words, facts));
+      const problem = this.#problemOf(words, facts, keys);
+      const states = keys.map((key) => origin.stateOf?.(key) ?? "before");
+      if (problem === null && states.every((state) => state === "before")) {
+        this.#queue(command.database, words, keys, facts.hasUnnamedKeys, origin.unit);
+        continue;
+      }
+      for (const [at, key] of keys.entries()) {
+        if (key.isWritten && states[at] !== "after") this.doubt(key, problem ?? command.name);
+      }
+    }
+    return true;
+  }
+
+  /** Makes a key uncertain, or reports it if Ferrite lacks its database. @throws CliError */
+  doubt(key: DatabaseKey, reason: string): void {
+    if (this.#inRange([{ ...key, isWritten: true }]).length === 0) return;
+    const id = keyId(key);
+    if (this.uncertain.has(id)) return;
+    this.#options.ownKeys.delete(key);
+    this.uncertain.set(id, ++this.uncertainCount);
+    this.#options.onUncertain?.(key, reason);
+  }
+
+  /** Applies the queued writes, and resolves with their keys. @throws CliError */
+  async flush(): Promise<readonly DatabaseKey[]> {
+    const writes = this.#writes;
+    this.#writes = [];
+    const drop = (write: KeyedWrite, reason: string): void => {
+      for (const key of write.keys) if (key.isWritten) this.doubt(key, reason);
+    };
+    await this.#options.channel.apply(writes, {
+      isWanted: (write) => {
+        const { uncertain } = this;
+        if (uncertain.size === 0) return true;
+        if (!write.hasUnnamedKeys && !write.keys.some((key) => uncertain.has(keyId(key))))
+          return true;
+        drop(write, "a write that depends on another key that was left out");
+        return false;
+      },
+      refused: (write, text) => drop(write, `${nameOf(write.words[0])}: ${text}`),
+    });
+    return writes.flatMap(({ keys }) => keys);
+  }
+
+  /** Returns why the command cannot be replayed, or null. */
+  #problemOf(
+    words: readonly Buffer[],
+    facts: RequestFacts,
+    keys: readonly NamedKey[],
+  ): string | null {
+    const { channel, ownKeys } = this.#options;
+    const slots =
+      channel.cluster.router === null ? [] : keys.map(({ name }) => slotOf(toBytes(name)));
+    let problem: string | null = null;
+    if (!isReplayed(facts)) problem = "cannot be replayed";
+    else if (keys.length < facts.keys.length || (keys.length === 1 && isMove(words))) {
+      problem = "uses a database that Ferrite lacks";
+    } else if (slots.some((slot) => slot !== slots[0])) problem = "has keys in several slots";
+    else if (words.length > TRANSACTION_WORDS_MAX || bytesOf(words) > COMMAND_BYTES_MAX) {
+      problem = "is too large";
+    } else if (keys.some((key) => !key.isWritten && ownKeys.has(key))) {
+      problem = "would read a key that only the cluster has";
+    }
+    return problem === null ? null : `${nameOf(words[0])} ${problem}`;
+  }
+
+  #queue(
+    database: number,
+    words: readonly Buffer[],
+    keys: readonly NamedKey[],
+    hasUnnamedKeys: boolean,
+    unit: number,
+  ): void {
+    for (const named of keys) {
+      if (!this.#options.ownKeys.delete(named)) continue;
+      // The source did not have this key, so its write must not build on the cluster's value.
+      const key = toBytes(named.name);
+      const own = { database: named.database, words: unlinkOf(key), keys: [named] };
+      this.#writes.push({ ...own, key, unit, hasUnnamedKeys: false });
+    }
+    this.#writes.push({ database, words, key: toBytes(keys[0].name), unit, keys, hasUnnamedKeys });
+  }
+
+  /** Reports the written keys of databases that Ferrite lacks, and returns the keys of the others. @throws CliError */
+  #inRange(keys: readonly NamedKey[]): readonly NamedKey[] {
+    const { channel, report } = this.#options;
+    return keys.filter(({ database, name, isWritten }) => {
+      channel.cluster.requireDatabase(database);
+      if (database >= DATABASES && isWritten) {
+        report.leaveOutOnce("changedElsewhere", toBytes(name), String(database));
+      }
+      return database < DATABASES;
+    });
+  }
+}
+
+function nameOf(word: Uint8Array | string): string {
+  return Buffer.from(word).toString("latin1").toUpperCase();
+}
+
+function isMove(words: readonly Buffer[]): boolean {
+  return optionOf(words[0]) === "move";
+}
+
+/** MOVE and COPY may write a key in another database. */
+function keysOf(
+  { name, database }: StreamCommand,
+  words: readonly Buffer[],
+  facts: RequestFacts,
+): readonly NamedKey[] {
+  const keys = facts.keys.map(({ index, isWritten }) => ({
+    database,
+    name: words[index].toString("latin1"),
+    isWritten,
+  }));
+  if (name === "move") return [...keys, { ...keys[0], database: Number(words[2].toString()) }];
+  const at =
+    name === "copy" ? words.findIndex((word, index) => index > 2 && optionOf(word) === "db") : -1;
+  return at < 0
+    ? keys
+    : keys.with(1, { ...keys[1], database: Number(words.at(at + 1)?.toString()) });
+}
