@@ -35,11 +35,12 @@ export function familyOf({ name, group }: RunnableCommand): string {
 }
 
 /**
- * All reads and writes except scripts, which may fail halfway, and PFDEBUG, which re-encodes a value without an event,
+ * All reads and writes except scripts and imports, which run other commands, and PFDEBUG, which re-encodes a value without an event,
  * as in Redis.
  */
 export function keyCommands(table: CommandTable): RunnableCommand[] {
   return table.commands
+    .filter(({ name }) => name !== "ferrite.import")
     .flatMap((spec) => (spec.kind === "container" ? [...spec.subcommands] : [spec]))
     .filter(({ kind }) => kind === "read" || kind === "write")
     .filter(({ group, name }) => group !== "scripting" && name !== "pfdebug");

@@ -128,6 +128,26 @@ describe.skipIf(missingRedis() !== null)("ferrite import from a Redis Cluster", 
     report(`--compare of ${size} keys: ${Math.round(performance.now() - comparedFrom)} ms`);
   });
 
+  test("follows CLUSTER FLUSHSLOT", async ({ skip }) => {
+    const [source, { target, to }] = await Promise.all([RedisCluster.start(false), startTarget()]);
+    const [, , owner] = source.servers;
+    await source.write([
+      ["SET", "{a}old", "1"],
+      ["RPUSH", "{a}list", "old"],
+      ["SET", "other", "1"],
+    ]);
+    const following = startImport(["--from", owner.url, ...to, "--follow"]);
+    await following.says("all keys are copied");
+    const slot = String(Number(await owner.call("CLUSTER", "KEYSLOT", "a")));
+    const [reply] = await owner.ask([
+      ["CLUSTER", "FLUSHSLOT", slot],
+      ["RPUSH", "{a}list", "new"],
+    ]);
+    expect(await following.stop(), following.world.errors).toBe(0);
+    skip(reply !== "OK", "MIGRATION_SERVER is not Valkey 9");
+    expect(await target.ask([["DBSIZE"], ["LRANGE", "{a}list", "0", "-1"]])).toEqual([2, ["new"]]);
+  });
+
   test("follows a slot that moves to a new primary, and refuses to finish during the move", async () => {
     const [source, { target, to }] = await Promise.all([RedisCluster.start(false), startTarget()]);
     const [, , old] = source.servers;

@@ -1,16 +1,13 @@
 /** Compares the source with the cluster, one batch of keys at a time. */
-import { ALL_SLOTS, hasSlot, slotOf, type SlotRanges } from "@ferrite/node/slots";
 import type { DatabaseSessions } from "../database-sessions.ts";
 import { toBytes, type DatabaseKey } from "../key-scan.ts";
 import type { SourceSessions } from "../source/source-sessions.ts";
 import type { Difference } from "./comparison-report.ts";
-import { compareKeys, readAll } from "./key-comparison.ts";
+import { compareKeys, readAll, type KeyComparisonOptions } from "./key-comparison.ts";
 
-export interface Sides {
+export interface Sides extends KeyComparisonOptions {
   readonly source: SourceSessions;
   readonly cluster: DatabaseSessions;
-  /** Whether the source has PEXPIRETIME, which came with Redis 7. */
-  readonly hasExpireTime: boolean;
 }
 
 export interface ComparedBatch {
@@ -19,22 +16,16 @@ export interface ComparedBatch {
   readonly differences: readonly Difference[];
 }
 
-/** Compares all keys of `slots` that either side has. @throws CliError */
-export async function* compareAll(
-  sides: Sides,
-  slots: SlotRanges = ALL_SLOTS,
-): AsyncGenerator<ComparedBatch> {
+/** Compares all keys that either side has. @throws CliError */
+export async function* compareAll(sides: Sides): AsyncGenerator<ComparedBatch> {
   const { source, cluster } = sides;
-  const isWanted = (name: string): boolean => hasSlot(slots, slotOf(toBytes(name)));
   for (const database of (await source.sizes()).keys()) {
-    for await (const batch of source.scan(database, slots)) {
-      const names = batch.filter(isWanted);
+    for await (const names of source.scan(database)) {
       yield { compared: names.length, differences: await compareIn(sides, database, names) };
     }
   }
   for (const database of (await cluster.sizes()).keys()) {
-    for await (const batch of cluster.scan(database)) {
-      const names = batch.filter(isWanted);
+    for await (const names of cluster.scan(database)) {
       yield { compared: 0, differences: await findExtra(sides, database, names) };
     }
   }
@@ -54,7 +45,7 @@ export async function compareSome(
 }
 
 async function compareIn(
-  { source, cluster, hasExpireTime }: Sides,
+  { source, cluster, ...options }: Sides,
   database: number,
   names: readonly string[],
 ): Promise<readonly Difference[]> {
@@ -62,7 +53,7 @@ async function compareIn(
     return names.map((name) => ({ database, name, kind: "missing" }));
   }
   const pair = { source: await source.of(database), cluster: await cluster.of(database) };
-  const kinds = await compareKeys(pair, names, hasExpireTime);
+  const kinds = await compareKeys(pair, names, options);
   return Array.from(kinds, ([name, kind]) => ({ database, name, kind }));
 }
 

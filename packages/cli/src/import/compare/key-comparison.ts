@@ -30,15 +30,21 @@ interface Value {
   readonly sizeBytes: number | null;
 }
 
+export interface KeyComparisonOptions {
+  /** Whether the source has PEXPIRETIME, which came with Redis 7. With PTTL, expiry times may differ slightly. */
+  readonly hasExpireTime: boolean;
+  /** Values that would be read in pages are not compared. */
+  readonly skipsLarge?: boolean;
+}
+
 /**
- * Returns the keys that differ, by their latin1 names. Without `hasExpireTime`, the source has only PTTL, so expiry
- * times may differ slightly.
+ * Returns the keys that differ, by their latin1 names.
  * @throws CliError if a side refuses a command
  */
 export async function compareKeys(
   sides: SessionPair,
   names: readonly string[],
-  hasExpireTime: boolean,
+  { hasExpireTime, skipsLarge = false }: KeyComparisonOptions,
 ): Promise<ReadonlyMap<string, DifferenceKind>> {
   const keys = names.map(toBytes);
   const [sourceFacts, clusterFacts] = await Promise.all([
@@ -54,6 +60,7 @@ export async function compareKeys(
     else if (theirs.type !== "none") {
       const isKnown = theirs.sizeBytes !== null && ours.sizeBytes !== null;
       const sizeBytes = isKnown ? Math.max(theirs.sizeBytes!, ours.sizeBytes!) : null;
+      if (skipsLarge && (sizeBytes ?? Infinity) > PAGE_BYTES) continue;
       values.push({ name, key: keys[at], type: theirs.type, sizeBytes });
     }
   }

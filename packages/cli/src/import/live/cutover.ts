@@ -20,7 +20,7 @@ const UNVERIFIED_KEYS_MAX = 50_000;
 /** How often the changed keys are compared before the pause, to leave few for the pause. */
 const ROUNDS_MAX = 8;
 const PAUSED_KEYS_WANTED = 100;
-/** How often a key is compared again in full if it was written during its comparison. */
+/** How often a small key is compared again if it was written during its comparison. A large one would be written again. */
 const RETRIES_MAX = 2;
 /** A paused primary does not reply to Sentinel, so the pause takes only this share of Sentinel's timeout. */
 const SENTINEL_TIMEOUT_SHARE = 0.8;
@@ -124,7 +124,7 @@ export class Cutover {
       if (links.generation !== generation) return false;
       since = this.#writeCount;
     }
-    for (let retry = 0; retry < RETRIES_MAX; retry++) busy = await this.#compareInFull(busy);
+    for (let retry = 0; retry < RETRIES_MAX; retry++) busy = await this.#compareInFull(busy, true);
     for (let round = 0; round < ROUNDS_MAX && this.#unverified.size > PAUSED_KEYS_WANTED; round++) {
       await this.#checkUnverified();
     }
@@ -142,9 +142,12 @@ export class Cutover {
   }
 
   /** See `#confirm`. */
-  async #compareInFull(keys: readonly DatabaseKey[]): Promise<readonly DatabaseKey[]> {
+  async #compareInFull(
+    keys: readonly DatabaseKey[],
+    skipsLarge = false,
+  ): Promise<readonly DatabaseKey[]> {
     const since = this.#writeCount;
-    return this.#confirm(await compareSome(this.#options.sides, keys), since);
+    return this.#confirm(await compareSome({ ...this.#options.sides, skipsLarge }, keys), since);
   }
 
   /** Reports the differences that no write after the number `since` explains, and returns the others, which are checked later. */

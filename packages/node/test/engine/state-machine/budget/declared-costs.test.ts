@@ -27,7 +27,9 @@ it("keeps the CPU time and memory of every command within a constant factor of i
     findings.filter(({ succeeded }) => succeeded > 0).map(({ name }) => name),
   );
   const unmeasured = createCommandTable()
-    .commands.flatMap((spec) => (spec.kind === "container" ? spec.subcommands : [spec]))
+    // An import is charged for the commands that it runs, and a generated request names no running import.
+    .commands.filter(({ name }) => name !== "ferrite.import")
+    .flatMap((spec) => (spec.kind === "container" ? spec.subcommands : [spec]))
     .filter(({ kind, name }) => (kind === "read" || kind === "write") && !measured.has(name));
   expect(
     unmeasured.map(({ name }) => name),

@@ -277,6 +277,7 @@ for (const command of node.table.commands.flatMap((spec) =>
   spec.kind === "container" ? spec.subcommands : [spec],
 )) {
   if (command.kind !== "read" && command.kind !== "write") continue;
+  if (command.name.startsWith("ferrite.import|")) continue;
   report(command.name, (finding) => {
     if (command.group === "search") {
       prepareSearch();

@@ -1,0 +1,26 @@
+import { expect, test } from "vitest";
+import { IMPORT_IDLE_MS_MAX, ImportTable } from "../../../src/engine/state-machine/import-table.ts";
+
+test("an import keeps expired keys until it has been silent for IMPORT_IDLE_MS_MAX", () => {
+  const table = new ImportTable();
+  table.begin("id", 0);
+  expect(table.renew("id", IMPORT_IDLE_MS_MAX)).toBeDefined();
+  const endMs = 2 * IMPORT_IDLE_MS_MAX;
+  expect([endMs, endMs + 1].map((nowMs) => table.keepsExpired(nowMs))).toEqual([true, false]);
+  expect([table.renew("id", endMs + 1), table.record()]).toEqual([undefined, null]);
+});
+
+test("a record has the sequence numbers and evictions as they were when it was taken", () => {
+  const table = new ImportTable();
+  table.begin("id", 0);
+  table.renew("id", 0)!.sequences[1] = -7;
+  table.countEvicted(3);
+  const record = table.record()!;
+  table.renew("id", 0)!.sequences[1] = 8;
+  table.restore(record);
+  expect(table.renew("id", 0)).toMatchObject({
+    evictedKeys: 3,
+    sequences: [0, -7, 0, 0, 0, 0, 0, 0],
+  });
+  expect(() => table.restore([{ ...record[0], sequences: [] }])).toThrow("malformed");
+});
