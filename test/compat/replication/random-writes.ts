@@ -91,6 +91,7 @@ const OTHERS: readonly Maker[] = [
   (g) => ["CAS", g.key(), "1", "2"],
   (g) => [g.word(["LOCK", "EXTEND"]), g.key(), "owner", soon(g)],
   (g) => ["RATELIMIT.ADD", g.key(), "900000", "5"],
+  (g) => ["JSON.SET", g.key(), "$", "[1]"],
   (g) => ["BF.ADD", g.key(), "item"],
   (g) => [g.word(["RENAME", "RENAMENX"]), g.key(), g.key()],
   (g) => ["MOVE", g.key(), g.word(DATABASES)],

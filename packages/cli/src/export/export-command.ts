@@ -46,6 +46,7 @@ interface ExportFlags extends ConnectionFlags, SourceFlags {
   readonly backup?: string;
   readonly for?: RdbTarget;
   readonly users?: string;
+  readonly withoutJson?: boolean;
 }
 
 /** `finish` receives the exit status. */
@@ -59,6 +60,7 @@ export function exportCommand(world: World, finish: (code: number) => void): Com
           "the server that must load the file: a Redis version such as 7.0, or valkey-9.0",
           exportTarget,
         )
+        .option("--without-json", "leave out JSON documents, for a server without a JSON module")
         .option("--users <file>", "also write the users, without their passwords, to this ACL file")
         .option(
           "--backup <backup>",
@@ -97,7 +99,8 @@ export function exportCommand(world: World, finish: (code: number) => void): Com
         place.kind === "stream"
           ? world.writeBytes(pieces)
           : place.store.write(place.name ?? FILE_DEFAULT, pieces);
-      const { backup, for: target = ANY_REDIS } = flags;
+      const { backup, withoutJson: lacksJson = false } = flags;
+      const target = { ...(flags.for ?? ANY_REDIS), lacksJson };
       const losses = new Losses();
       const leftOutKeys: string[] = [];
       const onOmitted = ({ kind, key }: Omission): void => {
@@ -180,9 +183,12 @@ function text(path: string | null, exported: Exported, target: RdbTarget): strin
   const functions = libraries === 1 ? "1 function library" : `${libraries} function libraries`;
   const count = `${keys === 1 ? "1 key" : `${keys} keys`}${libraries === 0 ? "" : ` and ${functions}`}`;
   const server = `${target.server === "redis" ? "Redis" : "Valkey"} ${versionText(since)}`;
-  const isNew = target === ANY_REDIS && since > WIDESPREAD_REDIS;
+  const isNew = target.version === Infinity && since > WIDESPREAD_REDIS;
   const older = isNew ? " (--for 7.0 writes one for an older Redis)" : "";
   const missing = omissions.text === "" ? "" : `; left out: ${omissions.text}`;
+  const module = exported.hasJson
+    ? ", with a JSON module (--without-json leaves the documents out)"
+    : "";
   const where = path ?? "standard output";
-  return `${where}: ${count} at index ${index}, ${bytesText(sizeBytes)}, for ${server} and later${older}${missing}`;
+  return `${where}: ${count} at index ${index}, ${bytesText(sizeBytes)}, for ${server} and later${older}${module}${missing}`;
 }

@@ -33,6 +33,7 @@ export interface Exported {
   readonly sizeBytes: number;
   /** The oldest version of the target's server that loads the file. */
   readonly since: number;
+  readonly hasJson: boolean;
   readonly omissions: OmissionCounts;
   readonly users: UserTableRecord;
 }
@@ -115,6 +116,7 @@ async function exportState(
   const line = new ProgressLine(world.screens.notices);
   let doneBytes = 0;
   const written = { key: 0, library: 0 };
+  let hasJson = false;
   let since = OLDEST_SERVERS[target.server];
   let users: UserTableRecord | undefined;
   const omissions = new OmissionCounts();
@@ -150,7 +152,8 @@ async function exportState(
     onLost: losses.onLost,
     onUsers: (record) => (users = record),
     onProgress: (elements, noun) => show(`, ${elements} elements of a ${noun}`),
-    onWritten: (kind, version) => {
+    onWritten: (kind, version, type) => {
+      hasJson ||= type === "ReJSON-RL";
       written[kind]++;
       since = Math.max(since, version);
     },
@@ -167,6 +170,7 @@ async function exportState(
       index,
       sizeBytes,
       since,
+      hasJson,
       omissions,
       users: users!,
     };

@@ -116,6 +116,19 @@ describe("ferrite export", () => {
     const session = new NodeSession(address, { tls: null, timeoutMs: 60_000 });
     const text = '{"2":1.0,"1":[18446744073709551615,"é"]}';
     await session.askOne("JSON.SET", "json", "$", text);
+    const whole = await node.run(["export", path("json.rdb"), "--port", node.port]);
+    expect(whole.printed.at(-1)).toContain("with a JSON module");
+    const without = await node.run([
+      "export",
+      path("json.rdb"),
+      "--port",
+      node.port,
+      "--without-json",
+    ]);
+    expect([without.code, without.printed.at(-1)]).toEqual([
+      2,
+      expect.stringContaining("1 JSON document"),
+    ]);
     await node.run(["backup", path("json.backup"), "--port", node.port]);
     await session.askOne("DEL", "json");
     const { printed } = await node.run(["export", path("j.rdb"), "--backup", path("json.backup")]);

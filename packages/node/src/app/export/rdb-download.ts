@@ -84,7 +84,10 @@ async function send(ports: RdbDownloadPorts, download: RdbDownload, name: string
   const read = (startBytes: number, sizeBytes: number): Promise<Buffer> =>
     gather(heldPieces(ports, name, startBytes, sizeBytes), sizeBytes);
   const snapshot = (): AsyncGenerator<Buffer> => heldPieces(ports, name, 0, held.sizeBytes);
-  const target = targetOf(handshake.valkeyVersion);
+  const headerEnd = keyspaceStart(await read(0, 4))!;
+  const { feed } = stateHeader(await read(0, headerEnd), headerEnd);
+  const lacksJson = handshake.wantsStream && feed?.hasJson !== true;
+  const target = { ...targetOf(handshake.valkeyVersion), lacksJson };
   if (!handshake.wantsStream) await refuseOmissions(snapshot(), target);
   const facts = new Map([
     ["ferrite-index", String(held.index)],
@@ -102,8 +105,6 @@ async function send(ports: RdbDownloadPorts, download: RdbDownload, name: string
   let lengthBytes = 0;
   for await (const piece of handshake.readsMark ? [] : file(() => undefined))
     lengthBytes += piece.length;
-  const headerEnd = keyspaceStart(await read(0, 4))!;
-  const { feed } = stateHeader(await read(0, headerEnd), headerEnd);
   const mark = randomBytes(MARK_BYTES).toString("hex");
   let isFirst = true;
   for await (const piece of file(handshake.wantsStream ? download.onOmitted : refuseOmission)) {

@@ -21,7 +21,7 @@ export interface RdbConversion extends Pick<KeyReading, "onProgress" | "onLost">
   /** Called with the users of the first source, which an RDB file cannot hold. */
   readonly onUsers?: (users: StateHeader["users"]) => void;
   /** Called for each key and library in the file, with the oldest version of the target's server that loads it from there. */
-  readonly onWritten?: (kind: "key" | "library", since: number) => void;
+  readonly onWritten?: (kind: "key" | "library", since: number, type?: string) => void;
 }
 
 /**
@@ -64,7 +64,7 @@ async function* contentsOf(
       for (const kind of key.omittedParts ?? []) onOmitted({ kind, key });
       if (key.since === null) onOmitted({ kind: "key", key });
       else {
-        onWritten?.("key", Math.max(key.since, headerSince));
+        onWritten?.("key", Math.max(key.since, headerSince), key.type);
         yield key;
       }
     }

@@ -150,8 +150,9 @@ function* visibleEntries(keyspace: Keyspace, slots: ShardState): Generator<Entry
   } while (cursor !== 0n);
 }
 
-function hasForm({ rdb }: ValueTypeSpec, target: RdbTarget): boolean {
-  return Object.values(rdb?.forms ?? {}).some((readers) => canRead(target, readers));
+function hasForm(type: ValueTypeSpec, target: RdbTarget): boolean {
+  if (target.lacksJson === true && type === VALUE_TYPES[ValueType.Json]) return false;
+  return Object.values(type.rdb?.forms ?? {}).some((readers) => canRead(target, readers));
 }
 
 interface Encoding extends Pick<KeyReading, "onProgress"> {

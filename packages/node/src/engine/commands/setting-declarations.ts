@@ -3,7 +3,7 @@
  * this table. Its order is part of the state hash, so a new setting goes at the end.
  */
 import { defaultCollectionLimits, type CollectionLimits } from "@ferrite/storage/collection-limits";
-import { LEVEL_0_1, LEVEL_0_2, LEVEL_0_3 } from "../feature-level.ts";
+import { LEVEL_0_1, LEVEL_0_2, LEVEL_0_3, LEVEL_0_4 } from "../feature-level.ts";
 import {
   DEFAULT_CONSISTENCY_LEVELS,
   type DefaultConsistency,
@@ -44,6 +44,7 @@ export interface DeclaredSettings extends Readonly<CollectionLimits> {
   readonly workMsMax: number;
   readonly busyReplyThresholdMs: number;
   readonly requestMemoryBytesMax: number;
+  readonly replicatesJson: "no" | "yes";
 }
 
 export type SettingValues =
@@ -265,5 +266,15 @@ export const SETTING_DECLARATIONS: {
       "Maximum temporary memory of one command or script. A script's garbage does not count. A " +
       "request gets less when the data is close to `maxmemory`. Keep it below three quarters of " +
       "the JavaScript heap limit, which is half of a container's memory limit.",
+  },
+  replicatesJson: {
+    name: "repl-json",
+    level: LEVEL_0_4,
+    values: { kind: "choice", words: ["no", "yes"] },
+    default: "no",
+    about:
+      "Whether Redis replicas receive JSON documents. Set it only if all of them have a JSON " +
+      "module, because a server without one exits when its copy has a document. A change makes " +
+      "them take a new copy.",
   },
 };

@@ -3,6 +3,8 @@ export interface RdbTarget {
   readonly server: "redis" | "valkey";
   /** Major * 100 + minor, so 704 is 7.4. With Infinity, each value has the oldest form that holds its data. */
   readonly version: number;
+  /** JSON is a module, which not every build of a server has. */
+  readonly lacksJson?: boolean;
 }
 
 export const ANY_REDIS: RdbTarget = { server: "redis", version: Infinity };

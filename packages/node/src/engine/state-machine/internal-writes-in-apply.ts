@@ -126,13 +126,23 @@ export class InternalWritesInApply {
     // The keys of a slot come and go without commands, so replicas need a new copy.
     if (ownedSlots() !== before) changes.endFeed();
     changes.feed?.followLibraries();
+    this.#checkFeedSetting();
     return outcome;
+  }
+
+  #sendsJson(): boolean {
+    return this.#parts.settings.current.replicatesJson === "yes";
+  }
+
+  #checkFeedSetting(): void {
+    const { changes } = this.#parts.shardParts;
+    if (changes.feed?.hasJson === !this.#sendsJson()) changes.endFeed();
   }
 
   #renewFeed({ timeMs }: WritePlace, id: string, reply: Reply): void {
     const { changes, keyspace, scripts, members } = this.#parts.shardParts;
     if (members.level < LEVEL_0_4) return reply.error("ERR unknown internal write in the log");
-    const first = { id, offset: 0, renewedAtMs: timeMs };
+    const first = { id, offset: 0, renewedAtMs: timeMs, hasJson: this.#sendsJson() };
     (changes.feed ??= new ChangeFeed(first, keyspace, scripts.libraries)).renew(timeMs);
     return reply.ok();
   }
@@ -160,6 +170,7 @@ export class InternalWritesInApply {
       return null;
     };
     const error = refusal ?? watchingRule(shards, settings, change);
+    this.#checkFeedSetting();
     return error === null ? reply.ok() : reply.error(error);
   }
 

@@ -96,11 +96,20 @@ it("reports a value that Redis has no form for, and removes the key that it repl
   ]);
 });
 
-it("sends JSON commands as they are", () => {
-  expect(fed().effectsOf("JSON.SET doc $ [1]", "JSON.ARRAPPEND doc $ 2")).toEqual([
-    "JSON.SET doc $ [1]",
-    "JSON.ARRAPPEND doc $ 2",
+it("leaves JSON out by default, so that a replica without the module keeps the rest of a transaction", () => {
+  const { effectsOf } = fed();
+  expect(effectsOf(transaction("SET a 1", "JSON.SET doc $ [1]"))).toEqual([
+    "SET a 1",
+    "(skipped JSON documents)",
   ]);
+  expect(effectsOf("RENAME doc a")).toEqual(["UNLINK a", "(skipped JSON documents)"]);
+});
+
+it("sends JSON commands in a new stream once repl-json is set", () => {
+  const { effectsOf } = fed();
+  const change = encodeInternalWrite(InternalWrite.ChangeSettings, ["repl-json", "yes"]);
+  expect(effectsOf(change)).toEqual(["(interrupted)"]);
+  expect(effectsOf(renew("second"), "JSON.SET doc $ [1]")).toEqual(["PING", "JSON.SET doc $ [1]"]);
 });
 
 it("ends the stream when no node has renewed it for an hour, and begins another with a new ID", () => {

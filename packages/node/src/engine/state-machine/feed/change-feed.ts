@@ -24,6 +24,8 @@ export interface FeedRecord {
   /** The number of bytes that the stream has had up to the last finished entry. */
   readonly offset: number;
   readonly renewedAtMs: number;
+  /** The setting `repl-json`, which is fixed for one stream. */
+  readonly hasJson: boolean;
 }
 
 /** The local receiver of the stream. It never influences apply. */
@@ -38,6 +40,7 @@ export interface FeedListener {
 
 export class ChangeFeed implements EffectsView, Effects {
   readonly id: string;
+  readonly hasJson: boolean;
   offset: number;
   renewedAtMs: number;
   readonly #keyspace: Keyspace;
@@ -62,6 +65,7 @@ export class ChangeFeed implements EffectsView, Effects {
     const isValid = typeof record.id === "string" && Number.isSafeInteger(record.offset);
     if (!isValid || !Number.isFinite(record.renewedAtMs)) throw new RangeError("it is malformed");
     this.id = record.id;
+    this.hasJson = record.hasJson;
     this.offset = record.offset;
     this.renewedAtMs = record.renewedAtMs;
     this.#keyspace = keyspace;
@@ -70,7 +74,8 @@ export class ChangeFeed implements EffectsView, Effects {
   }
 
   record(): FeedRecord {
-    return { id: this.id, offset: this.offset, renewedAtMs: this.renewedAtMs };
+    const { id, offset, renewedAtMs, hasJson } = this;
+    return { id, offset, renewedAtMs, hasJson };
   }
 
   /** A node has a replica. The ping tells all replicas that their source is alive. */

@@ -24,6 +24,7 @@ export interface KeyChange {
 }
 
 export interface Effects {
+  readonly hasJson: boolean;
   /** The default is the selected database. */
   add(words: readonly EffectWord[], database?: number): void;
   /** Reports a change that Redis has no form for. */
@@ -78,7 +79,8 @@ export function addEffects(
   context: WriteContext,
   changes: readonly KeyChange[],
 ): void {
-  const isOfModule = group === "json" || group === "vector-set";
+  // A JSON command that is not sent counts as a new value, which is reported, or as a deletion.
+  const isOfModule = (group === "json" && effects.hasJson) || group === "vector-set";
   (RULES.get(name) ?? (isOfModule ? asRequested : addNewValues))(effects, context, changes);
 }
 
@@ -92,6 +94,10 @@ function wordsOf(argv: Argv, start: number, end: number = argv.count): EffectWor
   return words;
 }
 
+function isLeftOut({ hasJson }: Effects, type: ValueType): boolean {
+  return type === ValueType.Json ? !hasJson : VALUE_TYPES[type].rdb === null;
+}
+
 function upper(event: string): string {
   return event.toUpperCase();
 }
@@ -102,11 +108,12 @@ function addNewValues(
   changes: readonly KeyChange[],
 ): void {
   const { keyspace, nowMs } = context;
-  for (const { key, event } of changes) {
+  for (const change of changes) {
+    const { key, event } = change;
     const ref = keyspace.find(key, 0, key.length, nowMs);
     if (ref === 0) effects.add(["UNLINK", key]);
     else if (event === "expire" || event === "persist") addExpiry(effects, context, key, ref);
-    else addValue(effects, context, key, ref);
+    else addValue(effects, context, change, ref);
   }
 }
 
@@ -120,7 +127,12 @@ function addExpiry(
   effects.add(atMs === 0 ? ["PERSIST", key] : ["PEXPIREAT", key, String(atMs)]);
 }
 
-function addValue(effects: Effects, context: WriteContext, key: Uint8Array, ref: EntryRef): void {
+function addValue(
+  effects: Effects,
+  context: WriteContext,
+  { key, event }: KeyChange,
+  ref: EntryRef,
+): void {
   const { keyspace, nowMs } = context;
   const type = keyspace.type(ref);
   const atMs = keyspace.expireAtMs(ref);
@@ -132,11 +144,14 @@ function addValue(effects: Effects, context: WriteContext, key: Uint8Array, ref:
   }
   if (type === ValueType.Hash) return addHash(effects, context, key, ref);
   const { rdb, nouns } = VALUE_TYPES[type];
-  if (rdb === null) return effects.skip(nouns[1]);
+  if (isLeftOut(effects, type)) {
+    if (event === "restore") effects.add(["UNLINK", key]);
+    return effects.skip(nouns[1]);
+  }
   // Redis cannot restore the DUMP of a vector set, which lacks the graph.
   if (type === ValueType.VectorSet) return effects.giveUp();
   const output = new ValueOutput();
-  rdb.dump(keyspace, ref, output, { nowMs, target: ANY_REDIS, idempotentIdsAtMs: nowMs });
+  rdb!.dump(keyspace, ref, output, { nowMs, target: ANY_REDIS, idempotentIdsAtMs: nowMs });
   output.raw(payloadFooter(output.bytes));
   effects.add(["RESTORE", key, String(atMs), output.bytes, "REPLACE", "ABSTTL"]);
 }
@@ -238,12 +253,11 @@ function addTransfer(effects: Effects, context: WriteContext, changes: readonly 
   const type = withDatabase(keyspace, database, () =>
     keyspace.type(keyspace.find(key, 0, key.length, nowMs)),
   );
-  const { rdb, nouns } = VALUE_TYPES[type];
   // Redis cannot copy a vector set.
   if (type === ValueType.VectorSet && event === "copy_to") return effects.giveUp();
-  if (rdb !== null) return asRequested(effects, context, changes);
+  if (!isLeftOut(effects, type)) return asRequested(effects, context, changes);
   effects.add(["UNLINK", key], database);
-  effects.skip(nouns[1]);
+  effects.skip(VALUE_TYPES[type].nouns[1]);
 }
 
 /** Names the ID of the new entry, and the exact length that a trim has left. */
