@@ -65,7 +65,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/compat/{export-targets,current-servers}",
     "packages/cli/test/import/dry-run",
     "test/compat/migration/{cluster,failover,replay,under-load}",
-    "test/compat/replication/{cluster,effects}",
+    "test/compat/replication/{cluster,effects,round-trip}",
     "test/compat/sentinel/{other-languages,first-reads}",
     "test/compat/ai-libraries/ai-libraries",
     "test/{compat/shards/clients,e2e/shards/topology}",

@@ -12,7 +12,7 @@ import { readLibraries } from "./library-writer.ts";
 
 type Request = readonly Word[];
 
-const READS: ReadonlySet<Word> = new Set(["EXISTS", "STRLEN", "GET", "DUMP"]);
+const READS: ReadonlySet<Word> = new Set(["EXISTS", "STRLEN", "PEXPIRETIME", "GET", "DUMP"]);
 
 /** Without a cluster, the sessions behave like those of an empty one. @throws CliError "unreachable" */
 export async function dryRunSessions(cluster: Sessions | null): Promise<Sessions> {

@@ -10,7 +10,8 @@ const REASONS = {
     `that changed during the import in database ${database}; Ferrite has 0 to 15`,
   database: (database: string) => `in database ${database}; Ferrite has 0 to 15`,
   tooLong: () => "with a value of more than 512 MiB",
-  conflict: () => "with a different value in the cluster (`--on-conflict replace` overwrites it)",
+  conflict: () =>
+    "with a different value or expiry time in the cluster (`--on-conflict replace` overwrites it)",
   notReplayed: (reason: string) => `with a write that could not be replayed (${reason})`,
   command: (name: string) => `named by the command ${name}, which was skipped`,
   evicted: () => "that the cluster evicted during the import; raise its maxmemory and start over",

@@ -102,11 +102,16 @@ export class KeyWriter {
     this.#report.written++;
   }
 
-  /** An existing key with the same value is no conflict, so that an interrupted import can be repeated. */
+  /** An existing key with the same value and expiry time is no conflict, so that an interrupted import can be repeated. */
   async #compare(keys: readonly Writable[]): Promise<void> {
     // Compare lengths first, because the existing value may be much longer than the imported one.
     const lengths = await this.#session.ask(keys.map(({ name }) => ["STRLEN", name]));
-    const alike = keys.filter(({ value }, at) => value === null || lengths[at] === value.length);
+    const expiries = await this.#session.ask(keys.map(({ name }) => ["PEXPIRETIME", name]));
+    const alike = keys.filter(
+      ({ value, expireAtMs }, at) =>
+        (value === null || lengths[at] === value.length) &&
+        expiries[at] === Math.min(expireAtMs ?? -1, Number.MAX_SAFE_INTEGER),
+    );
     const values = await this.#session.ask(
       alike.map(({ name, value }) => [value === null ? "DUMP" : "GET", name]),
     );

@@ -42,7 +42,11 @@ export async function runLibraryCommand(
   if (reply.text === NO_LIBRARY) return false;
   const code = Buffer.from(command.at(-1) ?? "").toString("latin1");
   // An identical library is no conflict, so that an interrupted import can be repeated.
-  if (!(await isThere(cluster, code))) report.leaveOutLibrary(libraryName(code), reply.text);
+  if (await isThere(cluster, code)) return false;
+  const remedy = /^ERR Library .* already exists/.test(reply.text)
+    ? " (`--on-conflict replace` overwrites it)"
+    : "";
+  report.leaveOutLibrary(libraryName(code), reply.text + remedy);
   return false;
 }
 

@@ -66,6 +66,24 @@ describe("ferrite import", () => {
     expect(again.printed[0]).toMatch(/^0 keys written, \d+ keys already present/);
   });
 
+  it("reports a key whose only difference is its expiry time", async () => {
+    const path = join(node.directory, "expiries.rdb");
+    await session.ask([
+      ["SET", "stays", "1"],
+      ["SET", "ends", "1", "EX", "5000"],
+    ]);
+    await node.run(["export", path, "--port", node.port]);
+    await session.ask([
+      ["EXPIRE", "stays", "100"],
+      ["PERSIST", "ends"],
+    ]);
+    const { code, printed } = await bring(path);
+    expect([code, printed.join()]).toEqual([
+      2,
+      expect.stringContaining("2 keys with a different value or expiry"),
+    ]);
+  });
+
   it("says at once that the only key has another value", async () => {
     const path = join(node.directory, "one.rdb");
     await session.askOne("SET", "a", "1");
@@ -116,7 +134,7 @@ describe("ferrite import", () => {
     const kept = await bring(FIXTURE);
     expect(kept).toMatchObject({ code: 2 });
     expect(kept.printed.at(-1)).toBe(
-      `Left out: function library "${name}": ERR Library '${name}' already exists`,
+      `Left out: function library "${name}": ERR Library '${name}' already exists (\`--on-conflict replace\` overwrites it)`,
     );
     await bring(FIXTURE, "--on-conflict", "replace");
     expect(await session.askOne("FUNCTION", "LIST", "WITHCODE")).toEqual(list);
@@ -129,7 +147,7 @@ describe("ferrite import", () => {
     const again = await bring(FIXTURE);
     expect(again.printed[0]).toBe(`0 keys written, ${KEYS - 2} keys already present`);
     expect(again.printed.join("\n")).toMatch(
-      /2 keys with a different value in the cluster .*"text"/,
+      /2 keys with a different value or expiry time in the cluster .*"text"/,
     );
     expect(await session.askOne("GET", "text")).toBe("other");
     const replaced = await bring(FIXTURE, "--on-conflict", "replace");
