@@ -179,7 +179,9 @@ async function readParts(
       if (reader.unfinishedBytes === 0) return;
       const where = `${file.name}, byte ${reader.offset}`;
       if (file !== files.at(-1)) throw new CliError("damaged", `${where}: the file is truncated`);
-      report.problems.push(`${where}: the last command or transaction is truncated`);
+      report.problems.push(
+        `${where}: the last command or transaction is truncated, or a length in it is corrupt; ${reader.unfinishedBytes} bytes were left out`,
+      );
     };
     await (file.hasSnapshot ? readSnapshot(file, readRest) : readRest(new ByteSource(file.open())));
   }

@@ -57,7 +57,8 @@ removed, and then for --pause-timeout more. Otherwise writes resume at once.
 Any node of a sharded cluster can be named; each key goes to its shard. Keys in databases other than 0 are refused.
 
 The exit status is 0 if all unexpired keys were imported, 2 if some were left out (they are counted and listed), 3
-if a comparison found differences or a write slipped through a cutover, and 1 if the import failed. An import can be repeated: a key that already has the same value is not a conflict.
+if a comparison found differences or a write slipped through a cutover, and 1 if the import failed. The import of an RDB file can be repeated,
+because an equal key is not a conflict. Empty the cluster before you repeat another import.
 
 Examples:
   $ ferrite import dump.rdb --dry-run

@@ -101,7 +101,10 @@ export class ImportReport {
   lines(isDryRun = false): string[] {
     const verb = isDryRun ? "would be written" : "written";
     const same = this.unchanged === 0 ? "" : `, ${counted(this.unchanged)} already present`;
-    const changed = this.changed === 0 ? "" : `, ${this.changed} changes since then`;
+    const changed =
+      this.changed === 0
+        ? ""
+        : `, ${this.changed} ${this.changed === 1 ? "change" : "changes"} since then`;
     return [
       `${counted(this.written)} ${verb}${same}${changed}`,
       ...(this.libraries === 0 ? [] : [`Function libraries ${verb}: ${this.libraries}`]),

@@ -97,6 +97,8 @@ export class Replication {
     if (ending.kind === "stopped") {
       if (!ending.stop.aborted) status.notify(`${ALL_ARE_HERE} Ctrl-C`);
       await untilStopped(this.#failure, ending.stop);
+      if (ending.stop.aborted)
+        status.notify("copying the last writes; a second Ctrl-C gives them up");
       await follower.catchUp();
     }
     const { writeCount } = follower;

@@ -239,7 +239,7 @@ export class SourceLinks {
     if (before === undefined && unlinked.some(hasSameSlots)) {
       await this.#drain(unlinked);
       throw lostData(
-        `${address} does not continue the data that was copied, as after a restart without persistence`,
+        `${address} does not continue the data that was copied, as after a restart without an RDB file, so it may have lost writes`,
       );
     }
     const server = await readInfo(source.at(primary), "server");

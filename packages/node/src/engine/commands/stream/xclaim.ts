@@ -9,6 +9,7 @@ import { IdList } from "./id-list.ts";
 import { closeGroup, noGroup, openGroup, openStreamToRead } from "./open-stream.ts";
 import { INVALID_ID, readId } from "./parse-stream-id.ts";
 import { replyDelivered } from "./reply-entry.ts";
+import { countRead } from "./stream-lag.ts";
 import { replyId } from "./stream-id-text.ts";
 import { namedEntriesCost } from "./costs.ts";
 import { dropDeleted, noteAttempt, noteProgress } from "./group-changes.ts";
@@ -71,9 +72,11 @@ function runXclaim(context: WriteContext): void {
     reply.error(options);
     return;
   }
-  const { lastId } = keyspace.streams.group.record;
-  if (options.lastId.compare(lastId) > 0) {
-    lastId.copyOf(options.lastId);
+  const { head, group } = keyspace.streams;
+  if (options.lastId.compare(group.record.lastId) > 0) {
+    // Redis 7.0 replicates each entry of an XREADGROUP in this way, and does not send the count of entries read.
+    if (context.isImported) countRead(head, group.record, options.lastId, context.featureLevel);
+    else group.record.lastId.copyOf(options.lastId);
     noteProgress(context, 1, 2);
   }
   noteAttempt(context, 1, 3);
