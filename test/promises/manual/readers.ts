@@ -28,6 +28,12 @@ CONF
   begin 'refuses this node' "ferrite start $1.conf"
 }`;
 
+const SENTINEL_LOOP = `for sentinel in sentinel-1 sentinel-2 sentinel-3; do
+  redis-cli -h $sentinel -p 26379 sentinel remove mymaster
+  redis-cli -h $sentinel -p 26379 sentinel monitor mymaster 10.0.0.11 6379 2
+  redis-cli -h $sentinel -p 26379 -x sentinel set mymaster auth-pass < password-file   # if Ferrite has a password
+done`;
+
 /** `shard_node NAME PORT FLAGS` starts a node with a certificate from the CA of `ferrite dev`. */
 const SHARD_NODE = `
 shard_node() {
@@ -199,6 +205,18 @@ done`]: {
       "ferrite import --from redis://old-server --cutover-when switch-now": {
         before: "redis-cli flushall",
         printsWhenBegun: "until switch-now exists",
+      },
+      [SENTINEL_LOOP]: {
+        notRun: "it needs three Sentinels; test/compat/migration runs these steps",
+      },
+      "ferrite import /var/lib/redis/appendonlydir": {
+        before: `redis-cli flushall && redis-cli -h old-server config set appendonly yes
+          for _ in {1..240}; do [ -e appendonlydir/appendonly.aof.manifest ] && break; sleep 0.5; done
+          cp -r appendonlydir /var/lib/redis`,
+      },
+      "ferrite import appendonly.aof": {
+        before:
+          "redis-cli flushall && cat appendonlydir/*.rdb appendonlydir/*.incr.aof > appendonly.aof",
       },
       "ssh old-server cat /var/lib/redis/dump.rdb | ferrite import -": {
         before: "cp dump.rdb /var/lib/redis",
