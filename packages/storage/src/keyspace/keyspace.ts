@@ -81,11 +81,10 @@ export class Keyspace implements KeyspaceApi {
     this.#hashSeed = options.hashSeed;
     const segments = new ColdSegments(options.coldValues ?? new SegmentsInMemory());
     this.#live = new LiveEntries(hasher, options, segments);
-    this.cold = new ColdEntries(this.#live, segments);
     this.prefetcher = new KeyPrefetcher(this.#live);
     this.#walks = new KeyWalks(this.#live);
     this.#flushed = new FlushedKeys(this.#live);
-    this.#pages = new Pages(options);
+    this.#pages = new Pages(options, segments);
     this.sizes = new Sizes(this.#live, this.#pages, (ref) => this.#pagedOf(ref));
     this.#strings = new Strings(this.#live);
     const journal = new Journal(this.#live, this.#pages, () => this.#flushed.recount());
@@ -94,6 +93,7 @@ export class Keyspace implements KeyspaceApi {
     const collections = new Collections(entries, journal);
     const stores = { live: this.#live, pages: this.#pages, flushed: this.#flushed };
     this.#databases = new Databases({ ...stores, segments, collections, journal });
+    this.cold = new ColdEntries(entries, collections, segments);
     this.largeValues = new LargeValues(entries, collections);
     this.#live.onPagesGone = (ref) => this.#pagedOf(ref).release(ref);
     this.#collections = collections;
@@ -433,6 +433,7 @@ export class Keyspace implements KeyspaceApi {
     }
     const { live: pages } = this.#pages;
     const version = formatVersionOf({
+      coldPages: this.cold.pages.count,
       coldValues: this.cold.segments.count,
       flushedKeys: this.#flushed.count,
       keysOutsideDatabase0: this.size - this.sizeOf(0),

@@ -114,6 +114,7 @@ function countBelow(pages: Pages, root: number, rootHeight: number): number {
     const ref = pages.lookup(next.id);
     demand(ref !== 0 && count + left.length <= pages.count, "name a page that is missing");
     if (next.height === 0) continue;
+    demand(!entries.wide.isCold(ref), "name an inner page that is cold");
     const buffer = entries.valueBuffer(ref);
     const start = entries.valueStart(ref);
     const end = start + entries.valueLength(ref);

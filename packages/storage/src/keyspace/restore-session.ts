@@ -5,8 +5,8 @@ import { DATABASES } from "./entries/entry-layout.ts";
 import { KeyspaceError } from "./entries/errors.ts";
 import type { LiveEntries } from "./entries/live-entries.ts";
 import type { EntryRef } from "./entries/ports.ts";
-import { PAGE_ID_BYTES } from "./pages/page-id.ts";
-import { PAGE_TYPE_BYTE } from "./pages/pages.ts";
+import { PAGE_ID_BYTES, readPageId } from "./pages/page-id.ts";
+import { BOOKS, isCalendarPage, PAGE_TYPE_BYTE } from "./pages/pages.ts";
 import { SnapshotReader, type SnapshotRecord } from "./snapshot-reader.ts";
 import { isKnownType, isWellPacked, mayBeCold } from "./values/stored-types.ts";
 import { CHANGED_STRING_TYPE_BYTE, STRING_TYPE_BYTE } from "./values/strings.ts";
@@ -58,7 +58,7 @@ export class RestoreSession {
       },
       onRecord: (record) => {
         const { typeByte, buffer, keyEnd, valueEnd } = record;
-        if (record.isPage) return addPage(pages, record);
+        if (record.isPage) return addPage(pages, record, targets.segments);
         if (record.isCold) {
           const stub = stubOf(record, targets.segments);
           if (stub !== null) return addCold(keys, record, stub);
@@ -139,9 +139,14 @@ function invalidValues(keys: readonly InvalidKey[]): KeyspaceError {
   );
 }
 
-function addPage(pages: LiveEntries, record: SnapshotRecord): boolean {
-  if (record.keyEnd - record.keyStart === PAGE_ID_BYTES) return put(pages, record);
-  throw new KeyspaceError("RESTORE_MALFORMED", "a page has no number");
+function addPage(pages: LiveEntries, record: SnapshotRecord, segments: ColdSegments): boolean {
+  if (record.keyEnd - record.keyStart !== PAGE_ID_BYTES)
+    throw new KeyspaceError("RESTORE_MALFORMED", "a page has no number");
+  if (!record.isCold) return put(pages, record);
+  const id = readPageId(record.buffer, record.keyStart);
+  const stub = id === BOOKS || isCalendarPage(id) ? null : stubOf(record, segments);
+  // An invalid page is omitted, so that the validation of the trees names its key.
+  return stub === null || addCold(pages, record, stub);
 }
 
 /** Returns false for a duplicate key. */
@@ -171,7 +176,7 @@ function put(live: LiveEntries, record: SnapshotRecord): boolean {
 function stubOf(record: SnapshotRecord, segments: ColdSegments): Stub | null {
   const { typeByte, buffer, keyStart, keyEnd, valueEnd } = record;
   const isShaped = valueEnd - keyEnd === STUB_BYTES && keyEnd - keyStart <= COLD_KEY_BYTES_MAX;
-  const stub = isShaped && mayBeCold(typeByte) ? readStub(buffer, keyEnd) : null;
+  const stub = isShaped && (record.isPage || mayBeCold(typeByte)) ? readStub(buffer, keyEnd) : null;
   return stub !== null && segments.covers(stub) ? stub : null;
 }
 

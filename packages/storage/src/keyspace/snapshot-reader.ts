@@ -6,6 +6,7 @@ import { DATABASES, KEY_BYTES_MAX, PARTITIONS, VALUE_BYTES_MAX } from "./entries
 import { KeyspaceError } from "./entries/errors.ts";
 import {
   FORMAT_VERSION,
+  FORMAT_VERSION_WITHOUT_COLD_PAGES,
   FORMAT_VERSION_WITHOUT_COLD_VALUES,
   FORMAT_VERSION_WITHOUT_PAGES,
   FORMAT_VERSION_WITHOUT_FLUSHED_KEYS,
@@ -185,7 +186,11 @@ export class SnapshotReader {
       throw malformed(`it has version ${version}, this program reads up to ${FORMAT_VERSION}`);
     }
     this.#hasPages = version !== FORMAT_VERSION_WITHOUT_PAGES;
-    this.#hasColdValues = version > FORMAT_VERSION_WITHOUT_COLD_VALUES && !this.#record.isPage;
+    this.#hasColdValues =
+      version >
+      (this.#record.isPage
+        ? FORMAT_VERSION_WITHOUT_COLD_PAGES
+        : FORMAT_VERSION_WITHOUT_COLD_VALUES);
     if (version < FORMAT_VERSION_WITHOUT_FLUSHED_KEYS || this.#record.isPage)
       this.#databaseCount = 1;
     else

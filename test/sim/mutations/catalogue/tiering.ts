@@ -150,7 +150,7 @@ export const tiering: readonly Mutation[] = [
     source: "maxdisk limits the total length of the cold values",
     patches: [
       { file: SPILLER, find: " - keyspace.cold.segments.liveBytes - comingBytes;", replace: ";" },
-      { file: SPILLS, find: "cold.segments.liveBytes + keyspace.valueLength(ref)", replace: "0" },
+      { file: SPILLS, find: "maxDiskBytes - cold.segments.liveBytes;", replace: "Infinity;" },
     ],
     hunts: [inRandomRuns(1_000_006)],
   },

@@ -14,7 +14,7 @@ import { Argv } from "../resp/argv.ts";
 import { BatchKind, BatchReader } from "./batch.ts";
 import { commandStart, databaseOfRecord, readCommandRecord } from "./command-record.ts";
 import { InternalWrite, isInternalWrite } from "./internal-writes.ts";
-import { readSpillParameters } from "./spills.ts";
+import { compactedPlace, readSpillParameters } from "./spills.ts";
 import { TransactionReader } from "./transaction-record.ts";
 import type { Waiter } from "./waiter.ts";
 import type { WaitingClients } from "./waiting-clients.ts";
@@ -111,7 +111,8 @@ export class NeededValues {
 
   add(ref: EntryRef): void {
     const expireAtMs = this.#keyspace.expireAtMs(ref);
-    if (expireAtMs === 0 || expireAtMs >= this.#timeMs) this.#addPlace(ref);
+    if (expireAtMs === 0 || expireAtMs >= this.#timeMs)
+      this.#addPlace(this.#keyspace.cold.placeOf(ref));
   }
 
   addCommand(command: RunnableCommand, argv: Argv, database: number): void {
@@ -156,12 +157,13 @@ export class NeededValues {
         if (isInternalWrite(buffer, recordStart, recordEnd)) this.#addClaim();
         else this.addRecord(buffer, recordStart, recordEnd, false);
       }
-    } else if (batch.kind === BatchKind.Spill && readSpillParameters(batch)?.compacts === true) {
+    } else if (batch.kind === BatchKind.Spill) {
+      const parameters = readSpillParameters(batch);
+      if (parameters?.compacts !== true) return;
       const keyspace = this.#keyspace;
       withDatabase(keyspace, batch.database, () => {
         for (this.#record = 2; batch.next(); this.#record++) {
-          const ref = keyspace.find(batch.buffer, batch.recordStart, batch.recordEnd, 0);
-          if (ref !== 0) this.#addPlace(ref);
+          this.#addPlace(compactedPlace(keyspace, batch, parameters));
         }
       });
     }
@@ -206,8 +208,7 @@ export class NeededValues {
     else foreseeSortKeys(keyspace, argv, ref, (named) => this.add(named));
   }
 
-  #addPlace(ref: EntryRef): void {
-    const place = this.#keyspace.cold.placeOf(ref);
+  #addPlace(place: ColdPlace | null): void {
     if (place === null) return;
     this.#bytes += place.lengthBytes;
     if (this.#bytes <= NEEDED_BYTES_MAX || this.places.length === 0) {

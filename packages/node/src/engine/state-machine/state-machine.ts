@@ -453,7 +453,7 @@ export class StateMachine {
 
   #followLevel(): void {
     const { hashes, cold } = this.keyspace;
-    hashes.paged.listsAll = cold.movesStubs = this.members.level >= LEVEL_0_4;
+    hashes.paged.listsAll = cold.movesStubs = cold.movesPages = this.members.level >= LEVEL_0_4;
   }
 
   #placeOf({ index }: Entry): WritePlace {

@@ -122,7 +122,8 @@ export class Evaluator {
     const { database } = keyspace;
     this.segments.needed = new NeededValues({ keyspace, timeMs: 0 }, this.table, () => false);
     this.segments.needed.addCommand(command, this.argv, database);
-    if (command.group === "search" && !this.searchesMayWait)
+    // Nothing foresees which pages a command will read.
+    if (keyspace.cold.pages.count > 0 || (command.group === "search" && !this.searchesMayWait))
       this.segments.needed.isIncomplete = true;
     changes.changedKeys = [];
     this.#runMetered(command);

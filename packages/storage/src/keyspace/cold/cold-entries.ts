@@ -1,8 +1,11 @@
 /** Moves values into segments, and says where they are. `LiveEntries` makes a value resident again before it is modified. */
-import { COLD_KEY_BYTES_MAX } from "../entries/cold-stub.ts";
+import { COLD_KEY_BYTES_MAX, type Stub } from "../entries/cold-stub.ts";
 import type { LiveEntries } from "../entries/live-entries.ts";
 import type { EntryRef } from "../entries/ports.ts";
+import type { CollectionEntries } from "../values/collection-entries.ts";
+import type { Collections } from "../values/collections.ts";
 import { mayBeCold } from "../values/stored-types.ts";
+import { ColdPages } from "./cold-pages.ts";
 import type { ColdSegments } from "./cold-segments.ts";
 import type { ColdPlace } from "./ports.ts";
 
@@ -11,11 +14,18 @@ export const COLD_VALUE_BYTES_MIN = 256;
 
 export class ColdEntries {
   readonly segments: ColdSegments;
+  /** The methods of this class concern whole values. A value with pages is never cold as a whole. */
+  readonly pages: ColdPages;
+  /** Whether the feature level lets pages move. */
+  movesPages = true;
   readonly #live: LiveEntries;
+  readonly #pagesLive: LiveEntries;
 
-  constructor(live: LiveEntries, segments: ColdSegments) {
-    this.#live = live;
+  constructor(entries: CollectionEntries, collections: Collections, segments: ColdSegments) {
+    this.#live = entries.live;
+    this.#pagesLive = entries.pages.live;
     this.segments = segments;
+    this.pages = new ColdPages(entries, collections, segments);
   }
 
   /** See `LiveEntries.movesStubs`. */
@@ -50,6 +60,22 @@ export class ColdEntries {
     return wide.isCold(ref) ? this.segments.placeOf(wide.stubOf(ref)) : null;
   }
 
+  /** Visits all parts of a value that are in sealed segments. `pageId` is 0 for a whole value. */
+  forEachPlace(ref: EntryRef, visit: (place: ColdPlace, pageId: number) => void): void {
+    const place = this.placeOf(ref);
+    if (place === null) this.pages.forEachPlace(ref, visit);
+    else visit(place, 0);
+  }
+
+  /** The places that any access to the value's elements is likely to need: the value, or the only leaf of a small collection's tree. */
+  firstPlaces(ref: EntryRef): ColdPlace[] {
+    const place = this.placeOf(ref);
+    if (place !== null) return [place];
+    const places: ColdPlace[] = [];
+    this.pages.forEachPlace(ref, (leaf) => places.push(leaf), true);
+    return places;
+  }
+
   /** Appends an eligible or already cold value to the open segment, and returns its new entry. */
   spill(ref: EntryRef, segmentBytes: number): EntryRef {
     const { segments } = this;
@@ -62,12 +88,13 @@ export class ColdEntries {
   }
 
   checkInvariants(): void {
-    const { index, entries } = this.#live.store;
-    const refs: EntryRef[] = [];
-    index.walk(0, Infinity, (ref) => {
-      if (this.isCold(ref)) refs.push(ref);
-      return true;
-    });
-    this.segments.checkInvariants(refs.map((ref) => entries.wide.stubOf(ref)));
+    const stubs: Stub[] = [];
+    for (const { index, entries } of [this.#live.store, this.#pagesLive.store]) {
+      index.walk(0, Infinity, (ref) => {
+        if (entries.wide.isCold(ref)) stubs.push(entries.wide.stubOf(ref));
+        return true;
+      });
+    }
+    this.segments.checkInvariants(stubs);
   }
 }

@@ -9,6 +9,7 @@
  * also allows keys in databases other than 0.
  * Version 4 also has flushed keys that are not freed yet, in the hidden databases 16 to 31.
  * Version 5 also has cold entries, whose value is a stub (cold-stub.ts). The segments that they name are restored first.
+ * Version 6 also has cold pages, which are leaves.
  * From feature level 10, stream heads and consumers may be longer in any version; older releases refuse such a snapshot by its level.
  *
  * kind: bits 0 and 1 are 1 without and 2 with expiry (a double, Unix ms), and bit 2 marks a cold entry.
@@ -16,7 +17,8 @@
  * The access clock is local to a node and is not stored. There is no checksum, because the snapshot store protects the whole file.
  */
 export const MAGIC_BYTES: readonly number[] = [0x46, 0x4b, 0x53];
-export const FORMAT_VERSION = 5;
+export const FORMAT_VERSION = 6;
+export const FORMAT_VERSION_WITHOUT_COLD_PAGES = 5;
 export const FORMAT_VERSION_WITHOUT_COLD_VALUES = 4;
 export const FORMAT_VERSION_WITHOUT_FLUSHED_KEYS = 3;
 export const FORMAT_VERSION_OF_ONE_DATABASE = 2;
@@ -50,12 +52,14 @@ export const OFFSET_EXPIRY = 10;
 
 /** Chooses the oldest format that can represent a state with these counts, so that older releases can read the snapshot. */
 export function formatVersionOf(counts: {
+  readonly coldPages: number;
   readonly coldValues: number;
   readonly flushedKeys: number;
   readonly keysOutsideDatabase0: number;
   readonly pages: number;
 }): number {
-  if (counts.coldValues > 0) return FORMAT_VERSION;
+  if (counts.coldPages > 0) return FORMAT_VERSION;
+  if (counts.coldValues > 0) return FORMAT_VERSION_WITHOUT_COLD_PAGES;
   if (counts.flushedKeys > 0) return FORMAT_VERSION_WITHOUT_COLD_VALUES;
   if (counts.keysOutsideDatabase0 > 0) return FORMAT_VERSION_WITHOUT_FLUSHED_KEYS;
   return counts.pages === 0 ? FORMAT_VERSION_WITHOUT_PAGES : FORMAT_VERSION_OF_ONE_DATABASE;

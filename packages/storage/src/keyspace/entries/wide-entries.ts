@@ -30,6 +30,8 @@ import { EXTERNAL_OVERHEAD_BYTES, type ExternalValues } from "./external-values.
 const GROWTH_SLACK_DIVISOR = 8;
 
 export class WideEntries {
+  /** The number of cold entries. */
+  coldCount = 0;
   readonly #arena: Arena;
   readonly #external: ExternalValues;
   readonly #stubs: StubOwner | undefined;
@@ -82,6 +84,7 @@ export class WideEntries {
     if (isCold) {
       writeStub(value, this.#arena.buffers[ref >>> CHUNK_SHIFT], this.#stubStart(ref));
       this.#stubs!.retain(value);
+      this.coldCount += 1;
     }
     return ref;
   }
@@ -204,7 +207,10 @@ export class WideEntries {
   }
 
   freeExternals(ref: number): void {
-    if (this.isCold(ref)) return this.#stubs!.release(this.stubOf(ref));
+    if (this.isCold(ref)) {
+      this.coldCount -= 1;
+      return this.#stubs!.release(this.stubOf(ref));
+    }
     const words = this.#arena.words[ref >>> CHUNK_SHIFT];
     const word = (ref & UNIT_MASK) << 1;
     this.#external.idleBytes -= this.idleBytes(ref);

@@ -1,7 +1,9 @@
 /** Writes a new element into a leaf page of a B+ tree that is ordered by key. */
+import { NARROW_CONTENT_BYTES_MAX } from "../entries/entry-layout.ts";
 import type { ByteRange } from "../entries/ports.ts";
 import type { InnerChild } from "./inner-page.ts";
 import { separatorOf } from "./leaf-cut.ts";
+import { PAGE_ID_BYTES } from "./page-id.ts";
 import type { Pages } from "./pages.ts";
 import { lengthAt, startAt, stringBytes, writeString } from "./prefixed.ts";
 import type { TreePath } from "./tree-path.ts";
@@ -9,11 +11,11 @@ import type { TreeShape } from "./tree-shape.ts";
 
 const NO_BYTES = Buffer.alloc(0);
 
-/** Whether the current leaf holds a single oversized element in an external Buffer. */
+/** Whether the current leaf holds a single oversized element that is too long for a block of the arena. */
 export function holdsOneLongElement(pages: Pages, at: TreePath, shape: TreeShape): boolean {
   if (at.leafCount !== 1) return false;
-  const { entries } = pages.live.store;
-  return entries.isWide(at.leafRef) && entries.valueLength(at.leafRef) > shape.leafBytesMax;
+  const length = pages.live.store.entries.valueLength(at.leafRef);
+  return PAGE_ID_BYTES + length > NARROW_CONTENT_BYTES_MAX && length > shape.leafBytesMax;
 }
 
 /**

@@ -7,6 +7,7 @@
 import type { ByteRange, EntryRef } from "../entries/ports.ts";
 import { copyBytes } from "../entries/copy-bytes.ts";
 import {
+  addToInnerCount,
   innerBytes,
   innerCount,
   innerEnd,
@@ -153,7 +154,8 @@ export class PageTree {
   /** Removes the element at the cursor. */
   removeFound(root: TreeRoot): void {
     this.#pages.watchers.of(root)?.splicing(root, this.at.rank, 1, 0);
-    this.#removeHere(root, 1);
+    if (this.at.leafCount === 1) this.#removeWhole(root, 1);
+    else this.#removeFromLeaf(root, 1);
   }
 
   /** Removes up to `count` elements, starting at `rank`. */
@@ -161,8 +163,10 @@ export class PageTree {
     let left = Math.min(count, root.count - rank);
     if (left > 0) this.#pages.watchers.of(root)?.splicing(root, rank, left, 0);
     while (left > 0) {
-      this.at.toRank(root, rank);
-      left -= this.#removeHere(root, left);
+      this.at.toUnreadLeaf(root, rank);
+      const whole = this.at.leafRank === rank ? this.#removeWhole(root, left) : 0;
+      if (whole === 0) this.at.toRankInLeaf(root, rank);
+      left -= whole === 0 ? this.#removeFromLeaf(root, left) : whole;
     }
   }
 
@@ -179,6 +183,12 @@ export class PageTree {
     if (root.count > 0) {
       root.id = copyPages(this.#pages, root.id, root.height);
     }
+  }
+
+  /** Frees the `leaves` siblings after the leaf at this rank. The caller has given their elements to that leaf. */
+  absorbLeaves(root: TreeRoot, rank: number, leaves: number): void {
+    this.at.toUnreadLeaf(root, rank);
+    this.#absorb(root, this.at.offsets[1], leaves);
   }
 
   /** Inserts at the cursor. */
@@ -321,24 +331,22 @@ export class PageTree {
     );
   }
 
-  /** Removes up to `count` elements at the cursor, either from one leaf or as one whole subtree. Returns their number. */
-  #removeHere(root: TreeRoot, count: number): number {
+  /** Removes the largest subtree of at most `count` elements that begins with the current leaf. Returns their number, which may be 0. */
+  #removeWhole(root: TreeRoot, count: number): number {
     const { at } = this;
-    if (count >= root.count && at.rank === 0) {
+    if (count >= root.count && at.leafRank === 0) {
       const all = root.count;
       this.free(root);
       return all;
     }
     for (let height = root.height; height > 0; height -= 1) {
       const below = at.counts[height];
-      if (below <= count && at.rankAt(height) === at.rank) {
+      if (below <= count && at.rankAt(height) === at.leafRank) {
         this.#removeChild(root, height);
         return below;
       }
     }
-    const removed = Math.min(count, at.leafCount - at.place);
-    this.#removeFromLeaf(root, removed);
-    return removed;
+    return 0;
   }
 
   /** Removes the path's child at this height with its subtree. */
@@ -368,8 +376,10 @@ export class PageTree {
     this.#lower(root);
   }
 
-  #removeFromLeaf(root: TreeRoot, count: number): void {
+  /** Removes up to `countMax` elements at the cursor, which must not empty the leaf. Returns their number. */
+  #removeFromLeaf(root: TreeRoot, countMax: number): number {
     const { at } = this;
+    const count = Math.min(countMax, at.leafCount - at.place);
     const { live } = this.#pages;
     const { entries } = live.store;
     const start = entries.valueStart(at.leafRef) + at.offset;
@@ -380,6 +390,7 @@ export class PageTree {
     const leaf = live.splice(at.leafRef, at.offset, end - start, 0);
     this.addToCounts(root, 1, -count);
     this.joinSparse(root, entries.valueLength(leaf));
+    return count;
   }
 
   /** Tries to merge the current leaf if it has become sparse. */
@@ -423,15 +434,9 @@ export class PageTree {
   #join(root: TreeRoot, left: number, right: number): void {
     const { live } = this.#pages;
     const { entries } = live.store;
-    const page = this.#ownInner(1);
-    const buffer = entries.valueBuffer(page);
-    const start = entries.valueStart(page);
-    const leftId = innerPageId(buffer, start + left);
-    const rightId = innerPageId(buffer, start + right);
-    const count = innerCount(buffer, start + left) + innerCount(buffer, start + right);
-    setInnerCount(buffer, start + left, count);
-    live.splice(page, right, innerEnd(buffer, start + right) - start - right, 0);
-
+    const page = this.#pages.find(this.at.ids[1]);
+    const leftId = innerPageId(entries.valueBuffer(page), entries.valueStart(page) + left);
+    const rightId = innerPageId(entries.valueBuffer(page), entries.valueStart(page) + right);
     const length = entries.valueLength(this.#pages.find(leftId));
     const added = entries.valueLength(this.#pages.find(rightId));
     const joined = live.splice(this.#pages.find(leftId), length, 0, added);
@@ -444,7 +449,22 @@ export class PageTree {
       entries.valueBuffer(joined),
       entries.valueStart(joined) + length,
     );
-    this.#pages.free(rightId);
+    this.#absorb(root, left, 1);
+  }
+
+  /** `absorbLeaves` for the child at offset `left` of the path's lowest inner page. */
+  #absorb(root: TreeRoot, left: number, leaves: number): void {
+    const { entries } = this.#pages.live.store;
+    const page = this.#ownInner(1);
+    const buffer = entries.valueBuffer(page);
+    const start = entries.valueStart(page);
+    const first = innerEnd(buffer, start + left);
+    let end = first;
+    for (let freed = 0; freed < leaves; freed += 1, end = innerEnd(buffer, end)) {
+      addToInnerCount(buffer, start + left, innerCount(buffer, end));
+      this.#pages.free(innerPageId(buffer, end));
+    }
+    this.#pages.live.splice(page, first - start, end - first, 0);
     this.#lower(root);
   }
 

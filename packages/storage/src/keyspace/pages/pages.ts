@@ -7,6 +7,7 @@
  *   | next number 48 bits | ( page 48 bits | height ) ... |
  */
 import type { ArenaOptions } from "../entries/arena.ts";
+import type { StubOwner } from "../entries/cold-stub.ts";
 import { PARTITIONS } from "../entries/entry-layout.ts";
 import { assertInvariant } from "../entries/errors.ts";
 import type { Hasher } from "../entries/hash.ts";
@@ -36,6 +37,14 @@ export const BURIED_BYTES: number = PAGE_ID_BYTES + 1;
 
 const NOTED_COUNTS_MAX = 64;
 
+/** A leaf, the inner pages above it by height from 1, and the direction in which its tree seems to be walked. */
+export interface WalkPosition {
+  readonly leafId: number;
+  readonly ids: readonly number[];
+  readonly height: number;
+  readonly isBackward: boolean;
+}
+
 export class Pages {
   readonly live: LiveEntries;
   readonly watchers: TreeWatchers = new TreeWatchers();
@@ -51,11 +60,14 @@ export class Pages {
   #notedCount = 0;
   /** If set, `checkTree` adds the number of each page that it visits. */
   checked: number[] | null = null;
+  /** The cold leaf that was entered last. Only the read-ahead hint depends on it. */
+  lastColdLeaf: WalkPosition | null = null;
   /** Avoids reading the metadata page before each command. */
   #mayHaveBuried = true;
 
-  constructor(options: ArenaOptions) {
-    this.live = new LiveEntries(new PageHasher(), options);
+  /** Without `stubs`, no page may be cold. */
+  constructor(options: ArenaOptions, stubs?: StubOwner) {
+    this.live = new LiveEntries(new PageHasher(), options, stubs);
   }
 
   get count(): number {

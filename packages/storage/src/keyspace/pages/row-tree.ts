@@ -13,6 +13,7 @@ import type { TreeRoot } from "./tree-root.ts";
 import type { TreeShape } from "./tree-shape.ts";
 
 const NO_BYTES = Buffer.alloc(0);
+const REJOINED_BYTES_MAX = 8000;
 
 export interface Row extends ByteRange {
   /** The number of elements. */
@@ -45,6 +46,9 @@ export class RowTree extends PageTree {
       this.#put(root, buffer, start, end, count);
       return;
     }
+    // A short cold leaf becomes resident, so that it is merged with the new one when they move to disk.
+    if (entries.valueLength(at.leafRef) <= REJOINED_BYTES_MAX)
+      at.leafRef = this.#pages.live.resident(at.leafRef);
     // Fill the existing leaf as far as possible, and put the rest into a new leaf.
     const wanted = side === "end" ? room : end - start - room;
     let cut = start;
@@ -130,7 +134,7 @@ export class RowTree extends PageTree {
 
   #addLeaf(root: TreeRoot, side: "start" | "end", { buffer, start, end, count }: Row): void {
     const { at } = this;
-    at.toLeaf(root, side === "end" ? root.count : 0);
+    at.toUnreadLeaf(root, side === "end" ? root.count : 0);
     const there = { id: at.leafId, count: at.leafCount, separator: NO_BYTES };
     const made = { id: this.#makeLeaf(buffer, start, end), count, separator: NO_BYTES };
     this.addToCounts(root, 1, count);

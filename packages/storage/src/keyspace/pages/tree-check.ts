@@ -35,18 +35,23 @@ class TreeCheck {
       return 0;
     }
     demand(root.height <= HEIGHT_MAX, "a tree is too high");
-    demand(this.#page(root.id, root.height) === root.count, "a tree counts wrongly");
+    demand(this.#page(root.id, root.height, root.count) === root.count, "a tree counts wrongly");
     return this.#pageCount;
   }
 
-  /** Returns the number of elements in the subtree. */
-  #page(id: number, height: number): number {
+  /** Returns the number of elements in the subtree. A cold leaf is not read, so it has the `claimed` number. */
+  #page(id: number, height: number, claimed: number): number {
     const ref = this.#pages.lookup(id);
     demand(ref !== 0 && id !== 0, "a page is missing");
     this.#pages.checked?.push(id);
     this.#pageCount += 1;
     demand(this.#pageCount <= this.#pages.count, "a page is there twice");
     const { entries } = this.#pages.live.store;
+    if (entries.wide.isCold(ref)) {
+      demand(height === 0 && this.#shape.mayBeCold === true, "a page cannot be cold");
+      demand(claimed > 0 && claimed <= entries.valueLength(ref), "a cold leaf is counted wrongly");
+      return claimed;
+    }
     const buffer = entries.valueBuffer(ref);
     const start = entries.valueStart(ref);
     const end = start + entries.valueLength(ref);
@@ -66,7 +71,7 @@ class TreeCheck {
         const from = startAt(buffer, prefix);
         this.#expectBehind(buffer, from, from + lengthAt(buffer, prefix), "a separator");
       }
-      const count = this.#page(innerPageId(buffer, at), height - 1);
+      const count = this.#page(innerPageId(buffer, at), height - 1, innerCount(buffer, at));
       demand(count === innerCount(buffer, at), "an inner page counts wrongly");
       total += count;
       at = innerEnd(buffer, at);

@@ -42,6 +42,9 @@ export class TreePath {
   readonly #lastOffsets: number[] = [];
   #lastKnownAt = -1;
 
+  /** The rank of the cold leaf that was entered last. */
+  #coldRank = -1;
+
   leafId = 0;
   leafRef: EntryRef = 0;
   /** Elements in the leaf. */
@@ -107,7 +110,8 @@ export class TreePath {
       id = this.#childOfKey(height, id, head, key, start, end);
       this.#pages.fetch(id);
     }
-    this.#enterLeaf(id);
+    this.#pointToLeaf(id);
+    this.#enterLeaf(root);
     return this.#toKeyInLeaf(head, key, start, end);
   }
 
@@ -155,6 +159,12 @@ export class TreePath {
 
   /** Moves to the leaf that holds this rank, or to the last leaf, without selecting an element. The tree must not be empty. */
   toLeaf(root: TreeRoot, rank: number): void {
+    this.toUnreadLeaf(root, rank);
+    this.#enterLeaf(root);
+  }
+
+  /** `toLeaf` without reading the leaf, which may be on disk. It leaves `buffer` invalid. */
+  toUnreadLeaf(root: TreeRoot, rank: number): void {
     let id = root.id;
     this.#leafRank = 0;
     this.#uncounted = 0;
@@ -165,12 +175,18 @@ export class TreePath {
       id = this.#childOfRank(height, id, rank);
       if (isSeldomThere) this.#pages.fetch(id);
     }
-    this.#enterLeaf(id);
+    this.#pointToLeaf(id);
   }
 
   /** Moves to the element at this rank, or past the last one. The tree must not be empty. */
   toRank(root: TreeRoot, rank: number): void {
-    this.toLeaf(root, rank);
+    this.toUnreadLeaf(root, rank);
+    this.toRankInLeaf(root, rank);
+  }
+
+  /** Completes `toUnreadLeaf` to `toRank`. */
+  toRankInLeaf(root: TreeRoot, rank: number): void {
+    this.#enterLeaf(root);
     const place = rank - this.leafRank;
     if (place >= this.leafCount) {
       this.#stand(this.leafEnd, this.leafCount);
@@ -331,11 +347,29 @@ export class TreePath {
     return innerPageId(buffer, at);
   }
 
-  #enterLeaf(id: number): void {
+  #pointToLeaf(id: number): void {
     assertInvariant(id !== 0, "an empty tree has no leaf");
     this.leafId = id;
     this.leafRef = this.#pages.find(id);
-    this.buffer = this.#pages.live.store.entries.valueBuffer(this.leafRef);
+  }
+
+  #enterLeaf(root: TreeRoot): void {
+    const { entries } = this.#pages.live.store;
+    if (entries.wide.isCold(this.leafRef)) this.#noteColdLeaf(root);
+    this.buffer = entries.valueBuffer(this.leafRef);
+  }
+
+  /** A walk counts as backward if it is at the last leaf, or comes from the next one. */
+  #noteColdLeaf({ count, height }: TreeRoot): void {
+    const { leafId, ids, leafRank } = this;
+    const end = leafRank + this.leafCount;
+    const isBackward = end === count || end === this.#coldRank;
+    this.#coldRank = leafRank;
+    this.#pages.lastColdLeaf = { leafId, ids, height, isBackward };
+  }
+
+  get isLeafCold(): boolean {
+    return this.#pages.live.store.entries.wide.isCold(this.leafRef);
   }
 
   get leafStart(): number {

@@ -10,8 +10,10 @@ export interface TreeShape {
   readonly valueBytes?: number;
   /** The length of every element including its prefixes, if it is fixed. It allows direct indexing within a leaf. */
   readonly elementBytes?: number;
-  /** Only a leaf with a single element may exceed this. */
+  /** Only a leaf with a single element, or one that was merged for the disk (cold/cold-pages.ts), may exceed this. */
   readonly leafBytesMax: number;
+  /** Whether its leaves can move to disk. */
+  readonly mayBeCold?: boolean;
 }
 
 /** Only an inner page with at most two children may exceed this. It is small because children are searched linearly. */

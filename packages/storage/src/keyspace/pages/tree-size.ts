@@ -25,7 +25,7 @@ export function treeBytes(
   const path = new TreePath(pages, shape);
   let bytesEach = 0;
   for (let sample = 0; sample < SAMPLES; sample += 1) {
-    path.toRank(root, Math.floor(((sample + 0.5) / SAMPLES) * root.count));
+    path.toUnreadLeaf(root, Math.floor(((sample + 0.5) / SAMPLES) * root.count));
     bytesEach += pageBytes(path.leafId) / path.leafCount;
     for (let height = 1; height <= root.height; height += 1) {
       const below = height === root.height ? root.count : path.counts[height + 1];

@@ -129,10 +129,11 @@ export class TreeWalk implements TreeElement {
 
   #enterLeaf(): boolean {
     const { entries } = this.#pages.live.store;
-    let leaf: EntryRef;
-    if (this.#nextChild < this.#childrenEnd) {
-      const at = this.#nextChild;
-      leaf = this.#pages.find(innerPageId(this.#children, at));
+    const at = this.#nextChild;
+    let leaf: EntryRef =
+      at < this.#childrenEnd ? this.#pages.find(innerPageId(this.#children, at)) : 0;
+    // A cold leaf is reached through the path, which gives the read-ahead hint its position.
+    if (leaf !== 0 && !entries.wide.isCold(leaf)) {
       this.#nextRank += innerCount(this.#children, at);
       this.#nextChild = innerEnd(this.#children, at);
     } else {

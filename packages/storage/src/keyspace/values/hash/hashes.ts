@@ -83,6 +83,7 @@ export class Hashes {
       keyBytesMin: HASH_PREFIX_BYTES,
       hashOffset: 0,
       leafBytesMax: 1000,
+      mayBeCold: true,
     });
     this.#walk = new TreeWalk(entries.pages, this.#tree.shape, this.#root);
     this.#name = new HashedKey(entries.live.hasher);

@@ -45,6 +45,7 @@ export class Lists {
     this.#entries = entries;
     this.#tree = new RowTree(entries.pages, {
       element: "value",
+      mayBeCold: true,
       get leafBytesMax() {
         return leafBytesMax(limits.listPackedSize);
       },

@@ -19,6 +19,7 @@ export const SET_SHAPE: TreeShape = {
   keyBytesMin: HASH_PREFIX_BYTES,
   hashOffset: 0,
   leafBytesMax: 1000,
+  mayBeCold: true,
 };
 
 /** Encodings of integers, by the bytes that each takes. */

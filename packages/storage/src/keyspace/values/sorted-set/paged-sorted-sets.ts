@@ -51,11 +51,13 @@ export class PagedSortedSets {
       hashOffset: 0,
       valueBytes: SCORE_BYTES,
       leafBytesMax: LEAF_BYTES_MAX,
+      mayBeCold: true,
     });
     this.#order = new PageTree(entries.pages, {
       element: "key",
       keyBytesMin: SCORE_BYTES,
       leafBytesMax: LEAF_BYTES_MAX,
+      mayBeCold: true,
     });
     this.#leaves = new TreePath(entries.pages, this.#order.shape);
     this.trees = new TreesInValue(entries, [this.#scores, this.#order]);

@@ -47,14 +47,19 @@ export class RowCheck {
   #row(rank: number): void {
     const rows = this.#rows;
     const sizes = this.#sizes;
-    rows.seek(this.#head.rows, rank);
     sizes.seek(this.#head.sizes, rank);
-    const { buffer, keyStart, keyEnd, valueStart, valueEnd } = rows.at;
     const { at } = sizes;
+    const size = this.#size.read(at.buffer, at.valueStart);
+    rows.at.toUnreadLeaf(this.#head.rows, rank);
+    if (rows.at.isLeafCold) {
+      this.#entries += size.entries;
+      return;
+    }
+    rows.at.toRankInLeaf(this.#head.rows, rank);
+    const { buffer, keyStart, keyEnd, valueStart, valueEnd } = rows.at;
     const isSame = at.buffer.compare(buffer, keyStart, keyEnd, at.keyStart, at.keyEnd) === 0;
     demand(isSame, "a row is not counted");
     checkStrings(buffer, valueStart, valueEnd);
-    const size = this.#size.read(at.buffer, at.valueStart);
     const reader = this.#reader;
     reader.open(buffer, keyStart, valueStart, valueEnd);
     let deleted = 0;

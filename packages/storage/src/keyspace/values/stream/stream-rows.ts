@@ -1,6 +1,6 @@
 /**
  * Finds, adds, deletes and trims the entries of a stream. They are stored in rows, which correspond to Redis' stream
- * nodes (`stream-row.ts`). Each row is one page (leaf) of a tree.
+ * nodes (`stream-row.ts`). Each row is one page (leaf) of a tree, until it is merged with others for the disk.
  */
 import { NARROW_CONTENT_BYTES_MAX } from "../../entries/entry-layout.ts";
 import { compareBytes } from "../../pages/byte-order.ts";

@@ -43,7 +43,11 @@ export class StreamTrees implements PagedValue {
     const pairs = (): PageTree =>
       new PageTree(pages, { element: "pair", leafBytesMax: LEAF_BYTES });
     this.#entries = entries;
-    this.rows = new PageTree(pages, { element: "pair", leafBytesMax: ROW_LEAF_BYTES });
+    this.rows = new PageTree(pages, {
+      element: "pair",
+      leafBytesMax: ROW_LEAF_BYTES,
+      mayBeCold: true,
+    });
     this.sizes = new PageTree(pages, {
       element: "pair",
       elementBytes: 2 + STREAM_ID_BYTES + ROW_SIZE_BYTES,
@@ -118,7 +122,7 @@ export class StreamTrees implements PagedValue {
   /** Like `check`, but only for the rows and their counters. */
   checkEntries(head: StreamHead): number {
     const pages =
-      this.#checkPairs(this.rows, head.rows, STREAM_ID_BYTES, null) +
+      checkTree(this.#entries.pages, this.rows.shape, head.rows) +
       this.#checkPairs(this.sizes, head.sizes, STREAM_ID_BYTES, [ROW_SIZE_BYTES]);
     new RowCheck(this.rows, this.sizes, head).run();
     return pages;

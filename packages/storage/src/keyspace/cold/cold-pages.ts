@@ -1,0 +1,297 @@
+/**
+ * Moves the leaves of collections into segments. Adjacent leaves are merged on the way, so a small collection becomes one
+ * page with one stub, and a large one needs a stub for every 16 KB. Inner pages and the key's entry stay in memory.
+ *
+ * A *position* counts the elements of a value's movable trees, one tree after the other.
+ */
+import { HAS_PAGES } from "../entries/live-entries.ts";
+import { HASH_END } from "../entries/hash.ts";
+import type { EntryRef } from "../entries/ports.ts";
+import { walkLeaves, walkOnward } from "../pages/leaf-walks.ts";
+import { readPageId } from "../pages/page-id.ts";
+import type { Pages } from "../pages/pages.ts";
+import { TreeRoot } from "../pages/tree-root.ts";
+import type { CollectionEntries } from "../values/collection-entries.ts";
+import type { Collections } from "../values/collections.ts";
+import type { TreePlace } from "../values/paged-value.ts";
+import { pagedValueOf } from "../values/stored-types.ts";
+import { UNFINISHED_TREES } from "../values/unfinished-trees.ts";
+import { TYPE_MASK, ValueType } from "../values/value-type.ts";
+import type { ColdSegments } from "./cold-segments.ts";
+import type { ColdPlace } from "./ports.ts";
+
+/** A merged leaf still fits into a block of the arena when a write makes it resident. */
+export const MERGED_BYTES_MAX = 16_000;
+/** A leaf is searched from its start. */
+export const MERGED_ELEMENTS_MAX = 512;
+/** About this much of each end of a list, and of the end of a stream, does not count as backlog. */
+export const QUEUE_END_BYTES: number = 1024 * 1024;
+
+/** The leaves that hold the positions from `from` up to, but excluding, `to`. */
+export interface PageRange {
+  readonly from: number;
+  readonly to: number;
+}
+
+export interface PageRun extends PageRange {
+  /** The size of the leaves in the range that can move. */
+  readonly bytes: number;
+  /** These leaves are far from the ends at which a list or stream is used. */
+  readonly isBacklog: boolean;
+  /** The range reaches the end of the value. */
+  readonly isLast: boolean;
+}
+
+/** The sizes of the merged leaves that may move. */
+export interface MovedSizes {
+  readonly bytesMin: number;
+  readonly bytesMax: number;
+}
+
+/** Adjacent resident leaves of one parent, which move as one page. A cold leaf is a group of 0 bytes. */
+interface Group {
+  readonly place: TreePlace;
+  readonly parentId: number;
+  readonly ids: number[];
+  readonly position: number;
+  /** The rank of the first element, and the number of elements in the tree. */
+  readonly rank: number;
+  readonly treeCount: number;
+  count: number;
+  bytes: number;
+}
+
+export class ColdPages {
+  readonly #entries: CollectionEntries;
+  readonly #pages: Pages;
+  readonly #collections: Collections;
+  readonly #segments: ColdSegments;
+  readonly #root: TreeRoot = new TreeRoot();
+
+  constructor(entries: CollectionEntries, collections: Collections, segments: ColdSegments) {
+    this.#entries = entries;
+    this.#pages = entries.pages;
+    this.#collections = collections;
+    this.#segments = segments;
+  }
+
+  /** The number of cold pages. */
+  get count(): number {
+    return this.#pages.live.store.entries.wide.coldCount;
+  }
+
+  /** Whether the key's value has pages of a kind that can move. */
+  areIn(ref: EntryRef): boolean {
+    return this.#layoutOf(ref).some(isMovable);
+  }
+
+  /** Null unless the page exists and is in a sealed segment. */
+  placeOf(id: number): ColdPlace | null {
+    const { wide } = this.#pages.live.store.entries;
+    const page = this.#pages.lookup(id);
+    return page !== 0 && wide.isCold(page) ? this.#segments.placeOf(wide.stubOf(page)) : null;
+  }
+
+  /** Visits the value's leaves that are in sealed segments. `rootsOnly` skips the trees that have more than one leaf. */
+  forEachPlace(
+    ref: EntryRef,
+    visit: (place: ColdPlace, id: number) => void,
+    rootsOnly = false,
+  ): void {
+    if (this.count === 0) return;
+    for (const tree of this.#layoutOf(ref)) {
+      if (!isMovable(tree) || (this.#rootOf(ref, tree).height > 0 && rootsOnly)) continue;
+      walkLeaves(this.#pages, this.#root, 0, (id) => {
+        const place = this.placeOf(id);
+        if (place !== null) visit(place, id);
+        return true;
+      });
+    }
+  }
+
+  /** Whether the leaf in the middle of the value is cold, which stands for the whole value in reports. */
+  isMiddleCold(ref: EntryRef): boolean {
+    const tree = this.#layoutOf(ref).find(isMovable);
+    if (tree === undefined) return false;
+    const root = this.#rootOf(ref, tree);
+    const { wide } = this.#pages.live.store.entries;
+    let isCold = false;
+    walkLeaves(this.#pages, root, Math.floor(root.count / 2), (id) => {
+      isCold = wide.isCold(this.#pages.find(id));
+      return false;
+    });
+    return isCold;
+  }
+
+  /**
+   * The read-ahead hint. If `missed` is the leaf that a tree was about to read, returns the cold leaves among the next
+   * `bytesMax` in the direction of that walk. Call it after the rollback, and before any other use of the keyspace.
+   */
+  placesAfter(missed: ColdPlace, bytesMax: number): ColdPlace[] {
+    const pages = this.#pages;
+    const places: ColdPlace[] = [];
+    const last = pages.lastColdLeaf && this.placeOf(pages.lastColdLeaf.leafId);
+    if (last?.segmentId !== missed.segmentId || last.offsetBytes !== missed.offsetBytes) return [];
+    let bytes = 0;
+    walkOnward(pages, pages.lastColdLeaf!, (id) => {
+      bytes += pages.live.store.entries.valueLength(pages.find(id));
+      if (bytes > bytesMax) return false;
+      const place = this.placeOf(id);
+      if (place !== null) places.push(place);
+      return true;
+    });
+    return places;
+  }
+
+  /**
+   * Visits the pages in these sealed segments, among about `count` pages of all collections, including deleted ones. Returns the next cursor,
+   * or 0 at the end.
+   */
+  scan(
+    cursor: number,
+    count: number,
+    segmentIds: ReadonlySet<number>,
+    visit: (place: ColdPlace, id: number) => void,
+  ): number {
+    const { index, entries } = this.#pages.live.store;
+    const { wide } = entries;
+    const next = index.walk(cursor, count, (page) => {
+      if (wide.isCold(page) && segmentIds.has(wide.segmentIdOf(page))) {
+        const id = readPageId(entries.keyBuffer(page), entries.keyStart(page));
+        visit(this.#segments.placeOf(wide.stubOf(page))!, id);
+      }
+      return true;
+    });
+    return next === HASH_END ? 0 : next;
+  }
+
+  /** Finds the next leaves that can move. The run ends with `runBytes` of them, or after `leavesMax` leaves of any kind. */
+  findRun(
+    ref: EntryRef,
+    from: number,
+    limits: MovedSizes & { readonly runBytes: number; readonly leavesMax: number },
+  ): PageRun {
+    const type = this.#entries.live.store.entries.typeByte(ref) & TYPE_MASK;
+    const run = { from, to: from, bytes: 0, isBacklog: false, isLast: false };
+    let leaves = 0;
+    run.isLast = this.#forEachGroup(ref, from, (group) => {
+      if (run.bytes >= limits.runBytes || leaves >= limits.leavesMax) return false;
+      if (group.bytes >= limits.bytesMin && group.bytes <= limits.bytesMax) {
+        const isBacklog = isBacklogOf(type, group);
+        if (run.bytes === 0) run.from = group.position;
+        else if (isBacklog !== run.isBacklog) return false;
+        run.isBacklog = isBacklog;
+        run.bytes += group.bytes;
+      }
+      leaves += group.ids.length;
+      run.to = group.position + group.count;
+      return true;
+    });
+    return run;
+  }
+
+  /** Moves the resident leaves of a range to the open segment, `bytesMax` of them at most. It reads nothing from disk. */
+  spill(ref: EntryRef, { from, to }: PageRange, sizes: MovedSizes, segmentBytes: number): void {
+    const groups: Group[] = [];
+    let leftBytes = sizes.bytesMax;
+    this.#forEachGroup(ref, from, (group) => {
+      if (group.position >= to) return false;
+      if (group.bytes < sizes.bytesMin || group.bytes > leftBytes) return true;
+      leftBytes -= group.bytes;
+      groups.push(group);
+      return true;
+    });
+    const { live } = this.#entries;
+    for (const { place, ids, rank } of groups) {
+      this.#store(ids, segmentBytes);
+      if (ids.length === 1) continue;
+      const root = this.#rootOf(ref, place);
+      place.tree.absorbLeaves(root, rank, ids.length - 1);
+      live.prepareWrite(ref);
+      root.write(this.#entries.bytesOf(ref), place.offset);
+    }
+  }
+
+  /** Appends a cold page to the open segment again. Throws COLD_UNREADABLE. */
+  relocate(id: number, segmentBytes: number): void {
+    this.#store([id], segmentBytes);
+  }
+
+  /** Gives the first of these pages a stub for the bytes of all of them. */
+  #store(ids: readonly number[], segmentBytes: number): void {
+    const pages = this.#pages;
+    const { entries } = pages.live.store;
+    const parts = ids.map((id) => {
+      const page = pages.find(id);
+      const start = entries.valueStart(page);
+      return entries.valueBuffer(page).subarray(start, start + entries.valueLength(page));
+    });
+    const bytes = parts.length === 1 ? parts[0] : Buffer.concat(parts);
+    pages.live.relocate(pages.find(ids[0]), this.#segments.append(bytes, segmentBytes));
+    if (this.#segments.openBytes >= segmentBytes) this.#segments.seal();
+  }
+
+  /** Returns false if `visit` has ended the walk by returning false. */
+  #forEachGroup(ref: EntryRef, from: number, visit: (group: Group) => boolean): boolean {
+    const pages = this.#pages;
+    const { entries } = pages.live.store;
+    let base = 0;
+    for (const place of this.#layoutOf(ref)) {
+      if (!isMovable(place)) continue;
+      const root = this.#rootOf(ref, place);
+      const treeCount = root.count;
+      const first = base;
+      let open = null as Group | null;
+      const isWalked = walkLeaves(pages, root, from - first, (id, rank, count, parentId) => {
+        const page = pages.find(id);
+        const bytes = entries.wide.isCold(page) ? 0 : entries.valueLength(page);
+        if (open?.parentId === parentId && mayMerge(open, bytes, count)) {
+          open.ids.push(id);
+          open.bytes += bytes;
+          open.count += count;
+          return true;
+        }
+        const closed = open;
+        const position = first + rank;
+        open = { place, parentId, ids: [id], position, rank, treeCount, count, bytes };
+        return closed === null || visit(closed);
+      });
+      if (!isWalked || (open !== null && !visit(open))) return false;
+      base += treeCount;
+    }
+    return true;
+  }
+
+  #layoutOf(ref: EntryRef): readonly TreePlace[] {
+    const typeByte = this.#entries.live.store.entries.typeByte(ref);
+    if ((typeByte & HAS_PAGES) === 0) return NO_TREES;
+    if (typeByte !== UNFINISHED_TREES) return pagedValueOf(this.#collections, typeByte).layout;
+    return this.#collections.unfinished.layoutOf(this.#entries.bytesOf(ref)[0])!;
+  }
+
+  /** The result is reused by the next call. Every value has the roots of all its movable trees. */
+  #rootOf(ref: EntryRef, { offset }: TreePlace): TreeRoot {
+    const { entries } = this.#entries.live.store;
+    return this.#root.read(entries.valueBuffer(ref), entries.valueStart(ref) + offset);
+  }
+}
+
+const NO_TREES: readonly TreePlace[] = [];
+
+function isMovable({ tree }: TreePlace): boolean {
+  return tree.shape.mayBeCold === true;
+}
+
+function mayMerge(group: Group, bytes: number, count: number): boolean {
+  const fits =
+    group.bytes + bytes <= MERGED_BYTES_MAX && group.count + count <= MERGED_ELEMENTS_MAX;
+  return fits && group.bytes > 0 && bytes > 0;
+}
+
+/** Estimates the distance to the ends from the size of the group's own elements. */
+function isBacklogOf(type: number, { rank, count, treeCount, bytes }: Group): boolean {
+  const later = treeCount - rank - count;
+  const distance = type === ValueType.List ? Math.min(rank, later) : later;
+  const isQueue = type === ValueType.List || type === ValueType.Stream;
+  return isQueue && (distance * bytes) / count >= QUEUE_END_BYTES;
+}
