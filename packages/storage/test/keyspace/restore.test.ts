@@ -107,7 +107,7 @@ describe("restore", () => {
     const key = record("a", "1");
     const wrong: [Buffer, RegExp][] = [
       [Buffer.from("REDIS0011xxx"), /does not begin as one/u],
-      [Buffer.from("FKS\x06\0\0\0\0\0\0\0\0"), /version 7/u],
+      [Buffer.from("FKS\x07\0\0\0\0\0\0\0\0"), /version 7/u],
       [Buffer.concat([start(1), Buffer.from([3])]), /unknown kind 3/u],
       [Buffer.from("FKS\x03\x01\0\0\0\0\0\0\0\x09"), /unknown kind 9/u],
       [Buffer.concat([start(1), Buffer.from([0])]), /unknown kind 0/u],
