@@ -97,7 +97,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/e2e/{bench-leader,planned-stop,refusals,restarts,state-check,embedding/cluster}",
     "test/e2e/shards/{large-values,operating,local-clusters,backup,semantic-cache}",
     "test/e2e/standby/{one-shard,promotions,shards}",
-    "test/e2e/tiering/{repair,semantic-cache,shards,spilling}",
+    "test/e2e/tiering/{collections,repair,semantic-cache,shards,spilling}",
     "test/e2e/peers/{discovery,joining-node,peer-rotation}",
     "test/security/at-rest/cold-values",
     "test/security/tls/{bad-files-boot,bad-files-reload,expiry,handshakes}",

@@ -62,7 +62,7 @@ export { shortageOf } from "./disk/errors.ts";
 export type { Shortage, StorageErrorCode } from "./disk/errors.ts";
 export * from "./keyspace/api.ts";
 export { COLD_VALUE_BYTES_MIN } from "./keyspace/cold/cold-entries.ts";
-export type { PageRange, PageRun } from "./keyspace/cold/cold-pages.ts";
+export type { PageRange, PageRun, RunLimits } from "./keyspace/cold/cold-pages.ts";
 export { segmentsOf } from "./keyspace/cold/ports.ts";
 export { readStub } from "./keyspace/entries/cold-stub.ts";
 export { copyBytes } from "./keyspace/entries/copy-bytes.ts";

@@ -4,26 +4,28 @@
  *
  *     node --conditions=@ferrite/source test/promises/stored-tiering/record.ts COMMIT [PROGRAM]
  *
- * PROGRAM is the absolute path of that commit's program (default: this checkout's).
+ * PROGRAM is the absolute path of that commit's program (default: this checkout's). With the name `cold-pages` in place of a
+ * commit, the values are collections with pages.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { LEVEL_0_3 } from "../../../packages/node/src/engine/feature-level.ts";
+import { LEVEL_0_3, LEVEL_0_4 } from "../../../packages/node/src/engine/feature-level.ts";
 import { FERRITE, until } from "../../e2e/harness/cluster.ts";
 import { pack } from "../stored-data/pack.ts";
 import { reachLevel, withNode } from "../stored-search/sample.ts";
-import { isDeleted, KEY_COUNT, sampleOf } from "./sample.ts";
+import { isDeleted, KEY_COUNT, pagedSampleOf, sampleOf } from "./sample.ts";
 
 const [name = "", program = FERRITE] = process.argv.slice(2);
 if (!/^[\w.-]+$/.test(name)) throw new Error("name the commit: record.ts COMMIT [PROGRAM]");
+const hasPages = name === "cold-pages";
 const folder = mkdtempSync(join(tmpdir(), "ferrite-record-"));
 try {
   await withNode(program, folder, async (ask) => {
-    await reachLevel(ask, LEVEL_0_3);
-    await ask("CONFIG SET maxmemory 256kb maxdisk 1gb");
+    await reachLevel(ask, hasPages ? LEVEL_0_4 : LEVEL_0_3);
+    await ask(`CONFIG SET maxmemory ${hasPages ? "1mb" : "256kb"} maxdisk 1gb`);
     for (let key = 0; key < KEY_COUNT; key++) {
-      await ask(sampleOf(key)[0]);
+      await ask((hasPages ? pagedSampleOf : sampleOf)(key)[0]);
       if (key === KEY_COUNT / 2) await ask("SAVE");
     }
     const written = async (): Promise<string> =>

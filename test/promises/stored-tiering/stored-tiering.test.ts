@@ -5,17 +5,20 @@ import { expect, it, onTestFinished } from "vitest";
 import { FERRITE } from "../../e2e/harness/cluster.ts";
 import { unpack } from "../stored-data/unpack.ts";
 import { withNode } from "../stored-search/sample.ts";
-import { isDeleted, KEY_COUNT, sampleOf } from "./sample.ts";
+import { isDeleted, KEY_COUNT, pagedSampleOf, sampleOf } from "./sample.ts";
 
-it("opens the cold values of release 0.3.0", async () => {
+it.each([
+  ["the cold values of release 0.3.0", "efd6799", sampleOf],
+  ["cold pages", "cold-pages", pagedSampleOf],
+])("opens %s", async (_title, name, sample) => {
   const folder = mkdtempSync(join(tmpdir(), "ferrite-stored-tiering-"));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  unpack(join(import.meta.dirname, "efd6799.tar.gz"), folder);
+  unpack(join(import.meta.dirname, `${name}.tar.gz`), folder);
   const kept = Array.from({ length: KEY_COUNT }, (_, key) => key).filter((key) => !isDeleted(key));
   for (let start = 0; start < 2; start++) {
     await withNode(FERRITE, folder, async (ask) => {
       expect(await ask("DBSIZE")).toBe(kept.length);
-      for (const [, read, reply] of kept.map(sampleOf)) expect(await ask(read)).toEqual(reply);
+      for (const [, read, reply] of kept.map(sample)) expect(await ask(read)).toEqual(reply);
       expect(Number(/cold_keys:(\d+)/.exec(String(await ask("INFO tiering")))![1])).toBeGreaterThan(
         500,
       );

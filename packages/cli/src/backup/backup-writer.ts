@@ -6,6 +6,7 @@ import { crc32 } from "node:zlib";
 import {
   BackupError,
   holdsValue,
+  oncePerKey,
   isIntact,
   openBackup,
   readSegments,
@@ -53,7 +54,8 @@ export async function writePart(
   part: HeldPart,
   writing: PartWriting,
 ): Promise<BackupFile> {
-  const { place, secret, memoryBytesMax, onStored, onLost } = writing;
+  const { place, secret, memoryBytesMax, onStored } = writing;
+  const onLost = oncePerKey(writing.onLost);
   const { session, held, cold, readSegment } = part;
   const segments = cold?.segments ?? [];
   const stubs = new SnapshotStubs(segments, () => readHeldBackup(session, held));
@@ -64,6 +66,7 @@ export async function writePart(
           ...writing,
           cold,
           readSegment,
+          onLost,
           stubsOf: (segment) => stubs.of(segment),
         });
   const inline = added === null ? segments : [];

@@ -25,7 +25,7 @@ export function valueOf(seed: string, length: number): string {
   return `${MARK}${noise}`.slice(0, length);
 }
 
-/** Writes about 200 KiB, which fills several segments. A second round with the same prefix overwrites the strings. */
+/** Writes about 350 KiB, which fills several segments. A second round with the same prefix overwrites the strings. */
 export function writesOf(prefix: string, round = 0): Requests {
   const parts = (seed: string): string[] =>
     Array.from({ length: 12 }, (_, at) => valueOf(`${prefix} ${seed} ${at}`, 40));
@@ -35,6 +35,26 @@ export function writesOf(prefix: string, round = 0): Requests {
     ["ZADD", `${prefix}:sorted`, ...parts("sorted").flatMap((part, at) => [String(at), part])],
     ["DEL", `${prefix}:list`],
     ["RPUSH", `${prefix}:list`, ...parts("list")],
+    [
+      "HSETEX",
+      `${prefix}:session`,
+      "PXAT",
+      "4102444800000",
+      "FIELDS",
+      "1",
+      "cart",
+      valueOf(prefix, 4000),
+    ],
+    ["DEL", `${prefix}:queue`, `${prefix}:stream`],
+    // The pages of these two are in several segments.
+    ["RPUSH", `${prefix}:queue`, ...parts("queue").map((part) => valueOf(part, 6000))],
+    ...parts("stream").map((part, at) => [
+      "XADD",
+      `${prefix}:stream`,
+      `${at + 1}`,
+      "body",
+      valueOf(part, 6000),
+    ]),
     ["JSON.SET", `${prefix}:json`, "$", JSON.stringify({ parts: parts("json") })],
     ["SET", `${prefix}:resident`, "short"],
     ["SET", `${prefix}:large`, valueOf(`${prefix} large ${round}`, 70_000)],

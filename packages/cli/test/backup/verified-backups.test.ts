@@ -339,6 +339,18 @@ describe("with a value that is lost on the node", () => {
     await tiered.ferrite(["export", "deleted.rdb", "--port", tiered.port]);
     expect(await imported("deleted.rdb")).toEqual(await tiered.expected());
   });
+
+  it("a collection that has lost several pages is named once", async () => {
+    for (const at of [0, 11]) loseValue("a:queue", valueOf(valueOf(`a queue ${at}`, 40), 6000));
+    for (const target of ["pages/", "pages.backup"]) {
+      const { errors, report } = await backUp([target]);
+      expect([lostKeysIn(errors), report["lost_keys"]]).toEqual([["0 a:queue"], 1]);
+      expect(await salvage(target)).toEqual(["0 a:queue"]);
+    }
+    const errors = await tiered.failure(["export", "pages.rdb", "--port", tiered.port]);
+    expect(lostKeysIn(errors)).toEqual(["0 a:queue"]);
+    expect(await imported("pages.rdb")).toEqual(await expectedWithout(["0 a:queue"]));
+  });
 });
 
 describe("with an archived log after a backup that lacks a value", () => {

@@ -13,6 +13,7 @@ export { OfflineSegments } from "./offline-segments.ts";
 export {
   gather,
   holdsValue,
+  oncePerKey,
   isIntact,
   readSegments,
   totalSegmentBytes,

@@ -1,7 +1,7 @@
 /** Restores a backup as the data directory of a new cluster. */
 import { rmSync } from "node:fs";
 import { basename } from "node:path";
-import { lockDataDirectory, NodeFileSystem, type EntryRef, type Keyspace } from "@ferrite/storage";
+import { lockDataDirectory, NodeFileSystem } from "@ferrite/storage";
 import type { Logger } from "pino";
 import type { NodeConfig } from "../../config/node-config.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
@@ -11,8 +11,11 @@ import {
   holdsValue,
   isIntact,
   keyAt,
+  oncePerKey,
+  partsBySegment,
   readSegments,
   refuseLost,
+  type ColdPart,
   type OnLost,
 } from "../export/segment-reading.ts";
 import { openState, type SegmentFolder } from "./backup-segments.ts";
@@ -58,29 +61,17 @@ export async function loadBackup(
   const machine = emptyState(header.clusterId, header.configuration, [], segments ?? undefined);
   await loadState(machine, header, snapshot, onInvalid);
   const { keyspace } = machine;
-  let refs: ReadonlyMap<number, readonly EntryRef[]> | null = null;
+  let parts: ReadonlyMap<number, readonly ColdPart[]> | null = null;
+  const report = oncePerKey(onLost);
   for await (const { segment, bytes } of readSegments(sealedSegments(machine), readSegment)) {
     segments?.sealed(segment, bytes);
     if (isIntact(segment, bytes)) continue;
-    refs ??= coldEntriesBySegment(keyspace);
-    for (const ref of refs.get(segment.id) ?? []) {
-      if (!holdsValue(bytes, keyspace.cold.placeOf(ref)!)) onLost(keyAt(keyspace, ref));
+    parts ??= partsBySegment(keyspace, keyspace.cold.segments.sealed.keys());
+    for (const { ref, place } of parts.get(segment.id)!) {
+      if (!holdsValue(bytes, place)) report(keyAt(keyspace, ref));
     }
   }
   return machine;
-}
-
-function coldEntriesBySegment(keyspace: Keyspace): ReadonlyMap<number, readonly EntryRef[]> {
-  const refs = new Map(
-    Array.from(keyspace.cold.segments.sealed.keys(), (id) => [id, [] as EntryRef[]]),
-  );
-  let cursor = 0n;
-  do {
-    cursor = keyspace.scanAll(cursor, 1, 0, (ref) => {
-      refs.get(keyspace.cold.segmentIdOf(ref))?.push(ref);
-    });
-  } while (cursor !== 0n);
-  return refs;
 }
 
 /** @throws BackupError DIRECTORY if it is not empty */

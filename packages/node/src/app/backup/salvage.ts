@@ -1,6 +1,6 @@
 /** Saves the readable values of corrupt segments in a survivor or a backup, because no peer is left to repair them. */
-import { KeyspaceError, type Keyspace } from "@ferrite/storage";
-import { keyAt, type LostKey, type OnLost } from "../export/segment-reading.ts";
+import { KeyspaceError, type ColdPlace, type Keyspace } from "@ferrite/storage";
+import { keyAt, partsBySegment, type OnLost } from "../export/segment-reading.ts";
 import type { OfflineSegments } from "./offline-segments.ts";
 
 export interface Salvaged {
@@ -26,35 +26,34 @@ export function salvageSegments(
     corruptSizes.set(segment.id, segment.sizeBytes);
   }
   if (problems.length === 0) return { problems, lostKeys: 0 };
-  // The scan does not visit flushed keys, whose stubs would keep a corrupt segment in use.
+  // The scan does not visit flushed keys and deleted collections, whose stubs would keep a corrupt segment in use.
   while (keyspace.hasWaste) keyspace.makeRoom(true);
-  const keys: (LostKey & { segmentBytes: number })[] = [];
-  let cursor = 0n;
-  do {
-    cursor = keyspace.scanAll(cursor, 1, 0, (ref) => {
-      const segmentBytes = corruptSizes.get(cold.segmentIdOf(ref));
-      if (segmentBytes !== undefined) keys.push({ ...keyAt(keyspace, ref), segmentBytes });
-    });
-  } while (cursor !== 0n);
+  const parts = [...partsBySegment(keyspace, corruptSizes.keys()).values()]
+    .flat()
+    .map(({ ref, place, pageId }) => ({ key: keyAt(keyspace, ref), place, pageId }));
   let lostKeys = 0;
-  for (const { database, name, segmentBytes } of keys) {
-    keyspace.database = database;
+  for (const { key, place, pageId } of parts) {
+    const { name } = key;
+    keyspace.database = key.database;
     keyspace.makeRoom(false);
     const ref = keyspace.find(name, 0, name.length, 0);
-    if (isReadable(keyspace, ref)) {
-      cold.spill(ref, segmentBytes);
-      continue;
-    }
-    lostKeys += Number(keyspace.remove(name, 0, name.length, 0));
-    onLost?.({ database, name });
+    // The key has already lost another page.
+    if (ref === 0) continue;
+    const segmentBytes = corruptSizes.get(place.segmentId)!;
+    if (!isReadable(files, place)) {
+      lostKeys += Number(keyspace.remove(name, 0, name.length, 0));
+      onLost?.(key);
+    } else if (pageId === 0) cold.spill(ref, segmentBytes);
+    else cold.pages.relocate(pageId, segmentBytes);
   }
   keyspace.database = 0;
+  while (keyspace.hasWaste) keyspace.makeRoom(true);
   return { problems, lostKeys };
 }
 
-function isReadable(keyspace: Keyspace, ref: number): boolean {
+function isReadable(files: OfflineSegments, place: ColdPlace): boolean {
   try {
-    keyspace.valueBuffer(ref);
+    files.read(place);
     return true;
   } catch (error) {
     if (error instanceof KeyspaceError && error.code === "COLD_UNREADABLE") return false;

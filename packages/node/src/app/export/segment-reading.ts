@@ -3,6 +3,7 @@
  * snapshot, in the order of their IDs. The checksum in a stub decides whether a value is intact; that of the segment only
  * saves checking each value.
  */
+import { hash } from "node:crypto";
 import { crc32 } from "node:zlib";
 import type { ColdPlace, ColdSegment, EntryRef, Keyspace } from "@ferrite/storage";
 import { BackupError } from "./errors.ts";
@@ -52,6 +53,36 @@ export function keyAt(keyspace: Keyspace, ref: EntryRef): LostKey {
   const start = keyspace.keyStart(ref);
   const name = keyspace.keyBuffer(ref).subarray(start, start + keyspace.keyLength(ref));
   return { database: keyspace.databaseOf(ref), name: Buffer.from(name) };
+}
+
+/** A cold value, whose `pageId` is 0, or a cold page of a collection. */
+export interface ColdPart {
+  readonly ref: EntryRef;
+  readonly place: ColdPlace;
+  readonly pageId: number;
+}
+
+/** What the keys have in these segments, by segment ID. Flushed keys and deleted collections are omitted. */
+export function partsBySegment(
+  keyspace: Keyspace,
+  segmentIds: Iterable<number>,
+): ReadonlyMap<number, readonly ColdPart[]> {
+  const parts = new Map(Array.from(segmentIds, (id) => [id, [] as ColdPart[]]));
+  keyspace.scanAll(0n, Infinity, 0, (ref) => {
+    keyspace.cold.forEachPlace(ref, (place, pageId) => {
+      parts.get(place.segmentId)?.push({ ref, place, pageId });
+    });
+  });
+  return parts;
+}
+
+/** Reports each key once, because a collection may lose several pages. */
+export function oncePerKey(onLost: OnLost): OnLost {
+  const reported = new Set<string>();
+  return (key) => {
+    const name = `${key.database} ${hash("sha256", key.name, "base64")}`;
+    if (reported.size < reported.add(name).size) onLost(key);
+  };
 }
 
 export function isIntact({ sizeBytes, checksum }: ColdSegment, bytes: Buffer): boolean {

@@ -1,12 +1,6 @@
 /** Iterates over the keys of a streamed snapshot. */
 import { setImmediate } from "node:timers/promises";
-import {
-  Keyspace,
-  ValueType,
-  type ColdValues,
-  type EntryRef,
-  type SnapshotRecord,
-} from "@ferrite/storage";
+import { Keyspace, ValueType, type EntryRef, type SnapshotRecord } from "@ferrite/storage";
 import type { Exporter, StreamPart, ValueTypeSpec } from "../../engine/commands/value-type-spec.ts";
 import { typeName, VALUE_TYPES } from "../../engine/commands/value-types.ts";
 import { ANY_REDIS, canRead, OLDEST_SERVERS, type RdbTarget } from "../../engine/rdb/target.ts";
@@ -14,9 +8,8 @@ import { ValueOutput } from "../../engine/rdb/value-output.ts";
 import { ShardState } from "../../engine/shards/shard-state.ts";
 import type { StateHeader } from "../../engine/state-machine/state-header.ts";
 import { BackupError } from "./errors.ts";
+import { GatheredValues } from "./gathered-values.ts";
 import {
-  holdsValue,
-  isIntact,
   keyAt,
   readSegments,
   refuseLost,
@@ -63,7 +56,7 @@ export interface KeyReading {
 
 /**
  * Yields resident strings as they are read. Collections are buffered until the end, because their parts can be anywhere
- * in the snapshot. Cold values come last, with one segment in memory at a time. For a shard, yields only the keys in its
+ * in the snapshot. Cold values come last, each after the last segment that has a part of it. For a shard, yields only the keys in its
  * own slots. @throws BackupError, or KeyspaceError if the snapshot is truncated or corrupt
  */
 export async function* readStateKeys(
@@ -73,14 +66,8 @@ export async function* readStateKeys(
   const { target = ANY_REDIS, onlyUnreadableTypes = false } = reading;
   let timeMs = 0;
   let strings: StateKey[] = [];
-  let segmentBytes: Buffer = Buffer.alloc(0);
-  const coldValues: ColdValues = {
-    // Nothing is written to this keyspace.
-    sealed: () => undefined,
-    read: ({ offsetBytes, lengthBytes }) =>
-      segmentBytes.subarray(offsetBytes, offsetBytes + lengthBytes),
-  };
-  const keyspace = new Keyspace({ hashSeed: 0, coldValues });
+  const gathered = new GatheredValues();
+  const keyspace = new Keyspace({ hashSeed: 0, coldValues: gathered });
   const slots = new ShardState();
   const takeString = (record: Readonly<SnapshotRecord>): void => {
     const { buffer, keyStart, keyEnd, valueEnd, expireAtMs, database } = record;
@@ -112,29 +99,20 @@ export async function* readStateKeys(
   }
   reader.end();
   const encoder = new ValueEncoder(keyspace, { ...reading, target, timeMs });
-  const { sealed } = keyspace.cold.segments;
-  const refsBySegment = new Map(Array.from(sealed.keys(), (id) => [id, [] as EntryRef[]]));
   let visited = 0;
   for (const ref of visibleEntries(keyspace, slots)) {
-    const refs = refsBySegment.get(keyspace.cold.segmentIdOf(ref));
-    if (onlyUnreadableTypes) {
-      if (!hasForm(VALUE_TYPES[keyspace.type(ref)], target)) yield await encoder.keyOf(ref);
-    } else if (refs === undefined) yield await encoder.keyOf(ref);
-    else refs.push(ref);
+    const isDue = onlyUnreadableTypes
+      ? !hasForm(VALUE_TYPES[keyspace.type(ref)], target)
+      : !gathered.postpone(keyspace, ref);
+    if (isDue) yield await encoder.keyOf(ref);
     // Cold keys produce no output here, so nothing else would let a node's event loop run.
     if (++visited % KEYS_PER_TICK === 0) await setImmediate();
   }
   if (onlyUnreadableTypes) return;
-  const segments = Array.from(sealed.values(), ({ segment }) => segment);
+  const segments = Array.from(keyspace.cold.segments.sealed.values(), ({ segment }) => segment);
   const { readSegment = withoutSegments, onLost = refuseLost } = reading;
-  for await (const { segment, bytes } of readSegments(segments, readSegment)) {
-    segmentBytes = bytes;
-    const isPerfect = isIntact(segment, bytes);
-    for (const ref of refsBySegment.get(segment.id)!) {
-      if (isPerfect || holdsValue(bytes, keyspace.cold.placeOf(ref)!))
-        yield await encoder.keyOf(ref);
-      else onLost(keyAt(keyspace, ref));
-    }
+  for await (const contents of readSegments(segments, readSegment)) {
+    for (const ref of gathered.complete(keyspace, contents, onLost)) yield await encoder.keyOf(ref);
   }
 }
 

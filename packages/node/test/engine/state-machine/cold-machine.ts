@@ -1,6 +1,6 @@
 /** A state machine whose values can be moved to segments. It notes the reads that `NeededValues` has not foreseen. */
 import { EntryKind, type Entry } from "@ferrite/raft";
-import type { ColdPlace, ColdValues } from "@ferrite/storage";
+import type { ColdPlace, ColdValues, PageRange } from "@ferrite/storage";
 import {
   CheckedValues,
   CollectedBytes,
@@ -29,6 +29,7 @@ import {
 import { NeededValues } from "../../../src/engine/state-machine/needed-values.ts";
 import { encodeHeader, SnapshotReader } from "../../../src/engine/state-machine/snapshot-format.ts";
 import {
+  partRecord,
   SEGMENT_BYTES_MIN,
   spillRecord,
   type SpillParameters,
@@ -101,10 +102,35 @@ export class ColdMachine {
     return this.#apply(this.entry(BatchKind.Commands, bytes), hasClient);
   }
 
-  spill(keys: readonly string[], more: Partial<SpillParameters> = {}, database = 0): void {
-    const usual = { segmentBytes: SEGMENT_BYTES_MIN, compacts: false, isExhausted: false };
-    const records = [spillRecord({ ...usual, ...more }), ...keys.map((key) => Buffer.from(key))];
-    this.#apply(this.entry(BatchKind.Spill, records, database), false);
+  /** Moves the values of these keys, or `range` of their pages. A compaction also moves all cold pages. */
+  spill(
+    keys: readonly string[],
+    more: Partial<SpillParameters> = {},
+    database = 0,
+    range: PageRange = { from: 0, to: 2 ** 40 },
+  ): void {
+    const hasParts = this.machine.keyspace.cold.movesPages;
+    const usual = {
+      segmentBytes: SEGMENT_BYTES_MIN,
+      compacts: false,
+      isExhausted: false,
+      hasParts,
+    };
+    const part = more.compacts === true ? { from: 0, to: 0 } : range;
+    const records = keys.map((key) =>
+      hasParts ? partRecord(Buffer.from(key), part) : Buffer.from(key),
+    );
+    for (const id of more.compacts === true ? this.#coldPages().keys() : [])
+      records.push(partRecord(Buffer.alloc(0), { from: id, to: 0 }));
+    const first = spillRecord({ ...usual, ...more });
+    this.#apply(this.entry(BatchKind.Spill, [first, ...records], database), false);
+  }
+
+  #coldPages(): Map<number, ColdPlace> {
+    const { pages, segments } = this.machine.keyspace.cold;
+    const places = new Map<number, ColdPlace>();
+    pages.scan(0, Infinity, new Set(segments.sealed.keys()), (place, id) => places.set(id, place));
+    return places;
   }
 
   raiseLevel(level: number): void {
@@ -124,7 +150,8 @@ export class ColdMachine {
     const { keyspace } = this.machine;
     keyspace.cold.segments.seal();
     for (const key of keys) {
-      if (keyspace.cold.placeOf(findText(keyspace, key, 0)) === null)
+      const ref = findText(keyspace, key, 0);
+      if (keyspace.cold.placeOf(ref) === null && !keyspace.cold.pages.isMiddleCold(ref))
         throw new Error(`${key} has not moved`);
     }
   }
@@ -196,6 +223,8 @@ export class ColdMachine {
       membersChanged: () => undefined,
     };
     this.#needed = this.needed(entry);
+    // Nothing foresees which pages a command will read.
+    this.#needed.places.push(...this.#coldPages().values());
     this.#openId = this.machine.keyspace.cold.segments.openId;
     this.unforeseenReads = 0;
     this.machine.apply(entry, listener);

@@ -6,13 +6,11 @@ import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import { inDatabase } from "../../../src/engine/state-machine/command-record.ts";
 import { ColdMachine, request, transaction } from "./cold-machine.ts";
 
-const KEYS = ["string", "list", "set", "integers", "hash", "sorted", "json", "counter"].flatMap(
-  (name) => [`${name}0`, `${name}1`],
-);
-
 function words(count: number, word: (at: number) => string): string {
   return Array.from({ length: count }, (_, at) => word(at)).join(" ");
 }
+
+const PAD = "p".repeat(150);
 
 /** `A` is a key of the type and `B` the other one. `N` is a number below 100, and `ANY` is any key. */
 const COMMANDS: Readonly<Record<string, readonly string[]>> = {
@@ -56,8 +54,38 @@ const COMMANDS: Readonly<Record<string, readonly string[]>> = {
     ..."JSON.NUMINCRBY A $.count N;JSON.ARRAPPEND A $.items N;JSON.DEL A $.items[0]".split(";"),
     'JSON.MERGE A $ {"count":N}',
   ],
+  queue: [
+    `RPUSH A ${words(250, (at) => `${PAD}${at}`)}`,
+    ..."LPUSH A N;RPUSH A N;RPOP A N;LPOP A;LSET A N N;LTRIM A N -1;LTRIM A 0 1N;LINDEX A 1N".split(
+      ";",
+    ),
+    ...`LREM A 0 ${PAD}N;LINSERT A AFTER ${PAD}1N N;LMOVE A B LEFT RIGHT;LRANGE A N 1N`.split(";"),
+  ],
+  members: [
+    `SADD A ${words(250, (at) => `${PAD}${at}`)}`,
+    ...`SADD A N;SREM A ${PAD}N;SPOP A N;SMOVE A B ${PAD}N;SINTERCARD 2 A B`.split(";"),
+    ..."SINTERSTORE A A B;SDIFFSTORE B A B;SSCAN A N000000;SRANDMEMBER A 3".split(";"),
+  ],
+  session: [
+    `HSET A ${words(150, (at) => `field${at} ${PAD}${at}`)}`,
+    ..."HSET A fieldN N;HDEL A fieldN;HPEXPIRE A N1 FIELDS 2 fieldN field1N;HGETALL A".split(";"),
+    ..."HPERSIST A FIELDS 1 fieldN;HLEN A;HSCAN A N000000;HRANDFIELD A 2".split(";"),
+    `HSET A fieldN ${"long".repeat(5000)}`,
+  ],
+  ranking: [
+    `ZADD A ${words(200, (at) => `${at % 100} ${PAD}${at}`)}`,
+    ...`ZINCRBY A N ${PAD}N;ZPOPMAX A N;ZREMRANGEBYRANK A N 1N;ZRANK A ${PAD}N`.split(";"),
+    ..."ZRANGE A N 1N REV;ZINTERSTORE A 2 A B;ZRANGESTORE B A 0 1N;ZADD A N N".split(";"),
+  ],
+  stream: [
+    "EVAL for\tat=1,40\tdo\tredis.pcall('XADD',KEYS[1],at,'body',string.rep('b',900))end 1 A",
+    ...`XADD A N-* body ${PAD};XDEL A N;XTRIM A MINID N;XTRIM A MAXLEN ~ N;XRANGE A N +`.split(";"),
+    ..."XGROUP CREATE A g 0;XREADGROUP GROUP g c COUNT N STREAMS A >;XREVRANGE A N -".split(";"),
+    ..."XAUTOCLAIM A g d 0 N;XACKDEL A g IDS 1 N;XINFO STREAM A FULL".split(";"),
+  ],
   counter: [`PFADD A ${words(200, (at) => `N:${at}`)}`, "PFADD A N", "PFMERGE A B", "PFCOUNT A B"],
 };
+const KEYS = Object.keys(COMMANDS).flatMap((name) => [`${name}0`, `${name}1`]);
 const GENERIC = (
   "RENAME A B;RENAME A ANY;COPY A B REPLACE;COPY A A DB 1 REPLACE;MOVE A 1;PEXPIRE A N1;PERSIST A;" +
   "UNLINK A;SWAPDB 0 1;FLUSHDB ASYNC;RESTORE A 0 invalid REPLACE;OBJECT ENCODING A"
@@ -100,6 +128,10 @@ const records = fc.oneof(
 const steps = fc.record({
   records: fc.array(records, { minLength: 1, maxLength: 4 }),
   spilled: fc.subarray(KEYS),
+  range: fc.record({
+    from: fc.constantFrom(0, 0, 5, 100),
+    to: fc.constantFrom(8, 150, 1000, 1000),
+  }),
   compacts: fc.nat(4).map((number) => number === 0),
   database: fc.constantFrom(0, 0, 0, 1),
   seals: fc.boolean(),
@@ -111,16 +143,17 @@ const FILL = KEYS.map((key) => COMMANDS[key.slice(0, -1)][0].replace(" A ", ` ${
 const DUMPS = [0, 1].flatMap((at) => KEYS.map((key) => inDatabase(at, script(`DUMP ${key}`))));
 
 it("gives the same replies wherever the values are, and reads only those that it has foreseen", () => {
-  let coldSteps = 0;
+  let [coldSteps, pageSteps] = [0, 0];
   const property = fc.property(fc.array(steps, { minLength: 10, maxLength: 30 }), (all) => {
     const [plain, tiered, follower] = [new ColdMachine(), new ColdMachine(), new ColdMachine()];
     for (const node of [plain, tiered, follower]) node.apply(FILL);
     for (const step of all) {
       for (const node of [tiered, follower]) {
-        node.spill(step.spilled, { compacts: step.compacts }, step.database);
+        node.spill(step.spilled, { compacts: step.compacts }, step.database, step.range);
         expect(node.unforeseenReads).toBe(0);
         if (step.seals) node.machine.keyspace.cold.segments.seal();
       }
+      if (tiered.machine.keyspace.cold.pages.count > 0) pageSteps++;
       if (step.restarts) follower.restart();
       if (tiered.machine.keyspace.cold.segments.sealed.size > 0) coldSteps++;
       for (const node of [plain, tiered, follower]) node.timeMs += step.passedMs;
@@ -135,5 +168,5 @@ it("gives the same replies wherever the values are, and reads only those that it
     expect(follower.apply(DUMPS)).toBe(plain.apply(DUMPS));
   });
   fc.assert(property, { numRuns: scaled(100), endOnFailure: true });
-  expect(coldSteps).toBeGreaterThan(100);
+  expect(Math.min(coldSteps, pageSteps)).toBeGreaterThan(100);
 });

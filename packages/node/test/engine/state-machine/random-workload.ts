@@ -98,8 +98,10 @@ export class RandomWorkload {
     if (kind > 16) this.#renew(random.pick(KEYS));
     else if (kind < 3) {
       const [compacts, seals] = [random.oneIn(4), random.oneIn(2)];
+      const from = random.oneIn(2) ? 0 : random.below(700);
+      const range = { from, to: from + random.pick([1, 200, 2000]) };
       for (const node of this.nodes) {
-        node.spill(KEYS, { compacts }, database);
+        node.spill(KEYS, { compacts }, database, range);
         if (seals) node.machine.keyspace.cold.segments.seal();
       }
     } else if (kind === 3) {
@@ -137,7 +139,7 @@ export class RandomWorkload {
     const growth = count === 0 ? [] : (GROWTH[family]?.(count) ?? []);
     const lines = ["del @", ...VALUES[family], ...growth];
     if (family === "hash") {
-      // Without a deadline, a small hash stays packed and can move to disk.
+      // Without a deadline, a small hash stays packed.
       lines.splice(
         2,
         1,

@@ -38,6 +38,8 @@ export interface PageRun extends PageRange {
   readonly bytes: number;
   /** These leaves are far from the ends at which a list or stream is used. */
   readonly isBacklog: boolean;
+  /** The number of leaves that were passed to find the run. */
+  readonly leaves: number;
   /** The range reaches the end of the value. */
   readonly isLast: boolean;
 }
@@ -46,6 +48,12 @@ export interface PageRun extends PageRange {
 export interface MovedSizes {
   readonly bytesMin: number;
   readonly bytesMax: number;
+}
+
+/** A run ends with `runBytes` of leaves that can move, or after `leavesMax` leaves of any kind. */
+export interface RunLimits extends MovedSizes {
+  readonly runBytes: number;
+  readonly leavesMax: number;
 }
 
 /** Adjacent resident leaves of one parent, which move as one page. A cold leaf is a group of 0 bytes. */
@@ -155,6 +163,7 @@ export class ColdPages {
   ): number {
     const { index, entries } = this.#pages.live.store;
     const { wide } = entries;
+    if (this.count === 0) return 0;
     const next = index.walk(cursor, count, (page) => {
       if (wide.isCold(page) && segmentIds.has(wide.segmentIdOf(page))) {
         const id = readPageId(entries.keyBuffer(page), entries.keyStart(page));
@@ -165,17 +174,12 @@ export class ColdPages {
     return next === HASH_END ? 0 : next;
   }
 
-  /** Finds the next leaves that can move. The run ends with `runBytes` of them, or after `leavesMax` leaves of any kind. */
-  findRun(
-    ref: EntryRef,
-    from: number,
-    limits: MovedSizes & { readonly runBytes: number; readonly leavesMax: number },
-  ): PageRun {
+  /** Finds the next leaves that can move. */
+  findRun(ref: EntryRef, from: number, limits: RunLimits): PageRun {
     const type = this.#entries.live.store.entries.typeByte(ref) & TYPE_MASK;
-    const run = { from, to: from, bytes: 0, isBacklog: false, isLast: false };
-    let leaves = 0;
+    const run = { from, to: from, bytes: 0, leaves: 0, isBacklog: false, isLast: false };
     run.isLast = this.#forEachGroup(ref, from, (group) => {
-      if (run.bytes >= limits.runBytes || leaves >= limits.leavesMax) return false;
+      if (run.bytes >= limits.runBytes || run.leaves >= limits.leavesMax) return false;
       if (group.bytes >= limits.bytesMin && group.bytes <= limits.bytesMax) {
         const isBacklog = isBacklogOf(type, group);
         if (run.bytes === 0) run.from = group.position;
@@ -183,7 +187,7 @@ export class ColdPages {
         run.isBacklog = isBacklog;
         run.bytes += group.bytes;
       }
-      leaves += group.ids.length;
+      run.leaves += group.ids.length;
       run.to = group.position + group.count;
       return true;
     });

@@ -2,7 +2,7 @@
  * Samples and ranks eviction candidates. As in Redis, several keys are sampled per victim and the policy picks the
  * worst. Victims that are evicted together are chosen from one larger sample.
  */
-import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
+import type { EntryRef, KeyspaceApi, PageRange } from "@ferrite/storage";
 import type { EvictionPolicy } from "../../../engine/commands/setting-declarations.ts";
 import { isVolatileOnly } from "../../../engine/commands/memory-refusals.ts";
 import {
@@ -11,6 +11,11 @@ import {
   NODE_ACTOR_ID,
   NO_ORIGIN,
 } from "../../../engine/state-machine/batch.ts";
+import {
+  partRecord,
+  spillRecord,
+  type SpillParameters,
+} from "../../../engine/state-machine/spills.ts";
 
 /** The limit on the key names in one entry. */
 const ENTRY_BYTES_MAX = 256 * 1024;
@@ -19,7 +24,13 @@ export interface NamedKey {
   /** A copy of the key's bytes. */
   readonly key: Buffer;
   readonly database: number;
+  /** The pages that move to disk (see `partRecord`). Absent for a whole value. */
+  readonly part?: PageRange;
 }
+
+/** Above any staleness. A queue is used all the time, but only at its ends. */
+export const BACKLOG_RANK: number = 2 ** 32;
+const WHOLE_VALUE: PageRange = { from: 0, to: 0 };
 
 export interface Candidate extends NamedKey {
   /** The memory that evicting the key frees. */
@@ -67,22 +78,26 @@ const evictions = new BatchBuilder(BatchKind.Eviction);
 const spills = new BatchBuilder(BatchKind.Spill);
 
 /**
- * Builds one batch for each database of the keys, or a single one without keys. It evicts them, or with `spillRecord`
+ * Builds one batch for each database of the keys, or a single one without keys. It evicts them, or with `spill`
  * moves their values. Keys beyond the size limit are left out.
  */
 export function keyBatches<Key extends NamedKey>(
   keys: readonly Key[],
-  spillRecord: Buffer | null,
+  spill: SpillParameters | null,
 ): { readonly batch: Buffer; readonly named: readonly Key[] }[] {
-  const builder = spillRecord === null ? evictions : spills;
+  const builder = spill === null ? evictions : spills;
+  // Members below feature level 12 cannot read parts, but no page moves before that level.
+  const hasParts = keys.some(({ part }) => part !== undefined);
+  const first = spill && spillRecord({ ...spill, hasParts });
   const databases = keys.length === 0 ? [0] : [...new Set(keys.map(({ database }) => database))];
   return databases.map((database) => {
-    if (spillRecord !== null) builder.add(spillRecord, 0, spillRecord.length, NODE_ACTOR_ID);
+    if (first !== null) builder.add(first, 0, first.length, NODE_ACTOR_ID);
     const named: Key[] = [];
     for (const one of keys) {
       if (one.database !== database) continue;
-      if (named.length > 0 && builder.sizeBytes + one.key.length > ENTRY_BYTES_MAX) break;
-      builder.add(one.key, 0, one.key.length, NODE_ACTOR_ID);
+      const record = hasParts ? partRecord(one.key, one.part ?? WHOLE_VALUE) : one.key;
+      if (named.length > 0 && builder.sizeBytes + record.length > ENTRY_BYTES_MAX) break;
+      builder.add(record, 0, record.length, NODE_ACTOR_ID);
       named.push(one);
     }
     return { batch: builder.seal(NO_ORIGIN, database), named };

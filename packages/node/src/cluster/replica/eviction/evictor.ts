@@ -262,7 +262,10 @@ export class Evictor {
   }
 
   #append(victims: readonly Candidate[], spills: boolean): void {
-    for (const { batch, named } of keyBatches(victims, spills ? this.#spiller.record() : null)) {
+    for (const { batch, named } of keyBatches(
+      victims,
+      spills ? this.#spiller.parameters() : null,
+    )) {
       const index = this.#ports.append(batch);
       if (index === null) continue;
       const bytes = named.reduce((sum, victim) => sum + victim.bytes, 0);

@@ -1,14 +1,28 @@
 /**
- * Finds values that can move to disk. Most keys may be cold or too small, and nothing counts the others, because that
+ * Finds values and pages that can move to disk. Most keys may be cold or too small, and nothing counts the others, because that
  * would slow every write. The leader therefore scans, and concludes from a whole scan that there are too few.
+ *
+ * The scan notes each large collection that it passes. Their leaves are walked alongside the keys, so that a sample compares both.
  */
-import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
-import { copyKey, type Candidate } from "./candidates.ts";
+import {
+  COLD_VALUE_BYTES_MIN,
+  type EntryRef,
+  type KeyspaceApi,
+  type PageRun,
+  type RunLimits,
+} from "@ferrite/storage";
+import { withDatabase } from "../../../engine/commands/arguments/database.ts";
+import { BACKLOG_RANK, copyKey, type Candidate, type NamedKey } from "./candidates.ts";
 
-/** The keys that one round scans, which is well below a millisecond of work. */
+/** The keys that one round scans, and the leaves that it walks in large collections. Each is about a millisecond of work at most. */
 const SCANNED_KEYS = 4096;
+const WALKED_LEAVES = 4096;
 /** The scan stops in steps of this many keys when it has enough. */
 const STEP_KEYS = 256;
+/** A collection with more leaves counts as large. */
+const SMALL_LEAVES_MAX = 32;
+/** The scan of the keys pauses while this many large collections are being walked. */
+export const WALKS_MAX = 1024;
 export const SPILL_CANDIDATES_MAX = 2048;
 
 export interface SpillDraw {
@@ -16,23 +30,34 @@ export interface SpillDraw {
   readonly neededBytes: number;
   /** The draw is complete with candidates of this size. */
   readonly sampleBytes: number;
+  /** A candidate from a collection has about this size at most. */
+  readonly runBytes: number;
   /** This much eligible data ends a shortage of it. */
   readonly enoughBytes: number;
-  /** Longer values do not fit the quota. */
+  /** Longer values and pages do not fit the quota. */
   readonly valueBytesMax: number;
   readonly nowMs: number;
+}
+
+interface Walk extends NamedKey {
+  position: number;
+  /** The leaves before `position` may be resident, so the walk starts over at its end. */
+  repeats: boolean;
 }
 
 export class SpillCandidates {
   /** The last complete scan has found less than was needed. */
   areScarce = false;
-  #cursor = 0n;
+  /** Null when the scan has passed all keys and waits for the walks. */
+  #cursor: bigint | null = 0n;
   /** The size of the eligible values that the current scan has passed. */
   #seenBytes = 0;
   /** False for a scan that began before memory was short, or paused since. It proves nothing. */
   #isWholeScan = true;
   #found: Candidate[] = [];
   #foundBytes = 0;
+  /** By database and key, in the order of their next turn. */
+  readonly #walks = new Map<string, Walk>();
 
   get isBetweenScans(): boolean {
     return this.#cursor === 0n;
@@ -45,35 +70,110 @@ export class SpillCandidates {
     this.#foundBytes = 0;
   }
 
-  /** Scans a slice of the keys. Returns null until the draw is complete. */
+  /** Scans a slice of the keys and leaves. Returns null until the draw is complete. */
   draw(keyspace: KeyspaceApi, draw: SpillDraw): readonly Candidate[] | null {
+    const enoughBytes = Math.max(draw.neededBytes, draw.enoughBytes);
+    const backlog = this.#walk(keyspace, draw);
+    if (backlog === null) this.#scan(keyspace, draw);
+    const isEnough = this.#seenBytes >= enoughBytes;
+    if (isEnough) this.areScarce = false;
+    const isComplete = this.#cursor === null || this.#isSampled(draw);
+    if (this.#cursor === null && (isEnough || this.#walks.size === 0)) {
+      this.areScarce ||= this.#isWholeScan && this.#seenBytes < draw.neededBytes;
+      this.#cursor = 0n;
+      this.#seenBytes = 0;
+      this.#isWholeScan = true;
+    }
+    if (backlog !== null) return [backlog];
+    if (!isComplete) return null;
+    this.#foundBytes = 0;
+    return this.#found.splice(0);
+  }
+
+  #isSampled({ sampleBytes }: SpillDraw): boolean {
+    return this.#foundBytes >= sampleBytes || this.#found.length >= SPILL_CANDIDATES_MAX;
+  }
+
+  #scan(keyspace: KeyspaceApi, draw: SpillDraw): void {
+    const { cold } = keyspace;
+    const limits = limitsOf(draw, SMALL_LEAVES_MAX);
+    let scanned = 0;
     const visit = (ref: EntryRef): void => {
-      if (!keyspace.cold.isEligible(ref)) return;
-      const bytes = keyspace.valueLength(ref);
-      if (bytes > draw.valueBytesMax) return;
-      this.#seenBytes += bytes;
-      this.#foundBytes += bytes;
-      const { key, database } = copyKey(keyspace, ref);
-      this.#found.push({ key, database, bytes, rank: keyspace.staleness(ref, draw.nowMs) });
+      if (cold.isEligible(ref)) {
+        const bytes = keyspace.valueLength(ref);
+        if (bytes > draw.valueBytesMax) return;
+        this.#add({ ...copyKey(keyspace, ref), bytes, rank: keyspace.staleness(ref, draw.nowMs) });
+      } else if (cold.movesPages && cold.pages.areIn(ref)) {
+        const run = cold.pages.findRun(ref, 0, limits);
+        scanned += run.leaves;
+        if (!run.isLast) this.#beginWalk(copyKey(keyspace, ref));
+        else if (run.bytes > 0) this.#add(candidateOf(keyspace, ref, run, draw));
+      }
     };
-    for (let scanned = 0; scanned < SCANNED_KEYS; scanned += STEP_KEYS) {
-      this.#cursor = keyspace.scanAll(this.#cursor, STEP_KEYS, draw.nowMs, visit);
-      if (this.#seenBytes >= Math.max(draw.neededBytes, draw.enoughBytes)) this.areScarce = false;
-      const isEnd = this.#cursor === 0n;
-      if (isEnd) {
-        this.areScarce ||= this.#isWholeScan && this.#seenBytes < draw.neededBytes;
-        this.#seenBytes = 0;
-        this.#isWholeScan = true;
+    while (this.#cursor !== null && scanned < SCANNED_KEYS && this.#walks.size < WALKS_MAX) {
+      this.#cursor = keyspace.scanAll(this.#cursor, STEP_KEYS, draw.nowMs, visit) || null;
+      scanned += STEP_KEYS;
+      if (this.#isSampled(draw)) return;
+    }
+  }
+
+  #beginWalk({ key, database }: NamedKey): void {
+    const name = `${database} ${key.toString("latin1")}`;
+    const running = this.#walks.get(name);
+    if (running === undefined)
+      this.#walks.set(name, { key, database, position: 0, repeats: false });
+    else running.repeats ||= running.position > 0;
+  }
+
+  /** Advances some walks. Returns the backlog of a list or stream instead of adding it to the sample, because it always moves first. */
+  #walk(keyspace: KeyspaceApi, draw: SpillDraw): Candidate | null {
+    const walks = this.#walks;
+    const bytesMax = this.#foundBytes + draw.runBytes;
+    let leaves = WALKED_LEAVES;
+    for (let turns = walks.size; turns > 0 && leaves > 0 && this.#foundBytes < bytesMax; turns--) {
+      const [[name, walk]] = walks;
+      const { key, database } = walk;
+      const ref = withDatabase(keyspace, database, () =>
+        keyspace.find(key, 0, key.length, draw.nowMs),
+      );
+      if (ref === 0) {
+        walks.delete(name);
+        continue;
       }
-      if (
-        isEnd ||
-        this.#foundBytes >= draw.sampleBytes ||
-        this.#found.length >= SPILL_CANDIDATES_MAX
-      ) {
-        this.#foundBytes = 0;
-        return this.#found.splice(0);
+      const run = keyspace.cold.pages.findRun(ref, walk.position, limitsOf(draw, leaves));
+      leaves -= run.leaves;
+      walk.position = run.isLast ? 0 : run.to;
+      // Leaves that are not chosen are offered again, unless that would keep the scan of the keys paused.
+      walk.repeats ||= run.bytes > 0 && walks.size < WALKS_MAX / 2;
+      if (run.isBacklog) {
+        this.#seenBytes += run.bytes;
+        return candidateOf(keyspace, ref, run, draw);
       }
+      if (run.bytes > 0) this.#add(candidateOf(keyspace, ref, run, draw));
+      walks.delete(name);
+      if (!run.isLast || walk.repeats) walks.set(name, walk);
+      if (run.isLast) walk.repeats = false;
     }
     return null;
   }
+
+  #add(candidate: Candidate): void {
+    this.#seenBytes += candidate.bytes;
+    this.#foundBytes += candidate.bytes;
+    this.#found.push(candidate);
+  }
+}
+
+function limitsOf({ runBytes, valueBytesMax }: SpillDraw, leavesMax: number): RunLimits {
+  return { bytesMin: COLD_VALUE_BYTES_MIN, bytesMax: valueBytesMax, runBytes, leavesMax };
+}
+
+function candidateOf(
+  keyspace: KeyspaceApi,
+  ref: EntryRef,
+  part: PageRun,
+  { nowMs }: SpillDraw,
+): Candidate {
+  const rank = part.isBacklog ? BACKLOG_RANK : keyspace.staleness(ref, nowMs);
+  return { ...copyKey(keyspace, ref), part, bytes: part.bytes, rank };
 }

@@ -1,7 +1,7 @@
 /** The leader's decisions on moving values to disk: whether that is possible, which values are candidates, and how many move. */
 import type { Index } from "@ferrite/raft";
 import { hasEvictable } from "../../../engine/commands/memory-refusals.ts";
-import { spillRecord } from "../../../engine/state-machine/spills.ts";
+import type { SpillParameters } from "../../../engine/state-machine/spills.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { Candidate } from "./candidates.ts";
 import type { MemoryLimits } from "./memory-limits.ts";
@@ -105,6 +105,7 @@ export class Spiller {
     const found = candidates.draw(keyspace, {
       neededBytes,
       sampleBytes: bytes * samples,
+      runBytes: bytes,
       enoughBytes: limit * MOVED_PART_MIN,
       valueBytesMax: this.#freeQuotaBytes(),
       nowMs: ports.nowMs(),
@@ -131,14 +132,9 @@ export class Spiller {
     return isExhausted || neededBytes > 0;
   }
 
-  /** The first record of an entry. */
-  record(): Buffer {
+  parameters(): SpillParameters {
     const isExhausted = this.#isExhausted();
-    return spillRecord({
-      segmentBytes: segmentBytes(this.#lowestLimit()),
-      compacts: false,
-      isExhausted,
-    });
+    return { segmentBytes: segmentBytes(this.#lowestLimit()), compacts: false, isExhausted };
   }
 
   appended(index: Index, bytes: number): void {

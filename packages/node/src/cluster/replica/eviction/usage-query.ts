@@ -7,7 +7,7 @@
  */
 import { DATABASES, type KeyspaceApi } from "@ferrite/storage";
 import { withDatabase } from "../../../engine/commands/arguments/database.ts";
-import type { Candidate } from "./candidates.ts";
+import { BACKLOG_RANK, type Candidate } from "./candidates.ts";
 
 /** Longer keys are rare, and are ranked by the leader's own data. */
 const KEY_BYTES_MAX = 1024;
@@ -15,8 +15,8 @@ const RANK_BYTES = 4;
 /** The staleness reported for a missing key. It never lowers a rank. */
 const UNKNOWN = 0xffffffff;
 
-export function isAskedAbout({ key }: Candidate): boolean {
-  return key.length <= KEY_BYTES_MAX;
+export function isAskedAbout({ key, rank }: Candidate): boolean {
+  return key.length <= KEY_BYTES_MAX && rank !== BACKLOG_RANK;
 }
 
 export function writeQuestion(candidates: readonly Candidate[], byFrequency: boolean): Buffer {

@@ -1,10 +1,9 @@
 /**
  * Reclaims the space of overwritten and deleted cold values, on the leader. A pass chooses the emptiest segments, scans
- * the keys for stubs that point into them, and appends entries that move those values to the open segment.
+ * the keys and pages for stubs that point into them, and appends entries that move those values to the open segment.
  */
 import type { Index } from "@ferrite/raft";
 import type { ColdPlace, EntryRef } from "@ferrite/storage";
-import { spillRecord } from "../../../engine/state-machine/spills.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import { copyKey, keyBatches, type NamedKey } from "../eviction/candidates.ts";
 import type { ColdTier } from "./cold-tier.ts";
@@ -25,6 +24,7 @@ const GROUP_BYTES_MAX = 1024 * 1024;
 const GROUPS_IN_FLIGHT_MAX = 2;
 /** The pause after a pass that has moved nothing. */
 const RETRY_MS = 1000;
+const NO_KEY = Buffer.alloc(0);
 
 export interface CompactorPorts {
   machine(): StateMachine;
@@ -38,8 +38,9 @@ export interface CompactorPorts {
 interface Pass {
   readonly segmentIds: ReadonlySet<number>;
   readonly reclaimedBytes: number;
-  /** Null when the scan is complete. */
+  /** Each is null when its scan is complete. */
   cursor: bigint | null;
+  pageCursor: number | null;
   scannedKeys: number;
   spilledBytes: number;
   hasMoved: boolean;
@@ -95,6 +96,8 @@ export class Compactor {
     if (this.#groups.length >= GROUPS_IN_FLIGHT_MAX) return;
     const isFull = pass.found.length >= GROUP_KEYS_MAX || pass.foundBytes >= GROUP_BYTES_MAX;
     if (!isFull && pass.cursor !== null) this.#scan(pass, pass.cursor);
+    else if (pass.cursor === null && pass.pageCursor !== null)
+      this.#scanPages(pass, pass.pageCursor);
     else if (pass.found.length > 0) this.#loadGroup(pass);
     else if (this.#groups.length > 0) return;
     else {
@@ -144,7 +147,13 @@ export class Compactor {
       this.#retryAtMs = nowMs + RETRY_MS;
       return null;
     }
-    const progress = { cursor: 0n, scannedKeys: 0, spilledBytes: 0, hasMoved: false };
+    const progress = {
+      cursor: 0n,
+      pageCursor: 0,
+      scannedKeys: 0,
+      spilledBytes: 0,
+      hasMoved: false,
+    };
     return { segmentIds, reclaimedBytes, ...progress, found: [], foundBytes: 0 };
   }
 
@@ -160,6 +169,22 @@ export class Compactor {
     };
     // The time 0 includes expired keys.
     pass.cursor = keyspace.scanAll(cursor, SCANNED_KEYS, 0, visit) || null;
+  }
+
+  /** All pages are found before any moves, so that they keep their order and a range stays adjacent on disk. */
+  #scanPages(pass: Pass, cursor: number): void {
+    const { pages } = this.#ports.machine().keyspace.cold;
+    const visit = (place: ColdPlace, id: number): void => {
+      pass.found.push({ key: NO_KEY, database: 0, part: { from: id, to: 0 }, place });
+      pass.foundBytes += place.lengthBytes;
+    };
+    pass.pageCursor = pages.scan(cursor, SCANNED_KEYS, pass.segmentIds, visit) || null;
+    if (pass.pageCursor !== null) return;
+    // Groups are taken from the end.
+    pass.found.sort(
+      ({ place: one }, { place: other }) =>
+        other.segmentId - one.segmentId || other.offsetBytes - one.offsetBytes,
+    );
   }
 
   /** The leader reads the values before it names them, so that no entry needs a value that is lost on all nodes. */
@@ -190,7 +215,7 @@ export class Compactor {
       if (group.index !== null || !group.load.isDone) continue;
       group.index = 0;
       if (group.load.error !== null) continue;
-      for (const { batch } of keyBatches(group.keys, spillRecord(parameters))) {
+      for (const { batch } of keyBatches(group.keys, parameters)) {
         group.index = this.#ports.append(batch) ?? group.index;
       }
       pass.hasMoved ||= group.index > 0;

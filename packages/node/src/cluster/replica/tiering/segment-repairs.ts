@@ -46,7 +46,8 @@ export interface SegmentRepairsPorts {
 
 export type ValueDone = (failure: FetchFailure | null, bytes: Buffer | null) => void;
 
-type Value = NamedKey & { readonly place: ColdPlace };
+/** A whole value, whose `pageId` is 0, or a page of a collection. */
+type Value = NamedKey & { readonly place: ColdPlace; readonly pageId: number };
 
 interface Repair {
   readonly segment: ColdSegment;
@@ -114,8 +115,9 @@ export class SegmentRepairs {
     for (const { segment, lostCount, lost } of this.#repairs.values()) {
       if (!this.#isLive(segment)) continue;
       const left = lost.filter((value) => this.#isCurrent(value));
-      count += lostCount - lost.length + left.length;
-      keys.push(...left.slice(0, LOST_KEYS_NAMED_MAX - keys.length));
+      const others = left.filter((value) => !keys.some((named) => isSameKey(named, value)));
+      count += lostCount - lost.length + others.length;
+      keys.push(...others.slice(0, LOST_KEYS_NAMED_MAX - keys.length));
     }
     return { count, keys };
   }
@@ -160,11 +162,10 @@ export class SegmentRepairs {
     const scan = (this.#scan ??= this.#beginScan());
     if (scan.cursor === null) return;
     const keyspace = this.#ports.keyspace();
-    const visit = (ref: EntryRef): void => {
-      const found = scan.values.get(keyspace.cold.segmentIdOf(ref))?.found;
-      const place = found && keyspace.cold.placeOf(ref);
-      if (place) found.push({ ...copyKey(keyspace, ref), place });
-    };
+    const visit = (ref: EntryRef): void =>
+      keyspace.cold.forEachPlace(ref, (place, pageId) => {
+        scan.values.get(place.segmentId)?.found.push({ ...copyKey(keyspace, ref), place, pageId });
+      });
     // The time 0 includes expired keys.
     scan.cursor = keyspace.scanAll(scan.cursor, SCANNED_KEYS, 0, visit) || null;
     if (scan.cursor === null) this.#mergeNext(scan);
@@ -247,8 +248,10 @@ export class SegmentRepairs {
           .map((value) => [value.place.offsetBytes, value]),
       );
       const lost = [...lostByOffset.values()];
-      repair.lostCount = lost.length;
-      repair.lost = lost.slice(0, LOST_KEYS_NAMED_MAX);
+      // The pages of one collection are adjacent, and count as one value.
+      const values = lost.filter((value, next) => next === 0 || !isSameKey(lost[next - 1], value));
+      repair.lostCount = values.length;
+      repair.lost = values.slice(0, LOST_KEYS_NAMED_MAX);
       this.#store(repair, remains, { replaced: bad.length - failures.size, failed: failures.size });
       const reasons = lost.map(({ place }) => failures.get(place.offsetBytes)!);
       this.#end(repair, reasons.find((reason) => reason === "dropped") ?? reasons.at(0) ?? null);
@@ -312,10 +315,15 @@ export class SegmentRepairs {
   }
 
   /** Whether the key still has this value. */
-  #isCurrent({ key, database, place }: Value): boolean {
+  #isCurrent({ key, database, place, pageId }: Value): boolean {
     const keyspace = this.#ports.keyspace();
     const ref = withDatabase(keyspace, database, () => keyspace.find(key, 0, key.length, 0));
-    const current = ref === 0 ? null : keyspace.cold.placeOf(ref);
+    if (ref === 0) return false;
+    const current = pageId === 0 ? keyspace.cold.placeOf(ref) : keyspace.cold.pages.placeOf(pageId);
     return current?.segmentId === place.segmentId && current.offsetBytes === place.offsetBytes;
   }
+}
+
+function isSameKey(one: NamedKey, other: NamedKey): boolean {
+  return one.database === other.database && one.key.equals(other.key);
 }

@@ -26,11 +26,12 @@ function keyInfoCalled(name: string): ReadCommand {
       const sizeBytes = isString ? keyspace.valueLength(ref) : isThere ? keyBytes(context, ref) : 0;
       const expireAtMs = isThere ? keyspace.expireAtMs(ref) : 0;
       const livesMs = expireAtMs === 0 ? -1 : Math.max(0, expireAtMs - nowMs);
+      const isHot = isThere && !keyspace.cold.isCold(ref) && !keyspace.cold.pages.isMiddleCold(ref);
       const facts = [
         ["type", isThere ? typeName(keyspace.type(ref)) : "none"],
         ["value_size", String(sizeBytes)],
         ["ttl_ms", String(isThere ? livesMs : -2)],
-        ["hot_cache_status", isThere && !keyspace.cold.isCold(ref) ? "hot" : "cold"],
+        ["hot_cache_status", isHot ? "hot" : "cold"],
         // This field exists only for compatibility.
         ["last_write_shard", "0"],
       ].flat();

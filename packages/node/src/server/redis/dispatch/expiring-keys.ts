@@ -63,7 +63,7 @@ function expires(keyspace: KeyspaceApi, argv: Argv, index: number, span: Span): 
   if (isDue && keyspace.find(buffer, starts[index], ends[index], span.nowMs) === 0) return true;
   const { hashes } = keyspace;
   if (!hashes.haveDeadlines || keyspace.type(ref) !== ValueType.Hash) return false;
-  // A hash with expiring fields is never cold, and opening a cold one would read it.
+  // A hash with expiring fields is never cold as a whole, and opening a cold one would read it.
   if (keyspace.cold.isCold(ref)) return false;
   hashes.open(ref, span.agreedMs);
   const fields = hashes.length;

@@ -1,0 +1,101 @@
+/** Real nodes whose collections exceed their memory. */
+import { readFileSync, writeFileSync } from "node:fs";
+import { afterEach, expect, it } from "vitest";
+import { until, type TestCluster } from "../harness/cluster.ts";
+import type { RespError } from "../harness/resp-client.ts";
+import {
+  expectEqualStates,
+  forKeys,
+  MEBIBYTE,
+  onDisk,
+  range,
+  segmentFiles,
+  startTiered,
+  tieringInfo,
+  valueOf,
+} from "./tiered-data.ts";
+
+const NODES = [0, 1, 2];
+
+let cluster: TestCluster;
+afterEach(() => cluster.close());
+
+it("moves collections that were written before tiering, compacts their pages and reopens them", async () => {
+  cluster = await startTiered({ maxmemory: "64mb", maxdisk: "0" });
+  const keys = range(1, 1001);
+  await forKeys(cluster, 0, keys, (key) => [
+    "HSETEX",
+    `s${key}`,
+    "EX",
+    "9999",
+    "FIELDS",
+    "1",
+    "cart",
+    valueOf(key),
+  ]);
+  await forKeys(cluster, 0, keys, (key) => ["RPUSH", "queue", valueOf(key, 1)]);
+  await cluster.call(0, "CONFIG", "SET", "maxdisk", "1gb");
+  for (const node of NODES) await cluster.call(node, "CONFIG", "SET", "maxmemory", "4mb");
+  await forKeys(cluster, 1, keys, (key) => ["XADD", "events", `${key}`, "body", valueOf(key, 2)]);
+  await forKeys(cluster, 2, keys, (key) => ["HSET", "large", `f${key}`, valueOf(key, 3)]);
+  await until(
+    "the data fits",
+    async () => (await tieringInfo(cluster, 0, "hot_bytes")) < 3 * MEBIBYTE,
+  );
+
+  const kept = keys.filter((key) => key % 8 === 0);
+  const deleted = keys.filter((key) => key % 8 !== 0);
+  await forKeys(cluster, 0, deleted, (key) => ["DEL", `s${key}`]);
+  await forKeys(cluster, 0, deleted, (key) => ["HDEL", "large", `f${key}`]);
+  await until("the segments are compacted", async () => {
+    await cluster.call(0, "SAVE");
+    const coldBytes = await tieringInfo(cluster, 0, "cold_bytes");
+    return (await tieringInfo(cluster, 0, "disk_bytes")) < 1.45 * coldBytes;
+  });
+  await cluster.end(0, "SIGKILL");
+  cluster.spawn(0);
+  await cluster.ready(0);
+  for (const node of NODES) {
+    const sessions = await forKeys(cluster, node, kept, (key) => ["HGET", `s${key}`, "cart"]);
+    expect(sessions).toEqual(kept.map((key) => valueOf(key)));
+    const fields = await forKeys(cluster, node, kept, (key) => ["HGET", "large", `f${key}`]);
+    expect(fields).toEqual(kept.map((key) => valueOf(key, 3)));
+    const events = keys.map((key) => [`${key}-0`, ["body", valueOf(key, 2)]]);
+    expect(await cluster.call(node, "XRANGE", "events", "-", "+")).toEqual(events);
+  }
+  const popped = await forKeys(cluster, 1, keys, () => ["LPOP", "queue"]);
+  expect(popped).toEqual(keys.map((key) => valueOf(key, 1)));
+  await expectEqualStates(cluster);
+});
+
+it("repairs a page from another member, and names the key of pages that are lost everywhere", async () => {
+  cluster = await startTiered({ maxmemory: "256mb", "debug-spill-bytes": "256" });
+  await cluster.call(0, "RPUSH", "queue", ...range(0, 12).map((at) => valueOf(at)));
+  await onDisk(cluster);
+  for (const node of NODES) {
+    await cluster.call(node, "SAVE");
+    const [path] = segmentFiles(cluster, node);
+    const bytes = readFileSync(path);
+    // Three elements share a page. Each node loses another one of the first two pages, and all lose the last two.
+    for (const at of [3 * (node % 2), 6, 9]) bytes[bytes.indexOf(valueOf(at))] ^= 1;
+    writeFileSync(path, bytes);
+  }
+  for (const node of NODES) {
+    const intact = range(0, 6).map((at) => valueOf(at));
+    expect(await cluster.call(node, "LRANGE", "queue", "0", "5")).toEqual(intact);
+    expect(((await cluster.call(node, "LINDEX", "queue", "7")) as RespError).text).toMatch(
+      /^IOERR /,
+    );
+  }
+  const doctor = async (): Promise<string> =>
+    JSON.stringify(await cluster.call(0, "FERRITE.DOCTOR"));
+  await until("the doctor reports the pages", async () =>
+    (await doctor()).includes("1 cold values"),
+  );
+  expect((await doctor()).split('\\"queue\\"')).toHaveLength(2);
+  expect(await cluster.call(0, "LTRIM", "queue", "0", "5")).toBe("OK");
+  await until(
+    "nothing is missing",
+    async () => (await tieringInfo(cluster, 0, "missing_segments")) === 0,
+  );
+});
