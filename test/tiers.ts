@@ -54,7 +54,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     // These have large fixed workloads.
     "packages/node/test/search/worker/{near-vectors,vector-spaces}",
     "packages/node/test/engine/commands/{many-keys,sort-copies,built-collections}",
-    "packages/node/test/engine/state-machine/{waiting-service,scripts/limits,scripts/work}",
+    "packages/node/test/engine/state-machine/{cold-pages,waiting-service,scripts/limits,scripts/work}",
     "packages/node/test/engine/state-machine/budget/declared-costs",
     "packages/node/test/engine/vectors/vector-graph",
     "packages/storage/test/keyspace/compaction",

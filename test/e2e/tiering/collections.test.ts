@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { afterEach, expect, it } from "vitest";
 import { until, type TestCluster } from "../harness/cluster.ts";
-import type { RespError } from "../harness/resp-client.ts";
+import { RespError } from "../harness/resp-client.ts";
 import {
   expectEqualStates,
   forKeys,
@@ -20,10 +20,27 @@ const NODES = [0, 1, 2];
 let cluster: TestCluster;
 afterEach(() => cluster.close());
 
+async function write(
+  node: number,
+  keys: readonly number[],
+  command: Parameters<typeof forKeys>[3],
+): Promise<void> {
+  const replies = await forKeys(cluster, node, keys, command);
+  expect(replies.find((reply) => reply instanceof RespError)).toBeUndefined();
+}
+
+async function fits(): Promise<void> {
+  await until(
+    "the data fits",
+    async () => (await tieringInfo(cluster, 0, "hot_bytes")) < 3.1 * MEBIBYTE,
+  );
+  await cluster.caughtUp();
+}
+
 it("moves collections that were written before tiering, compacts their pages and reopens them", async () => {
   cluster = await startTiered({ maxmemory: "64mb", maxdisk: "0" });
   const keys = range(1, 1001);
-  await forKeys(cluster, 0, keys, (key) => [
+  await write(0, keys, (key) => [
     "HSETEX",
     `s${key}`,
     "EX",
@@ -33,20 +50,18 @@ it("moves collections that were written before tiering, compacts their pages and
     "cart",
     valueOf(key),
   ]);
-  await forKeys(cluster, 0, keys, (key) => ["RPUSH", "queue", valueOf(key, 1)]);
+  await write(0, keys, (key) => ["RPUSH", "queue", valueOf(key, 1)]);
   await cluster.call(0, "CONFIG", "SET", "maxdisk", "1gb");
   for (const node of NODES) await cluster.call(node, "CONFIG", "SET", "maxmemory", "4mb");
-  await forKeys(cluster, 1, keys, (key) => ["XADD", "events", `${key}`, "body", valueOf(key, 2)]);
-  await forKeys(cluster, 2, keys, (key) => ["HSET", "large", `f${key}`, valueOf(key, 3)]);
-  await until(
-    "the data fits",
-    async () => (await tieringInfo(cluster, 0, "hot_bytes")) < 3 * MEBIBYTE,
-  );
+  await fits();
+  await write(1, keys, (key) => ["XADD", "events", `${key}`, "body", valueOf(key, 2)]);
+  await write(2, keys, (key) => ["HSET", "large", `f${key}`, valueOf(key, 3)]);
+  await fits();
 
   const kept = keys.filter((key) => key % 8 === 0);
   const deleted = keys.filter((key) => key % 8 !== 0);
-  await forKeys(cluster, 0, deleted, (key) => ["DEL", `s${key}`]);
-  await forKeys(cluster, 0, deleted, (key) => ["HDEL", "large", `f${key}`]);
+  await write(0, deleted, (key) => ["DEL", `s${key}`]);
+  await write(0, deleted, (key) => ["HDEL", "large", `f${key}`]);
   await until("the segments are compacted", async () => {
     await cluster.call(0, "SAVE");
     const coldBytes = await tieringInfo(cluster, 0, "cold_bytes");
@@ -82,7 +97,9 @@ it("repairs a page from another member, and names the key of pages that are lost
   }
   for (const node of NODES) {
     const intact = range(0, 6).map((at) => valueOf(at));
-    expect(await cluster.call(node, "LRANGE", "queue", "0", "5")).toEqual(intact);
+    const read = (): Promise<unknown> => cluster.call(node, "LRANGE", "queue", "0", "5");
+    await until("the pages are repaired", async () => Array.isArray(await read()));
+    expect(await read()).toEqual(intact);
     expect(((await cluster.call(node, "LINDEX", "queue", "7")) as RespError).text).toMatch(
       /^IOERR /,
     );

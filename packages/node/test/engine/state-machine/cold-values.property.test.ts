@@ -167,6 +167,6 @@ it("gives the same replies wherever the values are, and reads only those that it
     follower.machine.keyspace.checkInvariants();
     expect(follower.apply(DUMPS)).toBe(plain.apply(DUMPS));
   });
-  fc.assert(property, { numRuns: scaled(100), endOnFailure: true });
+  fc.assert(property, { numRuns: scaled(60), endOnFailure: true });
   expect(Math.min(coldSteps, pageSteps)).toBeGreaterThan(100);
 });

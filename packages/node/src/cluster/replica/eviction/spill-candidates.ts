@@ -52,7 +52,7 @@ export class SpillCandidates {
   #cursor: bigint | null = 0n;
   /** The size of the eligible values that the current scan has passed. */
   #seenBytes = 0;
-  /** False for a scan that began before memory was short, or paused since. It proves nothing. */
+  /** False for a scan that began before memory was short, or has paused or waited since. It proves nothing. */
   #isWholeScan = true;
   #found: Candidate[] = [];
   #foundBytes = 0;
@@ -145,6 +145,8 @@ export class SpillCandidates {
       walk.position = run.isLast ? 0 : run.to;
       // Leaves that are not chosen are offered again, unless that would keep the scan of the keys paused.
       walk.repeats ||= run.bytes > 0 && walks.size < WALKS_MAX / 2;
+      // The keys may change a lot while the scan waits for these leaves to move.
+      if (run.bytes > 0 && this.#cursor === null) this.#isWholeScan = false;
       if (run.isBacklog) {
         this.#seenBytes += run.bytes;
         return candidateOf(keyspace, ref, run, draw);
