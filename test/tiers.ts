@@ -55,6 +55,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "packages/node/test/search/worker/{near-vectors,vector-spaces}",
     "packages/node/test/engine/commands/{many-keys,sort-copies,built-collections}",
     "packages/node/test/engine/state-machine/{cold-pages,waiting-service,scripts/limits,scripts/work}",
+    "packages/node/test/engine/state-machine/returns-to-disk",
     "packages/node/test/engine/state-machine/budget/declared-costs",
     "packages/node/test/engine/vectors/vector-graph",
     "packages/storage/test/keyspace/compaction",

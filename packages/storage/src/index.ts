@@ -63,6 +63,7 @@ export type { Shortage, StorageErrorCode } from "./disk/errors.ts";
 export * from "./keyspace/api.ts";
 export { COLD_VALUE_BYTES_MIN } from "./keyspace/cold/cold-entries.ts";
 export type { PageRange, PageRun, RunLimits } from "./keyspace/cold/cold-pages.ts";
+export type { ColdName, ColdReadCounter } from "./keyspace/cold/cold-returns.ts";
 export { segmentsOf } from "./keyspace/cold/ports.ts";
 export { readStub } from "./keyspace/entries/cold-stub.ts";
 export { copyBytes } from "./keyspace/entries/copy-bytes.ts";

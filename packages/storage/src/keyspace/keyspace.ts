@@ -93,7 +93,7 @@ export class Keyspace implements KeyspaceApi {
     const collections = new Collections(entries, journal);
     const stores = { live: this.#live, pages: this.#pages, flushed: this.#flushed };
     this.#databases = new Databases({ ...stores, segments, collections, journal });
-    this.cold = new ColdEntries(entries, collections, segments);
+    this.cold = new ColdEntries(entries, collections, segments, journal);
     this.largeValues = new LargeValues(entries, collections);
     this.#live.onPagesGone = (ref) => this.#pagedOf(ref).release(ref);
     this.#collections = collections;

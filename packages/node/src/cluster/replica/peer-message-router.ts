@@ -64,6 +64,7 @@ export class PeerMessageRouter {
       case "chunkBytes":
         return this.#receivers.snapshots().receiveDelegation(from, payload);
       case "memoryLimit":
+      case "popularValues":
       case "useQuestion":
       case "useAnswer":
         return this.#receivers.eviction.receive(from, payload);

@@ -273,6 +273,7 @@ export class ReplicaParts {
         },
         append: (batch) => this.entries.append(batch),
         compactor: this.tiering?.compactor,
+        loader: this.tiering?.tier.loader,
         plan,
       },
       { maxMemoryBytes: limits.maxMemoryBytes, samples: limits.maxMemorySamples, firstRequestId },

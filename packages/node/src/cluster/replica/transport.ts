@@ -110,6 +110,8 @@ export interface MessageWord {
 export type EvictionWord =
   /** To the leader: the sender's maxmemory, which it has nearly reached. */
   | { readonly kind: "memoryLimit"; readonly bytes: number }
+  /** To the leader, from feature level 12: cold values that the sender reads often (promoter.ts). */
+  | { readonly kind: "popularValues"; readonly report: Uint8Array }
   /** The leader asks how recently or often these keys were used on the receiver (usage-query.ts). */
   | { readonly kind: "useQuestion"; readonly requestId: number; readonly question: Uint8Array }
   /** `answer` is empty if the query could not be evaluated. */

@@ -25,7 +25,7 @@ import { entryBytes } from "./entry-bytes.ts";
 export const BATCH_HEADER_BYTES = 64;
 export const RECORD_HEADER_BYTES = 8;
 const FORMAT = 2;
-const CEILING_UNIT_BYTES = 16 * 1024 * 1024;
+export const CEILING_UNIT_BYTES: number = 16 * 1024 * 1024;
 
 /** The user ID of records that a node writes on its own behalf. No real user has it. */
 export const NODE_ACTOR_ID = 0xffffffff;

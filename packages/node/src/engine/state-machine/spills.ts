@@ -8,6 +8,8 @@
  *
  *   move        | first position | end position | key |     a value without pages ignores the range
  *   compaction  | page, or 0 for a whole value | 0 | key, unless it is a page |
+ *
+ * A promotion is a compaction with a further flag. It makes the values resident, and its first field limits their total length.
  */
 import {
   COLD_VALUE_BYTES_MIN,
@@ -23,6 +25,7 @@ const PARAMETER_BYTES = 5;
 const COMPACTS = 1;
 const EXHAUSTED = 2;
 const HAS_PARTS = 4;
+const PROMOTES = 8;
 const NUMBER_BYTES = 6;
 const PART_BYTES = 2 * NUMBER_BYTES;
 
@@ -38,6 +41,8 @@ export interface SpillParameters {
   readonly isExhausted: boolean;
   /** The further records are those of `partRecord`. */
   readonly hasParts?: boolean;
+  /** With `compacts`, values of up to `segmentBytes` in total become resident instead. */
+  readonly promotes?: boolean;
 }
 
 export function spillRecord({
@@ -45,11 +50,15 @@ export function spillRecord({
   compacts,
   isExhausted,
   hasParts,
+  promotes,
 }: SpillParameters): Buffer {
   const record = Buffer.alloc(PARAMETER_BYTES);
   record.writeUInt32LE(segmentBytes);
   record[4] =
-    (compacts ? COMPACTS : 0) | (isExhausted ? EXHAUSTED : 0) | (hasParts ? HAS_PARTS : 0);
+    (compacts ? COMPACTS : 0) |
+    (isExhausted ? EXHAUSTED : 0) |
+    (hasParts ? HAS_PARTS : 0) |
+    (promotes ? PROMOTES : 0);
   return record;
 }
 
@@ -58,13 +67,16 @@ export function readSpillParameters(reader: BatchReader): SpillParameters | null
   if (!reader.next() || reader.recordEnd - reader.recordStart !== PARAMETER_BYTES) return null;
   const { buffer, recordStart } = reader;
   const segmentBytes = buffer.readUInt32LE(recordStart);
-  if (segmentBytes < SEGMENT_BYTES_MIN || segmentBytes > SEGMENT_BYTES_MAX) return null;
   const flags = buffer[recordStart + 4];
+  const promotes = (flags & PROMOTES) !== 0;
+  if (!promotes && (segmentBytes < SEGMENT_BYTES_MIN || segmentBytes > SEGMENT_BYTES_MAX))
+    return null;
   return {
     segmentBytes,
     compacts: (flags & COMPACTS) !== 0,
     isExhausted: (flags & EXHAUSTED) !== 0,
     hasParts: (flags & HAS_PARTS) !== 0,
+    promotes,
   };
 }
 
@@ -114,7 +126,9 @@ export function applySpill(
   reader: BatchReader,
   parameters: SpillParameters,
   maxDiskBytes: number,
+  timeMs: number,
 ): void {
+  if (parameters.promotes) return applyPromotion(keyspace, reader, parameters, timeMs);
   const { segmentBytes, compacts, isExhausted } = parameters;
   const { cold } = keyspace;
   while (reader.next()) {
@@ -132,6 +146,23 @@ export function applySpill(
     else if (keyspace.valueLength(ref) <= bytesMax) cold.spill(ref, segmentBytes);
   }
   if (!compacts) cold.segments.isExhausted = isExhausted;
+}
+
+function applyPromotion(
+  keyspace: Keyspace,
+  reader: BatchReader,
+  parameters: SpillParameters,
+  timeMs: number,
+): void {
+  let leftBytes = parameters.segmentBytes;
+  while (reader.next()) {
+    keyspace.makeRoom(false);
+    const place = compactedPlace(keyspace, reader, parameters);
+    if (place === null || place.lengthBytes > leftBytes) continue;
+    leftBytes -= place.lengthBytes;
+    const { ref, from } = readPart(keyspace, reader, parameters);
+    keyspace.cold.returns.promote(ref, from, timeMs);
+  }
 }
 
 export interface ChangedKey {

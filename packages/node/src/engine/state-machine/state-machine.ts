@@ -34,6 +34,7 @@ import { MembersInApply } from "./members-in-apply.ts";
 import { InternalWritesInApply, type WritePlace } from "./internal-writes-in-apply.ts";
 import { Lookahead } from "./lookahead.ts";
 import { applyRemovals } from "./removals-in-apply.ts";
+import { returnToDisk } from "./returns-to-disk.ts";
 import { CommandsOfLevel } from "./scripts/commands-of-level.ts";
 import { Scripts } from "./scripts/scripts.ts";
 import { applySpill, readSpillParameters, spillChanged } from "./spills.ts";
@@ -277,6 +278,7 @@ export class StateMachine {
       this.#lookahead.clear();
       if (!isDone) return;
       this.#begun = null;
+      returnToDisk(this.keyspace, this.#reader);
       if (this.changes.changedKeys !== null) this.#spillChanged(true);
       const expired = this.changes.takeExpiredCount();
       if (expired > 0) listener.expired(expired);
@@ -403,6 +405,7 @@ export class StateMachine {
       begun.ran++;
       this.changes.feed?.endRequest();
       if (this.#context.audience.awaitsMessage) this.#context.audience.report(listener, place.node);
+      returnToDisk(this.keyspace, reader);
       if (this.changes.changedKeys !== null) this.#spillChanged(false);
       this.#observer?.commandFinished(begun.ran);
       const joined = waiting.takeJoined();
@@ -480,7 +483,7 @@ export class StateMachine {
     const parameters = readSpillParameters(reader);
     if (parameters === null) throw unreadableEntry(index, "parameters");
     this.keyspace.database = reader.database;
-    applySpill(this.keyspace, reader, parameters, this.settings.current.maxDiskBytes);
+    applySpill(this.keyspace, reader, parameters, this.settings.current.maxDiskBytes, this.#timeMs);
     this.keyspace.database = 0;
     return null;
   }

@@ -19,6 +19,7 @@ import {
   BatchKind,
   NODE_ACTOR_ID,
   stamp,
+  stampMemoryCeiling,
   uuidBytes,
 } from "../../../src/engine/state-machine/batch.ts";
 import {
@@ -81,6 +82,8 @@ export class ColdMachine {
   unforeseenReads = 0;
   /** See `WriteClient.rehearsesTransaction`. */
   rehearses = false;
+  /** The memory ceiling of the next entries. */
+  ceilingBytes: number = Infinity;
   readonly #values: ColdValues;
   readonly #port: ColdValues = {
     sealed: (segment, bytes) => this.#values.sealed(segment, bytes),
@@ -202,6 +205,7 @@ export class ColdMachine {
     }
     const data = builder.seal({ nodeBytes, incarnation: 1, sequence, aclRevision: 0 }, database);
     stamp(data, { timeMs: this.timeMs, seed: sequence });
+    stampMemoryCeiling(data, this.ceilingBytes);
     return { index: appliedIndex + 1, term: 1, kind: EntryKind.Normal, data };
   }
 

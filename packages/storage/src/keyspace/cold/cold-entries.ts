@@ -2,10 +2,12 @@
 import { COLD_KEY_BYTES_MAX, type Stub } from "../entries/cold-stub.ts";
 import type { LiveEntries } from "../entries/live-entries.ts";
 import type { EntryRef } from "../entries/ports.ts";
+import type { Journal } from "../journal.ts";
 import type { CollectionEntries } from "../values/collection-entries.ts";
 import type { Collections } from "../values/collections.ts";
 import { mayBeCold } from "../values/stored-types.ts";
 import { ColdPages } from "./cold-pages.ts";
+import { ColdReturns } from "./cold-returns.ts";
 import type { ColdSegments } from "./cold-segments.ts";
 import type { ColdPlace } from "./ports.ts";
 
@@ -16,16 +18,23 @@ export class ColdEntries {
   readonly segments: ColdSegments;
   /** The methods of this class concern whole values. A value with pages is never cold as a whole. */
   readonly pages: ColdPages;
+  readonly returns: ColdReturns;
   /** Whether the feature level lets pages move. */
   movesPages = true;
   readonly #live: LiveEntries;
   readonly #pagesLive: LiveEntries;
 
-  constructor(entries: CollectionEntries, collections: Collections, segments: ColdSegments) {
+  constructor(
+    entries: CollectionEntries,
+    collections: Collections,
+    segments: ColdSegments,
+    journal: Journal,
+  ) {
     this.#live = entries.live;
     this.#pagesLive = entries.pages.live;
     this.segments = segments;
     this.pages = new ColdPages(entries, collections, segments);
+    this.returns = new ColdReturns(entries.live, entries.pages, segments, journal);
   }
 
   /** See `LiveEntries.movesStubs`. */

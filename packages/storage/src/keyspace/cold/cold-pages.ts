@@ -17,6 +17,7 @@ import type { TreePlace } from "../values/paged-value.ts";
 import { pagedValueOf } from "../values/stored-types.ts";
 import { UNFINISHED_TREES } from "../values/unfinished-trees.ts";
 import { TYPE_MASK, ValueType } from "../values/value-type.ts";
+import { isPromotedPage } from "./cold-returns.ts";
 import type { ColdSegments } from "./cold-segments.ts";
 import type { ColdPlace } from "./ports.ts";
 
@@ -38,6 +39,9 @@ export interface PageRun extends PageRange {
   readonly bytes: number;
   /** These leaves are far from the ends at which a list or stream is used. */
   readonly isBacklog: boolean;
+  /** The range has leaves that have returned to memory because they were read often, and the size of those that were passed over. */
+  readonly hasPromoted: boolean;
+  readonly sparedBytes: number;
   /** The number of leaves that were passed to find the run. */
   readonly leaves: number;
   /** The range reaches the end of the value. */
@@ -54,6 +58,8 @@ export interface MovedSizes {
 export interface RunLimits extends MovedSizes {
   readonly runBytes: number;
   readonly leavesMax: number;
+  readonly sparesPromoted: boolean;
+  readonly nowMs: number;
 }
 
 /** Adjacent resident leaves of one parent, which move as one page. A cold leaf is a group of 0 bytes. */
@@ -177,14 +183,30 @@ export class ColdPages {
   /** Finds the next leaves that can move. */
   findRun(ref: EntryRef, from: number, limits: RunLimits): PageRun {
     const type = this.#entries.live.store.entries.typeByte(ref) & TYPE_MASK;
-    const run = { from, to: from, bytes: 0, leaves: 0, isBacklog: false, isLast: false };
+    const run = {
+      from,
+      to: from,
+      bytes: 0,
+      leaves: 0,
+      isBacklog: false,
+      isLast: false,
+      hasPromoted: false,
+      sparedBytes: 0,
+    };
     run.isLast = this.#forEachGroup(ref, from, (group) => {
       if (run.bytes >= limits.runBytes || run.leaves >= limits.leavesMax) return false;
-      if (group.bytes >= limits.bytesMin && group.bytes <= limits.bytesMax) {
-        const isBacklog = isBacklogOf(type, group);
+      const mayMove = group.bytes >= limits.bytesMin && group.bytes <= limits.bytesMax;
+      const isPromoted =
+        mayMove && group.ids.some((id) => isPromotedPage(this.#pages, id, limits.nowMs));
+      if (isPromoted && limits.sparesPromoted) {
+        if (run.bytes > 0) return false;
+        run.sparedBytes += group.bytes;
+      } else if (mayMove) {
+        const isBacklog = !isPromoted && isBacklogOf(type, group);
         if (run.bytes === 0) run.from = group.position;
         else if (isBacklog !== run.isBacklog) return false;
         run.isBacklog = isBacklog;
+        run.hasPromoted ||= isPromoted;
         run.bytes += group.bytes;
       }
       run.leaves += group.ids.length;

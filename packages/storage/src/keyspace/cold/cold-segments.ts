@@ -34,6 +34,8 @@ export class ColdSegments implements StubOwner {
   isExhausted = false;
   /** After COLD_UNREADABLE, this is the value that could not be read. */
   lastRead: ColdPlace | null = null;
+  /** Called after each read from a sealed segment, with the arguments of `read`. */
+  onRead: ((place: ColdPlace, ref: number, store: object) => void) | null = null;
   readonly #values: ColdValues;
   #sealed = new Map<number, { readonly segment: ColdSegment; liveBytes: number }>();
   #openId = 1;
@@ -101,12 +103,14 @@ export class ColdSegments implements StubOwner {
     return { lengthBytes, segmentId, offsetBytes, checksum, segment: this.#use(stub).segment };
   }
 
-  read(stub: Stub): Buffer {
+  read(stub: Stub, ref: number, store: object): Buffer {
     const place = this.placeOf(stub);
     if (place === null)
       return this.#open.subarray(stub.offsetBytes, stub.offsetBytes + stub.lengthBytes);
     this.lastRead = place;
-    return this.#values.read(place);
+    const bytes = this.#values.read(place);
+    this.onRead?.(place, ref, store);
+    return bytes;
   }
 
   /** Whether a stub from a snapshot lies within a segment. */

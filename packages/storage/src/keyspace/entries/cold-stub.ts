@@ -18,8 +18,8 @@ export interface Stub {
 
 /** Resolves stubs, and counts the bytes that they refer to. */
 export interface StubOwner {
-  /** The result must not be modified. Throws COLD_UNREADABLE. */
-  read(stub: Stub): Buffer;
+  /** The result must not be modified. Throws COLD_UNREADABLE. `store` identifies the store that has the entry `ref`. */
+  read(stub: Stub, ref: number, store: object): Buffer;
   /** An entry with this stub was created. */
   retain(stub: Stub): void;
   /** An entry with this stub was destroyed. */

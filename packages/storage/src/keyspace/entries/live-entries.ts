@@ -43,6 +43,10 @@ export class LiveEntries {
   store: Store;
   /** Called before an entry whose value has pages is deleted. */
   onPagesGone: ((ref: EntryRef) => void) | null = null;
+  /** Called before a cold entry is replaced by a resident one. */
+  onWarmed: ((ref: EntryRef) => void) | null = null;
+  /** Called when a new entry takes over bytes of another, which is renamed or split. */
+  onCarried: ((from: EntryRef, to: EntryRef) => void) | null = null;
   observer: KeyObserver | null = null;
   listener: IndexListener | null = null;
   /** Whether `moveTo` leaves a cold value on disk. Logs up to release 0.3.0 have made it resident. */
@@ -159,6 +163,7 @@ export class LiveEntries {
         // The LFU counter belongs to the key, so it survives a new value.
         entries.setAccessClock(made, entries.accessClock(replaced));
       }
+      if (entries.wide.isCold(replaced)) this.onWarmed?.(replaced);
       index.replace(hash, replaced, made);
       this.discard(replaced);
     }
@@ -175,6 +180,7 @@ export class LiveEntries {
     const end = start + entries.keyLength(ref);
     let moved: EntryRef;
     if (value instanceof Uint8Array) {
+      this.onWarmed?.(ref);
       moved = entries.create(fields, key, start, end, value.length);
       entries.writeValue(moved, value, 0, value.length);
     } else moved = entries.createWide(fields, key, start, end, value);
@@ -348,6 +354,7 @@ export class LiveEntries {
     if (moved !== ref) {
       const { store } = this;
       store.entries.setAccessClock(moved, store.entries.accessClock(ref));
+      this.onCarried?.(ref, moved);
       this.forget(ref);
     }
     return moved;

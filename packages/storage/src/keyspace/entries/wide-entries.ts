@@ -112,7 +112,7 @@ export class WideEntries {
   valueBuffer(ref: number): Buffer {
     const words = this.#arena.words[ref >>> CHUNK_SHIFT];
     const word = (ref & UNIT_MASK) << 1;
-    if ((words[word] & FLAG_COLD) !== 0) return this.#stubs!.read(this.stubOf(ref));
+    if ((words[word] & FLAG_COLD) !== 0) return this.#stubs!.read(this.stubOf(ref), ref, this);
     return this.#external.buffers[words[word + WORD_WIDE_VALUE_ID]];
   }
 

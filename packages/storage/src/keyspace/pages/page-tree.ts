@@ -273,6 +273,7 @@ export class PageTree {
     const left = this.#pages.find(id);
     const start = entries.valueStart(left) + offset;
     entries.writeValue(this.#pages.find(right), entries.valueBuffer(left), start, start + moved);
+    live.onCarried?.(left, this.#pages.find(right));
     live.splice(left, offset, moved, 0);
     return right;
   }

@@ -37,6 +37,8 @@ export interface Candidate extends NamedKey {
   readonly bytes: number;
   /** Higher ranks are evicted first. Another node's report of a later use lowers the rank. */
   rank: number;
+  /** The rank is that of a large collection, and says nothing about the use of these pages. */
+  readonly mayBeUnused?: boolean;
 }
 
 export interface Draw {

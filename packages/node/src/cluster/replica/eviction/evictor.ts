@@ -13,6 +13,7 @@ import type { EvictionWord } from "../transport.ts";
 import { Candidates, chooseVictims, goesByUse, keyBatches, type Candidate } from "./candidates.ts";
 import { IndexRatio, MemoryLimits } from "./memory-limits.ts";
 import { residentBytesMax } from "./memory-shares.ts";
+import { Promoter, type PromoterPorts, type PromotionRoom } from "./promoter.ts";
 import { Spiller, type SpillerPorts } from "./spiller.ts";
 import { answerQuestion, isAskedAbout, takeAnswer, writeQuestion } from "./usage-query.ts";
 
@@ -21,6 +22,8 @@ const FREE_PART = 1 / 32;
 const FREE_BYTES_MAX = 16 * 1024 * 1024;
 /** At most this share of the limit is freed for one batch of writes. */
 const BATCH_PART_MAX = 1 / 2;
+/** A long popular value may exceed the limit by this share until others have moved. That stays below `maxmemory`. */
+const PROMOTED_VALUE_PART_MAX = 1 / 16;
 /** The limits on keys named in one entry and sampled for it, which amount to about a millisecond of work. */
 const VICTIMS_MAX = 256;
 const DRAWN_MAX = 1280;
@@ -29,14 +32,9 @@ const ENTRIES_MAX = 8;
 /** How long the leader waits for usage replies. */
 const ANSWER_WITHIN_MS = 20;
 
-export interface EvictorPorts extends SpillerPorts {
-  readonly nodeId: NodeId;
-  leader(): NodeId | null;
+export interface EvictorPorts extends SpillerPorts, PromoterPorts {
   random(): number;
   connected(peer: NodeId): boolean;
-  send(to: NodeId, payload: EvictionWord): void;
-  /** Leader only. Returns the index of the new entry, or null if it cannot be appended now. */
-  append(batch: Buffer): Index | null;
 }
 
 interface Asked {
@@ -59,6 +57,7 @@ export class Evictor {
   readonly #indexRatio: IndexRatio = new IndexRatio();
   readonly #candidates: Candidates = new Candidates();
   readonly #spiller: Spiller;
+  readonly #promoter: Promoter;
   /** The unapplied eviction entries, and the memory that each will free. */
   #appended: { readonly index: Index; readonly bytes: number }[] = [];
   #asked: Asked | null = null;
@@ -79,12 +78,13 @@ export class Evictor {
     this.#ports = ports;
     this.limits = new MemoryLimits(options.maxMemoryBytes);
     this.#spiller = new Spiller(ports, this.limits);
+    this.#promoter = new Promoter(ports);
     this.samples = options.samples;
     this.#nextRequest = options.firstRequestId;
   }
 
   get isIdle(): boolean {
-    if (this.#asked !== null || this.#spiller.isScanning) return false;
+    if (this.#asked !== null || this.#spiller.isScanning || !this.#promoter.isIdle) return false;
     const { keyspace } = this.#ports.machine();
     return !(keyspace.hasWaste || this.#canFree()) || this.#neededBytes() <= 0;
   }
@@ -95,6 +95,7 @@ export class Evictor {
     this.#asked = null;
     this.#heldBytes = 0;
     this.#spiller.leaderChanged();
+    this.#promoter.leaderChanged();
   }
 
   /**
@@ -115,6 +116,7 @@ export class Evictor {
 
   /** Leader only. Called in every pass of the replica's loop. */
   work(): void {
+    if (!this.#promoter.isIdle) this.#promoter.work(() => this.#promotionRoom());
     if (this.#asked !== null) {
       const { candidates, spills, awaited, deadlineMs } = this.#asked;
       if (awaited.size > 0 && this.#ports.monotonicMs() < deadlineMs) return;
@@ -145,11 +147,13 @@ export class Evictor {
     return spills || hasEvictable(this.#policy(), this.#ports.machine().keyspace);
   }
 
-  /** Called at every tick. A follower that is near its limit reports the limit to the leader. */
+  /** Called at every tick. A follower reports its popular cold values to the leader, and its limit if it is near that. */
   notify(): void {
+    this.#promoter.report();
     const leader = this.#ports.leader();
-    if (leader === null || leader === this.#ports.nodeId || !this.#hasLimit()) return;
-    const { dataBytes } = this.#ports.machine().keyspace;
+    const { dataBytes, cold } = this.#ports.machine().keyspace;
+    if (leader === null || leader === this.#ports.nodeId) return;
+    if (!this.#hasLimit() && cold.segments.count === 0) return;
     const { own } = this.limits;
     if (
       this.limits.isDue(
@@ -165,6 +169,7 @@ export class Evictor {
     if (payload.kind === "memoryLimit") {
       return this.limits.heard(from, payload.bytes, this.#ports.monotonicMs());
     }
+    if (payload.kind === "popularValues") return this.#promoter.receive(payload.report);
     if (payload.kind === "useQuestion") {
       const { requestId, question } = payload;
       const { keyspace } = this.#ports.machine();
@@ -194,7 +199,10 @@ export class Evictor {
 
   /** The part of the limit that tiering and the search indexes leave to the data. Infinity: no memory is ever freed. */
   #limit(): number {
-    if (!this.#hasLimit()) return Infinity;
+    return this.#hasLimit() ? this.#dataLimit() : Infinity;
+  }
+
+  #dataLimit(): number {
     const nowMs = this.#ports.monotonicMs();
     const limit = this.#dataBytesOf(this.limits.lowest(nowMs));
     if (limit === Infinity) return limit;
@@ -213,6 +221,21 @@ export class Evictor {
     const going = this.#appended.reduce((sum, { bytes }) => sum + bytes, 0);
     const free = Math.max(this.#heldBytes, Math.min(limit * FREE_PART, FREE_BYTES_MAX));
     return keyspace.dataBytes - going - (limit - free);
+  }
+
+  /** Values displace others only while those can move to disk, so a promotion never causes an eviction or OOM. */
+  #promotionRoom(): PromotionRoom {
+    const limit = this.#dataLimit();
+    const keptFree = Math.min(limit * FREE_PART, FREE_BYTES_MAX);
+    const leftBytes = limit - this.#ports.machine().keyspace.dataBytes;
+    // A value takes more memory than its length.
+    const freeBytes = (leftBytes - keptFree) / 2;
+    if (!this.#spiller.isOn || !this.#spiller.canSpill)
+      return { freeBytes, displacingBytes: freeBytes, valueBytes: freeBytes, isBusy: false };
+    // The other half of the free memory is left to writes.
+    const displacingBytes = leftBytes - keptFree / 2;
+    const valueBytes = leftBytes + limit * PROMOTED_VALUE_PART_MAX;
+    return { freeBytes, displacingBytes, valueBytes, isBusy: displacingBytes < keptFree / 4 };
   }
 
   #draw(needed: number): Candidate[] {
@@ -258,7 +281,9 @@ export class Evictor {
     const bytes = this.#neededBytes();
     if (bytes <= 0) return;
     const limit = spills ? this.#spiller.victimLimit(bytes) : { bytes, countMax: VICTIMS_MAX };
-    this.#append(chooseVictims(candidates, limit), spills);
+    const victims = chooseVictims(candidates, limit);
+    if (spills) this.#promoter.displaced(victims);
+    this.#append(victims, spills);
   }
 
   #append(victims: readonly Candidate[], spills: boolean): void {

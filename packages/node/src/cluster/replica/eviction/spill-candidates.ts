@@ -43,6 +43,9 @@ interface Walk extends NamedKey {
   position: number;
   /** The leaves before `position` may be resident, so the walk starts over at its end. */
   repeats: boolean;
+  /** Promoted leaves are offered only after a pass that has found no others. */
+  sparesPromoted: boolean;
+  hasOffered: boolean;
 }
 
 export class SpillCandidates {
@@ -96,7 +99,7 @@ export class SpillCandidates {
 
   #scan(keyspace: KeyspaceApi, draw: SpillDraw): void {
     const { cold } = keyspace;
-    const limits = limitsOf(draw, SMALL_LEAVES_MAX);
+    const limits = limitsOf(draw, SMALL_LEAVES_MAX, false);
     let scanned = 0;
     const visit = (ref: EntryRef): void => {
       if (cold.isEligible(ref)) {
@@ -121,7 +124,14 @@ export class SpillCandidates {
     const name = `${database} ${key.toString("latin1")}`;
     const running = this.#walks.get(name);
     if (running === undefined)
-      this.#walks.set(name, { key, database, position: 0, repeats: false });
+      this.#walks.set(name, {
+        key,
+        database,
+        position: 0,
+        repeats: false,
+        sparesPromoted: true,
+        hasOffered: false,
+      });
     else running.repeats ||= running.position > 0;
   }
 
@@ -140,11 +150,16 @@ export class SpillCandidates {
         walks.delete(name);
         continue;
       }
-      const run = keyspace.cold.pages.findRun(ref, walk.position, limitsOf(draw, leaves));
+      const mayRepeat = walks.size < WALKS_MAX / 2;
+      const limits = limitsOf(draw, leaves, walk.sparesPromoted && mayRepeat);
+      const run = keyspace.cold.pages.findRun(ref, walk.position, limits);
+      this.#seenBytes += run.sparedBytes;
+      walk.hasOffered ||= run.bytes > 0;
+      if (run.isLast) Object.assign(walk, { sparesPromoted: walk.hasOffered, hasOffered: false });
       leaves -= run.leaves;
       walk.position = run.isLast ? 0 : run.to;
       // Leaves that are not chosen are offered again, unless that would keep the scan of the keys paused.
-      walk.repeats ||= run.bytes > 0 && walks.size < WALKS_MAX / 2;
+      walk.repeats ||= run.bytes + run.sparedBytes > 0 && mayRepeat;
       // The keys may change a lot while the scan waits for these leaves to move.
       if (run.bytes > 0 && this.#cursor === null) this.#isWholeScan = false;
       if (run.isBacklog) {
@@ -166,8 +181,19 @@ export class SpillCandidates {
   }
 }
 
-function limitsOf({ runBytes, valueBytesMax }: SpillDraw, leavesMax: number): RunLimits {
-  return { bytesMin: COLD_VALUE_BYTES_MIN, bytesMax: valueBytesMax, runBytes, leavesMax };
+function limitsOf(
+  { runBytes, valueBytesMax, nowMs }: SpillDraw,
+  leavesMax: number,
+  sparesPromoted: boolean,
+): RunLimits {
+  return {
+    bytesMin: COLD_VALUE_BYTES_MIN,
+    bytesMax: valueBytesMax,
+    runBytes,
+    leavesMax,
+    sparesPromoted,
+    nowMs,
+  };
 }
 
 function candidateOf(
@@ -177,5 +203,6 @@ function candidateOf(
   { nowMs }: SpillDraw,
 ): Candidate {
   const rank = part.isBacklog ? BACKLOG_RANK : keyspace.staleness(ref, nowMs);
-  return { ...copyKey(keyspace, ref), part, bytes: part.bytes, rank };
+  const mayBeUnused = !part.hasPromoted && !(part.from === 0 && part.isLast);
+  return { ...copyKey(keyspace, ref), part, bytes: part.bytes, rank, mayBeUnused };
 }

@@ -84,6 +84,7 @@ export const FrameKind = {
   SubscriptionsAsk: 69,
   SubscriptionsReply: 70,
   WallClock: 71,
+  PopularValues: 72,
   SkipState: 80,
   LeaseRequest: 81,
   LeaseGrant: 82,

@@ -34,7 +34,12 @@ export function readCeiling(maxMemoryBytes: number, memory: NodeMemory): number 
   return Math.max(writeCeiling(maxMemoryBytes, memory), spareBytes);
 }
 
+/** The `maxmemory` from which a write ceiling was computed, or less if the memory of the process has limited it. */
+export function maxMemoryOf(ceilingBytes: number): number {
+  return Math.min(ceilingBytes / (1 + MARGIN_PART), ceilingBytes - MARGIN_BYTES_MIN);
+}
+
 /** An amount of data that is safely below the `maxmemory` from which a write ceiling was computed. */
 export function dataBytesBelow(ceilingBytes: number): number {
-  return Math.min(ceilingBytes / (1 + MARGIN_PART), ceilingBytes - MARGIN_BYTES_MIN) * COUNTED_PART;
+  return maxMemoryOf(ceilingBytes) * COUNTED_PART;
 }
