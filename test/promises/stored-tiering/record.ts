@@ -23,7 +23,7 @@ const folder = mkdtempSync(join(tmpdir(), "ferrite-record-"));
 try {
   await withNode(program, folder, async (ask) => {
     await reachLevel(ask, hasPages ? LEVEL_0_4 : LEVEL_0_3);
-    await ask(`CONFIG SET maxmemory ${hasPages ? "1mb" : "256kb"} maxdisk 1gb`);
+    await ask(`CONFIG SET maxmemory ${hasPages ? "600kb" : "256kb"} maxdisk 1gb`);
     for (let key = 0; key < KEY_COUNT; key++) {
       await ask((hasPages ? pagedSampleOf : sampleOf)(key)[0]);
       if (key === KEY_COUNT / 2) await ask("SAVE");
@@ -32,6 +32,8 @@ try {
       /written_bytes:\d+/.exec(String(await ask("INFO tiering")))![0];
     const before = await written();
     for (let key = 0; key < KEY_COUNT; key++) if (isDeleted(key)) await ask(`DEL k${key}`);
+    // Near the quota, compaction starts earlier.
+    if (hasPages) await ask("CONFIG SET maxdisk 2mb");
     await until("a segment is compacted", async () => (await written()) !== before);
   });
   pack(folder, join(import.meta.dirname, `${name}.tar.gz`), ["output.txt"]);
