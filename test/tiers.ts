@@ -54,7 +54,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     // These have large fixed workloads.
     "packages/node/test/search/worker/{near-vectors,vector-spaces}",
     "packages/node/test/engine/commands/{many-keys,sort-copies,built-collections}",
-    "packages/node/test/engine/state-machine/{cold-pages,waiting-service,scripts/limits,scripts/work}",
+    "packages/node/test/engine/state-machine/{cold-pages,disk-waits,waiting-service,scripts/limits,scripts/work}",
     "packages/node/test/engine/state-machine/returns-to-disk",
     "packages/node/test/engine/state-machine/budget/declared-costs",
     "packages/node/test/engine/vectors/vector-graph",
@@ -98,7 +98,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/e2e/{bench-leader,planned-stop,refusals,restarts,state-check,embedding/cluster}",
     "test/e2e/shards/{large-values,operating,local-clusters,backup,semantic-cache}",
     "test/e2e/standby/{one-shard,promotions,shards}",
-    "test/e2e/tiering/{collections,repair,semantic-cache,shards,spilling}",
+    "test/e2e/tiering/{bullmq,collections,repair,semantic-cache,shards,spilling}",
     "test/e2e/peers/{discovery,joining-node,peer-rotation}",
     "test/security/at-rest/cold-values",
     "test/security/tls/{bad-files-boot,bad-files-reload,expiry,handshakes}",

@@ -1,7 +1,7 @@
 /** Requests of every kind on values that are on disk, and whether they block the node to read them. */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { until, type TestCluster } from "../harness/cluster.ts";
-import type { RespClient, RespError } from "../harness/resp-client.ts";
+import type { RespClient } from "../harness/resp-client.ts";
 import {
   blockingReads,
   expectEqualStates,
@@ -85,6 +85,9 @@ it("indexes, searches and aggregates documents on disk", async () => {
     "id",
     "NUMERIC",
   );
+  await until("the index is built", async () =>
+    Array.isArray(await client.call("FT.SEARCH", "docs", "*", "LIMIT", "0", "0")),
+  );
   expect(await client.call("FT.SEARCH", "docs", "@id:[7 7]")).toEqual([
     1,
     "doc:7",
@@ -125,16 +128,41 @@ it("does not count a move to disk as a change of the key", async () => {
   await other.call("CONFIG", "SET", "maxmemory", "256mb", "debug-spill-bytes", "256");
 });
 
-it("charges a script for the cold keys that it has not declared", async () => {
-  const keys = range(0, 300).map((id) => `s:${id}`);
-  await Promise.all(keys.map((key) => client.call("SET", key, LONG)));
+it("waits for the cold keys that a script has not declared", async () => {
+  await Promise.all(range(0, 300).map((id) => client.call("SET", `s:${id}`, LONG)));
   await onDisk(cluster);
   const script = "local n = 0 for i = 0, 299 do n = n + #redis.call('GET', 's:' .. i) end return n";
-  expect(await client.call("EVAL", script, "0")).toBe(90_000);
-  expect(await blockingReads(cluster)).toBeGreaterThanOrEqual(300);
-  await client.call("CONFIG", "SET", "request-work-limit", "20");
-  expect(await client.call("EVAL", script, "300", ...keys)).toBe(90_000);
-  expect(((await client.call("EVAL", script, "0")) as RespError).text).toContain(
-    "request-work-limit",
-  );
+  await client.call("CONFIG", "RESETSTAT");
+  // The last call runs as a read, because the node has the script by then.
+  for (const name of ["EVAL", "EVAL_RO"]) expect(await client.call(name, script, "0")).toBe(90_000);
+  expect(await client.call("INFO", "commandstats")).toContain("cmdstat_get:calls=600,");
+  expect(await blockingReads(cluster)).toBe(0);
+});
+
+it("waits for the pages of large collections, in reads of every kind", async () => {
+  const ids = range(1, 2001).map(String);
+  await client.call("RPUSH", "long", ...ids.map((id) => id + LONG));
+  await client.call("HSET", "wide", ...ids.flatMap((id) => [id, id + LONG]));
+  await Promise.all(ids.map((id) => client.call("XADD", "events", id, "body", LONG)));
+  await onDisk(cluster);
+  expect(await client.call("LRANGE", "long", "0", "-1")).toEqual(ids.map((id) => id + LONG));
+  const replies = await Promise.all([
+    client.call("HSET", "wide", "7", "new"),
+    client.call("HGET", "wide", "900"),
+    client.call("MULTI"),
+    client.call("HGET", "wide", "8"),
+    client.call("EXEC"),
+    client.call("MULTI"),
+    client.call("LPOP", "long"),
+    client.call("LINDEX", "long", "1000"),
+    client.call("EXEC"),
+    client.call("XREAD", "COUNT", "1", "BLOCK", "0", "STREAMS", "events", "99"),
+  ]);
+  expect([1, 4, 8, 9].map((at) => replies[at])).toEqual([
+    `900${LONG}`,
+    [`8${LONG}`],
+    [`1${LONG}`, `1002${LONG}`],
+    [["events", [["100-0", ["body", LONG]]]]],
+  ]);
+  expect(await blockingReads(cluster)).toBe(0);
 });

@@ -4,7 +4,6 @@ import { inFaults, inScenario, type Mutation } from "../mutation.ts";
 const CLIENT = "packages/node/src/server/redis/client/client-stream.ts";
 const DISPATCHER = "packages/node/src/server/redis/dispatch/dispatcher.ts";
 const PIPELINE = "packages/node/src/server/redis/dispatch/pipeline.ts";
-const REPLICA = "packages/node/src/cluster/replica/replica.ts";
 const APPLY = "packages/node/src/engine/state-machine/internal-writes-in-apply.ts";
 const ORIGIN = { bugs: [], source: "packages/node/src/cluster/replica/reads/DESIGN.md" };
 
@@ -58,7 +57,7 @@ export const defaultReads: readonly Mutation[] = [
     title: "The leader's lease read does not wait for its commit index",
     patches: [
       {
-        file: REPLICA,
+        file: "packages/node/src/cluster/replica/replica-parts.ts",
         find: "> 0 ? this.core.commitIndex() : Infinity",
         replace: "> 0 ? this.machine.appliedIndex : Infinity",
       },

@@ -15,6 +15,12 @@ const REPAIRS = "packages/node/src/cluster/replica/tiering/segment-repairs.ts";
 const SPILLER = "packages/node/src/cluster/replica/eviction/spiller.ts";
 const SPILLS = "packages/node/src/engine/state-machine/spills.ts";
 const TIER = "packages/node/src/cluster/replica/tiering/cold-tier.ts";
+/** Every read of a value that is not in memory blocks. */
+const NO_WAITS = {
+  file: "packages/node/src/cluster/replica/tiering/cold-wait.ts",
+  find: "export const WAITS_MAX = 256;",
+  replace: "export const WAITS_MAX = 0;",
+};
 const WIDE = "packages/storage/src/keyspace/entries/wide-entries.ts";
 const WRITING = "packages/storage/src/disk/cold/cold-writing.ts";
 
@@ -190,7 +196,7 @@ export const tiering: readonly Mutation[] = [
   {
     id: "blocking-read-unchecked",
     bugs: [],
-    title: "A cold value that a script reads is not compared with its checksum",
+    title: "A cold value that a blocking read returns is not compared with its checksum",
     source: "A corrupt segment never produces a wrong reply or a replica that diverges",
     patches: [
       {
@@ -198,6 +204,7 @@ export const tiering: readonly Mutation[] = [
         find: "if (!isIntact(bytes, place.lengthBytes, place.checksum)) throw mismatch(place);",
         replace: "",
       },
+      NO_WAITS,
     ],
     hunts: [inScenario("segment-in-script", 3)],
   },
@@ -259,7 +266,10 @@ export const tiering: readonly Mutation[] = [
     bugs: [],
     title: "An entry is applied before its cold values are loaded",
     source: "A cold read does not block other clients",
-    patches: [{ file: GATE, find: "    if (load?.isDone === false) return false;\n", replace: "" }],
+    patches: [
+      { file: GATE, find: "    if (load?.isDone === false) return false;\n", replace: "" },
+      NO_WAITS,
+    ],
     hunts: [inScenario("cold-values-modified", 3)],
   },
   {

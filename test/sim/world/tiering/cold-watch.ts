@@ -53,6 +53,8 @@ export class ColdWatch {
           this.#problem(`equal segments: ${node.label} seals another segment ${segment.id}`);
         tier.sealed(segment, bytes);
       },
+      expect: (place) => !isPeeking() && tier.expect(place),
+      prefetch: (places) => tier.prefetch(places),
       read: (place) => {
         const { segmentId, offsetBytes, lengthBytes } = place;
         const right = this.#segments

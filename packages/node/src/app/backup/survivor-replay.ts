@@ -30,7 +30,7 @@ export function replayReadable(
   };
   for (let entry of entries) {
     if (machine.keyspace.cold.segments.sealed.size > 0) {
-      const needed = new NeededValues(machine, table, isLost);
+      const needed = new NeededValues(machine, table);
       needed.addEntry(entry);
       for (const command of new Set(needed.records.filter((_, at) => isLost(needed.places[at])))) {
         // A lost value that compaction would have moved is reported with its key.
@@ -41,6 +41,7 @@ export function replayReadable(
     while (entry.index > machine.appliedIndex) {
       machine.apply(entry, { ...replayListener(entry, warn), awaitsValues: true });
       if (machine.awaited === null) break;
+      if (!machine.awaited.isUndone) throw machine.awaited.cause;
       omitted.push({ index: entry.index, command: machine.awaited.command });
       entry = withoutCommand(entry, machine.awaited.command);
     }

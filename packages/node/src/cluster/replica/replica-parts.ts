@@ -476,6 +476,12 @@ export class ReplicaParts {
     );
   }
 
+  /** An index that covers every committed entry, or Infinity without a lease. */
+  leasedReadIndex(): number {
+    if (this.core.role() !== "leader") return this.followerLease.readIndex();
+    return this.leases.remainingMs() > 0 ? this.core.commitIndex() : Infinity;
+  }
+
   /** The current state machine. Installing a snapshot replaces it. */
   get machine(): StateMachine {
     return this.applied.machine;

@@ -187,16 +187,10 @@ export class Replica implements WritePath, TransportEvents {
 
   confirmRead(done: (errorText: string | null) => void, level?: Consistency): void {
     if (this.service.isStopped) return done("CLUSTERDOWN this node is stopping");
-    const index = level === "lease" ? this.#leasedReadIndex() : Infinity;
+    const index = level === "lease" ? this.#parts.leasedReadIndex() : Infinity;
     if (index === Infinity) this.#reads.add(done, this.#ports.clock.monotonicMs());
     else this.#reads.addLeased(done, index, this.#ports.clock.monotonicMs());
     this.#rounds.plan();
-  }
-
-  /** An index that covers every committed entry, or Infinity without a lease. */
-  #leasedReadIndex(): number {
-    if (this.core.role() !== "leader") return this.followerLease.readIndex();
-    return this.#leases.remainingMs() > 0 ? this.core.commitIndex() : Infinity;
   }
 
   coldReads(): ReturnType<WritePath["coldReads"]> {
@@ -220,7 +214,7 @@ export class Replica implements WritePath, TransportEvents {
   }
 
   mayReadNow(level: Consistency, boundMs: number): boolean {
-    if (level === "lease") return this.#leasedReadIndex() <= this.machine.appliedIndex;
+    if (level === "lease") return this.#parts.leasedReadIndex() <= this.machine.appliedIndex;
     if (level !== "bounded" || this.isNewLeader()) return false;
     return this.#leases.isWithinBound(this.#reads.freshAsOfMs + boundMs);
   }

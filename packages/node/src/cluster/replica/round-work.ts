@@ -120,6 +120,7 @@ export class RoundWork {
     // Waking the log thread can preempt this one, and the followers' path to the commit is longer than the local disk's.
     if (ready.entries.length > 0 && ready.messages.length > 0) this.#ports.transport.flush();
     writes.persist(ready);
+    this.#parts.tiering?.upcoming.add(ready.entries);
     applied.push(ready.committed);
     for (const read of ready.reads) reads.confirmed(read);
     for (const requestId of ready.readsFailed) reads.failed(requestId);

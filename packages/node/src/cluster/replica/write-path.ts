@@ -1,7 +1,6 @@
 /** The interface through which the RESP server submits reads and writes to the replica. */
-import type { ColdPlace } from "@ferrite/storage";
 import type { NeededValues } from "../../engine/state-machine/needed-values.ts";
-import type { ColdLoad } from "../../engine/commands/views/cold-keys.ts";
+import type { DiskWait } from "../../engine/commands/views/cold-keys.ts";
 import type { Argv } from "../../engine/resp/argv.ts";
 import type { Reply } from "../../engine/resp/reply.ts";
 import type { ReadCommand, ReadRun } from "../../engine/commands/command.ts";
@@ -47,20 +46,18 @@ export interface BlockedWriteRequest extends BlockedRequest {
 export interface ColdReads {
   /** An empty list of values, for the current state. */
   needed(): NeededValues;
-  /** Whether reading the value now would block on the disk. */
-  lacks(place: ColdPlace): boolean;
-  /** Counts needed values that were in memory, and those that were not. */
-  count(hits: number, misses: number): void;
+  /** Its values are unpinned if its request does not resume within a second. */
+  newWait(): DiskWait;
   /**
-   * Loads and pins values, and then calls `done` unless the load is done at once. They stay pinned for a second
-   * unless the load is released, or passed to `releaseAfterWrites`.
+   * Ends a wait, and unpins its values once the writes that are submitted by the end of this synchronous step have been
+   * applied. That bounds the memory of the values that writes in flight make resident.
    */
-  load(places: readonly ColdPlace[], done: () => void): ColdLoad;
+  releaseAfterWrites(wait: DiskWait): void;
   /**
-   * Releases a load once the writes that are submitted by the end of this synchronous step have been applied. That
-   * bounds the memory of the values that writes in flight make resident.
+   * Whether this node holds a lease, and no entry that a lease read would wait for can change the key. `mayBeAwaited` says that
+   * serving a blocked client could change it.
    */
-  releaseAfterWrites(load: ColdLoad): void;
+  isUnchangedSinceApply(key: string, mayBeAwaited: boolean): boolean;
 }
 
 export interface WritePath {

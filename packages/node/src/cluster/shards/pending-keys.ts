@@ -1,6 +1,6 @@
 /** In a slot migration ("move"), the keys whose current value the target shard lacks, and the batches that carry them. */
 import { createCipheriv, randomBytes } from "node:crypto";
-import type { Chunk, EntryRef, ExportOptions, ValueExport } from "@ferrite/storage";
+import type { Chunk, ColdPlace, EntryRef, ExportOptions, ValueExport } from "@ferrite/storage";
 import { NameMap, NameSet } from "../../engine/commands/registry/name-map.ts";
 import { slotOf } from "../../engine/shards/slots.ts";
 import { CHUNK, movedKey, recordOf } from "../../engine/state-machine/shards/moved-keys.ts";
@@ -27,6 +27,8 @@ export interface Batch {
 }
 
 export class PendingKeys {
+  /** The cold pages with which the last chunk's collection goes on. A chunk cannot be undone, so they are loaded before it. */
+  nextPages: readonly ColdPlace[] = [];
   readonly #machine: Pick<StateMachine, "keyspace" | "expiryTimeMs">;
   readonly #recordBytesMax: number;
   readonly #exportOptions: ExportOptions;
@@ -128,7 +130,13 @@ export class PendingKeys {
       this.#exports.set(name, keyspace.largeValues.beginExport(ref, this.#exportOptions));
     }
     const finishes = this.#finishes || this.#finishesEarly(name, ref);
+    const { segments, pages } = keyspace.cold;
+    segments.lastRead = null;
     const chunk = this.#exports.get(name)!.nextChunk(ref, finishes);
+    const last = segments.lastRead as ColdPlace | null;
+    const aheadBytes = 2 * this.#exportOptions.chunkBytes;
+    this.nextPages =
+      last === null || chunk.endsPass ? [] : [last, ...pages.placesAfter(last, aheadBytes)];
     if (chunk.steps.length > 0) {
       batch.records.push(recordOf(key, CHUNK, keyspace.expireAtMs(ref), chunk.steps));
       batch.costBytes += Math.max(batch.records.at(-1)!.length, chunk.costBytes);

@@ -200,7 +200,14 @@ export class SlotCopy {
     if (cold?.isInUse !== true) return null;
     const earlier = this.#load;
     let resume: (() => void) | undefined;
-    const load = cold.loadKeys(this.#pending.nextNames(cold), false, () => resume?.());
+    const pages = this.#pending.nextPages;
+    this.#pending.nextPages = [];
+    const done = (): void => resume?.();
+    const load =
+      cold.loadKeys(this.#pending.nextNames(cold), false, done) ??
+      (pages.length > 1 && pages.some((page) => cold.lacks(page))
+        ? cold.tier.loader.load(pages, false, done)
+        : null);
     if (load === null) return null;
     this.#load = load;
     earlier?.release();

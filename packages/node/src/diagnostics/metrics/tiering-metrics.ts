@@ -31,7 +31,7 @@ const GAUGES: readonly Row[] = [
 
 const COUNTERS: readonly Row[] = [
   ["cacheHits", "cache_hits", "Cold values that requests found in memory."],
-  ["cacheMisses", "cache_misses", "Cold values that were read from disk for requests."],
+  ["cacheMisses", "cache_misses", "Cold values that were read from disk."],
   ["blockingReads", "blocking_reads", "Reads of cold values that blocked the event loop."],
   ["writtenBytes", "written_bytes", "Bytes written to segment files, including compaction."],
   ["fetchedSegments", "fetched_segments", "Segments fetched from peers to repair or catch up."],

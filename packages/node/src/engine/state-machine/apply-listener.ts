@@ -1,6 +1,7 @@
 /** Connects apply to the local node, which knows the clients that wait for each batch. */
 import type { UsersChange } from "@ferrite/acl";
 import type { Entry, Index, NodeId } from "@ferrite/raft";
+import type { DiskWait } from "../commands/views/cold-keys.ts";
 import type { BatchReader } from "./batch.ts";
 import type { SessionVerdict } from "./sessions.ts";
 import type { WaitingListener } from "./waiting-listener.ts";
@@ -10,10 +11,12 @@ export interface ApplyListener {
   /** Called before a batch of commands. Returns its clients in record order if the batch is this node's and will run, else null. */
   batch(reader: BatchReader, verdict: SessionVerdict): readonly WriteClient[] | null;
   /**
-   * The caller of `apply` can wait for a cold value that a script or transaction has failed to read (`StateMachine.awaited`).
+   * The caller of `apply` can wait for a cold value that a request has failed to read (`StateMachine.awaited`).
    * Otherwise that failure is thrown.
    */
   readonly awaitsValues?: boolean;
+  /** With this, a request that can be undone also waits for a value that is not in memory. Otherwise that read blocks. */
+  readonly diskWait?: DiskWait | undefined;
   /** A command threw because of a bug. Its effect is the same on every node, and its client gets an error. */
   commandThrew(name: string, error: unknown): void;
   /** Reports how many expired keys an entry has removed. */

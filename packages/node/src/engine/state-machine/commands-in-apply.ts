@@ -14,6 +14,7 @@ import type { BatchReader } from "./batch.ts";
 import { ownMemoryError } from "./errors.ts";
 import type { ImportTable } from "./import-table.ts";
 import { ImportsInApply } from "./imports-in-apply.ts";
+import { mayReadCold } from "./needed-values.ts";
 import type { Waiter } from "./waiter.ts";
 import type { Asker, WriteCheck } from "./write-check.ts";
 import type { WriteClient, WriteLookup } from "./write-client.ts";
@@ -70,16 +71,10 @@ export class CommandsInApply {
     client?.writeRan?.(command, context.argv);
   }
 
-  /** Other commands are refused before they change anything, and their cold values are loaded first. SORT and FT.DROPINDEX find their keys as they run. */
-  #mayStopMidway(
-    { name, group, unnamedKeysOf: ofSort }: WriteCommand,
-    context: ApplyContext,
-  ): boolean {
-    const isCandidate =
-      group === "scripting" ||
-      (context.keyspace.cold.segments.count > 0 &&
-        (ofSort !== undefined || name === "ft.dropindex"));
-    return isCandidate && context.featureLevel >= LEVEL_0_4;
+  /** Other commands are refused before they change anything, and read nothing from disk. */
+  #mayStopMidway(command: WriteCommand, context: ApplyContext): boolean {
+    if (command.group === "scripting") return context.featureLevel >= LEVEL_0_4;
+    return this.#parts.atomic.hasColdData && mayReadCold(context.keyspace, command, context.argv);
   }
 
   #runAtomically(
@@ -93,7 +88,9 @@ export class CommandsInApply {
     try {
       this.runWrite(command, context, listener, client, reader);
     } catch (error) {
-      context.reply.error(atomic.stop(context, error));
+      // A plain command gives the same reply as it does without the journal.
+      const note = command.group === "scripting" ? undefined : "";
+      context.reply.error(atomic.stop(context, error, note));
       client?.writeRan?.(command, context.argv);
       return;
     }
@@ -154,13 +151,15 @@ export class CommandsInApply {
     if (shards.isSharded && admitWrite(shards, command, context.argv, keyspace.database) !== null) {
       return false;
     }
-    keyspace.makeRoom();
-    try {
-      command.run(context);
-      context.effects?.ran(command, context);
-    } catch (error) {
-      threw(command, error, context, listener);
-    }
+    this.#parts.atomic.attempt(context, () => {
+      keyspace.makeRoom();
+      try {
+        command.run(context);
+        context.effects?.ran(command, context);
+      } catch (error) {
+        threw(command, error, context, listener);
+      }
+    });
     return true;
   }
 

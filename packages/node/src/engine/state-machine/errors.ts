@@ -1,4 +1,5 @@
 import { KeyspaceError } from "@ferrite/storage";
+import { AWAITED_VALUES } from "../commands/views/cold-keys.ts";
 
 /** The reasons for which a replica stops. The error message adds the details. */
 export type ReplicaErrorCode =
@@ -29,6 +30,8 @@ export class ReplicaError extends Error {
   }
 }
 
+const NOT_LOADED = new ReplicaError("OWN_DISK", AWAITED_VALUES.message, { cause: AWAITED_VALUES });
+
 /** Node.js and V8 throw RangeError both for an invalid offset or size, matched here, and when memory or the stack runs out. */
 const WRONG_NUMBER_CODES: ReadonlySet<unknown> = new Set([
   "ERR_OUT_OF_RANGE",
@@ -52,6 +55,7 @@ function isShortage(error: unknown): boolean {
 export function ownMemoryError(command: string, error: unknown): ReplicaError | null {
   const isOwn = error instanceof KeyspaceError ? error.isOfThisNode : isShortage(error);
   if (!isOwn) return null;
+  if (error === AWAITED_VALUES) return NOT_LOADED;
   const reason = (error as Error).message;
   if (isColdUnreadable(error)) {
     return new ReplicaError(

@@ -1,13 +1,12 @@
 /**
- * Finds the cold values that a request or a log entry will read, so that they can be loaded first. A value that is
- * overlooked here is still read correctly, but that read blocks the event loop.
+ * Finds the cold values of the keys that a request or a log entry names, so that they can be read ahead together. The request
+ * waits for any other value when it meets it. Below feature level 12, such a read blocks in apply.
  */
 import { isImportCommand } from "../commands/ferrite/import.ts";
 import { EntryKind, type Entry } from "@ferrite/raft";
 import type { ColdPlace, EntryRef, KeyspaceApi } from "@ferrite/storage";
 import { nameIn, usableDatabase, withDatabase } from "../commands/arguments/database.ts";
 import type { KeyFlag, RunnableCommand } from "../commands/command.ts";
-import { foreseeSortKeys } from "../commands/generic/sort-elements.ts";
 import { extractKeys, onlyKeyIndex } from "../commands/registry/key-extraction.ts";
 import { LIST_QUEUE } from "../commands/wait-queues.ts";
 import { Argv } from "../resp/argv.ts";
@@ -31,6 +30,9 @@ const WITHOUT_VALUES: ReadonlySet<string> = new Set(
   ).split(" "),
 );
 
+/** From feature level 12, these leave a cold value where it is. */
+const MOVING_STUBS: ReadonlySet<string> = new Set(["rename", "renamenx", "move"]);
+
 /** Every node estimates the reads of a transaction, and the estimates of these groups count members. */
 const COUNTED_GROUPS: ReadonlySet<string> = new Set(["sorted-set", "geo"]);
 /** The limit on the blocked clients of one key whose other keys are loaded for a write to it. */
@@ -48,7 +50,7 @@ function readsValue({ name }: RunnableCommand, argv: Argv, flags: readonly KeyFl
   return flags.includes("access") || !(flags.includes("OW") || flags.includes("RM"));
 }
 
-/** Visits the cold keys of the selected database whose values the command may read, with the index of their argument. */
+/** Visits the keys of the selected database that may have cold parts and whose values the command may read, with the index of their argument. */
 export function forEachColdKey(
   keyspace: KeyspaceApi,
   command: RunnableCommand,
@@ -56,9 +58,12 @@ export function forEachColdKey(
   visit: (ref: EntryRef, index: number) => void,
 ): void {
   if (command.keySpecs.length === 0 || WITHOUT_VALUES.has(command.name)) return;
+  const { cold } = keyspace;
   const coldRef = (index: number): EntryRef => {
     const ref = keyspace.find(argv.buffer, argv.starts[index], argv.ends[index], 0);
-    return ref !== 0 && keyspace.cold.isCold(ref) ? ref : 0;
+    return ref !== 0 && (cold.isCold(ref) || (cold.pages.count > 0 && cold.pages.areIn(ref)))
+      ? ref
+      : 0;
   };
   const only = onlyKeyIndex(command);
   if (only > 0 && (only >= argv.count || coldRef(only) === 0)) return;
@@ -66,6 +71,14 @@ export function forEachColdKey(
     const ref = readsValue(command, argv, flags) ? coldRef(index) : 0;
     if (ref !== 0) visit(ref, index);
   }
+}
+
+/** Whether the command may read from disk in the selected database. All replicas agree on that. */
+export function mayReadCold(keyspace: KeyspaceApi, command: RunnableCommand, argv: Argv): boolean {
+  if (command.name === "ft.dropindex" || command.unnamedKeysOf !== undefined) return true;
+  let mayRead = false;
+  forEachColdKey(keyspace, command, argv, () => (mayRead = true));
+  return mayRead;
 }
 
 const batch = new BatchReader();
@@ -84,25 +97,15 @@ export class NeededValues {
   readonly records: number[] = [];
   /** Other values may be read as well: those that a script has not declared, or those beyond the limit. */
   isIncomplete = false;
-  /** Like `isIncomplete`, but without the requests that are rolled back if such a read fails, which scripts and SORT are from level 12. */
-  mayFailRead = false;
-  /** One of the values names further ones, which can be found once it is loaded. */
-  namesMore = false;
   readonly #keyspace: KeyspaceApi;
   readonly #commands: WriteLookup;
   readonly #timeMs: number;
-  readonly #lacks: (place: ColdPlace) => boolean;
   readonly #waiters: WaitingClients | undefined;
   #bytes = 0;
   #record = 0;
 
   /** `timeMs` is that of the last applied entry. Keys that have expired by then are never read again. */
-  constructor(
-    { keyspace, timeMs, waiting }: NeedingState,
-    commands: WriteLookup,
-    lacks: (place: ColdPlace) => boolean,
-  ) {
-    this.#lacks = lacks;
+  constructor({ keyspace, timeMs, waiting }: NeedingState, commands: WriteLookup) {
     this.#waiters = waiting?.clients;
     this.#keyspace = keyspace;
     this.#commands = commands;
@@ -111,8 +114,8 @@ export class NeededValues {
 
   add(ref: EntryRef): void {
     const expireAtMs = this.#keyspace.expireAtMs(ref);
-    if (expireAtMs === 0 || expireAtMs >= this.#timeMs)
-      this.#addPlace(this.#keyspace.cold.placeOf(ref));
+    if (expireAtMs !== 0 && expireAtMs < this.#timeMs) return;
+    for (const place of this.#keyspace.cold.firstPlaces(ref)) this.#addPlace(place);
   }
 
   addCommand(command: RunnableCommand, argv: Argv, database: number): void {
@@ -121,11 +124,10 @@ export class NeededValues {
     // After SWAPDB, the later commands of an entry find other values than they would now.
     const runsOthers = command.group === "scripting" || isImportCommand(command);
     if (runsOthers || command.name === "swapdb" || hasPatterns) this.isIncomplete = true;
-    if (command.name === "swapdb") this.mayFailRead = true;
-    withDatabase(keyspace, database, () => {
-      forEachColdKey(keyspace, command, argv, (ref) => this.add(ref));
-      if (hasPatterns && command.name.startsWith("sort")) this.#addSortKeys(argv);
-    });
+    if (keyspace.cold.movesPages && MOVING_STUBS.has(command.name)) return;
+    withDatabase(keyspace, database, () =>
+      forEachColdKey(keyspace, command, argv, (ref) => this.add(ref)),
+    );
   }
 
   /** Only the client's node runs the reads of a transaction, so others omit them. */
@@ -199,21 +201,12 @@ export class NeededValues {
     this.addCommand(this.#commands.lookupWrite(argv)!, argv, waiter.database);
   }
 
-  #addSortKeys(argv: Argv): void {
-    const keyspace = this.#keyspace;
-    const ref = keyspace.find(argv.buffer, argv.starts[1], argv.ends[1], 0);
-    if (ref === 0) return;
-    const place = keyspace.cold.placeOf(ref);
-    if (place !== null && this.#lacks(place)) this.namesMore = true;
-    else foreseeSortKeys(keyspace, argv, ref, (named) => this.add(named));
-  }
-
   #addPlace(place: ColdPlace | null): void {
     if (place === null) return;
     this.#bytes += place.lengthBytes;
     if (this.#bytes <= NEEDED_BYTES_MAX || this.places.length === 0) {
       this.places.push(place);
       this.records.push(this.#record);
-    } else this.isIncomplete = this.mayFailRead = true;
+    } else this.isIncomplete = true;
   }
 }

@@ -24,11 +24,18 @@ interface RemovalParts {
   readonly expiryTimeMs: number;
 }
 
-/** Applies a batch of kind "expiry" or "eviction". */
+/** How far an expiry entry has come, and how a step of it runs so that it can wait for the disk. */
+interface ExpiryProgress {
+  readonly begun: { ran: number };
+  readonly attempt: (step: () => void) => void;
+}
+
+/** Applies a batch of kind "expiry" or "eviction" from the reader's position on. @throws ValueAwaited */
 export function applyRemovals(
   parts: RemovalParts,
   reader: BatchReader,
   listener: ApplyListener,
+  progress: ExpiryProgress,
 ): void {
   const { keyspace, changes, shards, timeMs } = parts;
   const { maxMemoryPolicy: policy } = parts.settings.current;
@@ -36,36 +43,37 @@ export function applyRemovals(
   let evicted = 0;
   keyspace.database = reader.database;
   listener.removing?.(isExpiry ? "expire-cycle" : "eviction-cycle");
-  if (isExpiry) applyExpiry(keyspace, reader, { timeMs: parts.expiryTimeMs, changes });
-  else evicted = applyEviction(keyspace, reader, { policy, timeMs, changes, shards });
-  listener.removing?.(null);
+  try {
+    if (isExpiry) applyExpiry(keyspace, reader, { timeMs: parts.expiryTimeMs, changes }, progress);
+    else evicted = applyEviction(keyspace, reader, { policy, timeMs, changes, shards });
+  } finally {
+    listener.removing?.(null);
+  }
   keyspace.database = 0;
   parts.imports.countEvicted(evicted);
   if (evicted > 0) listener.evicted?.(evicted);
 }
 
-/**
- * Removes keys and hash fields that have expired at the entry's time, so a key that was rewritten meanwhile stays. Each entry also frees
- * part of the memory of deleted large collections.
- */
+/** Removes keys and hash fields that have expired at the entry's time, so a key that was rewritten meanwhile stays. */
 export function applyExpiry(
   keyspace: Keyspace,
   reader: BatchReader,
   { timeMs, changes }: { readonly timeMs: number; readonly changes: KeyChanges },
+  { begun, attempt }: ExpiryProgress,
 ): void {
-  keyspace.makeRoom();
-  while (reader.next()) {
+  for (; reader.next(); begun.ran++) {
     const { buffer, recordStart, recordEnd } = reader;
     const living = keyspace.find(buffer, recordStart, recordEnd, timeMs);
-    if (living !== 0) {
-      if (keyspace.hashes.sweep(living, timeMs) === 0) continue;
-      changes.changed(buffer, recordStart, recordEnd, KeyEvent.Hash, "hexpired");
-      if (!keyspace.hashes.isMissing) continue;
-      changes.happened(buffer, recordStart, recordEnd, KeyEvent.Generic, "del");
-      continue;
-    }
     // The keyspace notifies `changes` itself, as it does when a write replaces an expired key.
-    keyspace.remove(buffer, recordStart, recordEnd, timeMs);
+    if (living === 0) keyspace.remove(buffer, recordStart, recordEnd, timeMs);
+    else {
+      attempt(() => {
+        if (keyspace.hashes.sweep(living, timeMs) === 0) return;
+        changes.changed(buffer, recordStart, recordEnd, KeyEvent.Hash, "hexpired");
+        if (keyspace.hashes.isMissing)
+          changes.happened(buffer, recordStart, recordEnd, KeyEvent.Generic, "del");
+      });
+    }
   }
 }
 

@@ -11,16 +11,21 @@ import {
   type Entry,
   type Index,
 } from "@ferrite/raft";
-import { Keyspace, type KeyspaceOptions } from "@ferrite/storage";
+import { Keyspace } from "@ferrite/storage";
 import { FEATURE_LEVEL_MAX, FEATURE_LEVEL_MIN, LEVEL_0_4 } from "../feature-level.ts";
 import { Computations } from "../commands/computations.ts";
 import { MembersTable } from "../membership/members-table.ts";
-import type { Member } from "../membership/member.ts";
 import { SilentReply } from "../resp/encoder.ts";
 import type { Reply } from "../resp/reply.ts";
 import { Anchors } from "./anchors.ts";
-import { AtomicRequests, ValueAwaited } from "./atomic-requests.ts";
-import { failRemainingClients, type AwaitedValue, type BegunEntry } from "./begun-entry.ts";
+import { AtomicRequests } from "./atomic-requests.ts";
+import {
+  beginEntry,
+  failRemainingClients,
+  pauseEntry,
+  type AwaitedValue,
+  type BegunEntry,
+} from "./begun-entry.ts";
 import { BatchKind, BatchReader, uuidText } from "./batch.ts";
 import { ClusterSettings } from "./cluster-settings.ts";
 import { CommandsInApply } from "./commands-in-apply.ts";
@@ -43,41 +48,18 @@ import { headerOf, partsHash, restoreParts, type StateHeader } from "./state-hea
 import { isTransaction } from "./transaction-record.ts";
 import { TransactionsInApply } from "./transactions-in-apply.ts";
 import { WaitingService, type ServicePlace } from "./waiting-service.ts";
-import { WriteCheck, type AccessPorts } from "./write-check.ts";
-import type { WriteClient, WriteLookup } from "./write-client.ts";
+import { WriteCheck } from "./write-check.ts";
+import type { WriteClient } from "./write-client.ts";
+import { rehearseLaterWrites, type WriteRehearsalParts } from "./write-rehearsal.ts";
 import { ApplyContext } from "./apply-context.ts";
 import type { ApplyListener, CommandObserver } from "./apply-listener.ts";
 import type { ApplyTimeSlice } from "./apply-time-slice.ts";
-import type { Sha1 } from "../commands/views/sha1.ts";
-import { Budget, type BudgetParts } from "./budget/budget.ts";
+import type { StateMachineOptions } from "./state-machine-options.ts";
+import { Budget } from "./budget/budget.ts";
 import { SearchIndexes } from "../commands/search-indexes.ts";
 import { ShardState } from "../shards/shard-state.ts";
 import { noteFlush } from "./slot-check.ts";
 import { refusesFullKeyspace, tracksChanges } from "../replay/level-rules.ts";
-
-export interface StateMachineOptions {
-  readonly observer?: CommandObserver;
-  readonly commands: WriteLookup;
-  /**
-   * The keyspace's hash seed. It derives from the cluster ID, so that SCAN cursors are valid on every node. A cluster restored from a
-   * backup keeps the seed of its first snapshot.
-   */
-  readonly hashSeed: number;
-  /** The Raft configuration at index 0. */
-  readonly configuration: Configuration;
-  /** The members with which the cluster was bootstrapped. */
-  readonly members: readonly Member[];
-  readonly access: AccessPorts;
-  readonly sha1: Sha1;
-  /** The highest feature level that this node supports. Defaults to the highest that this version knows. */
-  readonly supportedLevel?: number;
-  /** See KeyspaceOptions. */
-  readonly keyspaceChunksMax?: number | undefined;
-  readonly useCounting?: KeyspaceOptions["useCounting"];
-  readonly touchMemory?: KeyspaceOptions["touchMemory"];
-  readonly coldValues?: KeyspaceOptions["coldValues"];
-  readonly collectGarbage?: BudgetParts["collectGarbage"];
-}
 
 export class StateMachine {
   readonly keyspace: Keyspace;
@@ -99,9 +81,11 @@ export class StateMachine {
   /** The entry that upgraded an existing cluster to the level of this version, if this machine has applied it. Otherwise 0. */
   upgradeIndex = 0;
   readonly #membership: MembersInApply;
+  readonly #atomic: AtomicRequests;
   readonly #commands: CommandsInApply;
   readonly #transactions: TransactionsInApply;
   readonly #context: ApplyContext;
+  readonly #rehearsal: WriteRehearsalParts;
   readonly #silent: SilentReply = new SilentReply();
   readonly #reader: BatchReader = new BatchReader();
   readonly #lookahead: Lookahead = new Lookahead();
@@ -114,13 +98,8 @@ export class StateMachine {
   #begun: BegunEntry | null = null;
 
   constructor(options: StateMachineOptions) {
-    const {
-      hashSeed,
-      keyspaceChunksMax: chunksMax,
-      useCounting,
-      touchMemory,
-      coldValues,
-    } = options;
+    const { hashSeed, useCounting, touchMemory, coldValues } = options;
+    const chunksMax = options.keyspaceChunksMax;
     this.keyspace = new Keyspace({ hashSeed, chunksMax, useCounting, touchMemory, coldValues });
     this.#observer = options.observer;
     this.changes = new KeyChanges(this.keyspace);
@@ -143,7 +122,7 @@ export class StateMachine {
     this.supportedLevel = options.supportedLevel ?? FEATURE_LEVEL_MAX;
     this.#membership = new MembersInApply(this);
     const check = new WriteCheck(this.users, options.access, this.keyspace);
-    const atomic = new AtomicRequests(this);
+    const atomic = (this.#atomic = new AtomicRequests(this));
     this.#commands = new CommandsInApply({
       atomic,
       imports: this.imports,
@@ -179,7 +158,10 @@ export class StateMachine {
     });
     this.#configuration = options.configuration;
     this.#context = new ApplyContext(this.keyspace, this.#silent, this);
+    const context = new ApplyContext(this.keyspace, this.#silent, this);
+    this.#rehearsal = { atomic, commands: this.#commands, lookup: options.commands, context };
     this.waiting = new WaitingService({
+      atomic,
       keyspace: this.keyspace,
       lookup: options.commands,
       commands: this.#commands,
@@ -273,8 +255,7 @@ export class StateMachine {
     }
     if (entry.kind === EntryKind.Normal) {
       this.#begun ??= this.#beginBatch(entry, listener);
-      const isDone =
-        this.#begun === null || this.#runCommands(this.#begun, entry, listener, throttle);
+      const isDone = this.#begun === null || this.#continue(this.#begun, entry, listener, throttle);
       this.#lookahead.clear();
       if (!isDone) return;
       this.#begun = null;
@@ -335,9 +316,9 @@ export class StateMachine {
     this.changes.changedKeys = this.settings.current.debugSpillBytes > 0 ? [] : null;
     if (reader.kind === BatchKind.Spill) return this.#applySpill(entry);
     if (reader.kind === BatchKind.Expiry || reader.kind === BatchKind.Eviction) {
-      applyRemovals(this, reader, listener);
-      const place = { index: entry.index, timeMs: this.#timeMs, node: "" };
-      return { clients: null, place, hasCommands: false, ran: 0, awaited: null };
+      // Each such entry also frees part of the memory of deleted large collections.
+      if (reader.kind === BatchKind.Expiry) this.keyspace.makeRoom();
+      return beginEntry("removals", { index: entry.index, timeMs: this.#timeMs, node: "" });
     }
     if (reader.kind !== BatchKind.Commands) {
       const isNew = this.members.level === FEATURE_LEVEL_MIN && this.keyspace.size === 0;
@@ -360,10 +341,43 @@ export class StateMachine {
       this.scripts.subscribers.drop(uuidText(place.node));
     }
     this.#context.entryRandom.seed(reader.seed);
-    return { clients, place, hasCommands: true, ran: 0, awaited: null };
+    return beginEntry("commands", place, clients);
   }
 
-  /** Returns false if `throttle` interrupted the entry. */
+  /** Returns false if `throttle` has interrupted the entry, or if it waits for the disk. */
+  #continue(
+    begun: BegunEntry,
+    entry: Entry,
+    listener: ApplyListener,
+    throttle: ApplyTimeSlice | null,
+  ): boolean {
+    const reader = this.#reader;
+    this.#atomic.diskWait = listener.diskWait;
+    if (begun.awaited?.isUndone === true) {
+      // The members may have agreed to skip the record meanwhile, which changes the entry.
+      reader.open(entry.data);
+      for (let count = 0; count < begun.ran; count++) reader.next();
+    }
+    begun.awaited = null;
+    try {
+      if (begun.records === "commands") return this.#runCommands(begun, entry, listener, throttle);
+      this.#context.reply = this.#silent;
+      const attempt = (step: () => void): void => this.#atomic.attempt(this.#context, step);
+      if (begun.records === "removals") applyRemovals(this, reader, listener, { begun, attempt });
+      begun.records = "done";
+      return this.#serveWaiting(begun.place, listener, throttle);
+    } catch (error) {
+      pauseEntry(begun, error, listener);
+      this.keyspace.database = 0;
+      this.#context.line = undefined;
+      if (begun.reply === null) return false;
+      this.#observer?.commandExcused?.();
+      if (this.awaited?.place === null)
+        rehearseLaterWrites(this.#rehearsal, begun, entry.data, listener);
+      return false;
+    }
+  }
+
   #runCommands(
     begun: BegunEntry,
     entry: Entry,
@@ -373,35 +387,22 @@ export class StateMachine {
     const reader = this.#reader;
     const { waiting } = this;
     const { clients, place } = begun;
-    if (!begun.hasCommands) return this.#serveWaiting(place, listener, throttle);
-    if (begun.ran > 0 && begun.awaited === null && !this.#serveWaiting(place, listener, throttle))
+    if (begun.ran > 0 && begun.reply === null && !this.#serveWaiting(place, listener, throttle))
       return false;
     let prefetched = 0;
-    if (begun.awaited !== null) {
-      // The members may have agreed to skip the record meanwhile, which changes the entry.
-      reader.open(entry.data);
-      for (let count = 0; count < begun.ran; count++) reader.next();
-    }
     while (reader.next()) {
       if (--prefetched <= 0)
         prefetched = this.#lookahead.readRecords(this.keyspace.prefetcher, reader);
       const client = clients === null ? undefined : clients[begun.ran];
-      const reply = begun.awaited?.reply ?? client?.replyForWrite() ?? this.#silent;
-      begun.awaited = null;
+      const reply = (begun.reply =
+        begun.reply === null
+          ? (client?.replyForWrite() ?? this.#silent)
+          : (client?.writeResumes?.() ?? begun.reply));
       this.#observer?.commandStarts(entry, begun.ran + 1);
-      try {
-        if (isInternalWrite(reader.buffer, reader.recordStart, reader.recordEnd)) {
-          this.#internal.run(this.#placeOf(entry), reply, listener);
-        } else this.#runCommand(reply, listener, client);
-      } catch (error) {
-        if (!(error instanceof ValueAwaited)) throw error;
-        if (listener.awaitsValues !== true) throw error.cause;
-        this.keyspace.database = 0;
-        this.#context.line = undefined;
-        this.#observer?.commandExcused?.();
-        begun.awaited = { place: error.place, command: begun.ran + 1, reply };
-        return false;
-      }
+      if (isInternalWrite(reader.buffer, reader.recordStart, reader.recordEnd)) {
+        this.#internal.run(this.#placeOf(entry), reply, listener);
+      } else this.#runCommand(reply, listener, client);
+      begun.reply = null;
       begun.ran++;
       this.changes.feed?.endRequest();
       if (this.#context.audience.awaitsMessage) this.#context.audience.report(listener, place.node);

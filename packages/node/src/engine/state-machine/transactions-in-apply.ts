@@ -144,6 +144,7 @@ export class TransactionsInApply {
         if (client === undefined && isPublish(lookup.lookup(argv))) this.#awaitMessage(context);
         // The command changes no replicated state, so only the client's node runs it.
         client?.runInTransaction?.(argv, nowMs, hasRead ? "next" : "first");
+        this.#parts.atomic.checkRead();
         hasRead ||= client !== undefined && lookup.lookup(argv)?.kind === "read";
         continue;
       }

@@ -25,6 +25,7 @@ import { SilentReply } from "../resp/silent-reply.ts";
 import type { ApplyContext } from "./apply-context.ts";
 import type { ApplyListener } from "./apply-listener.ts";
 import { SERVED_AT_ONCE_MIN, type ApplyTimeSlice } from "./apply-time-slice.ts";
+import { ValueAwaited, type AtomicRequests } from "./atomic-requests.ts";
 import type { BatchReader } from "./batch.ts";
 import { readCommandRecord } from "./command-record.ts";
 import type { CommandsInApply } from "./commands-in-apply.ts";
@@ -44,6 +45,7 @@ export interface ServiceParts {
   readonly keyspace: Keyspace;
   readonly lookup: WriteLookup;
   readonly commands: CommandsInApply;
+  readonly atomic: AtomicRequests;
   /** The record being applied. The context `asking` holds its arguments. */
   readonly reader: BatchReader;
   readonly asking: ApplyContext;
@@ -73,7 +75,7 @@ export class WaitingService implements WaitQueues, AwaitedLines {
   readonly #silent: SilentReply = new SilentReply();
   /** Keys that may have data for a waiter, in the order in which they became ready. */
   #ready = new NameSet();
-  #serving: Generator<void> | null = null;
+  #serving: Generator<ValueAwaited | null> | null = null;
   #joined: Waiter | null = null;
 
   constructor(parts: ServiceParts) {
@@ -172,30 +174,51 @@ export class WaitingService implements WaitQueues, AwaitedLines {
     return this.#serving !== null;
   }
 
-  /** Serves as many waiters as `throttle` allows. One record can unblock thousands. */
+  /** Serves as many waiters as `throttle` allows. One record can unblock thousands. @throws ValueAwaited, after which it can continue */
   work(at: ServicePlace, listener: ApplyListener, throttle: ApplyTimeSlice | null): void {
     if (this.#serving === null && this.#ready.size === 0) return;
     const serving = (this.#serving ??= this.#serveReady(at, listener));
-    for (let count = 1; this.#serving !== null; count++) {
-      if (serving.next().done === true) this.#serving = null;
+    let awaited: ValueAwaited | null = null;
+    for (let count = 1; this.#serving !== null && awaited === null; count++) {
+      const step = serving.next();
+      if (step.done === true) this.#serving = null;
+      else if (step.value !== null) awaited = step.value;
       else if (count >= SERVED_AT_ONCE_MIN && throttle?.isOver() === true) break;
     }
     this.#parts.keyspace.database = 0;
+    if (awaited !== null) throw awaited;
   }
 
-  /** Yields after each client. Serving one client may make another key ready, as BLMOVE does. */
-  *#serveReady(at: ServicePlace, listener: ApplyListener): Generator<void> {
+  /** Yields after each client, and before one whose values are on disk. Serving one client may make another key ready, as BLMOVE does. */
+  *#serveReady(at: ServicePlace, listener: ApplyListener): Generator<ValueAwaited | null> {
     while (this.#ready.size > 0) {
       const keys = this.#ready;
       this.#ready = new NameSet();
       for (const key of keys) {
         for (const queue of this.clients.queuesOf(key)?.values() ?? []) {
           if (queue.settledIn === at.index) continue;
-          while (this.#serveFirst(key, queue, at, listener)) yield;
+          yield* this.#serveQueue(key, queue, at, listener);
           // A stream can have hundreds of groups, and each action of any consumer would otherwise recheck all of them.
           const { first } = queue;
           if (first !== null && isGroupQueue(first.waiter.place.queue)) queue.settledIn = at.index;
         }
+      }
+    }
+  }
+
+  *#serveQueue(
+    key: string,
+    queue: WaitingQueue,
+    at: ServicePlace,
+    listener: ApplyListener,
+  ): Generator<ValueAwaited | null> {
+    for (;;) {
+      try {
+        if (!this.#serveFirst(key, queue, at, listener)) return;
+        yield null;
+      } catch (error) {
+        if (!(error instanceof ValueAwaited)) throw error;
+        yield error;
       }
     }
   }
@@ -208,14 +231,14 @@ export class WaitingService implements WaitQueues, AwaitedLines {
     listener: ApplyListener,
   ): boolean {
     if (queue.first === null) return false;
-    const { keyspace, serving } = this.#parts;
+    const { keyspace, serving, atomic } = this.#parts;
     keyspace.database = databaseOfName(key);
     serving.nowMs = at.timeMs;
     const { waiter } = queue.first;
     const command = this.#commandOf(waiter);
     const waits = command.waits!;
     const index = this.clients.requests.indexOf(waiter, key);
-    const stock = waits.stock(serving, index, 1);
+    const stock = atomic.attemptRead(() => waits.stock(serving, index, 1));
     if (stock === 0) return false;
     const isServed = notePresence(waiter, at) || stock === Infinity;
     if (isServed) this.#answer(waiter, { command, index }, at, listener);
@@ -236,7 +259,8 @@ export class WaitingService implements WaitQueues, AwaitedLines {
     const { walk } = queue;
     let place = walk.last === null ? queue.first : walk.last.next;
     if (place === null) return;
-    const stock = waits.stock(this.#parts.serving, index, Infinity);
+    const { atomic, serving } = this.#parts;
+    const stock = atomic.attemptRead(() => waits.stock(serving, index, Infinity));
     for (; place !== null; place = place.next) {
       const { waiter } = place;
       // Assumes that every earlier waiter takes as many elements as this one.
@@ -257,10 +281,13 @@ export class WaitingService implements WaitQueues, AwaitedLines {
     at: ServicePlace,
     listener: ApplyListener,
   ): void {
-    const { serving, commands } = this.#parts;
-    this.#look(this.clients.remove(waiter));
+    const { serving, commands, atomic } = this.#parts;
+    // A waiter whose command may be undone keeps its place until that has run.
+    const mayWait = atomic.hasColdData;
+    if (!mayWait) this.cancel(waiter);
     serving.reply = listener.waiting?.beginAnswer(waiter) ?? this.#silent;
-    commands.serve(serving, waiter, served, listener);
+    atomic.attempt(serving, () => commands.serve(serving, waiter, served, listener));
+    if (mayWait) this.cancel(waiter);
     listener.waiting?.endAnswer(waiter, at.index);
   }
 

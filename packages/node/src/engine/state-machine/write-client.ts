@@ -13,6 +13,10 @@ import type { Reply } from "../resp/reply.ts";
 export interface WriteClient {
   /** Returns the reply for the oldest unfinished write. Called once per write, just before it runs. */
   replyForWrite(): Reply;
+  /** The write that has begun was undone, and waits for the disk. */
+  writePaused?(): void;
+  /** It is about to run again. Returns its reply. */
+  writeResumes?(): Reply;
   /** The command of `argv`, which is the oldest unfinished write or a part of it, has just run. */
   writeRan?(command: WriteCommand, argv: Argv): void;
   /** The oldest unfinished write has run at log position `index`, and its reply is written. */

@@ -18,9 +18,8 @@ import { eventLoop, type EventLoop } from "../../platform/os/event-loop.ts";
 import type { KeyEvents } from "../follower/key-follower.ts";
 import { VectorsThread } from "../worker/vectors-thread.ts";
 import type { FieldVectors } from "./field-vectors.ts";
-import { COLD_READ_NS } from "../../engine/commands/costs.ts";
-import { AwaitedValues, type ColdKeys } from "../../engine/commands/views/cold-keys.ts";
-import { ColdDocuments } from "./cold-documents.ts";
+import type { ColdKeys, DiskWait } from "../../engine/commands/views/cold-keys.ts";
+import { ColdRows } from "./cold-rows.ts";
 import { FollowedIndex } from "./followed-index.ts";
 import { IndexAccess } from "./index-access.ts";
 import type { IndexContents } from "./index-contents.ts";
@@ -65,7 +64,8 @@ export interface SearchProgress {
   readonly replies: Map<string, ThreadReply>;
   /** Set by a run that has not replied. */
   awaited: Promise<unknown> | null;
-  coldDocuments?: ColdDocuments;
+  readonly wait: DiskWait | undefined;
+  coldRows?: ColdRows;
   /** False for a command that does not count in `searchDurations`. */
   isTimed?: boolean;
 }
@@ -158,17 +158,26 @@ export class DocumentIndexes implements DocumentSearchView {
       contents: null,
       replies: new Map(),
       awaited: null,
+      wait: this.#options.cold?.newWait(),
     };
     progress.awaited = null;
     this.#offered = { progress, isFirstRun: earlier === null };
+    const { wait } = progress;
+    wait?.begin();
     try {
       run();
     } finally {
+      wait?.end();
       this.#offered = null;
+    }
+    if (wait?.hasMissed === true) {
+      return new Promise((resolve) => {
+        if (wait.load(() => resolve(progress))) resolve(progress);
+      });
     }
     const awaited = progress.awaited as Promise<unknown> | null;
     if (awaited !== null) return awaited.then(() => progress);
-    progress.coldDocuments?.release();
+    wait?.release();
     if (progress.isTimed === false) return null;
     this.searchDurations.add((this.#loop.nowMs() - progress.sinceMs) / 1000);
     return null;
@@ -199,23 +208,28 @@ export class DocumentIndexes implements DocumentSearchView {
     return this.#run(context, definition, request, (scope) => statisticsOf(scope, request));
   }
 
-  lacksValue({ budget }: SearchContext, key: string): boolean {
-    const { cold } = this.#options;
+  lacksValue({ keyspace }: SearchContext, key: string, readsAll = false): boolean {
+    const { cold } = keyspace;
+    const ref = withDatabase(keyspace, 0, () =>
+      keyspace.find(Buffer.from(key, "latin1"), 0, key.length, 0),
+    );
+    if (ref === 0 || !readsAll) return ref !== 0 && cold.expect(ref);
+    let lacks = false;
+    cold.forEachPlace(ref, (place) => (lacks = cold.segments.expect(place) || lacks));
+    return lacks;
+  }
+
+  skipDocument(): void {
+    this.#options.cold?.attempt?.skipped();
+  }
+
+  get coldRows(): ColdRows | undefined {
     const progress = this.#offered?.progress;
-    if (cold === undefined) return false;
-    if (progress !== undefined)
-      return (progress.coldDocuments ??= new ColdDocuments(cold)).lacks(key, budget);
-    // A search in a transaction cannot wait.
-    if (cold.lackingBytes(key) > 0) budget?.require(COLD_READ_NS, 0);
-    return false;
+    return progress?.wait && (progress.coldRows ??= new ColdRows(progress.wait));
   }
 
   awaitValues(): void {
-    const progress = this.#offered?.progress;
-    const loaded = progress?.coldDocuments?.load() ?? null;
-    if (loaded === null) return;
-    progress!.awaited = loaded;
-    throw new AwaitedValues();
+    this.#options.cold?.attempt?.awaitExpected();
   }
 
   facts(context: SearchContext, definition: IndexDefinition): SearchOutcome<IndexFacts> {
@@ -243,10 +257,11 @@ export class DocumentIndexes implements DocumentSearchView {
     const backlog = this.#backlog(index);
     // A search that has waited reads more keys itself, or constant writes would starve it.
     if (backlog <= (offered?.isFirstRun === true ? inlineKeysMax : inlineBuildKeysMax)) {
-      follower.drain(
-        () => context.budget?.require(CATCH_UP_STEP_NS, 0),
-        offered?.isFirstRun !== true,
-      );
+      const charge = (): void => context.budget?.require(CATCH_UP_STEP_NS, 0);
+      const drain = (): void => follower.drain(charge, offered === null);
+      // A search in a transaction cannot wait for the index, and a change of the index cannot be undone.
+      if (this.#options.cold === undefined) drain();
+      else this.#options.cold.blocking(drain);
       if (!follower.isBehind) return null;
     }
     const leftMs = (offered?.progress.sinceMs ?? 0) + waitMsMax - this.#loop.nowMs();

@@ -20,13 +20,12 @@ import { Decoder } from "../../../src/engine/resp/decoder.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
 import { KeyChanges } from "../../../src/engine/state-machine/key-changes.ts";
 import type { Scripts } from "../../../src/engine/state-machine/scripts/scripts.ts";
-import { NeededValues } from "../../../src/engine/state-machine/needed-values.ts";
 import { spillChanged } from "../../../src/engine/state-machine/spills.ts";
 import { CheckedSegments, SPILLS_ALL } from "./spill-all.ts";
 import { scriptsOver } from "./own-scripts.ts";
 import { Budget } from "../../../src/engine/state-machine/budget/budget.ts";
 import { OverBudget } from "../../../src/engine/commands/views/budget-view.ts";
-import { AwaitedValues } from "../../../src/engine/commands/views/cold-keys.ts";
+import { AWAITED_VALUES } from "../../../src/engine/commands/views/cold-keys.ts";
 import { SearchIndexes } from "../../../src/engine/commands/search-indexes.ts";
 import { sha1 } from "../../../src/platform/os/sha1.ts";
 import type {
@@ -52,8 +51,6 @@ function placeOf(keyspace: () => Keyspace): Pick<Keyspace, "database" | "journal
 export class Evaluator {
   readonly table: CommandTable = createCommandTable();
   readonly segments: CheckedSegments = new CheckedSegments();
-  /** False while a search runs as in a transaction, where it reads cold documents at once. */
-  searchesMayWait = false;
   keyspace: Keyspace = new Keyspace({ hashSeed: 0x5eed, coldValues: this.segments });
   readonly reply = new RespReply();
   readonly computations = new Computations();
@@ -120,11 +117,6 @@ export class Evaluator {
   #runAndSpill(command: ReadCommand | WriteCommand, request: Buffer): void {
     const { keyspace, changes } = this;
     const { database } = keyspace;
-    this.segments.needed = new NeededValues({ keyspace, timeMs: 0 }, this.table, () => false);
-    this.segments.needed.addCommand(command, this.argv, database);
-    // Nothing foresees which pages a command will read.
-    if (keyspace.cold.pages.count > 0 || (command.group === "search" && !this.searchesMayWait))
-      this.segments.needed.isIncomplete = true;
     changes.changedKeys = [];
     this.#runMetered(command);
     this.segments.endRequest(request);
@@ -147,7 +139,7 @@ export class Evaluator {
       budget?.admit(command.cost, this.argv, context.nowMs);
       command.run(context);
     } catch (error) {
-      if (error instanceof AwaitedValues) return void this.reply.takePending();
+      if (error === AWAITED_VALUES) return void this.reply.takePending();
       if (!(error instanceof OverBudget)) throw error;
       this.reply.error(error.replyText);
     }

@@ -1,12 +1,13 @@
 /**
  * With `SPILL_ALL=1`, the command tests move every eligible value to a segment after each request. They then also fail
- * if a command writes into a cold value, or reads one that a node would not have loaded in advance.
+ * if a command writes into a cold value.
  */
 import { crc32 } from "node:zlib";
 import type { ColdPlace, ColdSegment, ColdValues, Keyspace } from "@ferrite/storage";
+import { ColdWait, type ColdWaitPorts } from "../../../src/cluster/replica/tiering/cold-wait.ts";
+import type { PlacesLoad } from "../../../src/cluster/replica/tiering/value-loader.ts";
 import { withDatabase } from "../../../src/engine/commands/arguments/database.ts";
 import type { ColdKeys } from "../../../src/engine/commands/views/cold-keys.ts";
-import type { NeededValues } from "../../../src/engine/state-machine/needed-values.ts";
 
 export const SPILLS_ALL = process.env["SPILL_ALL"] === "1";
 
@@ -15,13 +16,16 @@ function isSamePlace(one: ColdPlace, other: ColdPlace): boolean {
 }
 
 export class CheckedSegments implements ColdValues {
-  /** What the running request is expected to read. Null between requests. */
-  needed: NeededValues | null = null;
+  /** The reads of values that nothing had loaded. */
+  blockingReads = 0;
+  /** The limit on the values that one search pins, and the most that one has loaded at a time. */
+  pinnedBytesMax: number = Infinity;
+  loadedBytesMax = 0;
+  readonly #attempts: ColdWaitPorts["attempts"] = { current: null };
   /** The places that `coldKeys` has loaded. */
   readonly #loads = new Set<readonly ColdPlace[]>();
   readonly #bytes = new WeakMap<ColdSegment, Buffer>();
   #lent: { place: ColdPlace; bytes: Buffer }[] = [];
-  #unexpected = 0;
 
   sealed(segment: ColdSegment, bytes: Buffer): void {
     this.#bytes.set(segment, bytes);
@@ -29,55 +33,94 @@ export class CheckedSegments implements ColdValues {
 
   /** Loads values for searches and their indexes, in the next microtask. */
   coldKeys(keyspace: Keyspace): ColdKeys {
-    const placeOf = (key: string): ColdPlace | null => {
+    const attempts = this.#attempts;
+    const placesOf = (key: string): ColdPlace[] => {
       const bytes = Buffer.from(key, "latin1");
       const ref = withDatabase(keyspace, 0, () => keyspace.find(bytes, 0, bytes.length, 0));
-      return ref === 0 ? null : keyspace.cold.placeOf(ref);
+      const places: ColdPlace[] = [];
+      if (ref !== 0) keyspace.cold.forEachPlace(ref, (place) => places.push(place));
+      return places;
     };
-    const loadKeys: ColdKeys["loadKeys"] = (keys, _isForClient, done) => {
-      const places = [...keys].flatMap((key) => placeOf(key) ?? []);
-      if (places.every((place) => this.#isLoaded(place))) return null;
-      let isReleased = false;
-      const release = (): void => void ((isReleased = true), this.#loads.delete(places));
-      const load = { isDone: false, error: null, release };
-      queueMicrotask(() => {
-        if (isReleased) return;
-        this.#loads.add(places);
-        load.isDone = true;
-        done();
-      });
-      return load;
+    return {
+      lackingBytes: (key) =>
+        placesOf(key).reduce((sum, one) => sum + (this.#isLoaded(one) ? 0 : one.lengthBytes), 0),
+      loadKeys: (keys, _isForClient, done) => {
+        const places = [...keys].flatMap(placesOf);
+        return places.every((place) => this.#isLoaded(place)) ? null : this.#load(places, done);
+      },
+      newWait: () =>
+        new ColdWait({
+          attempts,
+          bytesMax: () => this.pinnedBytesMax,
+          load: (places, done, earlier) => {
+            const bytes = places.reduce((sum, { lengthBytes }) => sum + lengthBytes, 0);
+            this.loadedBytesMax = Math.max(this.loadedBytesMax, bytes);
+            earlier?.release();
+            return this.#load(places, done);
+          },
+          readOnward: () => undefined,
+          used: () => undefined,
+        }),
+      get attempt() {
+        return attempts.current;
+      },
+      blocking: (run) => {
+        const { current } = attempts;
+        attempts.current = null;
+        try {
+          run();
+        } finally {
+          attempts.current = current;
+        }
+      },
     };
-    const lackingBytes = (key: string): number => {
-      const place = placeOf(key);
-      return place === null || this.#isLoaded(place) ? 0 : place.lengthBytes;
-    };
-    return { lackingBytes, loadKeys };
+  }
+
+  #load(places: readonly ColdPlace[], done: () => void): PlacesLoad {
+    let isReleased = false;
+    const release = (): void => void ((isReleased = true), this.#loads.delete(places));
+    const load = { isDone: false, error: null, failures: null, release };
+    queueMicrotask(() => {
+      if (isReleased) return;
+      this.#loads.add(places);
+      load.isDone = true;
+      done();
+    });
+    return load;
   }
 
   #isLoaded(place: ColdPlace): boolean {
     return [...this.#loads].some((places) => places.some((other) => isSamePlace(place, other)));
   }
 
+  expect(place: ColdPlace): boolean {
+    const wait = this.#attempts.current;
+    if (!this.#isLoaded(place)) return wait?.expect(place) === true;
+    wait?.found(place, this.#bytesAt(place));
+    return false;
+  }
+
   read(place: ColdPlace): Buffer {
-    const isSame = (other: ColdPlace): boolean => isSamePlace(place, other);
-    const { offsetBytes, lengthBytes, segment } = place;
-    const bytes = this.#bytes.get(segment)!.subarray(offsetBytes, offsetBytes + lengthBytes);
+    const wait = this.#attempts.current;
+    const bytes = this.#bytesAt(place);
+    if (!this.#isLoaded(place)) {
+      wait?.missed(place);
+      this.blockingReads++;
+    }
+    wait?.found(place, bytes);
     const last = this.#lent.at(-1);
-    if (this.needed === null || (last !== undefined && isSame(last.place))) return bytes;
-    const isForeseen = this.needed.isIncomplete || this.needed.places.some(isSame);
-    if (!isForeseen && !this.#isLoaded(place)) this.#unexpected++;
-    this.#lent.push({ place, bytes });
+    if (last === undefined || !isSamePlace(place, last.place)) this.#lent.push({ place, bytes });
     return bytes;
+  }
+
+  #bytesAt({ offsetBytes, lengthBytes, segment }: ColdPlace): Buffer {
+    return this.#bytes.get(segment)!.subarray(offsetBytes, offsetBytes + lengthBytes);
   }
 
   endRequest(request: Buffer): void {
     const name = JSON.stringify(request.toString("latin1", 0, 200));
-    const [lent, unexpected] = [this.#lent, this.#unexpected];
-    this.needed = null;
+    const lent = this.#lent;
     this.#lent = [];
-    this.#unexpected = 0;
-    if (unexpected > 0) throw new Error(`${name} would have blocked on the disk`);
     if (lent.some(({ place, bytes }) => crc32(bytes) !== place.checksum)) {
       throw new Error(`${name} has written into a cold value`);
     }

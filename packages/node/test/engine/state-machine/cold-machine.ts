@@ -88,6 +88,8 @@ export class ColdMachine {
   readonly #port: ColdValues = {
     sealed: (segment, bytes) => this.#values.sealed(segment, bytes),
     read: (place) => this.#read(place),
+    expect: (place) => this.#values.expect?.(place) === true,
+    prefetch: (places) => this.#values.prefetch?.(places),
   };
   #needed: NeededValues | null = null;
   /** Segments from this one on are sealed by the running entry, so a node has them in memory. */
@@ -190,7 +192,7 @@ export class ColdMachine {
   }
 
   needed(entry: Entry): NeededValues {
-    const needed = new NeededValues(this.machine, TABLE, () => false);
+    const needed = new NeededValues(this.machine, TABLE);
     needed.addEntry(entry);
     return needed;
   }
@@ -207,6 +209,10 @@ export class ColdMachine {
     stamp(data, { timeMs: this.timeMs, seed: sequence });
     stampMemoryCeiling(data, this.ceilingBytes);
     return { index: appliedIndex + 1, term: 1, kind: EntryKind.Normal, data };
+  }
+
+  protected run(entry: Entry, listener: ApplyListener): void {
+    this.machine.apply(entry, listener);
   }
 
   #apply(entry: Entry, hasClient: boolean): string {
@@ -231,7 +237,7 @@ export class ColdMachine {
     this.#needed.places.push(...this.#coldPages().values());
     this.#openId = this.machine.keyspace.cold.segments.openId;
     this.unforeseenReads = 0;
-    this.machine.apply(entry, listener);
+    this.run(entry, listener);
     this.#needed = null;
     return reply.takePending().toString("latin1");
   }

@@ -1,10 +1,11 @@
-/** The same entries run on a node without cold values, on one with them, and on one that also restarts and has no clients. */
+/** The same entries run on a node without cold values, on one that waits for them, and on one that also restarts and has no clients. */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import { inDatabase } from "../../../src/engine/state-machine/command-record.ts";
 import { ColdMachine, request, transaction } from "./cold-machine.ts";
+import { WaitingMachine } from "./waiting-machine.ts";
 
 function words(count: number, word: (at: number) => string): string {
   return Array.from({ length: count }, (_, at) => word(at)).join(" ");
@@ -145,7 +146,7 @@ const DUMPS = [0, 1].flatMap((at) => KEYS.map((key) => inDatabase(at, script(`DU
 it("gives the same replies wherever the values are, and reads only those that it has foreseen", () => {
   let [coldSteps, pageSteps] = [0, 0];
   const property = fc.property(fc.array(steps, { minLength: 10, maxLength: 30 }), (all) => {
-    const [plain, tiered, follower] = [new ColdMachine(), new ColdMachine(), new ColdMachine()];
+    const [plain, tiered, follower] = [new ColdMachine(), new WaitingMachine(), new ColdMachine()];
     for (const node of [plain, tiered, follower]) node.apply(FILL);
     for (const step of all) {
       for (const node of [tiered, follower]) {
@@ -164,6 +165,7 @@ it("gives the same replies wherever the values are, and reads only those that it
       const { sizes } = tiered.machine.keyspace;
       expect(follower.machine.keyspace.sizes.totalBytes).toBe(sizes.totalBytes);
     }
+    expect(tiered.cold.tier.blockingReads).toBe(0);
     follower.machine.keyspace.checkInvariants();
     expect(follower.apply(DUMPS)).toBe(plain.apply(DUMPS));
   });

@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
 import { COLD_READ_NS } from "../../../src/engine/commands/costs.ts";
-import { FORESEEN_KEYS_MAX } from "../../../src/engine/commands/generic/sort-elements.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import { BatchKind } from "../../../src/engine/state-machine/batch.ts";
 import {
   FORESEEN_WAITERS_MAX,
   NEEDED_BYTES_MAX,
 } from "../../../src/engine/state-machine/needed-values.ts";
+import { FREE_KEYS_MAX } from "../../../src/engine/state-machine/scripts/cold-charges.ts";
 import { SEGMENT_BYTES_MAX, SEGMENT_BYTES_MIN } from "../../../src/engine/state-machine/spills.ts";
 import { encodeClaim } from "../../../src/engine/state-machine/waiting-writes.ts";
 import { ColdMachine, request, transaction } from "./cold-machine.ts";
@@ -15,8 +15,8 @@ const LONG = "v".repeat(300);
 const MANY = Array.from({ length: 100 }, (_, at) => `${at} member${at}`).join(" ");
 
 /** A node whose strings are on disk. */
-function withStrings(lengths: Readonly<Record<string, number>>): ColdMachine {
-  const node = new ColdMachine();
+function withStrings(lengths: Readonly<Record<string, number>>, level?: number): ColdMachine {
+  const node = new ColdMachine(undefined, level);
   node.apply(Object.entries(lengths).map(([key, bytes]) => `SETRANGE ${key} ${bytes - 1} v`));
   node.moveToDisk(...Object.keys(lengths));
   return node;
@@ -64,7 +64,7 @@ describe("the values that are loaded for an entry", () => {
     for (const line of ["SET a x", "MSET a x b y", "DEL a b", "EXPIRE a 5", "SETNX a x"]) {
       expect(foreseen(node, line), line).toEqual([0, false]);
     }
-    expect(foreseen(node, "RENAME a b")).toEqual([1, false]);
+    expect(foreseen(node, "RENAME a b")).toEqual([0, false]);
   });
 
   it("end at NEEDED_BYTES_MAX, which only the first may exceed", () => {
@@ -72,15 +72,6 @@ describe("the values that are loaded for an entry", () => {
     expect(foreseen(node, "BITOP OR to large small")).toEqual([1, true]);
     expect(foreseen(node, "BITOP OR to small large")).toEqual([1, true]);
     expect(foreseen(node, "BITOP OR to small small")).toEqual([2, false]);
-  });
-
-  it("include the keys that SORT names, up to FORESEEN_KEYS_MAX", () => {
-    const node = withStrings({ "w:1": 300 });
-    node.apply([`RPUSH ids 1${" 2".repeat(FORESEEN_KEYS_MAX - 1)}`]);
-    expect(foreseen(node, "SORT ids BY w:* STORE to")).toEqual([1, true]);
-    expect(foreseen(node, "SORT ids GET w:* LIMIT 0 1 STORE to")).toEqual([0, true]);
-    node.apply(["RPUSH ids 2"]);
-    expect(foreseen(node, "SORT ids BY w:* STORE to")).toEqual([0, true]);
   });
 
   it.each(["ZRANGEBYSCORE sorted 0 5", "GEOSEARCH sorted FROMLONLAT 0 0 BYRADIUS 1 km"])(
@@ -125,15 +116,26 @@ describe("the budget", () => {
   const reads = (...keys: string[]): string =>
     `for i = 1, 10 do ${keys.map((key) => `redis.call('GETBIT', '${key}', 0)`).join(" ")} end`;
 
-  it("charges a script once for a small undeclared value, and never for a declared one", () => {
-    const node = withStrings({ a: 300, b: 300 });
+  it("charges a script nothing for its first FREE_KEYS_MAX undeclared values", () => {
+    const count = FREE_KEYS_MAX + 1000;
+    const node = withStrings(
+      Object.fromEntries(Array.from({ length: count }, (_, at) => [`k${at}`, 300])),
+    );
+    const readsOf = (keys: number): number =>
+      chargedReads(node, script(`for i = 0, ${keys - 1} do redis.call('GETBIT', 'k' .. i, 0) end`));
+    expect(readsOf(FREE_KEYS_MAX)).toBeLessThan(1000);
+    expect(readsOf(count) - readsOf(FREE_KEYS_MAX)).toBeGreaterThan(1000);
+  });
+
+  it("below level 12, charges a script once for a small undeclared value, and never for a declared one", () => {
+    const node = withStrings({ a: 300, b: 300 }, 11);
     const base = chargedReads(node, script(reads("a", "b"), "a", "b"));
     expect(base).toBeLessThan(2);
     expect(chargedReads(node, script(reads("a", "b"))) - base).toBeOneOf([1, 2]);
   });
 
-  it("charges again for a value that is too large to stay in the cache", () => {
-    const node = withStrings({ large: 1_000_000, declared: 300 });
+  it("below level 12, charges again for a value that is too large to stay in the cache", () => {
+    const node = withStrings({ large: 1_000_000, declared: 300 }, 11);
     // Each read of a megabyte costs 21 times the base price.
     expect(chargedReads(node, script(reads("large", "declared"), "declared"))).toBeGreaterThan(200);
   });

@@ -60,7 +60,12 @@ function sweep(...keys: readonly string[]): number {
   const { keyspace, changes } = evaluator;
   const reader = removals(BatchKind.Expiry, ...keys);
   changes.takeExpiredCount();
-  applyExpiry(keyspace, reader, { timeMs: nowMs, changes });
+  applyExpiry(
+    keyspace,
+    reader,
+    { timeMs: nowMs, changes },
+    { begun: { ran: 0 }, attempt: (step) => step() },
+  );
   return changes.takeExpiredCount();
 }
 

@@ -1,15 +1,6 @@
 /** The limits within which indexes and searches load cold values. `SPILL_ALL=1` runs the search tests on cold documents. */
 import { describe, expect, it } from "vitest";
 import { findText, setText } from "../../../../storage/test/keyspace/twin.ts";
-import { COLD_READ_NS } from "../../../src/engine/commands/costs.ts";
-import type { BudgetView } from "../../../src/engine/commands/views/budget-view.ts";
-import type { ColdKeys } from "../../../src/engine/commands/views/cold-keys.ts";
-import { NeededValues } from "../../../src/engine/state-machine/needed-values.ts";
-import {
-  ColdDocuments,
-  LOADED_BYTES_MAX,
-  LOADS_MAX,
-} from "../../../src/search/document-index/cold-documents.ts";
 import { GROUP_KEYS_MAX, RETRY_MS } from "../../../src/search/follower/cold-backlog.ts";
 import { KeyFollower } from "../../../src/search/follower/key-follower.ts";
 import { TestTier } from "../../cluster/replica/tiering/test-tier.ts";
@@ -90,7 +81,7 @@ describe("a search", () => {
     "FT.HYBRID i SEARCH fox VSIM @v $q LOAD 1 @other GROUPBY 0 REDUCE SUM 1 @other AS sum",
   ])("loads the documents of %s first, and replies as if they were in memory", async (line) => {
     const node = new SearchedDocuments();
-    const { keyspace, segments, table } = node.evaluator;
+    const { keyspace, segments } = node.evaluator;
     node.ask(
       "FT.CREATE i SCHEMA t TEXT n NUMERIC v VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2",
     );
@@ -103,38 +94,48 @@ describe("a search", () => {
     const expected = await node.awaited(...words);
     expect(expected).toBeInstanceOf(Array);
     for (const key of keys) keyspace.cold.spill(findText(keyspace, key, 0), 1);
-    segments.needed = new NeededValues({ keyspace, timeMs: 0 }, table, () => false);
     expect(await node.awaited(...words)).toEqual(expected);
-    expect(() => segments.endRequest(Buffer.from(line))).not.toThrow();
+    expect(segments.blockingReads).toBe(0);
   });
 
-  function searching(valueBytes: number) {
-    const loads: string[][] = [];
-    const charges: number[] = [];
-    const cold: ColdKeys = {
-      lackingBytes: (key) => (loads.at(-1)?.includes(key) === true ? 0 : valueBytes),
-      loadKeys: (keys) => (loads.push([...keys]), null),
+  /** A search may pin about 10 of these 100 documents. */
+  async function withLargeDocuments() {
+    const node = new SearchedDocuments();
+    const { keyspace, segments } = node.evaluator;
+    node.ask("FT.CREATE i ON JSON SCHEMA $.n AS n NUMERIC");
+    const keys = Array.from({ length: 100 }, (_, at) => `d${at}`);
+    for (const [n, key] of keys.entries())
+      node.send(["JSON.SET", key, "$", JSON.stringify({ n, kind: n % 3, text: "t".repeat(2000) })]);
+    const moveToDisk = (): void => {
+      for (const key of keys) keyspace.cold.spill(findText(keyspace, key, 0), 1);
+      segments.pinnedBytesMax = 25_000;
     };
-    const budget = { require: (workNs: number) => void charges.push(workNs) };
-    const documents = new ColdDocuments(cold);
-    const skips = (key: string): boolean => documents.lacks(key, budget as unknown as BudgetView);
-    return { documents, loads, charges, skips };
+    await node.keys("*");
+    return { node, segments, moveToDisk };
   }
 
-  it("loads LOADED_BYTES_MAX, and pays for reading the other documents at once", async () => {
-    const { documents, loads, charges, skips } = searching(LOADED_BYTES_MAX / 2);
-    expect(["a", "b", "c"].map(skips)).toEqual([true, true, true]);
-    await documents.load();
-    expect(["a", "b", "c"].map(skips)).toEqual([false, false, false]);
-    expect([loads, charges, documents.load()]).toEqual([[["a", "b"]], [COLD_READ_NS], null]);
+  it("aggregates more documents than it may pin without blocking, and is charged as in memory", async () => {
+    const { node, segments, moveToDisk } = await withLargeDocuments();
+    const words =
+      "FT.AGGREGATE i * LOAD 3 $.kind AS k GROUPBY 1 @k REDUCE SUM 1 @n AS sum SORTBY 1 @k";
+    const expected = await node.awaited(...words.split(" "));
+    const { workNs } = node.evaluator.budget;
+    moveToDisk();
+    expect(await node.awaited(...words.split(" "))).toEqual(expected);
+    expect(JSON.stringify(expected)).toContain("1683");
+    expect(segments.blockingReads).toBe(0);
+    expect(segments.loadedBytesMax).toBeLessThanOrEqual(25_000);
+    // The pipeline charges in steps of 0.1 ms.
+    expect(Math.abs(node.evaluator.budget.workNs - workNs)).toBeLessThan(100_000);
   });
 
-  it("runs again at most LOADS_MAX times if it keeps finding other documents", async () => {
-    const { documents, loads, skips } = searching(300);
-    for (let run = 0; run <= LOADS_MAX; run++) {
-      expect(skips(`k${run}`)).toBe(run < LOADS_MAX);
-      await documents.load();
-    }
-    expect(loads).toHaveLength(LOADS_MAX);
+  it("blocks for the rest of a reply that needs more documents than it may pin", async () => {
+    const { node, segments, moveToDisk } = await withLargeDocuments();
+    const words = "i * SORTBY n LIMIT 0 30".split(" ");
+    const expected = await node.search(...words);
+    moveToDisk();
+    expect(await node.search(...words)).toEqual(expected);
+    expect(segments.blockingReads).toBeGreaterThan(0);
+    expect(segments.loadedBytesMax).toBeLessThanOrEqual(25_000);
   });
 });

@@ -54,9 +54,7 @@ export class SearchedDocuments extends Asked {
   async awaited(...words: Words): Promise<Answer> {
     let reply: Buffer = Buffer.alloc(0);
     const run = (): void => {
-      this.evaluator.searchesMayWait = true;
       reply = this.evaluator.run(encodeRequest(words), this.protocol);
-      this.evaluator.searchesMayWait = false;
     };
     for (let waiting = this.indexes.offer(run); waiting !== null;) {
       if (reply.length > 0) throw new Error("a search that waits has replied");

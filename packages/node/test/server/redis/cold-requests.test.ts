@@ -1,5 +1,5 @@
 /** Requests that are held while their values are read from disk. */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { READ_AHEAD_REQUESTS_MAX } from "../../../src/server/redis/dispatch/cold-request.ts";
 import type { StateMachine } from "../../../src/engine/state-machine/state-machine.ts";
 import { TestTier } from "../../cluster/replica/tiering/test-tier.ts";
@@ -100,18 +100,30 @@ describe("a request for a cold value", () => {
     expect(await client.reply()).toMatch(/^-NOPERM/);
   });
 
-  it("is confirmed by the leader after the wait, and loads again what the cache cannot hold", async () => {
+  it("is confirmed by the leader once, and keeps what the cache cannot hold", async () => {
     const { cold, client, finish, test } = await withColdValues({ large: 2 * MIB });
     await client.ask("FERRITE.CONSISTENCY", "LINEARIZABLE");
     client.send(last("large"));
-    await finish();
     await until(() => test.replica.confirmations.length === 1);
-    // After a stall, the request resumes later than `finish` ends its round.
-    cold.tiering.work();
     test.replica.confirm();
     await finish();
     expect(await client.reply()).toBe(V);
     expect(cold.tiering.facts()).toMatchObject({ blockingReads: 0, cacheHits: 0, cacheMisses: 1 });
+  });
+
+  it("shares one disk read with other clients, and is counted and monitored once", async () => {
+    const { cold, client, other, finish, reading, test } = await withColdValues({ a: 300 });
+    const monitor = await test.connect();
+    await monitor.ask("MONITOR");
+    client.send(last("a"));
+    other.send(last("a"));
+    await reading();
+    expect([await monitor.reply(), await monitor.reply()].join()).toMatch(/GETRANGE[^]*GETRANGE/);
+    await finish();
+    expect([await client.reply(), await other.reply()]).toEqual([V, V]);
+    expect(cold.tiering.facts()).toMatchObject({ cacheHits: 1, cacheMisses: 1 });
+    expect(await client.ask("INFO", "commandstats")).toContain("cmdstat_getrange:calls=2,");
+    expect(await monitor.reply()).toContain("INFO");
   });
 
   it("gets IOERR if its value is lost, and not if one that was read ahead is", async () => {
@@ -196,6 +208,26 @@ describe("a request for a cold value", () => {
     await reading();
     // The second load is for the last small value alone.
     expect(cold.store.readCount).toBe(1 + READ_AHEAD_REQUESTS_MAX + 1);
+  });
+
+  it("lets a lease read of one key pass the entries that cannot change it", async () => {
+    const { cold, client, test } = await withColdValues({ a: 300 });
+    const { replica } = test;
+    await client.ask("SET", "hot", "1");
+    await client.ask("FERRITE.CONSISTENCY", "LEASE");
+    replica.readsNow = () => false;
+    const asked = vi
+      .spyOn(cold.tiering, "isUnchangedSinceApply")
+      .mockImplementation((key) => key === "hot");
+    expect(await client.ask("GET", "hot")).toBe("$1\r\n1\r\n");
+    for (const line of ["GET missing", "MGET hot hot"]) {
+      client.send("GET hot", line);
+      await until(() => replica.confirmations.length === 1);
+      replica.confirm();
+      expect([await client.reply(), await client.reply()]).toHaveLength(2);
+    }
+    expect(asked).toHaveBeenCalledWith("hot", false);
+    expect(asked).toHaveBeenCalledWith("missing", true);
   });
 
   it("does not read a hash to check its fields for expiry", async () => {

@@ -85,6 +85,11 @@ export class ColdEntries {
     return places;
   }
 
+  /** Announces a read of the value's `firstPlaces`, and returns whether it would throw. See `ColdValues.expect`. */
+  expect(ref: EntryRef): boolean {
+    return this.firstPlaces(ref).filter((place) => this.segments.expect(place)).length > 0;
+  }
+
   /** Appends an eligible or already cold value to the open segment, and returns its new entry. */
   spill(ref: EntryRef, segmentBytes: number): EntryRef {
     const { segments } = this;

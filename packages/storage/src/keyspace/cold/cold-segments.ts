@@ -107,10 +107,25 @@ export class ColdSegments implements StubOwner {
     const place = this.placeOf(stub);
     if (place === null)
       return this.#open.subarray(stub.offsetBytes, stub.offsetBytes + stub.lengthBytes);
-    this.lastRead = place;
-    const bytes = this.#values.read(place);
+    const bytes = this.readAt(place);
     this.onRead?.(place, ref, store);
     return bytes;
+  }
+
+  /** Like `read`, but it does not count as a use of the value. */
+  readAt(place: ColdPlace): Buffer {
+    this.lastRead = place;
+    return this.#values.read(place);
+  }
+
+  /** See `ColdValues.expect`. */
+  expect(place: ColdPlace): boolean {
+    return this.#values.expect?.(place) === true;
+  }
+
+  /** See `ColdValues.prefetch`. */
+  prefetch(places: readonly ColdPlace[]): void {
+    this.#values.prefetch?.(places);
   }
 
   /** Whether a stub from a snapshot lies within a segment. */

@@ -20,10 +20,17 @@ export interface ColdValues {
   /** Takes over a segment that was just sealed. Its values must be readable from now on. */
   sealed(segment: ColdSegment, bytes: Buffer): void;
   /**
-   * Returns a value that matches its checksum, and blocks if it is not in memory. The caller must not modify it.
-   * Throws `KeyspaceError` COLD_UNREADABLE.
+   * Returns a value that matches its checksum. The caller must not modify it. Throws `KeyspaceError` COLD_UNREADABLE if the
+   * value is lost, or if it is not in memory and the running request can wait for it. Otherwise it blocks.
    */
   read(place: ColdPlace): Buffer;
+  /**
+   * Announces a read of the running request, so that one wait covers many values. Returns whether that read would throw now.
+   * That differs between nodes, so it may only decide about work that is discarded.
+   */
+  expect?(place: ColdPlace): boolean;
+  /** Starts to read values that later requests will probably need. */
+  prefetch?(places: readonly ColdPlace[]): void;
 }
 
 /** The segments as a snapshot's header holds them. */

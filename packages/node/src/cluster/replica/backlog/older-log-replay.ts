@@ -36,6 +36,7 @@ export function replayOlderLog(
   const cursor = ports.logCursor(machine.appliedIndex + 1, termAt);
   const listener: ApplyListener = {
     awaitsValues: ports.gate !== undefined,
+    diskWait: ports.gate?.wait,
     batch: () => null,
     commandThrew: (name, error) => ports.commandThrew(name, error),
     expired: () => undefined,

@@ -66,6 +66,15 @@ export class BlockedWrite implements WriteClient, BlockedWriteRequest {
     return this.hasLeft ? (this.taken ??= new TakenElements()) : this.client.replyForWrite();
   }
 
+  writePaused(): void {
+    this.client.writePaused?.();
+  }
+
+  /** The client may have left meanwhile. */
+  writeResumes(): Reply {
+    return this.replyForWrite();
+  }
+
   writeRan(command: WriteCommand, argv: Argv): void {
     this.client.writeRan?.(command, argv);
     if (this.taken !== null) {

@@ -16,6 +16,17 @@ export class TakenElements extends SilentReply {
   #words: (Buffer | string)[] = [];
   #sizeBytes = 0;
 
+  mark(): number {
+    return 0;
+  }
+
+  /** The pop was undone. It is the only command that replies here. */
+  truncate(): void {
+    this.key = null;
+    this.#portions.length = this.missingPortions = this.#sizeBytes = 0;
+    this.#words = [];
+  }
+
   override bulkRange(buffer: Uint8Array, start: number, end: number): void {
     const word = Buffer.from(buffer.subarray(start, end));
     if (this.key === null) {

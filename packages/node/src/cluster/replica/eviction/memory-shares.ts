@@ -20,6 +20,11 @@ export function cacheBytesMax(maxMemoryBytes: number): number {
   return Math.max(maxMemoryBytes / 16, CACHE_BYTES_MIN);
 }
 
+/** The cold values that one request may pin while it waits for further ones. */
+export function requestPinnedBytesMax(maxMemoryBytes: number): number {
+  return Math.max(4 * cacheBytesMax(maxMemoryBytes), 64 * MIB);
+}
+
 export function segmentBytes(maxMemoryBytes: number): number {
   return Math.min(Math.max(Math.floor(maxMemoryBytes / 64), SEGMENT_BYTES_MIN), SEGMENT_BYTES_MAX);
 }

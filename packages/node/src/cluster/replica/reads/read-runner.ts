@@ -16,7 +16,7 @@ import { readCommandRecord } from "../../../engine/state-machine/command-record.
 import { Argv as ArgvClass, type Argv } from "../../../engine/resp/argv.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
 import { SilentReply, RespReply } from "../../../engine/resp/encoder.ts";
-import { AwaitedValues } from "../../../engine/commands/views/cold-keys.ts";
+import { AWAITED_VALUES } from "../../../engine/commands/views/cold-keys.ts";
 import { OverBudget } from "../../../engine/commands/views/budget-view.ts";
 import type { Budget } from "../../../engine/state-machine/budget/budget.ts";
 import { COLD_UNREADABLE } from "../../../engine/commands/error-texts.ts";
@@ -123,7 +123,8 @@ export class ReadRunner {
       budget.admit(command.cost, argv, nowMs);
       command.run(context);
     } catch (error) {
-      if (error instanceof AwaitedValues) return output?.truncate(mark);
+      // The caller that has begun the attempt runs the read again.
+      if (error === AWAITED_VALUES) return output?.truncate(mark);
       if (!(error instanceof OverBudget) && !isColdUnreadable(error)) throw error;
       if (output !== null) output.budget = null;
       output?.truncate(mark);

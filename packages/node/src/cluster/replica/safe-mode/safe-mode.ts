@@ -206,7 +206,7 @@ export class SafeMode {
     const hold = this.#hold;
     if (hold?.command.place.index === place.index && this.#hasLateWrites(hold)) return "applied";
     // A command that awaits a value was rolled back, and every vote is considered before it runs again.
-    if (awaited?.command === place.command) return "pending";
+    if (awaited?.command === place.command && awaited.isUndone) return "pending";
     return isWithinEntry && appliedIndex + 1 === place.index ? null : "pending";
   }
 

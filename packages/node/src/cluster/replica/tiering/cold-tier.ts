@@ -27,6 +27,7 @@ import {
 import { isIntact, SegmentFiles } from "./segment-files.ts";
 import { SegmentRepairs } from "./segment-repairs.ts";
 import { ValueLoader } from "./value-loader.ts";
+import { Waits } from "./waits.ts";
 
 const SWEEP_INTERVAL_MS = 250;
 /** A sweep visits every file, so many files lengthen the interval. */
@@ -97,6 +98,7 @@ export class SegmentUnavailable extends Error {
 export class ColdTier implements ColdValues {
   readonly files: SegmentFiles;
   readonly loader: ValueLoader;
+  readonly waits: Waits;
   readonly fetcher: SegmentFetcher;
   readonly repairs: SegmentRepairs;
   readonly peerHolds: PeerHolds;
@@ -151,6 +153,11 @@ export class ColdTier implements ColdValues {
           done(this.#isLive(place.segment) ? error : null, bytes);
         });
       },
+    });
+    this.waits = new Waits({
+      loader: this.loader,
+      keyspace: () => this.owner.machine().keyspace,
+      maxMemoryBytes: () => this.#maxMemoryBytes,
     });
     this.fetcher = new SegmentFetcher({
       peers: () => this.peers(),
@@ -217,13 +224,26 @@ export class ColdTier implements ColdValues {
   }
 
   read(place: ColdPlace): Buffer {
+    const wait = this.waits.current;
     const last = this.#last;
-    if (last?.place.segmentId === place.segmentId && last.place.offsetBytes === place.offsetBytes) {
-      return last.bytes;
+    const isLast =
+      last?.place.segmentId === place.segmentId && last.place.offsetBytes === place.offsetBytes;
+    let bytes = isLast ? last.bytes : this.loader.find(place);
+    if (bytes === undefined) {
+      wait?.missed(place);
+      bytes = this.#readBlocking(place);
     }
-    const bytes = this.loader.find(place) ?? this.#readBlocking(place);
-    this.#last = { place, bytes };
+    wait?.found(place, bytes);
+    if (!isLast) this.#last = { place, bytes };
     return bytes;
+  }
+
+  expect(place: ColdPlace): boolean {
+    return this.waits.expect(place);
+  }
+
+  prefetch(places: readonly ColdPlace[]): void {
+    this.loader.prefetch(places);
   }
 
   /**

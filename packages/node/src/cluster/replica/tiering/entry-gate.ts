@@ -1,4 +1,4 @@
-/** Holds a committed entry back until it can be applied without waiting for the disk. */
+/** Holds a committed entry back while the values of the keys that it names are loaded, and while it waits for further ones. */
 import type { Entry } from "@ferrite/raft";
 import { LEVEL_0_4 } from "../../../engine/feature-level.ts";
 import { isSpill } from "../../../engine/state-machine/batch.ts";
@@ -9,6 +9,8 @@ import type { StateMachine } from "../../../engine/state-machine/state-machine.t
 import type { WriteLookup } from "../../../engine/state-machine/write-client.ts";
 import type { SafeMode } from "../safe-mode/safe-mode.ts";
 import { SegmentUnavailable, type ColdTier } from "./cold-tier.ts";
+import type { ColdWait } from "./cold-wait.ts";
+import { keyOf } from "./value-loader.ts";
 import type { ColdLoad } from "../../../engine/commands/views/cold-keys.ts";
 
 const RETRY_MS = 200;
@@ -16,6 +18,8 @@ const RETRY_MS = 200;
 export class EntryGate {
   /** Since when the next entry has been waiting, or Infinity. */
   waitingSinceMs: number = Infinity;
+  /** The wait of the request that is being applied. */
+  readonly wait: ColdWait;
   readonly #tier: ColdTier;
   readonly #commands: WriteLookup;
   readonly #monotonicMs: () => number;
@@ -26,13 +30,15 @@ export class EntryGate {
   #awaited: AwaitedValue | null = null;
   readonly #earlierLoads: ColdLoad[] = [];
   #mayFailRead = false;
-  #namesMore = false;
   #retryAtMs = 0;
 
   constructor(tier: ColdTier, commands: WriteLookup, monotonicMs: () => number) {
     this.#tier = tier;
     this.#commands = commands;
     this.#monotonicMs = monotonicMs;
+    this.wait = tier.waits.create((places, done, earlier) =>
+      tier.loader.load(places, false, done, { caches: true, earlier }),
+    );
   }
 
   /**
@@ -48,6 +54,7 @@ export class EntryGate {
 
   /** The entry was applied or discarded. */
   passed(): void {
+    this.wait.release();
     this.#load?.release();
     this.#load = this.#needed = null;
     if (this.#awaited !== null) for (const load of this.#earlierLoads.splice(0)) load.release();
@@ -60,16 +67,13 @@ export class EntryGate {
     const { awaited } = machine;
     if (awaited !== null) {
       if (awaited !== this.#awaited) this.#await(awaited);
+      if (awaited.place === null) return !this.wait.isLoading;
       const position = { index: entry.index, command: awaited.command };
-      if (safeMode?.votes.stateOf(position) === "skipped") return true;
+      if (awaited.isUndone && safeMode?.votes.stateOf(position) === "skipped") return true;
     }
     if (this.#load === null) {
       if (this.#retryAtMs > 0 && this.#monotonicMs() < this.#retryAtMs) return false;
       this.#retryAtMs = 0;
-      this.#namesMore = this.#loadNeeded(entry, machine);
-    }
-    if (this.#namesMore && this.#load?.isDone === true && this.#load.error === null) {
-      this.#namesMore = false;
       this.#loadNeeded(entry, machine);
     }
     const load = this.#load;
@@ -97,30 +101,22 @@ export class EntryGate {
     if (this.#load !== null) this.#earlierLoads.push(this.#load);
     this.#load = null;
     this.#mayFailRead = false;
+    if (awaited.place === null) this.wait.load(() => this.#tier.owner.wake());
   }
 
-  /** Returns whether the values name further ones. */
-  #loadNeeded(entry: Entry, machine: StateMachine): boolean {
+  #loadNeeded(entry: Entry, machine: StateMachine): void {
     const { loader } = this.#tier;
     if (this.#awaited !== null) {
-      this.#needed = { places: [this.#awaited.place], records: [this.#awaited.command] };
+      this.#needed = { places: [this.#awaited.place!], records: [this.#awaited.command] };
       this.#load = loader.load(this.#needed.places, false, () => this.#tier.owner.wake());
-      return false;
+      return;
     }
-    const needed = new NeededValues(
-      machine,
-      this.#commands,
-      (place) => loader.find(place) === undefined,
-    );
+    const needed = new NeededValues(machine, this.#commands);
     needed.addEntry(entry);
-    this.#mayFailRead =
-      machine.members.level >= LEVEL_0_4 ? needed.mayFailRead : needed.isIncomplete;
-    if (needed.places.length === 0) return false;
+    this.#mayFailRead = needed.isIncomplete && machine.members.level < LEVEL_0_4;
+    if (needed.places.length === 0) return;
     this.#needed = needed;
-    const earlier = this.#load;
     this.#load = loader.load(needed.places, false, () => this.#tier.owner.wake());
-    earlier?.release();
-    return needed.namesMore;
   }
 
   /** Returns if the entry is to be tried again, which may be without the command that needs the value. */
@@ -135,7 +131,8 @@ export class EntryGate {
     const maySkip = !isSpill(entry.data) || machine.members.level >= LEVEL_0_4;
     if (error.failure !== "missing" || !maySkip) return;
     const { places, records } = this.#needed!;
-    const command = records[places.indexOf(error.place!)];
+    // The read may have been shared with another load, which has its own object for the place.
+    const command = records[places.map(keyOf).indexOf(keyOf(error.place!))];
     const verdict = safeMode?.lacksValue({ index: entry.index, command }) ?? "waiting";
     if (verdict !== "waiting") this.#stop(entry, error, verdict);
   }

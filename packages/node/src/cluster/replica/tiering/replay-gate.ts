@@ -1,5 +1,6 @@
 /** Owns the cold tier during the replay at startup, when no replica exists yet, and lets the replay wait for it. */
 import type { Entry, NodeId } from "@ferrite/raft";
+import type { DiskWait } from "../../../engine/commands/views/cold-keys.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { WriteLookup } from "../../../engine/state-machine/write-client.ts";
 import type { SafeMode } from "../safe-mode/safe-mode.ts";
@@ -50,6 +51,10 @@ export class ReplayGate {
     if (!this.#isTicking) this.#ports.after(TICK_MS, () => this.#tick());
     this.#isTicking = true;
     return true;
+  }
+
+  get wait(): DiskWait {
+    return this.#gate.wait;
   }
 
   /** The entry was applied. */

@@ -8,29 +8,36 @@ import type { ColdKeys, ColdLoad } from "../../../engine/commands/views/cold-key
 import { withDatabase } from "../../../engine/commands/arguments/database.ts";
 import type { ColdReads } from "../write-path.ts";
 import type { ColdTier } from "./cold-tier.ts";
+import type { ColdWait } from "./cold-wait.ts";
 import { Compactor, type CompactorPorts } from "./compactor.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { MemoryLimits } from "../eviction/memory-limits.ts";
 import { segmentBytes } from "../eviction/memory-shares.ts";
 import { EntryGate } from "./entry-gate.ts";
+import { UpcomingEntries } from "./upcoming-entries.ts";
+import type { PlacesLoad } from "./value-loader.ts";
 
 /** The values of a request that has not resumed for this long are unpinned. Its client may be gone. */
 export const PINNED_MS_MAX = 1000;
 /** A leader hands over when its apply has waited for the disk or a repair for this long. */
 export const LEADER_WAIT_MS_MAX = 2000;
+/** The largest collection whose cold pages an index or a move of slots loads together. */
+export const LOADED_COLLECTION_BYTES_MAX: number = 8 * 1024 * 1024;
 /** A snapshot is taken when it would free this share of the cold bytes, plus half of what it has to write. */
 const SUPERSEDED_PART_MAX = 1 / 8;
 const SUPERSEDED_BYTES_MIN = 64 * 1024;
 
 interface TieringPorts extends CompactorPorts {
-  readonly core: Pick<RaftCoreApi, "role" | "transferLeadership">;
+  readonly core: Pick<RaftCoreApi, "role" | "term" | "transferLeadership">;
+  /** An index that covers every committed entry, or Infinity without a lease. */
+  leasedReadIndex(): number;
   readonly commands: WriteLookup;
   readonly proposals: { readonly begunBatches: number; readonly endedBatches: number };
 }
 
 /** The parts of a replica that tiering uses. Those that do not exist yet are not accessed before the first round. */
-interface Parts extends Pick<TieringPorts, "core" | "proposals"> {
-  readonly core: Pick<RaftCoreApi, "role" | "leader" | "transferLeadership">;
+interface Parts extends Pick<TieringPorts, "core" | "proposals" | "leasedReadIndex"> {
+  readonly core: Pick<RaftCoreApi, "role" | "term" | "leader" | "transferLeadership">;
   readonly machine: StateMachine;
   readonly monotonicMs: () => number;
   readonly spaceChanged: () => void;
@@ -58,6 +65,7 @@ export function tieringOf(tier: ColdTier, parts: Parts, commands: WriteLookup): 
     machine,
     monotonicMs,
     plan,
+    leasedReadIndex: () => parts.leasedReadIndex(),
     segmentBytes: () => segmentBytes(parts.eviction.limits.lowest(monotonicMs())),
     append: (batch) => parts.entries.append(batch),
   });
@@ -67,6 +75,7 @@ export class Tiering implements ColdReads, ColdKeys {
   readonly tier: ColdTier;
   readonly gate: EntryGate;
   readonly compactor: Compactor;
+  readonly upcoming: UpcomingEntries;
   readonly #ports: TieringPorts;
   /** The finished loads whose requests have not resumed, and when each is given up. */
   readonly #unclaimed = new Map<ColdLoad, number>();
@@ -75,13 +84,12 @@ export class Tiering implements ColdReads, ColdKeys {
    * the entry that must then be finished, because apply may be interrupted within it.
    */
   #dispatched: { readonly load: ColdLoad; batches: number | null; index: number | null }[] = [];
-  #hits = 0;
-  #misses = 0;
 
   constructor(tier: ColdTier, ports: TieringPorts) {
     this.tier = tier;
     this.#ports = ports;
     this.gate = new EntryGate(tier, ports.commands, () => ports.monotonicMs());
+    this.upcoming = new UpcomingEntries(tier, ports.commands);
     this.compactor = new Compactor(tier, ports);
   }
 
@@ -98,51 +106,70 @@ export class Tiering implements ColdReads, ColdKeys {
   }
 
   needed(): NeededValues {
-    return new NeededValues(this.#ports.machine(), this.#ports.commands, (place) =>
-      this.lacks(place),
-    );
+    return new NeededValues(this.#ports.machine(), this.#ports.commands);
   }
 
   lacks(place: ColdPlace): boolean {
     return this.tier.loader.find(place) === undefined;
   }
 
-  count(hits: number, misses: number): void {
-    this.#hits += hits;
-    this.#misses += misses;
+  newWait(): ColdWait {
+    return this.tier.waits.create((places, done, earlier) => this.#load(places, done, earlier));
   }
 
-  load(places: readonly ColdPlace[], done: () => void): ColdLoad {
-    const load: ColdLoad = this.tier.loader.load(places, true, () => {
-      this.#unclaimed.set(load, this.#ports.monotonicMs() + PINNED_MS_MAX);
-      done();
-    });
+  get attempt(): ColdWait | null {
+    return this.tier.waits.current;
+  }
+
+  blocking(run: () => void): void {
+    this.tier.waits.suspend(run);
+  }
+
+  isUnchangedSinceApply(key: string, mayBeAwaited: boolean): boolean {
+    const machine = this.#ports.machine();
+    if (mayBeAwaited && machine.waiting.clients.count > 0) return false;
+    return this.upcoming.spare(key, this.#ports.leasedReadIndex(), this.#ports.core.term());
+  }
+
+  #load(places: readonly ColdPlace[], done: () => void, earlier: ColdLoad | null): PlacesLoad {
+    const unclaimed = (): void =>
+      void this.#unclaimed.set(load, this.#ports.monotonicMs() + PINNED_MS_MAX);
+    if (earlier !== null) this.#unclaimed.delete(earlier);
+    const load = this.tier.loader.load(places, true, () => (unclaimed(), done()), { earlier });
+    if (load.isDone) unclaimed();
     return load;
   }
 
   lackingBytes(key: string): number {
-    const place = this.isInUse ? this.#placeOf(key) : null;
-    return place !== null && this.lacks(place) ? place.lengthBytes : 0;
+    const places = this.isInUse ? this.#placesOf(key) : [];
+    return places.reduce((sum, place) => sum + (this.lacks(place) ? place.lengthBytes : 0), 0);
   }
 
   loadKeys(keys: Iterable<string>, isForClient: boolean, done: () => void): ColdLoad | null {
     if (!this.isInUse) return null;
-    const places = [...keys].flatMap((key) => this.#placeOf(key) ?? []);
-    const lacking = places.filter((place) => this.lacks(place)).length;
-    if (isForClient) this.count(places.length - lacking, lacking);
-    if (lacking === 0) return null;
-    return isForClient ? this.load(places, done) : this.tier.loader.load(places, false, done);
+    const places = [...keys].flatMap((key) => this.#placesOf(key));
+    if (!places.some((place) => this.lacks(place))) return null;
+    return isForClient
+      ? this.#load(places, done, null)
+      : this.tier.loader.load(places, false, done);
   }
 
-  #placeOf(key: string): ColdPlace | null {
+  /** A larger collection has none, because it would take too much memory. Its reader must take it in parts. */
+  #placesOf(key: string): readonly ColdPlace[] {
     const { keyspace } = this.#ports.machine();
     const ref = withDatabase(keyspace, 0, () =>
       keyspace.find(Buffer.from(key, "latin1"), 0, key.length, 0),
     );
-    return ref === 0 ? null : keyspace.cold.placeOf(ref);
+    const places: ColdPlace[] = [];
+    if (ref === 0) return places;
+    if (keyspace.cold.isCold(ref) || keyspace.entryBytes(ref) <= LOADED_COLLECTION_BYTES_MAX)
+      keyspace.cold.forEachPlace(ref, (place) => places.push(place));
+    return places;
   }
 
-  releaseAfterWrites(load: ColdLoad): void {
+  releaseAfterWrites(wait: ColdWait): void {
+    const load = wait.finish();
+    if (load === null) return;
     this.#unclaimed.delete(load);
     this.#dispatched.push({ load, batches: null, index: null });
     this.#ports.plan();
@@ -151,6 +178,7 @@ export class Tiering implements ColdReads, ColdKeys {
   /** Called in every round. */
   work(): void {
     this.tier.repairs.work();
+    this.upcoming.trim();
     if (this.#dispatched.length === 0) return;
     const { begunBatches, endedBatches } = this.#ports.proposals;
     const { appliedIndex, isWithinEntry } = this.#ports.machine();
@@ -198,8 +226,8 @@ export class Tiering implements ColdReads, ColdKeys {
       segments: stored.length,
       reclaimableBytes: unusedBytes,
       cacheBytes: loader.cacheBytes + files.unwrittenBytes + segments.openBytes,
-      cacheHits: this.#hits,
-      cacheMisses: this.#misses,
+      cacheHits: loader.hits,
+      cacheMisses: loader.diskReads + blockingReads,
       blockingReads,
       writtenBytes: files.writtenBytes,
       missingSegments,

@@ -7,6 +7,9 @@ import type { ColdLoad } from "../../../engine/commands/views/cold-keys.ts";
 
 /** The reads that one load has in flight, so that a large load does not delay the others in the thread pool. */
 export const READS_PER_LOAD_MAX = 16;
+/** The reads in flight that no request waits for yet. */
+export const PREFETCHES_MAX = 256;
+const PREFETCH_BYTES_MAX = 2 * 1024 * 1024;
 /** V8's overhead for a Buffer and its place in a Map. */
 const VALUE_OVERHEAD_BYTES = 256;
 
@@ -18,13 +21,31 @@ export interface ValueLoaderPorts {
   /** The value, if its segment is not on disk yet. */
   unwritten(place: ColdPlace): Buffer | undefined;
   /** Reads and verifies a value. The result is null if no key has this place any more. */
-  read(place: ColdPlace, done: (error: Error | null, bytes: Buffer | null) => void): void;
+  read(place: ColdPlace, done: ReadDone): void;
 }
 
-interface Loading extends ColdLoad {
+export interface PlacesLoad extends ColdLoad {
+  /** The error of each value that could not be read, by its `keyOf`. */
+  readonly failures: ReadonlyMap<string, Error> | null;
+}
+
+export interface LoadOptions {
+  /** Whether the values enter the cache. By default, those of clients do. */
+  readonly caches?: boolean;
+  /** A load that is released, and whose pins the new one takes over unless it has to wait for memory. */
+  readonly earlier?: ColdLoad | null;
+}
+
+type ReadDone = (error: Error | null, bytes: Buffer | null) => void;
+
+interface Loading extends PlacesLoad {
   readonly places: readonly ColdPlace[];
   /** What counts towards `pinnedBytesMax`, which is 0 for an internal load. */
-  readonly clientBytes: number;
+  clientBytes: number;
+  readonly caches: boolean;
+  failures: Map<string, Error> | null;
+  /** Those of `places` that were not in memory when the load started. */
+  readonly lacking: ColdPlace[];
   readonly pinned: string[];
   readonly done: () => void;
   state: "queued" | "started" | "released";
@@ -35,6 +56,11 @@ interface Loading extends ColdLoad {
 }
 
 export class ValueLoader {
+  /** The values that were read from disk. */
+  diskReads = 0;
+  /** The uses of values by requests that caused no disk read. */
+  hits = 0;
+  readonly #usedValues = new WeakSet<Buffer>();
   readonly #ports: ValueLoaderPorts;
   readonly #pinned = new Map<string, { readonly bytes: Buffer; count: number }>();
   /** The cache has two generations, which approximates LRU without bookkeeping. The older one is dropped as a whole. */
@@ -43,7 +69,11 @@ export class ValueLoader {
   #youngBytes = 0;
   #oldBytes = 0;
   #clientBytes = 0;
+  #prefetches = 0;
+  #prefetchedBytes = 0;
   readonly #queue = new Set<Loading>();
+  /** The loads that wait for each read in flight. */
+  readonly #reads = new Map<string, ReadDone[]>();
 
   constructor(ports: ValueLoaderPorts) {
     this.#ports = ports;
@@ -81,7 +111,7 @@ export class ValueLoader {
   remember(place: ColdPlace, bytes: Buffer): void {
     const generationBytes = this.#ports.cacheBytesMax() / 2;
     const sizeBytes = bytes.length + VALUE_OVERHEAD_BYTES;
-    if (sizeBytes > generationBytes) return;
+    if (sizeBytes > generationBytes || this.#young.has(keyOf(place))) return;
     if (this.#youngBytes + sizeBytes > generationBytes) {
       this.#old = this.#young;
       this.#oldBytes = this.#youngBytes;
@@ -96,11 +126,19 @@ export class ValueLoader {
    * `done` is called once, unless the load is released first or is done when this returns. The loads of clients wait
    * for each other's memory and fill the cache. Internal loads do neither, because clients may be waiting for them.
    */
-  load(places: readonly ColdPlace[], isForClient: boolean, done: () => void): ColdLoad {
+  load(
+    places: readonly ColdPlace[],
+    isForClient: boolean,
+    done: () => void,
+    { caches = isForClient, earlier = null }: LoadOptions = {},
+  ): PlacesLoad {
     let hasReturned = false;
     const loading: Loading = {
       places,
       clientBytes: isForClient ? places.reduce((sum, place) => sum + place.lengthBytes, 0) : 0,
+      caches,
+      failures: null,
+      lacking: [],
       pinned: [],
       done: () => (hasReturned ? done() : undefined),
       state: "queued",
@@ -110,12 +148,42 @@ export class ValueLoader {
       reading: 0,
       release: () => this.#release(loading),
     };
+    if (earlier !== null) this.#refund(earlier as Loading);
     if (isForClient) {
       this.#queue.add(loading);
       this.#admit();
     } else this.#start(loading);
+    earlier?.release();
     hasReturned = true;
     return loading;
+  }
+
+  /** A request has used a value. The first use is the one that the disk read was for. */
+  countUse(bytes: Buffer): void {
+    if (this.#usedValues.has(bytes)) this.hits++;
+    else this.#usedValues.add(bytes);
+  }
+
+  get prefetchBytesMax(): number {
+    return Math.min(this.#ports.cacheBytesMax() / 4, PREFETCH_BYTES_MAX);
+  }
+
+  /** Reads values into the cache, within the limits on such reads in flight. */
+  prefetch(places: readonly ColdPlace[]): void {
+    for (const place of places) {
+      const bytes = chargedBytes(place);
+      if (this.#prefetchedBytes + bytes > this.prefetchBytesMax) return;
+      if (this.#prefetches >= PREFETCHES_MAX) return;
+      if (this.#reads.has(keyOf(place)) || this.find(place) !== undefined) continue;
+      this.#prefetchedBytes += bytes;
+      this.#prefetches++;
+      // The request that needs the value reads it again, and reports the error.
+      this.#share(place, (_error, value) => {
+        this.#prefetchedBytes -= bytes;
+        this.#prefetches--;
+        if (value !== null) this.remember(place, value);
+      });
+    }
   }
 
   #admit(): void {
@@ -130,11 +198,17 @@ export class ValueLoader {
   #start(loading: Loading): void {
     loading.state = "started";
     this.#clientBytes += loading.clientBytes;
+    // Reads that complete meanwhile could otherwise push these values out of the cache.
+    for (const place of loading.places) {
+      const bytes = this.find(place);
+      if (bytes === undefined) loading.lacking.push(place);
+      else this.#pin(loading, place, bytes);
+    }
     this.#continue(loading);
   }
 
   #continue(loading: Loading): void {
-    const { places } = loading;
+    const places = loading.lacking;
     while (loading.next < places.length && loading.reading < READS_PER_LOAD_MAX) {
       const place = places[loading.next++];
       const bytes = this.find(place);
@@ -148,16 +222,29 @@ export class ValueLoader {
 
   #read(loading: Loading, place: ColdPlace): void {
     loading.reading++;
-    this.#ports.read(place, (error, bytes) => {
+    this.#share(place, (error, bytes) => {
       loading.reading--;
-      if (bytes !== null && loading.clientBytes > 0) this.remember(place, bytes);
+      if (bytes !== null && loading.caches) this.remember(place, bytes);
       if (loading.state === "released") return;
       if (bytes !== null) this.#pin(loading, place, bytes);
       if (error !== null) {
-        loading.error = error;
-        loading.next = loading.places.length;
+        loading.error ??= error;
+        (loading.failures ??= new Map()).set(keyOf(place), error);
       }
       this.#continue(loading);
+    });
+  }
+
+  /** Concurrent loads of one value share one read. */
+  #share(place: ColdPlace, done: ReadDone): void {
+    const key = keyOf(place);
+    if (this.#reads.get(key)?.push(done) !== undefined) return;
+    const waiting = [done];
+    this.#reads.set(key, waiting);
+    this.diskReads++;
+    this.#ports.read(place, (error, bytes) => {
+      this.#reads.delete(key);
+      for (const one of waiting) one(error, bytes);
     });
   }
 
@@ -169,8 +256,13 @@ export class ValueLoader {
     loading.pinned.push(key);
   }
 
-  #release(loading: Loading): void {
+  #refund(loading: Loading): void {
     if (loading.state === "started") this.#clientBytes -= loading.clientBytes;
+    loading.clientBytes = 0;
+  }
+
+  #release(loading: Loading): void {
+    this.#refund(loading);
     loading.state = "released";
     this.#queue.delete(loading);
     for (const key of loading.pinned.splice(0)) {
@@ -180,6 +272,14 @@ export class ValueLoader {
   }
 }
 
-function keyOf({ segmentId, offsetBytes }: Pick<ColdPlace, "segmentId" | "offsetBytes">): string {
+/** The memory that a value takes while it is pinned. */
+export function chargedBytes({ lengthBytes }: ColdPlace): number {
+  return lengthBytes + VALUE_OVERHEAD_BYTES;
+}
+
+export function keyOf({
+  segmentId,
+  offsetBytes,
+}: Pick<ColdPlace, "segmentId" | "offsetBytes">): string {
   return `${segmentId} ${offsetBytes}`;
 }

@@ -62,6 +62,7 @@ export class AppliedState {
     this.#queue = new ApplyQueue(ports.safeMode, ports.gate);
     this.#listener = {
       awaitsValues: ports.gate !== undefined,
+      diskWait: ports.gate?.wait,
       batch: (reader, verdict) => this.#batchComesUp(reader, verdict),
       commandThrew: (name, error) => {
         ports.events.commandThrew(name, error);
@@ -142,7 +143,8 @@ export class AppliedState {
 
   /** Like `finishEntry`, for a state that is about to be replaced or dropped. */
   endEntry(): void {
-    this.finishEntry();
+    // The gate would throw again if it has just stopped the node because of a lost value.
+    if (this.#machine.awaited === null) this.finishEntry();
     if (this.#machine.awaited !== null) this.#machine.abandonEntry();
   }
 

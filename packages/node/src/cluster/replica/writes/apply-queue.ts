@@ -88,6 +88,8 @@ export class ApplyQueue implements ApplyTimeSlice {
     this.#budget = budget;
     this.#recordsLeft = budget.recordsMax;
     this.#endMs = budget.monotonicMs() + budget.msMax;
+    // A snapshot begins only between entries, so the round ends there. Otherwise it might always find apply waiting within one.
+    if (machine.awaited !== null) return this.#applyNext(machine, listener, this);
     do this.#applyNext(machine, listener, this);
     while (
       !machine.isWithinEntry &&

@@ -4,17 +4,12 @@ import { ByteStrings } from "../algorithms/byte-strings.ts";
 import type { KeyContext, WriteContext } from "../command.ts";
 import { WRONG_TYPE } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
-import type { Argv } from "../../resp/argv.ts";
 import { coldReadNs } from "../costs.ts";
-import { VALUE_TYPES } from "../value-types.ts";
 import { findKeyToRead } from "../lookup.ts";
 import { SortCopies, TOO_MUCH_TO_COPY } from "./sort-copies.ts";
 import { parseSortOptions } from "./sort-options.ts";
 import { inSortOrder } from "./sort-order.ts";
 import type { Found, SortPattern } from "./sort-pattern.ts";
-
-/** An ample size for an element that names a key. It bounds what is copied before the request's budget applies. */
-const ELEMENT_BYTES = 128;
 
 /** Sorts the elements of the key at argument 1, and replies with them or stores them. STORE requires `write`. */
 export function sortElements(context: KeyContext, write: WriteContext | null): void {
@@ -57,54 +52,23 @@ export function sortElements(context: KeyContext, write: WriteContext | null): v
   else store(write, destination, values);
 }
 
-/** Not every cold value that a pattern names can be loaded in advance, and all nodes must charge alike. */
+/** Announces the cold keys that the patterns name, so that they are loaded together. All nodes charge them alike. */
 function chargeColdKeys(
   { keyspace, budget }: KeyContext,
   patterns: readonly SortPattern[],
   elements: ByteStrings,
   indexes: Uint32Array | null,
 ): void {
-  if (keyspace.cold.segments.count === 0) return;
-  forEachColdNamed(keyspace, patterns, elements, indexes, (ref) =>
-    budget?.require(coldReadNs(keyspace.valueLength(ref)), 0),
-  );
-}
-
-function forEachColdNamed(
-  keyspace: KeyspaceApi,
-  patterns: readonly SortPattern[],
-  elements: ByteStrings,
-  indexes: Uint32Array | null,
-  visit: (ref: EntryRef) => void,
-): void {
+  const { cold } = keyspace;
+  if (cold.segments.count === 0) return;
   for (const pattern of patterns) {
     for (let at = 0; at < (indexes?.length ?? elements.count); at++) {
       const ref = pattern.peek(keyspace, elements.seek(indexes?.[at] ?? at));
-      if (ref !== 0 && keyspace.cold.isCold(ref)) visit(ref);
+      if (ref === 0) continue;
+      if (cold.isCold(ref)) budget?.require(coldReadNs(keyspace.valueLength(ref)), 0);
+      cold.expect(ref);
     }
   }
-}
-
-/** The limits on the keys that are looked up in advance: of all patterns, and of GET patterns when LIMIT may need few of them. */
-export const FORESEEN_KEYS_MAX = 100_000;
-const FORESEEN_LIMITED_KEYS_MAX = 4096;
-
-/** Visits the cold keys that the patterns of a request to sort `ref` name. It reads the value of `ref`. */
-export function foreseeSortKeys(
-  keyspace: KeyspaceApi,
-  argv: Argv,
-  ref: EntryRef,
-  visit: (named: EntryRef) => void,
-): void {
-  const options = parseSortOptions(argv, true);
-  if (typeof options === "string" || !isSortable(keyspace.type(ref))) return;
-  const { by, gets, count } = options;
-  const length = VALUE_TYPES[keyspace.type(ref)].length(keyspace, ref);
-  const hasGets = count < 0 || length * gets.length <= FORESEEN_LIMITED_KEYS_MAX;
-  const patterns = [...(by === null ? [] : [by]), ...(hasGets ? gets : [])];
-  if (patterns.length === 0 || length * patterns.length > FORESEEN_KEYS_MAX) return;
-  if (keyspace.sizes.exactBytes(ref) > FORESEEN_KEYS_MAX * ELEMENT_BYTES) return;
-  forEachColdNamed(keyspace, patterns, readSortInput(keyspace, ref), null, visit);
 }
 
 function answer(reply: KeyContext["reply"], found: Found | null): void {

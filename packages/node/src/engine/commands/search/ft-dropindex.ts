@@ -85,6 +85,11 @@ function documentKeys(context: WriteContext, index: IndexDefinition): string[] {
   visitDocuments(context, index, (buffer, start, end) => keys.push(byteString(buffer, start, end)));
   keys.sort();
   if (context.featureLevel < LEVEL_0_4) return keys;
+  const { cold } = keyspace;
+  for (const key of cold.segments.count === 0 ? [] : keys) {
+    const ref = keyspace.find(Buffer.from(key, "latin1"), 0, key.length, context.nowMs);
+    if (ref !== 0) cold.expect(ref);
+  }
   const reader = new DocumentReader(index, DOCUMENT_LIMITS);
   return keys.filter((key) => isIndexed(context, index, reader, key));
 }

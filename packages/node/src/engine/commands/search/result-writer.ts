@@ -76,13 +76,13 @@ export class ResultWriter {
     );
   }
 
-  /** @throws AwaitedValues if the reply needs documents that are on disk */
+  /** @throws AWAITED_VALUES if the reply needs documents that are on disk */
   awaitValues(hits: readonly SearchHit[]): void {
     const { documents, keyspace } = this.#context;
     const readsValues =
       this.#hasWholeHash || this.#columns.some((column) => !("distance" in column));
     if (!this.#search.hasContent || !readsValues || keyspace.cold.segments.count === 0) return;
-    for (const { key } of hits) documents?.lacksValue?.(this.#context, key);
+    for (const { key } of hits) documents?.lacksValue?.(this.#context, key, true);
     documents?.awaitValues?.();
   }
 

@@ -1,4 +1,5 @@
 /** The contents of the FT indexes, which every node derives from its keyspace. */
+import type { ColdPlace } from "@ferrite/storage";
 import type { KeyspaceApi } from "@ferrite/storage";
 import type { IndexDefinition } from "../../search/index-definition.ts";
 import type { MatchRequest, SearchRequest, TextStatistics } from "../../search/query.ts";
@@ -70,6 +71,21 @@ export interface IndexFacts {
 /** "later" means that the index is not ready: the command must not reply, and runs again. */
 export type SearchOutcome<Result> = Result | "later" | { readonly errorText: string };
 
+/** The values that an aggregation has loaded from one document, and what that has cost. */
+export interface ColdRow {
+  readonly values: readonly unknown[];
+  readonly keptBytes: number;
+  readonly workNs: number;
+  readonly allocatedBytes: number;
+}
+
+/** The rows of cold documents from the earlier runs of one search. `loader` tells apart the sets of fields that it loads. */
+export interface ColdRowsView {
+  get(loader: string, place: ColdPlace): ColdRow | undefined;
+  /** Does nothing if all rows together would exceed `bytesMax`. */
+  keep(loader: string, place: ColdPlace, row: ColdRow, bytesMax: number): void;
+}
+
 /** Every method may throw `OverBudget`. */
 export interface DocumentSearchView {
   search(
@@ -92,8 +108,12 @@ export interface DocumentSearchView {
   /** The clock for the execution times that searches report. */
   monotonicMs?(): number;
   /** Whether the document's value is on disk. The command must then skip it, and call `awaitValues` before it replies. */
-  lacksValue?(context: SearchContext, key: string): boolean;
-  /** @throws AwaitedValues if `lacksValue` has returned true */
+  lacksValue?(context: SearchContext, key: string, readsAll?: boolean): boolean;
+  /** The command has caught `AWAITED_VALUES`, and skips that document as if `lacksValue` had returned true. */
+  skipDocument?(): void;
+  /** Undefined unless the search can wait for the disk. */
+  readonly coldRows?: ColdRowsView | undefined;
+  /** @throws AWAITED_VALUES if `lacksValue` has returned true */
   awaitValues?(): void;
   /** Waits for the index as a search does. If a first build takes longer, it reports the progress. */
   facts(context: SearchContext, index: IndexDefinition): SearchOutcome<IndexFacts>;

@@ -17,7 +17,7 @@ export interface TieringFacts {
   readonly reclaimableBytes: number;
   /** The memory for cached cold values, and for segments that are not on disk yet. */
   readonly cacheBytes: number;
-  /** The cold values that clients' requests have needed: those found in memory, and those read from disk. */
+  /** The cold values that requests have found in memory, and all reads of values from disk. */
   readonly cacheHits: number;
   readonly cacheMisses: number;
   /** Reads from disk that have blocked the event loop. */

@@ -75,12 +75,14 @@ export class Runner {
         if (commands.runsAt(LEVEL_0_4)) script?.refundGarbage({ runtime, commands });
         return given;
       });
+      commands.checkValues();
       if (losesState()) throw new LuaError(OUTER_STATE_CHANGED, "stop");
       const bytes = replyBytes(outcome);
       if (script !== null) chargeResult(script, outcome, bytes);
       if (bytes > REPLY_BYTES_MAX) throw new LuaError(TOO_LARGE, "stop");
       replyWithValue(reply, outcome, commands.answer.protocol);
     } catch (thrown) {
+      commands.checkValues();
       if (!(thrown instanceof LuaError)) throw thrown;
       const error =
         thrown.limit === null && losesState() ? new LuaError(OUTER_STATE_CHANGED, "stop") : thrown;

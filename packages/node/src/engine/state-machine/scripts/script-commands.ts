@@ -17,7 +17,7 @@ import type {
 import type { KeyEvent } from "../../commands/key-event.ts";
 import { isForScripts, isBlockingPop } from "../../commands/scripting/for-scripts.ts";
 import { ALLOW_OOM, NO_WRITES } from "../../commands/scripting/script-flags.ts";
-import { FEATURE_LEVEL_MAX } from "../../feature-level.ts";
+import { FEATURE_LEVEL_MAX, LEVEL_0_4 } from "../../feature-level.ts";
 import type { AudienceView, SubscribersView } from "../../commands/views/pubsub-view.ts";
 import type {
   ScriptCall,
@@ -44,6 +44,7 @@ import type { WriteCheck } from "../write-check.ts";
 import type { WriteLookup } from "../write-client.ts";
 import { RequestStopped } from "../atomic-requests.ts";
 import { ColdCharges } from "./cold-charges.ts";
+import { ScriptReadAhead } from "./script-read-ahead.ts";
 import { ScriptArgv } from "./script-argv.ts";
 import { ScriptRenames } from "./script-renames.ts";
 import type { Sha1 } from "../../commands/views/sha1.ts";
@@ -52,6 +53,7 @@ import { legacySteps, legacyWork } from "./legacy-charges.ts";
 import { acceptsCount } from "../../commands/registry/refusal.ts";
 import { scriptAbort, type ScriptBudget } from "./script-budget.ts";
 import { OverBudget } from "../../commands/views/budget-view.ts";
+import { AWAITED_VALUES } from "../../commands/views/cold-keys.ts";
 import { costOf } from "../budget/transaction-cost.ts";
 import type { SearchIndexes } from "../../commands/search-indexes.ts";
 import {
@@ -105,6 +107,9 @@ export class ScriptCommands {
   #budget: ScriptBudget | null = null;
   /** Null while no value is cold. */
   #coldCharges: ColdCharges | null = null;
+  readonly #readAhead: ScriptReadAhead;
+  /** Unlike that of the context, it stays when the run becomes one that is discarded. */
+  #outlet: ScriptOutlet | null = null;
   #renames: ScriptRenames | null = null;
   #isRunning = false;
   #lacksMemory = false;
@@ -119,6 +124,7 @@ export class ScriptCommands {
   constructor(parts: ScriptCommandsParts) {
     this.#parts = parts;
     this.#context = new NestedContext(this.answer, parts);
+    this.#readAhead = new ScriptReadAhead(parts.keyspace, this.answer);
   }
 
   /** Whether a script or function is running. Loading a library does not count. */
@@ -139,11 +145,13 @@ export class ScriptCommands {
     this.#slot = hasSlot ? slotOf(caller.argv.bytes(FIRST_KEY)) : NO_SLOT;
     const { keyspace, argv } = caller;
     const hasCold = keyspace.cold.segments.count > 0;
-    this.#coldCharges = hasCold ? new ColdCharges(keyspace, argv, call.keyCount) : null;
     const { renames = "" } = call;
     if (renames !== (this.#renames?.text ?? ""))
       this.#renames = renames === "" ? null : new ScriptRenames(renames, this.#parts.sha1);
     this.#context.begin(caller, call);
+    const mayWait = this.#context.featureLevel >= LEVEL_0_4;
+    this.#coldCharges = hasCold ? new ColdCharges(keyspace, argv, call.keyCount, mayWait) : null;
+    this.#outlet = call.outlet;
     call.outlet?.began(caller.argv);
     this.answer.protocol = 2;
     this.answer.formatDouble = caller.olderRedis?.hasLongDoubles ? formatDouble : formatScore;
@@ -175,11 +183,17 @@ export class ScriptCommands {
     return Math.floor(this.#context.random() * 2 ** 32);
   }
 
+  /** @throws AWAITED_VALUES if the script has lacked a cold value, whatever has become of it since */
+  checkValues(): void {
+    if (this.#readAhead.hasMissed) throw AWAITED_VALUES;
+  }
+
   end(passesErrorOn: boolean): void {
-    this.#context.outlet?.ended(passesErrorOn);
+    this.#outlet?.ended(passesErrorOn);
     this.#isRunning = false;
     this.#context.keyspace.database = this.#database;
     this.#context.argv.forget();
+    if (this.#coldCharges !== null) this.#readAhead.end();
   }
 
   /** Copies the arguments of a Lua call into `argv`. Returns an error reply if they are invalid, else null. */
@@ -224,7 +238,11 @@ export class ScriptCommands {
     const refusal = command === null ? misfit : this.#refusal(command);
     if (refusal !== null) this.#context.outlet?.refused(argv, refusal);
     else if (this.#budget === null) this.#runAndCharge(command!);
-    else this.#chargeAndRun(command!, this.#budget);
+    else if (this.#coldCharges === null) this.#chargeAndRun(command!, this.#budget);
+    else {
+      this.#readAhead.run(command!, argv, () => this.#chargeAndRun(command!, this.#budget!));
+      if (this.#readAhead.hasMissed) this.#context.outlet = null;
+    }
     return refusal;
   }
 

@@ -25,6 +25,7 @@ import type { TransactionView } from "../../../engine/commands/views/transaction
 import type { WriteConditions } from "../../../engine/state-machine/conditional-write.ts";
 import type { Output } from "../output/output.ts";
 import type { QueuedRead } from "../../../engine/state-machine/write-client.ts";
+import { Repeats } from "./repeats.ts";
 
 export interface ClientIdentity {
   readonly id: number;
@@ -81,6 +82,7 @@ export abstract class ClientState implements ClientView {
   protected readonly output: Output;
   /** The user as which the client acts. */
   readonly access: ClientAccess;
+  readonly repeats: Repeats = new Repeats();
   #replyMode: "on" | "off" | "skipNext" = "on";
   /** The reply that is used while replies are off. It is created lazily. */
   #muted: Reply | null = null;

@@ -39,18 +39,11 @@ import {
   WAITING_INPUT_BYTES_MAX,
   type TurnTaker,
 } from "../client/client-turns.ts";
-import { PASSING_STALLS, Stall } from "./stall.ts";
+import { PASSING_STALLS, Stall, type LateCommand } from "./stall.ts";
 import { Transaction } from "../transactions/transaction.ts";
 
 /** Shared by all connections, because the arguments are consumed before another request is decoded. */
 const sharedArgv = new Argv();
-
-/** A command whose reply is pending, until it replies or its client disconnects. */
-interface LateCommand {
-  readonly onGone: () => void;
-  readonly unblock: Unblock | undefined;
-  readonly withdraw: Withdraw | undefined;
-}
 
 export class Connection extends ClientStream implements WriteClient, TurnTaker {
   readonly transaction: Transaction;
@@ -409,6 +402,15 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
   replyForWrite(): Reply {
     this.host.writer = this;
     return this.#pipeline.beginAnswer();
+  }
+
+  writePaused(): void {
+    this.host.writer = null;
+  }
+
+  writeResumes(): Reply {
+    this.host.writer = this;
+    return this.#pipeline.resumeAnswer();
   }
 
   writeRan(command: WriteCommand, argv: Argv): void {

@@ -1,4 +1,7 @@
 /** The reasons why a connection's decoding is stalled. */
+import type { Unblock } from "../../../engine/commands/views/client-view.ts";
+import type { Withdraw } from "../client/client-stream.ts";
+
 export const Stall = {
   None: 0,
   /** Until fewer writes and deferred commands are waiting. */
@@ -35,3 +38,10 @@ export const PASSING_STALLS: ReadonlySet<Stall> = new Set([
   Stall.Turn,
   Stall.Start,
 ]);
+
+/** A command whose reply is pending, until it replies or its client disconnects. */
+export interface LateCommand {
+  readonly onGone: () => void;
+  readonly unblock: Unblock | undefined;
+  readonly withdraw: Withdraw | undefined;
+}

@@ -84,6 +84,10 @@ class BlockedAnswer implements BlockedClient {
     return this.#reply;
   }
 
+  writePaused(): void {
+    this.#endWriting();
+  }
+
   writeWaits(): void {
     this.#endWriting();
     if (this.#ranArgv !== null) this.beginsToWait(this.#ranArgv);

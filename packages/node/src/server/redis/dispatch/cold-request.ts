@@ -1,17 +1,27 @@
 /**
- * Holds a request until its cold values are in memory, so that it never blocks other clients. A write is held too: it
- * is then refused if a value is lost, instead of becoming a log entry that no node can apply.
+ * Holds a request until its cold values are in memory, so that it never blocks other clients. A read that runs at once is
+ * itself the attempt. Any other request is rehearsed first. For a write, that only reads the keys that it names: it is
+ * then refused if a value is lost, instead of becoming a log entry that no node can apply.
  */
-import type { ColdPlace } from "@ferrite/storage";
-import type { ColdLoad } from "../../../engine/commands/views/cold-keys.ts";
-import type { ColdReads } from "../../../cluster/replica/write-path.ts";
-import type { RunnableCommand } from "../../../engine/commands/command.ts";
+import { ValueType, type ColdPlace } from "@ferrite/storage";
+import { withDatabase, selectedDatabase } from "../../../engine/commands/arguments/database.ts";
+import { AWAITED_VALUES, type DiskWait } from "../../../engine/commands/views/cold-keys.ts";
+import type { ColdReads, Reader } from "../../../cluster/replica/write-path.ts";
+import type { ReadCommand, RunnableCommand } from "../../../engine/commands/command.ts";
 import { COLD_UNREADABLE } from "../../../engine/commands/error-texts.ts";
+import { onlyKeyIndex } from "../../../engine/commands/registry/key-extraction.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
+import { RespReply } from "../../../engine/resp/encoder.ts";
 import { readCommand } from "../../../engine/state-machine/command-record.ts";
+import { isColdUnreadable } from "../../../engine/state-machine/errors.ts";
+import { mayReadCold } from "../../../engine/state-machine/needed-values.ts";
+import { TransactionReader } from "../../../engine/state-machine/transaction-record.ts";
 import type { ClientStream } from "../client/client-stream.ts";
 import type { Transaction } from "../transactions/transaction.ts";
-import { DEFERRED } from "./outcomes.ts";
+import { commandThrew } from "./command-defect.ts";
+import type { ConnectionContext } from "./command-runner.ts";
+import type { Reading } from "./expiring-keys.ts";
+import { DEFERRED, TAKEN } from "./outcomes.ts";
 import type { Pipeline } from "./pipeline.ts";
 import type { ReadConfirmation } from "./read-confirmation.ts";
 
@@ -19,105 +29,237 @@ import type { ReadConfirmation } from "./read-confirmation.ts";
 export const READ_AHEAD_REQUESTS_MAX = 64;
 const READ_AHEAD_BYTES_MAX = 256 * 1024;
 
-const aheadArgv = new Argv();
+/** Serving a blocked client never changes an existing key of these types. */
+const NEVER_AWAITED: ReadonlySet<ValueType> = new Set([
+  ValueType.String,
+  ValueType.Hash,
+  ValueType.Set,
+  ValueType.Json,
+]);
+
+const otherArgv = new Argv();
+const queued = new TransactionReader();
+/** Commands skip values for a `SilentReply`. */
+const rehearsalReply = new RespReply();
+
+export interface ColdRequestsParts {
+  readonly client: ClientStream;
+  readonly context: ConnectionContext;
+  readonly pipeline: Pipeline;
+  readonly transaction: Transaction;
+  readonly reads: Pick<ReadConfirmation, "consumedBytes">;
+}
 
 export class ColdRequests {
   /** The bytes that have arrived end here, in the buffer of the request that is dispatched. */
   inputEnd = 0;
-  readonly #client: ClientStream;
-  readonly #pipeline: Pipeline;
-  readonly #transaction: Transaction;
-  readonly #stream: Pick<ReadConfirmation, "consumedBytes">;
-  /** The load for which a request has been held. That request may have been refused since. */
-  #load: ColdLoad | null = null;
-  /** The stream offset of the last request that needed cold values. A request is dispatched again after each wait. */
-  #requestAt = -1;
-  /** The values that were read ahead for later requests, which have been counted as misses. */
-  #aheadCount = 0;
-  #readsAhead = true;
+  readonly #parts: ColdRequestsParts;
+  readonly #cold: ColdReads;
+  readonly #wait: DiskWait;
+  /** The next request has been held, and is dispatched again. */
+  isResuming = false;
+  /** See `Repeats`. */
+  #reported = 0;
+  /** The request is about to run as a read. */
+  #mayRun = false;
+  #replyMode: ClientStream["replyMode"] = "on";
 
-  constructor(
-    client: ClientStream,
-    pipeline: Pipeline,
-    transaction: Transaction,
-    stream: Pick<ReadConfirmation, "consumedBytes">,
-  ) {
-    this.#stream = stream;
-    this.#pipeline = pipeline;
-    this.#client = client;
-    this.#transaction = transaction;
+  constructor(parts: ColdRequestsParts, cold: ColdReads) {
+    this.#parts = parts;
+    this.#cold = cold;
+    this.#wait = cold.newWait();
   }
 
-  /** Whether the next request has been dispatched before, and was held. */
-  get isResuming(): boolean {
-    return this.#load !== null && this.#requestAt === this.#stream.consumedBytes;
-  }
-
-  /** The client is gone. Its load must not keep those of other clients waiting. */
+  /** The client is gone, or no value is on disk any more. Its pinned values must not keep other clients waiting. */
   close(): void {
-    this.#load?.release();
+    this.#wait.release();
   }
 
   /** Returns null if the request may go on, an error reply, or DEFERRED. The request ends at `end` of its buffer. */
-  admit(
-    cold: ColdReads,
-    command: RunnableCommand,
-    argv: Argv,
-    end: number,
-  ): string | number | null {
-    const held = this.isResuming ? this.#load : null;
-    if (this.#load !== null) cold.releaseAfterWrites(this.#load);
-    this.#load = null;
-    const places = this.#placesOf(cold, command, argv);
-    if (places.length === 0) return null;
-    const lacking = places.filter((place) => cold.lacks(place)).length;
-    if (this.#requestAt !== this.#stream.consumedBytes) {
-      this.#requestAt = this.#stream.consumedBytes;
-      const ahead = Math.min(this.#aheadCount, places.length - lacking);
-      this.#aheadCount -= ahead;
-      cold.count(places.length - lacking - ahead, lacking + ahead);
+  admit(command: RunnableCommand, argv: Argv, end: number): string | number | null {
+    const { client, context, pipeline, transaction } = this.#parts;
+    const isExec = command.name === "exec" && transaction.isOpen && !transaction.isFailed;
+    if (!isExec && (transaction.isOpen || (command.kind !== "read" && command.kind !== "write")))
+      return null;
+    // A search has a wait of its own.
+    if (command.kind === "read" && command.searches === true) return null;
+    const runsNow =
+      command.kind === "read" &&
+      pipeline.isEmpty &&
+      (command.waits?.timeoutMsOf(argv) ?? null) === null;
+    const outcome = runsNow ? null : this.#rehearse(command, argv, end);
+    this.#mayRun = outcome === null && !isExec && pipeline.isEmpty;
+    if (this.#mayRun) {
+      context.wait = this.#wait;
+      this.#replyMode = client.replyMode;
+      client.repeats.reset(this.#reported);
     }
-    // A request that runs later must pin its values until then.
-    const runsNow = command.kind === "read" && this.#pipeline.isEmpty;
-    if (lacking === 0 && (runsNow || held !== null)) return null;
-    // The value that has failed may be one that was read ahead.
-    if (held?.error && !this.#readsAhead) return COLD_UNREADABLE;
-    const ahead = held?.error || lacking === 0 ? [] : this.#placesAhead(cold, argv.buffer, end);
-    this.#readsAhead = ahead.length > 0;
-    this.#aheadCount += ahead.length;
-    const load = cold.load([...places, ...ahead], () => resume());
-    if (load.isDone) return (cold.releaseAfterWrites(load), null);
-    const resume = this.#client.holdRequest();
-    this.#load = load;
+    return outcome;
+  }
+
+  /** Call this with the outcome of every dispatch. Returns DEFERRED instead if the request has lacked a value. */
+  settle(outcome: number, argv: Argv, end: number): number {
+    const { client, context } = this.#parts;
+    if (this.#mayRun) {
+      this.#mayRun = false;
+      context.wait = null;
+      this.#reported = client.repeats.reported;
+      client.repeats.reset();
+      if (outcome === TAKEN && this.#wait.hasMissed) {
+        client.replyMode = this.#replyMode;
+        const command = client.lastCommand as RunnableCommand;
+        this.#wait.resume();
+        for (const place of this.#named(command, argv)) this.#segments.expect(place);
+        this.#readAhead(argv.buffer, end);
+        this.#wait.end();
+        const resume = client.holdRequest();
+        if (this.#wait.load(resume)) resume();
+        this.isResuming = true;
+        return DEFERRED;
+      }
+    }
+    if (outcome !== TAKEN) return outcome;
+    this.isResuming = false;
+    this.#reported = 0;
+    this.#cold.releaseAfterWrites(this.#wait);
+    return outcome;
+  }
+
+  /** Whether a lease read may run although apply is behind, which it often is while it waits for the disk. */
+  mayPassApply(reading: Reading): boolean {
+    const { client } = this.#parts;
+    if (client.consistency !== "lease" || !("command" in reading)) return false;
+    const { command, argv } = reading;
+    const isPlain = command.kind === "read" && command.unnamedKeysOf === undefined;
+    const index = isPlain && command.waits === undefined ? onlyKeyIndex(command) : 0;
+    if (index === 0 || index >= argv.count) return false;
+    const { keyspace } = client.host.view.replica;
+    const type = withDatabase(keyspace, client.database, () => {
+      const nowMs = client.host.view.replica.logicalNowMs();
+      const ref = keyspace.find(argv.buffer, argv.starts[index], argv.ends[index], nowMs);
+      return ref === 0 ? null : keyspace.type(ref);
+    });
+    const mayBeAwaited = type === null || !NEVER_AWAITED.has(type);
+    return this.#cold.isUnchangedSinceApply(argv.latin1(index), mayBeAwaited);
+  }
+
+  get #segments(): ClientStream["host"]["view"]["replica"]["keyspace"]["cold"]["segments"] {
+    return this.#parts.client.host.view.replica.keyspace.cold.segments;
+  }
+
+  /** Loads and pins the values of a request that runs later, or that cannot be undone. */
+  #rehearse(command: RunnableCommand, argv: Argv, end: number): string | number | null {
+    const { client, transaction } = this.#parts;
+    const wait = this.#wait;
+    wait.begin();
+    try {
+      if (command.kind === "read") this.#rehearseRead(command, argv, client.database);
+      else for (const place of this.#named(command, argv)) this.#touch(place);
+      if (transaction.isOpen && transaction.hasReads) this.#rehearseQueued();
+      if (wait.hasMissed) this.#readAhead(argv.buffer, end);
+    } catch (error) {
+      if (isColdUnreadable(error)) return COLD_UNREADABLE;
+      throw error;
+    } finally {
+      wait.end();
+    }
+    const { hasMissed } = wait;
+    // It would otherwise queue for memory again and again.
+    if (this.isResuming && !hasMissed) return null;
+    let resume: (() => void) | null = null;
+    const isLoaded = wait.load(() => resume?.());
+    if (isLoaded && !hasMissed) return null;
+    resume = client.holdRequest();
+    if (isLoaded) resume();
+    this.isResuming = true;
     return DEFERRED;
   }
 
-  #placesOf(cold: ColdReads, command: RunnableCommand, argv: Argv): readonly ColdPlace[] {
-    const transaction = this.#transaction;
-    const { database } = this.#client;
-    const needed = cold.needed();
-    if (!transaction.isOpen) needed.addCommand(command, argv, database);
-    else if (command.name === "exec" && !transaction.isFailed) {
-      const length = transaction.write(0, database);
-      needed.addRecord(transaction.bytes, 0, length, true);
+  #touch(place: ColdPlace): void {
+    try {
+      this.#segments.readAt(place);
+    } catch (error) {
+      if (error !== AWAITED_VALUES) throw error;
     }
+  }
+
+  /** The values of the keys that the request names. For EXEC, they are those of its transaction. */
+  #named(command: RunnableCommand, argv: Argv): readonly ColdPlace[] {
+    const { client, transaction } = this.#parts;
+    const needed = this.#cold.needed();
+    if (transaction.isOpen) {
+      const length = transaction.write(0, client.database);
+      needed.addRecord(transaction.bytes, 0, length, true);
+    } else needed.addCommand(command, argv, client.database);
     return needed.places;
   }
 
-  /** These requests are not authorized yet, which is harmless because nothing of them reaches the client. */
-  #placesAhead(cold: ColdReads, buffer: Buffer, from: number): readonly ColdPlace[] {
-    const { table, database } = this.#client;
-    const needed = cold.needed();
+  #rehearseQueued(): void {
+    const { client, transaction } = this.#parts;
+    let { database } = client;
+    const length = transaction.write(0, database);
+    queued.open(transaction.bytes, 0, length);
+    for (let position: Reader["queuedRead"] = "first"; queued.nextCommand(otherArgv);) {
+      const command = client.table.lookup(otherArgv) ?? client.host.table.own.lookup(otherArgv);
+      if (command?.name === "select") database = selectedDatabase(otherArgv) ?? database;
+      if (command?.kind === "read" && this.#rehearseRead(command, otherArgv, database, position))
+        position = "next";
+    }
+  }
+
+  /** Returns whether the read may need the disk, and has therefore run. */
+  #rehearseRead(
+    command: ReadCommand,
+    argv: Argv,
+    database: number,
+    queuedRead?: Reader["queuedRead"],
+  ): boolean {
+    const { client } = this.#parts;
+    const { view, writePath, lookups } = client.host;
+    const { keyspace } = view.replica;
+    const mayRead = withDatabase(keyspace, database, () => mayReadCold(keyspace, command, argv));
+    if (!mayRead && !(command.searches === true && command.group === "search")) return false;
+    const { hits, misses } = lookups;
+    const reader: Reader = {
+      noTouch: true,
+      database,
+      queuedRead,
+      searchableKeys: (...question) => client.searchableKeys(...question),
+      searchablePrefixes: (...question) => client.searchablePrefixes(...question),
+    };
+    try {
+      writePath.runRead(command, argv, rehearsalReply, reader);
+    } catch (error) {
+      commandThrew(client, command, error);
+    }
+    this.#wait.readOnward();
+    rehearsalReply.discard();
+    lookups.hits = hits;
+    lookups.misses = misses;
+    return true;
+  }
+
+  /** These requests are not authorized yet, which is harmless because nothing of them reaches the client, and only fast ones run. */
+  #readAhead(buffer: Buffer, from: number): void {
+    const { table, database } = this.#parts.client;
+    const needed = this.#cold.needed();
     let at = from;
     for (let left = READ_AHEAD_REQUESTS_MAX; left > 0 && at < this.inputEnd; left--) {
-      at = readCommand(buffer, at, Math.min(this.inputEnd, from + READ_AHEAD_BYTES_MAX), aheadArgv);
-      const command = at < 0 ? null : table.lookup(aheadArgv);
+      at = readCommand(buffer, at, Math.min(this.inputEnd, from + READ_AHEAD_BYTES_MAX), otherArgv);
+      const command = at < 0 ? null : table.lookup(otherArgv);
       if (command === null) break;
-      needed.addCommand(command, aheadArgv, database);
+      const count = needed.places.length;
+      needed.addCommand(command, otherArgv, database);
+      // Only the command itself finds the page that it needs.
+      if (
+        needed.places.length === count &&
+        command.kind === "read" &&
+        command.flags.includes("fast")
+      )
+        this.#rehearseRead(command, otherArgv, database);
     }
     let bytes = 0;
-    return needed.places.filter(
-      (place) => cold.lacks(place) && (bytes += place.lengthBytes) <= READ_AHEAD_BYTES_MAX,
-    );
+    for (const place of needed.places)
+      if ((bytes += place.lengthBytes) <= READ_AHEAD_BYTES_MAX) this.#segments.expect(place);
   }
 }

@@ -20,6 +20,7 @@ import {
   OOM,
 } from "../../../engine/commands/memory-refusals.ts";
 import type { Unblock } from "../../../engine/commands/views/client-view.ts";
+import type { DiskWait } from "../../../engine/commands/views/cold-keys.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
 import type { ClientStream } from "../client/client-stream.ts";
@@ -40,6 +41,8 @@ export class ConnectionContext implements LaterContext {
   isRunning = false;
   /** Set if `command` is a write that changes nothing in this call, and therefore runs as a read. */
   asRead: ReadRun | null = null;
+  /** Set while a request is dispatched that is dispatched again if it lacks a cold value. */
+  wait: DiskWait | null = null;
 
   constructor(client: ClientStream, server: ServerView) {
     this.client = client;
@@ -146,15 +149,19 @@ export function runCommand(
   asRead: ReadRun | null = null,
 ): void {
   const { client } = context;
-  countCommand(client, command);
+  const { wait } = context;
+  const isNew = wait === null || client.repeats.isNew();
+  if (isNew) countCommand(client, command);
   context.argv = argv;
   context.command = command;
   context.asRead = asRead;
   client.nextReply();
-  if (command.kind === "read" || asRead !== null) runRead(client.host, context);
-  else perform(client.host, context);
-  if (client.tracking !== null) client.host.tracking.ended(client, command);
+  if (command.kind !== "read" && asRead === null) perform(client.host, context);
+  else if (wait === null) runRead(client.host, context, true);
+  else attemptRead(context, wait, isNew);
   context.asRead = null;
+  if (wait?.hasMissed === true) return;
+  if (client.tracking !== null) client.host.tracking.ended(client, command);
   client.flushWhenLarge();
 }
 
@@ -191,18 +198,35 @@ export function recordFailure(
   audit.record(dangerousCommandFailed(auditClient(client), { command: command.name, code }));
 }
 
-function runRead(host: ConnectionHost, context: ConnectionContext): void {
+function attemptRead(context: ConnectionContext, wait: DiskWait, isNew: boolean): void {
+  const { host } = context.client;
+  const { lookups } = host;
+  const { hits, misses } = lookups;
+  wait.begin();
+  runRead(host, context, isNew);
+  wait.end();
+  if (!wait.hasMissed) return;
+  lookups.hits = hits;
+  lookups.misses = misses;
+}
+
+function runRead(host: ConnectionHost, context: ConnectionContext, isNew: boolean): void {
   // Only session reads need this check: a linearizable read was just confirmed, and a local read accepts any state.
   const isOfSession = context.client.consistency === "session";
   const refusal = isOfSession ? host.writePath.readRefusal() : null;
-  if (refusal === null) return perform(host, context, context.client.readsAtMs);
+  if (refusal === null) return perform(host, context, context.client.readsAtMs, isNew);
   host.statistics.of(context.command).rejectedCalls++;
   context.reply.error(refusal);
   recordFailure(context.client, context.command);
 }
 
-/** `atMs` fixes the time at which a read runs, as in a transaction. */
-export function perform(host: ConnectionHost, context: ConnectionContext, atMs?: number): void {
+/** `atMs` fixes the time at which a read runs, as in a transaction. `isNew` is false if an earlier attempt has counted the command. */
+export function perform(
+  host: ConnectionHost,
+  context: ConnectionContext,
+  atMs?: number,
+  isNew = true,
+): void {
   const { watch } = host;
   const { client, argv } = context;
   const command = context.command as ReadCommand | EdgeCommand;
@@ -210,7 +234,7 @@ export function perform(host: ConnectionHost, context: ConnectionContext, atMs?:
   let counts = host.statistics.of(command);
   const errorsBefore = client.errorCount;
   const isTimed = watch.times(counts, argv.ends[argv.count - 1] - argv.starts[0]);
-  counts.calls++;
+  if (isNew) counts.calls++;
   const startedMs = isTimed ? watch.begin(client) : 0;
   context.isRunning = read === null;
   try {
@@ -227,7 +251,7 @@ export function perform(host: ConnectionHost, context: ConnectionContext, atMs?:
   }
   // No command lets another connection decode before it returns, so the arguments are still valid.
   if (isTimed) host.turns.reach(watch.ran(command, argv, client, startedMs));
-  if (watch.monitors.count > 0) watch.show(command, argv, client);
+  if (watch.monitors.count > 0 && isNew) watch.show(command, argv, client);
   if (client.tracking !== null) host.tracking.ran(client, command, argv);
   if (client.errorCount !== errorsBefore) countFailure(client, command);
 }

@@ -28,7 +28,6 @@ import {
   isConfirmed,
 } from "./command-runner.ts";
 import { ColdRequests } from "./cold-request.ts";
-import type { ColdReads } from "../../../cluster/replica/write-path.ts";
 import { conditionalWrite } from "../../../engine/state-machine/conditional-write.ts";
 import { looksLikeHttp } from "./cross-protocol.ts";
 import { Deferred, type DeferredKind } from "./deferred-queue.ts";
@@ -71,9 +70,8 @@ export class Dispatcher {
   #scripts: ScriptHandler | null = null;
   #router: SlotRouter | null = null;
   /** Null while no value is on disk. */
-  #coldReads: ColdReads | null = null;
   #coldRequests: ColdRequests | null = null;
-  readonly #transaction: Transaction;
+  readonly #parts: DispatcherParts;
   /** The last request was a read that ran at `client.readsAtMs`, and nothing else has happened since. */
   #followsRead = false;
   /** No key expires between the time of the log and that of the last read. */
@@ -85,13 +83,14 @@ export class Dispatcher {
   #admitted: RunnableCommand | null = null;
   #admittedBefore: RunnableCommand | null = null;
 
-  constructor({ client, decoder, context, pipeline, reads, transaction }: DispatcherParts) {
+  constructor(parts: DispatcherParts) {
+    const { client, decoder, context, pipeline, reads, transaction } = parts;
     this.#client = client;
     this.#decoder = decoder;
     this.#context = context;
     this.#pipeline = pipeline;
     this.#reads = reads;
-    this.#transaction = transaction;
+    this.#parts = parts;
     const confirmation = (sizeBytes: number): string | number | null =>
       this.#confirmation(sizeBytes, transaction);
     this.#transactions = new TransactionHandler({ client, transaction, pipeline, confirmation });
@@ -99,15 +98,13 @@ export class Dispatcher {
 
   /** Starts a batch of requests that have all arrived by now, and end at `inputEnd` of their buffer. */
   begin(inputEnd: number): void {
-    this.#coldReads = this.#client.host.writePath.coldReads();
-    if (this.#coldReads === null) this.#coldRequests = null;
-    else
-      (this.#coldRequests ??= new ColdRequests(
-        this.#client,
-        this.#pipeline,
-        this.#transaction,
-        this.#reads,
-      )).inputEnd = inputEnd;
+    const cold = this.#client.host.writePath.coldReads();
+    if (cold !== null)
+      (this.#coldRequests ??= new ColdRequests(this.#parts, cold)).inputEnd = inputEnd;
+    else if (this.#coldRequests !== null) {
+      this.#coldRequests.close();
+      this.#coldRequests = null;
+    }
     this.#followsRead = false;
     this.#admitted = this.#admittedBefore = null;
     this.#pipeline.requestsArrived();
@@ -121,6 +118,12 @@ export class Dispatcher {
 
   /** Dispatches the request `argv`, which is `buffer[start, end)`. Returns an outcome from outcomes.ts. */
   dispatch(argv: Argv, buffer: Buffer, start: number, end: number): number {
+    const cold = this.#coldRequests;
+    const outcome = this.#dispatch(argv, buffer, start, end);
+    return cold === null ? outcome : cold.settle(outcome, argv, end);
+  }
+
+  #dispatch(argv: Argv, buffer: Buffer, start: number, end: number): number {
     const client = this.#client;
     const { host } = client;
     const transactions = this.#transactions;
@@ -147,7 +150,7 @@ export class Dispatcher {
       if (outcome !== null) return outcome;
     }
     if (this.#coldRequests !== null) {
-      const outcome = this.#coldRequests.admit(this.#coldReads!, command, argv, end);
+      const outcome = this.#coldRequests.admit(command, argv, end);
       if (outcome !== null)
         return typeof outcome === "string" ? this.#reject(command, argv, outcome) : outcome;
     }
@@ -385,7 +388,10 @@ export class Dispatcher {
     this.#followsRead =
       !reads.wantsTime &&
       (lastReadMs !== undefined || host.writePath.mayReadNow(consistency, readBoundMs));
-    if (!this.#followsRead) {
+    if (
+      !this.#followsRead &&
+      (reads.wantsTime || this.#coldRequests?.mayPassApply(reading) !== true)
+    ) {
       if (!reads.coversNext(sizeBytes)) return UNCONFIRMED;
       if (reads.errorText !== null) return reads.errorText;
     }

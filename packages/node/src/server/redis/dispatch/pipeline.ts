@@ -14,7 +14,6 @@ import type { Reply } from "../../../engine/resp/reply.ts";
 import { Decoder } from "../../../engine/resp/decoder.ts";
 import { LOG_LIMITS } from "../../../engine/resp/limits.ts";
 import type { ClientStream } from "../client/client-stream.ts";
-import { PASSING_WRITE_BYTES } from "../client/client-turns.ts";
 import {
   countCommand,
   countFailure,
@@ -130,7 +129,7 @@ export class Pipeline {
       return this.submitMarked(command, buffer.subarray(start, end));
     }
     const sizeBytes = end - start;
-    const room = this.#roomFor(sizeBytes);
+    const room = this.#writes.roomFor(sizeBytes, this.#client.host);
     if (room !== TAKEN) return room;
     const { host } = this.#client;
     const isTimed = host.watch.times(host.statistics.of(command), sizeBytes);
@@ -145,7 +144,7 @@ export class Pipeline {
     const version = versionMark(this.#client, command);
     const record = inDatabase(this.#client.database, withVersionMark(version, marked));
     const { length } = record;
-    const room = this.#roomFor(length);
+    const room = this.#writes.roomFor(length, this.#client.host);
     if (room !== TAKEN) return room;
     const { host } = this.#client;
     this.#writes.add(command, length, host.watch.times(host.statistics.of(command), length));
@@ -160,7 +159,7 @@ export class Pipeline {
     length: number,
     { isBrief, spelling, rehearses }: SubmittedTransaction,
   ): number {
-    const room = this.#roomFor(length);
+    const room = this.#writes.roomFor(length, this.#client.host);
     if (room !== TAKEN) return room;
     const { host } = this.#client;
     stampVersionMark(record, versionMark(this.#client, command));
@@ -170,18 +169,6 @@ export class Pipeline {
     const refusal = host.writePath.submitRecord(record, 0, length, this.#client, this.#userId());
     if (refusal !== null) this.#showExec(spelling);
     return this.#submitted(command, length, refusal, isBrief);
-  }
-
-  /** Returns TAKEN if another write may be in flight, and otherwise the count to wait for (outcomes.ts). */
-  #roomFor(sizeBytes: number): number {
-    const writes = this.#writes;
-    if (writes.count === 0) return TAKEN;
-    const { limits, writePath } = this.#client.host;
-    const { writesInFlightMax, writeBytesInFlightMax } = limits;
-    if (writes.count >= writesInFlightMax) return writesInFlightMax >> 1;
-    const bytesMax = Math.min(writeBytesInFlightMax, writePath.shareBytes());
-    if (writes.bytes + sizeBytes > bytesMax) return 0;
-    return writes.bytes < PASSING_WRITE_BYTES || writes.hasRoomForWork ? TAKEN : writes.count >> 1;
   }
 
   /** `hasBriefParts` is false for a transaction with a potentially slow command. */
@@ -292,21 +279,33 @@ export class Pipeline {
 
   /** The oldest write is about to run. Returns its reply. */
   beginAnswer(): Reply {
-    const client = this.#client;
     this.#paused?.beginReply();
-    const reply = client.nextReply();
+    this.#client.nextReply();
+    return this.#beginAttempt(0);
+  }
+
+  /** The oldest write runs again, after it has waited for the disk. */
+  resumeAnswer(): Reply {
+    this.#client.beforeAnswer();
+    return this.#beginAttempt(this.#client.repeats.reported);
+  }
+
+  #beginAttempt(reported: number): Reply {
+    const client = this.#client;
+    client.repeats.reset(reported);
     this.#errorsBefore = client.errorCount;
     this.#startedMs = this.#writes.isOldestTimed ? client.host.watch.begin(client) : 0;
     this.#writeStartedMs = this.#startedMs;
-    return reply;
+    return client.currentReply;
   }
 
   /** Called after each command of the oldest write. The time of each command starts where that of the previous one ended. */
   ran(command: WriteCommand, argv: Argv): void {
     const { watch, tracking } = this.#client.host;
-    if (command !== this.#writes.oldest) this.#countPart(command);
+    const isNew = this.#client.repeats.isNew();
+    if (command !== this.#writes.oldest && isNew) this.#countPart(command);
     if (this.#paused?.isEmpty === false) this.#paused.overtake(slotOfRequest(command, argv, 0));
-    if (watch.monitors.count > 0) watch.show(command, argv, this.#client);
+    if (watch.monitors.count > 0 && isNew) watch.show(command, argv, this.#client);
     if (this.#client.tracking !== null) tracking.ran(this.#client, command, argv);
     if (this.#startedMs === 0) return;
     this.#startedMs = watch.ran(command, argv, this.#client, this.#startedMs);
@@ -363,6 +362,7 @@ export class Pipeline {
   /** Called after the oldest write has run and written its reply. */
   endAnswer(): void {
     this.#hasLastWriteFailed = false;
+    this.#client.repeats.reset();
     const spelling = this.#writes.oldestSpelling;
     const command = this.#writes.end();
     const { tracking, statistics } = this.#client.host;

@@ -71,10 +71,11 @@ export function runQueued(
     context.reply.error(refusal);
     return;
   }
-  countRun(client, command);
+  const isNew = client.repeats.isNew();
+  if (isNew) countRun(client, command);
   context.answersNow = true;
   client.queuedRead = position;
-  perform(host, context, nowMs);
+  perform(host, context, nowMs, isNew);
   client.queuedRead = undefined;
   context.answersNow = false;
 }

@@ -58,7 +58,8 @@ export class ScriptOutput implements ScriptRequester, ScriptOutlet {
     this.#denials = 0;
     const { view, watch } = this.#client.host;
     this.#client.scriptGrowth.began(view.replica.keyspace.dataBytes);
-    if (watch.monitors.count > 0) watch.showScript(argv, this.#client);
+    if (this.#client.repeats.isNew() && watch.monitors.count > 0)
+      watch.showScript(argv, this.#client);
   }
 
   /** Counts a command of the script like a separate call. */
@@ -70,7 +71,9 @@ export class ScriptOutput implements ScriptRequester, ScriptOutlet {
       const read = this.#client.tracking.isNoLoop ? (this.#readKeys ??= new Set()) : undefined;
       tracking.ran(this.#client, command, argv, read);
     }
-    if (audited.has(command) && this.#isChange(command, errorText === null)) {
+    const isAudited = audited.has(command) && this.#isChange(command, errorText === null);
+    if (!this.#client.repeats.isNew()) return;
+    if (isAudited) {
       countRun(this.#client, command);
       if (errorText !== null) recordFailure(this.#client, command, codeOf(errorText));
     } else view.counters.commandsProcessed++;
@@ -92,6 +95,7 @@ export class ScriptOutput implements ScriptRequester, ScriptOutlet {
   }
 
   refused(argv: Argv, errorText: string): void {
+    if (!this.#client.repeats.isNew()) return;
     this.#failed(errorText);
     const { statistics, table } = this.#client.host;
     const command = table.own.resolve(argv);
@@ -99,6 +103,7 @@ export class ScriptOutput implements ScriptRequester, ScriptOutlet {
   }
 
   denied(argv: Argv, user: User, verdict: Verdict, text: string): void {
+    if (!this.#client.repeats.isNew()) return;
     const { guard, table } = this.#client.host;
     const command = this.#denials++ < DENIALS_REPORTED_MAX ? table.own.lookup(argv) : null;
     if (command === null) guard.countDenial(verdict);
@@ -119,7 +124,8 @@ export class ScriptOutput implements ScriptRequester, ScriptOutlet {
 
   /** This is the only client text in the server log. The script's author chose to log it. */
   logged(level: ScriptLogLevel, text: string): void {
-    const { host, id } = this.#client;
+    const { host, id, repeats } = this.#client;
+    if (!repeats.isNew()) return;
     const said = text.slice(0, LOGGED_TEXT_MAX);
     host.logger[LEVELS[level]]({ client: id, said }, "a script logged a message");
   }

@@ -3,6 +3,9 @@
  * deferred command follows.
  */
 import type { RunnableCommand } from "../../../engine/commands/command.ts";
+import { PASSING_WRITE_BYTES } from "../client/client-turns.ts";
+import type { ConnectionHost } from "../client/connection-host.ts";
+import { TAKEN } from "./outcomes.ts";
 import type { QueuedWork } from "../queued-work.ts";
 
 export class WritesInFlight {
@@ -61,6 +64,16 @@ export class WritesInFlight {
     const added = isCopy ? bytes + this.bytes - this.#copiedBytes : bytes;
     this.bytes += added;
     if (isCopy) this.#copiedBytes += added;
+  }
+
+  /** Returns TAKEN if another write may be in flight, and otherwise the count to wait for (outcomes.ts). */
+  roomFor(sizeBytes: number, { limits, writePath }: ConnectionHost): number {
+    if (this.count === 0) return TAKEN;
+    const { writesInFlightMax, writeBytesInFlightMax } = limits;
+    if (this.count >= writesInFlightMax) return writesInFlightMax >> 1;
+    const bytesMax = Math.min(writeBytesInFlightMax, writePath.shareBytes());
+    if (this.bytes + sizeBytes > bytesMax) return 0;
+    return this.bytes < PASSING_WRITE_BYTES || this.hasRoomForWork ? TAKEN : this.count >> 1;
   }
 
   /** Removes the newest write, whose submission was rejected. */

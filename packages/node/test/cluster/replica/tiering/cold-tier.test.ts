@@ -23,6 +23,7 @@ import { BatchKind } from "../../../../src/engine/state-machine/batch.ts";
 import { spillRecord } from "../../../../src/engine/state-machine/spills.ts";
 import { ColdMachine, request } from "../../../engine/state-machine/cold-machine.ts";
 import { removeText, setText } from "../../../../../storage/test/keyspace/twin.ts";
+import type { ColdWait } from "../../../../src/cluster/replica/tiering/cold-wait.ts";
 import { TestTier } from "./test-tier.ts";
 
 const MIB = 1024 * 1024;
@@ -233,6 +234,20 @@ describe("the files of segments", () => {
   });
 });
 
+/** The wait of a request that has lacked the key's value and loaded it. */
+function loaded({ tier, tiering, store }: TestTier, key: string): ColdWait {
+  const { keyspace } = tier.owner.machine();
+  const wait = tiering.newWait();
+  wait.begin();
+  expect(() => keyspace.valueBuffer(keyspace.find(Buffer.from(key), 0, key.length, 0))).toThrow(
+    "not in memory",
+  );
+  wait.end();
+  wait.load(() => undefined);
+  store.finish();
+  return wait;
+}
+
 describe("a loaded value", () => {
   it("is unpinned PINNED_MS_MAX after a load that no request has claimed", () => {
     const { test, store, tiering } = withFiles({ large: MIB });
@@ -245,10 +260,8 @@ describe("a loaded value", () => {
   });
 
   it("stays pinned until the batches that had begun at its dispatch have ended", () => {
-    const { test, store, tiering, proposals } = withFiles({ large: MIB });
-    const load = tiering.loadKeys(["large"], true, () => undefined)!;
-    store.finish();
-    tiering.releaseAfterWrites(load);
+    const { test, tiering, proposals } = withFiles({ large: MIB });
+    tiering.releaseAfterWrites(loaded(test, "large"));
     proposals.begunBatches = 1;
     tiering.work();
     test.pass(2 * PINNED_MS_MAX);
@@ -261,10 +274,8 @@ describe("a loaded value", () => {
 
 describe("apply", () => {
   it("keeps the values of a request pinned while its entry is interrupted", () => {
-    const { node, store, tiering } = withFiles({ large: MIB });
-    const load = tiering.loadKeys(["large"], true, () => undefined)!;
-    store.finish();
-    tiering.releaseAfterWrites(load);
+    const { test, node, tiering } = withFiles({ large: MIB });
+    tiering.releaseAfterWrites(loaded(test, "large"));
     const entry = node.entry(BatchKind.Commands, [request("SET a 1"), request("SET b 1")]);
     const listener = { batch: () => null } as unknown as ApplyListener;
     for (const lackingBytes of [0, MIB]) {

@@ -69,6 +69,7 @@ export class TestTier {
   readonly sent: PeerPayload[] = [];
   readonly proposals = { begunBatches: 0, endedBatches: 0 };
   nowMs = 0;
+  readIndex: number = Infinity;
   transferCount = 0;
   /** With 16 MiB, the cache and the limit on pinned values have 1 MiB each. */
   maxMemoryBytes: number = 16 * 1024 * 1024;
@@ -95,8 +96,13 @@ export class TestTier {
       spaceChanged: () => undefined,
     };
     this.tiering = new Tiering(this.tier, {
-      core: { role: () => "leader", transferLeadership: () => ++this.transferCount > 0 },
+      core: {
+        role: () => "leader",
+        term: () => 1,
+        transferLeadership: () => ++this.transferCount > 0,
+      },
       commands: TABLE,
+      leasedReadIndex: () => this.readIndex,
       proposals: this.proposals,
       machine,
       monotonicMs,

@@ -33,13 +33,13 @@ function setUp() {
 }
 
 describe("the loader of cold values", () => {
-  it("has at most READS_PER_LOAD_MAX reads of a load in flight, and starts none after an error", () => {
+  it("has at most READS_PER_LOAD_MAX reads of a load in flight, and goes on after an error", () => {
     const { reads, finish, load } = setUp();
     const loading = load(Array.from({ length: 3 * READS_PER_LOAD_MAX }, (_, id) => placeOf(id)));
     reads.shift()!();
     expect(reads).toHaveLength(READS_PER_LOAD_MAX);
     reads.shift()!(new Error("unreadable"));
-    expect(reads).toHaveLength(READS_PER_LOAD_MAX - 1);
+    expect(reads).toHaveLength(READS_PER_LOAD_MAX);
     finish();
     expect(loading).toMatchObject({ isDone: true, error: { message: "unreadable" } });
   });

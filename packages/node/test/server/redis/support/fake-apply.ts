@@ -68,7 +68,7 @@ export class FakeApply {
       members: this.members,
     });
     const check = { refusal: () => null, prefixRefusal: () => null } as unknown as WriteCheck;
-    const atomic = new AtomicRequests({ keyspace, changes, shards });
+    const atomic = new AtomicRequests({ keyspace, changes, shards, members: this.members });
     this.#commands = new CommandsInApply({
       imports: new ImportTable(),
       atomic,

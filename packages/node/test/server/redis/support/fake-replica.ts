@@ -11,6 +11,9 @@ import { Keyspace, type ColdValues } from "@ferrite/storage";
 import { defaultAgreedSettings } from "../../../../src/engine/commands/agreed-settings.ts";
 import type { ReadRun } from "../../../../src/engine/commands/command.ts";
 import type { CommandTable } from "../../../../src/engine/commands/registry/table.ts";
+import { COLD_UNREADABLE } from "../../../../src/engine/commands/error-texts.ts";
+import { AWAITED_VALUES } from "../../../../src/engine/commands/views/cold-keys.ts";
+import { isColdUnreadable } from "../../../../src/engine/state-machine/errors.ts";
 import { FakeStateChecks } from "./fake-state-checks.ts";
 import type { DiskFacts } from "../../../../src/engine/commands/views/disk-facts.ts";
 import type {
@@ -55,6 +58,7 @@ export class FakeReplica implements WritePath, ReplicaView {
     hashSeed: 1,
     coldValues: {
       sealed: (segment, bytes) => this.coldValues!.sealed(segment, bytes),
+      expect: (place) => this.coldValues!.expect!(place),
       read: (place) => this.coldValues!.read(place),
     },
   });
@@ -215,15 +219,22 @@ export class FakeReplica implements WritePath, ReplicaView {
   ): void {
     const before = this.keyspace.database;
     this.keyspace.database = database;
-    command.run({
-      argv,
-      reply,
-      keyspace: this.keyspace,
-      nowMs,
-      random: () => 0,
-      searchIndexes: this.#apply.searchIndexes,
-      elements: this.elements,
-    });
+    const mark = reply.mark?.() ?? 0;
+    try {
+      command.run({
+        argv,
+        reply,
+        keyspace: this.keyspace,
+        nowMs,
+        random: () => 0,
+        searchIndexes: this.#apply.searchIndexes,
+        elements: this.elements,
+      });
+    } catch (error) {
+      if (!isColdUnreadable(error)) throw error;
+      reply.truncate?.(mark);
+      if (error !== AWAITED_VALUES) reply.error(COLD_UNREADABLE);
+    }
     this.keyspace.database = before;
   }
 

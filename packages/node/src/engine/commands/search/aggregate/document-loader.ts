@@ -16,9 +16,10 @@ import type { Load } from "../../../search/aggregate/plan.ts";
 import { foldCase } from "../../../search/terms.ts";
 import type { KeyContext } from "../../command.ts";
 import { READ_NS, SEEK_NS, WALK_NS } from "../../costs.ts";
+import { AWAITED_VALUES } from "../../views/cold-keys.ts";
 import type { ScannedDocument } from "../../views/document-search-view.ts";
 import type { Meter } from "./meter.ts";
-import { numberIn, VALUE_BYTES, type Row, type Value } from "./values.ts";
+import { bytesOfAll, numberIn, VALUE_BYTES, type Row, type Value } from "./values.ts";
 
 /** The cost per byte of lowercasing a text or of parsing a number. */
 const CONVERSION_NS = 40;
@@ -26,13 +27,15 @@ const CONVERSION_NS = 40;
 export class DocumentLoader {
   readonly #context: KeyContext;
   readonly #meter: Meter;
+  readonly #name: string;
   readonly #loads: readonly (Load & { readonly name: Buffer; readonly path: JsonPath | null })[];
   /** The entry and the parsed JSON of the current document, once they were needed. */
   #ref: EntryRef = 0;
   #json: JsonValue | undefined;
 
-  /** @throws JsonError for an invalid path */
-  constructor(context: KeyContext, meter: Meter, loads: readonly Load[]) {
+  /** `name` is unique among the loaders of a search. @throws JsonError for an invalid path */
+  constructor(context: KeyContext, meter: Meter, loads: readonly Load[], name: string) {
+    this.#name = name;
     this.#context = context;
     this.#meter = meter;
     this.#loads = loads.map((load) => {
@@ -51,13 +54,55 @@ export class DocumentLoader {
    */
   load({ key, values }: Row, scanned?: ScannedDocument): boolean {
     if (key === null) return true;
-    const context = this.#context;
-    if (context.keyspace.cold.segments.count > 0) {
-      const readsValue = this.#loads.some(
+    const readsCold =
+      this.#context.keyspace.cold.segments.liveBytes > 0 &&
+      this.#loads.some(
         ({ kind, indexedAs }) => kind !== "key" && (scanned === undefined || indexedAs < 0),
       );
-      if (readsValue && context.documents?.lacksValue?.(context, key) === true) return false;
+    if (readsCold) return this.#loadCold(key, values, scanned);
+    this.#read(key, values, scanned);
+    return true;
+  }
+
+  /** A row from an earlier run is charged as if it had been read again. */
+  #loadCold(key: string, values: Row["values"], scanned: ScannedDocument | undefined): boolean {
+    const context = this.#context;
+    const { keyspace, documents, budget } = context;
+    const meter = this.#meter;
+    const ref = keyspace.find(Buffer.from(key, "latin1"), 0, key.length, context.nowMs);
+    // A document has one such place only if all its fields are there.
+    const place = ref === 0 ? null : (keyspace.cold.firstPlaces(ref).at(0) ?? null);
+    const name = scanned === undefined ? this.#name : `${this.#name}-scanned`;
+    const known = place === null ? undefined : documents?.coldRows?.get(name, place);
+    if (known !== undefined) {
+      for (const [at, { slot }] of this.#loads.entries()) values[slot] = known.values[at] as Value;
+      meter.allocate(known.allocatedBytes);
+      meter.work(known.workNs - known.allocatedBytes);
+      return true;
     }
+    if (documents?.lacksValue?.(context, key) === true) return false;
+    const { workNs, allocatedBytes } = meter;
+    try {
+      this.#read(key, values, scanned);
+    } catch (error) {
+      if (error !== AWAITED_VALUES || documents?.skipDocument === undefined) throw error;
+      // The other documents may lack pages too.
+      documents.skipDocument();
+      return false;
+    }
+    if (place === null) return true;
+    const loaded = this.#loads.map(({ slot }) => values[slot]);
+    const row = {
+      values: loaded,
+      keptBytes: bytesOfAll(loaded),
+      workNs: meter.workNs - workNs,
+      allocatedBytes: meter.allocatedBytes - allocatedBytes,
+    };
+    documents?.coldRows?.keep(name, place, row, budget?.memoryLeftBytes ?? Infinity);
+    return true;
+  }
+
+  #read(key: string, values: Row["values"], scanned: ScannedDocument | undefined): void {
     this.#ref = 0;
     this.#json = undefined;
     for (const load of this.#loads) {
@@ -75,7 +120,6 @@ export class DocumentLoader {
       }
       values[load.slot] = value;
     }
-    return true;
   }
 
   #hashField(key: string, name: Buffer): string | undefined {

@@ -6,6 +6,9 @@ const CHARGE_STEP_NS = 100_000;
 
 /** Every method may throw `OverBudget`. */
 export class Meter {
+  /** The sums of all calls of `work` and `allocate`. */
+  workNs = 0;
+  allocatedBytes = 0;
   readonly #budget: BudgetView | undefined;
   #unchargedNs = 0;
   #heldBytes = 0;
@@ -17,6 +20,7 @@ export class Meter {
   }
 
   work(ns: number): void {
+    this.workNs += ns;
     this.#unchargedNs += ns;
     if (this.#unchargedNs < CHARGE_STEP_NS) return;
     this.#budget?.require(this.#unchargedNs, 0);
@@ -31,6 +35,7 @@ export class Meter {
 
   /** Counts memory that is garbage after the current row, and the work of filling it. */
   allocate(bytes: number): void {
+    this.allocatedBytes += bytes;
     this.#rowBytes += bytes;
     this.#chargePeak();
     this.work(bytes);

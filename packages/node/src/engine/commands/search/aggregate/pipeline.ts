@@ -44,7 +44,7 @@ export interface PipelineResult {
   readonly rows: readonly Row[];
 }
 
-/** Every method may throw `SearchError`, `JsonError`, `OverBudget` or `AwaitedValues`. */
+/** Every method may throw `SearchError`, `JsonError`, `OverBudget` or `AWAITED_VALUES`. */
 export class Pipeline {
   readonly meter: Meter;
   readonly #context: KeyContext;
@@ -61,8 +61,8 @@ export class Pipeline {
     this.meter = meter;
     this.#context = context;
     this.#plan = plan;
-    this.#early = new DocumentLoader(context, meter, plan.earlyLoads);
-    this.#late = new DocumentLoader(context, meter, plan.lateLoads);
+    this.#early = new DocumentLoader(context, meter, plan.earlyLoads, "early");
+    this.#late = new DocumentLoader(context, meter, plan.lateLoads, "late");
     let transforms: ((row: Row) => boolean)[] = [];
     for (const step of plan.steps) {
       if (step.kind === "group" || step.kind === "page") {

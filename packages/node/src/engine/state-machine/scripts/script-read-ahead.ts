@@ -1,0 +1,98 @@
+/**
+ * Finds the cold values that a script will need, so that it does not run once for each of them. After its first miss, the run is
+ * certain to be discarded. It still continues: a command that lacks a value gets the reply that the same command gave last.
+ */
+import type { ColdPlace, KeyspaceApi } from "@ferrite/storage";
+import type { RunnableCommand } from "../../commands/command.ts";
+import { AWAITED_VALUES } from "../../commands/views/cold-keys.ts";
+import type { LuaValue } from "../../lua/index.ts";
+import type { Argv } from "../../resp/argv.ts";
+import { forEachColdKey } from "../needed-values.ts";
+import type { LuaReply } from "./lua-reply.ts";
+
+/** A discarded run ends after this many commands in a row that lack nothing, because a wrong reply may keep it in a loop. */
+export const FRUITLESS_COMMANDS_MAX = 1024;
+/** When scripts read cold keys with consecutive numbers, as job queues do, this many further ones are read into the cache. */
+export const NUMBERED_KEYS_AHEAD = 128;
+/** The number of key prefixes whose numbers are followed. */
+const SEQUENCES_MAX = 64;
+const NUMBERED_KEY = /(?<!\d)\d{1,15}$/;
+const NUMBERED_KEY_BYTES_MAX = 256;
+
+export class ScriptReadAhead {
+  hasMissed = false;
+  readonly #keyspace: KeyspaceApi;
+  readonly #answer: LuaReply;
+  readonly #lastReplies = new Map<RunnableCommand, LuaValue>();
+  /** By database and prefix, the number that was read last, and the highest that was read ahead. */
+  readonly #sequences = new Map<string, { last: number; aheadTo: number }>();
+  #fruitless = 0;
+
+  constructor(keyspace: KeyspaceApi, answer: LuaReply) {
+    this.#keyspace = keyspace;
+    this.#answer = answer;
+  }
+
+  /** Runs one command of the script with `perform`, unless it lacks a value. */
+  run(command: RunnableCommand, argv: Argv, perform: () => void): void {
+    const { cold } = this.#keyspace;
+    const answer = this.#answer;
+    let lacking: ColdPlace | null = null;
+    forEachColdKey(this.#keyspace, command, argv, (ref, index) => {
+      const places = cold.firstPlaces(ref);
+      if (places.length > 0 && argv.length(index) <= NUMBERED_KEY_BYTES_MAX)
+        this.#follow(argv.latin1(index));
+      for (const place of places) if (cold.segments.expect(place)) lacking ??= place;
+    });
+    // A write that is interrupted leaves the keyspace unusable until the rollback.
+    let mayContinue = true;
+    try {
+      if (lacking !== null) cold.segments.readAt(lacking);
+      mayContinue = command.kind === "read";
+      perform();
+    } catch (error) {
+      if (error !== AWAITED_VALUES) throw error;
+      this.hasMissed = true;
+      this.#fruitless = 0;
+      if (!mayContinue || !this.#lastReplies.has(command)) throw error;
+      answer.value = this.#lastReplies.get(command);
+      answer.errorText = null;
+      return;
+    }
+    if (answer.errorText === null) this.#lastReplies.set(command, answer.value);
+    if (this.hasMissed && ++this.#fruitless > FRUITLESS_COMMANDS_MAX) throw AWAITED_VALUES;
+  }
+
+  /** The script has ended. */
+  end(): void {
+    this.hasMissed = false;
+    this.#lastReplies.clear();
+  }
+
+  #follow(key: string): void {
+    const digits = NUMBERED_KEY.exec(key)?.[0];
+    if (digits === undefined) return;
+    const keyspace = this.#keyspace;
+    const prefix = key.slice(0, -digits.length);
+    const name = `${keyspace.database} ${prefix}`;
+    const number = Number(digits);
+    const sequence = this.#sequences.get(name);
+    if (sequence === undefined || Math.abs(number - sequence.last) > NUMBERED_KEYS_AHEAD) {
+      if (this.#sequences.size >= SEQUENCES_MAX) this.#sequences.clear();
+      this.#sequences.set(name, { last: number, aheadTo: number });
+      return;
+    }
+    const isNext = number > sequence.last && number - sequence.last <= NUMBERED_KEYS_AHEAD / 16;
+    sequence.last = number;
+    if (!isNext) return;
+    const places: ColdPlace[] = [];
+    const end = number + NUMBERED_KEYS_AHEAD;
+    for (let next = Math.max(sequence.aheadTo, number) + 1; next <= end; next++) {
+      const bytes = Buffer.from(prefix + String(next).padStart(digits.length, "0"), "latin1");
+      const ref = keyspace.find(bytes, 0, bytes.length, 0);
+      if (ref !== 0) places.push(...keyspace.cold.firstPlaces(ref));
+    }
+    sequence.aheadTo = end;
+    keyspace.cold.segments.prefetch(places);
+  }
+}

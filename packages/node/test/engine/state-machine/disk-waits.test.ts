@@ -1,0 +1,335 @@
+/** Writes that meet a value on disk. Each runs on a node that waits for it, and on one that has it in memory. */
+import type { ColdPlace, KeyspaceApi } from "@ferrite/storage";
+import { describe, expect, it } from "vitest";
+import { WAITS_MAX } from "../../../src/cluster/replica/tiering/cold-wait.ts";
+import { PageReadAhead, WALKS_MAX } from "../../../src/cluster/replica/tiering/page-read-ahead.ts";
+import { LOADED_COLLECTION_BYTES_MAX } from "../../../src/cluster/replica/tiering/tiering.ts";
+import { PREFETCHES_MAX } from "../../../src/cluster/replica/tiering/value-loader.ts";
+import { UPCOMING_ENTRIES_MAX } from "../../../src/cluster/replica/tiering/upcoming-entries.ts";
+import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
+import { BatchKind } from "../../../src/engine/state-machine/batch.ts";
+import {
+  encodeInternalWrite,
+  InternalWrite,
+} from "../../../src/engine/state-machine/internal-writes.ts";
+import {
+  FRUITLESS_COMMANDS_MAX,
+  NUMBERED_KEYS_AHEAD,
+} from "../../../src/engine/state-machine/scripts/script-read-ahead.ts";
+import { encodeGiveBack } from "../../../src/engine/state-machine/waiting-writes.ts";
+import { REHEARSED_RECORDS_MAX } from "../../../src/engine/state-machine/write-rehearsal.ts";
+import { ColdMachine, request, transaction } from "./cold-machine.ts";
+import { WaitingMachine } from "./waiting-machine.ts";
+
+const MIB = 1024 * 1024;
+const LONG = "v".repeat(300);
+
+function script(text: string): Buffer {
+  return encodeRequest(["EVAL", text, "0"]);
+}
+
+function names(count: number, name: (number: number) => string): string[] {
+  return Array.from({ length: count }, (_, at) => name(at + 1));
+}
+
+class Twins {
+  readonly waiting: WaitingMachine;
+  readonly cached = new ColdMachine();
+
+  constructor(fill: readonly (string | Buffer)[], coldKeys: readonly string[], hasCache = false) {
+    this.waiting = new WaitingMachine(hasCache);
+    this.each((node) => {
+      node.apply(fill);
+      node.moveToDisk(...coldKeys);
+      return "";
+    });
+  }
+
+  apply(...records: (string | Buffer)[]): string {
+    return this.each((node) => node.apply(records));
+  }
+
+  /** Both nodes must give the same reply, charge the same work and reach the same state. */
+  each(step: (node: ColdMachine) => string | void): string {
+    const [one, other] = [this.waiting, this.cached].map((node) => {
+      const reply = step(node) ?? "";
+      return { reply, workNs: node.machine.budget.workNs, hash: node.machine.stateHash() };
+    });
+    expect(one).toEqual(other);
+    return one.reply;
+  }
+
+  /** The pauses of apply, and the reads that have blocked. */
+  get counts(): [pauses: number, blockingReads: number] {
+    return [this.waiting.pauses, this.waiting.cold.tier.blockingReads];
+  }
+}
+
+const LONG_LIST = script(`for i = 1, 20000 do redis.call('RPUSH', 'list', i .. '${LONG}') end`);
+const LARGE_HASH = script(`for i = 1, 2000 do redis.call('HSET', 'hash', i, '${LONG}') end`);
+
+describe("apply pauses for the disk", () => {
+  it("in a plain write, a transaction and an import", () => {
+    const twins = new Twins(
+      names(3, (at) => `SET k${at} ${LONG}`),
+      ["k1", "k2", "k3"],
+    );
+    expect(twins.apply("INCR n", "APPEND k1 w", "INCR n")).toBe(":1\r\n:301\r\n:2\r\n");
+    expect(twins.apply(transaction("INCR n", "APPEND k2 w"))).toBe("*2\r\n:3\r\n:301\r\n");
+    const imported = "FERRITE.IMPORT APPLY id 0 1 2 INCR n 3 APPEND k3 w";
+    expect(twins.apply("FERRITE.IMPORT BEGIN id", imported, "INCR n")).toBe("+OK\r\n+OK\r\n:5\r\n");
+    expect(twins.counts).toEqual([3, 0]);
+  });
+
+  it("while it serves a blocked client, who keeps its place meanwhile", () => {
+    const twins = new Twins([`RPUSH to ${LONG}`, "BLMOVE from to LEFT LEFT 0"], ["to"]);
+    twins.waiting.onPause = () => expect(twins.waiting.machine.waiting.clients.count).toBe(1);
+    expect(twins.apply("RPUSH from job", "LPOP to")).toBe(":1\r\n$3\r\njob\r\n");
+    expect(twins.counts).toEqual([1, 0]);
+  });
+
+  it("while it puts back the element of a client that has left", () => {
+    const twins = new Twins([`RPUSH list ${LONG}`], ["list"]);
+    expect(twins.apply(encodeGiveBack(["LPUSH", "list", "job"], 0), "LLEN list")).toMatch(/^:1/);
+    expect(twins.apply("LPOP list")).toBe("$3\r\njob\r\n");
+    expect(twins.counts).toEqual([1, 0]);
+  });
+
+  it("while it removes expired hash fields", () => {
+    const fill = ["a", "b"].map((key) => `HSETEX ${key} PX 10 FIELDS 1 f ${LONG}`);
+    const twins = new Twins([...fill, "HSET a kept 1", "SET gone 1 PX 10"], ["a", "b"]);
+    twins.each((node) => {
+      node.timeMs += 100;
+      node.removeKeys(BatchKind.Expiry, ["gone", "a", "b"]);
+    });
+    expect(twins.waiting.machine.keyspace.size).toBe(1);
+    expect(twins.counts[0]).toBeGreaterThan(0);
+    expect(twins.counts[1]).toBe(0);
+  });
+
+  it("for the effects that Redis replicas get, which then hold each write once", () => {
+    const twins = new Twins([LARGE_HASH, `SET a ${LONG}`], ["hash", "a"]);
+    const streams = [twins.waiting, twins.cached].map(({ machine }) => {
+      const parts: string[] = [];
+      const appended = (_id: string, _at: number, bytes: Buffer): void =>
+        void parts.push(String(bytes));
+      machine.changes.feedListener = { appended, skipped: () => {}, interrupted: () => {} };
+      return parts;
+    });
+    twins.apply(encodeInternalWrite(InternalWrite.RenewFeed, ["stream"]));
+    twins.apply(transaction("INCR n", "HPEXPIRE hash 5000 FIELDS 2 7 1900"), "GETEX a PX 100");
+    expect(streams[0]).toEqual(streams[1]);
+    expect(streams[0].join("").match(/HPEXPIREAT/g)).toHaveLength(1);
+    expect(twins.counts[0]).toBeGreaterThan(1);
+    expect(twins.counts[1]).toBe(0);
+  });
+
+  it("and opens no journal for a plain write that cannot read from disk", () => {
+    const twins = new Twins([`SET cold ${LONG}`, "HSET hot f 1"], ["cold"]);
+    const { journal } = twins.cached.machine.keyspace;
+    let begun = 0;
+    const begin = journal.begin.bind(journal);
+    journal.begin = (willCommit) => (begun++, begin(willCommit));
+    twins.apply("HSET hot f 2", "EXPIRE cold 100", "INCR n");
+    expect(begun).toBe(0);
+    twins.apply("APPEND cold w");
+    expect(begun).toBe(1);
+  });
+});
+
+describe("read-ahead", () => {
+  const keys = names(1000, (at) => `k${at}x`);
+  const fill = keys.map((key) => `SET ${key} ${LONG}`);
+
+  it.each(["#redis.call('GET', key)", "redis.call('APPEND', key, '')"])(
+    "lets a script with %s on many undeclared keys wait twice",
+    (length) => {
+      const twins = new Twins(fill, keys);
+      const text = `local n = 0 for i = 1, 1000 do local key = 'k' .. i .. 'x' n = n + ${length} end return n`;
+      expect(twins.apply(script(text))).toBe(":300000\r\n");
+      expect([...twins.counts, twins.waiting.cold.store.readCount]).toEqual([2, 0, 1000]);
+    },
+  );
+
+  it("ends a discarded run that a wrong reply keeps in a loop", () => {
+    const twins = new Twins([`SET a ${LONG}`, `SET b w${LONG}`], ["a", "b"]);
+    const text = `local a = redis.call('GET', 'a') local b = redis.call('GET', 'b')
+      local n = 0 while a == b do n = redis.call('INCR', 'n') end return n`;
+    const counts: number[] = [];
+    const { journal } = twins.waiting.machine.keyspace;
+    const rollBack = journal.rollBack.bind(journal);
+    journal.rollBack = (willRunAgain) => {
+      counts.push(twins.waiting.machine.changes.stamps.count);
+      rollBack(willRunAgain);
+    };
+    expect(twins.apply(script(text))).toBe(":0\r\n");
+    expect(counts[1] - counts[0]).toBe(FRUITLESS_COMMANDS_MAX + 1);
+  });
+
+  it("lets SORT wait once for all keys of a pattern", () => {
+    const twins = new Twins([...fill, `RPUSH ids ${names(1000, String).join(" ")}`], keys);
+    expect(twins.apply("SORT ids GET k*x STORE to")).toBe(":1000\r\n");
+    expect(twins.counts).toEqual([1, 0]);
+  });
+
+  it("lets a walk over 400 pages wait a few times, and a lookup read one page", () => {
+    const twins = new Twins([LONG_LIST, LARGE_HASH], ["list", "hash"]);
+    const { store } = twins.waiting.cold;
+    expect(twins.apply(script("return #redis.call('HGET', 'hash', 77)"))).toBe(":300\r\n");
+    expect([...twins.counts, store.readCount]).toEqual([1, 0, 1]);
+    expect(twins.apply("LREM list 0 absent")).toBe(":0\r\n");
+    expect(twins.counts[0]).toBeLessThan(12);
+    expect(twins.counts[1]).toBe(0);
+  });
+
+  it("follows a consumer through a list over many requests", () => {
+    const twins = new Twins([LONG_LIST], ["list"], true);
+    for (let count = 0; count < 200; count++) twins.waiting.apply(["LPOP list 100"]);
+    expect(twins.waiting.machine.keyspace.size).toBe(0);
+    expect(twins.counts[0]).toBeLessThan(20);
+  });
+
+  it("overlaps the reads of a batch of writes to different pages", () => {
+    const twins = new Twins([LARGE_HASH], ["hash"], true);
+    twins.apply(...names(30, (at) => `HSET hash ${at * 50} new`));
+    expect(twins.counts).toEqual([1, 0]);
+  });
+
+  it("rehearses REHEARSED_RECORDS_MAX writes of an entry at a time", () => {
+    const twins = new Twins([LARGE_HASH], ["hash"], true);
+    const repeated = names(REHEARSED_RECORDS_MAX, () => "HSET hash 1 new");
+    twins.apply(...repeated, "HSET hash 700 new", "HSET hash 1400 new", "HSET hash 2000 new");
+    expect(twins.counts).toEqual([2, 0]);
+  });
+
+  it("forgets a walk after WALKS_MAX misses of other pages", () => {
+    const place = (offsetBytes: number) =>
+      ({ segmentId: 1, offsetBytes, lengthBytes: 16_000 }) as ColdPlace;
+    const placesAfter = ({ offsetBytes }: ColdPlace): ColdPlace[] =>
+      [1, 2, 3].map((step) => place(offsetBytes + step));
+    const keyspace = { cold: { pages: { placesAfter } } } as unknown as KeyspaceApi;
+    const aheadAfter = (others: number): number => {
+      const readAhead = new PageReadAhead();
+      for (let at = 0; at <= others; at++) readAhead.after(keyspace, place(at * 10), MIB);
+      return readAhead.after(keyspace, place(1), MIB).length;
+    };
+    expect([WALKS_MAX - 1, WALKS_MAX].map(aheadAfter)).toEqual([2, 0]);
+  });
+
+  it("has at most PREFETCHES_MAX reads in flight for entries that are not committed", () => {
+    const { waiting } = new Twins(fill, keys, true);
+    waiting.cold.store.finish();
+    const records = keys.map((key) => request(`APPEND ${key} w`));
+    waiting.cold.tiering.upcoming.add([waiting.entry(BatchKind.Commands, records)]);
+    expect(waiting.cold.store.readCount).toBe(PREFETCHES_MAX);
+  });
+
+  it("gives an index or a move of slots no collection above LOADED_COLLECTION_BYTES_MAX at once", () => {
+    const { waiting } = new Twins([LONG_LIST, LONG_LIST, LARGE_HASH], ["list", "hash"]);
+    const { store, tiering } = waiting.cold;
+    store.finish();
+    expect(tiering.facts().coldBytes).toBeGreaterThan(LOADED_COLLECTION_BYTES_MAX);
+    expect(tiering.lackingBytes("list")).toBe(0);
+    expect(tiering.lackingBytes("hash")).toBeGreaterThan(600_000);
+  });
+
+  it("follows scripts through keys with consecutive numbers", () => {
+    const jobs = names(3 * NUMBERED_KEYS_AHEAD, (at) => `job:${at}`);
+    const twins = new Twins(
+      jobs.map((key) => `HSET ${key} data ${LONG}`),
+      jobs,
+      true,
+    );
+    const take = script("return redis.call('HSET', 'job:' .. redis.call('INCR', 'n'), 'done', 1)");
+    for (const _job of jobs) twins.waiting.apply([take]);
+    expect([...twins.counts, twins.waiting.cold.store.readCount]).toEqual([2, 0, jobs.length]);
+  });
+});
+
+describe("a request blocks for its remaining values", () => {
+  it("after WAITS_MAX waits", () => {
+    const keys = names(WAITS_MAX + 10, (at) => `k${at}x`);
+    const twins = new Twins(
+      keys.map((key, at) => `SET ${key} k${at + 2}x,${LONG}`),
+      keys,
+    );
+    const text = `local key, n = 'k1x', 0
+      repeat local value = redis.call('GET', key) n = n + 1 local last = key
+        key = value and value:match('[^,]*') assert(key ~= last) until not key return n`;
+    expect(twins.apply(script(text))).toBe(`:${WAITS_MAX + 11}\r\n`);
+    expect(twins.counts).toEqual([WAITS_MAX, 10]);
+  });
+
+  it("once it has pinned 64 MiB, although the cache holds 1 MiB", () => {
+    const keys = names(9, (at) => `k${at}x`);
+    const twins = new Twins(
+      keys.map((key) => `SETRANGE ${key} ${9 * MIB} v`),
+      keys,
+      true,
+    );
+    twins.waiting.cold.maxMemoryBytes = 16 * MIB;
+    const text = "for i = 1, 9 do redis.call('GETBIT', 'k' .. i .. 'x', 0) end return 1";
+    expect(twins.apply(script(text))).toBe(":1\r\n");
+    expect(twins.counts[1]).toBe(2);
+    expect(twins.waiting.cold.tiering.facts().cacheMisses).toBe(9);
+  });
+});
+
+describe("an entry that is stored and not applied", () => {
+  function withUpcoming(...records: (string | Buffer)[]) {
+    const { waiting: node } = new Twins([`SET cold ${LONG}`, "SET hot 1"], ["cold"], true);
+    node.cold.store.finish();
+    const bytes = records.map((one) => (typeof one === "string" ? request(one) : one));
+    const entry = node.entry(BatchKind.Commands, bytes);
+    const { cold } = node;
+    cold.tiering.upcoming.add([entry]);
+    cold.readIndex = entry.index;
+    const spares = (key: string): boolean => cold.tiering.isUnchangedSinceApply(key, false);
+    return { node, cold, entry, spares };
+  }
+
+  it("has its values read before it is committed", () => {
+    const { node, cold, entry } = withUpcoming("APPEND cold w");
+    cold.store.finish();
+    expect([cold.tiering.gate.admits(entry, node.machine), cold.store.readCount]).toEqual([
+      true,
+      1,
+    ]);
+  });
+
+  it("holds up only the lease reads of keys that it names", () => {
+    const { spares } = withUpcoming("APPEND cold w", transaction("GET hot", "RENAME a b"));
+    expect(["hot", "cold", "a", "b"].map(spares)).toEqual([true, false, false, false]);
+  });
+
+  it.each([
+    ["a script", script("return 1")],
+    ["a flush", "FLUSHALL"],
+    ["a swap in a transaction", transaction("SWAPDB 0 1")],
+    ["an internal write", encodeGiveBack(["LPUSH", "list", "job"], 0)],
+  ])("holds up all reads if it has %s", (_name, record) => {
+    expect(withUpcoming(record).spares("hot")).toBe(false);
+  });
+
+  it("holds up all reads without a lease, or if the entries up to the read index are not known", () => {
+    const { cold, entry, spares } = withUpcoming("APPEND cold w");
+    for (cold.readIndex of [Infinity, entry.index + 1]) expect(spares("hot")).toBe(false);
+    cold.readIndex = entry.index;
+    cold.tiering.upcoming.add([{ ...entry, term: 0 }]);
+    expect(spares("hot")).toBe(false);
+    for (let count = 0; count <= UPCOMING_ENTRIES_MAX; count++) {
+      cold.tiering.upcoming.add([{ ...entry, index: (cold.readIndex = entry.index + count) }]);
+      expect(spares("hot")).toBe(count < UPCOMING_ENTRIES_MAX);
+    }
+  });
+
+  it("holds up the reads of a key that a blocked client may change", () => {
+    const { node, cold } = withUpcoming("APPEND cold w");
+    node.apply(["BLMOVE from to LEFT LEFT 0"]);
+    const entry = node.entry(BatchKind.Commands, [request("RPUSH from job")]);
+    cold.tiering.upcoming.add([entry]);
+    cold.readIndex = entry.index;
+    expect(cold.tiering.isUnchangedSinceApply("to", true)).toBe(false);
+    expect(cold.tiering.isUnchangedSinceApply("hot", false)).toBe(true);
+  });
+});
