@@ -4,6 +4,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
 import { checkedContent, payloadFooter } from "../../../src/engine/rdb/payload.ts";
 import { Asked, type Answer } from "./asked.ts";
+import { SPILLS_ALL } from "./spill-all.ts";
 
 const NOW_MS = 1_800_000_000_000;
 
@@ -131,7 +132,7 @@ describe.each([
 });
 
 // Members of two versions compare these hashes: another layout needs another feature level.
-it("The pages are laid out as in release 0.1.0", () => {
+it.skipIf(SPILLS_ALL)("The pages are laid out as in release 0.1.0", () => {
   const asked = filled(true, named(2000));
   for (const [at, [line]] of STORES.entries()) {
     store(asked, line);

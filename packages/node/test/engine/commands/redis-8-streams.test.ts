@@ -1,5 +1,6 @@
+import { Keyspace } from "@ferrite/storage";
 import { beforeEach, describe, expect, it } from "vitest";
-import { restored, snapshotOf } from "../../../../storage/test/keyspace/snapshot-taking.ts";
+import { snapshotOf } from "../../../../storage/test/keyspace/snapshot-taking.ts";
 import { Asked, type Answer } from "./asked.ts";
 
 let nowMs: number;
@@ -17,7 +18,12 @@ function info(name: string): Answer {
 function restart(): void {
   const { evaluator } = node;
   const hash = evaluator.keyspace.stateHash();
-  evaluator.keyspace = restored(snapshotOf(evaluator.keyspace));
+  const { keyspace: old, segments: coldValues } = evaluator;
+  evaluator.keyspace = new Keyspace({ hashSeed: old.hashSeed, coldValues });
+  evaluator.keyspace.cold.segments.restore(old.cold.segments.record());
+  const restoring = evaluator.keyspace.restore();
+  restoring.write(snapshotOf(old));
+  restoring.end();
   expect(evaluator.keyspace.stateHash()).toBe(hash);
 }
 

@@ -24,11 +24,11 @@ export class CheckedSegments implements ColdValues {
   readonly #attempts: ColdWaitPorts["attempts"] = { current: null };
   /** The places that `coldKeys` has loaded. */
   readonly #loads = new Set<readonly ColdPlace[]>();
-  readonly #bytes = new WeakMap<ColdSegment, Buffer>();
+  readonly #bytes = new Map<number, Buffer>();
   #lent: { place: ColdPlace; bytes: Buffer }[] = [];
 
   sealed(segment: ColdSegment, bytes: Buffer): void {
-    this.#bytes.set(segment, bytes);
+    this.#bytes.set(segment.id, Buffer.from(bytes));
   }
 
   /** Loads values for searches and their indexes, in the next microtask. */
@@ -114,7 +114,7 @@ export class CheckedSegments implements ColdValues {
   }
 
   #bytesAt({ offsetBytes, lengthBytes, segment }: ColdPlace): Buffer {
-    return this.#bytes.get(segment)!.subarray(offsetBytes, offsetBytes + lengthBytes);
+    return this.#bytes.get(segment.id)!.subarray(offsetBytes, offsetBytes + lengthBytes);
   }
 
   endRequest(request: Buffer): void {
