@@ -87,7 +87,7 @@ const spilledUnits: Step = {
 };
 const cost = program("cost", 120, "test/bench/cost/main.ts");
 const bench = program("bench smoke", 20, "test/bench/main.ts", "--quick", "--rows", SMOKE_ROWS);
-const SMALL_TIERING = ["--data", "64", "--maxmemory", "8", "--seconds", "0.5"];
+const SMALL_TIERING = "--data 64 --maxmemory 8 --seconds 0.5 --drained 500".split(" ");
 const tiering = simulator("tiering smoke", 20, "test/bench/tiering/main.ts", ...SMALL_TIERING);
 
 export const verification: Plan = [[[...checks, quick("repository", 2)]]];

@@ -1,46 +1,44 @@
 /**
- * `pnpm bench tiering [baseline verify cold-get hot-get restart catch-up churn]`: three nodes that hold ten times their
- * `maxmemory` in incompressible 4 KiB values. A node is killed, and the run fails, if its resident memory passes the limit.
- * Wrong values, client errors and elections during the catch-up fail it too. It needs Linux.
+ * `pnpm bench tiering [baseline verify cold-get stream restart hot-get slow-disk catch-up drain churn]`: three nodes that hold ten times
+ * their `maxmemory`, a quarter each in session hashes, BullMQ jobs, one stream with consumer groups, and one list. A node is killed, and the
+ * run fails, if its resident memory passes the limit. Wrong values, client errors and elections during the catch-up fail it too. It
+ * needs Linux, and `slow-disk` needs gcc.
  *
  *   --data MIB           default 5120
  *   --maxmemory MIB      default 512
  *   --resident-max MIB   default 1024
- *   --seconds S          measured time of each round of `hot-get`; default 5
+ *   --seconds S          measured time of each round of `hot-get` and `slow-disk`; default 5
+ *   --drained N          the number of jobs that `drain` takes from the backlog, oldest first; default 50000
+ *   --delay MS           what `slow-disk` adds to each read of a segment; default 5
  *
- * `baseline` first loads the same data into three nodes without `maxmemory`, for the ratios of the load rate and the restart.
- * It needs 3.5 times the data in memory and up to 12 times on disk, in TMPDIR. `cold-get` compares with the program that KVROCKS
- * names, or `kvrocks`: micromamba create --prefix DIR --channel conda-forge kvrocks=2.14.0
+ * `baseline` first loads the same data into three nodes without `maxmemory`, for the ratios of the load, the restart and the drain.
+ * It needs 3.5 times the data in memory and up to 12 times on disk, in TMPDIR. `cold-get` and `stream` compare with the program that
+ * KVROCKS names, or `kvrocks`: micromamba create --prefix DIR --channel conda-forge kvrocks=2.14.0
  */
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { pause, TestCluster } from "../../e2e/harness/cluster.ts";
 import { BenchError } from "../errors.ts";
-import { keysDrawn, keysInOrder } from "../load/key-sequence.ts";
+import { keysDrawn } from "../load/key-sequence.ts";
 import { infoField, waitUntil } from "../peers/peer.ts";
 import { respCall } from "../peers/resp-call.ts";
 import { median } from "../statistics.ts";
+import { consumeStream, dataSetOf, drainJobs, loadDataSet, readBack } from "./data-set.ts";
 import { folderBytes } from "./files.ts";
+import { withKvrocks, type Server } from "./kvrocks.ts";
 import { MemoryWatchdog } from "./memory-watchdog.ts";
 import { measureColdGets, measureHotGets } from "./reads.ts";
-import {
-  KEY_BYTES,
-  keyName,
-  loadValues,
-  runTraffic,
-  trafficDuring,
-  VALUE_BYTES,
-  withoutFailures,
-  type Traffic,
-} from "./value-client.ts";
+import { SlowDisk } from "./slow-disk.ts";
+import { keyName, trafficDuring, withoutFailures, type Traffic } from "./value-client.ts";
 
 const MEBIBYTE = 1024 * 1024;
-const PARTS = ["baseline", "verify", "cold-get", "hot-get", "restart", "catch-up", "churn"];
+const PARTS =
+  "baseline verify cold-get stream restart hot-get slow-disk catch-up drain churn".split(" ");
 const RESTARTS = 3;
 const TIMEOUT_MS = 1_800_000;
 const RESTART_POLL_MS = 20;
-/** The churn writes this many times the data, and every second pipeline expires. */
+/** The churn writes this many times the sessions, and every second pipeline expires. */
 const CHURN = { turnovers: 2, expiryMs: 2000, sampleMs: 250 };
 
 const { values, positionals } = parseArgs({
@@ -50,6 +48,8 @@ const { values, positionals } = parseArgs({
     maxmemory: { type: "string", default: "512" },
     "resident-max": { type: "string", default: "1024" },
     seconds: { type: "string", default: "5" },
+    drained: { type: "string", default: "50000" },
+    delay: { type: "string", default: "5" },
   },
 });
 const parts = positionals.length === 0 ? PARTS : positionals;
@@ -61,7 +61,9 @@ for (const [name, value] of Object.entries(values)) {
 }
 const dataBytes = Math.floor(Number(values.data) * MEBIBYTE);
 const maxMemoryBytes = Math.floor(Number(values.maxmemory) * MEBIBYTE);
-const keyCount = Math.floor(dataBytes / VALUE_BYTES);
+const dataSet = dataSetOf(dataBytes);
+const keyCount = dataSet.sessions;
+const slowDisk = new SlowDisk();
 const mebibytes = (bytes: number): string => `${(bytes / MEBIBYTE).toFixed(0)} MiB`;
 
 async function withCluster<T>(
@@ -71,6 +73,7 @@ async function withCluster<T>(
   // The harness tolerates stalled disks, which would hide elections. 0 is the product's default.
   const cluster = await TestCluster.start({
     settings: { "disk-stall-timeout-ms": "0", ...settings },
+    environmentOf: () => slowDisk.environment,
   });
   try {
     await cluster.newestLevel();
@@ -80,42 +83,55 @@ async function withCluster<T>(
   }
 }
 
-/** Returns values per second. */
+const leaderPort = async (cluster: TestCluster): Promise<number> =>
+  cluster.nodes[await cluster.leader()].port;
+
+/** Returns bytes per second. */
 async function load(cluster: TestCluster, name: string): Promise<number> {
-  const { port } = cluster.nodes[await cluster.leader()];
-  const { perSecond, slowestMs } = await loadValues(port, keysInOrder(keyCount));
-  console.log(
-    `load, ${name}: ${perSecond.toFixed(0)} values/s, ${mebibytes(perSecond * VALUE_BYTES)}/s; ` +
-      `slowest pipeline ${slowestMs.toFixed(0)} ms`,
-  );
+  const perSecond = await loadDataSet(await leaderPort(cluster), dataSet);
+  console.log(`load, ${name}: ${mebibytes(perSecond)}/s`);
   await cluster.caughtUp();
   return perSecond;
 }
 
 async function verify(cluster: TestCluster, index: number): Promise<void> {
   const { port, name } = cluster.nodes[index];
-  const result = await runTraffic({
-    ports: [port],
-    connections: 8,
-    pipeline: 16,
-    keys: keysInOrder(keyCount),
-    send: (client, keys) => client.get(keys),
-  });
-  const { failures, requests, perSecond } = result;
-  console.log(`read back on ${name}: ${failures} of ${requests} wrong, ${perSecond.toFixed(0)}/s`);
-  withoutFailures("read back", result);
+  const { wrong, values: count, seconds } = await readBack(port, dataSet);
+  console.log(`read back on ${name}: ${wrong} of ${count} wrong, in ${seconds.toFixed(1)} s`);
+  if (wrong > 0) throw new BenchError(`${wrong} values are wrong on ${name}`);
 }
 
-/** Starts a node, and returns the time until it has served the oldest and the newest key. */
+/** Returns jobs per second. */
+async function drain(cluster: TestCluster, name: string): Promise<number> {
+  const jobs = Math.min(Math.ceil(Number(values.drained)), dataSet.jobs);
+  const perSecond = await drainJobs(await leaderPort(cluster), jobs);
+  console.log(`BullMQ drains ${jobs} jobs, ${name}: ${perSecond.toFixed(0)}/s`);
+  return perSecond;
+}
+
+async function compareStreams(cluster: TestCluster, kvrocks: Server | null): Promise<void> {
+  for (const way of ["XREAD", "XREADGROUP and XACK"] as const) {
+    const ours = await consumeStream(await leaderPort(cluster), dataSet, way);
+    const theirs = kvrocks && (await consumeStream(kvrocks.port, dataSet, way));
+    console.log(
+      `one consumer reads the stream from its start with ${way}: ${ours.toFixed(0)} entries/s` +
+        (theirs === null
+          ? ""
+          : `; Kvrocks ${theirs.toFixed(0)}/s; ratio ${(ours / theirs).toFixed(2)} (target: at least 1)`),
+    );
+  }
+}
+
+/** Starts a node, and returns the time until it has served the oldest and the newest session. */
 async function timeStart(cluster: TestCluster, index: number): Promise<number> {
   const { port, name } = cluster.nodes[index];
-  const serves = async (key: string): Promise<boolean> =>
-    (await respCall(port, "GETRANGE", key, "0", String(KEY_BYTES - 1))) === key;
+  const serves = async (key: number): Promise<boolean> =>
+    (await respCall(port, "HGET", keyName(key), "user")) === String(key);
   const startMs = performance.now();
   cluster.spawn(index);
   const check = async (): Promise<boolean> => {
     if (!cluster.isRunning(index)) throw new Error(`${name} exited:\n${cluster.log(index)}`);
-    return (await serves(keyName(0))) && (await serves(keyName(keyCount - 1)));
+    return (await serves(0)) && (await serves(keyCount - 1));
   };
   await waitUntil(`start of ${name}`, TIMEOUT_MS, check, RESTART_POLL_MS);
   return performance.now() - startMs;
@@ -164,7 +180,7 @@ async function catchUp(cluster: TestCluster): Promise<void> {
   const elections = (await term()) - termBefore;
   console.log(
     `a wiped follower caught up in ${(tookMs / 1000).toFixed(1)} s, beside 8 clients with ` +
-      `${result.perSecond.toFixed(0)} GET and SET/s: ${elections} elections, ${result.failures} ` +
+      `${result.perSecond.toFixed(0)} HGET and HSET/s: ${elections} elections, ${result.failures} ` +
       `client errors (target: none); slowest request ${result.slowestMs.toFixed(0)} ms`,
   );
   withoutFailures("catch-up", result);
@@ -174,7 +190,7 @@ async function catchUp(cluster: TestCluster): Promise<void> {
 
 /** Live data is the length of the cold values. The resident values are left out, which makes the ratio larger. */
 async function churn(cluster: TestCluster): Promise<void> {
-  const { port } = cluster.nodes[await cluster.leader()];
+  const port = await leaderPort(cluster);
   const drawn = keysDrawn(keyCount, 2);
   let writesLeft = CHURN.turnovers * keyCount;
   let sent = 0;
@@ -209,15 +225,22 @@ async function churn(cluster: TestCluster): Promise<void> {
 interface Baseline {
   readonly perSecond: number;
   readonly restartMs: number;
+  readonly jobsPerSecond: number;
 }
 
 async function measureBaseline(cluster: TestCluster): Promise<Baseline> {
   const perSecond = await load(cluster, "all in memory");
-  if (!parts.includes("restart")) return { perSecond, restartMs: Number.NaN };
-  // Without a log to replay, this is the baseline's fastest restart. The tiered node gets no such help.
-  const saved = await cluster.call(await followerOf(cluster), "SAVE");
-  if (saved !== "OK") throw new BenchError(`SAVE: ${JSON.stringify(saved)}`);
-  return { perSecond, restartMs: await restart(cluster, "all in memory, from a snapshot") };
+  let restartMs = Number.NaN;
+  if (parts.includes("restart")) {
+    // Without a log to replay, this is the baseline's fastest restart. The tiered node gets no such help.
+    const saved = await cluster.call(await followerOf(cluster), "SAVE");
+    if (saved !== "OK") throw new BenchError(`SAVE: ${JSON.stringify(saved)}`);
+    restartMs = await restart(cluster, "all in memory, from a snapshot");
+  }
+  const jobsPerSecond = parts.includes("drain")
+    ? await drain(cluster, "all in memory")
+    : Number.NaN;
+  return { perSecond, restartMs, jobsPerSecond };
 }
 
 async function measureTiered(cluster: TestCluster, baseline: Baseline | null): Promise<void> {
@@ -230,18 +253,36 @@ async function measureTiered(cluster: TestCluster, baseline: Baseline | null): P
   const size = (name: string): string => mebibytes(Number(info.get(`tiering_${name}_bytes`)));
   console.log(`  ${size("hot")} hot, ${size("cold")} cold, ${size("disk")} of segment files`);
   if (parts.includes("verify")) for (const { index } of cluster.nodes) await verify(cluster, index);
-  const loaded = { cluster, keyCount, maxMemoryBytes, durationMs: Number(values.seconds) * 1000 };
-  if (parts.includes("cold-get")) await measureColdGets(loaded);
+  const loaded = { cluster, keyCount, durationMs: Number(values.seconds) * 1000 };
+  if (parts.includes("cold-get") || parts.includes("stream")) {
+    await withKvrocks(
+      { directory: cluster.directory, maxMemoryBytes, dataSet },
+      async (kvrocks) => {
+        if (parts.includes("cold-get")) await measureColdGets(loaded, kvrocks);
+        if (parts.includes("stream")) await compareStreams(cluster, kvrocks);
+      },
+    );
+  }
   if (parts.includes("restart")) {
     compare(await restart(cluster, "tiered"), "restartMs", "target: at most 0.33");
   }
-  if (parts.includes("hot-get")) await measureHotGets(loaded);
+  if (parts.includes("hot-get")) await measureHotGets(loaded, 0);
+  if (parts.includes("slow-disk")) {
+    const delayMs = Number(values.delay);
+    await slowDisk.during(cluster, delayMs, () => measureHotGets(loaded, delayMs));
+  }
   if (parts.includes("catch-up")) await catchUp(cluster);
-  // It comes last, because it lets keys expire.
+  // These come last, because they remove data.
+  if (parts.includes("drain")) {
+    compare(await drain(cluster, "tiered"), "jobsPerSecond", "target: at least 0.5");
+  }
   if (parts.includes("churn")) await churn(cluster);
 }
 
-console.log(`${keyCount} values, ${mebibytes(dataBytes)}; maxmemory ${mebibytes(maxMemoryBytes)}`);
+console.log(
+  `${mebibytes(dataBytes)} in ${dataSet.sessions} sessions, ${dataSet.jobs} jobs, and a stream and a list of ` +
+    `${dataSet.elements} elements each; maxmemory ${mebibytes(maxMemoryBytes)}`,
+);
 const inMemory = parts.includes("baseline") ? await withCluster({}, measureBaseline) : null;
 const tiered = { maxmemory: String(maxMemoryBytes), maxdisk: String(2 * dataBytes) };
 await withCluster(tiered, async (cluster) => {

@@ -5,16 +5,11 @@ import { BenchError } from "../errors.ts";
 import type { LoadResult } from "../load/job.ts";
 import { keysDrawn, keysInOrder } from "../load/key-sequence.ts";
 import { runLoad } from "../load/run-load.ts";
-import { freePortBase } from "../peers/free-ports.ts";
-import { infoField, waitUntil } from "../peers/peer.ts";
-import { versionOf } from "../peers/programs.ts";
-import { respCall } from "../peers/resp-call.ts";
-import { ServerProcess } from "../peers/server-process.ts";
-import { untilServersIdle } from "../peers/until-idle.ts";
+import { infoField } from "../peers/peer.ts";
 import { median } from "../statistics.ts";
 import { setPageCache, storageReadBytes } from "./files.ts";
+import type { Server } from "./kvrocks.ts";
 import {
-  loadValues,
   runTraffic,
   trafficDuring,
   VALUE_BYTES,
@@ -22,8 +17,7 @@ import {
   type Traffic,
 } from "./value-client.ts";
 
-const KVROCKS: string = process.env["KVROCKS"] ?? "kvrocks";
-const START_TIMEOUT_MS = 60_000;
+const FILL_TIMEOUT_MS = 60_000;
 const ROUNDS = 3;
 const READS_PER_ROUND_MAX = 2000;
 /** A prime, so that consecutive reads are far apart and no key is read twice. */
@@ -31,22 +25,15 @@ const STRIDE = 1_000_003;
 /** Below this share of cache misses, a measurement is not one of cold reads. */
 const MISS_SHARE_MIN = 0.8;
 const HOT = { keyCount: 200, connections: 50 };
-const COLD_CLIENTS = [1, 4];
+const COLD_CLIENTS = 4;
 
 export interface Loaded {
   readonly cluster: TestCluster;
   readonly keyCount: number;
-  readonly maxMemoryBytes: number;
   readonly durationMs: number;
 }
 
-interface Server {
-  readonly port: number;
-  readonly pid: number;
-  readonly folder: string;
-}
-
-/** The older half of the keys has moved to disk. */
+/** The older half of the sessions has moved to disk. */
 const coldKeyCount = ({ keyCount }: Loaded): number => Math.floor(keyCount / 2);
 
 async function cacheMisses(port: number): Promise<number> {
@@ -60,41 +47,12 @@ function checkedMissShare(misses: number, reads: number): string {
   throw new BenchError(`of the reads that should be cold, only ${text}: use more data`);
 }
 
-export async function measureColdGets(loaded: Loaded): Promise<void> {
-  const { cluster, keyCount, maxMemoryBytes } = loaded;
+export async function measureColdGets(loaded: Loaded, kvrocks: Server | null): Promise<void> {
+  const { cluster } = loaded;
   const leader = await cluster.leader();
   const { port, dataDir } = cluster.nodes[leader];
   const ferrite = { port, pid: cluster.pid(leader), folder: join(dataDir, "cold") };
-  const version = versionOf(KVROCKS);
-  if (version === null) {
-    console.log("skipped: the comparison with Kvrocks. Put kvrocks on the path, or set KVROCKS.");
-    return await compareColdGets(loaded, [ferrite]);
-  }
-  const folder = join(cluster.directory, "kvrocks");
-  const ownPort = await freePortBase([0]);
-  const cacheMiB = Math.ceil(maxMemoryBytes / 2 ** 20);
-  const args = ["--bind", "127.0.0.1", "--port", String(ownPort), "--dir", folder];
-  args.push("--rocksdb.block_cache_size", String(cacheMiB));
-  const server = new ServerProcess("kvrocks", KVROCKS, args, `${folder}.log`);
-  try {
-    await waitUntil("start of kvrocks", START_TIMEOUT_MS, async () => {
-      server.assertRunning();
-      return (await respCall(ownPort, "PING")) === "PONG";
-    });
-    const { perSecond } = await loadValues(ownPort, keysInOrder(keyCount));
-    console.log(
-      `${version}, one node without fsync, block cache ${cacheMiB} MiB: loaded ${perSecond.toFixed(0)} values/s`,
-    );
-    const seconds = async (field: string): Promise<number> =>
-      Number(await infoField(ownPort, "cpu", field));
-    await untilServersIdle(
-      async () => 1000 * ((await seconds("used_cpu_user")) + (await seconds("used_cpu_sys"))),
-    );
-    const pid = Number(await infoField(ownPort, "server", "process_id"));
-    await compareColdGets(loaded, [ferrite, { port: ownPort, pid, folder }]);
-  } finally {
-    await server.stop();
-  }
+  await compareColdGets(loaded, kvrocks === null ? [ferrite] : [ferrite, kvrocks]);
 }
 
 /** The servers take turns, and both read the same keys. The first round is a warm-up. */
@@ -109,7 +67,7 @@ async function compareColdGets(loaded: Loaded, servers: readonly Server[]): Prom
       const keys = Array.from({ length: reads }, () => (drawn++ * STRIDE) % keyCount);
       for (const [at, { port, pid, folder }] of servers.entries()) {
         if ((round === 0 || state === "cold") && !setPageCache(folder, state)) {
-          return console.log(`skipped: cold GET with a ${state} page cache, because dd failed.`);
+          return console.log(`skipped: cold HGET with a ${state} page cache, because dd failed.`);
         }
         const bytesBefore = storageReadBytes(pid);
         const timesMs = await timeGets(port, keys);
@@ -126,9 +84,9 @@ async function compareColdGets(loaded: Loaded, servers: readonly Server[]): Prom
     });
     const ratio = (mediansMs[0] / mediansMs[1]).toFixed(2);
     console.log(
-      `cold GET, one client, ${state} page cache, median of ${ROUNDS * reads}: ${ours}; ` +
+      `cold HGET, one client, ${state} page cache, median of ${ROUNDS * reads}: ${ours}; ` +
         checkedMissShare(misses, (ROUNDS + 1) * reads) +
-        (servers.length > 1 ? `; Kvrocks ${theirs}; ratio ${ratio} (target: at most 2)` : ""),
+        (servers.length > 1 ? `; Kvrocks ${theirs}; ratio ${ratio} (target: at most 1.5)` : ""),
     );
   }
 }
@@ -147,48 +105,62 @@ async function timeGets(port: number, keys: readonly number[]): Promise<readonly
       return wrong;
     },
   });
-  withoutFailures("cold GET", result);
+  withoutFailures("cold HGET", result);
   return timesMs;
 }
 
-/** All clients use the leader. The rounds alternate, and the result is the median of their ratios. */
-export async function measureHotGets(loaded: Loaded): Promise<void> {
+/**
+ * All clients use the leader. The rounds alternate, and the result is the median of their ratios. `delayMs` is the time that
+ * the nodes add to each read of a segment.
+ */
+export async function measureHotGets(loaded: Loaded, delayMs: number): Promise<void> {
   const { cluster, durationMs } = loaded;
   const { port, dataDir } = cluster.nodes[await cluster.leader()];
   const job = { ...HOT, ports: [port], pipeline: 1, valueBytes: 0, warmupMs: 0, seed: 1 };
   const write = ["SET", "hot:{n}", "x".repeat(VALUE_BYTES)];
-  await runLoad({ ...job, kind: "fill", command: write, durationMs: START_TIMEOUT_MS });
+  await runLoad({ ...job, kind: "fill", command: write, durationMs: FILL_TIMEOUT_MS });
   const read = { ...job, command: ["GET", "hot:{n}"], warmupMs: durationMs / 5, durationMs };
   const readHot = (): Promise<LoadResult> => runLoad({ ...read, kind: "command" });
   setPageCache(join(dataDir, "cold"), "warm");
   await readHot();
-  for (const connections of COLD_CLIENTS) {
-    const keys = keysDrawn(coldKeyCount(loaded), connections);
-    const sentAtMs: number[] = [];
-    const send: Traffic["send"] = (client, drawn) => {
-      sentAtMs.push(Date.now());
-      return client.get(drawn);
-    };
-    const traffic = { ports: [port], connections, pipeline: 1, keys, send };
-    const rounds: Record<"alone" | "beside" | "cold", number>[] = [];
-    const missesBefore = await cacheMisses(port);
-    for (let round = 0; round < ROUNDS; round++) {
-      const alone = (await readHot()).operationsPerSecond;
-      const [result, hot] = await trafficDuring(traffic, readHot);
-      withoutFailures("cold GET", result);
-      // The cold readers are faster while the generator starts, so only the measured time counts.
-      const { startedAtMs, measuredMs, operationsPerSecond: beside } = hot;
-      const counted = sentAtMs.filter((ms) => ms >= startedAtMs && ms < startedAtMs + measuredMs);
-      rounds.push({ alone, beside, cold: (counted.length * 1000) / measuredMs });
-    }
-    const missed = checkedMissShare((await cacheMisses(port)) - missesBefore, sentAtMs.length);
-    const rate = (field: "alone" | "beside" | "cold"): string =>
-      `${median(rounds.map((each) => each[field])).toFixed(0)}/s`;
-    const ratio = median(rounds.map(({ alone, beside }) => beside / alone)).toFixed(2);
-    console.log(
-      `hot GET, ${HOT.connections} clients: ${rate("alone")} alone, ${rate("beside")} beside ` +
-        `${connections} cold readers; ratio ${ratio} (target: at least 0.8). ` +
-        `Cold readers, warm page cache: ${rate("cold")}, ${missed}`,
-    );
+  const connections = COLD_CLIENTS;
+  const keys = keysDrawn(coldKeyCount(loaded), 1 + delayMs);
+  const sentAtMs: number[] = [];
+  const timesMs: number[] = [];
+  const send: Traffic["send"] = async (client, drawn) => {
+    const startMs = performance.now();
+    sentAtMs.push(Date.now());
+    const wrong = await client.get(drawn);
+    timesMs.push(performance.now() - startMs);
+    return wrong;
+  };
+  const traffic = { ports: [port], connections, pipeline: 1, keys, send };
+  const rounds: { alone: LoadResult; beside: LoadResult; coldPerSecond: number }[] = [];
+  const missesBefore = await cacheMisses(port);
+  for (let round = 0; round < ROUNDS; round++) {
+    const alone = await readHot();
+    const [result, beside] = await trafficDuring(traffic, readHot);
+    withoutFailures("cold HGET", result);
+    // The cold readers are faster while the generator starts, so only the measured time counts.
+    const { startedAtMs, measuredMs } = beside;
+    const counted = sentAtMs.filter((ms) => ms >= startedAtMs && ms < startedAtMs + measuredMs);
+    rounds.push({ alone, beside, coldPerSecond: (counted.length * 1000) / measuredMs });
   }
+  const missed = checkedMissShare((await cacheMisses(port)) - missesBefore, sentAtMs.length);
+  const coldMs = median(timesMs);
+  if (coldMs < delayMs) throw new BenchError(`the delay of ${delayMs} ms has had no effect`);
+  const compared = (field: "latencyP99Ms" | "operationsPerSecond", digits: number): string => {
+    const [alone, beside] = (["alone", "beside"] as const).map((side) =>
+      median(rounds.map((round) => round[side][field])).toFixed(digits),
+    );
+    const ratio = median(rounds.map((round) => round.beside[field] / round.alone[field]));
+    return `${alone} alone, ${beside} beside them, ratio ${ratio.toFixed(2)}`;
+  };
+  const coldPerSecond = median(rounds.map((round) => round.coldPerSecond)).toFixed(0);
+  console.log(
+    `hot GET of ${HOT.connections} clients and ${connections} cold readers, ${delayMs} ms added to each disk read:\n` +
+      `  p99 in ms: ${compared("latencyP99Ms", 2)} (target: at most 2)\n` +
+      `  per second: ${compared("operationsPerSecond", 0)}\n` +
+      `  cold readers, warm page cache: ${coldPerSecond}/s, median ${coldMs.toFixed(2)} ms, ${missed}`,
+  );
 }

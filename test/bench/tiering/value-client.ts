@@ -1,6 +1,6 @@
 /**
- * Writes and verifies incompressible values at little cost. A value is its key followed by a slice of one block of
- * pseudo-random bytes, so producing it takes one copy and verifying it one comparison.
+ * Writes and verifies sessions at little cost. A session is a hash with a short field and an incompressible one. That value is the key
+ * followed by a slice of one block of pseudo-random bytes, so producing it takes one copy and verifying it one comparison.
  */
 import { createCipheriv } from "node:crypto";
 import { once } from "node:events";
@@ -10,7 +10,7 @@ import type { KeySequence } from "../load/key-sequence.ts";
 import { ReplyCounter } from "../load/reply-counter.ts";
 
 export const VALUE_BYTES = 4096;
-export const KEY_BYTES = 16;
+const KEY_BYTES = 20;
 /** Far larger than a compressor's window, so that two values within a window hardly ever overlap. */
 const POOL_BYTES = 64 * 1024 * 1024;
 const POOL = createCipheriv("aes-128-ctr", Buffer.alloc(16), Buffer.alloc(16)).update(
@@ -19,11 +19,16 @@ const POOL = createCipheriv("aes-128-ctr", Buffer.alloc(16), Buffer.alloc(16)).u
 const SLICE_BYTES = VALUE_BYTES - KEY_BYTES;
 const PIPELINE_MAX = 16;
 /** Holds a pipeline of requests or replies, including their framing. */
-const BUFFER_BYTES = PIPELINE_MAX * (VALUE_BYTES + 128);
+const BUFFER_BYTES = PIPELINE_MAX * (VALUE_BYTES + 256);
 const REPLY_TIMEOUT_MS = 120_000;
 
-export const keyName = (key: number): string => `key:${String(key).padStart(12, "0")}`;
+export const keyName = (key: number): string => `session:${String(key).padStart(12, "0")}`;
 const sliceStart = (key: number): number => (Math.imul(key, 0x9e3779b1) >>> 0) % POOL_BYTES;
+
+/** At most `VALUE_BYTES` pseudo-random bytes, which depend only on the number. */
+export function randomBytesOf(number: number, lengthBytes: number): Buffer {
+  return POOL.subarray(sliceStart(number), sliceStart(number) + lengthBytes);
+}
 
 /** One connection. It sends one pipeline at a time. */
 export class ValueClient {
@@ -64,23 +69,28 @@ export class ValueClient {
   /** Returns the number of error replies. */
   async set(keys: readonly number[], expiryMs?: number): Promise<number> {
     const request = this.#request;
-    const expiry = expiryMs === undefined ? "" : `$2\r\nPX\r\n${bulk(String(expiryMs))}`;
-    const head = `*${expiry === "" ? 3 : 5}\r\n${bulk("SET")}`;
     let at = 0;
     for (const key of keys) {
       const name = keyName(key);
-      at += request.write(`${head}${bulk(name)}$${VALUE_BYTES}\r\n${name}`, at, "latin1");
+      const head = `*6\r\n${["HSET", name, "user", String(key), "cart"].map(bulk).join("")}`;
+      const expiry =
+        expiryMs === undefined
+          ? ""
+          : `*3\r\n${["PEXPIRE", name, String(expiryMs)].map(bulk).join("")}`;
+      at += request.write(`${head}$${VALUE_BYTES}\r\n${name}`, at, "latin1");
       at += POOL.copy(request, at, sliceStart(key), sliceStart(key) + SLICE_BYTES);
       at += request.write(`\r\n${expiry}`, at, "latin1");
     }
     const errorsBefore = this.#counter.errorReplies;
-    await this.#exchange(at, keys.length);
+    await this.#exchange(at, keys.length * (expiryMs === undefined ? 1 : 2));
     return this.#counter.errorReplies - errorsBefore;
   }
 
   /** Returns the number of replies that are not the key's value. */
   async get(keys: readonly number[]): Promise<number> {
-    const text = keys.map((key) => `*2\r\n${bulk("GET")}${bulk(keyName(key))}`).join("");
+    const text = keys
+      .map((key) => `*3\r\n${bulk("HGET")}${bulk(keyName(key))}${bulk("cart")}`)
+      .join("");
     await this.#exchange(this.#request.write(text, "latin1"), keys.length);
     const replies = this.#replies.subarray(0, this.#replyBytes);
     let wrong = 0;
@@ -189,11 +199,4 @@ export function withoutFailures(what: string, result: TrafficResult): TrafficRes
   const { failures, requests, firstError } = result;
   if (failures === 0) return result;
   throw new BenchError(`${what}: ${failures} of ${requests} requests failed. ${firstError}`);
-}
-
-/** Writes the keys in order from 8 clients with pipelines of 16. */
-export async function loadValues(port: number, keys: KeySequence): Promise<TrafficResult> {
-  const send: Traffic["send"] = (client, drawn) => client.set(drawn);
-  const traffic = { ports: [port], connections: 8, pipeline: PIPELINE_MAX, keys, send };
-  return withoutFailures("load", await runTraffic(traffic));
 }
