@@ -61,7 +61,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "packages/storage/test/keyspace/compaction",
     "packages/node/test/cluster/shards/pending-keys",
     "test/sim/{simulator,canaries,restored-state,shards/{every-step,stopped-moves,independence}}",
-    "test/sim/{shards/{pipelines,move-cost},tiering/{every-step,corrupt-values}}",
+    "test/sim/{shards/{pipelines,move-cost},tiering/{every-step,corrupt-values,popular-values}}",
     "test/compat/{leaving,moving,cluster-tools,libraries/{bullmq,other-languages}}",
     "test/compat/{export-targets,current-servers}",
     "packages/cli/test/import/dry-run",

@@ -2,7 +2,7 @@
  * The simulator's command line.
  *
  *   pnpm sim --seeds N [--from S] [--jobs P] [--kept]   run N seeds in P processes; --kept adds those of seeds.txt
- *   pnpm sim --seeds N --from 1000001                   the seeds above a million move values to disk
+ *   pnpm sim --seeds N --from 1000001                   the seeds above a million move values to disk; every fifth has three shards
  *   pnpm sim --seed X [--trace]                         run one seed twice and check that both runs are identical
  *   pnpm sim --seed X --shrink                          shrink a failing run
  *     with --skip-faults-after N, --safety-ms T         run a prefix of the same run
@@ -18,6 +18,7 @@ import {
   TIERING_FAULTS_WITHIN_SEEDS,
 } from "./fault-kinds.ts";
 import { keptSeeds } from "./kept-seeds.ts";
+import { isTieredMove, simulateTieredMove } from "./shards/tiered-move.ts";
 import { shrink } from "./shrink.ts";
 import { newTally, runInProcesses, type Tally } from "./parallel-runs.ts";
 import { CANARIES } from "./world/canary.ts";
@@ -26,7 +27,7 @@ import {
   type SimulationOptions,
   type SimulationResult,
 } from "./world/simulation.ts";
-import { simulate } from "./world/world.ts";
+import { simulate as simulateGroup } from "./world/world.ts";
 
 /** A planted defect must be caught within this many seeds. */
 const CANARY_SEEDS_MAX = 300;
@@ -49,6 +50,11 @@ const { values } = parseArgs({
     tally: { type: "boolean", default: false },
   },
 });
+
+function simulate(options: SimulationOptions): Promise<SimulationResult> {
+  const { seed } = options;
+  return isTieredMove(seed) ? Promise.resolve(simulateTieredMove(seed)) : simulateGroup(options);
+}
 
 function print(line: string): void {
   process.stdout.write(`${line}\n`);

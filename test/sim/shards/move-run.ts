@@ -17,52 +17,61 @@ const LATE_MS = 2500;
 /** Returns the problems found. */
 export function simulateMove(seed: number): readonly string[] {
   const planned = faultOfSeed(seed);
-  if (isQuorumLoss(planned)) return problemsOf(() => runRecovery(seed, planned));
   return problemsOf(() => {
-    const shards = startCluster(seed, 3, { chunkBytes: CHUNK_BYTES });
-    const { prng, groups } = shards;
-    const source = prng.pick(groups);
-    const target = prng.pick(groups.filter((group) => group !== source));
-    for (const node of source.nodes) node.clock.jump(SOURCE_AHEAD_MS);
-    const tags = Array.from({ length: 100 }, (_, index) => `t${index}`);
-    const workload = new MoveWorkload(
-      shards,
-      tags.filter((tag) => hasSlot(source.owned, slotOf(Buffer.from(tag)))).slice(0, 2),
-    );
-    workload.store();
-    let state = "waiting";
-    let givenAtMs = 0;
-    shards.onStep = (step, moment) => {
-      if (step === "give" && moment === "logged") givenAtMs = shards.scheduler.nowMs;
-      if (step === "own" && moment === "applied") workload.slotsWereGiven(givenAtMs);
-      if (state !== "waiting" || step !== planned.step || moment !== planned.moment) return;
-      state = "struck";
-      shards.scheduler.after(0, () => {
-        const heal = strike(shards, planned.fault, source, target);
-        shards.scheduler.after(prng.pick([50, 700, 1500, STALENESS_MS + 500]), () => {
-          heal();
-          state = "healed";
-        });
-      });
-    };
-    workload.start();
-    // The operator asks again if the request was lost or the move has failed.
-    let askedAtMs = -Infinity;
-    shards.until("the move", () => {
-      const isMoved =
-        countSlots(commonSlots(target.owned, workload.slots)) === countSlots(workload.slots);
-      const map = firstMap(shards);
-      if (!isMoved && map?.moves.length === 0 && shards.scheduler.nowMs - askedAtMs > 500) {
-        askedAtMs = shards.scheduler.nowMs;
-        const change = { kind: "move", slots: workload.slots, to: target.id } as const;
-        shards.services.get(prng.pick(shards.nodes))!.change(change, DEFAULT_USER, () => undefined);
-      }
-      return isMoved && state === "healed" && isLeaderIdle(shards);
-    });
-    shards.run(planned.fault === "a batch arrives late" ? LATE_MS : 50);
-    workload.finish();
-    checkStates(shards);
+    if (isQuorumLoss(planned)) runRecovery(seed, planned);
+    else runMove(startCluster(seed, 3, { chunkBytes: CHUNK_BYTES }), planned);
   });
+}
+
+/** `stored` is called once the workload has written its data, before the move. @throws Violation */
+export function runMove(
+  shards: SimShards,
+  planned: MoveFault,
+  stored?: (source: SimGroup) => void,
+): void {
+  const { prng, groups } = shards;
+  const source = prng.pick(groups);
+  const target = prng.pick(groups.filter((group) => group !== source));
+  for (const node of source.nodes) node.clock.jump(SOURCE_AHEAD_MS);
+  const tags = Array.from({ length: 100 }, (_, index) => `t${index}`);
+  const workload = new MoveWorkload(
+    shards,
+    tags.filter((tag) => hasSlot(source.owned, slotOf(Buffer.from(tag)))).slice(0, 2),
+  );
+  workload.store();
+  stored?.(source);
+  let state = "waiting";
+  let givenAtMs = 0;
+  shards.onStep = (step, moment) => {
+    if (step === "give" && moment === "logged") givenAtMs = shards.scheduler.nowMs;
+    if (step === "own" && moment === "applied") workload.slotsWereGiven(givenAtMs);
+    if (state !== "waiting" || step !== planned.step || moment !== planned.moment) return;
+    state = "struck";
+    shards.scheduler.after(0, () => {
+      const heal = strike(shards, planned.fault, source, target);
+      shards.scheduler.after(prng.pick([50, 700, 1500, STALENESS_MS + 500]), () => {
+        heal();
+        state = "healed";
+      });
+    });
+  };
+  workload.start();
+  // The operator asks again if the request was lost or the move has failed.
+  let askedAtMs = -Infinity;
+  shards.until("the move", () => {
+    const isMoved =
+      countSlots(commonSlots(target.owned, workload.slots)) === countSlots(workload.slots);
+    const map = firstMap(shards);
+    if (!isMoved && map?.moves.length === 0 && shards.scheduler.nowMs - askedAtMs > 500) {
+      askedAtMs = shards.scheduler.nowMs;
+      const change = { kind: "move", slots: workload.slots, to: target.id } as const;
+      shards.services.get(prng.pick(shards.nodes))!.change(change, DEFAULT_USER, () => undefined);
+    }
+    return isMoved && state === "healed" && isLeaderIdle(shards);
+  });
+  shards.run(planned.fault === "a batch arrives late" ? LATE_MS : 50);
+  workload.finish();
+  checkStates(shards);
 }
 
 /** See revocation-run.ts. */
@@ -70,7 +79,7 @@ export function simulateRevocation(seed: number): readonly string[] {
   return problemsOf(() => runRevocation(seed));
 }
 
-function problemsOf(run: () => void): readonly string[] {
+export function problemsOf(run: () => void): readonly string[] {
   try {
     run();
     return [];

@@ -2,7 +2,7 @@
 import { hasSlot, isRepairing, slotOf, type SlotMap } from "@ferrite/node/simulation";
 import { Violation } from "../invariants/observer.ts";
 import { MoveWorkload } from "./move-workload.ts";
-import { SimShards, type SimGroup } from "./sim-shards.ts";
+import { SimShards, type ShardTiering, type SimGroup } from "./sim-shards.ts";
 
 export const DEFAULT_USER = { userId: 0, aclRevision: 0 };
 
@@ -10,8 +10,9 @@ export function startCluster(
   seed: number,
   shardCount = 3,
   options: SimShards["options"] = {},
+  tiering?: ShardTiering,
 ): SimShards {
-  const shards = new SimShards(seed, shardCount);
+  const shards = new SimShards(seed, shardCount, tiering);
   shards.options = options;
   shards.onService = (node, service) => MoveWorkload.serveSearches(node, service);
   for (const node of shards.nodes) node.start();

@@ -24,6 +24,7 @@ import { Prng } from "../world/prng.ts";
 import { Scheduler } from "../world/scheduler.ts";
 import type { SimNodeEvents } from "../world/sim-node-options.ts";
 import { SimNode } from "../world/sim-node.ts";
+import { ColdWatch, type ColdReports } from "../world/tiering/cold-watch.ts";
 import { VirtualNetwork } from "../world/virtual-network.ts";
 import { Watch } from "../world/watch.ts";
 import type { MoveFault, Step } from "./move-faults.ts";
@@ -45,6 +46,12 @@ const UNHEARD: Parameters<StateMachine["apply"]>[1] = {
 
 const table = createCommandTable();
 const shared = { table, access: accessPorts(table), edge: edgeParts(table), canary: NO_CANARY };
+
+/** Gives every node a `maxmemory`, and checks the cold values of each group. */
+export interface ShardTiering {
+  readonly maxMemoryBytes: number;
+  readonly reports: ColdReports;
+}
 
 export class SimGroup {
   readonly id: number;
@@ -88,8 +95,10 @@ export class SimShards {
   readonly deletedUsers = new Set<string>();
   readonly #replacedNodes: SimNode[] = [];
   readonly #watches: Watch[] = [];
+  readonly #tiering: ShardTiering | undefined;
 
-  constructor(seed: number, shardCount: number) {
+  constructor(seed: number, shardCount: number, tiering?: ShardTiering) {
+    this.#tiering = tiering;
     this.prng = new Prng(seed);
     this.links = new VirtualShardLinks(this.prng.fork());
     this.groups = Array.from({ length: shardCount }, (_, id) => this.#makeGroup(id));
@@ -200,7 +209,9 @@ export class SimShards {
       // With the small limits, restarted nodes load snapshots of the middle of a move.
       snapshotLogBytes: prng.pick([64 * 1024, 64 * 1024 * 1024]),
       logCacheBytesMax: prng.pick([64 * 1024, 1024 * 1024]),
+      maxMemoryBytes: this.#tiering?.maxMemoryBytes ?? 0,
     };
+    const tiering = this.#tiering && { watch: new ColdWatch(this.#tiering.reports), stepMs: 0.5 };
     for (const member of members) {
       const node: SimNode = new SimNode({
         ...shared,
@@ -209,6 +220,7 @@ export class SimShards {
         scheduler,
         limits,
         events,
+        tiering,
         network: group.network,
         hashSeed: id,
         ...(state === undefined ? {} : { restore: (machine) => foundCluster(machine, state) }),

@@ -20,6 +20,8 @@ export interface Scenario {
   readonly coldStepMs?: number;
   /** The scenario injects disk failures, so a process that exits on one is not a problem. */
   readonly expectsDiskFaults?: boolean;
+  /** Gives all nodes one hash seed, as in a real cluster. The pages of hashes and sets depend on it. */
+  readonly sharesHashSeed?: boolean;
   /** Clients can connect to the nodes. */
   readonly hasServers?: boolean;
   /** The script. The cluster keeps running whenever the script lets time pass. */

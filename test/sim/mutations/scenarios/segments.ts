@@ -92,7 +92,6 @@ const segmentInScript: Scenario = {
   expectsDiskFaults: true,
   play(stage) {
     const { data, leader, follower } = fill(stage);
-    stage.tiering!.watch.allowsBlockingReads = true;
     data.snapshot(follower);
     const [segment] = leader.cold.tier.segments();
     damageSegment(follower, segment, "corrupted", stage.prng);

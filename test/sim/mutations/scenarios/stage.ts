@@ -282,7 +282,7 @@ export class Stage {
       (member, position) =>
         new SimNode({
           member,
-          hashSeed: position,
+          hashSeed: scenario.sharesHashSeed === true ? 0 : position,
           genesis,
           scheduler: this.#scheduler,
           network: this.network,

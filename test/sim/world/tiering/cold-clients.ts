@@ -8,7 +8,7 @@ import type { Prng } from "../prng.ts";
 import type { Scheduler } from "../scheduler.ts";
 import type { SimNode } from "../sim-node.ts";
 import { TellerConnection } from "../teller-connection.ts";
-import { COLD_TYPES, type ColdType } from "./cold-types.ts";
+import { COLD_TYPES, LARGE_TYPES, type ColdType } from "./cold-types.ts";
 import type { ColdReports } from "./cold-watch.ts";
 
 const CLIENTS = 4;
@@ -16,8 +16,13 @@ const KEYS_PER_CLIENT = 50;
 const PAUSE_MS_MAX = 60;
 /** A client creates its keys in pipelines of this length. */
 const FILLED_AT_ONCE = 10;
-/** The longest strings exceed a segment, and the longest collections stay packed. */
-const ITEMS = { low: 6, high: 30, most: 60 };
+/** The longest strings exceed a segment. */
+const ITEMS = { low: 6, high: 30 };
+/** The first keys of a client are large collections, which get this share of its requests. */
+const LARGE_KEYS = 2;
+const LARGE_SHARE = 0.15;
+/** A client reads one key with each pipeline, so that it returns to memory, and chooses another at this rate. */
+const FAVOURITE_CHANGE_RATE = 0.02;
 const CALL = "return redis.call(unpack(ARGV))";
 
 type Words = readonly string[];
@@ -49,6 +54,8 @@ export class ColdClients {
   readonly #clients: readonly { readonly connection: TellerConnection; readonly keys: Key[] }[];
   /** The keys that are no longer written. */
   readonly #retired: Key[] = [];
+  /** By the keys of a client. */
+  readonly #favourites = new Map<readonly Key[], Key>();
   #numbers = 0;
   #busy = 0;
   #isStopped = false;
@@ -63,9 +70,9 @@ export class ColdClients {
     this.#refused = refused;
     this.#clients = Array.from({ length: CLIENTS }, () => ({
       connection: new TellerConnection(options),
-      keys: Array.from({ length: KEYS_PER_CLIENT }, () => ({
+      keys: Array.from({ length: KEYS_PER_CLIENT }, (_, at) => ({
         name: this.#newName(),
-        type: options.prng.pick(COLD_TYPES),
+        type: options.prng.pick(at < LARGE_KEYS ? LARGE_TYPES : COLD_TYPES),
         values: [[]],
       })),
     }));
@@ -132,7 +139,12 @@ export class ColdClients {
     if (empty.length >= FILLED_AT_ONCE)
       return empty.slice(0, FILLED_AT_ONCE).map((key) => this.#request(key));
     const chosen = new Set(Array.from({ length: prng.between(1, 4) }, () => prng.pick(keys)));
-    return [...chosen].map((key) => this.#request(key));
+    if (prng.chance(LARGE_SHARE)) chosen.add(prng.pick(keys.slice(0, LARGE_KEYS)));
+    if (!this.#favourites.has(keys) || prng.chance(FAVOURITE_CHANGE_RATE))
+      this.#favourites.set(keys, prng.pick(keys));
+    const favourite = this.#favourites.get(keys)!;
+    chosen.delete(favourite);
+    return [...[...chosen].map((key) => this.#request(key)), this.#read(favourite)];
   }
 
   #request(key: Key): Request {
@@ -154,13 +166,22 @@ export class ColdClients {
       const items = this.#items(type, prng.between(ITEMS.low, ITEMS.high));
       return write(type.create(name, items), items);
     }
-    if (kind === 2 || before.length > ITEMS.most) return write(["DEL", name], []);
+    const isLarge = LARGE_TYPES.includes(type);
+    if ((kind === 2 && !isLarge) || before.length > type.itemsMax) return write(["DEL", name], []);
     if (kind < 6) {
-      const items = this.#items(type, prng.between(1, 3));
+      const items = this.#items(type, prng.between(1, isLarge ? ITEMS.high : 3));
       return write(type.add(name, items), [...before, ...items]);
     }
+    if (kind === 6 && type.remove !== undefined) {
+      const count = prng.between(1, ITEMS.low);
+      return write(type.remove(name, before.slice(0, count)), before.slice(count));
+    }
+    return this.#read(key);
+  }
+
+  #read(key: Key): Request {
     return {
-      words: this.#perhapsInScript(type.read(name)),
+      words: this.#perhapsInScript(key.type.read(key.name)),
       ended: (reply) => {
         if (reply !== null && reply.kind !== "error") this.#check(key, reply);
       },

@@ -20,15 +20,10 @@ export interface ColdReports {
   readonly problem: (sentence: string) => void;
 }
 
-/** Serving a blocked client, or putting its element back, uses a list that the entry does not declare as a key. */
-const JOB_QUEUE = /job\d/;
-
 export class ColdWatch {
   readonly count: (kind: string) => void;
-  /** Only a workload with undeclared keys may block on the disk. */
-  allowsBlockingReads = false;
   clientReads = 0;
-  /** A read blocks if its value moves, or leaves the cache, while it waits for earlier writes or for its confirmation. */
+  /** A read that runs later than its dispatch, such as behind a pipelined write, blocks if its value has moved meanwhile. */
   blockingClientReads = 0;
   /** The largest total length that the cold values have had. */
   liveBytesMax = 0;
@@ -69,10 +64,8 @@ export class ColdWatch {
         const { isInClientRead } = node.cold;
         if (isInClientRead) this.clientReads++;
         if (tier.blockingReads === blockingReads) return bytes;
-        if (this.allowsBlockingReads) this.count("blocking read");
-        else if (isInClientRead) this.blockingClientReads++;
-        else if (JOB_QUEUE.test(bytes.toString("latin1"))) this.count("blocking read for a waiter");
-        else this.#problem(`no blocking read: ${what} in apply`);
+        if (isInClientRead) this.blockingClientReads++;
+        else this.#problem(`no blocking read: ${what}`);
         return bytes;
       },
     };
@@ -136,9 +129,10 @@ export class ColdWatch {
     const { liveBytes } = keyspace.cold.segments;
     this.liveBytesMax = Math.max(this.liveBytesMax, liveBytes);
     if (kind !== EntryKind.Normal || !batch.open(data) || batch.kind !== BatchKind.Spill) return;
-    this.count(readSpillParameters(batch)!.compacts ? "values compacted" : "values spilled");
+    const { compacts, promotes } = readSpillParameters(batch)!;
+    this.count(promotes ? "values promoted" : compacts ? "values compacted" : "values spilled");
     const { maxDiskBytes, debugSpillBytes } = settings.current;
-    if (liveBytes > maxDiskBytes && debugSpillBytes === 0)
+    if (liveBytes > maxDiskBytes && debugSpillBytes === 0 && !compacts)
       this.#problem(`the quota holds: ${node.label} has ${liveBytes} cold bytes`);
   }
 }

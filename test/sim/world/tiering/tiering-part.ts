@@ -12,8 +12,6 @@ const CHECK_INTERVAL_MS = 250;
 const FAULT_PAUSE_MS_MAX = 2000;
 /** The quota counts as reached when a value of this length would not fit. */
 const VALUE_BYTES_MAX = 24 * 1024;
-/** One batch may need half of the resident share of `maxmemory`. OOM is in order if the data that cannot move takes the rest. */
-const IMMOVABLE_PART = 0.35;
 /** This many reads of clients may block, plus this share. See `ColdWatch.blockingClientReads`. */
 const BLOCKING_READS_MIN = 5;
 const BLOCKING_PART_MAX = 0.05;
@@ -30,7 +28,6 @@ export class TieringPart {
   #checkAtMs = 0;
   #hasBegun = false;
   #isHealed = false;
-  #hadImmovableData = false;
 
   constructor(shape: TieringShape, watch: ColdWatch, options: ColdClientsOptions) {
     this.#shape = shape;
@@ -83,12 +80,13 @@ export class TieringPart {
     const hasCache = this.#shape.debugSpillBytes === 0;
     if (hasCache && blockingClientReads > BLOCKING_READS_MIN + clientReads * BLOCKING_PART_MAX)
       this.#options.problem(`no blocking read: ${blockingClientReads} of ${clientReads} block`);
-    if (!this.#hadImmovableData && this.#shape.maxDiskBytes === ROOMY_DISK_BYTES)
+    if (this.#shape.maxDiskBytes === ROOMY_DISK_BYTES)
       this.#options.count("run in which OOM is a defect");
     for (const node of this.#options.nodes) {
       const { cold } = node.replica!.keyspace;
       cold.checkInvariants();
       this.#clients.audit(node);
+      if (cold.pages.count > 0) this.#options.count("cold pages read back");
       if (node.atRest.isSealed && cold.segments.sealed.size > 0)
         this.#options.count("encrypted segments read back");
     }
@@ -102,8 +100,6 @@ export class TieringPart {
       (node) => node.replica?.role() === "leader" && !node.isPaused,
     )?.replica;
     if (replica === undefined || replica === null) return;
-    this.#hadImmovableData ||=
-      immovableBytes(replica) > this.#shape.maxMemoryBytes * IMMOVABLE_PART;
     const { debugSpillBytes } = this.#shape;
     const maxDiskBytes = this.#isHealed ? ROOMY_DISK_BYTES : this.#shape.maxDiskBytes;
     if (replica.machine.settings.current.maxDiskBytes < maxDiskBytes) {
@@ -129,7 +125,6 @@ export class TieringPart {
     if (code !== "OOM") return;
     if (this.#watch.liveBytesMax + VALUE_BYTES_MAX > this.#shape.maxDiskBytes)
       count("OOM at the quota");
-    else if (this.#hadImmovableData) count("OOM with data that cannot move");
     else problem(`no OOM below the quota: ${this.#watch.liveBytesMax} cold bytes at most`);
   }
 
@@ -171,15 +166,4 @@ export class TieringPart {
       damageSegment(victim, segment, damage, prng);
     }
   }
-}
-
-function immovableBytes({ keyspace }: NonNullable<SimNode["replica"]>): number {
-  let bytes = keyspace.dataBytes;
-  let cursor = 0n;
-  do {
-    cursor = keyspace.scanAll(cursor, 1024, 0, (ref) => {
-      if (keyspace.cold.isEligible(ref)) bytes -= keyspace.valueLength(ref);
-    });
-  } while (cursor !== 0n);
-  return bytes;
 }

@@ -59,7 +59,5 @@ export function drawTiering(
 }
 
 export function nodeTiering(shape: TieringShape, reports: ColdReports): NodeTiering {
-  const watch = new ColdWatch(reports);
-  watch.allowsBlockingReads = shape.hasUndeclaredKeys;
-  return { watch, stepMs: shape.stepMs };
+  return { watch: new ColdWatch(reports), stepMs: shape.stepMs };
 }
