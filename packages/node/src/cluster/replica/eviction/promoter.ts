@@ -99,9 +99,11 @@ export class Promoter {
   report(): void {
     const ports = this.#ports;
     const counts = this.#counts;
-    const { keyspace, members } = ports.machine();
+    const { keyspace, members, settings } = ports.machine();
     counts.nowMs = ports.monotonicMs();
-    keyspace.cold.returns.counter = members.level >= LEVEL_0_4 ? counts : null;
+    // `debug-spill-bytes` is meant to keep every value on disk.
+    const isOn = members.level >= LEVEL_0_4 && settings.current.debugSpillBytes === 0;
+    keyspace.cold.returns.counter = isOn && ports.loader !== undefined ? counts : null;
     if (counts.found.length === 0) return;
     const report = writeReport(counts.found.splice(0));
     const leader = ports.leader();
