@@ -32,7 +32,8 @@ function returnWarmed(keyspace: Keyspace, batch: BatchReader): void {
   const names = [...cold.returns.warmed.values()];
   cold.returns.warmed.clear();
   const { totalBytes } = sizes;
-  if (!cold.movesPages || totalBytes <= dataBytesMax(batch)) return;
+  cold.returns.areGoingBack = cold.movesPages && totalBytes > dataBytesMax(batch);
+  if (!cold.returns.areGoingBack) return;
   const segmentBytes = Math.min(
     Math.max(Math.floor(totalBytes * SEGMENT_PART), SEGMENT_BYTES_MIN),
     SEGMENT_BYTES_MAX,

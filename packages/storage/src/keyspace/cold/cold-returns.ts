@@ -40,6 +40,8 @@ export class ColdReturns {
    * empties it after each request. A name may no longer exist.
    */
   readonly warmed: Map<string, WarmedValue> = new Map();
+  /** Whether the last of those went back to disk. Apply then keeps pace with the disk, as for `Spill` entries. It is not replicated. */
+  areGoingBack = false;
   counter: ColdReadCounter | null = null;
   readonly #keys: LiveEntries;
   readonly #pages: Pages;

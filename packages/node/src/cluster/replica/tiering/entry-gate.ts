@@ -65,6 +65,7 @@ export class EntryGate {
   #isReady(entry: Entry, machine: StateMachine, safeMode: SafeMode | undefined): boolean {
     const tier = this.#tier;
     const { awaited } = machine;
+    if (machine.keyspace.cold.returns.areGoingBack && tier.isBacklogged) return false;
     if (awaited !== null) {
       if (awaited !== this.#awaited) this.#await(awaited);
       if (awaited.place === null) return !this.wait.isLoading;

@@ -311,3 +311,15 @@ describe("apply", () => {
     expect(admits()).toBe(true);
   });
 });
+
+it("apply waits for the disk while the values that writes send back to it are backlogged", () => {
+  const { test, node } = withFiles({ long: MIB });
+  const entry = (): ReturnType<ColdMachine["entry"]> =>
+    node.entry(BatchKind.Commands, [request("DEL other")]);
+  // A ceiling without any room for data sends every value back.
+  node.ceilingBytes = 48 * MIB;
+  node.apply(["SETRANGE long 0 x"]);
+  expect(test.tiering.gate.admits(entry(), node.machine)).toBe(false);
+  test.store.finish();
+  expect(test.tiering.gate.admits(entry(), node.machine)).toBe(true);
+});
