@@ -66,7 +66,7 @@ function* batches(from: number, to: number): Generator<number[]> {
 
 /** The client does not reconnect, so that a lost node fails the run. */
 async function withClient<T>(port: number, work: (client: Redis) => Promise<T>): Promise<T> {
-  const options = { maxRetriesPerRequest: null, retryStrategy: null };
+  const options = { maxRetriesPerRequest: null, retryStrategy: null, protocol: 2 } as const;
   const client = new Redis(port, "127.0.0.1", options);
   try {
     return await work(client);
