@@ -16,6 +16,7 @@ const COMMANDS = 10;
 let ran: number;
 const machine = {
   isWithinEntry: false,
+  awaited: null,
   apply({ index }: Entry, _listener: ApplyListener, throttle: ApplyTimeSlice | null) {
     do {
       ran++;
