@@ -1,4 +1,5 @@
 /** The seeds with tiering that have shards: the slots that move hold cold values and pages, and do not fit into the target's memory. */
+import { hash } from "node:crypto";
 import { Prng } from "../world/prng.ts";
 import { TIERING_SEEDS_FROM, type SimulationResult } from "../world/simulation.ts";
 import { ROOMY_DISK_BYTES } from "../world/tiering/tiering-shape.ts";
@@ -35,7 +36,8 @@ export function simulateTieredMove(seed: number): SimulationResult {
     for (const { replica } of shards.nodes) replica!.keyspace.cold.checkInvariants();
     count("cold values moved to another shard");
     ended.virtualMs = shards.scheduler.nowMs;
-    ended.traceHash = shards.groups.map(({ leader }) => leader.replica!.machine.stateHash()).join();
+    const states = shards.groups.map(({ leader }) => leader.replica!.machine.stateHash());
+    ended.traceHash = hash("sha1", states.join());
   });
   const unmeasured = { steps: 0, safetyMs: 0, appends: 0, reads: 0, undecided: 0 };
   return {

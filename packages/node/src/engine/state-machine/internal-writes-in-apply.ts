@@ -22,7 +22,11 @@ import { NODE_ONLY, type WriteCheck } from "./write-check.ts";
 import { withSharedSettings } from "../shards/map-changes.ts";
 import { ALL_SLOTS, formatSlots } from "../shards/slots.ts";
 import { watchingRule } from "./shards/isolation-in-apply.ts";
-import { applyShardWrite, type ShardParts } from "./shards/shards-in-apply.ts";
+import {
+  applyShardWrite,
+  type ShardParts,
+  type ShardWritePlace,
+} from "./shards/shards-in-apply.ts";
 
 export interface InternalWritesParts {
   readonly users: UserTable;
@@ -34,6 +38,7 @@ export interface InternalWritesParts {
   readonly waiting: WaitingService;
   readonly subscribers: SubscriberTable;
   readonly shardParts: ShardParts;
+  readonly attempt: ShardWritePlace["attempt"];
 }
 
 /** The log position of a write, with the time and Raft configuration at that position. */
@@ -114,7 +119,7 @@ export class InternalWritesInApply {
     word: string,
     listener: ApplyListener,
   ): number | string {
-    const { shardParts, check } = this.#parts;
+    const { shardParts, check, attempt } = this.#parts;
     const refusal = (command: string | null): string | null => {
       if (command !== null) return check.commandRefusal(this.#reader, timeMs, command);
       return this.#reader.recordUserId === NODE_ACTOR_ID ? null : NODE_ONLY;
@@ -122,7 +127,7 @@ export class InternalWritesInApply {
     const { shards, changes } = shardParts;
     const ownedSlots = (): string => formatSlots(shards.record?.owned ?? ALL_SLOTS);
     const before = ownedSlots();
-    const outcome = applyShardWrite(shardParts, word, { index, listener, refusal });
+    const outcome = applyShardWrite(shardParts, word, { index, listener, refusal, attempt });
     // The keys of a slot come and go without commands, so replicas need a new copy.
     if (ownedSlots() !== before) changes.endFeed();
     changes.feed?.followLibraries();

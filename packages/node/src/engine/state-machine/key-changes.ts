@@ -175,8 +175,11 @@ export class KeyChanges implements KeyObserver {
     this.changedKeys?.push({ key: Buffer.from(buffer.subarray(start, end)), database: 0 });
     const { changeListener } = this;
     if (changeListener === null || !changeListener.listens) return;
-    changeListener.keyChanged(buffer, start, end, KeyEvent.Transferred, 0);
-    changeListener.keyEvent(buffer, start, end, KeyEvent.Transferred, event, 0);
+    const kind = KeyEvent.Transferred;
+    if (this.#journal.holdsEffects)
+      return this.#held.add(buffer, start, end, { kind, event, database: 0, isChange: true });
+    changeListener.keyChanged(buffer, start, end, kind, 0);
+    changeListener.keyEvent(buffer, start, end, kind, event, 0);
   }
 
   keyMade(buffer: Uint8Array, start: number, end: number): void {

@@ -182,6 +182,7 @@ export class StateMachine {
         waiting: this.waiting,
         subscribers: this.scripts.subscribers,
         shardParts: this,
+        attempt: (step) => atomic.attempt(context, step),
       },
       this.#reader,
       this.#context.argv,

@@ -147,7 +147,7 @@ describe("read-ahead", () => {
       const twins = new Twins(fill, keys);
       const text = `local n = 0 for i = 1, 1000 do local key = 'k' .. i .. 'x' n = n + ${length} end return n`;
       expect(twins.apply(script(text))).toBe(":300000\r\n");
-      expect([...twins.counts, twins.waiting.cold.store.readCount]).toEqual([2, 0, 1000]);
+      expect([...twins.counts, twins.waiting.cold.tier.loader.diskReads]).toEqual([2, 0, 1000]);
     },
   );
 
@@ -221,7 +221,7 @@ describe("read-ahead", () => {
     waiting.cold.store.finish();
     const records = keys.map((key) => request(`APPEND ${key} w`));
     waiting.cold.tiering.upcoming.add([waiting.entry(BatchKind.Commands, records)]);
-    expect(waiting.cold.store.readCount).toBe(PREFETCHES_MAX);
+    expect(waiting.cold.tier.loader.diskReads).toBe(PREFETCHES_MAX);
   });
 
   it("gives an index or a move of slots no collection above LOADED_COLLECTION_BYTES_MAX at once", () => {
@@ -242,7 +242,11 @@ describe("read-ahead", () => {
     );
     const take = script("return redis.call('HSET', 'job:' .. redis.call('INCR', 'n'), 'done', 1)");
     for (const _job of jobs) twins.waiting.apply([take]);
-    expect([...twins.counts, twins.waiting.cold.store.readCount]).toEqual([2, 0, jobs.length]);
+    expect([...twins.counts, twins.waiting.cold.tier.loader.diskReads]).toEqual([
+      2,
+      0,
+      jobs.length,
+    ]);
   });
 });
 

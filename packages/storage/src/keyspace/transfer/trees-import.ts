@@ -2,6 +2,7 @@
  * Applies the sender's steps (steps.ts) to the B+ trees of a large collection that is being imported. Each step is
  * validated first, so the trees stay intact if one is refused.
  */
+import { KeyspaceError } from "../entries/errors.ts";
 import type { ByteRange, EntryRef } from "../entries/ports.ts";
 import { countStrings, endAt, startAt } from "../pages/prefixed.ts";
 import { RowTree } from "../pages/row-tree.ts";
@@ -33,11 +34,15 @@ export class TreesImport {
       const inner = place.inner?.at(step.innerTree);
       const element = elementOf(place, root, wholeOf(step.parent));
       demand(inner !== undefined && element !== null, "a step names an unknown tree");
+      const store = (): void => void place.tree.put(root, wholeOf(step.parent), wholeOf(element));
       try {
-        return changeRoot(element, inner, (innerRoot) => this.#change(inner, innerRoot, step));
-      } finally {
-        place.tree.put(root, wholeOf(step.parent), wholeOf(element));
+        changeRoot(element, inner, (innerRoot) => this.#change(inner, innerRoot, step));
+      } catch (error) {
+        // After any other error, the trees are unusable until the rollback.
+        if (error instanceof KeyspaceError && error.code === "IMPORT_MALFORMED") store();
+        throw error;
       }
+      return store();
     });
   }
 

@@ -213,6 +213,8 @@ export class SnapshotManager {
       this.#core.snapshotChunkStored(this.#askAgain.meta, 0);
       this.#askAgain = null;
     }
+    // Short commands that read many cold values take as long to replay as a long log.
+    this.#logBytesSince += this.#tiering?.gate.takeUsedBytes() ?? 0;
     this.#installer.caughtUp(machine.appliedIndex);
     // Starting a snapshot is enough work for one round.
     if (this.#taker !== null) this.#taker.step();

@@ -147,6 +147,7 @@ export class ColdTier implements ColdValues {
       },
       pinnedBytesMax: () => cacheBytesMax(this.#maxMemoryBytes),
       unwritten: (place) => this.files.valueInMemory(place),
+      readRange: (range, done) => store.read(range, done),
       read: (place, done) => {
         this.#readVerified(place, (error, bytes) => {
           // The file of a segment that has left the state may have been deleted during the read.

@@ -31,14 +31,27 @@ export class EntryGate {
   readonly #earlierLoads: ColdLoad[] = [];
   #mayFailRead = false;
   #retryAtMs = 0;
+  readonly #usedValues = new WeakSet<Buffer>();
+  #usedBytes = 0;
 
   constructor(tier: ColdTier, commands: WriteLookup, monotonicMs: () => number) {
     this.#tier = tier;
     this.#commands = commands;
     this.#monotonicMs = monotonicMs;
-    this.wait = tier.waits.create((places, done, earlier) =>
-      tier.loader.load(places, false, done, { caches: true, earlier }),
+    this.wait = tier.waits.create(
+      (places, done, earlier) => tier.loader.load(places, false, done, { caches: true, earlier }),
+      (bytes) => {
+        if (!this.#usedValues.has(bytes)) this.#usedBytes += bytes.length;
+        this.#usedValues.add(bytes);
+      },
     );
+  }
+
+  /** What a replay of the entries since the last call would read from disk. */
+  takeUsedBytes(): number {
+    const bytes = this.#usedBytes;
+    this.#usedBytes = 0;
+    return bytes;
   }
 
   /**

@@ -64,6 +64,8 @@ export class SegmentFiles {
   readonly #doubtedIds = new Set<number>();
   #writing: Unwritten | null = null;
   #shortage: Error | null = null;
+  /** The segments that were queued when a write last lacked space, and are not written yet. */
+  #overdueCount = 0;
   #retryAtMs = 0;
   #isClosed = false;
 
@@ -212,7 +214,8 @@ export class SegmentFiles {
       this.#dequeue(next);
       if (!next.isImperfect) this.corruptIds.delete(next.segment.id);
       this.writtenBytes += next.bytes.length;
-      // A shortage ends only with the queue, so that writes are not accepted again while space is still lacking.
+      // One write may fit while space is still lacking. The queue of a node that is catching up may never be empty, though.
+      if (--this.#overdueCount === 0) this.#setShortage(null);
       this.#writeNext();
       for (const done of next.waiting) done(null);
       this.#events.written();
@@ -221,6 +224,7 @@ export class SegmentFiles {
 
   #writeFailed(error: Error): void {
     if (shortageOf(error) === null) return this.#events.failed(error);
+    this.#overdueCount = this.#unwritten.size;
     this.#setShortage(error);
     for (const { waiting } of this.#unwritten.values()) {
       for (const done of waiting.splice(0)) done(error);

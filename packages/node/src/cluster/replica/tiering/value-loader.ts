@@ -4,6 +4,7 @@
  */
 import type { ColdPlace } from "@ferrite/storage";
 import type { ColdLoad } from "../../../engine/commands/views/cold-keys.ts";
+import { JoinedReads, type JoinedReadsPorts, type ReadDone } from "./joined-reads.ts";
 
 /** The reads that one load has in flight, so that a large load does not delay the others in the thread pool. */
 export const READS_PER_LOAD_MAX = 16;
@@ -13,15 +14,13 @@ const PREFETCH_BYTES_MAX = 2 * 1024 * 1024;
 /** V8's overhead for a Buffer and its place in a Map. */
 const VALUE_OVERHEAD_BYTES = 256;
 
-export interface ValueLoaderPorts {
+export interface ValueLoaderPorts extends JoinedReadsPorts {
   /** The limit on the cache. */
   cacheBytesMax(): number;
   /** The limit on the values that the loads of clients have pinned. A single load may exceed it. */
   pinnedBytesMax(): number;
   /** The value, if its segment is not on disk yet. */
   unwritten(place: ColdPlace): Buffer | undefined;
-  /** Reads and verifies a value. The result is null if no key has this place any more. */
-  read(place: ColdPlace, done: ReadDone): void;
 }
 
 export interface PlacesLoad extends ColdLoad {
@@ -35,8 +34,6 @@ export interface LoadOptions {
   /** A load that is released, and whose pins the new one takes over unless it has to wait for memory. */
   readonly earlier?: ColdLoad | null;
 }
-
-type ReadDone = (error: Error | null, bytes: Buffer | null) => void;
 
 interface Loading extends PlacesLoad {
   readonly places: readonly ColdPlace[];
@@ -62,6 +59,7 @@ export class ValueLoader {
   hits = 0;
   readonly #usedValues = new WeakSet<Buffer>();
   readonly #ports: ValueLoaderPorts;
+  readonly #disk: JoinedReads;
   readonly #pinned = new Map<string, { readonly bytes: Buffer; count: number }>();
   /** The cache has two generations, which approximates LRU without bookkeeping. The older one is dropped as a whole. */
   #young = new Map<string, Buffer>();
@@ -77,6 +75,7 @@ export class ValueLoader {
 
   constructor(ports: ValueLoaderPorts) {
     this.#ports = ports;
+    this.#disk = new JoinedReads(ports);
   }
 
   get cacheBytes(): number {
@@ -172,8 +171,8 @@ export class ValueLoader {
   prefetch(places: readonly ColdPlace[]): void {
     for (const place of places) {
       const bytes = chargedBytes(place);
-      if (this.#prefetchedBytes + bytes > this.prefetchBytesMax) return;
-      if (this.#prefetches >= PREFETCHES_MAX) return;
+      if (this.#prefetchedBytes + bytes > this.prefetchBytesMax) break;
+      if (this.#prefetches >= PREFETCHES_MAX) break;
       if (this.#reads.has(keyOf(place)) || this.find(place) !== undefined) continue;
       this.#prefetchedBytes += bytes;
       this.#prefetches++;
@@ -184,6 +183,7 @@ export class ValueLoader {
         if (value !== null) this.remember(place, value);
       });
     }
+    this.#disk.start();
   }
 
   #admit(): void {
@@ -215,7 +215,7 @@ export class ValueLoader {
       if (bytes === undefined) this.#read(loading, place);
       else this.#pin(loading, place, bytes);
     }
-    if (loading.reading > 0) return;
+    if (loading.reading > 0) return this.#disk.start();
     loading.isDone = true;
     loading.done();
   }
@@ -242,7 +242,7 @@ export class ValueLoader {
     const waiting = [done];
     this.#reads.set(key, waiting);
     this.diskReads++;
-    this.#ports.read(place, (error, bytes) => {
+    this.#disk.add(place, (error, bytes) => {
       this.#reads.delete(key);
       for (const one of waiting) one(error, bytes);
     });

@@ -22,20 +22,25 @@ export class Waits {
     this.#ports = ports;
   }
 
-  create(load: ColdWaitPorts["load"]): ColdWait {
+  create(load: ColdWaitPorts["load"], used?: ColdWaitPorts["used"]): ColdWait {
     const { loader, keyspace, maxMemoryBytes } = this.#ports;
     return new ColdWait({
       attempts: this,
       load,
       bytesMax: () => requestPinnedBytesMax(maxMemoryBytes()),
-      used: (bytes) => loader.countUse(bytes),
+      used: (bytes) => {
+        loader.countUse(bytes);
+        used?.(bytes);
+      },
       readOnward: (missed, neededBytes, expect) => {
         const bytesMax = Math.max(neededBytes, loader.prefetchBytesMax / 2);
+        const further: ColdPlace[] = [];
         let bytes = 0;
         for (const place of this.#readAhead.after(keyspace(), missed, bytesMax)) {
           if ((bytes += place.lengthBytes) <= neededBytes) expect(place);
-          else loader.prefetch([place]);
+          else further.push(place);
         }
+        loader.prefetch(further);
       },
     });
   }

@@ -24,7 +24,8 @@ import { claimsOf, isSending, SlotState, type ShardRecord } from "../../shards/s
 import { FIRST_SHARD, hasEnded, shardOf, type SlotMap } from "../../shards/slot-map.ts";
 import { ALL_SLOTS, formatSlots, slotOf } from "../../shards/slots.ts";
 import type { ApplyListener } from "../apply-listener.ts";
-import { ownMemoryError } from "../errors.ts";
+import { ValueAwaited } from "../atomic-requests.ts";
+import { ownMemoryError, ReplicaError } from "../errors.ts";
 import type { Scripts } from "../scripts/scripts.ts";
 import type { WaitingService } from "../waiting-service.ts";
 import {
@@ -65,6 +66,8 @@ export interface ShardWritePlace {
   readonly listener: ApplyListener;
   /** Why the author of the record may not run this command, or null. Without a command, only a node may write the record. */
   refusal(command: string | null): string | null;
+  /** See `AtomicRequests.attempt`. */
+  attempt(step: () => void): void;
 }
 
 export const NOT_SHARDED = "ERR this cluster is not sharded; FERRITE.SHARD ADD adds a shard";
@@ -87,9 +90,14 @@ export function applyShardWrite(
   word: string,
   place: ShardWritePlace,
 ): StepOutcome {
+  return guarded(place, () => run(parts, decodeShardWrite(word), place));
+}
+
+function guarded(place: ShardWritePlace, step: () => StepOutcome): StepOutcome {
   try {
-    return run(parts, decodeShardWrite(word), place);
+    return step();
   } catch (error) {
+    if (error instanceof ValueAwaited || error instanceof ReplicaError) throw error;
     const own = ownMemoryError("shard write", error);
     if (own !== null) throw own;
     place.listener.commandThrew("shard write", error);
@@ -127,8 +135,13 @@ function run(parts: ShardParts, write: ShardWrite, place: ShardWritePlace): Step
     case "give":
     case "fail":
       return applySourceWrite(parts, write, index);
+    case "import": {
+      // A chunk may change pages that have moved to disk since the earlier chunks.
+      let outcome: StepOutcome = 0;
+      place.attempt(() => (outcome = guarded(place, () => applyTargetWrite(parts, write, index))));
+      return outcome;
+    }
     case "open":
-    case "import":
     case "own":
       return applyTargetWrite(parts, write, index);
     case "purge":

@@ -250,7 +250,10 @@ export function perform(
     counts.calls++;
   }
   // No command lets another connection decode before it returns, so the arguments are still valid.
-  if (isTimed) host.turns.reach(watch.ran(command, argv, client, startedMs));
+  if (isTimed) {
+    const runsAgain = context.wait?.hasMissed === true;
+    host.turns.reach(runsAgain ? performance.now() : watch.ran(command, argv, client, startedMs));
+  }
   if (watch.monitors.count > 0 && isNew) watch.show(command, argv, client);
   if (client.tracking !== null) host.tracking.ran(client, command, argv);
   if (client.errorCount !== errorsBefore) countFailure(client, command);

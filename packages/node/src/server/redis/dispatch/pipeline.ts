@@ -308,7 +308,9 @@ export class Pipeline {
     if (watch.monitors.count > 0 && isNew) watch.show(command, argv, this.#client);
     if (this.#client.tracking !== null) tracking.ran(this.#client, command, argv);
     if (this.#startedMs === 0) return;
-    this.#startedMs = watch.ran(command, argv, this.#client, this.#startedMs);
+    this.#startedMs = isNew
+      ? watch.ran(command, argv, this.#client, this.#startedMs)
+      : watch.begin(this.#client);
   }
 
   /** The oldest write, whose reply has begun, did not run because of its slot. */

@@ -159,6 +159,22 @@ describe("the files of segments", () => {
     expect([tier.shortage, store.files.size, tiering.lackingBytes("a")]).toEqual([null, 1, 300]);
   });
 
+  it("end a shortage of space once those that it has delayed are written, although more follow", () => {
+    const { test, tier, store, seal } = withFiles({});
+    store.writeError = Object.assign(new Error("full"), { code: "ENOSPC" });
+    seal("a", 300);
+    seal("b", 300);
+    store.finish();
+    store.writeError = null;
+    test.pass(200);
+    const shortages = ["c", "d"].map((key) => {
+      seal(key, 300);
+      store.pending.shift()!();
+      return tier.shortage !== null;
+    });
+    expect(shortages).toEqual([true, false]);
+  });
+
   it("are scrubbed one at a time, which finds corruption that no client has met", () => {
     const { test, tier, store } = withFiles({ a: 300, b: 300 });
     store.files.get(2)!.bytes = Buffer.alloc(300);

@@ -20,6 +20,7 @@ function setUp() {
     cacheBytesMax: () => limits.cacheBytes,
     pinnedBytesMax: () => PINNED_BYTES,
     unwritten: () => undefined,
+    readRange: () => expect.unreachable("each value has a segment of its own"),
     read: ({ lengthBytes }, done) =>
       void reads.push((error) => done(error ?? null, error ? null : Buffer.alloc(lengthBytes))),
   });
