@@ -83,6 +83,20 @@ it("moves collections that were written before tiering, compacts their pages and
   await expectEqualStates(cluster);
 });
 
+it("takes a snapshot after short writes have read much cold data, so that a restart need not read it again", async () => {
+  cluster = await startTiered({ "snapshot-log-bytes": "4mb" });
+  await write(0, range(1, 4001), (key) => ["XADD", "events", `${key}`, "body", valueOf(key)]);
+  await cluster.call(0, "XGROUP", "CREATE", "events", "group", "0");
+  await fits();
+  await cluster.call(0, "SAVE");
+  const saves = async (): Promise<number> =>
+    Number((await cluster.info(0, "persistence")).get("rdb_saves"));
+  const before = await saves();
+  const words = "GROUP group reader COUNT 100 STREAMS events >".split(" ");
+  await write(1, range(0, 40), () => ["XREADGROUP", ...words]);
+  await until("a snapshot is taken", async () => (await saves()) > before);
+});
+
 it("repairs a page from another member, and names the key of pages that are lost everywhere", async () => {
   cluster = await startTiered({ maxmemory: "256mb", "debug-spill-bytes": "256" });
   await cluster.call(0, "RPUSH", "queue", ...range(0, 12).map((at) => valueOf(at)));

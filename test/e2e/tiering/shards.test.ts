@@ -11,6 +11,8 @@ const STRINGS = range(0, 10_000);
 /** Each is larger than a chunk. Half of them share a slot that moves, and exceed the target's memory. */
 const LARGE = range(0, 80);
 const DOCUMENTS = range(0, 2000);
+/** A list and a hash of this length exceed the memory too, and their slot moves. */
+const ELEMENTS = range(0, 2500);
 
 const largeKeyOf = (key: number): string => `{${"ab"[key % 2]}}${key}`;
 const largeOf = (key: number): string => valueOf(key).repeat(BATCH_BYTES_MAX / 4096 + 30);
@@ -29,6 +31,8 @@ beforeAll(async () => {
     ...(await forOwners(STRINGS, (key) => ["SET", `k${key}`, valueOf(key)])),
   ];
   expect(new Set(written)).toEqual(new Set(["OK"]));
+  await forOwners(ELEMENTS, (at) => ["RPUSH", "{a}list", valueOf(at, 1)]);
+  await forOwners(ELEMENTS, (at) => ["HSET", "{a}hash", `f${at}`, valueOf(at, 2)]);
   await cluster.addShard();
   await cluster.rebalance();
 });
@@ -63,6 +67,15 @@ it("moves slots without running out of memory or blocking on the disk", async ()
   expect(STRINGS.filter((key) => strings[key] !== valueOf(key))).toEqual([]);
   const large = await forOwners(LARGE, (key) => ["GET", largeKeyOf(key)]);
   expect(LARGE.filter((key) => large[key] !== largeOf(key))).toEqual([]);
+  await expectNoBlockingRead();
+});
+
+it("moves collections whose pages are cold", async () => {
+  expect(await cluster.shards[1].call(0, "LLEN", "{a}list")).toBe(ELEMENTS.length);
+  const listed = await forOwners(ELEMENTS, (at) => ["LINDEX", "{a}list", `${at}`]);
+  expect(ELEMENTS.filter((at) => listed[at] !== valueOf(at, 1))).toEqual([]);
+  const fields = await forOwners(ELEMENTS, (at) => ["HGET", "{a}hash", `f${at}`]);
+  expect(ELEMENTS.filter((at) => fields[at] !== valueOf(at, 2))).toEqual([]);
   await expectNoBlockingRead();
 });
 

@@ -41,7 +41,8 @@ export const STORAGE_SETTINGS: SettingTable<StorageConfig> = {
     defaultText: "64mb",
     about:
       "Bytes of Raft log after which a snapshot is taken, or the size of the last snapshot if " +
-      "that is larger. Members stagger their snapshots, so the first one may come earlier.",
+      "that is larger. The cold values that writes read count too, because a restart reads them again. " +
+      "Members stagger their snapshots, so the first one may come earlier.",
   },
   logCacheBytesMax: {
     name: "log-cache-bytes",

@@ -58,19 +58,22 @@ export function forEachColdKey(
   visit: (ref: EntryRef, index: number) => void,
 ): void {
   if (command.keySpecs.length === 0 || WITHOUT_VALUES.has(command.name)) return;
-  const { cold } = keyspace;
-  const coldRef = (index: number): EntryRef => {
-    const ref = keyspace.find(argv.buffer, argv.starts[index], argv.ends[index], 0);
-    return ref !== 0 && (cold.isCold(ref) || (cold.pages.count > 0 && cold.pages.areIn(ref)))
-      ? ref
-      : 0;
-  };
   const only = onlyKeyIndex(command);
-  if (only > 0 && (only >= argv.count || coldRef(only) === 0)) return;
+  const onlyRef = only > 0 && only < argv.count ? coldRef(keyspace, argv, only) : 0;
+  if (only > 0 && onlyRef === 0) return;
   for (const { index, flags } of extractKeys(command, argv) ?? []) {
-    const ref = readsValue(command, argv, flags) ? coldRef(index) : 0;
+    const ref = readsValue(command, argv, flags) ? onlyRef || coldRef(keyspace, argv, index) : 0;
     if (ref !== 0) visit(ref, index);
   }
+}
+
+/** The key at this index of the arguments if it may have cold parts, or 0. */
+function coldRef(keyspace: KeyspaceApi, argv: Argv, index: number): EntryRef {
+  const { cold } = keyspace;
+  const ref = keyspace.find(argv.buffer, argv.starts[index], argv.ends[index], 0);
+  const mayBeCold =
+    ref !== 0 && (cold.isCold(ref) || (cold.pages.count > 0 && cold.pages.areIn(ref)));
+  return mayBeCold ? ref : 0;
 }
 
 /** Whether the command may read from disk in the selected database. All replicas agree on that. */

@@ -12,7 +12,7 @@ import type { LuaReply } from "./lua-reply.ts";
 
 /** A discarded run ends after this many commands in a row that lack nothing, because a wrong reply may keep it in a loop. */
 export const FRUITLESS_COMMANDS_MAX = 1024;
-/** When scripts read cold keys with consecutive numbers, as job queues do, this many further ones are read into the cache. */
+/** When scripts read cold keys with consecutive numbers, as job queues do, up to this many further ones are read into the cache. */
 export const NUMBERED_KEYS_AHEAD = 128;
 /** The number of key prefixes whose numbers are followed. */
 const SEQUENCES_MAX = 64;
@@ -84,7 +84,8 @@ export class ScriptReadAhead {
     }
     const isNext = number > sequence.last && number - sequence.last <= NUMBERED_KEYS_AHEAD / 16;
     sequence.last = number;
-    if (!isNext) return;
+    // Reads that start together wake the thread pool once.
+    if (!isNext || sequence.aheadTo - number > NUMBERED_KEYS_AHEAD / 2) return;
     const places: ColdPlace[] = [];
     const end = number + NUMBERED_KEYS_AHEAD;
     for (let next = Math.max(sequence.aheadTo, number) + 1; next <= end; next++) {
