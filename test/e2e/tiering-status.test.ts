@@ -80,6 +80,9 @@ it("the doctor shows the figures, and warns when the quota is nearly reached", a
   expect(before).toMatch(/are hot, .* cold and .* reclaimable; the hit rate is \d+/);
   expect(before).not.toContain("config set max");
   expect(await cluster.call(0, "MEMORY", "DOCTOR")).not.toContain("maxmemory");
-  await cluster.call(0, "CONFIG", "SET", "maxdisk", String(await fact("cold_bytes")));
+  const coldBytes = await fact("cold_bytes");
+  await cluster.call(0, "CONFIG", "SET", "maxdisk", String(Math.ceil(1.05 * coldBytes)));
   expect(await doctor()).toMatch(/the quota is nearly reached.*config set maxdisk \d+mb/);
+  await cluster.call(0, "CONFIG", "SET", "maxdisk", String(coldBytes));
+  expect(await doctor()).toMatch(/the quota is reached/);
 });

@@ -243,7 +243,13 @@ async function measureBaseline(cluster: TestCluster): Promise<Baseline> {
   return { perSecond, restartMs, jobsPerSecond };
 }
 
-async function measureTiered(cluster: TestCluster, baseline: Baseline | null): Promise<void> {
+async function measureTiered(
+  cluster: TestCluster,
+  baseline: Baseline | null,
+  watchdog: MemoryWatchdog,
+): Promise<void> {
+  const reportPeak = (): void =>
+    console.log(`  peak resident memory so far: ${mebibytes(watchdog.peakBytes)}`);
   const compare = (value: number, field: keyof Baseline, target: string): void => {
     if (baseline === null) return;
     console.log(`  ratio to all in memory: ${(value / baseline[field]).toFixed(2)} (${target})`);
@@ -252,6 +258,7 @@ async function measureTiered(cluster: TestCluster, baseline: Baseline | null): P
   const info = await cluster.info(await cluster.leader(), "tiering");
   const size = (name: string): string => mebibytes(Number(info.get(`tiering_${name}_bytes`)));
   console.log(`  ${size("hot")} hot, ${size("cold")} cold, ${size("disk")} of segment files`);
+  reportPeak();
   if (parts.includes("verify")) for (const { index } of cluster.nodes) await verify(cluster, index);
   const loaded = { cluster, keyCount, durationMs: Number(values.seconds) * 1000 };
   if (parts.includes("cold-get") || parts.includes("stream")) {
@@ -271,6 +278,7 @@ async function measureTiered(cluster: TestCluster, baseline: Baseline | null): P
     const delayMs = Number(values.delay);
     await slowDisk.during(cluster, delayMs, () => measureHotGets(loaded, delayMs));
   }
+  reportPeak();
   if (parts.includes("catch-up")) await catchUp(cluster);
   // These come last, because they remove data.
   if (parts.includes("drain")) {
@@ -288,7 +296,7 @@ const tiered = { maxmemory: String(maxMemoryBytes), maxdisk: String(2 * dataByte
 await withCluster(tiered, async (cluster) => {
   const watchdog = new MemoryWatchdog(cluster, Number(values["resident-max"]) * MEBIBYTE);
   try {
-    await measureTiered(cluster, inMemory);
+    await measureTiered(cluster, inMemory, watchdog);
   } finally {
     // If the watchdog killed a node, its error replaces the one that the lost node caused.
     watchdog.stop();

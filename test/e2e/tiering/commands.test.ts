@@ -166,3 +166,13 @@ it("waits for the pages of large collections, in reads of every kind", async () 
   ]);
   expect(await blockingReads(cluster)).toBe(0);
 });
+
+it("waits for the pages of many fields together", async () => {
+  const fields = range(0, 400).map(String);
+  const value = LONG.repeat(40);
+  await client.call("HSET", "long-fields", ...fields.flatMap((field) => [field, field + value]));
+  await onDisk(cluster);
+  const values = await client.call("HMGET", "long-fields", ...fields);
+  expect(values).toEqual(fields.map((field) => field + value));
+  expect(await blockingReads(cluster)).toBe(0);
+});

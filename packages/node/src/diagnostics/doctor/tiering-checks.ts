@@ -67,7 +67,7 @@ function quotaCheck(node: CheckedNode, quotaBytes: number): CheckResult {
     const largerBytes = 2 * Math.max(quotaBytes, coldBytes);
     return warning(name, {
       symptom,
-      cause: "the quota is nearly reached; once the memory is full too, writes fail with OOM",
+      cause: `the quota is ${isExhausted || coldBytes >= quotaBytes ? "" : "nearly "}reached; once the memory is full too, writes fail with OOM`,
       command: toSet(node, "maxDiskBytes", `${Math.ceil(largerBytes / MEBIBYTE)}mb`),
     });
   }

@@ -12,7 +12,7 @@ const GAUGES: readonly Row[] = [
   ["maxDiskBytes", "limit_bytes", "The maxdisk setting; 0 means that no values move to disk."],
   ["hotBytes", "hot_bytes", "Memory used by keys, their index and the values that are not cold."],
   ["coldBytes", "cold_bytes", "Total length of the cold values, which maxdisk limits."],
-  ["coldKeys", "cold_keys", "Keys whose value is cold."],
+  ["coldKeys", "cold_keys", "The number of cold values and pages."],
   ["diskBytes", "disk_bytes", "Size of this node's segment files."],
   [
     "reclaimableBytes",
@@ -25,7 +25,7 @@ const GAUGES: readonly Row[] = [
   [
     "isExhausted",
     "exhausted",
-    "1 while no more values can move to disk, because maxdisk is reached or none is eligible.",
+    "1 while tiering is on but can free no memory, because maxdisk is reached or no value is eligible, and no key can be evicted.",
   ],
 ];
 

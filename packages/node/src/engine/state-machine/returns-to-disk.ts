@@ -5,7 +5,7 @@
 import { COLD_VALUE_BYTES_MIN, type Keyspace } from "@ferrite/storage";
 import { withDatabase } from "../commands/arguments/database.ts";
 import { BatchKind, CEILING_UNIT_BYTES, type BatchReader } from "./batch.ts";
-import { maxMemoryOf } from "./budget/memory-ceiling.ts";
+import { dataBytesBelow, maxMemoryOf } from "./budget/memory-ceiling.ts";
 import { SEGMENT_BYTES_MAX, SEGMENT_BYTES_MIN } from "./spills.ts";
 
 /** A segment has about the size that the leader would choose, which is a 64th of `maxmemory`. */
@@ -15,24 +15,35 @@ const ALL_PAGES = { from: 0, to: Infinity };
 const GROWTH_FACTOR_MAX = 4;
 
 /**
- * The size of the data above which values return to disk. A batch's ceiling is rounded down, so the result is up to 16 MiB above
- * `maxmemory`, and the ends of a queue can stay in memory while it is drained. No client uses a hash when its fields expire.
+ * The size of the data above which values return to disk. A batch's ceiling is rounded down to 16 MiB. While the leader can make room,
+ * the result is rounded up again, so that the ends of a queue stay in memory while it is drained. Otherwise it leaves room for other writes.
  */
-function dataBytesMax({ kind, memoryCeilingBytes }: BatchReader): number {
-  return kind === BatchKind.Expiry ? 0 : maxMemoryOf(memoryCeilingBytes + CEILING_UNIT_BYTES);
+function dataBytesMax({ kind, memoryCeilingBytes }: BatchReader, canMove: boolean): number {
+  // No client uses a hash when its fields expire.
+  if (kind === BatchKind.Expiry) return 0;
+  return canMove
+    ? maxMemoryOf(memoryCeilingBytes + CEILING_UNIT_BYTES)
+    : dataBytesBelow(memoryCeilingBytes);
+}
+
+interface ReturningState {
+  readonly keyspace: Keyspace;
+  readonly settings: { readonly current: { readonly maxDiskBytes: number } };
 }
 
 /** Called after each record, and at the end of an entry. The quota does not apply, because these values have just counted towards it. */
-export function returnToDisk(keyspace: Keyspace, batch: BatchReader): void {
-  if (keyspace.cold.returns.warmed.size > 0) returnWarmed(keyspace, batch);
+export function returnToDisk(state: ReturningState, batch: BatchReader): void {
+  if (state.keyspace.cold.returns.warmed.size > 0) returnWarmed(state, batch);
 }
 
-function returnWarmed(keyspace: Keyspace, batch: BatchReader): void {
+function returnWarmed({ keyspace, settings }: ReturningState, batch: BatchReader): void {
   const { cold, sizes } = keyspace;
   const names = [...cold.returns.warmed.values()];
   cold.returns.warmed.clear();
   const { totalBytes } = sizes;
-  cold.returns.areGoingBack = cold.movesPages && totalBytes > dataBytesMax(batch);
+  const { isExhausted, liveBytes } = cold.segments;
+  const canMove = !isExhausted && liveBytes < settings.current.maxDiskBytes;
+  cold.returns.areGoingBack = cold.movesPages && totalBytes > dataBytesMax(batch, canMove);
   if (!cold.returns.areGoingBack) return;
   const segmentBytes = Math.min(
     Math.max(Math.floor(totalBytes * SEGMENT_PART), SEGMENT_BYTES_MIN),

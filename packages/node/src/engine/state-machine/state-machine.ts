@@ -260,7 +260,7 @@ export class StateMachine {
       this.#lookahead.clear();
       if (!isDone) return;
       this.#begun = null;
-      returnToDisk(this.keyspace, this.#reader);
+      returnToDisk(this, this.#reader);
       if (this.changes.changedKeys !== null) this.#spillChanged(true);
       const expired = this.changes.takeExpiredCount();
       if (expired > 0) listener.expired(expired);
@@ -407,7 +407,7 @@ export class StateMachine {
       begun.ran++;
       this.changes.feed?.endRequest();
       if (this.#context.audience.awaitsMessage) this.#context.audience.report(listener, place.node);
-      returnToDisk(this.keyspace, reader);
+      returnToDisk(this, reader);
       if (this.changes.changedKeys !== null) this.#spillChanged(false);
       this.#observer?.commandFinished(begun.ran);
       const joined = waiting.takeJoined();

@@ -10,8 +10,9 @@ import type { BegunEntry } from "./begun-entry.ts";
 import { readCommandRecord } from "./command-record.ts";
 import type { CommandsInApply } from "./commands-in-apply.ts";
 import { isInternalWrite } from "./internal-writes.ts";
+import { announceMembers } from "./named-members.ts";
 import { mayReadCold } from "./needed-values.ts";
-import { isTransaction } from "./transaction-record.ts";
+import { isTransaction, TransactionReader } from "./transaction-record.ts";
 import type { WriteLookup } from "./write-client.ts";
 
 /** The records that one wait looks ahead. */
@@ -28,29 +29,30 @@ export interface WriteRehearsalParts {
 }
 
 const reader = new BatchReader();
+const transaction = new TransactionReader();
 
 /** `data` is that of the entry, which has paused before its next record. */
 export function rehearseLaterWrites(
-  { atomic, commands, lookup, context }: WriteRehearsalParts,
+  parts: WriteRehearsalParts,
   begun: BegunEntry,
   data: Uint8Array,
   listener: ApplyListener,
 ): void {
+  const { atomic, commands, lookup, context } = parts;
   const { keyspace, argv } = context;
-  if (begun.ran < begun.rehearsed || keyspace.cold.pages.count === 0) return;
+  if (keyspace.cold.pages.count === 0) return;
+  reader.open(data);
+  for (let count = 0; count <= begun.ran; count++) reader.next();
+  atomic.rehearse(context, () => announceRecord(parts));
+  keyspace.database = 0;
+  if (begun.ran < begun.rehearsed) return;
   begun.rehearsed = begun.ran + 1 + REHEARSED_RECORDS_MAX;
   // The real run reports a defect.
   const muted = { ...listener, commandThrew: () => undefined };
   context.nowMs = begun.place.timeMs;
-  reader.open(data);
-  for (let count = 0; count < begun.rehearsed && reader.next(); count++) {
+  for (let count = begun.ran + 1; count < begun.rehearsed && reader.next(); count++) {
     const { buffer, recordStart: start, recordEnd: end } = reader;
-    if (
-      count <= begun.ran ||
-      isInternalWrite(buffer, start, end) ||
-      isTransaction(buffer, start, end)
-    )
-      continue;
+    if (isInternalWrite(buffer, start, end) || isTransaction(buffer, start, end)) continue;
     if (!readCommandRecord(buffer, context.takeMarks(buffer, start, end), end, argv)) continue;
     const command = lookup.lookupWrite(argv);
     if (command === null || !RANDOMLY_ACCESSED.has(command.group)) continue;
@@ -60,4 +62,22 @@ export function rehearseLaterWrites(
     atomic.rehearse(context, () => commands.runWrite(command, context, muted, undefined, reader));
   }
   keyspace.database = 0;
+}
+
+/** Announces the members that the reader's record names, which is the one that has been interrupted. */
+function announceRecord({ lookup, context }: WriteRehearsalParts): void {
+  const { keyspace, argv } = context;
+  const { buffer, recordStart: start, recordEnd: end } = reader;
+  const announce = (): void => {
+    const command = lookup.lookup(argv);
+    if (command !== null) announceMembers(keyspace, command, argv);
+  };
+  if (isInternalWrite(buffer, start, end)) return;
+  if (transaction.open(buffer, start, end)) {
+    keyspace.database = transaction.database;
+    while (transaction.nextCommand(argv)) announce();
+  } else if (readCommandRecord(buffer, context.takeMarks(buffer, start, end), end, argv)) {
+    keyspace.database = context.database;
+    announce();
+  }
 }

@@ -68,6 +68,13 @@ class Twins {
 const LONG_LIST = script(`for i = 1, 20000 do redis.call('RPUSH', 'list', i .. '${LONG}') end`);
 const LARGE_HASH = script(`for i = 1, 2000 do redis.call('HSET', 'hash', i, '${LONG}') end`);
 
+function withCollections(): Twins {
+  const add = `redis.call('SADD', 'set', m) redis.call('ZADD', 'zset', i * 7919 % 2000, m)`;
+  const members = script(`for i = 1, 2000 do local m = i .. '${LONG}' ${add} end`);
+  const fill = [LARGE_HASH, members, `RPUSH short ${LONG} ${LONG}`];
+  return new Twins(fill, ["hash", "set", "zset", "short"]);
+}
+
 describe("apply pauses for the disk", () => {
   it("in a plain write, a transaction and an import", () => {
     const twins = new Twins(
@@ -164,6 +171,41 @@ describe("read-ahead", () => {
     };
     expect(twins.apply(script(text))).toBe(":0\r\n");
     expect(counts[1] - counts[0]).toBe(FRUITLESS_COMMANDS_MAX + 1);
+  });
+
+  it.each([
+    "local c = '0' repeat c = redis.call('HSCAN', 'hash', c)[1] until c == '0'",
+    "local c = '0' repeat c = redis.call('SSCAN', 'set', c)[1] until c == '0'",
+    "while redis.call('LPOP', 'short') do end",
+    "while redis.call('ZCARD', 'zset') > 0 do redis.call('ZPOPMIN', 'zset') end",
+  ])("ends a discarded run that lacks the same page again and again: %s", (loop) => {
+    const twins = withCollections();
+    const { cold } = twins.waiting.machine.keyspace;
+    let reads = 0;
+    const readAt = cold.segments.readAt.bind(cold.segments);
+    cold.segments.readAt = (place) => (reads++, readAt(place));
+    const first = "redis.call('RPUSH', 'short2', 1) redis.call('LPOP', 'short2')";
+    expect(twins.apply(script(`${first} ${loop} return 1`))).toBe(":1\r\n");
+    expect(reads).toBeLessThan(50_000);
+    expect(twins.counts[1]).toBe(0);
+  });
+
+  const members = names(2000, (at) => `${at}${LONG}`);
+  const fields = names(2000, String);
+  it.each([
+    ["HDEL", `HDEL hash ${fields.join(" ")}`],
+    ["HSET", `HSET hash ${fields.join(" v ")} v`],
+    ["HEXPIRE", `HEXPIRE hash 100 FIELDS 2000 ${fields.join(" ")}`],
+    ["SREM", `SREM set ${members.join(" ")}`],
+    ["ZREM", `ZREM zset ${members.toReversed().join(" ")}`],
+    ["a transaction", transaction(...fields.map((field) => `HDEL hash ${field}`))],
+    ["a script", script("for i = 1, 2000 do redis.call('HDEL', 'hash', i) end")],
+    ["COPY", "COPY hash copy"],
+  ])("lets %s wait a few times for all pages of a collection", (_name, record) => {
+    const twins = withCollections();
+    expect(twins.apply(record)).not.toMatch(/^-ERR/);
+    expect(twins.counts[0]).toBeLessThan(5);
+    expect(twins.counts[1]).toBe(0);
   });
 
   it("lets SORT wait once for all keys of a pattern", () => {

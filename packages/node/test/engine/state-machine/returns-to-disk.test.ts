@@ -6,9 +6,9 @@ import { spillChanged } from "../../../src/engine/state-machine/spills.ts";
 import { ColdMachine, transaction } from "./cold-machine.ts";
 
 const MIB = 1024 * 1024;
-const MAX_MEMORY_BYTES = 15 * MIB;
-/** The limit in apply is `maxmemory`, rounded up to 16 MiB. */
-const LIMIT_BYTES = 16 * MIB;
+const MAX_MEMORY_BYTES = 16 * MIB;
+/** Without room in the quota, the limit in apply is a sixteenth below `maxmemory`. */
+const LIMIT_BYTES = 15 * MIB;
 const KEYS = Array.from({ length: 20 }, (_, at) => `k${at}`);
 const LONG = "x".repeat(3000);
 
@@ -93,6 +93,13 @@ it("values stay in memory until the limit is reached", () => {
   const { keyspace } = cold.machine;
   expect(keyspace.sizes.totalBytes).toBeGreaterThan(LIMIT_BYTES - 4000);
   expect(keyspace.sizes.totalBytes).toBeLessThanOrEqual(LIMIT_BYTES);
+});
+
+it("values stay in memory beyond the limit while the leader can move others", () => {
+  const cold = coldMachine(session, -MIB);
+  cold.machine.settings.change(["maxdisk", String(MIB)]);
+  cold.apply(KEYS.map((key) => `HDEL ${key} a`));
+  expect(cold.machine.keyspace.cold.segments.count).toBe(0);
 });
 
 it("a cold queue can be drained at the limit", () => {

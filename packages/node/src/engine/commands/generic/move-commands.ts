@@ -103,6 +103,7 @@ export const copy: WriteCommand = write("copy", "generic", {
     const isCopied = withDatabase(keyspace, options.database, () => {
       if (source === 0 || (!options.replace && findKey(context, 2) !== 0)) return false;
       const to = { buffer: argv.buffer, start: argv.starts[2], end: argv.ends[2] };
+      keyspace.cold.forEachPlace(source, (place) => keyspace.cold.segments.expect(place));
       keyspace.copyTo(source, to, nowMs);
       context.changed(2, KeyEvent.Generic, "copy_to");
       return true;

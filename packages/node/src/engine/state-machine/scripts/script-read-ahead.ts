@@ -7,11 +7,14 @@ import type { RunnableCommand } from "../../commands/command.ts";
 import { AWAITED_VALUES } from "../../commands/views/cold-keys.ts";
 import type { LuaValue } from "../../lua/index.ts";
 import type { Argv } from "../../resp/argv.ts";
+import { announceMembers } from "../named-members.ts";
 import { forEachColdKey } from "../needed-values.ts";
 import type { LuaReply } from "./lua-reply.ts";
 
-/** A discarded run ends after this many commands in a row that lack nothing, because a wrong reply may keep it in a loop. */
+/** A discarded run ends after this many commands in a row that lack nothing new, because a wrong reply may keep it in a loop. */
 export const FRUITLESS_COMMANDS_MAX = 1024;
+/** A command that lacks a value again counts as this many, because its made-up reply often leads to the same command. */
+export const REPEATED_MISS_COMMANDS = 32;
 /** When scripts read cold keys with consecutive numbers, as job queues do, up to this many further ones are read into the cache. */
 export const NUMBERED_KEYS_AHEAD = 128;
 /** The number of key prefixes whose numbers are followed. */
@@ -27,6 +30,10 @@ export class ScriptReadAhead {
   /** By database and prefix, the number that was read last, and the highest that was read ahead. */
   readonly #sequences = new Map<string, { last: number; aheadTo: number }>();
   #fruitless = 0;
+  /** The values that the run has missed, by segment and offset. */
+  readonly #missed = new Set<string>();
+  /** The last run has missed a value, so this one probably repeats it. */
+  #isRepeated = false;
 
   constructor(keyspace: KeyspaceApi, answer: LuaReply) {
     this.#keyspace = keyspace;
@@ -44,6 +51,7 @@ export class ScriptReadAhead {
         this.#follow(argv.latin1(index));
       for (const place of places) if (cold.segments.expect(place)) lacking ??= place;
     });
+    if (this.#isRepeated) lacking ??= announceMembers(this.#keyspace, command, argv);
     // A write that is interrupted leaves the keyspace unusable until the rollback.
     let mayContinue = true;
     try {
@@ -53,7 +61,10 @@ export class ScriptReadAhead {
     } catch (error) {
       if (error !== AWAITED_VALUES) throw error;
       this.hasMissed = true;
-      this.#fruitless = 0;
+      const { segmentId, offsetBytes } = cold.segments.lastRead!;
+      const isNew = this.#missed.size < this.#missed.add(`${segmentId} ${offsetBytes}`).size;
+      this.#fruitless = isNew ? 0 : this.#fruitless + REPEATED_MISS_COMMANDS;
+      if (this.#fruitless > FRUITLESS_COMMANDS_MAX) throw error;
       if (!mayContinue || !this.#lastReplies.has(command)) throw error;
       answer.value = this.#lastReplies.get(command);
       answer.errorText = null;
@@ -65,6 +76,8 @@ export class ScriptReadAhead {
 
   /** The script has ended. */
   end(): void {
+    this.#isRepeated = this.hasMissed;
+    if (this.hasMissed) this.#missed.clear();
     this.hasMissed = false;
     this.#lastReplies.clear();
   }

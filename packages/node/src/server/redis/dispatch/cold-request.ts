@@ -14,6 +14,7 @@ import { Argv } from "../../../engine/resp/argv.ts";
 import { RespReply } from "../../../engine/resp/encoder.ts";
 import { readCommand } from "../../../engine/state-machine/command-record.ts";
 import { isColdUnreadable } from "../../../engine/state-machine/errors.ts";
+import { announceMembers } from "../../../engine/state-machine/named-members.ts";
 import { mayReadCold } from "../../../engine/state-machine/needed-values.ts";
 import { TransactionReader } from "../../../engine/state-machine/transaction-record.ts";
 import type { ClientStream } from "../client/client-stream.ts";
@@ -110,6 +111,7 @@ export class ColdRequests {
         const command = client.lastCommand as RunnableCommand;
         this.#wait.resume();
         for (const place of this.#named(command, argv)) this.#segments.expect(place);
+        this.#announceMembers(command, argv, client.database);
         this.#readAhead(argv.buffer, end);
         this.#wait.end();
         const resume = client.holdRequest();
@@ -175,6 +177,11 @@ export class ColdRequests {
     return DEFERRED;
   }
 
+  #announceMembers(command: RunnableCommand, argv: Argv, database: number): void {
+    const { keyspace } = this.#parts.client.host.view.replica;
+    withDatabase(keyspace, database, () => announceMembers(keyspace, command, argv));
+  }
+
   #touch(place: ColdPlace): void {
     try {
       this.#segments.readAt(place);
@@ -233,6 +240,7 @@ export class ColdRequests {
       commandThrew(client, command, error);
     }
     this.#wait.readOnward();
+    if (this.#wait.hasMissed) this.#announceMembers(command, argv, database);
     rehearsalReply.discard();
     lookups.hits = hits;
     lookups.misses = misses;
