@@ -5,7 +5,7 @@ import { AWAITED_VALUES, type DiskWait } from "../commands/views/cold-keys.ts";
 import { LEVEL_0_4 } from "../feature-level.ts";
 import type { ShardState } from "../shards/shard-state.ts";
 import type { ApplyContext } from "./apply-context.ts";
-import { isColdUnreadable, ownMemoryError, ReplicaError } from "./errors.ts";
+import { isColdUnreadable, NOT_LOADED, ownMemoryError, ReplicaError } from "./errors.ts";
 import type { KeyChanges } from "./key-changes.ts";
 
 const UNDONE = " (all changes of the request were undone)";
@@ -36,7 +36,7 @@ export interface AtomicRequestsParts {
   readonly members: { readonly level: number };
 }
 
-const NOT_IN_MEMORY = new ValueAwaited(null, ownMemoryError("a request", AWAITED_VALUES)!);
+const NOT_IN_MEMORY = new ValueAwaited(null, NOT_LOADED);
 
 export class AtomicRequests {
   /** See `ApplyListener.diskWait`. */

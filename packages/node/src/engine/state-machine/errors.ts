@@ -30,7 +30,9 @@ export class ReplicaError extends Error {
   }
 }
 
-const NOT_LOADED = new ReplicaError("OWN_DISK", AWAITED_VALUES.message, { cause: AWAITED_VALUES });
+export const NOT_LOADED: ReplicaError = new ReplicaError("OWN_DISK", AWAITED_VALUES.message, {
+  cause: AWAITED_VALUES,
+});
 
 /** Node.js and V8 throw RangeError both for an invalid offset or size, matched here, and when memory or the stack runs out. */
 const WRONG_NUMBER_CODES: ReadonlySet<unknown> = new Set([

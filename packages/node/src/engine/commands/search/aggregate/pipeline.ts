@@ -30,7 +30,7 @@ const STEP_NS = 50;
 const NUMBER_TEXT_NS = 2000;
 /** The costs of parsing and compiling one byte of an expression. */
 const EXPRESSION_BYTE_NS = 1000;
-const EXPRESSION_BYTE_BYTES = 256;
+const EXPRESSION_BYTE_BYTES = 384;
 
 interface Stage {
   /** Each returns false to drop the row. */
