@@ -29,6 +29,7 @@ export interface Batch {
 export class PendingKeys {
   /** The cold pages with which the last chunk's collection goes on. A chunk cannot be undone, so they are loaded before it. */
   nextPages: readonly ColdPlace[] = [];
+  #preparedName: string | null = null;
   readonly #machine: Pick<StateMachine, "keyspace" | "expiryTimeMs">;
   readonly #recordBytesMax: number;
   readonly #exportOptions: ExportOptions;
@@ -90,6 +91,7 @@ export class PendingKeys {
       const record = this.#wholeRecord(key, ref);
       if (record === null && ref === 0) return this.#tooLarge(key);
       if (record === null) {
+        if (this.#awaitsFirstPages(name, ref)) return false;
         const chunk = this.#addChunk(batch, name, key, ref);
         if ((batch.records.at(-1)?.length ?? 0) > this.#recordBytesMax) return this.#tooLarge(key);
         // A value that keeps changing must not hold back the batch.
@@ -123,6 +125,19 @@ export class PendingKeys {
     return record !== null && record.length <= this.#recordBytesMax ? record : null;
   }
 
+  /** Before the first chunk of a collection, this sets `nextPages` once. */
+  #awaitsFirstPages(name: string, ref: EntryRef): boolean {
+    if (this.#exports.has(name) || this.#preparedName === name) return false;
+    this.#preparedName = name;
+    const places: ColdPlace[] = [];
+    let bytes = 0;
+    this.#machine.keyspace.cold.pages.forEachPlace(ref, (place) => {
+      if ((bytes += place.lengthBytes) <= 2 * this.#exportOptions.chunkBytes) places.push(place);
+    });
+    this.nextPages = places;
+    return places.length > 0;
+  }
+
   #addChunk(batch: Batch, name: string, key: Buffer, ref: EntryRef): Chunk {
     const { keyspace } = this.#machine;
     if (this.#exports.get(name)?.suits(ref) !== true) {
@@ -130,13 +145,13 @@ export class PendingKeys {
       this.#exports.set(name, keyspace.largeValues.beginExport(ref, this.#exportOptions));
     }
     const finishes = this.#finishes || this.#finishesEarly(name, ref);
-    const { segments, pages } = keyspace.cold;
-    segments.lastRead = null;
     const chunk = this.#exports.get(name)!.nextChunk(ref, finishes);
-    const last = segments.lastRead as ColdPlace | null;
-    const aheadBytes = 2 * this.#exportOptions.chunkBytes;
-    this.nextPages =
-      last === null || chunk.endsPass ? [] : [last, ...pages.placesAfter(last, aheadBytes)];
+    const { position } = chunk;
+    const { pages } = keyspace.cold;
+    if (position !== undefined && pages.count > 0) {
+      const further = pages.placesBeyond(position, 2 * this.#exportOptions.chunkBytes);
+      this.nextPages = [pages.placeOf(position.leafId) ?? [], further].flat();
+    }
     if (chunk.steps.length > 0) {
       batch.records.push(recordOf(key, CHUNK, keyspace.expireAtMs(ref), chunk.steps));
       batch.costBytes += Math.max(batch.records.at(-1)!.length, chunk.costBytes);

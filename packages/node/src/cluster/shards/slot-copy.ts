@@ -205,13 +205,11 @@ export class SlotCopy {
     const done = (): void => resume?.();
     const load =
       cold.loadKeys(this.#pending.nextNames(cold), false, done) ??
-      (pages.length > 1 && pages.some((page) => cold.lacks(page))
-        ? cold.tier.loader.load(pages, false, done)
-        : null);
+      (pages.length > 0 ? cold.tier.loader.load(pages, false, done) : null);
     if (load === null) return null;
     this.#load = load;
     earlier?.release();
-    yield* wait<void>((done) => (resume = done));
+    if (!load.isDone) yield* wait<void>((done) => (resume = done));
     return load.error === null ? null : `ERR a value cannot be moved: ${load.error.message}`;
   }
 

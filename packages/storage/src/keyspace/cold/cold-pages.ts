@@ -9,7 +9,7 @@ import { HASH_END } from "../entries/hash.ts";
 import type { EntryRef } from "../entries/ports.ts";
 import { walkLeaves, walkOnward } from "../pages/leaf-walks.ts";
 import { readPageId } from "../pages/page-id.ts";
-import type { Pages } from "../pages/pages.ts";
+import type { Pages, WalkPosition } from "../pages/pages.ts";
 import { TreeRoot } from "../pages/tree-root.ts";
 import type { CollectionEntries } from "../values/collection-entries.ts";
 import type { Collections } from "../values/collections.ts";
@@ -143,11 +143,17 @@ export class ColdPages {
    */
   placesAfter(missed: ColdPlace, bytesMax: number): ColdPlace[] {
     const pages = this.#pages;
-    const places: ColdPlace[] = [];
     const last = pages.lastColdLeaf && this.placeOf(pages.lastColdLeaf.leafId);
     if (last?.segmentId !== missed.segmentId || last.offsetBytes !== missed.offsetBytes) return [];
+    return this.placesBeyond(pages.lastColdLeaf!, bytesMax);
+  }
+
+  /** The cold leaves among the `bytesMax` that follow a position. */
+  placesBeyond(position: WalkPosition, bytesMax: number): ColdPlace[] {
+    const pages = this.#pages;
+    const places: ColdPlace[] = [];
     let bytes = 0;
-    walkOnward(pages, pages.lastColdLeaf!, (id) => {
+    walkOnward(pages, position, (id) => {
       bytes += pages.live.store.entries.valueLength(pages.find(id));
       if (bytes > bytesMax) return false;
       const place = this.placeOf(id);

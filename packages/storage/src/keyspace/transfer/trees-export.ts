@@ -5,6 +5,7 @@
  */
 import { HAS_PAGES } from "../entries/live-entries.ts";
 import type { ByteRange, EntryRef } from "../entries/ports.ts";
+import type { WalkPosition } from "../pages/pages.ts";
 import { TreeCursor } from "../pages/tree-cursor.ts";
 import { TreeRoot } from "../pages/tree-root.ts";
 import type { TreeWatcher } from "../pages/tree-watcher.ts";
@@ -40,6 +41,7 @@ export class TreesExport implements ValueExport {
   readonly #cursors = new Map<TreePlace, TreeCursor>();
   #steps: Buffer[];
   #costBytes = 0;
+  #position: WalkPosition | undefined;
   /** A step that is longer than a chunk, or what is left of it. No other step is made until it is sent. */
   #longStep: Buffer | null = null;
   /** The elements that the current pass has yet to send. A pass sends as many as were waiting when it began. */
@@ -91,7 +93,15 @@ export class TreesExport implements ValueExport {
     }
     const endsPass = this.#longStep === null && this.#passLeft <= 0;
     const costBytes = this.#costBytes;
-    const chunk = { steps, costBytes, endsPass, isCurrent, isIdle: costBytes === 0 };
+    const chunk = {
+      steps,
+      costBytes,
+      endsPass,
+      isCurrent,
+      isIdle: costBytes === 0,
+      position: this.#position,
+    };
+    this.#position = undefined;
     this.#steps = [];
     this.#costBytes = 0;
     return chunk;
@@ -151,7 +161,12 @@ export class TreesExport implements ValueExport {
       tree.changes = this.#newChanges(tree, root);
       sink.add(StepKind.Clear, {}, 1);
     }
-    tree.changes!.send(this.#cursorOf(tree.place), sink);
+    const cursor = this.#cursorOf(tree.place);
+    tree.changes!.send(cursor, sink);
+    const { leafId, ids } = cursor.at;
+    // The cursor has not moved if the tree had only deletions to send, so its path may be shorter than the tree.
+    const height = Math.min(root.height, ids.length - 1);
+    if (sink.filled >= 1) this.#position = { leafId, ids, height, isBackward: false };
     return tree.changes!.backlog === 0;
   }
 

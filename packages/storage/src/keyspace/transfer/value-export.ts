@@ -1,5 +1,6 @@
 /** The sender's side of copying a large value that may change meanwhile. See "Large values in chunks" in packages/storage/DESIGN.md. */
 import type { EntryRef } from "../entries/ports.ts";
+import type { WalkPosition } from "../pages/pages.ts";
 
 export interface ExportOptions {
   /** A chunk has about this many bytes, and at most twice as many plus 256. */
@@ -11,6 +12,8 @@ export interface ExportOptions {
 }
 
 export interface Chunk {
+  /** The leaf of a collection at which the chunk has ended. It is valid until the keyspace changes. */
+  readonly position?: WalkPosition | undefined;
   /** Encoded operations that the receiver applies to its copy, in order (steps.ts). May be empty. */
   readonly steps: readonly Buffer[];
   /** The receiver's cost of storing the chunk, expressed as an equivalent number of plain bytes. */
