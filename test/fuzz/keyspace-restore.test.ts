@@ -191,7 +191,12 @@ function withoutValues(keyspace: Keyspace): Subject {
       return keyspace.usedBytes;
     },
     checkInvariants: () => keyspace.checkInvariants(),
-    forEach: (nowMs, visit) => keyspace.forEach(nowMs, visit),
+    // A changed header may put a key into another database.
+    forEach: (nowMs, visit) => {
+      let cursor = 0n;
+      do cursor = keyspace.scanAll(cursor, 100, nowMs, visit);
+      while (cursor !== 0n);
+    },
   };
 }
 
