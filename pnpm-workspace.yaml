@@ -18,10 +18,25 @@ publicHoistPattern:
 # Exact versions only: an upgrade is a commit that somebody reads.
 savePrefix: ""
 
-# No dependency may run code at install time. A name goes here with its reason or not at all.
-onlyBuiltDependencies: []
-# msgpackr's optional native decoder. We import msgpackr by the door that loads JavaScript only, so it is never run.
-ignoredBuiltDependencies:
-  - msgpackr-extract
+# Nothing runs code at install time: neither a dependency nor our own `prepare`, which is for installs from git.
+ignoreScripts: true
 
 strictPeerDependencies: true
+
+# pnpm refuses releases that are less than a day old. These were that new when they were pinned.
+minimumReleaseAgeExclude:
+  - "@aws-sdk/core@3.982.7"
+  - "@aws-sdk/credential-provider-env@3.972.97"
+  - "@aws-sdk/credential-provider-http@3.973.7"
+  - "@aws-sdk/credential-provider-ini@3.974.8"
+  - "@aws-sdk/credential-provider-login@3.973.7"
+  - "@aws-sdk/credential-provider-node@3.973.8"
+  - "@aws-sdk/credential-provider-process@3.972.97"
+  - "@aws-sdk/credential-provider-sso@3.974.7"
+  - "@aws-sdk/credential-provider-web-identity@3.973.7"
+  - "@aws-sdk/nested-clients@3.998.15"
+  - "@aws-sdk/signature-v4-multi-region@3.996.58"
+  - "@aws-sdk/token-providers@3.1204.0"
+  - "@aws-sdk/types@3.975.5"
+  - "@aws-sdk/xml-builder@3.972.49"
+  - zod@4.7.4

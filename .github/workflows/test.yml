@@ -21,7 +21,7 @@ jobs:
     # Debian 12 has the redis-server 7.0 that import and export are tested with. Some tests create network
     # and mount namespaces, which needs a privileged container.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     timeout-minutes: 120
     steps:

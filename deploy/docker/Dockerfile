@@ -3,7 +3,7 @@
 #   docker build -f deploy/docker/Dockerfile -t ferrite:0.4.0 .
 #
 # Any base image with npm, Node.js 20 or newer and glibc works: the build replaces an unsuitable Node.js with the tested one.
-ARG BUILD_IMAGE=docker.io/library/node:24-bookworm-slim
+ARG BUILD_IMAGE=docker.io/library/node:26-bookworm-slim
 
 FROM ${BUILD_IMAGE} AS build
 WORKDIR /src

@@ -9,9 +9,7 @@
 var existsSync = require("fs").existsSync;
 var path = require("path");
 
-/** The first that loads ES modules as our dependencies expect it. */
-var MAJOR_MIN = 22;
-var MINOR_MIN = 12;
+var MAJOR_MIN = 26;
 /** The first that can download a newer one. */
 var DOWNLOAD_MAJOR_MIN = 20;
 
@@ -26,8 +24,8 @@ var program = path.join(__dirname, "../../dist/cli/bin.js");
 
 if (version[0] < DOWNLOAD_MAJOR_MIN) {
   refuse([
-    "this is Node.js " + process.versions.node + "; Ferrite needs 22.12 or newer.",
-    "Install one from https://nodejs.org, or with the version manager you use (`nvm install 24`), and run this again.",
+    "this is Node.js " + process.versions.node + "; Ferrite needs 26 or newer.",
+    "Install one from https://nodejs.org, or with the version manager you use (`nvm install 26`), and run this again.",
   ]);
 } else if (!existsSync(program)) {
   refuse([
@@ -36,7 +34,7 @@ if (version[0] < DOWNLOAD_MAJOR_MIN) {
     "Allow them for this package and install it again: with npm `--ignore-scripts=false`, with pnpm",
     "`--allow-build=...`, as its own message says.",
   ]);
-} else if (version[0] < MAJOR_MIN || (version[0] === MAJOR_MIN && version[1] < MINOR_MIN)) {
+} else if (version[0] < MAJOR_MIN) {
   void import("./runtime.mjs");
 } else {
   // By its address, which no tool follows: to check this file is not to check the whole product, compiled.

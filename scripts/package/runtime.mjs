@@ -19,7 +19,7 @@ try {
   });
 } catch (error) {
   progress(/** @type {Error} */ (error).message);
-  progress("Node.js 22.12 or newer runs Ferrite without a download.");
+  progress("Node.js 26 or newer runs Ferrite without a download.");
   process.exitCode = 1;
 }
 

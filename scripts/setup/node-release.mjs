@@ -8,21 +8,12 @@ import { join } from "node:path";
  */
 
 /**
- * Can this release run the project? 22.18 is the first of its line that runs TypeScript files
- * without a flag (our scripts are such files); 24.18 to 24.21 were measured with ciphers 4 to 8
- * times slower; the test runner supports no odd-numbered lines.
- * @param {string} version such as "22.23.3"
+ * Whether this release can build and run the project.
+ * @param {string} version such as "26.15.1"
  * @returns {boolean}
  */
 export function isUsableRelease(version) {
-  const [major = 0, minor = 0] = version.split(".").map(Number);
-  if (major === 22) {
-    return minor >= 18;
-  }
-  if (major === 24) {
-    return minor < 18 || minor > 21;
-  }
-  return major >= 26;
+  return Number(version.split(".")[0]) >= 26;
 }
 
 /**

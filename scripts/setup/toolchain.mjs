@@ -38,7 +38,7 @@ export async function bringToolchain(root) {
   const packageName = packagedNodeName(root);
   if (!ownNodeServes && packageName === null) {
     throw new SetupError(
-      `Ferrite needs Node.js 22.18 or newer (not 24.18 to 24.21); this is ${process.versions.node}, ` +
+      `Ferrite needs Node.js 26 or newer; this is ${process.versions.node}, ` +
         `and there is no packaged Node.js for ${process.platform}-${process.arch}. ` +
         `Please install Node.js ${nodeVersion} and run this again.`,
     );
@@ -47,11 +47,11 @@ export async function bringToolchain(root) {
     node: ownNodeServes
       ? process.execPath
       : installedTool(root, /** @type {string} */ (packageName), nodeVersion, "bin/node"),
-    pnpm: installedTool(root, "pnpm", pnpmVersion, "bin/pnpm.cjs"),
+    pnpm: installedTool(root, "pnpm", pnpmVersion, "bin/pnpm.mjs"),
   });
   let found = find();
   if (found.node === null || found.pnpm === null) {
-    await installToolchain(root, ownNodeServes);
+    await installToolchain(root);
     found = find();
   }
   if (found.node === null || found.pnpm === null) {
@@ -62,20 +62,15 @@ export async function bringToolchain(root) {
 }
 
 /**
+ * Installs Node.js even if the machine's own serves, because npm cannot omit it without omitting pnpm's binary.
  * @param {string} root
- * @param {boolean} ownNodeServes
  * @returns {Promise<void>}
  */
-async function installToolchain(root, ownNodeServes) {
+async function installToolchain(root) {
   const { nodeVersion, pnpmVersion } = toolchainVersions(root);
-  const what = ownNodeServes
-    ? `installing pnpm ${pnpmVersion}`
-    : `installing Node.js ${nodeVersion} and pnpm ${pnpmVersion}`;
+  const what = `installing Node.js ${nodeVersion} and pnpm ${pnpmVersion}`;
   progress(`${what} (once, from the npm registry)`);
   const args = ["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"];
-  if (ownNodeServes) {
-    args.push("--omit=optional");
-  }
   const npm = findNpm();
   const folder = join(root, "toolchain");
   // `npm start` exports its own package's folder, which npm would otherwise install into.

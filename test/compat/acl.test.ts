@@ -113,7 +113,7 @@ describe.skipIf(missing !== null)("Access control is as in redis-server", () => 
     const explained = new Map<string, number>();
     const runner = new ScenarioRunner(redis.target, node);
     await fc.assert(
-      fc.asyncProperty(stories, async (scenario) => {
+      fc.property(stories, async (scenario) => {
         const result = await runner.run(scenario);
         compared += result.compared;
         denied += result.denied;

@@ -32,7 +32,7 @@ export class RedisKeyEvents {
   private constructor(asker: Session, socket: Socket) {
     this.#asker = asker;
     this.#socket = socket;
-    socket.on("data", (bytes) => {
+    socket.on("data", (bytes: Buffer) => {
       this.#received.push(bytes);
       this.#onData();
     });

@@ -37,7 +37,7 @@ class SocketSession implements Session {
 
   constructor(socket: Socket) {
     this.#socket = socket;
-    socket.on("data", (bytes) => {
+    socket.on("data", (bytes: Buffer) => {
       this.#received = Buffer.concat([this.#received, bytes]);
       this.#onData();
     });

@@ -76,9 +76,9 @@ function judge(pieces: readonly Buffer[], read: Read): { problem: string | null;
 
 describe("Frames between nodes", () => {
   let samples: Buffer[];
-  beforeAll(() => {
+  beforeAll(async () => {
     announceSeed("peer frames");
-    const payloads = fc.sample(anyPayload, { numRuns: 300, seed: fuzzSeed | 0 });
+    const payloads = await fc.sample(anyPayload, { numRuns: 300, seed: fuzzSeed | 0 });
     samples = payloads.map((payload, at) => encode(payload, 1000 + at));
   });
 

@@ -53,7 +53,7 @@ const COUNTER = "counted";
 const MEBIBYTE = 1024 ** 2;
 const RSS_GROWTH_BYTES_MAX = 200 * MEBIBYTE;
 
-describe("A node that is sent broken frames by a holder of a right certificate", () => {
+describe("A node that is sent broken frames by a holder of a right certificate", async () => {
   let cluster: TestCluster;
   let genesis: Genesis;
   let ownId: string;
@@ -61,7 +61,7 @@ describe("A node that is sent broken frames by a holder of a right certificate",
   let startRssBytes: number[];
   /** Links that were ended because of a frame. */
   let refused = 0;
-  const payloads = fc.sample(anyPayload, { numRuns: 200, seed: fuzzSeed | 0 });
+  const payloads = await fc.sample(anyPayload, { numRuns: 200, seed: fuzzSeed | 0 });
 
   beforeAll(async () => {
     announceSeed("peer link");

@@ -7,7 +7,7 @@ import { promisify } from "node:util";
 import { readManifest } from "../../scripts/package/manifest.mjs";
 import { repository } from "../repository/planted-tree.ts";
 
-const PNPM = join(repository, "toolchain/node_modules/pnpm/bin/pnpm.cjs");
+const PNPM = join(repository, "toolchain/node_modules/pnpm/bin/pnpm.mjs");
 
 /**
  * What `npm test` tells its own children of this repository, and no stranger's shell knows. With the log level of

@@ -5,14 +5,7 @@ import { repository } from "./planted-tree.ts";
 
 test.each([
   ["20.20.2", false],
-  ["22.12.0", false],
-  ["22.18.0", true],
-  ["22.23.3", true],
-  ["23.11.0", false],
-  ["24.17.0", true],
-  ["24.18.0", false],
-  ["24.21.0", false],
-  ["24.22.0", true],
+  ["24.24.0", false],
   ["25.1.0", false],
   ["26.0.0", true],
 ])("Node.js %s is used as it is: %s", (version, usable) => {

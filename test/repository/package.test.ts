@@ -78,7 +78,7 @@ describe("The program of the package", () => {
     const pretend = `Object.defineProperty(process.versions, "node", { value: "${version}" });`;
     const script = `${pretend} require(${JSON.stringify(program)});`;
     const { status, stderr } = spawnSync(process.execPath, ["-e", script], { encoding: "utf8" });
-    expect(stderr).toContain(`this is Node.js ${version}; Ferrite needs 22.12 or newer`);
+    expect(stderr).toContain(`this is Node.js ${version}; Ferrite needs 26 or newer`);
     expect(status).toBe(1);
   });
 

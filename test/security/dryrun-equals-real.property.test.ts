@@ -197,7 +197,7 @@ test(
       seed: fc.noShrink(fc.nat()),
     });
     await fc.assert(
-      fc.asyncProperty(stories, async (story) => {
+      fc.property(stories, async (story) => {
         const told = await tell(story);
         denied += told.denied;
         asked += told.asked;

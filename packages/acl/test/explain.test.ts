@@ -91,7 +91,7 @@ describe("an explanation", () => {
     expect(text).toContain(`'${"k".repeat(128)}...'`);
   });
 
-  it("never says anything else than the check (S12)", () => {
+  it("never says anything else than the check (S12)", async () => {
     const property = fc.property(
       fc.array(rules(catalogue), { maxLength: 10 }),
       requests(catalogue),
@@ -105,7 +105,7 @@ describe("an explanation", () => {
         expect(isAllowed).toBe(verdict === Verdict.Allowed);
       },
     );
-    fc.assert(property, { numRuns: scaled(1_500) });
+    await fc.assert(property, { numRuns: scaled(1_500) });
   });
 
   it("is only given of users of this package", () => {

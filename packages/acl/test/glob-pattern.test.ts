@@ -73,7 +73,7 @@ describe("the glob pattern of an ACL rule", () => {
     expect(redisGlob(pattern, text)).toBe(expected);
   });
 
-  it("decides as the recursive matcher for any pattern and text", () => {
+  it("decides as the recursive matcher for any pattern and text", async () => {
     const letters = (alphabet: string): fc.Arbitrary<string> =>
       fc
         .array(fc.constantFrom(...alphabet.split("")), { maxLength: 10 })
@@ -81,7 +81,7 @@ describe("the glob pattern of an ACL rule", () => {
     const property = fc.property(letters("aab*?[]^-\\"), letters("aaab]-"), (pattern, text) => {
       expect(matches(pattern, text)).toBe(redisGlob(pattern, text));
     });
-    fc.assert(property, { numRuns: scaled(20_000) });
+    await fc.assert(property, { numRuns: scaled(20_000) });
   });
 
   it("costs at most its longest run for each byte of the key, whatever the pattern (S11)", () => {

@@ -108,10 +108,10 @@ function matchesSlowly(pattern: string, text: string): boolean {
   );
 }
 
-test("A glob pattern of stars, marks and letters matches what the slow matcher matches", () => {
+test("A glob pattern of stars, marks and letters matches what the slow matcher matches", async () => {
   const pattern = fc.string({ unit: fc.constantFrom("a", "b", "*", "?"), maxLength: 8 });
   const text = fc.string({ unit: fc.constantFrom("a", "b"), minLength: 1, maxLength: 10 });
-  fc.assert(
+  await fc.assert(
     fc.property(pattern, text, (one, other) => {
       expect(matches(one, other)).toBe(matchesSlowly(one, other));
     }),

@@ -31,7 +31,7 @@ function line(table: UserTable): string {
 const ruleLists = fc.array(rules(catalogue), { maxLength: 12 });
 
 describe("for any rules", () => {
-  it("what is printed reads back to itself, as a line, as rules and as a file", () => {
+  it("what is printed reads back to itself, as a line, as rules and as a file", async () => {
     const property = fc.property(ruleLists, (list) => {
       const table = createUserTable(catalogue);
       applyAll(table, list);
@@ -53,10 +53,10 @@ describe("for any rules", () => {
       expect(asFile.replaceAll(lines, 0).ok).toBe(true);
       expect(line(asFile)).toBe(printed);
     });
-    fc.assert(property, { numRuns: scaled(1_000) });
+    await fc.assert(property, { numRuns: scaled(1_000) });
   });
 
-  it("the decision is that of Redis' rules read one by one, also after printing, restoring and reading back", () => {
+  it("the decision is that of Redis' rules read one by one, also after printing, restoring and reading back", async () => {
     const property = fc.property(
       ruleLists,
       fc.array(requests(catalogue), { minLength: 8, maxLength: 8 }),
@@ -77,10 +77,10 @@ describe("for any rules", () => {
         expect(restored.stateHash()).toBe(table.stateHash());
       },
     );
-    fc.assert(property, { numRuns: scaled(1_500) });
+    await fc.assert(property, { numRuns: scaled(1_500) });
   });
 
-  it("what is allowed may run, and who is unrestricted may do everything", () => {
+  it("what is allowed may run, and who is unrestricted may do everything", async () => {
     const property = fc.property(ruleLists, requests(catalogue), (list, words) => {
       const table = createUserTable(catalogue);
       applyAll(table, list);
@@ -90,10 +90,10 @@ describe("for any rules", () => {
       if (isAllowed) expect(user.mayRun(asked.commandId)).toBe(true);
       if (user?.isUnrestricted === true) expect(isAllowed).toBe(true);
     });
-    fc.assert(property, { numRuns: scaled(1_000) });
+    await fc.assert(property, { numRuns: scaled(1_000) });
   });
 
-  it("two tables that were told the same agree, whatever was refused on the way", () => {
+  it("two tables that were told the same agree, whatever was refused on the way", async () => {
     const property = fc.property(fc.array(ruleLists, { maxLength: 4 }), (changes) => {
       const tables = [createUserTable(catalogue), createUserTable(catalogue)];
       for (const [number, list] of changes.entries()) {
@@ -102,12 +102,12 @@ describe("for any rules", () => {
       }
       expect(tables[0].stateHash()).toBe(tables[1].stateHash());
     });
-    fc.assert(property, { numRuns: scaled(500) });
+    await fc.assert(property, { numRuns: scaled(500) });
   });
 });
 
 describe("garbage", () => {
-  it("is refused with a text or accepted, and never thrown at the caller", () => {
+  it("is refused with a text or accepted, and never thrown at the caller", async () => {
     const words = fc.string({ unit: "binary-ascii", maxLength: 8 });
     const property = fc.property(words, fc.array(words, { maxLength: 4 }), (name, list) => {
       const table = createUserTable(catalogue);
@@ -118,6 +118,6 @@ describe("garbage", () => {
         expect(table.stateHash()).toBe(before);
       }
     });
-    fc.assert(property, { numRuns: scaled(1_500) });
+    await fc.assert(property, { numRuns: scaled(1_500) });
   });
 });

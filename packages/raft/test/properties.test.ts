@@ -35,8 +35,8 @@ function dumbMajorityIndex(voters: readonly string[], values: Record<string, num
 }
 
 describe("quorum arithmetic", () => {
-  test("the majority index is what more than half have reached", () => {
-    fc.assert(
+  test("the majority index is what more than half have reached", async () => {
+    await fc.assert(
       fc.property(someNodes, reached, (voters, values) => {
         const index = majorityIndex(voters, (voter) => values[voter] ?? 0);
         expect(index).toBe(dumbMajorityIndex(voters, values));
@@ -44,8 +44,8 @@ describe("quorum arithmetic", () => {
     );
   });
 
-  test("a joint configuration needs what both halves have reached", () => {
-    fc.assert(
+  test("a joint configuration needs what both halves have reached", async () => {
+    await fc.assert(
       fc.property(someNodes, someNodes, reached, (voters, outgoing, values) => {
         const halves = [voters, ...(outgoing.length > 0 ? [outgoing] : [])];
         const expected = Math.min(...halves.map((half) => dumbMajorityIndex(half, values)));
@@ -54,10 +54,10 @@ describe("quorum arithmetic", () => {
     );
   });
 
-  test("an election is won, lost or open exactly when no further answer can change that", () => {
-    const answers = fc.dictionary(fc.constantFrom("a", "b", "c", "d"), fc.boolean());
+  test("an election is won, lost or open exactly when no further answer can change that", async () => {
+    const answers = fc.dictionary(fc.constantFrom<string>("a", "b", "c", "d"), fc.boolean());
     const few = fc.subarray(["a", "b", "c", "d"], { minLength: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(few, fc.oneof(few, fc.constant([])), answers, (voters, outgoing, given) => {
         const configuration = joint(voters, outgoing);
         const wins = (votes: Record<string, boolean>): boolean =>
@@ -75,8 +75,8 @@ describe("quorum arithmetic", () => {
     );
   });
 
-  test("any two quorums of one configuration share a voter", () => {
-    fc.assert(
+  test("any two quorums of one configuration share a voter", async () => {
+    await fc.assert(
       fc.property(someNodes, someNodes, someNodes, someNodes, (voters, outgoing, one, other) => {
         const configuration = joint(voters, outgoing);
         const bothDecide =
@@ -88,9 +88,9 @@ describe("quorum arithmetic", () => {
     );
   });
 
-  test("a joint configuration's quorums meet those of both simple ones", () => {
+  test("a joint configuration's quorums meet those of both simple ones", async () => {
     const some = fc.subarray(NAMES, { minLength: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(some, some, some, some, (before, after, one, other) => {
         const during = isQuorum(joint(after, before), (voter) => one.includes(voter));
         const simple = [before, after].some((voters) =>
@@ -113,8 +113,8 @@ describe("configuration bytes", () => {
       learnersNext: [],
     }));
 
-  test("decode takes back what encode wrote, also joint", () => {
-    fc.assert(
+  test("decode takes back what encode wrote, also joint", async () => {
+    await fc.assert(
       fc.property(target, target, (before, after) => {
         const during = enterJoint(before, after);
         validateConfiguration(during);
@@ -126,8 +126,8 @@ describe("configuration bytes", () => {
     );
   });
 
-  test("arbitrary bytes are decoded or refused with a code, never anything else", () => {
-    fc.assert(
+  test("arbitrary bytes are decoded or refused with a code, never anything else", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         let code: unknown = "configurationMalformed";
         try {
@@ -153,8 +153,8 @@ describe("the log in memory", () => {
     return log;
   }
 
-  test("the back-off point is the last position with a small enough term, as a plain search finds it", () => {
-    fc.assert(
+  test("the back-off point is the last position with a small enough term, as a plain search finds it", async () => {
+    await fc.assert(
       fc.property(terms, fc.nat(30), fc.nat(35), fc.nat(6), (list, compacted, index, term) => {
         const log = logOf(list, compacted);
         let expected: number | null = null;
@@ -168,12 +168,12 @@ describe("the log in memory", () => {
     );
   });
 
-  test("appending, cutting and compacting keep indices, terms and byte counts right", () => {
+  test("appending, cutting and compacting keep indices, terms and byte counts right", async () => {
     const action = fc.record({
       kind: fc.constantFrom("append", "cut", "compact"),
       amount: fc.nat(6),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(action, { maxLength: 60 }), (actions) => {
         const log = new RaftLog({ index: 3, term: 1 });
         let twin: number[] = [];
@@ -203,9 +203,9 @@ describe("the log in memory", () => {
     );
   });
 
-  test("a slice by bytes is the longest that fits, and at least one entry", () => {
+  test("a slice by bytes is the longest that fits, and at least one entry", async () => {
     const sizes = fc.array(fc.nat(20), { minLength: 1, maxLength: 20 });
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, fc.nat(60), fc.nat(19), (list, bytesMax, skip) => {
         const log = new RaftLog({ index: 0, term: 0 });
         list.forEach((size, place) => log.append(entryOf(place + 1, 1, "x".repeat(size))));
@@ -223,9 +223,9 @@ describe("the log in memory", () => {
 });
 
 describe("the window of appends on their way", () => {
-  test("it behaves like a plain list", () => {
+  test("it behaves like a plain list", async () => {
     const action = fc.record({ add: fc.boolean(), bytes: fc.nat(50), free: fc.nat(3) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(action, { maxLength: 80 }), (actions) => {
         const window = new Inflights({ messagesMax: 3, bytesMax: 100 });
         let twin: { readonly index: number; readonly bytes: number }[] = [];

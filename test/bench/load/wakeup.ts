@@ -92,7 +92,7 @@ class Asker {
 
   constructor(port: number) {
     this.#socket = connect({ host: "127.0.0.1", port, noDelay: true });
-    this.#socket.on("data", (bytes) => {
+    this.#socket.on("data", (bytes: Buffer) => {
       this.#left -= this.#counter.push(bytes, bytes.length);
       if (this.#counter.errorReplies > 0) this.#fail(new LoadError(this.#counter.firstError));
       else if (this.#left === 0) this.#done();

@@ -20,7 +20,7 @@ export function respCall(port: number, ...words: readonly string[]): Promise<str
     socket.setTimeout(TIMEOUT_MS, () => fail("no answer"));
     socket.on("error", (error) => fail(error.message));
     socket.on("close", () => fail("connection closed"));
-    socket.on("data", (chunk) => {
+    socket.on("data", (chunk: Buffer) => {
       chunks.push(chunk);
       const reply = parseReply(Buffer.concat(chunks));
       if (reply === null) {

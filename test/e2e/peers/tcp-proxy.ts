@@ -42,14 +42,14 @@ export class TcpProxy {
       }
       const { bytesPerMs } = options;
       if (bytesPerMs === undefined) {
-        inbound.on("data", (chunk) => {
+        inbound.on("data", (chunk: Buffer) => {
           proxy.captured.push(chunk);
           outbound.write(chunk);
         });
       } else {
         passSlowly(inbound, outbound, bytesPerMs);
       }
-      outbound.on("data", (chunk) => {
+      outbound.on("data", (chunk: Buffer) => {
         inbound.write(chunk);
       });
       if (proxy.#held) {
@@ -89,7 +89,7 @@ export class TcpProxy {
 
 /** Throttles reading, so that the backlog builds up at the dialer. */
 function passSlowly(inbound: Socket, outbound: Socket, bytesPerMs: number): void {
-  inbound.on("data", (chunk) => {
+  inbound.on("data", (chunk: Buffer) => {
     outbound.write(chunk);
     inbound.pause();
     setTimeout(() => inbound.resume(), chunk.length / bytesPerMs);

@@ -1,6 +1,6 @@
 /** Builds a released version from this repository's history. The build is cached for all checkouts on the machine. */
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 
@@ -32,9 +32,6 @@ export function releasedProgram(commit: string): string {
   const building = mkdtempSync(join(releases, "building-"));
   try {
     unpack(commit, building);
-    if (existsSync(join(ROOT, TOOLCHAIN))) {
-      symlinkSync(join(ROOT, TOOLCHAIN), join(building, TOOLCHAIN));
-    }
     const words = ["scripts/ferrite.mjs", "--version"];
     execFileSync(process.execPath, words, {
       cwd: building,

@@ -124,7 +124,7 @@ export function pemOf(certificate: x509.X509Certificate): string {
 
 /** PKCS 8, without a passphrase. */
 export function pemOfKey(privateKey: webcrypto.CryptoKey): string {
-  return KeyObject.from(privateKey).export({ type: "pkcs8", format: "pem" }) as string;
+  return KeyObject.from(privateKey).export({ type: "pkcs8", format: "pem" });
 }
 
 /**

@@ -30,7 +30,7 @@ export async function openAuthorityIn(
   const keyPem = await readAuthorityFile(world, keyFile, directory);
   const passphrase = await passphraseOf(world, { keyFile, keyPem, passphraseFile });
   const key = openPrivateKey(keyPem, passphrase, shortPath(world.workingDirectory, keyFile));
-  const privateKeyPem = key.export({ type: "pkcs8", format: "pem" }) as string;
+  const privateKeyPem = key.export({ type: "pkcs8", format: "pem" });
   const pair = { certificatePem, privateKeyPem };
   const signer = await openAuthority(pair);
   return { layout, pair, signer, fingerprint: fingerprintOf(certificatePem) };

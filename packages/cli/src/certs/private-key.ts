@@ -13,7 +13,7 @@ export function isEncrypted(pem: string): boolean {
 export function encryptKey(pem: string, passphrase: string | null): string {
   if (passphrase === null) return pem;
   const key = createPrivateKey(pem);
-  return key.export({ type: "pkcs8", format: "pem", cipher: CIPHER, passphrase }) as string;
+  return key.export({ type: "pkcs8", format: "pem", cipher: CIPHER, passphrase });
 }
 
 /**

@@ -60,7 +60,11 @@ export async function signRevocationList(
   );
   const frame = Buffer.from(empty.rawData);
   const signed = withEntries(frame, list.revocations);
-  const signature = await webcrypto.subtle.sign(signingAlgorithm, signingKey, signed);
+  const signature = await webcrypto.subtle.sign(
+    signingAlgorithm,
+    signingKey,
+    signed as Buffer<ArrayBuffer>,
+  );
   // WebCrypto returns an ECDSA signature as raw bytes, but X.509 needs a DER pair of integers.
   const encoded = new x509.AsnEcSignatureFormatter().toAsnSignature(
     signingKey.algorithm,

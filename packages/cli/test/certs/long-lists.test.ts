@@ -29,7 +29,7 @@ async function publish(count: number): Promise<void> {
     privateKeyPem: createPrivateKey(readFileSync(path("ca.key"))).export({
       type: "pkcs8",
       format: "pem",
-    }) as string,
+    }),
   });
   const revocations = Array.from({ length: count }, (_, index) => ({
     serial: ((0xffn << 120n) + BigInt(index)).toString(16),

@@ -190,7 +190,7 @@ describe("commands over TLS", () => {
   it("sends nothing before the other side is known", async () => {
     let received = Buffer.alloc(0);
     const server = createServer((socket) => {
-      socket.on("data", (bytes) => {
+      socket.on("data", (bytes: Buffer) => {
         received = Buffer.concat([received, bytes]);
         socket.destroy();
       });

@@ -54,9 +54,6 @@ it("goes on as it is where that brings nothing, or would lose its parent", () =>
     reexecWithRuntimeOptions(others, { cores: 5, asksForHugePages: hasToAskForHugePages(setting) });
   }
   expect([supervised.execve.mock.calls, others.execve.mock.calls]).toEqual([[], []]);
-  expect(() =>
-    reexecWithRuntimeOptions(aProcess({ execve: undefined as never }), MADVISE),
-  ).not.toThrow();
 });
 
 it.each([

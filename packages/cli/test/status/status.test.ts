@@ -290,8 +290,8 @@ describe("reading replies", () => {
         ),
   );
 
-  it("any value comes back whole, and never from a part of it", () => {
-    fc.assert(
+  it("any value comes back whole, and never from a part of it", async () => {
+    await fc.assert(
       fc.property(value(3), (sent) => {
         const bytes = Buffer.from(encode(sent));
         for (let cut = 0; cut < bytes.length; cut++) {
@@ -316,8 +316,8 @@ describe("reading replies", () => {
     expect(encodeCommands([["AUTH", "ä"]]).toString()).toBe("*2\r\n$4\r\nAUTH\r\n$2\r\nä\r\n");
   });
 
-  it("a status is never read from anything else", () => {
-    fc.assert(
+  it("a status is never read from anything else", async () => {
+    await fc.assert(
       fc.property(value(3), (sent) => {
         expect(decodeStatus(sent)).toBeNull();
       }),

@@ -61,9 +61,9 @@ describe.each(modes)("a cursor in a log, $mode", ({ encryption }) => {
     return { disk, log, model, write, cursorAt, next, rest };
   }
 
-  it("finds what counts from any index on, also what recovery has left, and nothing that was replaced", () => {
+  it("finds what counts from any index on, also what recovery has left, and nothing that was replaced", async () => {
     let leftCount = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(history, fc.nat(), (writes, from) => {
         const { disk, log, model, write, cursorAt, rest } = scene();
         let [term, commit] = [1, 0];

@@ -175,10 +175,10 @@ class Run {
 }
 
 describe.each(modes)("a $mode segmented log under random work and crashes", ({ encryption }) => {
-  it("R14, R22: recovers what was synced, and of what was on its way a prefix in order", () => {
+  it("R14, R22: recovers what was synced, and of what was on its way a prefix in order", async () => {
     let crashes = 0;
     let tornTails = 0;
-    assert(
+    await assert(
       property(integer(), (seed) => {
         const run = new Run(seed, encryption);
         for (let i = 0; i < 150; i += 1) {

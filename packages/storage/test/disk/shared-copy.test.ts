@@ -5,9 +5,9 @@ import { copyShared } from "../../src/disk/formats/shared-copy.ts";
 const shared = (length: number): Uint8Array => new Uint8Array(new SharedArrayBuffer(length));
 
 describe("copying memory that threads share", () => {
-  it("does what `set` does, there and back, from and to any place", () => {
+  it("does what `set` does, there and back, from and to any place", async () => {
     const place = fc.nat(9);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), place, place, (bytes, at, backAt) => {
         const there = shared(at + bytes.length + 1).fill(7);
         const expected = Uint8Array.from(there);

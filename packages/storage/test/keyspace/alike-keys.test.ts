@@ -24,32 +24,38 @@ const valueBytes = fc.oneof(
 const sharedBytes = fc.constantFrom(1, 3, 4, 6, 8, 14, 21, 24, 244);
 
 describe("Keys that begin alike", () => {
-  it.each(["key", "pair"] as const)("are found at their ranks in a tree of each %s", (element) => {
-    const lengths = { minLength: 50, maxLength: 400, size: "max" } as const;
-    const added = fc.array(fc.tuple(edges, valueBytes), lengths);
-    fc.assert(
-      fc.property(sharedBytes, added, fc.array(edges, lengths), (shared, pairs, others) => {
-        const keyOf = (rest: number[]): Buffer =>
-          Buffer.concat([Buffer.alloc(shared, 0x80), Buffer.from(rest)]);
-        const pages = new Pages({});
-        const tree = new PageTree(pages, { element, leafBytesMax: shared % 2 === 0 ? 1000 : 100 });
-        const root = new TreeRoot();
-        for (const [rest, length] of pairs) {
-          const value = element === "pair" ? range(Buffer.alloc(length, 0xff)) : null;
-          tree.put(root, range(keyOf(rest)), value);
-        }
-        checkTree(pages, tree.shape, root);
-        const there = [...new Set(pairs.map(([rest]) => keyOf(rest).toString("hex")))];
-        const sought = [...pairs.map(([rest]) => rest), ...others].map(keyOf);
-        const found = sought.map((key) => [tree.find(root, key, 0, key.length), tree.at.rank]);
-        const expected = sought
-          .map((key) => key.toString("hex"))
-          .map((key) => [there.includes(key), there.filter((other) => other < key).length]);
-        expect(found).toEqual(expected);
-      }),
-      { numRuns: scaled(30) },
-    );
-  });
+  it.each(["key", "pair"] as const)(
+    "are found at their ranks in a tree of each %s",
+    async (element) => {
+      const lengths = { minLength: 50, maxLength: 400, size: "max" } as const;
+      const added = fc.array(fc.tuple(edges, valueBytes), lengths);
+      await fc.assert(
+        fc.property(sharedBytes, added, fc.array(edges, lengths), (shared, pairs, others) => {
+          const keyOf = (rest: number[]): Buffer =>
+            Buffer.concat([Buffer.alloc(shared, 0x80), Buffer.from(rest)]);
+          const pages = new Pages({});
+          const tree = new PageTree(pages, {
+            element,
+            leafBytesMax: shared % 2 === 0 ? 1000 : 100,
+          });
+          const root = new TreeRoot();
+          for (const [rest, length] of pairs) {
+            const value = element === "pair" ? range(Buffer.alloc(length, 0xff)) : null;
+            tree.put(root, range(keyOf(rest)), value);
+          }
+          checkTree(pages, tree.shape, root);
+          const there = [...new Set(pairs.map(([rest]) => keyOf(rest).toString("hex")))];
+          const sought = [...pairs.map(([rest]) => rest), ...others].map(keyOf);
+          const found = sought.map((key) => [tree.find(root, key, 0, key.length), tree.at.rank]);
+          const expected = sought
+            .map((key) => key.toString("hex"))
+            .map((key) => [there.includes(key), there.filter((other) => other < key).length]);
+          expect(found).toEqual(expected);
+        }),
+        { numRuns: scaled(30) },
+      );
+    },
+  );
 
   it("are passed by their words, but not where those would reach beyond the chunk", () => {
     const chunk = Buffer.alloc(CHUNK_BYTES);

@@ -49,13 +49,13 @@ describe("the integer encoding", () => {
     }
   });
 
-  it("agrees with printing and reading the number, for numbers around the limits", () => {
+  it("agrees with printing and reading the number, for numbers around the limits", async () => {
     const numbers = fc.oneof(
       fc.bigInt({ min: MIN - 1000n, max: MIN + 1000n }),
       fc.bigInt({ min: MAX - 1000n, max: MAX + 1000n }),
       fc.bigInt({ min: MIN * 20n, max: MAX * 20n }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(numbers, (number) => {
         expect(isInteger(number.toString())).toBe(number >= MIN && number <= MAX);
       }),

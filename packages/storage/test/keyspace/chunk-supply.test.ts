@@ -87,7 +87,7 @@ describe("the supply of chunks", () => {
     expect(supply.take().buffer === chunks.at(-1)!.buffer).toBe(isKept);
   });
 
-  it("lets nobody else write to a chunk that is taken, and keeps little once all are back", () => {
+  it("lets nobody else write to a chunk that is taken, and keeps little once all are back", async () => {
     const step = fc.tuple(fc.constantFrom("take", "giveBack", "work"), fc.nat(REGION_CHUNKS));
     const property = fc.property(fc.array(step, { maxLength: 15, size: "max" }), (steps) => {
       const { thread, supply } = supplyWith(0);
@@ -112,7 +112,7 @@ describe("the supply of chunks", () => {
       thread.work();
       expect(supply.readyBytes).toBeLessThanOrEqual(KEPT_CHUNKS_MAX * CHUNK_BYTES);
     });
-    expect(() => fc.assert(property, { numRuns: scaled(40) })).not.toThrow();
+    await fc.assert(property, { numRuns: scaled(40) });
   });
 });
 

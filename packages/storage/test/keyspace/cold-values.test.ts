@@ -69,7 +69,7 @@ function spill(keyspace: Keyspace, key: string, value: string): void {
 }
 
 describe("a keyspace with cold values", () => {
-  it("holds what a Map would, and so do its snapshot and its streamed hash", () => {
+  it("holds what a Map would, and so do its snapshot and its streamed hash", async () => {
     const property = fc.property(steps, steps, steps, (before, duringSnapshot, duringHash) => {
       const coldValues = new CheckedValues();
       const keyspace = new Keyspace({ hashSeed: 7, coldValues });
@@ -99,7 +99,7 @@ describe("a keyspace with cold values", () => {
       while (!slice());
       expect(walk.hex()).toBe(whole);
     });
-    fc.assert(property, { numRuns: scaled(60) });
+    await fc.assert(property, { numRuns: scaled(60) });
   });
 
   it("keeps its stubs intact when the arena is compacted during a snapshot", () => {

@@ -168,13 +168,13 @@ describe("with room for all", () => {
   });
 });
 
-it("up to blockBytesMax everything fits, whatever came and went before", () => {
+it("up to blockBytesMax everything fits, whatever came and went before", async () => {
   const step = fc.record({
     length: fc.oneof(fc.integer({ min: 0, max: 60 }), fc.integer({ min: 0, max: 16_000 })),
     count: fc.integer({ min: 1, max: 3000 }),
     removed: fc.integer({ min: 0, max: 9 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 5, maxLength: 12 }), (steps) => {
       const keyspace = small();
       let next = 0;

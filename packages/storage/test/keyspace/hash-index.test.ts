@@ -125,13 +125,13 @@ describe("the index", () => {
     numbered.check();
   });
 
-  it("walks in hash order and goes on exactly where it stopped", () => {
+  it("walks in hash order and goes on exactly where it stopped", async () => {
     const shape = fc.record({
       hashes: fc.uniqueArray(fc.integer({ min: 0, max: HASH_END - 1 }), { maxLength: 400 }),
       slots: fc.integer({ min: 1, max: 100 }),
       stopEvery: fc.integer({ min: 1, max: 50 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(shape, ({ hashes, slots, stopEvery }) => {
         const numbered = new Numbered((number) => hashes[number]);
         for (const number of hashes.keys()) {

@@ -223,8 +223,8 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 );
 
 describe("Hashes", () => {
-  it("hold what Maps would, whatever is done to them", () => {
-    fc.assert(
+  it("hold what Maps would, whatever is done to them", async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 200, size: "max" }), (steps) => {
         const pair = new Pair();
         steps.forEach((run, number) => {

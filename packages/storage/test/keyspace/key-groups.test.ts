@@ -13,12 +13,12 @@ const COLLIDING = {
     buffer.subarray(start, end).reduce((sum, byte) => (sum * 31 + byte) % 701, 0) * 3_000_000,
 };
 
-it("finds exactly the living keys of each group, whatever changes during and after its build", () => {
+it("finds exactly the living keys of each group, whatever changes during and after its build", async () => {
   const actions = fc.array(fc.noBias(fc.tuple(fc.nat(99), fc.nat(1500))), {
     maxLength: 300,
     size: "max",
   });
-  fc.assert(
+  await fc.assert(
     fc.property(actions, (all) => {
       const keyspace = new Keyspace({ hashSeed: 1 }, COLLIDING);
       for (let n = 0; n < 1000; n++) setText(keyspace, `k${n}`, "", { expireAtMs: n % 9 ? 0 : 1 });

@@ -23,19 +23,19 @@ function run(steps: readonly Operation[], keyspace: Keyspace): void {
 const sequences = fc.array(operations, { maxLength: 150, size: "max" });
 
 describe("the keyspace", () => {
-  it("answers and holds what a Map would, whatever is done to it", () => {
+  it("answers and holds what a Map would, whatever is done to it", async () => {
     const property = fc.property(sequences, (steps) => run(steps, new Keyspace({ hashSeed: 7 })));
-    expect(() => fc.assert(property, { numRuns: scaled(60) })).not.toThrow();
+    await fc.assert(property, { numRuns: scaled(60) });
   });
 
-  it("does so when keys collide all the time", () => {
+  it("does so when keys collide all the time", async () => {
     const hasher = { hash: (_: Uint8Array, start: number, end: number) => (end - start) % 3 };
     const few = fc.array(
       operations.filter((operation) => operation.kind !== "grow"),
       { maxLength: 150, size: "max" },
     );
     const property = fc.property(few, (steps) => run(steps, new Keyspace({ hashSeed: 7 }, hasher)));
-    expect(() => fc.assert(property, { numRuns: scaled(40) })).not.toThrow();
+    await fc.assert(property, { numRuns: scaled(40) });
   });
 
   it("would be caught if it forgot to remove (canary)", () => {

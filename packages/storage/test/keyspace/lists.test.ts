@@ -190,8 +190,8 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 );
 
 describe("A list", () => {
-  it("holds what an array does, packed and in pages", () => {
-    fc.assert(
+  it("holds what an array does, packed and in pages", async () => {
+    await fc.assert(
       fc.property(
         fc.constantFrom(-1, -2, -5, 128),
         fc.array(step, { maxLength: 60, size: "max" }),

@@ -27,8 +27,8 @@ function compare<T>(left: T, right: T): number {
   return Number(left > right) - Number(left < right);
 }
 
-it("A list of members has each once, as they came, by score, and by hash", () => {
-  fc.assert(
+it("A list of members has each once, as they came, by score, and by hash", async () => {
+  await fc.assert(
     fc.property(added, (members) => {
       const list = new MemberList(poorHasher);
       const scores = new Map<string, number>();

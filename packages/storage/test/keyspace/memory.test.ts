@@ -36,7 +36,7 @@ describe("size classes", () => {
 });
 
 describe("the arena", () => {
-  it("never hands out overlapping blocks and takes all memory back", () => {
+  it("never hands out overlapping blocks and takes all memory back", async () => {
     const step = fc.record({
       size: fc.oneof(
         fc.integer({ min: 1, max: 200 }),
@@ -45,7 +45,7 @@ describe("the arena", () => {
       free: fc.integer({ min: 0, max: 3 }),
       many: fc.integer({ min: 1, max: 60 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60, size: "max" }), (steps) => {
         const arena = new Arena();
         const blocks = new Map<number, number>();

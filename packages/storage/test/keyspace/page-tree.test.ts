@@ -199,8 +199,8 @@ const listed = fc.oneof(
   ...anywhere,
 );
 
-function run(element: TreeShape["element"], steps: fc.Arbitrary<Step>): void {
-  fc.assert(
+async function run(element: TreeShape["element"], steps: fc.Arbitrary<Step>): Promise<void> {
+  await fc.assert(
     fc.property(fc.array(steps, { maxLength: 250, size: "max" }), (chosen) => {
       const pair = new Pair(element);
       chosen.forEach((step, number) => {
@@ -218,9 +218,9 @@ function run(element: TreeShape["element"], steps: fc.Arbitrary<Step>): void {
 }
 
 describe("A tree of pages", () => {
-  it("holds pairs in the order of their keys", () => run("pair", keyed));
-  it("holds keys in their order", () => run("key", keyed));
-  it("holds values where they were put", () => run("value", listed));
+  it("holds pairs in the order of their keys", async () => await run("pair", keyed));
+  it("holds keys in their order", async () => await run("key", keyed));
+  it("holds values where they were put", async () => await run("value", listed));
 
   it("keeps its pages full when it grows at one end", () => {
     for (const atStart of [true, false]) {

@@ -67,11 +67,11 @@ function refusal(bytes: Buffer): string {
 }
 
 describe("restore", () => {
-  it("reads what a snapshot wrote, cut anywhere", () => {
+  it("reads what a snapshot wrote, cut anywhere", async () => {
     const keyspace = example();
     const bytes = snapshotOf(keyspace);
     const cuts = fc.array(fc.integer({ min: 1, max: 20_000 }), { minLength: 1, maxLength: 20 });
-    fc.assert(
+    await fc.assert(
       fc.property(cuts, (pieceBytes) => {
         const copy = restored(bytes, pieceBytes);
         expect(contentsOf(copy)).toEqual(contentsOf(keyspace));
@@ -155,7 +155,7 @@ describe("restore", () => {
     expect(() => restore.end()).toThrow(KeyspaceError);
   });
 
-  it("survives damaged and hostile bytes with a typed error, or reads something valid (S28)", () => {
+  it("survives damaged and hostile bytes with a typed error, or reads something valid (S28)", async () => {
     const bytes = snapshotOf(example());
     const damage = fc.array(
       fc.record({
@@ -178,7 +178,7 @@ describe("restore", () => {
       fc.uint8Array({ maxLength: 300 }).map((tail) => Buffer.concat([start(3), tail])),
     );
     let refused = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(hostile, fc.integer({ min: 1, max: 5000 }), (attack, pieceBytes) => {
         try {
           restored(attack, [pieceBytes]).checkInvariants();
@@ -224,9 +224,9 @@ describe("restore", () => {
 });
 
 describe("the state hash", () => {
-  it("is equal for equal contents, whatever order and history made them", () => {
+  it("is equal for equal contents, whatever order and history made them", async () => {
     const numbers = fc.uniqueArray(fc.integer({ min: 0, max: 500 }), { minLength: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(numbers, fc.array(fc.integer({ min: 501, max: 900 })), (kept, gone) => {
         const one = new Keyspace({ hashSeed: 1 });
         const other = new Keyspace({ hashSeed: 2 });

@@ -43,7 +43,7 @@ describe("SCAN", () => {
     }
   });
 
-  it("meets every key that is there from start to end, while the index grows and shrinks", () => {
+  it("meets every key that is there from start to end, while the index grows and shrinks", async () => {
     const change = fc.record({
       at: fc.integer({ min: 1, max: 60 }),
       add: fc.boolean(),
@@ -55,7 +55,7 @@ describe("SCAN", () => {
       count: fc.integer({ min: 1, max: 300 }),
       changes: fc.array(change, { maxLength: 12 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(shape, ({ stable, other, count, changes }) => {
         const keyspace = filled(stable);
         let last = 0;

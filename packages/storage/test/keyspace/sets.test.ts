@@ -195,9 +195,9 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 );
 
 describe("Sets", () => {
-  it("hold what those of JavaScript would, whatever is done to them", () => {
+  it("hold what those of JavaScript would, whatever is done to them", async () => {
     const seen = new Set<string>();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 100, size: "max" }), (steps) => {
         const pair = new Pair();
         steps.forEach((run, number) => {
@@ -217,10 +217,10 @@ describe("Sets", () => {
     expect(seen).toContain("hashtable 13");
   });
 
-  it("have in common what both have, also where members have the same hash", () => {
+  it("have in common what both have, also where members have the same hash", async () => {
     const numbers = fc.uniqueArray(fc.nat({ max: 300 }), { minLength: 130, maxLength: 200 });
     const hashes = fc.constantFrom(1, 3, 200, 2 ** 31);
-    fc.assert(
+    await fc.assert(
       fc.property(numbers, numbers, hashes, (left, right, hashCount) => {
         const hash = (bytes: Uint8Array, start: number, end: number): number =>
           (Number(Buffer.from(bytes.subarray(start, end)).toString()) * 2_654_435) % hashCount;

@@ -63,8 +63,8 @@ function filled(count: number): Keyspace {
 }
 
 describe("a snapshot", () => {
-  it("holds the state of its beginning, byte for byte, whatever is written meanwhile", () => {
-    expect(() => fc.assert(fc.property(scripts, run), { numRuns: scaled(50) })).not.toThrow();
+  it("holds the state of its beginning, byte for byte, whatever is written meanwhile", async () => {
+    await fc.assert(fc.property(scripts, run), { numRuns: scaled(50) });
   });
 
   it("would be caught if a write did not save the old image (canary)", () => {

@@ -181,8 +181,8 @@ const steps: fc.Arbitrary<Step> = fc.oneof(
 );
 
 describe("A sorted set", () => {
-  it("holds what an ordered array holds, packed and in pages", () => {
-    fc.assert(
+  it("holds what an ordered array holds, packed and in pages", async () => {
+    await fc.assert(
       fc.property(fc.array(steps, { maxLength: 250, size: "max" }), (chosen) => {
         const pair = new Pair();
         chosen.forEach((step, number) => {
@@ -206,13 +206,13 @@ describe("A sorted set", () => {
     pair.expectSame();
   });
 
-  it("has scores whose bytes are in the order of the numbers", () => {
+  it("has scores whose bytes are in the order of the numbers", async () => {
     const bytesOf = (score: number): Buffer => {
       const bytes = Buffer.alloc(8);
       writeScore(bytes, 0, score);
       return bytes;
     };
-    fc.assert(
+    await fc.assert(
       fc.property(scores, scores, (left, right) => {
         expect(readScore(bytesOf(left), 0)).toBe(left + 0);
         expect(Math.sign(bytesOf(left).compare(bytesOf(right)))).toBe(

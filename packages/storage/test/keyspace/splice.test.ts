@@ -28,8 +28,8 @@ const changes = fc.record({
 });
 
 describe("A value in which bytes are exchanged for more or fewer", () => {
-  it("keeps its other bytes and its expiry, and is found where it has moved", () => {
-    fc.assert(
+  it("keeps its other bytes and its expiry, and is found where it has moved", async () => {
+    await fc.assert(
       fc.property(fc.array(changes, { maxLength: 200, size: "max" }), (chosen) => {
         const pages = new Pages({});
         const { live } = pages;

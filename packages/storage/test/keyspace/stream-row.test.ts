@@ -62,21 +62,21 @@ function from(entries: readonly Entry[], stays: (entry: Entry) => boolean): stri
 }
 
 describe("The reader of a row", () => {
-  it("passes the entries before an id, and no other", () => {
+  it("passes the entries before an id, and no other", async () => {
     const property = fc.property(anyRow, anyId, (entries, id) => {
       const reader = opened(entries);
       reader.passBefore(id);
       expect(rest(reader)).toEqual(from(entries, (entry) => entry.id.compare(id) >= 0));
     });
-    fc.assert(property, { numRuns: scaled(2000) });
+    await fc.assert(property, { numRuns: scaled(2000) });
   });
 
-  it("passes the deleted entries at its start, and no other", () => {
+  it("passes the deleted entries at its start, and no other", async () => {
     const property = fc.property(anyRow, (entries) => {
       const reader = opened(entries);
       reader.passDeleted();
       expect(rest(reader)).toEqual(from(entries, ({ kind }) => kind !== "deleted"));
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 });

@@ -320,8 +320,8 @@ const steps: fc.Arbitrary<Step> = fc.oneof(
 );
 
 describe("Streams", () => {
-  it("hold entries and what groups have not acknowledged", () => {
-    fc.assert(
+  it("hold entries and what groups have not acknowledged", async () => {
+    await fc.assert(
       fc.property(fc.array(steps, { maxLength: 250, size: "max" }), (chosen) => {
         const pair = new Pair();
         chosen.forEach((step, number) => {

@@ -108,7 +108,7 @@ function contentsOf(keyspace: Keyspace, key = "v"): readonly (readonly [string, 
 }
 
 describe("A vector set", () => {
-  it("holds what was put into it, by age, by name, and after a snapshot that was taken meanwhile", () => {
+  it("holds what was put into it, by age, by name, and after a snapshot that was taken meanwhile", async () => {
     const scripts = fc.tuple(
       fc.array(steps, { maxLength: 150, size: "max" }),
       fc.array(steps, { maxLength: 80, size: "max" }),
@@ -133,7 +133,7 @@ describe("A vector set", () => {
       pair.keyspace.checkInvariants();
       expect(contentsOf(pair.keyspace)).toEqual([...pair.twin]);
     };
-    expect(() => fc.assert(fc.property(scripts, run), { numRuns: scaled(60) })).not.toThrow();
+    await fc.assert(fc.property(scripts, run), { numRuns: scaled(60) });
   });
 
   function filled(): Pair {

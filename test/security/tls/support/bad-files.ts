@@ -70,7 +70,7 @@ export function putEncryptedPair(place: Place, passphrase: string = PASSPHRASE):
     passphrase: PASSPHRASE,
   });
   writeSecret(place.passphraseFile, `${passphrase}\n`);
-  return putPair(place, { ...made, keyPem: keyPem as string });
+  return putPair(place, { ...made, keyPem: keyPem });
 }
 
 function certificate(changes: CertificateOptions): BadFiles["spoil"] {

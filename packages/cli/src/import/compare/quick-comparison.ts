@@ -27,8 +27,8 @@ export async function findSuspects(
   for (const [database, group] of Map.groupBy(keys, (key) => key.database)) {
     const names = group.map(({ name }) => toBytes(name));
     const [theirs, ours] = await Promise.all([
-      readSummaries(await source.of(database), names, hasExpireTime),
-      readSummaries(await cluster.of(database), names, true),
+      source.of(database).then((client) => readSummaries(client, names, hasExpireTime)),
+      cluster.of(database).then((client) => readSummaries(client, names, true)),
     ]);
     const isSuspect = (at: number): boolean =>
       factsDifference(theirs[at], ours[at], hasExpireTime) !== null ||

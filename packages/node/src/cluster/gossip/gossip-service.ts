@@ -147,7 +147,7 @@ export class GossipService implements GossipView {
     worker.on("message", (message: FromGossipThread) => {
       if (worker === this.#worker) this.#onMessage(message);
     });
-    worker.on("error", (error) => this.#onLost(worker, error.message));
+    worker.on("error", (error: Error) => this.#onLost(worker, error.message));
     worker.on("exit", () => this.#onLost(worker, "it exited unexpectedly"));
     this.#publishedSuspicions = "[]";
     this.#postToWorker({ kind: "members", members: this.#introduced });

@@ -42,7 +42,7 @@ export async function readKeyFile(
 ): Promise<string> {
   const raw = await read(file);
   const key = openPrivateKey(raw, hasEncryptedKey(raw) ? await passphrase() : null);
-  return key.export({ type: "pkcs8", format: "pem" }) as string;
+  return key.export({ type: "pkcs8", format: "pem" });
 }
 
 /** All blocks of a file as PEM, in their original order. @throws CertificateError */

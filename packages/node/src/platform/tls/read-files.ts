@@ -152,7 +152,9 @@ async function digestOf(files: Omit<RawFiles, "digest">): Promise<string> {
     if (file !== null) hash.update(file.bytes);
   }
   for (const { bytes } of revocations === null ? authorities : [...authorities, revocations]) {
-    hash.update(new Uint8Array(await webcrypto.subtle.digest("SHA-256", bytes)));
+    hash.update(
+      new Uint8Array(await webcrypto.subtle.digest("SHA-256", bytes as Buffer<ArrayBuffer>)),
+    );
   }
   return hash.update(`${authorities.length}`).digest("hex");
 }

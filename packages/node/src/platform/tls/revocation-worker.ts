@@ -11,7 +11,7 @@ const answer = answerFor({ ...file, bytes: Buffer.from(file.bytes.buffer) });
 const lists = "lists" in answer ? answer.lists : [];
 const buffers = lists.flatMap(({ signed, serials }) => [signed.buffer, serials.slots.buffer]);
 // DER lists share the buffer of their file, which may be transferred only once.
-parentPort?.postMessage(answer, [...new Set(buffers)] as readonly ArrayBuffer[]);
+parentPort?.postMessage(answer, [...new Set(buffers)] as ArrayBuffer[]);
 
 function answerFor(raw: RawFile): RevocationWorkerReply {
   try {

@@ -39,8 +39,8 @@ export class LinkingThrottle {
 
 interface LoadPorts {
   readonly cores: number;
-  /** Total CPU time of all other threads; null if unknown. */
-  othersMs(): number | null;
+  /** Total CPU time of all other threads. */
+  othersMs(): number;
 }
 
 /** Detects whether the process's other threads, above all the main thread, need the CPU. */
@@ -57,8 +57,8 @@ export class OthersLoad {
   isBusy(nowMs: number): boolean {
     const passedMs = nowMs - this.#lookedAtMs;
     if (passedMs < LINKING.loadWindowMs) return this.#isBusy;
-    const takenMs = this.#ports.cores < LINKING.spareCoresFrom ? this.#ports.othersMs() : null;
-    if (takenMs === null) return false;
+    if (this.#ports.cores >= LINKING.spareCoresFrom) return false;
+    const takenMs = this.#ports.othersMs();
     this.#isBusy = (takenMs - this.#othersMs) / passedMs >= LINKING.othersBusyShare;
     this.#lookedAtMs = nowMs;
     this.#othersMs = takenMs;
@@ -66,9 +66,7 @@ export class OthersLoad {
   }
 }
 
-function othersMs(): number | null {
-  // Missing before Node.js 22.19.
-  if (!("threadCpuUsage" in process)) return null;
+function othersMs(): number {
   const all = process.cpuUsage();
   const own = process.threadCpuUsage();
   return (all.user + all.system - own.user - own.system) / 1000;

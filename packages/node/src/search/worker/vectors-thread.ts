@@ -178,7 +178,7 @@ export class VectorsThread {
     // An idle thread must not keep the process alive.
     worker.unref();
     worker.on("message", (report: VectorReport) => this.#onReport(worker, report));
-    worker.on("error", (error) => this.#onLost(worker, error.message));
+    worker.on("error", (error: Error) => this.#onLost(worker, error.message));
     worker.on("exit", () => this.#onLost(worker, "it exited unexpectedly"));
     return worker;
   }

@@ -53,9 +53,9 @@ describe("a datagram", () => {
     expect(new Set(lengths)).toEqual(new Set([DATAGRAM_BYTES]));
   });
 
-  it("is not taken with any bit changed", () => {
+  it("is not taken with any bit changed", async () => {
     const { seal, open } = pair();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(DATAGRAM_BYTES * 8 - 1), (bit) => {
         const datagram = seal();
         datagram[bit >> 3] ^= 1 << (bit & 7);
@@ -64,9 +64,9 @@ describe("a datagram", () => {
     );
   });
 
-  it("is not taken when somebody made it up", () => {
+  it("is not taken when somebody made it up", async () => {
     const { open } = pair();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: DATAGRAM_BYTES * 2 }), (bytes) => {
         expect(open(Buffer.from(bytes))).toHaveProperty("dropped");
       }),

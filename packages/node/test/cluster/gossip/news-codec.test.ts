@@ -96,12 +96,12 @@ describe("news as bytes", () => {
     expect(suspects(Array.from({ length: SUSPECTED_MAX + 1 }, () => [id, 1]))).toBeNull();
   });
 
-  it("are nothing on another topic, and whatever bytes come, nothing is thrown", () => {
+  it("are nothing on another topic, and whatever bytes come, nothing is thrown", async () => {
     expect(decodeGossipUpdate("suspicions", pack("leaving"))).toBeNull();
     expect(decodeGossipUpdate("announcements", pack("staying"))).toBeNull();
     const deep = new Uint8Array(PAYLOAD_BYTES_MAX).fill(0x91);
     for (const topic of GOSSIP_TOPICS) expect(decodeGossipUpdate(topic, deep)).toBeNull();
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 200 }),
         fc.constantFrom(...GOSSIP_TOPICS),

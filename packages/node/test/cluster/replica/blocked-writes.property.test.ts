@@ -100,8 +100,8 @@ const steps = fc.array(
   { maxLength: 30, size: "max" },
 );
 
-it("each is answered once and truly, no job is doubled, and nothing stays behind", () => {
-  fc.assert(
+it("each is answered once and truly, no job is doubled, and nothing stays behind", async () => {
+  await fc.assert(
     fc.property(fc.boolean(), steps, (isAtLeader, all) => {
       const world = new World(isAtLeader);
       const { cluster, node } = world;

@@ -3,6 +3,6 @@ import * as fc from "fast-check";
 
 export { fc };
 
-export function test(property: fc.IRawProperty<unknown>): void {
-  fc.assert(property as fc.IProperty<unknown>, { numRuns: 500 });
+export function test<Ts>(property: fc.Property<Ts>): Promise<void> {
+  return fc.assert(property, { numRuns: 500 });
 }

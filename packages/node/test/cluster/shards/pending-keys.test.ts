@@ -266,10 +266,10 @@ function filled(fill: readonly string[], chunkBytes = 2000): Move {
 }
 
 describe.each(Object.entries(KINDS))("a large %s", (_name, { fill, writes }) => {
-  it("arrives exactly, whatever changes while it is sent", () => {
+  it("arrives exactly, whatever changes while it is sent", async () => {
     const action = fc.tuple(fc.nat(99), fc.nat(1000), fc.noBias(fc.nat(2999)));
     const actions = fc.array(fc.noBias(action), { maxLength: 60, size: "max" });
-    fc.assert(
+    await fc.assert(
       fc.property(actions, (all) => {
         const move = filled(fill);
         for (const [chance, choice, n] of all) {

@@ -92,10 +92,10 @@ describe("a frame that is too long to go whole", () => {
     expect(decoded.body.equals(batch)).toBe(true);
   });
 
-  it("comes out however the bytes are chopped up, with whole frames between its pieces", () => {
+  it("comes out however the bytes are chopped up, with whole frames between its pieces", async () => {
     const { pieces, batch } = piecesOf(2 * PIECE_BYTES + 5);
     const bytes = Buffer.concat([small, ...pieces.flatMap((piece) => [piece, small])]);
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.nat({ max: bytes.length }), { maxLength: 30 }),
         fc.integer({ min: 1, max: 60 }),
@@ -235,8 +235,8 @@ describe("pieces that do not fit together are refused:", () => {
     expect(problemOf([Buffer.concat(frameOf(FRAGMENT_BYTES).parts)])).toBe("none");
   });
 
-  it("with any byte of their heads changed they end in a typed error or in waiting", () => {
-    fc.assert(
+  it("with any byte of their heads changed they end in a typed error or in waiting", async () => {
+    await fc.assert(
       fc.property(
         fc.nat({ max: 2 }),
         fc.nat({ max: FRAGMENT_HEAD_BYTES - 1 }),

@@ -86,8 +86,8 @@ const timeoutNow: LinkPayload = {
 };
 
 describe("frames", () => {
-  it("come out as they went in, however the bytes are chopped up", () => {
-    fc.assert(
+  it("come out as they went in, however the bytes are chopped up", async () => {
+    await fc.assert(
       fc.property(
         fc.array(anyPayload, { minLength: 1, maxLength: 5 }),
         fc.array(fc.nat(), { maxLength: 8 }),
@@ -105,8 +105,8 @@ describe("frames", () => {
     );
   });
 
-  it("come out when every byte arrives alone", () => {
-    const payloads = fc.sample(anyPayload, { numRuns: scaled(20), seed: 1 });
+  it("come out when every byte arrives alone", async () => {
+    const payloads = await fc.sample(anyPayload, { numRuns: scaled(20), seed: 1 });
     const bytes = encode(payloads);
     const cuts = Array.from({ length: bytes.length - 1 }, (_, i) => i + 1);
     expect(decode(bytes, cuts).map((each) => each.payload)).toEqual(payloads);
@@ -149,8 +149,8 @@ describe("frames", () => {
     expect(Buffer.concat(first).equals(before)).toBe(true);
   });
 
-  it("of random bytes end in a typed error or in waiting, never in a crash", () => {
-    fc.assert(
+  it("of random bytes end in a typed error or in waiting, never in a crash", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 1, maxLength: 200 }), (array) => {
         const code = codeOf(() => decode(Buffer.from(array)));
         expect(code).toMatch(ANY_OUTCOME);
@@ -159,8 +159,8 @@ describe("frames", () => {
     );
   });
 
-  it("with any byte changed or cut off end in a typed error, in waiting or in another message", () => {
-    const [payload] = fc.sample(
+  it("with any byte changed or cut off end in a typed error, in waiting or in another message", async () => {
+    const [payload] = await fc.sample(
       anyPayload.filter((p) => p.kind === "raft" && p.message.kind === "append"),
       {
         numRuns: 1,
@@ -168,7 +168,7 @@ describe("frames", () => {
       },
     );
     const bytes = encode([payload, timeoutNow]);
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.nat({ max: bytes.length - 1 }),
         fc.integer({ min: 1, max: 255 }),

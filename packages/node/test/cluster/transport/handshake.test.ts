@@ -208,13 +208,13 @@ describe("a hello", () => {
     expect(readHello(readerOf(helloBody({ ...HELLO, later: 1 })))).toEqual(HELLO);
   });
 
-  it("of random JSON or bytes never crashes", () => {
+  it("of random JSON or bytes never crashes", async () => {
     const head = helloBody(HELLO).subarray(0, 8);
     const any = fc.oneof(
       fc.json().map((text) => Buffer.from(text)),
       fc.uint8Array({ maxLength: 100 }).map((bytes) => Buffer.from(bytes)),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(any, (tail) => {
         expect(() => readHello(readerOf(Buffer.concat([head, tail])))).toThrow(PeerError);
       }),

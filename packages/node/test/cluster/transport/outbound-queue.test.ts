@@ -451,8 +451,8 @@ describe("what is received", () => {
     },
   );
 
-  it("is what was sent: the ordered in their order, the urgent in theirs and never late", () => {
-    fc.assert(
+  it("is what was sent: the ordered in their order, the urgent in theirs and never late", async () => {
+    await fc.assert(
       fc.property(
         fc.array(step, { minLength: 5, maxLength: 50 }),
         fc.integer({ min: 1000, max: 300_000 }),

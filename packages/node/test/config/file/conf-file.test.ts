@@ -44,12 +44,12 @@ describe("the redis.conf syntax", () => {
     ]);
   });
 
-  it("any text at all is read without an exception and every line number is real", () => {
+  it("any text at all is read without an exception and every line number is real", async () => {
     const piece = fc.oneof(
       fc.constantFrom('"', "'", "\\", "\\x", "\n", "\r", " ", "#", "port"),
       fc.string({ unit: "binary", maxLength: 8 }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece, { maxLength: 20 }), (pieces) => {
         const content = pieces.join("");
         const lines = content.split("\n").length;
@@ -59,13 +59,13 @@ describe("the redis.conf syntax", () => {
     );
   });
 
-  it("words come back as they were, escaped byte by byte or as they are written here", () => {
+  it("words come back as they were, escaped byte by byte or as they are written here", async () => {
     const escape = (word: string): string => {
       const bytes = [...Buffer.from(word, "utf8")];
       return `"${bytes.map((byte) => `\\x${byte.toString(16).padStart(2, "0")}`).join("")}"`;
     };
     const word = fc.string({ unit: "binary" }).filter((text) => text.isWellFormed());
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(word), (words) => {
         expect(splitWords(words.map(escape).join(" "))).toEqual(words);
         expect(splitWords(joinWords(words))).toEqual(words);

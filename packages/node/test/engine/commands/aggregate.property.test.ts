@@ -123,7 +123,7 @@ function gathered(words: Words): Answer {
   return round(undefined);
 }
 
-it("A pipeline gives the rows of a brute-force model, however the documents are sharded", () => {
+it("A pipeline gives the rows of a brute-force model, however the documents are sharded", async () => {
   const groups = fc.array(fc.tuple(fc.constantFrom(...Object.keys(REDUCERS)), section), {
     maxLength: 1,
   });
@@ -162,10 +162,10 @@ it("A pipeline gives the rows of a brute-force model, however the documents are 
       expect(gathered(words)).toEqual(reply);
     },
   );
-  fc.assert(property, { numRuns: scaled(1000) });
+  await fc.assert(property, { numRuns: scaled(1000) });
 });
 
-it("Sums, samples, scores and fused rankings do not depend on the sharding", () => {
+it("Sums, samples, scores and fused rankings do not depend on the sharding", async () => {
   const exact = "APPLY @s-floor(@s) AS fraction";
   const requests = [
     `FT.AGGREGATE i * GROUPBY 1 @g REDUCE SUM 1 @f AS s REDUCE STDDEV 1 @f REDUCE AVG 1 @f ${exact}`,
@@ -183,5 +183,5 @@ it("Sums, samples, scores and fused rankings do not depend on the sharding", () 
       expect(gathered(words)).toEqual(reply);
     }
   });
-  fc.assert(property, { numRuns: scaled(250) });
+  await fc.assert(property, { numRuns: scaled(250) });
 });

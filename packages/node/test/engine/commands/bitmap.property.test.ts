@@ -34,8 +34,8 @@ function bitsOf(bytes: Uint8Array): string {
 }
 
 describe("Bits of strings", () => {
-  it("are counted", () => {
-    assert(
+  it("are counted", async () => {
+    await assert(
       property(placed, ({ buffer, start, end }) => {
         const ones = bitsOf(buffer.subarray(start, end)).replaceAll("0", "").length;
         expect(countOnes(buffer, start, end)).toBe(ones);
@@ -43,8 +43,8 @@ describe("Bits of strings", () => {
     );
   });
 
-  it("are found between two ends", () => {
-    assert(
+  it("are found between two ends", async () => {
+    await assert(
       property(placed, nat(), nat(), nat(1), ({ buffer, start, end }, one, other, bit) => {
         const bits = bitsOf(buffer.subarray(start, end));
         if (bits.length === 0) return;
@@ -56,8 +56,8 @@ describe("Bits of strings", () => {
     );
   });
 
-  it("are combined and inverted", () => {
-    assert(
+  it("are combined and inverted", async () => {
+    await assert(
       property(strings, placed, constantFrom("and", "or", "xor"), (one, source, operation) => {
         const other = source.buffer.subarray(source.start, source.end);
         const length = Math.max(one.length, other.length);
@@ -75,9 +75,9 @@ describe("Bits of strings", () => {
     );
   });
 
-  it("are read and written as integers, and no others change", () => {
+  it("are read and written as integers, and no others change", async () => {
     const field = record({ offset: nat(200), width: integer({ min: 1, max: 64 }) });
-    assert(
+    await assert(
       property(uint8Array({ minLength: 40, maxLength: 40 }), field, nat(), (bytes, place, seed) => {
         const { offset, width } = place;
         const before = bitsOf(bytes);

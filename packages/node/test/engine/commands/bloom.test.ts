@@ -164,8 +164,8 @@ describe("A Bloom filter", () => {
     }
   });
 
-  it("knows all that was added", () => {
-    assert(
+  it("knows all that was added", async () => {
+    await assert(
       property(
         array(string({ maxLength: 20 }), { minLength: 1, maxLength: 100 }),
         constantFrom("1", "2", "4"),

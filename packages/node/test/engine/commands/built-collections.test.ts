@@ -77,10 +77,10 @@ describe("What is built looks to clients like what was added member by member", 
     expectSameBothWays(named(count, ""));
   });
 
-  it("with members that are longer than pages, and begin alike", () => {
+  it("with members that are longer than pages, and begin alike", async () => {
     const member = fc.tuple(fc.constantFrom(0, 0, 0, 240, 700, 1100, 17_000), fc.nat(9999));
     const members = fc.array(member, { minLength: 550, maxLength: 600 });
-    fc.assert(
+    await fc.assert(
       fc.property(members, (parts) => {
         expectSameBothWays(["", ...parts.map(([length, end]) => "x".repeat(length) + end)]);
       }),
@@ -117,11 +117,11 @@ describe.each([
     }
   });
 
-  it("comes to the same as member by member, whichever byte is changed", () => {
+  it("comes to the same as member by member, whichever byte is changed", async () => {
     const built = prepared(true);
     const added = prepared(false);
     const change = fc.tuple(fc.integer({ min: 1, max: built.content.length - 1 }), fc.nat(255));
-    fc.assert(
+    await fc.assert(
       fc.property(change, ([at, byte]) => {
         const forged = Buffer.from(built.content).fill(byte, at, at + 1);
         expect(built.restore(forged)).toEqual(added.restore(forged));

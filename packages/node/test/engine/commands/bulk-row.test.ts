@@ -8,13 +8,13 @@ const source = Buffer.from(Array.from({ length: 5000 }, (_, at) => at * 7));
 const other = Buffer.from(source.toReversed());
 const row = new BulkRow();
 
-test("answers as single strings do, whatever their lengths and wherever they lie", () => {
+test("answers as single strings do, whatever their lengths and wherever they lie", async () => {
   const strings = fc.record({
     start: fc.nat(4000),
     length: fc.oneof({ weight: 5, arbitrary: fc.nat(30) }, fc.nat(300)),
     from: fc.constantFrom(source, source, source, other),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(strings, { maxLength: 1200, size: "max" }), (wanted) => {
       const together = new RespReply();
       const single = new RespReply();

@@ -75,9 +75,9 @@ describe("CMS answers", () => {
   });
 });
 
-it("A count-min sketch never counts too little, and right where there is room", () => {
+it("A count-min sketch never counts too little, and right where there is room", async () => {
   const step = tuple(integer({ min: 0, max: 30 }), integer({ min: 0, max: 1000 }));
-  assert(
+  await assert(
     property(array(step, { maxLength: 100 }), (steps) => {
       const asked = new Asked();
       asked.ask("CMS.INITBYDIM narrow 5 2");

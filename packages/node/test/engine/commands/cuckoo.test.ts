@@ -158,9 +158,9 @@ describe("A cuckoo filter", () => {
     expect(factOf(asked, "once", "Number of filters")).toBe(32);
   });
 
-  it("never counts less than there is, whatever was added and taken away", () => {
+  it("never counts less than there is, whatever was added and taken away", async () => {
     const step = tuple(boolean(), integer({ min: 0, max: 40 }));
-    assert(
+    await assert(
       property(
         array(step, { maxLength: 200 }),
         constantFrom("4", "16 EXPANSION 2", "8 BUCKETSIZE 4 MAXITERATIONS 2"),

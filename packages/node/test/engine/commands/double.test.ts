@@ -7,17 +7,17 @@ function parse(text: string): number {
   return parseDouble(bytes, 1, bytes.length - 1);
 }
 
-test("Doubles are read as JavaScript reads them, however they are written", () => {
+test("Doubles are read as JavaScript reads them, however they are written", async () => {
   const sign = fc.constantFrom("", "-");
   const digits = fc.stringMatching(/^\d{0,12}$/);
   const point = fc.constantFrom("", ".");
-  fc.assert(
+  await fc.assert(
     fc.property(sign, digits, point, digits, (minus, whole, dot, fraction) => {
       const text = `${minus}${whole}${dot}${fraction}`;
       expect(parse(text)).toBe(/\d/.test(text) ? Number(text) : NaN);
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.double({ noNaN: true, noDefaultInfinity: true }), (value) => {
       expect(parse(String(value))).toBe(value + 0);
     }),

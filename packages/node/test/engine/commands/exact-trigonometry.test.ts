@@ -42,14 +42,14 @@ describe("Sine, cosine and arc sine", () => {
     if (arc !== null) expect(asin(value)).toBe(arc);
   });
 
-  test("are next to what the engine says", () => {
-    fc.assert(
+  test("are next to what the engine says", async () => {
+    await fc.assert(
       fc.property(fc.double({ min: -Math.PI, max: Math.PI, noNaN: true }), (angle) => {
         expect(areNeighbours(sin(angle), Math.sin(angle))).toBe(true);
         expect(areNeighbours(cos(angle), Math.cos(angle))).toBe(true);
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.double({ min: 0, max: 1, noNaN: true }), (sine) => {
         expect(areNeighbours(asin(sine), Math.asin(sine))).toBe(true);
       }),

@@ -10,27 +10,27 @@ function sum(a: string, b: string): string {
   return formatHuman(addExtended(parseExtended(a)!, parseExtended(b)!)!);
 }
 
-test("Integers of up to 64 bits are added exactly", () => {
+test("Integers of up to 64 bits are added exactly", async () => {
   const integer = fc.bigInt({ min: -(2n ** 62n), max: 2n ** 62n });
-  fc.assert(
+  await fc.assert(
     fc.property(integer, integer, (a, b) => {
       expect(sum(String(a), String(b))).toBe(String(a + b));
     }),
   );
 });
 
-test("A sum needs no order", () => {
+test("A sum needs no order", async () => {
   const float = fc.double({ noNaN: true, noDefaultInfinity: true, min: -1e300, max: 1e300 });
-  fc.assert(
+  await fc.assert(
     fc.property(float, float, (a, b) => {
       expect(sum(String(a), String(b))).toBe(sum(String(b), String(a)));
     }),
   );
 });
 
-test("What is printed reads back as what is printed", () => {
+test("What is printed reads back as what is printed", async () => {
   const float = fc.double({ noNaN: true, noDefaultInfinity: true, min: -1e15, max: 1e15 });
-  fc.assert(
+  await fc.assert(
     fc.property(float, (value) => {
       const text = formatHuman(parseExtended(String(value))!);
       expect(formatHuman(parseExtended(text)!)).toBe(text);

@@ -15,8 +15,8 @@ const raises = array(tuple(integer({ min: 16_000, max: 16_383 }), integer({ min:
 });
 
 describe("A draft of a HyperLogLog", () => {
-  it("holds what it was told, and says when that was new", () => {
-    assert(
+  it("holds what it was told, and says when that was new", async () => {
+    await assert(
       property(raises, (all) => {
         const draft = new HyperLogLogDraft();
         draft.begin();
@@ -49,8 +49,8 @@ describe("A draft of a HyperLogLog", () => {
     expect(draft.length).toBe(DENSE_BYTES);
   });
 
-  it("comes out the same when it remembers where it was, in order and out of order", () => {
-    assert(
+  it("comes out the same when it remembers where it was, in order and out of order", async () => {
+    await assert(
       property(raises, (all) => {
         for (const order of [all, all.toSorted(([one], [other]) => one - other)]) {
           const remembering = new HyperLogLogDraft();

@@ -27,8 +27,8 @@ const elements = stems.chain((stem) =>
 );
 const RUNS = { numRuns: scaled(60) };
 
-test("LRANGE has the elements of any range", () => {
-  fc.assert(
+test("LRANGE has the elements of any range", async () => {
+  await fc.assert(
     fc.property(elements, fc.nat(400), fc.nat(400), (pushed, start, stop) => {
       const asked = new Asked();
       asked.send(["RPUSH", "list", ...pushed]);
@@ -39,8 +39,8 @@ test("LRANGE has the elements of any range", () => {
   );
 });
 
-test("ZRANGE has the members of any range, both ways", () => {
-  fc.assert(
+test("ZRANGE has the members of any range, both ways", async () => {
+  await fc.assert(
     fc.property(elements, fc.nat(400), fc.nat(400), (added, start, stop) => {
       const members = [...new Set(added)];
       const asked = new Asked();
@@ -53,7 +53,7 @@ test("ZRANGE has the members of any range, both ways", () => {
   );
 });
 
-test("HGETALL of a packed hash has its fields and values in the order in which they came", () => {
+test("HGETALL of a packed hash has its fields and values in the order in which they came", async () => {
   const short = fc.oneof(text, digits).map((string) => string.slice(0, 64));
   const pairs = fc.uniqueArray(fc.tuple(short, short), {
     selector: ([field]) => field,
@@ -61,7 +61,7 @@ test("HGETALL of a packed hash has its fields and values in the order in which t
     maxLength: 100,
     size: "max",
   });
-  fc.assert(
+  await fc.assert(
     fc.property(pairs, (fields) => {
       const asked = new Asked();
       asked.send(["HSET", "hash", ...fields.flat()]);

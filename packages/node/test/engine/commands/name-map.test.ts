@@ -13,8 +13,8 @@ const name = fc
   .map(([pieces, end]) => pieces.map((letter) => letter.repeat(HASHED_LENGTH_MAX)).join("") + end);
 const step = fc.tuple(fc.constantFrom("set", "set", "delete"), name);
 
-it("does what a Map and a Set do, in their order", () => {
-  fc.assert(
+it("does what a Map and a Set do, in their order", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 40, maxLength: 60 }), (steps) => {
       const [model, map, set] = [new Map<string, number>(), new NameMap<number>(), new NameSet()];
       for (const [at, [kind, key]] of steps.entries()) {

@@ -2,10 +2,10 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { partialSort } from "../../../src/engine/commands/algorithms/partial-sort.ts";
 
-test("A part of a list comes out as if all were sorted, and nothing is lost", () => {
+test("A part of a list comes out as if all were sorted, and nothing is lost", async () => {
   const few = fc.array(fc.nat({ max: 20 }), { maxLength: 200, size: "max" });
   const many = fc.array(fc.integer(), { maxLength: 200, size: "max" });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(few, many), fc.nat({ max: 200 }), fc.nat({ max: 200 }), (items, a, b) => {
       const part = { from: Math.min(a, b), to: Math.max(a, b) };
       const compare = (left: number, right: number): number =>

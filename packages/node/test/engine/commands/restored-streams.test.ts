@@ -38,7 +38,7 @@ function expectSameAsOneByOne(payload: Buffer, prepare: (asked: Asked) => void):
 }
 
 describe("A restored stream", () => {
-  it("has the pages and sizes of one whose entries were appended one by one", () => {
+  it("has the pages and sizes of one whose entries were appended one by one", async () => {
     const entries = fc.array(entry, { minLength: 1, maxLength: 300, size: "max" });
     const property = fc.property(entries, fc.constantFrom(0, 100, 4096), (all, rowBytes) => {
       const reply = expectSameAsOneByOne(payloadOf(all), ({ evaluator }) => {
@@ -46,7 +46,7 @@ describe("A restored stream", () => {
       });
       expect(reply).toBe("OK");
     });
-    fc.assert(property, { numRuns: scaled(20) });
+    await fc.assert(property, { numRuns: scaled(20) });
   });
 
   it("is refused and removed when memory runs out", () => {
@@ -68,7 +68,7 @@ describe("A restored stream", () => {
   });
 });
 
-it("Each pending entry of a payload is added once and claimed once, in any order", () => {
+it("Each pending entry of a payload is added once and claimed once, in any order", async () => {
   const numbers = fc.array(fc.nat(60), { maxLength: 80, size: "max" });
   const idOf = (number: number): Buffer => Buffer.alloc(16, number);
   const property = fc.property(numbers, numbers, fc.boolean(), (added, claimed, isSorted) => {
@@ -89,5 +89,5 @@ it("Each pending entry of a payload is added once and claimed once, in any order
     }
     expect(pending.unclaimed).toBe(expected.size);
   });
-  fc.assert(property, { numRuns: scaled(50) });
+  await fc.assert(property, { numRuns: scaled(50) });
 });

@@ -160,7 +160,7 @@ describe("A t-digest", () => {
     expect(answers.at(-1)).toBe("-ERR T-Digest: overflow detected");
   });
 
-  it("knows quantiles and shares within five in a hundred, and the ends exactly", () => {
+  it("knows quantiles and shares within five in a hundred, and the ends exactly", async () => {
     const seed = integer({ min: 1, max: 1_000_000 });
     const length = integer({ min: 1, max: 3000 });
     // No value comes twice: between many equal ones and the next there is no share that is right.
@@ -168,7 +168,7 @@ describe("A t-digest", () => {
       (share) => share * 1000 - 500,
       (share) => share ** 4,
     );
-    assert(
+    await assert(
       property(seed, length, shape, (first, count, shaped) => {
         const values: number[] = [];
         for (let state = first; values.length < count;) {

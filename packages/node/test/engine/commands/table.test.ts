@@ -65,9 +65,9 @@ describe("The table", () => {
     expect(table.byName("get|x")).toBeNull();
   });
 
-  test("finds nothing for names that are only nearly right", () => {
+  test("finds nothing for names that are only nearly right", async () => {
     const name = fc.constantFrom("get", "set", "object", "mget");
-    fc.assert(
+    await fc.assert(
       fc.property(name, fc.nat({ max: 7 }), fc.integer({ min: 0, max: 255 }), (word, at, byte) => {
         const bytes = Buffer.from(word);
         if (at >= bytes.length) return;

@@ -86,8 +86,8 @@ describe("TOPK answers", () => {
   });
 });
 
-it("With counters for all, those that were seen most are listed with their number", () => {
-  assert(
+it("With counters for all, those that were seen most are listed with their number", async () => {
+  await assert(
     property(array(integer({ min: 0, max: 15 }), { minLength: 1, maxLength: 300 }), (seen) => {
       const asked = new Asked(patient);
       asked.ask("TOPK.RESERVE k 5 2000 4 0.9");

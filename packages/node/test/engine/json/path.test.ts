@@ -87,7 +87,7 @@ describe("a path", () => {
 });
 
 describe("a regular expression", () => {
-  it("matches what RegExp matches", () => {
+  it("matches what RegExp matches", async () => {
     const atoms = ["a", "B", "é", ".", "\\d", "\\W", "\\.", "[a-c1]", "[^a\\s]", "[\\D-]"];
     const repetition = fc.constantFrom("", "", "*", "+", "?", "*?", "{2}", "{0,2}", "{2,}");
     const { pattern } = fc.letrec<{ pattern: string; piece: string }>((tie) => ({
@@ -105,7 +105,7 @@ describe("a regular expression", () => {
       const expected = new RegExp(source, ignoresCase ? "i" : "").test(text);
       expect(regex.test(bytesOf(text), NO_CHARGE)).toBe(expected);
     });
-    fc.assert(property, { numRuns: scaled(5000) });
+    await fc.assert(property, { numRuns: scaled(5000) });
   });
 
   it("takes linear work where backtracking would take exponential work", () => {

@@ -72,18 +72,18 @@ describe("JSON text", () => {
     expect(() => printReply([1], layout, () => undefined)).toThrow("limit of 256 MiB");
   });
 
-  it("means what it means to JSON.parse", () => {
+  it("means what it means to JSON.parse", async () => {
     const property = fc.property(fc.json({ stringUnit: "grapheme" }), (text) => {
       expect(JSON.parse(compact(text))).toEqual(JSON.parse(text));
     });
-    fc.assert(property, { numRuns: scaled(1000) });
+    await fc.assert(property, { numRuns: scaled(1000) });
   });
 
-  it("rounds decimals correctly", () => {
+  it("rounds decimals correctly", async () => {
     const digits = fc.stringMatching(/^-?(0|[1-9]\d{0,9})\.\d{1,12}$/);
     const property = fc.property(digits, (text) => {
       expect(numberOf(parseJson(Buffer.from(text)))).toBe(Number(text));
     });
-    fc.assert(property, { numRuns: scaled(2000) });
+    await fc.assert(property, { numRuns: scaled(2000) });
   });
 });

@@ -37,8 +37,8 @@ const plain = fc
   .map(([bytes, chosen]) => Buffer.concat([lengthOf(bytes.length, chosen), bytes]));
 
 describe("The length that a payload unpacks to at most", () => {
-  it("is no less than what the reader makes of its strings, in every form of a length", () => {
-    fc.assert(
+  it("is no less than what the reader makes of its strings, in every form of a length", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.oneof(compressed, plain), { maxLength: 8 }), (strings) => {
         const bytes = Buffer.concat(strings);
         const input = new ValueInput(bytes, Infinity);

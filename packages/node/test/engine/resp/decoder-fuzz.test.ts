@@ -44,8 +44,8 @@ function cutAt(bytes: Buffer, places: readonly number[]): Buffer[] {
   return pieces;
 }
 
-test("S21: any bytes in any pieces give what the same bytes give at once, and never a crash", () => {
-  fc.assert(
+test("S21: any bytes in any pieces give what the same bytes give at once, and never a crash", async () => {
+  await fc.assert(
     fc.property(nearlyRequests, cuts, (bytes, places) => {
       const whole = decodeWhole(bytes);
       const pieces = decodePieces(cutAt(bytes, places), new Decoder());
@@ -56,8 +56,8 @@ test("S21: any bytes in any pieces give what the same bytes give at once, and ne
   );
 });
 
-test("An argument is never outside of the bytes known", () => {
-  fc.assert(
+test("An argument is never outside of the bytes known", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (raw) => {
       const bytes = Buffer.from(raw);
       const argv = new Argv();
@@ -73,9 +73,9 @@ test("An argument is never outside of the bytes known", () => {
   );
 });
 
-test("What was encoded decodes to the same arguments, in any pieces", () => {
+test("What was encoded decodes to the same arguments, in any pieces", async () => {
   const word = fc.uint8Array({ maxLength: 30 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(word, { minLength: 1, maxLength: 20 }), cuts, (words, places) => {
       const bytes = encodeRequest(words);
       const { requests } = decodePieces(cutAt(bytes, places), new Decoder());

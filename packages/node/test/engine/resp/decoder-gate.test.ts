@@ -158,12 +158,12 @@ describe("A request is not judged", () => {
   });
 });
 
-it("Any stream, cut anywhere, gives the same answers as whole, refusals aside", () => {
+it("Any stream, cut anywhere, gives the same answers as whole, refusals aside", async () => {
   const words = fc.array(fc.stringMatching(/^[a-z\r\n$*]{0,40}$/), { maxLength: 6 });
   const command = fc.tuple(fc.constantFrom("get", "xget", "set", "xset"), words);
   const stream = fc.array(command, { minLength: 1, maxLength: 8 });
   const sizes = fc.array(fc.integer({ min: 1, max: 60 }), { minLength: 1, maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(stream, sizes, fc.integer({ min: 8, max: 60 }), (commands, pieces, unjudged) => {
       const decoder = new Decoder({ ...DEFAULT_LIMITS, uncheckedBytesMax: unjudged });
       decoder.gate = new NameGate();

@@ -27,8 +27,8 @@ test.each([
   expect(formatDouble(value)).toBe(text);
 });
 
-test("A printed double reads back as itself", () => {
-  fc.assert(
+test("A printed double reads back as itself", async () => {
+  await fc.assert(
     fc.property(fc.double({ noNaN: true, noDefaultInfinity: true }), (value) => {
       expect(Number(formatDouble(value))).toBe(value);
     }),

@@ -74,8 +74,8 @@ describe.each(cases)("The encoder writes %s", (_name, write, resp2, resp3) => {
   test("in RESP3", () => expect(written(3, write)).toBe(resp3));
 });
 
-test("Every safe integer is written as its decimal digits", () => {
-  fc.assert(
+test("Every safe integer is written as its decimal digits", async () => {
+  await fc.assert(
     fc.property(fc.maxSafeInteger(), (value) => {
       expect(written(2, (reply) => reply.integer(value))).toBe(`:${value}\r\n`);
     }),

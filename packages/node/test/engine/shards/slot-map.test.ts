@@ -81,12 +81,12 @@ describe("slots", () => {
     expect(slotOf(Buffer.from(`{${key}}`), 1, key.length + 1)).toBe(slot);
   });
 
-  it("sets of ranges behave as sets", () => {
+  it("sets of ranges behave as sets", async () => {
     const range = fc
       .tuple(fc.nat(30), fc.nat(5))
       .map(([first, more]): SlotRanges => [[first, first + more]]);
     const set = fc.array(range).map((ranges) => joinSlots(...ranges));
-    fc.assert(
+    await fc.assert(
       fc.property(set, set, fc.nat(36), (one, other, slot) => {
         const results = [joinSlots(one, other), withoutSlots(one, other), commonSlots(one, other)];
         const [inOne, inOther] = [hasSlot(one, slot), hasSlot(other, slot)];

@@ -107,8 +107,8 @@ describe("a batch of writes", () => {
     expect(isWholeBatch(expiry)).toBe(false);
   });
 
-  it("never reads outside of itself, whatever bytes it is made of", () => {
-    test(
+  it("never reads outside of itself, whatever bytes it is made of", async () => {
+    await test(
       fc.property(fc.uint8Array({ minLength: BATCH_HEADER_BYTES, maxLength: 200 }), (bytes) => {
         const batch = Buffer.from(bytes);
         batch[0] = 2;

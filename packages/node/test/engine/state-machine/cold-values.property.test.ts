@@ -143,7 +143,7 @@ const steps = fc.record({
 const FILL = KEYS.map((key) => COMMANDS[key.slice(0, -1)][0].replace(" A ", ` ${key} `));
 const DUMPS = [0, 1].flatMap((at) => KEYS.map((key) => inDatabase(at, script(`DUMP ${key}`))));
 
-it("gives the same replies wherever the values are, and reads only those that it has foreseen", () => {
+it("gives the same replies wherever the values are, and reads only those that it has foreseen", async () => {
   let [coldSteps, pageSteps] = [0, 0];
   const property = fc.property(fc.array(steps, { minLength: 10, maxLength: 30 }), (all) => {
     const [plain, tiered, follower] = [new ColdMachine(), new WaitingMachine(), new ColdMachine()];
@@ -169,6 +169,6 @@ it("gives the same replies wherever the values are, and reads only those that it
     follower.machine.keyspace.checkInvariants();
     expect(follower.apply(DUMPS)).toBe(plain.apply(DUMPS));
   });
-  fc.assert(property, { numRuns: scaled(60), endOnFailure: true });
+  await fc.assert(property, { numRuns: scaled(60), endOnFailure: true });
   expect(Math.min(coldSteps, pageSteps)).toBeGreaterThan(100);
 });

@@ -15,8 +15,8 @@ function encode(words: readonly Uint8Array[]): Buffer {
 }
 
 describe("reading a command out of a batch", () => {
-  it("finds the arguments of any command, wherever it stands in the buffer", () => {
-    test(
+  it("finds the arguments of any command, wherever it stands in the buffer", async () => {
+    await test(
       fc.property(
         fc.array(fc.uint8Array({ maxLength: 30 }), { minLength: 1, maxLength: 40 }),
         fc.nat(20),
@@ -53,8 +53,8 @@ describe("reading a command out of a batch", () => {
     }
   });
 
-  it("survives any bytes", () => {
-    test(
+  it("survives any bytes", async () => {
+    await test(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         const buffer = Buffer.from(bytes);
         const argv = new Argv();

@@ -92,11 +92,11 @@ describe("guessing the keys of what runs next", () => {
     expect(noted.fetched).toEqual(["runs", "a", "b", "c"]);
   });
 
-  it("stays within a transaction that is cut or damaged", () => {
+  it("stays within a transaction that is cut or damaged", async () => {
     const commands = ["SET a 1", "MSET b 1 c 2"].map(request);
     const whole = Buffer.concat([Buffer.alloc(TRANSACTION_HEADER_BYTES, 1), ...commands]);
     const place = fc.integer({ min: 1, max: whole.length - 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(place, fc.nat(255))), place, (changes, last) => {
         const bytes = Buffer.from(whole);
         for (const [at, byte] of changes) bytes[at] = byte;
@@ -160,10 +160,10 @@ describe("guessing the keys of what runs next", () => {
     expect(noted.ranges).toEqual([]);
   });
 
-  it("gets on and stays within what it is given, whatever bytes those are", () => {
+  it("gets on and stays within what it is given, whatever bytes those are", async () => {
     const whole = Buffer.concat(["GET a", "MSET b 1 c 2", "EVALSHA s 1 d"].map(request));
     const place = fc.nat(whole.length - 1);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(place, fc.nat(255))), place, (changes, last) => {
         const bytes = Buffer.from(whole);
         for (const [at, byte] of changes) bytes[at] = byte;

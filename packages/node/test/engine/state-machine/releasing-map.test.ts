@@ -5,8 +5,8 @@ import { fc, test } from "../../cluster/replica/fast-check.ts";
 
 const step = fc.tuple(fc.constantFrom("set", "set", "set", "delete", "delete", "clear"), fc.nat(5));
 
-it("has what a Map has, in its order", () => {
-  test(
+it("has what a Map has, in its order", async () => {
+  await test(
     fc.property(fc.array(step, { minLength: 30 }), (steps) => {
       const ours = new ReleasingMap<number, object>();
       const map = new Map<number, object>();

@@ -322,7 +322,7 @@ describe("the replicated state machine", () => {
 });
 
 describe("the lookahead of apply", () => {
-  it("changes neither the replies nor the state", () => {
+  it("changes neither the replies nor the state", async () => {
     const [ahead, plain] = [machine(), machine()];
     Object.defineProperty(plain.keyspace.prefetcher, "isOfUse", { value: false });
     const applyToBoth = (commands: readonly (readonly string[])[]): void => {
@@ -343,7 +343,7 @@ describe("the lookahead of apply", () => {
       fc.tuple(fc.constantFrom("RENAME", "COPY", "DEL"), key, key),
       fc.array(key, { maxLength: 50, size: "max" }).map((words) => ["MSET", ...words]),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(command, { minLength: 1, maxLength: 40, size: "max" }), applyToBoth),
       { numRuns: scaled(100) },
     );

@@ -61,10 +61,10 @@ const rowNumbers = fc.integer({ min: 1, max: 4096 }).chain((dimensions) => {
   });
 });
 
-test("WebAssembly and the plain loop agree to the last bit", () => {
+test("WebAssembly and the plain loop agree to the last bit", async () => {
   const compiled = compiledKernel();
   expect(compiled).not.toBeNull();
-  fc.assert(
+  await fc.assert(
     fc.property(rowNumbers, ({ form, seeds }) => {
       const [asked, ...vectors] = seeds.map((seed) =>
         Float64Array.from(

@@ -20,7 +20,7 @@ function floatsOf(length: number, seed: number): Uint8Array {
   return new Uint8Array(numbers.buffer);
 }
 
-it("Products by WebAssembly and without it are the same, to the last bit", () => {
+it("Products by WebAssembly and without it are the same, to the last bit", async () => {
   const lengths = constantFrom(1, 3, 7, 8, 15, 16, 17, 31, 33, 40, 384, 1000, 65_536);
   const check = property(
     lengths,
@@ -39,7 +39,7 @@ it("Products by WebAssembly and without it are the same, to the last bit", () =>
       expect(found[0]).toEqual(found[1]);
     },
   );
-  expect(() => assert(check, { numRuns: scaled(150) })).not.toThrow();
+  await assert(check, { numRuns: scaled(150) });
 });
 
 it("Products are those that one finds by hand", () => {

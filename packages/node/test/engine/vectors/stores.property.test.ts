@@ -7,10 +7,10 @@ import { RowForm } from "../../../src/engine/vectors/row-form.ts";
 import { plainKernel } from "../../../src/engine/vectors/similarity-kernel.ts";
 import { VectorMemory } from "../../../src/engine/vectors/vector-memory.ts";
 
-test("a table of ids is a map", () => {
+test("a table of ids is a map", async () => {
   const id = fc.oneof(fc.nat({ max: 40 }), fc.integer({ min: 0, max: 2 ** 32 - 1 }));
   const change = fc.tuple(id, fc.option(fc.nat({ max: 1000 })));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 300 }), (changes) => {
       const table = new IdTable();
       const map = new Map<number, number>();
@@ -29,9 +29,9 @@ test("a table of ids is a map", () => {
   );
 });
 
-test("the nearest few are the first of all, sorted", () => {
+test("the nearest few are the first of all, sorted", async () => {
   const similarities = fc.array(fc.float({ min: -1, max: 1, noNaN: true }), { maxLength: 300 });
-  fc.assert(
+  await fc.assert(
     fc.property(similarities, fc.nat({ max: 200 }), (offered, capacity) => {
       const few = new NearestFew().reset(capacity);
       offered.forEach((similarity, item) => few.offer(item, similarity));

@@ -19,8 +19,8 @@ const places = fc.record({
   seed: fc.nat(),
 });
 
-test("whatever comes and goes, the nearest are found and all that are near enough", () => {
-  fc.assert(
+test("whatever comes and goes, the nearest are found and all that are near enough", async () => {
+  await fc.assert(
     fc.property(places, steps, ({ dimensions, crowds, seed }, steps) => {
       const random = new RandomVectors(dimensions, crowds, seed);
       const space = new VectorSpace(dimensions, 12);

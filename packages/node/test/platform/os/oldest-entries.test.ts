@@ -2,9 +2,9 @@ import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { OldestEntries } from "../../../src/platform/os/oldest-entries.ts";
 
-it("names the first key of a map, whatever is deleted, set again or cleared", () => {
+it("names the first key of a map, whatever is deleted, set again or cleared", async () => {
   const step = fc.tuple(fc.constantFrom("set", "set", "delete", "evict", "clear"), fc.nat(12));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 50 }), (steps) => {
       const map = new Map<number, object>();
       const oldest = new OldestEntries(map);

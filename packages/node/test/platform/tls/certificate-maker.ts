@@ -98,7 +98,7 @@ export function makeCertificate(options: CertificateOptions = {}): Made {
   return {
     pem: pem("CERTIFICATE", bytes),
     der: bytes,
-    keyPem: keys.privateKey.export({ type: "pkcs8", format: "pem" }) as string,
+    keyPem: keys.privateKey.export({ type: "pkcs8", format: "pem" }),
     keys,
     subject,
     serial,

@@ -58,8 +58,8 @@ describe("a pattern of peer-allowed-san", () => {
     expect(matches("{name}.ferrite.local", dns("{name}.ferrite.local"), "$&")).toBe(false);
   });
 
-  it("is not matched by a name with a piece that is not plain", () => {
-    fc.assert(
+  it("is not matched by a name with a piece that is not plain", async () => {
+    await fc.assert(
       fc.property(
         fc.string(),
         fc.constantFrom(".", "/", "\0", "\n", "*", " ", ","),

@@ -75,7 +75,7 @@ describe("Certificate, key, authorities and lists serve", () => {
   it("with the certificate's key among others in its file", async () => {
     const world = new CredentialWorld();
     const made = makeNode(NODE_NAME, world.authority);
-    const other = edKeys().privateKey.export({ type: "pkcs8", format: "pem" }) as string;
+    const other = edKeys().privateKey.export({ type: "pkcs8", format: "pem" });
     world.writePair(made);
     world.write("node.key", other + made.keyPem + other);
     expect((await world.open()).current().contextOptions.key).toBe(made.keyPem);

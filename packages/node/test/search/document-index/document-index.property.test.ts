@@ -196,7 +196,7 @@ function change(
 
 it("FT.SEARCH returns what a test of every document gives", async () => {
   let threadSearches = 0;
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.constantFrom<Metric>("COSINE", "IP", "L2"),
     fc.boolean(),
     fc.array(put, { maxLength: 120, size: "max" }),

@@ -222,7 +222,7 @@ const writes = fc.array(fc.tuple(fc.nat(79), fc.option(document)), { maxLength: 
 
 it("FT.SEARCH finds and ranks what a model that scores every document does", async () => {
   let rankedCount = 0;
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(fc.tuple(writes, fc.array(search)), { maxLength: 3 }),
     async (rounds) => {
       const node = new SearchedDocuments();

@@ -14,8 +14,8 @@ import {
 const name = fc.string({ unit: "grapheme" });
 const place = fc.record({ model: name, scope: name, conversation: name });
 
-test("a place is a tuple: names can hold anything and reach no other place", () => {
-  fc.assert(
+test("a place is a tuple: names can hold anything and reach no other place", async () => {
+  await fc.assert(
     fc.property(place, name, place, name, (one, oneId, other, otherId) => {
       const key = cacheEntryKey(one, oneId);
       expect(readCacheEntryKey(key)).toEqual({ place: one, id: oneId });
@@ -65,11 +65,11 @@ test("a packed embedding is these bytes", () => {
   expect(bytes.toString("hex", 32, 51)).toBe(`${rests}101f0900`);
 });
 
-test("every bit of an embedding comes back, and it takes no more than unpacked", () => {
+test("every bit of an embedding comes back, and it takes no more than unpacked", async () => {
   const usual = fc.float({ min: -1, max: 1 }).map((number) => bitsOf(Float32Array.of(number))[0]);
   const near = fc.integer({ min: 0x36000000, max: 0x3fffffff });
   const word = fc.oneof(usual, fc.nat(2 ** 32 - 1), { arbitrary: near, weight: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(word, { minLength: 1, maxLength: 70, size: "max" }), (words) => {
       const answer = { ...ANSWER, embedding: new Float32Array(Uint32Array.from(words).buffer) };
       const bytes = writeCacheEntry(answer);

@@ -13,10 +13,10 @@ const PLACE = { model: "gpt", scope: "a:b", conversation: "" };
 
 const byRest = (one: number, other: number): number => (one % 5) - (other % 5);
 
-test("rows are found by their hash and in their order, however many have it, while trees are divided", () => {
+test("rows are found by their hash and in their order, however many have it, while trees are divided", async () => {
   const hash = fc.oneof(fc.nat(7), fc.nat(2 ** 31 - 1));
   const change = fc.record({ hash, isRemoval: fc.constantFrom(false, false, true) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 200, size: "max" }), (changes) => {
       const trees = new RowTrees(new WordRows(3), 0, byRest);
       const byHash = new Map<number, Set<number>>();

@@ -98,14 +98,13 @@ test("`pauseMsMax`: linking goes on soon after the machine stood still in a step
 });
 
 test.each([
-  { cores: LINKING.spareCoresFrom - 1, isKnown: true, busy: [false, false, true, true, false] },
-  { cores: LINKING.spareCoresFrom, isKnown: true, busy: [false, false, false, false, false] },
-  { cores: 1, isKnown: false, busy: [false, false, false, false, false] },
-])("other threads are busy by their share of a core: $cores cores", ({ cores, isKnown, busy }) => {
+  { cores: LINKING.spareCoresFrom - 1, busy: [false, false, true, true, false] },
+  { cores: LINKING.spareCoresFrom, busy: [false, false, false, false, false] },
+])("other threads are busy by their share of a core: $cores cores", ({ cores, busy }) => {
   const windowMs = LINKING.loadWindowMs;
   const busyMs = windowMs * LINKING.othersBusyShare;
   let takenMs = 1000;
-  const load = new OthersLoad({ cores, othersMs: () => (isKnown ? takenMs : null) });
+  const load = new OthersLoad({ cores, othersMs: () => takenMs });
   const looks = [
     [0, 0],
     [windowMs, busyMs - 1],

@@ -36,7 +36,7 @@ describe("Secrets", () => {
     expect(redactUserLine(line)).toBe(shown);
   });
 
-  it("never pass, wherever they stand in a line (S13, F94)", () => {
+  it("never pass, wherever they stand in a line (S13, F94)", async () => {
     const secret = fc.stringMatching(/^[a-zA-Z0-9$./+=_-]{8,40}$/).map((text) => `CANARY${text}`);
     const word = fc.constantFrom(
       "on",
@@ -61,7 +61,7 @@ describe("Secrets", () => {
         { maxLength: 12 },
       )
       .map((words) => words.join(" "));
-    fc.assert(
+    await fc.assert(
       fc.property(line, line, line, (before, after, refusal) => {
         const event = usersChanged({ action: "setuser", client: CLIENT, before, after, refusal });
         expect(JSON.stringify(event)).not.toContain("CANARY");

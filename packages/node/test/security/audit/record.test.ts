@@ -69,9 +69,9 @@ const FIELDS = [
 ].flat();
 
 describe("A record", () => {
-  it("is one line of JSON with every field in its place, whatever is in the event (S50)", () => {
+  it("is one line of JSON with every field in its place, whatever is in the event (S50)", async () => {
     const chain = newChain();
-    fc.assert(
+    await fc.assert(
       fc.property(event, (any) => {
         const { line, hash } = chain.seal(any);
         const text = line.toString("utf8");
@@ -215,11 +215,11 @@ describe("Names in a record", () => {
     expect(readableText(given, 100)).toBe(shown);
   });
 
-  it("of different bytes never look the same", () => {
+  it("of different bytes never look the same", async () => {
     const near = fc.array(fc.constantFrom("\\", "x", "f", "\xff", "\xc3", "\xbc", "5", "c"), {
       maxLength: 8,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(near, near, (left, right) => {
         fc.pre(left.join("") !== right.join(""));
         expect(readableText(left.join(""), 100)).not.toBe(readableText(right.join(""), 100));

@@ -108,7 +108,7 @@ describe("Syslog (RFC 5424, S51)", () => {
     const sockets: Socket[] = [];
     const server = createTcpServer((socket) => {
       sockets.push(socket);
-      socket.on("data", (bytes) => frames.add(bytes));
+      socket.on("data", (bytes: Buffer) => frames.add(bytes));
       socket.on("error", () => undefined);
     });
     const port = await listening(server);
@@ -140,7 +140,7 @@ describe("Syslog (RFC 5424, S51)", () => {
     const files = makeTlsFiles(temporaryDirectory(), "localhost");
     const frames = new FrameCollector();
     const server = createTlsServer({ key: files.key, cert: files.cert }, (socket) => {
-      socket.on("data", (bytes) => frames.add(bytes));
+      socket.on("data", (bytes: Buffer) => frames.add(bytes));
       socket.on("error", () => undefined);
     });
     server.on("tlsClientError", () => undefined);

@@ -114,7 +114,7 @@ describe("Verifying a trail", () => {
     const lineOf = (at: number): number =>
       whole.subarray(0, at).toString("latin1").split("\n").length;
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.nat({ max: whole.length - 2 }),
         fc.integer({ min: 1, max: 255 }),
         async (at, flip) => {

@@ -119,10 +119,10 @@ describe("ACL LOG", () => {
     expect(log.entries()).toEqual([expect.objectContaining({ count: 2 })]);
   });
 
-  test("(F47) thousands of denials are all counted and stay within the bound", () => {
+  test("(F47) thousands of denials are all counted and stay within the bound", async () => {
     const object = fc.integer({ min: 0, max: 20 }).map((number) => `c${number}`);
     const step = fc.record({ object, afterMs: fc.nat({ max: 70_000 }) });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(step, { maxLength: 300 }),
         fc.integer({ min: 1, max: 30 }),

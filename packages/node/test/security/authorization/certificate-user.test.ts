@@ -78,7 +78,7 @@ describe("the user that a certificate names (S30)", () => {
     expect(user("spiffe://q/ops/root")).toEqual({ ok: true, user: "spiffe://q/ops/root" });
   });
 
-  it("is never the default user unless the certificate or a rule says so", () => {
+  it("is never the default user unless the certificate or a rule says so", async () => {
     const names = fc.record({
       commonNames: fc.array(fc.string(), { maxLength: 3 }),
       dnsNames: fc.array(fc.string(), { maxLength: 3 }),
@@ -86,7 +86,7 @@ describe("the user that a certificate names (S30)", () => {
       emails: fc.array(fc.string(), { maxLength: 3 }),
     });
     const fields = fc.constantFrom("CN", "SAN-URI", "SAN-DNS", "SAN-EMAIL" as const);
-    fc.assert(
+    await fc.assert(
       fc.property(names, fields, (given, field) => {
         const all = [...given.commonNames, ...given.dnsNames, ...given.uris, ...given.emails];
         fc.pre(!all.includes("default"));

@@ -239,7 +239,7 @@ describe("keys touched are keys checked", () => {
   });
 
   for (const command of keyCommands()) {
-    it(`${command.name} touches no key that was not checked, and does to it what was asked for (S01)`, () => {
+    it(`${command.name} touches no key that was not checked, and does to it what was asked for (S01)`, async () => {
       const words = constantFrom(
         ...KEYS,
         "0",
@@ -254,7 +254,7 @@ describe("keys touched are keys checked", () => {
       // GEOSEARCHSTORE takes seven at least.
       const maxLength = Math.max(6, Math.abs(command.arity));
       let ran = 0;
-      assert(
+      await assert(
         property(array(words, { minLength: 0, maxLength }), (rest) => {
           const argv = toArgv([...name, ...rest]);
           if (table.lookup(argv) !== command) return;

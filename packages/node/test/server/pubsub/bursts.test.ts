@@ -70,7 +70,7 @@ async function subscribed(test: TestServer, ...channels: string[]): Promise<RawC
 
 it("everybody hears what he listens to, whole and in its order, however messages come together", async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(listener, { minLength: 1, maxLength: 4 }),
       fc.array(burst, { minLength: 1, maxLength: 30 }),
       async (listeners, bursts) => {

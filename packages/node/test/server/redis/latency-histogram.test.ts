@@ -23,9 +23,9 @@ it("has the numbers that redis-server 7.0 shows for the same durations", () => {
   expect(ends).toEqual([1, 2, 4, 16, 33, 66, 132, 264, 528, 1056]);
 });
 
-it("is never further from the truth than a hundredth", () => {
+it("is never further from the truth than a hundredth", async () => {
   const durations = fc.array(fc.integer({ min: 1, max: 999_999 }), { minLength: 1, maxLength: 50 });
-  fc.assert(
+  await fc.assert(
     fc.property(durations, fc.integer({ min: 1, max: 100 }), (microseconds, percent) => {
       const sorted = microseconds.toSorted((one, other) => one - other);
       const rank = Math.max(1, Math.floor((percent / 100) * sorted.length + 0.5));

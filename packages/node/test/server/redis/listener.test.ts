@@ -123,7 +123,7 @@ describe("a server", () => {
     const test = await startTestServer();
     const toServer = new PassThrough();
     const fromServer = new PassThrough();
-    const stream = Duplex.from({ readable: toServer, writable: fromServer });
+    const stream = Duplex.from({ readable: toServer, writable: fromServer } as never);
     test.server.attach(stream, {
       address: "tls:1",
       localAddress: "tls:2",

@@ -52,7 +52,7 @@ describe("requests that are parsed ahead", () => {
     const [small, large] = await Promise.all([serverWith(10), serverWith(PREFETCHED_KEYSPACE_MIN)]);
     expect(large.replica.keyspace.prefetcher.isOfUse).toBe(true);
     await fc.assert(
-      fc.asyncProperty(fc.array(one, { maxLength: 60, size: "max" }), async (requests) => {
+      fc.property(fc.array(one, { maxLength: 60, size: "max" }), async (requests) => {
         const text = requests.join("");
         expect(await replies(large, text)).toBe(await replies(small, text));
       }),

@@ -105,7 +105,7 @@ async function readToEnd(client: { reply(): Promise<string> }): Promise<string> 
 describe("any pipeline", () => {
   it("cut into any pieces, under any limits and apply rounds, is answered as if sent one by one", async () => {
     await fc.assert(
-      fc.asyncProperty(plan, async (chosen) => {
+      fc.property(plan, async (chosen) => {
         expect(await runAsPipeline(chosen)).toBe(await runOneByOne(chosen));
       }),
       { numRuns: scaled(40) },

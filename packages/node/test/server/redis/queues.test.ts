@@ -12,13 +12,13 @@ import { WritesInFlight } from "../../../src/server/redis/dispatch/writes-in-fli
 import { echo, ping } from "../../../src/engine/commands/connection/basic-commands.ts";
 
 describe("the input buffer", () => {
-  it("hands out what was put in, in order, however it is filled and emptied", () => {
+  it("hands out what was put in, in order, however it is filled and emptied", async () => {
     const step = fc.record({
       add: fc.uint8Array({ maxLength: 900 }),
       take: fc.nat({ max: 900 }),
       expected: fc.nat({ max: 100_000 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
         const buffer = new InputBuffer();
         let model = Buffer.alloc(0);
@@ -113,13 +113,13 @@ describe("the input buffer", () => {
 });
 
 describe("the queue of commands put aside", () => {
-  it("gives back commands and errors in order with the write they follow", () => {
+  it("gives back commands and errors in order with the write they follow", async () => {
     const push = fc.record({
       text: fc.string({ maxLength: 40 }),
       isError: fc.boolean(),
       shifts: fc.nat({ max: 3 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(push, { maxLength: 60 }), (pushes) => {
         const queue = new DeferredQueue();
         const model: { text: string; isError: boolean; after: number }[] = [];

@@ -13,9 +13,9 @@ function errorTextOf(prefixes: Prefixes): Map<ClientView, Invalidation> {
   return reported;
 }
 
-it("who has stayed is told once of exactly the keys that begin with its prefix", () => {
+it("who has stayed is told once of exactly the keys that begin with its prefix", async () => {
   const tenant = fc.record({ prefix: text, stays: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(tenant), fc.uniqueArray(text), (tenants, keys) => {
       const prefixes = new Prefixes();
       const all = tenants.map(({ prefix, stays }) => ({ prefix, stays, client: newClient() }));

@@ -132,7 +132,7 @@ export class WorkerLogWriter implements KeyedLogWriter {
       name: "ferrite-log",
     });
     this.#worker.on("message", (message: LogWorkerMessage) => this.#onMessage(message));
-    this.#worker.on("error", (error) => this.#fail(`The log's worker thread failed`, error));
+    this.#worker.on("error", (error: Error) => this.#fail(`The log's worker thread failed`, error));
     this.#worker.on("exit", () => this.#fail("The log's worker thread exited unexpectedly", null));
   }
 

@@ -68,10 +68,8 @@ function structuredData(record: AuditRecord): string {
 
 /** RFC 5424 section 6.3.3; control characters have no place in a header. */
 function escapeValue(text: string): string {
-  return (
-    text
-      .replaceAll(/["\\\]]/g, String.raw`\$&`)
-      // oxlint-disable-next-line no-control-regex -- control characters are what is looked for
-      .replaceAll(/[\u0000-\u001f\u007f-\u009f\u2028\u2029]/g, "?")
-  );
+  return text
+    .replaceAll(/["\\\]]/g, String.raw`\$&`)
+    // oxlint-disable-next-line no-control-regex -- control characters are what is looked for
+    .replaceAll(/[\u0000-\u001f\u007f-\u009f\u2028\u2029]/g, "?");
 }

@@ -107,7 +107,7 @@ export class HashingService implements Hashing {
     this.#hasLowPriority = false;
     worker.unref();
     worker.on("message", (report: HashingReport) => this.#onReport(worker, report));
-    worker.on("error", (error) => this.#onLost(worker, error.message));
+    worker.on("error", (error: Error) => this.#onLost(worker, error.message));
     worker.on("exit", () => this.#onLost(worker, "it exited unexpectedly"));
   }
 

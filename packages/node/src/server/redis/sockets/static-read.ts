@@ -5,7 +5,7 @@
  * `onread` is documented only for outgoing sockets. For accepted ones, this wraps the handle in a new `Socket`, which is undocumented. So
  * every step is checked, and on `null` the caller falls back to "data" events. A test fails when that happens.
  */
-import { Socket, type Server } from "node:net";
+import { Socket, type BoundSocket, type Server } from "node:net";
 
 /** What is needed of Node's internals. */
 interface AcceptedInternals {
@@ -28,7 +28,7 @@ export function readIntoStaticBuffer(
   if (typeof handle.useUserBuffer !== "function" || internals._server === undefined) return null;
   const server = internals._server;
   const options = {
-    handle,
+    handle: handle as BoundSocket,
     allowHalfOpen: true,
     onread: {
       buffer,

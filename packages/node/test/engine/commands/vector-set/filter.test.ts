@@ -76,10 +76,10 @@ test("A long text is found in another, without comparing it at each place", () =
   expect((user + system) / 1000).toBeLessThan(2000);
 });
 
-test("A text is in another where its bytes are", () => {
+test("A text is in another where its bytes are", async () => {
   const letters = (lengthMax: number) =>
     string({ unit: constantFrom("a", "b"), maxLength: lengthMax });
-  assert(
+  await assert(
     property(letters(400), letters(3), integer({ min: 1, max: 60 }), (whole, part, times) => {
       const wanted = part.repeat(times);
       expect(matches(".part in .whole", { whole, part: wanted })).toBe(whole.includes(wanted));
@@ -87,9 +87,9 @@ test("A text is in another where its bytes are", () => {
   );
 });
 
-test("Powers are the nearest double, or the one beside it", () => {
+test("Powers are the nearest double, or the one beside it", async () => {
   const magnitude = double({ min: 1e-300, max: 1e300, noNaN: true });
-  assert(
+  await assert(
     property(magnitude, double({ min: -40, max: 40, noNaN: true }), (x, y) => {
       const exact = exactPower(x, y);
       const isNormal = exact > 2 ** -1022 && exact < Infinity;

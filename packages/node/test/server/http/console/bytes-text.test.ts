@@ -17,8 +17,8 @@ const piece = fc.oneof(
     .map((text) => Buffer.from(text)),
 );
 
-it("names and values survive the editor, and show no control character", () => {
-  fc.assert(
+it("names and values survive the editor, and show no control character", async () => {
+  await fc.assert(
     fc.property(fc.array(piece), (pieces) => {
       const bytes = Buffer.concat(pieces).toString("latin1");
       const { text, isEscaped } = valueText(bytes);
@@ -30,8 +30,8 @@ it("names and values survive the editor, and show no control character", () => {
   );
 });
 
-it("formatted JSON has the same value, and keeps its numbers as they were written", () => {
-  fc.assert(
+it("formatted JSON has the same value, and keeps its numbers as they were written", async () => {
+  await fc.assert(
     fc.property(fc.json({ stringUnit: "binary" }), (json) => {
       expect(JSON.parse(jsonText(bytesOf(json)))).toEqual(JSON.parse(json));
     }),

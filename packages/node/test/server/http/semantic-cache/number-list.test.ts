@@ -23,14 +23,14 @@ describe.each([
     return list.end < 0 ? null : [...list.take(), list.end];
   }
 
-  it("has the numbers that JSON.parse finds", () => {
+  it("has the numbers that JSON.parse finds", async () => {
     const number = tuple(
       double({ min: -1, max: 1, noNaN: true }),
       integer({ min: 0, max: 20 }),
       constantFrom(...FORMS),
     ).map(([value, digits, print]) => print(value, digits));
     const separator = constantFrom(",", ", ", " ,", ",\r\n  ");
-    assert(
+    await assert(
       property(array(number, { minLength: 1, maxLength: 40 }), separator, (texts, between) => {
         const text = `${texts.join(between)}]`;
         const found = read(`${text},"more":0.5]`);

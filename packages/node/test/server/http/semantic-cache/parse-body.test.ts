@@ -73,9 +73,9 @@ describe("numbers", () => {
     }
   });
 
-  it("are as near as 32 bits allow", () => {
+  it("are as near as 32 bits allow", async () => {
     const numbers = array(double({ noNaN: true, noDefaultInfinity: true }), { minLength: 1 });
-    assert(
+    await assert(
       property(numbers, (embedding) => {
         const { embedding: read } = parsed(JSON.stringify({ embedding })) as {
           readonly embedding: Float32Array;
@@ -115,7 +115,7 @@ describe("what looks like an embedding and is none", () => {
     "",
   ])("%s", expectSame);
 
-  it("is left as it is in any JSON", () => {
+  it("is left as it is in any JSON", async () => {
     const name = constantFrom("embedding", '"embedding"', "a", '"embedding":[1]');
     const { tree } = letrec((tie) => ({
       tree: oneof(
@@ -128,7 +128,7 @@ describe("what looks like an embedding and is none", () => {
         dictionary(name, tie("tree"), { maxKeys: 3 }),
       ),
     }));
-    assert(property(tree, (value) => expectSame(JSON.stringify(value))));
+    await assert(property(tree, (value) => expectSame(JSON.stringify(value))));
   });
 
   it("is left to JSON when it is too long", () => {

@@ -122,7 +122,7 @@ it("refuses a name that there is not, one without its model, and one that is too
   const long = "é".repeat(600);
   const wrong = { model: "m" };
   for (const about of [wrong, { cache_scope: "a" }, { model_id: "m", cache_scope: long }]) {
-    const path = `/admin/threshold-report?${new URLSearchParams(about as never).toString()}`;
+    const path = `/admin/threshold-report?${new URLSearchParams(about).toString()}`;
     expect(await room.ask(path)).toEqual([400, { error: expect.any(String) as unknown }]);
   }
 });

@@ -66,7 +66,7 @@ export function compareValues(one: Value, other: Value): number {
   if (one === other) return 0;
   const difference = kindOf(one) - kindOf(other);
   if (difference !== 0 || Number.isNaN(one)) return difference;
-  if (!isList(one) || !isList(other)) return one! < other! ? -1 : 1;
+  if (!isList(one) || !isList(other)) return (one as string) < (other as string) ? -1 : 1;
   for (let at = 0; at < one.length && at < other.length; at++) {
     const order = compareValues(one[at], other[at]);
     if (order !== 0) return order;
