@@ -20,6 +20,9 @@ savePrefix: ""
 
 # Nothing runs code at install time: neither a dependency nor our own `prepare`, which is for installs from git.
 ignoreScripts: true
+# msgpackr's optional native decoder. We import the entry point that loads only JavaScript.
+allowBuilds:
+  msgpackr-extract: false
 
 strictPeerDependencies: true
 

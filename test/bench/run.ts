@@ -54,6 +54,13 @@ const BENCHMARKS: ReadonlyMap<string, readonly [program: string, about: string]>
   ],
   ["tiering", ["tiering/main.ts", "Ten times `maxmemory` on disk, against memory and Kvrocks"]],
   ["vector-sets", ["vector-sets/main.ts", "Vector set searches against Redis 8"]],
+  [
+    "wide",
+    [
+      "wide/main.ts",
+      "Every command family and whole jobs against Redis, from the worst ratio upwards",
+    ],
+  ],
 ]);
 const NODE_OPTIONS = ["--conditions=@ferrite/source", "--disable-warning=ExperimentalWarning"];
 

@@ -1,0 +1,152 @@
+/** Whole jobs, as users meet them. Redis syncs every write here too, but does not wait for a replica. */
+import { execFile } from "node:child_process";
+import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { promisify } from "node:util";
+import { Queue, Worker } from "bullmq";
+import { ferriteProgram } from "../../e2e/harness/ferrite-program.ts";
+import { measureWakeup } from "../load/wakeup.ts";
+import type { PeerSet } from "../peers/peer-set.ts";
+import { infoField, waitUntil } from "../peers/peer.ts";
+import { respCall } from "../peers/resp-call.ts";
+import { fillAndKill, restartedFerrite, restartedRedis, timeRestart } from "../scale/restart.ts";
+import { Connection, pipelineOf, rateOf, type Words } from "./pipelined.ts";
+
+export interface JobRun {
+  readonly port: number;
+  readonly isFerrite: boolean;
+  readonly peers: PeerSet;
+  /** 1, or less for a short run. */
+  readonly scale: number;
+}
+
+/** Returns a rate, so more is better. The server is empty at the start. */
+type Job = (run: JobRun) => Promise<number>;
+
+const KEYS = 1_000_000;
+const EXPIRING_KEYS = 300_000;
+const QUEUED_JOBS = 10_000;
+const DURATION_MS = 1500;
+const TIMEOUT_MS = 300_000;
+const POLL_MS = 10;
+const run = promisify(execFile);
+
+function* strings(count: number, ...options: Words): Generator<Words> {
+  for (let n = 0; n < count; n++) yield ["SET", `key:${n}`, `${n}`.padStart(64, "x"), ...options];
+}
+
+async function fill(port: number, commands: Iterable<Words>): Promise<void> {
+  using connection = await Connection.open(port);
+  await connection.sendAll(commands);
+}
+
+async function perSecond(count: number, work: () => Promise<unknown>): Promise<number> {
+  const startMs = performance.now();
+  await work();
+  return (count * 1000) / (performance.now() - startMs);
+}
+
+async function ferrite(port: number, ...words: readonly string[]): Promise<void> {
+  await run(process.execPath, [
+    await ferriteProgram(),
+    ...words,
+    "--host",
+    `redis://127.0.0.1:${port}`,
+  ]);
+}
+
+const bullmq: Job = async ({ port, scale }) => {
+  const connection = { host: "127.0.0.1", port };
+  const count = Math.ceil((QUEUED_JOBS * scale) / 100) * 100;
+  const queue = new Queue("jobs", { connection });
+  const options = { connection, concurrency: 50, removeOnComplete: { count: 100 } };
+  const worker = new Worker("jobs", () => Promise.resolve("done"), options);
+  const finished = Promise.withResolvers<void>();
+  let completed = 0;
+  worker.on("completed", () => (++completed === count ? finished.resolve() : undefined));
+  worker.on("error", finished.reject);
+  const jobs = Array.from({ length: 100 }, (_, id) => ({ name: "job", data: { id, to: "user" } }));
+  try {
+    await once(worker, "ready");
+    return await perSecond(count, async () => {
+      for (let added = 0; added < count; added += jobs.length) await queue.addBulk(jobs);
+      await finished.promise;
+    });
+  } finally {
+    await Promise.all([worker.close(), queue.close()]);
+  }
+};
+
+/** The keys expire at one moment after the load, whose time is estimated with a first one. */
+const massExpiry: Job = async ({ port, scale }) => {
+  const count = EXPIRING_KEYS * scale;
+  const loadMs = 1000 / (await perSecond(1, () => fill(port, strings(count))));
+  const atMs = Math.ceil(Date.now() + 2 * loadMs + 500);
+  await fill(port, strings(count, "PXAT", atMs));
+  await delay(Math.max(atMs - Date.now(), 0));
+  const isEmpty = async (): Promise<boolean> => (await infoField(port, "keyspace", "db0")) === "";
+  await waitUntil("the expiry", TIMEOUT_MS, isEmpty, POLL_MS);
+  return (count * 1000) / (Date.now() - atMs);
+};
+
+function saving(command: "export" | "backup"): Job {
+  return async ({ port, isFerrite, peers, scale }) => {
+    await fill(port, strings(KEYS * scale));
+    const file = join(peers.newFolder(command), "saved");
+    const save = () => (isFerrite ? ferrite(port, command, file) : respCall(port, "SAVE"));
+    return await perSecond(KEYS * scale, save);
+  };
+}
+
+const importing: Job = async ({ port, isFerrite, peers, scale }) => {
+  const count = KEYS * scale;
+  const file = join(peers.newFolder("import"), "keys");
+  if (!isFerrite) {
+    writeFileSync(file, pipelineOf([...strings(count)]).bytes);
+    return await perSecond(count, () =>
+      run("sh", ["-c", `redis-cli -p ${port} --pipe < "$0"`, file]),
+    );
+  }
+  await fill(port, strings(count));
+  await ferrite(port, "export", file);
+  await respCall(port, "FLUSHALL");
+  return await perSecond(count, () => ferrite(port, "import", file));
+};
+
+/** One node of each kind. */
+const restart: Job = async ({ isFerrite, peers, scale }) => {
+  const folder = peers.newFolder("restart");
+  const server = await (isFerrite ? restartedFerrite(folder) : restartedRedis(folder, "redis", []));
+  await fillAndKill(server, KEYS * scale);
+  return (KEYS * scale * 1000) / (await timeRestart(server, KEYS * scale));
+};
+
+const publishing: Job = async ({ port, scale }) => {
+  using connection = await Connection.open(port);
+  const message = pipelineOf([["PUBLISH", "channel", "message"]]);
+  return await rateOf(DURATION_MS * scale, () => connection.send(message));
+};
+
+const handOver: Job = async ({ port, scale }) => {
+  const times = { warmupMs: (DURATION_MS * scale) / 3, durationMs: DURATION_MS * scale };
+  const ports = { fromPort: port, toPort: port };
+  const job = { kind: "list", pairs: 1, awaitsReplica: false, ...ports, ...times } as const;
+  return 1000 / (await measureWakeup(job)).p50Ms;
+};
+
+export const JOBS: ReadonlyMap<string, Job> = new Map([
+  ["bullmq", bullmq],
+  ["publish-one", publishing],
+  ["blpop-hand-over", handOver],
+  [
+    "connect",
+    ({ port, scale }) => rateOf(DURATION_MS * scale, () => respCall(port, "EXISTS", "k")),
+  ],
+  ["mass-expiry", massExpiry],
+  ["export", saving("export")],
+  ["backup", saving("backup")],
+  ["import", importing],
+  ["restart", restart],
+]);
