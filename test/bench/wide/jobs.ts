@@ -129,8 +129,8 @@ const publishing: Job = async ({ port, scale }) => {
   return await rateOf(DURATION_MS * scale, () => connection.send(message));
 };
 
-const handOver: Job = async ({ port, scale }) => {
-  const times = { warmupMs: (DURATION_MS * scale) / 3, durationMs: DURATION_MS * scale };
+const handOver: Job = async ({ port }) => {
+  const times = { warmupMs: DURATION_MS / 3, durationMs: DURATION_MS };
   const ports = { fromPort: port, toPort: port };
   const job = { kind: "list", pairs: 1, awaitsReplica: false, ...ports, ...times } as const;
   return 1000 / (await measureWakeup(job)).p50Ms;
