@@ -18,7 +18,7 @@ import {
   readdirSync,
   writeFileSync,
 } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 
 import { prepare, root } from "../../scripts/setup/prepare.mjs";
 import { PAGE, programPath } from "../../scripts/setup/program.mjs";
@@ -58,8 +58,14 @@ function write(target, text, mode = 0o644) {
 const { node } = await prepare();
 copy(node, "/usr/local/bin/node", 0o755);
 // "libm.so.6 => /lib/x86_64-linux-gnu/libm.so.6 (0x...)", and the loader by its path alone.
-const libraries = execFileSync("ldd", [node], { encoding: "utf8" }).matchAll(/(\/\S+) \(0x/g);
-for (const [, path = ""] of libraries) copy(path, path, 0o755);
+const listed = execFileSync("ldd", [node], { encoding: "utf8" }).matchAll(/(\/\S+) \(0x/g);
+const libraries = Array.from(listed, ([, path = ""]) => path);
+// The image has no cache for the loader, which then searches only its default directories. The C library is in one of them.
+const searched = dirname(libraries.find((path) => basename(path) === "libc.so.6") ?? "/lib/libc");
+for (const path of libraries) {
+  const isLoader = basename(path).startsWith("ld-");
+  copy(path, isLoader ? path : join(searched, basename(path)), 0o755);
+}
 
 const program = dirname(programPath(root));
 for (const name of readdirSync(program).filter((each) => each.endsWith(".js"))) {

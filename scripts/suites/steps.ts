@@ -109,7 +109,7 @@ export const tiers: ReadonlyMap<string, Plan> = new Map<Tier, Plan>([
         [ci("e2e", 2)],
         [ci("security"), ci("upgrade")],
         [ci("compat"), ci("unit"), ci("repository")],
-        nice(BACKGROUND, [keptSeeds, ci("sim")]),
+        nice(BACKGROUND, [keptSeeds]),
       ],
     ],
   ],
