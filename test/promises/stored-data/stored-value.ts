@@ -37,8 +37,11 @@ export async function readValue(
       return ask("LRANGE", name, "0", "-1");
     case "set":
       return ((await ask("SMEMBERS", name)) as readonly string[]).toSorted();
-    case "zset":
-      return ask("ZRANGE", name, "0", "-1", "WITHSCORES");
+    case "zset": {
+      // ioredis flattens the pairs.
+      const items = (await ask("ZRANGE", name, "0", "-1", "WITHSCORES")) as readonly string[];
+      return items.flatMap((member, at) => (at % 2 === 0 ? [[member, items[at + 1]]] : []));
+    }
     case "hash":
       return readHash(ask, name);
     case "stream":
