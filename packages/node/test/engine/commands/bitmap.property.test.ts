@@ -1,4 +1,5 @@
 /** Bits found by words are those that are found one by one, wherever in memory a value begins. */
+import { hash } from "node:crypto";
 import {
   array,
   assert,
@@ -11,7 +12,7 @@ import {
 } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { readWideBits, writeWideBits } from "../../../src/engine/commands/bitmap/bit-field.ts";
-import { combineBits, invertBits } from "../../../src/engine/commands/bitmap/combined-bits.ts";
+import { BLOCK_BYTES, combineBits } from "../../../src/engine/commands/bitmap/combined-bits.ts";
 import { findBit } from "../../../src/engine/commands/bitmap/first-bit.ts";
 import { countOnes } from "../../../src/engine/commands/bitmap/ones.ts";
 
@@ -56,21 +57,54 @@ describe("Bits of strings", () => {
     );
   });
 
-  it("are combined and inverted", async () => {
-    await assert(
-      property(strings, placed, constantFrom("and", "or", "xor"), (one, source, operation) => {
-        const other = source.buffer.subarray(source.start, source.end);
-        const length = Math.max(one.length, other.length);
-        const target = Buffer.concat([one, Buffer.alloc(length - one.length)]);
-        const expected = Buffer.from(target).map((byte, at) => {
-          const theirs = other[at] ?? 0;
-          if (operation === "and") return byte & theirs;
-          return operation === "or" ? byte | theirs : byte ^ theirs;
+  it("are combined by every operation of BITOP, also across blocks", async () => {
+    const models = {
+      and: (bits: number[]) => bits.every(Boolean),
+      or: (bits: number[]) => bits.some(Boolean),
+      xor: (bits: number[]) => bits.filter(Boolean).length % 2 === 1,
+      not: ([first]: number[]) => !first,
+      one: (bits: number[]) => bits.filter(Boolean).length === 1,
+      diff: ([first, ...others]: number[]) => first > 0 && !others.some(Boolean),
+      diff1: ([first, ...others]: number[]) => !first && others.some(Boolean),
+      andor: ([first, ...others]: number[]) => first > 0 && others.some(Boolean),
+    };
+    const source = record({ start: nat(9), blocks: nat(2), more: nat(40), seed: nat() }).map(
+      ({ start, blocks, more, seed }) => {
+        const end = start + blocks * BLOCK_BYTES + more;
+        const buffer = hash("shake128", `${seed}`, {
+          outputEncoding: "buffer",
+          outputLength: end + 8,
         });
-        combineBits(target, source, operation);
+        return { buffer, start, end };
+      },
+    );
+    const operations = constantFrom(...(Object.keys(models) as (keyof typeof models)[]));
+    await assert(
+      property(array(source, { minLength: 1, maxLength: 4 }), operations, (all, operation) => {
+        const sources = operation === "not" ? all.slice(0, 1) : all;
+        const values = sources.map(({ buffer, start, end }) => buffer.subarray(start, end));
+        const target = Buffer.alloc(Math.max(...values.map(({ length }) => length)), 0x5a);
+        const table = Array.from({ length: 16 }, (_, row) =>
+          models[operation](values.map((_value, at) => (row >> at) & 1)),
+        );
+        const expected = Buffer.alloc(target.length);
+        for (let bit = 0; bit < target.length * 8; bit++) {
+          let row = 0;
+          for (let at = 0; at < values.length; at++)
+            row |= (((values[at][bit >> 3] ?? 0) >> (bit & 7)) & 1) << at;
+          expected[bit >> 3] |= Number(table[row]) << (bit & 7);
+        }
+        combineBits(target, sources, operation);
         expect(target.equals(expected)).toBe(true);
-        invertBits(target);
-        expect(target.equals(expected.map((byte) => ~byte))).toBe(true);
+      }),
+    );
+  });
+
+  it("are counted in random bytes", async () => {
+    await assert(
+      property(uint8Array({ minLength: 256, maxLength: 600 }), nat(3), (bytes, start) => {
+        const ones = bitsOf(bytes.subarray(start)).replaceAll("0", "").length;
+        expect(countOnes(bytes, start, bytes.length)).toBe(ones);
       }),
     );
   });

@@ -1,13 +1,21 @@
 /** A HyperLogLog that grows in a draft: whatever its form, it holds the highest rank of each register. */
 import { array, assert, integer, property, tuple } from "fast-check";
 import { describe, expect, it } from "vitest";
-import { readRegister } from "../../../src/engine/commands/hyperloglog/dense-registers.ts";
+import {
+  readRegister,
+  RegisterUnion,
+  writeRegister,
+} from "../../../src/engine/commands/hyperloglog/dense-registers.ts";
 import {
   HyperLogLogDraft,
   NOT_RAISED,
   RAISED,
 } from "../../../src/engine/commands/hyperloglog/draft.ts";
-import { DENSE_BYTES, HEADER_BYTES } from "../../../src/engine/commands/hyperloglog/layout.ts";
+import {
+  DENSE_BYTES,
+  HEADER_BYTES,
+  REGISTERS,
+} from "../../../src/engine/commands/hyperloglog/layout.ts";
 
 /** Close together, so that runs are split and joined; the last register is among them. */
 const raises = array(tuple(integer({ min: 16_000, max: 16_383 }), integer({ min: 1, max: 6 })), {
@@ -71,4 +79,26 @@ describe("A draft of a HyperLogLog", () => {
       }),
     );
   });
+});
+
+it("a union has the higher value of every pair of register values", () => {
+  const union = new RegisterUnion();
+  const valuesOf = [
+    (index: number) => (index >> 2) & 63,
+    (index: number) => ((index >> 8) + index) & 63,
+  ];
+  for (const valueOf of valuesOf) {
+    const dense = new Uint8Array(1 + (REGISTERS * 6) / 8);
+    for (let index = 0; index < REGISTERS; index++) writeRegister(dense, 1, index, valueOf(index));
+    union.addDense(dense, 1);
+  }
+  const highest = Array.from({ length: REGISTERS }, (_, index) =>
+    Math.max(...valuesOf.map((valueOf) => valueOf(index))),
+  );
+  expect([...union.bytes]).toEqual(highest);
+  const histogram = new Int32Array(64);
+  union.count(histogram);
+  expect([...histogram]).toEqual(
+    Array.from(histogram, (_, value) => highest.filter((one) => one === value).length),
+  );
 });

@@ -3,15 +3,14 @@ import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { findStringToRead, NOT_A_STRING } from "../string/value.ts";
-import { combineBits, invertBits, keepSingleBits } from "./combined-bits.ts";
+import { combineBits, type BitOperation } from "./combined-bits.ts";
 import { bitopCost } from "./costs.ts";
 import { hasRedis8Options } from "../../replay/level-rules.ts";
 
 const OPERATIONS = ["and", "or", "xor", "not"] as const;
 const ALL_OPERATIONS = [...OPERATIONS, "diff", "diff1", "andor", "one"] as const;
-type Operation = (typeof ALL_OPERATIONS)[number];
 /** These combine the first source with the union of the others. */
-const AGAINST_OTHERS: ReadonlySet<Operation> = new Set(["diff", "diff1", "andor"]);
+const AGAINST_OTHERS: ReadonlySet<BitOperation> = new Set(["diff", "diff1", "andor"]);
 
 /** BITOP operation destkey key [key ...] */
 export const bitop: WriteCommand = write("bitop", "bitmap", {
@@ -73,8 +72,10 @@ function runBitop(context: WriteContext): void {
   reply.integer(length);
 }
 
-function readOperation({ argv, featureLevel }: WriteContext): Operation | null {
-  const known: readonly Operation[] = hasRedis8Options(featureLevel) ? ALL_OPERATIONS : OPERATIONS;
+function readOperation({ argv, featureLevel }: WriteContext): BitOperation | null {
+  const known: readonly BitOperation[] = hasRedis8Options(featureLevel)
+    ? ALL_OPERATIONS
+    : OPERATIONS;
   return known.find((name) => argv.isWord(1, name.toUpperCase())) ?? null;
 }
 
@@ -82,23 +83,14 @@ function readOperation({ argv, featureLevel }: WriteContext): Operation | null {
 function combine(
   { keyspace }: WriteContext,
   sources: readonly number[],
-  { operation, length }: { readonly operation: Operation; readonly length: number },
+  { operation, length }: { readonly operation: BitOperation; readonly length: number },
 ): Buffer {
-  const result = Buffer.alloc(length);
-  const [first, ...others] = sources.map((ref) => {
+  const result = Buffer.allocUnsafe(length);
+  const ranges = sources.map((ref) => {
     if (ref === 0) return { buffer: result, start: 0, end: 0 };
     const start = keyspace.valueStart(ref);
     return { buffer: keyspace.valueBuffer(ref), start, end: start + keyspace.valueLength(ref) };
   });
-  if (operation === "diff" || operation === "diff1" || operation === "andor") {
-    for (const other of others) combineBits(result, other, "or");
-    if (operation === "diff") invertBits(result);
-    combineBits(result, first, operation === "diff1" ? "andNot" : "and");
-    return result;
-  }
-  first.buffer.copy(result, 0, first.start, first.end);
-  if (operation === "not") invertBits(result);
-  else if (operation === "one") keepSingleBits(result, others);
-  else for (const other of others) combineBits(result, other, operation);
+  combineBits(result, ranges, operation);
   return result;
 }

@@ -1,54 +1,98 @@
-/** AND, OR, XOR and NOT over strings of any length, in 32-bit words. */
+/** The operations of BITOP over strings of any length, in 64-bit words. V8 compiles the loops without allocating a bigint. */
 import type { ByteRange } from "@ferrite/storage";
 
-type BitOperation = "andNot" | "and" | "or" | "xor";
+export type BitOperation = "and" | "or" | "xor" | "not" | "diff" | "diff1" | "andor" | "one";
 
-/** Any byte order works if reads and writes agree. Little-endian needs no byte swap. */
-const LITTLE_ENDIAN = true;
+/** The result is computed a block at a time, which stays in the CPU's cache. Copying a source into a block aligns and pads it. */
+export const BLOCK_BYTES: number = 16 * 1024;
+/** Each loop takes four words at a time. */
+const STEP_BYTES = 32;
 
-/** Combines `source` into `target`. The source must not be longer, and counts as padded with zeros. */
-export function combineBits(target: Buffer, source: ByteRange, operation: BitOperation): void {
-  const { buffer, start, end } = source;
-  const length = end - start;
-  // Values may be unaligned, which a DataView allows.
-  const ours = new DataView(target.buffer, target.byteOffset, length);
-  const theirs = new DataView(buffer.buffer, buffer.byteOffset + start, length);
-  let at = 0;
-  for (; at + 4 <= length; at += 4) {
-    const word = combined(
-      ours.getInt32(at, LITTLE_ENDIAN),
-      theirs.getInt32(at, LITTLE_ENDIAN),
-      operation,
-    );
-    ours.setInt32(at, word, LITTLE_ENDIAN);
+class Block {
+  readonly words = new BigInt64Array(BLOCK_BYTES / 8);
+  readonly bytes = Buffer.from(this.words.buffer);
+
+  /** Takes `length` bytes from `offset` on. A shorter source counts as padded with zeros. */
+  load({ buffer, start, end }: ByteRange, offset: number, length: number): BigInt64Array {
+    const from = Math.min(start + offset, end);
+    const copied = buffer.copy(this.bytes, 0, from, Math.min(from + length, end));
+    if (copied < length) this.bytes.fill(0, copied, length);
+    return this.words;
   }
-  for (; at < length; at++) target[at] = combined(target[at], buffer[start + at], operation);
-  if (operation === "and") target.fill(0, length);
 }
 
-export function invertBits(target: Buffer): void {
-  const words = new DataView(target.buffer, target.byteOffset, target.length);
-  let at = 0;
-  for (; at + 4 <= target.length; at += 4) {
-    words.setInt32(at, ~words.getInt32(at, LITTLE_ENDIAN), LITTLE_ENDIAN);
+const [result, source, other] = [new Block(), new Block(), new Block()];
+const ALL_ONES = new BigInt64Array(BLOCK_BYTES / 8).fill(-1n);
+
+/** `target` has the length of the longest source. */
+export function combineBits(
+  target: Buffer,
+  sources: readonly ByteRange[],
+  operation: BitOperation,
+): void {
+  for (let offset = 0; offset < target.length; offset += BLOCK_BYTES) {
+    const length = Math.min(target.length - offset, BLOCK_BYTES);
+    combineBlock(sources, operation, offset, length);
+    result.bytes.copy(target, offset, 0, length);
   }
-  for (; at < target.length; at++) target[at] = ~target[at];
 }
 
-/** Leaves the bits that are set in exactly one of the target and the sources. */
-export function keepSingleBits(target: Buffer, sources: readonly ByteRange[]): void {
-  const repeated = Buffer.alloc(target.length);
-  for (const { buffer, start, end } of sources) {
-    for (let at = 0; at < end - start; at++) {
-      repeated[at] |= target[at] & buffer[start + at];
-      target[at] |= buffer[start + at];
+function combineBlock(
+  sources: readonly ByteRange[],
+  operation: BitOperation,
+  offset: number,
+  length: number,
+): void {
+  const count = Math.ceil(length / STEP_BYTES) * (STEP_BYTES / 8);
+  const words = result.load(sources[0], offset, length);
+  if (operation === "not") return xor(words, ALL_ONES, count);
+  // For ONE, `other` collects the bits that repeat. For the last three operations, it is the union of the other sources.
+  const isPlain = operation === "and" || operation === "or" || operation === "xor";
+  if (!isPlain) other.bytes.fill(0, 0, length);
+  for (let index = 1; index < sources.length; index++) {
+    const { start, end } = sources[index];
+    if (start + offset >= end) {
+      if (operation === "and") return void result.bytes.fill(0, 0, length);
+      continue;
     }
+    const next = source.load(sources[index], offset, length);
+    if (operation === "and") and(words, next, count);
+    else if (operation === "or") or(words, next, count);
+    else if (operation === "xor") xor(words, next, count);
+    else if (operation === "one") {
+      for (let at = 0; at < count; at++) other.words[at] |= words[at] & next[at];
+      or(words, next, count);
+    } else or(other.words, next, count);
   }
-  combineBits(target, { buffer: repeated, start: 0, end: repeated.length }, "andNot");
+  if (isPlain) return;
+  if (operation === "diff1") xor(words, ALL_ONES, count);
+  else if (operation !== "andor") xor(other.words, ALL_ONES, count);
+  and(words, other.words, count);
 }
 
-function combined(a: number, b: number, operation: BitOperation): number {
-  if (operation === "and") return a & b;
-  if (operation === "andNot") return a & ~b;
-  return operation === "or" ? a | b : a ^ b;
+function and(target: BigInt64Array, words: BigInt64Array, count: number): void {
+  for (let at = 0; at < count; at += 4) {
+    target[at] &= words[at];
+    target[at + 1] &= words[at + 1];
+    target[at + 2] &= words[at + 2];
+    target[at + 3] &= words[at + 3];
+  }
+}
+
+function or(target: BigInt64Array, words: BigInt64Array, count: number): void {
+  for (let at = 0; at < count; at += 4) {
+    target[at] |= words[at];
+    target[at + 1] |= words[at + 1];
+    target[at + 2] |= words[at + 2];
+    target[at + 3] |= words[at + 3];
+  }
+}
+
+function xor(target: BigInt64Array, words: BigInt64Array, count: number): void {
+  for (let at = 0; at < count; at += 4) {
+    target[at] ^= words[at];
+    target[at + 1] ^= words[at + 1];
+    target[at + 2] ^= words[at + 2];
+    target[at + 3] ^= words[at + 3];
+  }
 }

@@ -2,11 +2,7 @@
 
 /** For shorter strings, creating a word view costs more than it saves. */
 const VIEWED_BYTES_MIN = 256;
-/**
- * The per-byte counts of this many words are added before `sumOfBytes`. Four words have at most 128 set bits, which
- * fits in a byte.
- */
-const WORDS_AT_ONCE = 4;
+const WORDS_AT_ONCE = 8;
 
 export function countOnes(buffer: Uint8Array, start: number, end: number): number {
   if (end - start < VIEWED_BYTES_MIN) return countInBytes(buffer, start, end);
@@ -39,19 +35,40 @@ function countInBytes(buffer: Uint8Array, start: number, end: number): number {
   return ones;
 }
 
+/**
+ * The Harley-Seal method: carry-save adders sum the words for each bit position, with one digit of those sums in each of `ones`, `twos`
+ * and `fours`. Only the carry out of `fours` is counted in the loop.
+ */
 function countInWords(words: Int32Array): number {
   let ones = 0;
+  let twos = 0;
+  let fours = 0;
+  let eights = 0;
   let at = 0;
   for (; at + WORDS_AT_ONCE <= words.length; at += WORDS_AT_ONCE) {
-    ones += sumOfBytes(
-      onesByByte(words[at]) +
-        onesByByte(words[at + 1]) +
-        onesByByte(words[at + 2]) +
-        onesByByte(words[at + 3]),
-    );
+    const first = carry(ones, words[at], words[at + 1]);
+    ones ^= words[at] ^ words[at + 1];
+    const second = carry(ones, words[at + 2], words[at + 3]);
+    ones ^= words[at + 2] ^ words[at + 3];
+    const third = carry(ones, words[at + 4], words[at + 5]);
+    ones ^= words[at + 4] ^ words[at + 5];
+    const fourth = carry(ones, words[at + 6], words[at + 7]);
+    ones ^= words[at + 6] ^ words[at + 7];
+    const low = carry(twos, first, second);
+    twos ^= first ^ second;
+    const high = carry(twos, third, fourth);
+    twos ^= third ^ fourth;
+    eights += onesOf(carry(fours, low, high));
+    fours ^= low ^ high;
   }
-  for (; at < words.length; at++) ones += onesOf(words[at]);
-  return ones;
+  let count = 8 * eights + 4 * onesOf(fours) + 2 * onesOf(twos) + onesOf(ones);
+  for (; at < words.length; at++) count += onesOf(words[at]);
+  return count;
+}
+
+/** The bits that are set in at least two of the words. */
+function carry(sum: number, a: number, b: number): number {
+  return (a & b) | ((a ^ b) & sum);
 }
 
 /** Each byte of the result is the number of set bits in that byte of `word`. */

@@ -4,7 +4,7 @@ import type { KeyContext, ReadCommand, WriteCommand, WriteContext } from "../com
 import { costPerArgument, registersCost, SEEK_NS } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findString, findStringToRead } from "../string/value.ts";
-import { readRegister, writeRegister } from "./dense-registers.ts";
+import { readRegister, RegisterUnion, writeRegister } from "./dense-registers.ts";
 import { CORRUPT_VALUE, RAISED } from "./draft.ts";
 import { hashElement, rankOf, registerOf } from "./element-hash.ts";
 import { estimateFrom } from "./estimate.ts";
@@ -87,6 +87,8 @@ function addToDraft(context: WriteContext, ref: number): void {
 
 /** The number of values of a 6-bit register. */
 const REGISTER_VALUES = 64;
+/** It carries no state between commands. */
+const union = new RegisterUnion();
 
 /** PFCOUNT key [key ...] */
 export const pfcount: ReadCommand = read("pfcount", "hyperloglog", {
@@ -137,17 +139,17 @@ function countOne(context: KeyContext): void {
 
 function countUnion(context: KeyContext): void {
   const { argv, reply } = context;
-  const highest = new Uint8Array(REGISTERS);
+  union.bytes.fill(0);
   for (let index = 1; index < argv.count; index++) {
     const ref = requireHyperLogLog(context, findStringToRead(context, index));
     if (ref === NOT_A_HYPERLOGLOG) return;
-    if (ref !== 0 && !mergeRegisters(context, ref, highest)) {
+    if (ref !== 0 && !mergeRegisters(context, ref, union)) {
       reply.error(CORRUPTED);
       return;
     }
   }
   const histogram = new Int32Array(REGISTER_VALUES);
-  for (let index = 0; index < REGISTERS; index++) histogram[highest[index]]++;
+  union.count(histogram);
   reply.integer(estimateFrom(histogram));
 }
 
@@ -166,7 +168,7 @@ export const pfmerge: WriteCommand = write("pfmerge", "hyperloglog", {
   cost: registersCost,
   run(context) {
     const { argv, reply } = context;
-    const highest = new Uint8Array(REGISTERS);
+    union.bytes.fill(0);
     let target = 0;
     let becomesDense = false;
     // The destination is also a source.
@@ -176,7 +178,7 @@ export const pfmerge: WriteCommand = write("pfmerge", "hyperloglog", {
       if (index === 1) target = ref;
       if (ref === 0) continue;
       becomesDense ||= isDense(context, ref);
-      if (!mergeRegisters(context, ref, highest)) {
+      if (!mergeRegisters(context, ref, union)) {
         reply.error(CORRUPTED);
         return;
       }
@@ -184,7 +186,7 @@ export const pfmerge: WriteCommand = write("pfmerge", "hyperloglog", {
     const draft = takeDraft(context, target)!;
     if (becomesDense) draft.makeDense();
     for (let index = 0; index < REGISTERS; index++) {
-      if (highest[index] > 0) draft.raise(index, highest[index]);
+      if (union.bytes[index] > 0) draft.raise(index, union.bytes[index]);
     }
     draft.markStale();
     storeDraft(context, 1, target);

@@ -27,21 +27,44 @@ export function writeRegister(
   }
 }
 
-/** Merges the registers into `highest` by maximum. Four registers take three bytes. */
-export function mergeDense(highest: Uint8Array, buffer: Uint8Array, start: number): void {
-  let at = start;
-  for (let index = 0; index < REGISTERS; index += 4, at += 3) {
-    const four = buffer[at] | (buffer[at + 1] << 8) | (buffer[at + 2] << 16);
-    if (four === 0) continue;
-    raise(highest, index, four & REGISTER_MASK);
-    raise(highest, index + 1, (four >>> 6) & REGISTER_MASK);
-    raise(highest, index + 2, (four >>> 12) & REGISTER_MASK);
-    raise(highest, index + 3, four >>> 18);
-  }
-}
+const HIGH_BITS = 0x80808080;
 
-function raise(highest: Uint8Array, index: number, value: number): void {
-  if (value > highest[index]) highest[index] = value;
+/** The highest value of each register in several HyperLogLogs, one byte each. */
+export class RegisterUnion {
+  readonly bytes: Uint8Array = new Uint8Array(REGISTERS);
+  readonly #words = new DataView(this.bytes.buffer);
+
+  /** Four registers take three bytes, and are compared in one word without a branch. */
+  addDense(buffer: Uint8Array, start: number): void {
+    const words = this.#words;
+    for (let index = 0, at = start; index < REGISTERS; index += 4, at += 3) {
+      const four = buffer[at] | (buffer[at + 1] << 8) | (buffer[at + 2] << 16);
+      const halves = (four & 0xfff) | ((four & 0xfff000) << 4);
+      const theirs = (halves & 0x003f003f) | ((halves & 0x0fc00fc0) << 2);
+      // Each byte of `excess` is 128 plus the amount by which the union is higher.
+      const excess = ((words.getInt32(index, true) | HIGH_BITS) - theirs) | 0;
+      const isHigher = excess & HIGH_BITS;
+      words.setInt32(index, theirs + (excess & (isHigher - (isHigher >>> 7))), true);
+    }
+  }
+
+  /** Adds to `histogram` how many registers have each value. */
+  count(histogram: Int32Array): void {
+    const words = this.#words;
+    let zeros = 0;
+    for (let index = 0; index < REGISTERS; index += 4) {
+      const four = words.getInt32(index, true);
+      if (four === 0) {
+        zeros += 4;
+        continue;
+      }
+      histogram[four & REGISTER_MASK]++;
+      histogram[(four >>> 8) & REGISTER_MASK]++;
+      histogram[(four >>> 16) & REGISTER_MASK]++;
+      histogram[four >>> 24]++;
+    }
+    histogram[0] += zeros;
+  }
 }
 
 /** Adds to `histogram` how many registers have each value. */

@@ -2,7 +2,7 @@
 import type { EntryRef } from "@ferrite/storage";
 import type { KeyContext } from "../command.ts";
 import { NOT_A_STRING } from "../string/value.ts";
-import { countDense, mergeDense } from "./dense-registers.ts";
+import { countDense, type RegisterUnion } from "./dense-registers.ts";
 import {
   DENSE,
   DENSE_BYTES,
@@ -75,20 +75,22 @@ export function countRegisters(
   });
 }
 
-/** Merges the registers of `ref` into `highest` by maximum. Returns false if the value is corrupt. */
+/** Merges the registers of `ref` into `union`. Returns false if the value is corrupt. */
 export function mergeRegisters(
   { keyspace }: KeyContext,
   ref: EntryRef,
-  highest: Uint8Array,
+  union: RegisterUnion,
 ): boolean {
   const buffer = keyspace.valueBuffer(ref);
   const start = keyspace.valueStart(ref);
   if (buffer[start + ENCODING_AT] === DENSE) {
-    mergeDense(highest, buffer, start + HEADER_BYTES);
+    union.addDense(buffer, start + HEADER_BYTES);
     return true;
   }
   const end = start + keyspace.valueLength(ref);
+  const highest = union.bytes;
   return visitRuns(buffer, start + HEADER_BYTES, end, (value, first, length) => {
+    if (value === 0) return;
     for (let index = first; index < first + length; index++) {
       if (value > highest[index]) highest[index] = value;
     }
