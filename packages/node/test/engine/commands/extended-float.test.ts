@@ -74,3 +74,11 @@ test("Infinities of one sign stay, of two signs are not a number", () => {
   expect(addExtended(plus, minus)).toBeNull();
   expect(addExtended(parseExtended("1")!, minus)).toEqual(minus);
 });
+
+test("An integer just below a power of two keeps all 64 bits", () => {
+  for (let bits = 50n; bits <= 64n; bits++) {
+    const text = String(2n ** bits - 1n);
+    expect(formatHuman(parseExtended(text)!)).toBe(text);
+  }
+  expect(formatHuman(parseExtended(String(2n ** 1500n - 1n))!)).toBe(String(2n ** 1500n));
+});

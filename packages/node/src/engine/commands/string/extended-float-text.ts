@@ -8,6 +8,7 @@
  * Whitespace, trailing characters and NaN are rejected. So are values that overflow an extended float or underflow to
  * zero.
  */
+import { byteString } from "../../resp/byte-strings.ts";
 import { infinity, isInfinite, roundToExtended, type ExtendedFloat } from "./extended-float.ts";
 
 /** The longest text of a float, from Redis's MAX_LONG_DOUBLE_CHARS. */
@@ -22,23 +23,23 @@ const DECIMAL_EXPONENT_MAX = 4940;
 const DECIMAL_EXPONENT_MIN = -4970;
 const BINARY_EXPONENT_MAX = 16500;
 
+const POWERS_OF_TEN = Array.from({ length: 32 }, (_, power) => 10n ** BigInt(power));
+
 export const EXTENDED_ZERO: ExtendedFloat = { negative: false, mantissa: 0n, exponent: 0 };
 
 /** Parses `buffer[start, end)`. Returns null where Redis reports an invalid float. */
 export function readExtended(buffer: Uint8Array, start: number, end: number): ExtendedFloat | null {
   if (end - start > FLOAT_BYTES_MAX) return null;
-  let text = "";
-  for (let at = start; at < end; at++) text += String.fromCharCode(buffer[at]);
-  return parseExtended(text);
+  return parseExtended(byteString(buffer, start, end));
 }
 
 /** Parses a latin1 string. Returns null where Redis reports an invalid float. */
 export function parseExtended(text: string): ExtendedFloat | null {
   if (text.length === 0 || text.length > FLOAT_BYTES_MAX) return null;
-  const infinite = INFINITY.exec(text);
-  if (infinite !== null) return infinity(infinite[1] === "-");
   const decimal = DECIMAL.exec(text);
   if (decimal !== null) return readDecimal(toParts(decimal));
+  const infinite = INFINITY.exec(text);
+  if (infinite !== null) return infinity(infinite[1] === "-");
   const hexadecimal = HEXADECIMAL.exec(text);
   return hexadecimal === null ? null : readHexadecimal(toParts(hexadecimal));
 }
@@ -68,7 +69,7 @@ function readDecimal({ negative, whole, fraction, exponent }: Parts): ExtendedFl
   const magnitude = scale + significant.length;
   if (magnitude > DECIMAL_EXPONENT_MAX || magnitude < DECIMAL_EXPONENT_MIN) return null;
   const numerator = BigInt(significant);
-  const power = 10n ** BigInt(Math.abs(scale));
+  const power = POWERS_OF_TEN.at(Math.abs(scale)) ?? 10n ** BigInt(Math.abs(scale));
   return acceptRounded(
     scale >= 0
       ? roundToExtended(negative, { numerator: numerator * power, denominator: 1n, exponent: 0 })

@@ -57,9 +57,10 @@ export function roundToExtended(
 ): ExtendedFloat {
   const { numerator, denominator } = ratio;
   if (numerator === 0n) return { negative, mantissa: 0n, exponent: 0 };
-  addEffort(effortOf(bitLength(numerator) + bitLength(denominator)));
+  const [numeratorBits, denominatorBits] = [bitLength(numerator), bitLength(denominator)];
+  addEffort(effortOf(numeratorBits + denominatorBits));
   // The quotient gets 65 or 66 bits: a mantissa and at least one bit to round by.
-  let shift = bitLength(denominator) - bitLength(numerator) + MANTISSA_BITS + 1;
+  let shift = denominatorBits - numeratorBits + MANTISSA_BITS + 1;
   // Subnormal numbers have a fixed exponent, and so fewer bits.
   shift = Math.min(shift, ratio.exponent - EXPONENT_MIN + 2);
   const scaled = shift >= 0 ? numerator << BigInt(shift) : numerator;
@@ -87,9 +88,10 @@ function roundBits(
 }
 
 function finish(negative: boolean, mantissa: bigint, exponent: number): ExtendedFloat {
-  if (mantissa !== 0n && exponent + bitLength(mantissa) > EXPONENT_MAX + MANTISSA_BITS) {
+  // Rounding may have carried into a further bit.
+  const mayOverflow = mantissa !== 0n && exponent >= EXPONENT_MAX;
+  if (mayOverflow && exponent + bitLength(mantissa) > EXPONENT_MAX + MANTISSA_BITS)
     return infinity(negative);
-  }
   return { negative, mantissa, exponent: mantissa === 0n ? 0 : exponent };
 }
 
@@ -128,7 +130,9 @@ export function formatHuman(value: ExtendedFloat): string {
   if (rounded === 0n) return "0";
   const digits = rounded.toString().padStart(FRACTION_DIGITS + 1, "0");
   const whole = digits.slice(0, -FRACTION_DIGITS);
-  const fraction = digits.slice(-FRACTION_DIGITS).replace(/(?<!0)0+$/, "");
+  let end = digits.length;
+  while (end > whole.length && digits[end - 1] === "0") end--;
+  const fraction = digits.slice(whole.length, end);
   const sign = value.negative ? "-" : "";
   return fraction === "" ? sign + whole : `${sign}${whole}.${fraction}`;
 }
@@ -138,8 +142,17 @@ function effortOf(bits: number): number {
   return 64 + bits;
 }
 
+const DOUBLE_BITS_MAX = 1000;
+const BEYOND_DOUBLE = 1n << BigInt(DOUBLE_BITS_MAX);
+const double = new DataView(new ArrayBuffer(8));
+
+/** Takes it from the exponent of the nearest double. */
 function bitLength(value: bigint): number {
   if (value === 0n) return 0;
-  const text = value.toString(16);
-  return (text.length - 1) * 4 + (32 - Math.clz32(parseInt(text[0], 16)));
+  if (value >= BEYOND_DOUBLE) return DOUBLE_BITS_MAX + bitLength(value >> BigInt(DOUBLE_BITS_MAX));
+  double.setFloat64(0, Number(value));
+  const high = double.getUint32(0);
+  const exponent = (high >>> 20) - 1023;
+  const hasRoundedUp = (high & 0xfffff) === 0 && value >> BigInt(exponent) === 0n;
+  return hasRoundedUp ? exponent : exponent + 1;
 }
