@@ -39,11 +39,14 @@ export function changedSettings(config: NodeConfig): Record<string, string> {
   return shown;
 }
 
+/** A configuration never changes. */
+const valuesByConfig = new WeakMap<NodeConfig, SettingValues>();
+
 export function settingValue<Field extends SettingField>(
   config: NodeConfig,
   field: Field,
 ): SettingValues[Field] {
-  return settingValues(config)[field];
+  return valuesByConfig.getOrInsertComputed(config, settingValues)[field];
 }
 
 /** Converts a configuration back to setting values, as if every derived value had been configured. */

@@ -75,8 +75,7 @@ const PROCESS_FACTS: ProcessFacts = {
   totalSystemBytes: 1024 * 1024 * 1024,
   residentBytes: () => 0,
   usedBytes: () => 0,
-  cpuUserSeconds: () => 0,
-  cpuSystemSeconds: () => 0,
+  cpuMicroseconds: () => ({ user: 0, system: 0 }),
 };
 
 /** Fails the run on a logged error, because the server itself survives a command that throws. */

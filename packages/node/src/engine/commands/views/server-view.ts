@@ -92,8 +92,7 @@ export interface ProcessFacts {
   residentBytes(): number;
   /** Heap and external memory in use. */
   usedBytes(): number;
-  cpuUserSeconds(): number;
-  cpuSystemSeconds(): number;
+  cpuMicroseconds(): { readonly user: number; readonly system: number };
 }
 
 export interface ServerView {

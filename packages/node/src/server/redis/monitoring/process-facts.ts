@@ -4,8 +4,12 @@ import { getHeapStatistics } from "node:v8";
 import { shortageOf, untouchedBytes } from "@ferrite/storage";
 import type { ProcessFacts } from "../../../engine/commands/views/server-view.ts";
 
+/** Reading the resident size opens a file, so it is sampled, as in Redis. */
+const RESIDENT_SAMPLE_MS = 100;
+
 export function currentProcessFacts(): ProcessFacts {
   let lastResidentBytes = 0;
+  let sampledAtMs = -Infinity;
   const usedBytes = (): number => {
     // `process.memoryUsage` would open a file, and throw when file descriptors are exhausted.
     const { used_heap_size: heapBytes, external_memory: externalBytes } = getHeapStatistics();
@@ -19,8 +23,10 @@ export function currentProcessFacts(): ProcessFacts {
     nodeVersion: `${process.versions.node} (${platform()})`,
     totalSystemBytes: totalmem(),
     residentBytes: () => {
+      if (performance.now() - sampledAtMs < RESIDENT_SAMPLE_MS) return lastResidentBytes;
       try {
         lastResidentBytes = process.memoryUsage.rss();
+        sampledAtMs = performance.now();
       } catch (error) {
         // Report the previous value until a file can be opened again.
         if (shortageOf(error) !== "openFiles") throw error;
@@ -28,8 +34,7 @@ export function currentProcessFacts(): ProcessFacts {
       return lastResidentBytes;
     },
     usedBytes,
-    cpuUserSeconds: () => process.cpuUsage().user / 1e6,
-    cpuSystemSeconds: () => process.cpuUsage().system / 1e6,
+    cpuMicroseconds: () => process.cpuUsage(),
   };
 }
 

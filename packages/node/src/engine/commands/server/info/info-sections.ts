@@ -68,9 +68,10 @@ function latencyLines({ settings, statistics }: ServerView): readonly InfoLine[]
 
 /** INFO cpu */
 function processorLines({ process }: ServerView): readonly InfoLine[] {
+  const { user, system } = process.cpuMicroseconds();
   return [
-    ["used_cpu_sys", process.cpuSystemSeconds().toFixed(6)],
-    ["used_cpu_user", process.cpuUserSeconds().toFixed(6)],
+    ["used_cpu_sys", (system / 1e6).toFixed(6)],
+    ["used_cpu_user", (user / 1e6).toFixed(6)],
     ["used_cpu_sys_children", "0.000000"],
     ["used_cpu_user_children", "0.000000"],
   ];

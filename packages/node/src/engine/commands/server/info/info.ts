@@ -35,8 +35,8 @@ function answer<Source>(
   source: Source,
 ): void {
   const texts = sections.filter(chosenSections(argv)).map((section, index) => {
-    const lines = section.lines(source).map(([name, value]) => `${name}:${value}\r\n`);
-    const text = `${index === 0 ? "" : "\r\n"}# ${section.title}\r\n${lines.join("")}`;
+    let text = `${index === 0 ? "" : "\r\n"}# ${section.title}\r\n`;
+    for (const line of section.lines(source)) text += `${line[0]}:${line[1]}\r\n`;
     return Buffer.from(text, section.encoding);
   });
   reply.verbatim("txt", Buffer.concat(texts));
