@@ -87,6 +87,7 @@ const spilledUnits: Step = {
 };
 const cost = program("cost", 120, "test/bench/cost/main.ts");
 const bench = program("bench smoke", 20, "test/bench/main.ts", "--quick", "--rows", SMOKE_ROWS);
+const wide = simulator("wide smoke", 20, "test/bench/wide/main.ts", "--quick");
 const SMALL_TIERING = "--data 64 --maxmemory 8 --seconds 0.5 --drained 500".split(" ");
 const tiering = simulator("tiering smoke", 20, "test/bench/tiering/main.ts", ...SMALL_TIERING);
 
@@ -137,7 +138,7 @@ export const tiers: ReadonlyMap<string, Plan> = new Map<Tier, Plan>([
         nice(BACKGROUND, [mutations, manySeeds, coldSeeds, long("sim")]),
       ],
       // The benchmarks run alone, because other suites would distort their figures.
-      [[bench, tiering]],
+      [[bench, wide, tiering]],
     ],
   ],
 ]);

@@ -6,7 +6,10 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { Queue, Worker } from "bullmq";
+import { startCluster } from "../../../packages/cli/src/embedding/index.ts";
+import { BenchError } from "../errors.ts";
 import { ferriteProgram } from "../../e2e/harness/ferrite-program.ts";
+import { runLoad } from "../load/run-load.ts";
 import { measureWakeup } from "../load/wakeup.ts";
 import type { PeerSet } from "../peers/peer-set.ts";
 import { infoField, waitUntil } from "../peers/peer.ts";
@@ -25,19 +28,20 @@ export interface JobRun {
 /** Returns a rate, so more is better. The server is empty at the start. */
 type Job = (run: JobRun) => Promise<number>;
 
-const KEYS = 1_000_000;
+export const KEYS = 1_000_000;
 const EXPIRING_KEYS = 300_000;
 const QUEUED_JOBS = 10_000;
 const DURATION_MS = 1500;
 const TIMEOUT_MS = 300_000;
 const POLL_MS = 10;
+const DEV_HTTP_OFFSET = 1701;
 const run = promisify(execFile);
 
-function* strings(count: number, ...options: Words): Generator<Words> {
+export function* strings(count: number, ...options: Words): Generator<Words> {
   for (let n = 0; n < count; n++) yield ["SET", `key:${n}`, `${n}`.padStart(64, "x"), ...options];
 }
 
-async function fill(port: number, commands: Iterable<Words>): Promise<void> {
+export async function fill(port: number, commands: Iterable<Words>): Promise<void> {
   using connection = await Connection.open(port);
   await connection.sendAll(commands);
 }
@@ -136,6 +140,15 @@ const handOver: Job = async ({ port }) => {
   return 1000 / (await measureWakeup(job)).p50Ms;
 };
 
+/** Redis runs as one server without persistence. */
+const tlsReads: Job = async ({ isFerrite, peers, scale }) => {
+  const { tlsPorts } = await peers.get(isFerrite ? "ferrite" : "tlsRedis");
+  const times = { warmupMs: DURATION_MS * scale, durationMs: DURATION_MS * scale };
+  const load = { connections: 50, pipeline: 1, keyCount: 1000, valueBytes: 0, seed: 1, tls: true };
+  return (await runLoad({ kind: "get", ports: [tlsPorts![0]], ...load, ...times }))
+    .operationsPerSecond;
+};
+
 export const JOBS: ReadonlyMap<string, Job> = new Map([
   ["bullmq", bullmq],
   ["publish-one", publishing],
@@ -144,9 +157,48 @@ export const JOBS: ReadonlyMap<string, Job> = new Map([
     "connect",
     ({ port, scale }) => rateOf(DURATION_MS * scale, () => respCall(port, "EXISTS", "k")),
   ],
+  ["tls-get", tlsReads],
   ["mass-expiry", massExpiry],
   ["export", saving("export")],
   ["backup", saving("backup")],
   ["import", importing],
   ["restart", restart],
+]);
+
+/** Queries among 500 entries of 384 dimensions, times `scale`. */
+const httpCache: Job = async ({ port, scale }) => {
+  const post = async (path: string, entry: number, more: object): Promise<void> => {
+    const embedding = Array.from({ length: 384 }, (_, at) => Math.sin((entry + 1) * (at + 1)));
+    const body = JSON.stringify({ embedding, model_id: "model", ...more });
+    const url = `http://127.0.0.1:${port + DEV_HTTP_OFFSET}${path}`;
+    const response = await fetch(url, {
+      method: "POST",
+      headers: { "content-type": "application/json" },
+      body,
+    });
+    const text = await response.text();
+    if (!response.ok || text === '{"hit":false}') throw new BenchError(`${path}: ${text}`);
+  };
+  const count = Math.ceil(500 * scale);
+  for (let entry = 0; entry < count; entry++)
+    await post("/insert", entry, { query_text: `question ${entry}`, response: "answer" });
+  let asked = 0;
+  return await rateOf(DURATION_MS, () => post("/query", asked++ % count, { threshold: 0.9 }));
+};
+
+/** A test suite's use of the embedding API: start a cluster, write 5,000 keys times `scale`, and stop it. */
+const embedded: Job = ({ scale }) =>
+  perSecond(1, async () => {
+    const cluster = await startCluster();
+    try {
+      await fill(Number(new URL(cluster.url).port), strings(5000 * scale));
+    } finally {
+      await cluster.stop();
+    }
+  });
+
+/** Redis has no counterpart, so these run at two scales. */
+export const GROWTH_JOBS: ReadonlyMap<string, Job> = new Map([
+  ["http-cache", httpCache],
+  ["embedded", embedded],
 ]);

@@ -12,7 +12,8 @@ import { PeerSet } from "../peers/peer-set.ts";
 import { respCall } from "../peers/resp-call.ts";
 import { median } from "../statistics.ts";
 import { GROWTH_WORKLOADS, WORKLOADS, type Workload } from "./commands.ts";
-import { JOBS } from "./jobs.ts";
+import { GROWTH_JOBS, JOBS, type JobRun } from "./jobs.ts";
+import { measureLatency } from "./latency.ts";
 import { Connection, pipelineOf, rateOf, type Pipeline } from "./pipelined.ts";
 
 const STEPS_MAX = 100;
@@ -45,6 +46,10 @@ async function emptyServer(isFerrite: boolean): Promise<number> {
   const [port] = (await peers.get(isFerrite ? "ferrite" : "replicatedRedis")).ports;
   await respCall(port, "FLUSHALL");
   return port;
+}
+
+async function jobRun(isFerrite: boolean, factor = 1): Promise<JobRun> {
+  return { port: await emptyServer(isFerrite), isFerrite, peers, scale: scale * factor };
 }
 
 /** Fills and warms up a server, and returns a function that measures the steps per second. */
@@ -125,9 +130,7 @@ try {
 
   const jobs: Row[] = [];
   for (const [name, job] of [...JOBS].filter(([name]) => isChosen(name))) {
-    const measure = async (isFerrite: boolean): Promise<number> =>
-      await job({ port: await emptyServer(isFerrite), isFerrite, peers, scale });
-    const [theirs, ours] = [await measure(false), await measure(true)];
+    const [theirs, ours] = [await job(await jobRun(false)), await job(await jobRun(true))];
     jobs.push({ name, ours, theirs, ratio: ours / theirs });
   }
   print("Jobs, run once: ratio, name, and items per second of Ferrite and Redis", worstFirst(jobs));
@@ -141,10 +144,19 @@ try {
     ];
     growth.push({ name: `${workload.name}/${small}`, ours, theirs, ratio: ours / theirs });
   }
+  for (const [name, job] of [...GROWTH_JOBS].filter(([name]) => isChosen(name))) {
+    const [ours, theirs] = [await job(await jobRun(true)), await job(await jobRun(true, 10))];
+    growth.push({ name, ours, theirs, ratio: ours / theirs });
+  }
   print(
     "Growth of the time at ten times the size, and steps per second at both sizes",
     worstFirst(growth).toReversed(),
   );
+
+  if (isChosen("latency")) {
+    console.log(`\nRedis, ${await measureLatency(await jobRun(false))}`);
+    console.log(`Ferrite, ${await measureLatency(await jobRun(true))}`);
+  }
 } finally {
   await peers.close();
   rmSync(folder, { recursive: true, force: true });
