@@ -37,11 +37,8 @@ export async function readValue(
       return ask("LRANGE", name, "0", "-1");
     case "set":
       return ((await ask("SMEMBERS", name)) as readonly string[]).toSorted();
-    case "zset": {
-      // ioredis flattens the pairs.
-      const items = (await ask("ZRANGE", name, "0", "-1", "WITHSCORES")) as readonly string[];
-      return items.flatMap((member, at) => (at % 2 === 0 ? [[member, items[at + 1]]] : []));
-    }
+    case "zset":
+      return ask("ZRANGE", name, "0", "-1", "WITHSCORES");
     case "hash":
       return readHash(ask, name);
     case "stream":
@@ -124,12 +121,11 @@ export function withShortDoubles(type: string, value: StoredValue): StoredValue 
       return /^-?\d+(\.\d+)?(e[+-]\d+)?$/.test(part) ? String(Number(part)) : part;
     return Array.isArray(part) ? part.map(shorten) : part;
   };
-  // RESP3 has pairs of member and score, and RESP2 alternates them.
-  const withScore = (part: StoredValue, at: number): StoredValue => {
-    if (Array.isArray(part)) return part.map(withScore);
-    return at % 2 === 1 ? shorten(part) : part;
-  };
-  if (type === "zset") return withScore(value, 0);
+  // Some recordings have pairs of member and score, and the others alternate them.
+  if (type === "zset")
+    return (value as readonly StoredValue[])
+      .flat()
+      .map((part, at) => (at % 2 === 1 ? shorten(part) : part));
   if (type === "TopK-TYPE")
     return (value as readonly StoredValue[]).map((part, at) => (at === 0 ? shorten(part) : part));
   return type === "TDIS-TYPE" || type === "vectorset" ? shorten(value) : value;
