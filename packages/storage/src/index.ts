@@ -67,7 +67,8 @@ export type { ColdName, ColdReadCounter } from "./keyspace/cold/cold-returns.ts"
 export { segmentsOf } from "./keyspace/cold/ports.ts";
 export { readStub } from "./keyspace/entries/cold-stub.ts";
 export { copyBytes } from "./keyspace/entries/copy-bytes.ts";
-export { compareBytes } from "./keyspace/pages/byte-order.ts";
+export { sortByWords, type WordOrder } from "./keyspace/values/word-sort.ts";
+export { compareBytes, wordAt } from "./keyspace/pages/byte-order.ts";
 export { copyWords, WORD_COPY_BYTES_MAX, wordsOf } from "./keyspace/entries/words.ts";
 export { defaultCollectionLimits } from "./keyspace/values/collection-limits.ts";
 export { StreamId } from "./keyspace/values/stream/stream-id.ts";
@@ -107,4 +108,10 @@ export type { VectorSets } from "./keyspace/values/vector-set/vector-sets.ts";
 export type { Chunk, ExportOptions, ValueExport } from "./keyspace/transfer/value-export.ts";
 export type { KeyGroups } from "./keyspace/key-groups.ts";
 export { OrderedMaps, type MapEntry, type OrderedMap } from "./keyspace/ordered-maps.ts";
-export { readScore, SCORE_BYTES, writeScore } from "./keyspace/values/sorted-set/score-bytes.ts";
+export {
+  readScore,
+  SCORE_BYTES,
+  SCORE_WORDS,
+  scoreWord,
+  writeScore,
+} from "./keyspace/values/score-bytes.ts";

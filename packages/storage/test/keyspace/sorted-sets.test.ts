@@ -3,7 +3,7 @@ import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../test/depth.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
-import { readScore, writeScore } from "../../src/keyspace/values/sorted-set/score-bytes.ts";
+import { readScore, writeScore } from "../../src/keyspace/values/score-bytes.ts";
 import { restored, snapshotOf } from "./snapshot-taking.ts";
 import { findText, textRange } from "./twin.ts";
 

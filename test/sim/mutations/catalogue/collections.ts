@@ -73,10 +73,10 @@ export const collections: readonly Mutation[] = [
     patches: [
       {
         file: HINCRBY,
-        find: "  hashes.put(field.set(argv, 2), textRange(String(sum)), true);\n",
+        find: "  hashes.put(field.set(argv, 2), integerRange(sum), true);\n",
         replace:
           "  const isLonger = old !== 0 && String(sum).length > String(old).length;\n" +
-          "  if (!isLonger) hashes.put(field.set(argv, 2), textRange(String(sum)), true);\n",
+          "  if (!isLonger) hashes.put(field.set(argv, 2), integerRange(sum), true);\n",
       },
     ],
     hunts: [inFaults(20)],

@@ -26,6 +26,12 @@ test("Doubles are read as JavaScript reads them, however they are written", asyn
 
 test.each([
   ["inf", Infinity],
+  ["+inf", Infinity],
+  ["-inf", -Infinity],
+  ["-ing", NaN],
+  ["9007199254740991", 2 ** 53 - 1],
+  ["9007199254740995", 2 ** 53 + 4],
+  [".0000000000000000000007", 7e-22],
   ["-Infinity", -Infinity],
   ["0x1F", 31],
   ["-0x.8p1", -1],

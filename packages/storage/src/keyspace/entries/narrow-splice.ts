@@ -14,6 +14,10 @@ import {
   WORD_LENGTHS,
 } from "./entry-layout.ts";
 import { sizeClassOf } from "./size-classes.ts";
+import { copyWords } from "./words.ts";
+
+/** A native copy is faster for longer ranges. */
+const WORD_MOVED_BYTES_MAX = 256;
 
 /**
  * Replaces `removed` bytes at offset `at` of the value with `added` uninitialized bytes, and returns the entry, which may have moved.
@@ -48,13 +52,27 @@ export function spliceNarrow(
     return ref;
   }
   const moved = arena.allocate(front + result);
-  const target = arena.buffers[moved >>> CHUNK_SHIFT];
   const movedWord = (moved & UNIT_MASK) << 1;
   const to = movedWord << 2;
-  copyBytes(buffer, start, cut, target, to);
-  copyBytes(buffer, cut + removed, end, target, to + front + at + added);
+  copyBetween(arena, ref, start, cut, moved, to);
+  copyBetween(arena, ref, cut + removed, end, moved, to + front + at + added);
   arena.words[moved >>> CHUNK_SHIFT][movedWord + WORD_LENGTHS] =
     keyLength | (result << LENGTH_BITS);
   arena.free(ref, front + length);
   return moved;
+}
+
+/** Copies `[start, end)` from the chunk of one block to the chunk of another. */
+function copyBetween(
+  arena: Arena,
+  source: number,
+  start: number,
+  end: number,
+  target: number,
+  at: number,
+): void {
+  const { buffers } = arena;
+  if (end - start <= WORD_MOVED_BYTES_MAX)
+    copyWords(arena.viewOf(source), start, end - start, arena.viewOf(target), at);
+  else copyBytes(buffers[source >>> CHUNK_SHIFT], start, end, buffers[target >>> CHUNK_SHIFT], at);
 }

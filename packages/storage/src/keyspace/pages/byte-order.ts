@@ -36,6 +36,11 @@ export function headOf(buffer: Uint8Array, start: number, end: number): number {
   return head;
 }
 
+/** `headOf` for the range without its first `index` words. */
+export function wordAt(buffer: Uint8Array, start: number, end: number, index: number): number {
+  return headOf(buffer, start + index * HEAD_BYTES, end);
+}
+
 /** Whether `buffer` contains `bytes[start, end)` at `at`. The caller ensures that the buffer is long enough. */
 export function startsWith(
   buffer: Uint8Array,

@@ -92,9 +92,11 @@ export function stringBytes(range: ByteRange): number {
 
 /** Writes a string with its length and returns where the next one goes. */
 export function writeString(buffer: Uint8Array, at: number, range: ByteRange): number {
-  const from = writePrefix(buffer, at, range.end - range.start);
-  copyBytes(range.buffer, range.start, range.end, buffer, from);
-  return from + range.end - range.start;
+  // Ranges have many shapes, so each read of a property is slow.
+  const { buffer: source, start, end } = range;
+  const from = writePrefix(buffer, at, end - start);
+  copyBytes(source, start, end, buffer, from);
+  return from + end - start;
 }
 
 /** Validates untrusted bytes. Returns the number of strings in `buffer[start, end)`, or -1 if the sequence is malformed. */

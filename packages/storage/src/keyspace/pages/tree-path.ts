@@ -4,11 +4,11 @@
  */
 import { assertInvariant } from "../entries/errors.ts";
 import type { EntryRef } from "../entries/ports.ts";
-import { AlikeKeys } from "./alike-keys.ts";
-import { compareBytes, headOf } from "./byte-order.ts";
+import { compareBytes } from "./byte-order.ts";
 import { innerBytes, innerCount, innerEnd, innerPageId, INNER_HEAD_BYTES } from "./inner-page.ts";
+import { KeySearch } from "./key-search.ts";
 import type { Pages } from "./pages.ts";
-import { endAt, lengthAt, passStrings, SHORT_BYTES_MAX, startAt } from "./prefixed.ts";
+import { endAt, lengthAt, passStrings, startAt } from "./prefixed.ts";
 import type { TreeRoot } from "./tree-root.ts";
 import type { TreeShape } from "./tree-shape.ts";
 
@@ -16,12 +16,7 @@ const NO_BYTES = Buffer.alloc(0);
 
 export class TreePath {
   readonly #pages: Pages;
-  readonly #alike: AlikeKeys = new AlikeKeys();
-  /**
-   * Whether `#alike`, which skips keys with a common prefix, has the current search key. It is set lazily, because most
-   * searches do not need it.
-   */
-  #isAlikeSought = false;
+  readonly #search: KeySearch = new KeySearch();
   readonly #isPair: boolean;
   readonly #isRow: boolean;
   readonly #elementBytes: number;
@@ -104,15 +99,14 @@ export class TreePath {
     this.#leafRank = 0;
     this.#uncounted = root.height;
     this.leafCount = root.count;
-    this.#isAlikeSought = false;
-    const head = headOf(key, start, end);
+    this.#search.seek(key, start, end);
     for (let height = root.height; height > 0; height -= 1) {
-      id = this.#childOfKey(height, id, head, key, start, end);
+      id = this.#childOfKey(height, id);
       this.#pages.fetch(id);
     }
     this.#pointToLeaf(id);
     this.#enterLeaf(root);
-    return this.#toKeyInLeaf(head, key, start, end);
+    return this.#toKeyInLeaf();
   }
 
   /** `toKey` for a key that probably belongs in the last leaf, which is reached without comparing separators. */
@@ -123,38 +117,16 @@ export class TreePath {
     if (compareBytes(buffer, first, endAt(buffer, leafStart), key, start, end) > 0) {
       return this.toKey(root, key, start, end);
     }
-    this.#isAlikeSought = false;
-    return this.#toKeyInLeaf(headOf(key, start, end), key, start, end);
+    this.#search.seek(key, start, end);
+    return this.#toKeyInLeaf();
   }
 
-  /** Compares heads (the first four bytes, as a number) first, which decides nearly every comparison. */
-  #toKeyInLeaf(head: number, key: Uint8Array, start: number, end: number): boolean {
-    const { buffer } = this;
-    const leafEnd = this.leafEnd;
-    const isPair = this.#isPair;
-    let at = this.leafStart;
-    let place = 0;
-    let order = -1;
-    while (at < leafEnd) {
-      const mark = buffer[at];
-      const keyStart = mark <= SHORT_BYTES_MAX ? at + 1 : startAt(buffer, at);
-      const keyEnd = mark <= SHORT_BYTES_MAX ? keyStart + mark : endAt(buffer, at);
-      const there = headOf(buffer, keyStart, keyEnd);
-      if (there >= head) {
-        order = there > head ? 1 : compareBytes(buffer, keyStart, keyEnd, key, start, end);
-        if (order >= 0) break;
-      }
-      at = isPair ? endAt(buffer, keyEnd) : keyEnd;
-      place += 1;
-      if (there === head) {
-        const chunk = this.#chunkForAlike(this.leafRef, key, start, end);
-        if (chunk === null) continue;
-        at = this.#alike.pass(chunk, at, leafEnd, isPair, 0);
-        place += this.#alike.passed;
-      }
-    }
-    this.#stand(at, place);
-    return order === 0;
+  #toKeyInLeaf(): boolean {
+    const search = this.#search;
+    const { entries } = this.#pages.live.store;
+    const at = search.run(entries, this.leafRef, this.leafStart, this.#isPair, 0);
+    this.#stand(at, search.passed);
+    return search.isFound;
   }
 
   /** Moves to the leaf that holds this rank, or to the last leaf, without selecting an element. The tree must not be empty. */
@@ -223,54 +195,20 @@ export class TreePath {
     const end = endAt(buffer, at);
     return this.#isPair ? endAt(buffer, end) : end;
   }
-  #childOfKey(
-    height: number,
-    id: number,
-    head: number,
-    key: Uint8Array,
-    start: number,
-    keyEnd: number,
-  ): number {
+
+  #childOfKey(height: number, id: number): number {
     const { entries } = this.#pages.live.store;
     const ref = this.#pages.find(id);
     this.refs[height] = ref;
     const buffer = entries.valueBuffer(ref);
     const first = entries.valueStart(ref);
-    const last = first + entries.valueLength(ref);
+    const search = this.#search;
+    const second = innerEnd(buffer, first) + INNER_HEAD_BYTES;
+    const stop = search.run(entries, ref, second, false, INNER_HEAD_BYTES);
     let chosen = first;
-    for (let next = innerEnd(buffer, first); next < last;) {
-      const prefix = next + INNER_HEAD_BYTES;
-      const mark = buffer[prefix];
-      const separator = mark <= SHORT_BYTES_MAX ? prefix + 1 : startAt(buffer, prefix);
-      const end = mark <= SHORT_BYTES_MAX ? separator + mark : endAt(buffer, prefix);
-      const there = headOf(buffer, separator, end);
-      if (there > head) break;
-      if (there === head && compareBytes(buffer, separator, end, key, start, keyEnd) > 0) break;
-      chosen = next;
-      next = end;
-      if (there === head) {
-        const chunk = this.#chunkForAlike(ref, key, start, keyEnd);
-        if (chunk === null) continue;
-        const alike = this.#alike;
-        next =
-          alike.pass(chunk, next + INNER_HEAD_BYTES, last, false, INNER_HEAD_BYTES) -
-          INNER_HEAD_BYTES;
-        if (alike.passed > 0) chosen = alike.lastPassed - INNER_HEAD_BYTES;
-      }
-    }
+    if (search.isFound) chosen = stop - INNER_HEAD_BYTES;
+    else if (search.passed > 0) chosen = search.lastPassed - INNER_HEAD_BYTES;
     return this.#take(height, id, chosen - first, buffer, chosen);
-  }
-
-  /**
-   * Prepares `#alike` and returns a view of the arena chunk that holds the page. Returns null for a page in an external
-   * Buffer, which has few keys.
-   */
-  #chunkForAlike(page: EntryRef, key: Uint8Array, start: number, end: number): DataView | null {
-    const { entries } = this.#pages.live.store;
-    if (entries.isWide(page)) return null;
-    if (!this.#isAlikeSought) this.#alike.seek(key, start, end);
-    this.#isAlikeSought = true;
-    return entries.arena.viewOf(page);
   }
 
   /** Computes the ranks that a search by key has skipped. */

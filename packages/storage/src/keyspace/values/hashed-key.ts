@@ -12,6 +12,13 @@ export function hashAt(key: Uint8Array, at: number): number {
   return (key[at] << 24) | (key[at + 1] << 16) | (key[at + 2] << 8) | key[at + 3];
 }
 
+export function writeHash(key: Uint8Array, at: number, hash: number): void {
+  key[at] = hash >>> 24;
+  key[at + 1] = hash >>> 16;
+  key[at + 2] = hash >>> 8;
+  key[at + 3] = hash;
+}
+
 /** A reusable buffer, which each `set` overwrites. */
 export class HashedKey extends PrefixedKey {
   readonly #hasher: Hasher;
@@ -29,10 +36,7 @@ export class HashedKey extends PrefixedKey {
   /** Like `set`, with a precomputed hash. */
   setHashed(hash: number, bytes: Uint8Array, start: number, end: number): this {
     this.copy(bytes, start, end);
-    this.buffer[0] = hash >>> 24;
-    this.buffer[1] = hash >>> 16;
-    this.buffer[2] = hash >>> 8;
-    this.buffer[3] = hash;
+    writeHash(this.buffer, 0, hash);
     return this;
   }
 }

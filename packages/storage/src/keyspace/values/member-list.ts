@@ -6,12 +6,14 @@
 import { copyBytes } from "../entries/copy-bytes.ts";
 import type { Hasher } from "../entries/hash.ts";
 import type { ByteRange } from "../entries/ports.ts";
-import { compareBytes } from "../pages/byte-order.ts";
+import { compareBytes, wordAt } from "../pages/byte-order.ts";
+import { SCORE_WORDS, scoreWord } from "./score-bytes.ts";
+import { sortByWords } from "./word-sort.ts";
 
-const ROOM_BYTES = 256;
-const ROOM_RECORDS = 32;
-/** V8 allocates typed arrays of this size cheaply. */
-const SLOTS_MIN = 16;
+/** The initial size of the buffer, for each member that is expected. */
+const ROOM_BYTES = 16;
+const EXPECTED_MIN = 16;
+const SLOT_BYTES = 4;
 
 /** A member's record: | start f64 | score f64 | length u32 | hash u32 |. Its value lies between its end and the next member's start. */
 const RECORD_BYTES = 24;
@@ -22,38 +24,47 @@ const HASH = 20;
 /** Combines a member's existing score with the score of a duplicate. */
 export type JoinScores = (there: number, added: number) => number;
 
+export interface Member extends ByteRange {
+  /** The member's hash, if its collection stores it. */
+  readonly storedHash?: number | undefined;
+}
+
 export class MemberList implements ByteRange {
   count = 0;
   /** The current member, as set by `seek`. */
-  buffer: Buffer = Buffer.allocUnsafe(ROOM_BYTES);
+  buffer: Buffer;
   start = 0;
   end = 0;
   score = 0;
   hash = 0;
-  readonly value: { buffer: Buffer; start: number; end: number } = {
-    buffer: this.buffer,
-    start: 0,
-    end: 0,
-  };
+  readonly value: { buffer: Buffer; start: number; end: number };
 
   readonly #hasher: Hasher;
   #usedBytes = 0;
   /** Indexed by member number, which is the insertion order. */
-  #records: DataView = viewOf(Buffer.allocUnsafe(ROOM_RECORDS * RECORD_BYTES));
+  #records: DataView;
   /** An open-addressing table of member numbers plus one. It is at most half full. */
-  #slots = new Uint32Array(SLOTS_MIN);
+  #slots: Uint32Array;
   /** The member numbers in sorted order. */
   #sorted: Uint32Array | null = null;
   #isByScore = false;
 
-  /** Takes the keyspace's hasher, because clients do not know its seed and large collections are ordered by it. */
-  constructor(hasher: Hasher) {
+  /**
+   * Takes the keyspace's hasher, because clients do not know its seed and large collections are ordered by it. The list can grow beyond
+   * the `expected` number of members.
+   */
+  constructor(hasher: Hasher, expected = 0) {
+    const count = Math.max(expected, EXPECTED_MIN);
     this.#hasher = hasher;
+    this.buffer = Buffer.allocUnsafe(count * ROOM_BYTES);
+    this.value = { buffer: this.buffer, start: 0, end: 0 };
+    this.#records = viewOf(Buffer.allocUnsafe(count * RECORD_BYTES));
+    this.#slots = emptySlots(2 ** (32 - Math.clz32(2 * count - 1)));
   }
 
   /** Returns true if the member is new. Without `join`, an existing member keeps its score. */
-  add({ buffer, start, end }: ByteRange, score = 0, join?: JoinScores): boolean {
-    const hash = this.#hasher.hash(buffer, start, end);
+  add({ buffer, start, end, storedHash }: Member, score = 0, join?: JoinScores): boolean {
+    const hash = storedHash ?? this.#hasher.hash(buffer, start, end);
     const slot = this.#slotOf(hash, buffer, start, end);
     const there = this.#slots[slot] - 1;
     if (there >= 0) {
@@ -98,34 +109,29 @@ export class MemberList implements ByteRange {
   /** Sorts by score and then by bytes, like a sorted set. */
   sortByScore(): void {
     if (this.#isByScore) return;
-    const numbers = new Uint32Array(this.count).map((_, number) => number);
-    this.#sorted = numbers.toSorted((left, right) => {
-      const one = this.#scoreOf(left);
-      const other = this.#scoreOf(right);
-      if (one === other) return this.#compare(left, right);
-      return one < other ? -1 : 1;
+    this.#sorted = sortByWords(this.count, {
+      wordOf: (number, depth) =>
+        depth < SCORE_WORDS
+          ? scoreWord(this.#scoreOf(number), depth)
+          : this.#wordOf(number, depth - SCORE_WORDS),
+      compare: (left, right) => {
+        const one = this.#scoreOf(left);
+        const other = this.#scoreOf(right);
+        if (one === other) return this.#compare(left, right);
+        return one < other ? -1 : 1;
+      },
     });
     this.#isByScore = true;
   }
 
   /** Sorts in the order of a large set (`hashed-key.ts`). */
   sortByHash(): void {
-    // A native numeric sort is many times faster than a comparator. Each 64-bit value has the hash in its high (second) word.
-    const words = new Uint32Array(this.count * 2);
-    for (let number = 0; number < this.count; number += 1) {
-      words[number * 2] = number;
-      words[number * 2 + 1] = this.#hashOf(number);
-    }
-    new BigUint64Array(words.buffer).sort();
-    for (let last = 2; last < words.length; last += 2) {
-      // Order members with equal hashes by their bytes.
-      for (let at = last; at > 0 && words[at + 1] === words[at - 1]; at -= 2) {
-        if (this.#compare(words[at - 2], words[at]) < 0) break;
-        [words[at - 2], words[at]] = [words[at], words[at - 2]];
-      }
-    }
-    for (let place = 1; place < this.count; place += 1) words[place] = words[place * 2];
-    this.#sorted = words;
+    this.#sorted = sortByWords(this.count, {
+      wordOf: (number, depth) =>
+        depth === 0 ? this.#hashOf(number) : this.#wordOf(number, depth - 1),
+      compare: (left, right) =>
+        this.#hashOf(left) - this.#hashOf(right) || this.#compare(left, right),
+    });
     this.#isByScore = false;
   }
 
@@ -143,6 +149,10 @@ export class MemberList implements ByteRange {
 
   #hashOf(number: number): number {
     return this.#records.getUint32(number * RECORD_BYTES + HASH, true);
+  }
+
+  #wordOf(number: number, index: number): number {
+    return wordAt(this.buffer, this.#startOf(number), this.#endOf(number), index);
   }
 
   #compare(left: number, right: number): number {
@@ -178,7 +188,7 @@ export class MemberList implements ByteRange {
   }
 
   #spread(): void {
-    const slots = new Uint32Array(this.#slots.length * 4);
+    const slots = emptySlots(this.#slots.length * 4);
     const mask = slots.length - 1;
     for (let number = 0; number < this.count; number += 1) {
       let slot = this.#hashOf(number) & mask;
@@ -187,6 +197,12 @@ export class MemberList implements ByteRange {
     }
     this.#slots = slots;
   }
+}
+
+/** Short Buffers come from a pool, which is much cheaper than the memory of a new typed array. */
+function emptySlots(count: number): Uint32Array {
+  const { buffer, byteOffset } = Buffer.allocUnsafe(count * SLOT_BYTES);
+  return new Uint32Array(buffer, byteOffset, count).fill(0);
 }
 
 function viewOf({ buffer, byteOffset, length }: Buffer): DataView {

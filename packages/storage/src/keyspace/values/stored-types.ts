@@ -16,7 +16,7 @@ import { TYPE_MASK, ValueType } from "./value-type.ts";
 import { Int64 } from "./set/int64.ts";
 import { areIntegersInOrder } from "./set/integer-row.ts";
 import { PACKED_HEAD_BYTES } from "./list/list-elements.ts";
-import { SCORE_BYTES } from "./sorted-set/score-bytes.ts";
+import { SCORE_BYTES } from "./score-bytes.ts";
 
 interface StoredType {
   /**

@@ -2,7 +2,7 @@
  * Holds copies of many byte strings outside V8's heap. A string or Buffer each would take twenty times the memory of a
  * short list element. Exhausting the heap in a write would crash every node, and crash it again at each replay.
  */
-import { compareBytes, copyBytes } from "@ferrite/storage";
+import { compareBytes, copyBytes, wordAt } from "@ferrite/storage";
 
 const INITIAL_BYTES = 256;
 /** V8 allocates a typed array of this size cheaply. */
@@ -15,7 +15,12 @@ export class ByteStrings {
   start = 0;
   end = 0;
   /** The offset of each string, followed by the offset for the next one. */
-  #starts = new Float64Array(INITIAL_STRINGS);
+  #starts: Float64Array;
+
+  /** It can grow beyond the `expected` number of strings. */
+  constructor(expected = 0) {
+    this.#starts = new Float64Array(Math.max(expected + 1, INITIAL_STRINGS));
+  }
 
   add(bytes: Uint8Array, start: number, end: number): void {
     const at = this.#starts[this.count];
@@ -54,6 +59,11 @@ export class ByteStrings {
       starts[right],
       starts[right + 1],
     );
+  }
+
+  /** See `wordAt`. */
+  wordOf(index: number, depth: number): number {
+    return wordAt(this.buffer, this.#starts[index], this.#starts[index + 1], depth);
   }
 
   handTo(sink: { bulkRange(buffer: Buffer, start: number, end: number): void }): void {

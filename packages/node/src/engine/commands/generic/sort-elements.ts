@@ -6,6 +6,7 @@ import { WRONG_TYPE } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
 import { coldReadNs } from "../costs.ts";
 import { findKeyToRead } from "../lookup.ts";
+import { VALUE_TYPES } from "../value-types.ts";
 import { SortCopies, TOO_MUCH_TO_COPY } from "./sort-copies.ts";
 import { parseSortOptions } from "./sort-options.ts";
 import { inSortOrder } from "./sort-order.ts";
@@ -38,10 +39,10 @@ export function sortElements(context: KeyContext, write: WriteContext | null): v
   chargeColdKeys(context, gets, elements, wanted);
   if (write === null || destination === 0) {
     reply.array(wanted.length * Math.max(gets.length, 1));
-    for (const index of wanted) {
-      const element = elements.seek(index);
+    for (let at = 0; at < wanted.length; at++) {
+      const element = elements.seek(wanted[at]);
       if (gets.length === 0) answer(reply, element);
-      for (const get of gets) answer(reply, get.find(context, element));
+      else for (const get of gets) answer(reply, get.find(context, element));
     }
     return;
   }
@@ -125,18 +126,20 @@ function isSortable(type: ValueType): boolean {
 
 /** Copies all elements in storage order. `ref` is 0 for a missing key. */
 function readSortInput(keyspace: KeyspaceApi, ref: EntryRef): ByteStrings {
-  const elements = new ByteStrings();
-  if (ref === 0) return elements;
+  if (ref === 0) return new ByteStrings();
   const { lists, sets, sortedSets } = keyspace;
   const type = keyspace.type(ref);
-  const add = elements.add.bind(elements);
+  const count = VALUE_TYPES[type].length(keyspace, ref);
+  const elements = new ByteStrings(count);
   if (type === ValueType.List) {
-    lists.read(ref, 0, lists.length(ref), { bulkRange: add });
+    lists.read(ref, 0, count, {
+      bulkRange: (bytes, start, end) => elements.add(bytes, start, end),
+    });
   } else if (type === ValueType.Set) {
-    for (const set = sets.open(ref); set.next();) add(set.buffer, set.start, set.end);
+    for (const set = sets.open(ref); set.next();) elements.add(set.buffer, set.start, set.end);
   } else {
-    const walk = sortedSets.walk(ref, 0, sortedSets.length(ref), false);
-    while (walk.next()) add(walk.buffer, walk.start, walk.end);
+    const walk = sortedSets.walk(ref, 0, count, false);
+    while (walk.next()) elements.add(walk.buffer, walk.start, walk.end);
   }
   return elements;
 }

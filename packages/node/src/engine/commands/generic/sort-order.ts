@@ -1,4 +1,5 @@
 /** Computes the order for SORT: numeric or bytewise, by the elements or by the values that BY names. */
+import { SCORE_WORDS, scoreWord, sortByWords, type WordOrder } from "@ferrite/storage";
 import type { ByteStrings } from "../algorithms/byte-strings.ts";
 import type { KeyContext } from "../command.ts";
 import { SortCopies, TOO_MUCH_TO_COPY } from "./sort-copies.ts";
@@ -21,8 +22,6 @@ function sortWeight({ olderRedis }: KeyContext, { buffer, start, end }: Found): 
   return parseDouble(bytes, 0, bytes.length);
 }
 
-type Compare = (left: number, right: number) => number;
-
 const NO_NUMBER = "ERR One or more scores can't be converted into double";
 
 /** Returns the indexes of the elements in sorted order, or an error text. */
@@ -36,15 +35,22 @@ export function inSortOrder(
   // A set's order is arbitrary, so it must not reach a stored list or a script whose writes may depend on it.
   const isKept = destination !== 0 || context.isInScript === true;
   const isUnordered = isSet && isUnsorted && isKept;
-  const indexes = new Uint32Array(elements.count).map((_, index) => index);
-  if (isUnsorted && !isUnordered) return isDescending && !isSet ? indexes.toReversed() : indexes;
-  const compare =
+  const { count } = elements;
+  if (isUnsorted && !isUnordered) {
+    const isReversed = isDescending && !isSet;
+    return new Uint32Array(count).map((_, index) => (isReversed ? count - 1 - index : index));
+  }
+  const order =
     isUnordered || isAlphabetic
       ? byText(context, elements, isUnordered ? null : by)
       : byNumber(context, elements, by);
-  if (typeof compare === "string") return compare;
+  if (typeof order === "string") return order;
   const sign = isDescending ? -1 : 1;
-  return indexes.toSorted((left, right) => sign * compare(left, right) || left - right);
+  const flipped = isDescending ? ~0 : 0;
+  return sortByWords(count, {
+    wordOf: (index, depth) => order.wordOf(index, depth) ^ flipped,
+    compare: (left, right) => sign * order.compare(left, right) || left - right,
+  });
 }
 
 /** Ties are broken bytewise. A missing value counts as 0. */
@@ -52,7 +58,7 @@ function byNumber(
   context: KeyContext,
   elements: ByteStrings,
   by: SortPattern | null,
-): Compare | string {
+): WordOrder | string {
   const weights = new Float64Array(elements.count);
   for (let index = 0; index < elements.count; index++) {
     const element = elements.seek(index);
@@ -62,10 +68,16 @@ function byNumber(
     if (text !== null) weights[index] = sortWeight(context, text);
     if (Number.isNaN(weights[index])) return NO_NUMBER;
   }
-  return (left, right) =>
-    weights[left] === weights[right]
-      ? elements.compare(left, right)
-      : weights[left] - weights[right];
+  return {
+    wordOf: (index, depth) =>
+      depth < SCORE_WORDS
+        ? scoreWord(weights[index], depth)
+        : elements.wordOf(index, depth - SCORE_WORDS),
+    compare: (left, right) =>
+      weights[left] === weights[right]
+        ? elements.compare(left, right)
+        : weights[left] - weights[right],
+  };
 }
 
 /** Compares bytes and ignores the locale, because all nodes must agree. Missing values come first. */
@@ -73,8 +85,8 @@ function byText(
   context: KeyContext,
   elements: ByteStrings,
   by: SortPattern | null,
-): Compare | string {
-  if (by === null) return (left, right) => elements.compare(left, right);
+): WordOrder | string {
+  if (by === null) return elements;
   const copies = new SortCopies(context);
   const isThere = new Uint8Array(elements.count);
   for (let index = 0; index < elements.count; index++) {
@@ -83,5 +95,8 @@ function byText(
     if (!copies.add(text)) return TOO_MUCH_TO_COPY;
   }
   const texts = copies.strings;
-  return (left, right) => isThere[left] - isThere[right] || texts.compare(left, right);
+  return {
+    wordOf: (index, depth) => (depth === 0 ? isThere[index] : texts.wordOf(index, depth - 1)),
+    compare: (left, right) => isThere[left] - isThere[right] || texts.compare(left, right),
+  };
 }

@@ -40,7 +40,8 @@ export function cellAt(
 ): Cell {
   const column = (longitude + LONGITUDE_MAX) / (LONGITUDE_MAX + LONGITUDE_MAX);
   const row = (latitude + latitudeMax) / (latitudeMax + latitudeMax);
-  return { column: Math.floor(column * 2 ** step), row: Math.floor(row * 2 ** step), step };
+  const cells = 1 << step;
+  return { column: Math.floor(column * cells), row: Math.floor(row * cells), step };
 }
 
 /** As in Redis, positions on the upper edge of the map get a column or row one past the last. */
@@ -58,13 +59,14 @@ export function firstScoreIn(cell: Cell, further = 0): number {
 }
 
 export function boundsOf({ column, row, step }: Cell): CellBounds {
+  const cells = 1 << step;
   const width = LONGITUDE_MAX + LONGITUDE_MAX;
   const height = LATITUDE_MAX + LATITUDE_MAX;
   return {
-    west: -LONGITUDE_MAX + (column / 2 ** step) * width,
-    east: -LONGITUDE_MAX + ((column + 1) / 2 ** step) * width,
-    south: -LATITUDE_MAX + (row / 2 ** step) * height,
-    north: -LATITUDE_MAX + ((row + 1) / 2 ** step) * height,
+    west: -LONGITUDE_MAX + (column / cells) * width,
+    east: -LONGITUDE_MAX + ((column + 1) / cells) * width,
+    south: -LATITUDE_MAX + (row / cells) * height,
+    north: -LATITUDE_MAX + ((row + 1) / cells) * height,
   };
 }
 

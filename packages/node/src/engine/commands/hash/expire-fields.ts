@@ -44,7 +44,8 @@ export function expireFields(context: WriteContext, form: ExpiryForm, commandNam
   forEachNamedField(
     context,
     (index) => {
-      if (!allows(condition, hashes.deadlineMs, deadlineMs)) return NOT_ALLOWED;
+      if (condition !== undefined && !allows(condition, hashes.deadlineMs, deadlineMs))
+        return NOT_ALLOWED;
       if (deadlineMs <= nowMs) {
         hashes.delete(argv.buffer, argv.starts[index], argv.ends[index]);
         removed++;
@@ -65,13 +66,15 @@ function readOptions({
   argv,
   olderRedis,
 }: WriteContext): { condition: Condition | undefined; fields: NamedFields } | string {
-  const conditions = new Set<Condition>();
+  let chosen: Condition | undefined;
+  let hasSeveral = false;
   let fields: NamedFields | null = null;
   for (let index = 3; index < argv.count; index++) {
     const condition = CONDITIONS.find((word) => argv.isWord(index, word));
     if (condition !== undefined) {
       if (index > 3 && olderRedis?.hasOlderParsers) return SYNTAX_ERROR;
-      conditions.add(condition);
+      chosen ??= condition;
+      hasSeveral ||= condition !== chosen;
       continue;
     }
     if (!argv.isWord(index, "FIELDS"))
@@ -87,8 +90,8 @@ function readOptions({
     index = fields.end - 1;
   }
   if (fields === null) return "ERR missing FIELDS argument";
-  if (conditions.size > 1) return "ERR Multiple condition flags specified";
-  return { condition: [...conditions].at(0), fields };
+  if (hasSeveral) return "ERR Multiple condition flags specified";
+  return { condition: chosen, fields };
 }
 
 /** Returns Unix ms or an error text, which is empty for a time beyond `DEADLINE_MS_MAX`. */
@@ -101,10 +104,10 @@ function readDeadline(argv: Argv, { unit, origin }: ExpiryForm, nowMs: number): 
 }
 
 /** `oldMs` is 0 for a field without expiry, which counts as infinitely late. */
-function allows(condition: Condition | undefined, oldMs: number, newMs: number): boolean {
+function allows(condition: Condition, oldMs: number, newMs: number): boolean {
   const expires = oldMs !== 0;
   if (condition === "NX") return !expires;
   if (condition === "XX") return expires;
   if (condition === "GT") return expires && newMs > oldMs;
-  return condition === undefined || !expires || newMs < oldMs;
+  return !expires || newMs < oldMs;
 }

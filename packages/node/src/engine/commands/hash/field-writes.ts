@@ -1,5 +1,5 @@
 /** The commands that set, increment and delete fields of a hash. */
-import { ArgumentRange, textRange } from "../arguments/argument-range.ts";
+import { ArgumentRange, integerRange, textRange } from "../arguments/argument-range.ts";
 import { INT64_MAX, INT64_MIN, parseInteger } from "../arguments/integer.ts";
 import { arg, block, KEY, keyAt, multiple, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
@@ -161,7 +161,7 @@ export const hincrby: WriteCommand = write("hincrby", "hash", {
       reply.error("ERR increment or decrement would overflow");
       return;
     }
-    hashes.put(field.set(argv, 2), textRange(String(sum)), true);
+    hashes.put(field.set(argv, 2), integerRange(sum), true);
     context.changed(1, KeyEvent.Hash, "hincrby");
     reply.integer(sum);
   },
@@ -220,8 +220,8 @@ function setFields(context: WriteContext, commandName: string): number | null {
     return null;
   }
   if (!openHashToWrite(context)) return null;
-  let added = 0;
-  for (let index = 2; index < argv.count; index += 2) {
+  let added = keyspace.hashes.isMissing ? keyspace.hashes.putFirst(argv, 2, argv.count) : 0;
+  for (let index = 2 + 2 * added; index < argv.count; index += 2) {
     if (keyspace.hashes.put(field.set(argv, index), value.set(argv, index + 1))) added++;
   }
   context.changed(1, KeyEvent.Hash, "hset");

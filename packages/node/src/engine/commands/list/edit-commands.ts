@@ -99,6 +99,8 @@ function rankOfPivot({ argv, keyspace }: WriteContext, ref: EntryRef): number {
   return found;
 }
 
+const INT64_MIN_TEXT = String(INT64_MIN);
+
 /** LREM key count element */
 export const lrem: WriteCommand = write("lrem", "list", {
   summary: "Removes elements of a list that equal a value",
@@ -116,7 +118,7 @@ export const lrem: WriteCommand = write("lrem", "list", {
       reply.error(NOT_AN_INTEGER);
       return;
     }
-    if (argv.latin1(2) === String(INT64_MIN) && !context.olderRedis?.hasOlderParsers) {
+    if (argv.isWord(2, INT64_MIN_TEXT) && !context.olderRedis?.hasOlderParsers) {
       return reply.error(NOT_NEGATABLE);
     }
     const ref = findOfType(context, 1, ValueType.List);

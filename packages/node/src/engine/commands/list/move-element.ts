@@ -1,12 +1,22 @@
 /** The shared implementation of LMOVE and RPOPLPUSH. */
-import { ValueType, type EntryRef, type ListSide } from "@ferrite/storage";
+import { copyBytes, ValueType, type EntryRef, type ListSide } from "@ferrite/storage";
 import type { WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { reportElementRemoval } from "../removal-events.ts";
 import { popEvent, pushEvent } from "./ranks.ts";
 
-const NO_BYTES = Buffer.alloc(0);
+/** Holds an element that is moved, unless it is longer. */
+const SHORT_ELEMENT = Buffer.alloc(1024);
+const moved = {
+  bytes: SHORT_ELEMENT,
+  length: 0,
+  bulkRange(buffer: Buffer, start: number, end: number): void {
+    this.length = end - start;
+    if (this.length > this.bytes.length) this.bytes = Buffer.allocUnsafe(this.length);
+    copyBytes(buffer, start, end, this.bytes, 0);
+  },
+};
 
 /** Pops an element from the list at argument 1, and pushes it to the list at argument 2. */
 export function moveElement(context: WriteContext, from: ListSide, to: ListSide): void {
@@ -38,20 +48,12 @@ export function moveElement(context: WriteContext, from: ListSide, to: ListSide)
 function move(context: WriteContext, source: EntryRef, from: ListSide, to: ListSide): void {
   const { argv, keyspace, nowMs } = context;
   const { lists } = keyspace;
-  const moved = new CopiedElement();
   lists.take(source, from, 1, moved);
   const key = { buffer: argv.buffer, start: argv.starts[2], end: argv.ends[2] };
   const ref = keyspace.find(key.buffer, key.start, key.end, nowMs);
   if (ref === 0) lists.writer.beginNew(key, to, nowMs);
   else lists.writer.begin(ref, to);
-  lists.writer.bulkRange(moved.bytes, 0, moved.bytes.length);
+  lists.writer.bulkRange(moved.bytes, 0, moved.length);
   lists.writer.end();
-}
-
-class CopiedElement {
-  bytes: Buffer = NO_BYTES;
-
-  bulkRange(buffer: Buffer, start: number, end: number): void {
-    this.bytes = Buffer.from(buffer.subarray(start, end));
-  }
+  moved.bytes = SHORT_ELEMENT;
 }

@@ -15,7 +15,9 @@ export function storeMembers(
   const { argv, keyspace, nowMs, reply } = context;
   const key = { buffer: argv.buffer, start: argv.starts[index], end: argv.ends[index] };
   if (members.count > 0) {
-    if (!keyspace.sortedSets.build(key, members, nowMs)) addEach(context, key, members);
+    const { sortedSets } = keyspace;
+    if (!sortedSets.build(key, members, nowMs) && !sortedSets.pack(key, members, nowMs))
+      addEach(context, key, members);
     context.changed(index, KeyEvent.SortedSet, event);
   } else if (keyspace.remove(key.buffer, key.start, key.end, nowMs)) {
     context.changed(index, KeyEvent.Generic, "del");

@@ -46,7 +46,7 @@ export function readNewId(
   const textEnd = endOfText(buffer, start, end);
   const isTime = buffer[textEnd - 1] === STAR && buffer[textEnd - 2] === DASH;
   if (!isTime || textEnd - start <= 2) return readId(buffer, start, end, id) ? "id" : null;
-  if (buffer.subarray(start, textEnd - 2).includes(DASH)) return null;
+  if (findByte(buffer, start, textEnd, DASH) < textEnd - 2) return null;
   return readId(buffer, start, textEnd - 2, id) ? "time" : null;
 }
 
@@ -60,14 +60,14 @@ export function readId(
 ): boolean {
   if (end - start > TEXT_BYTES_MAX) return false;
   const textEnd = endOfText(buffer, start, end);
-  const dash = buffer.subarray(start, textEnd).indexOf(DASH);
-  if (dash === -1) {
+  const dash = findByte(buffer, start, textEnd, DASH);
+  if (dash === textEnd) {
     if (missing === "last") id.toLast();
     else id.toFirst();
     return readHalf(buffer, start, textEnd, id, 0);
   }
-  const isTime = readHalf(buffer, start, start + dash, id, 0);
-  return isTime && readHalf(buffer, start + dash + 1, textEnd, id, HALF_BYTES);
+  const isTime = readHalf(buffer, start, dash, id, 0);
+  return isTime && readHalf(buffer, dash + 1, textEnd, id, HALF_BYTES);
 }
 
 function parseEnd(context: KeyContext, index: number, id: StreamId, missing: Missing): boolean {
@@ -97,8 +97,13 @@ export function readEdge(buffer: Buffer, start: number, end: number, id: StreamI
 
 /** Redis reads ids as C strings, which end at a zero byte. */
 function endOfText(buffer: Buffer, start: number, end: number): number {
+  return findByte(buffer, start, end, 0);
+}
+
+/** Returns `end` if the byte is missing. */
+function findByte(buffer: Buffer, start: number, end: number, byte: number): number {
   let at = start;
-  while (at < end && buffer[at] !== 0) at += 1;
+  while (at < end && buffer[at] !== byte) at += 1;
   return at;
 }
 
@@ -107,10 +112,11 @@ function readHalf(buffer: Buffer, start: number, end: number, id: StreamId, at: 
   const small = parseSmallInteger(buffer, start, end);
   if (!Number.isNaN(small)) {
     if (small < 0) return false;
-    id.buffer.writeUInt32BE(Math.floor(small / 2 ** 32), at);
-    id.buffer.writeUInt32BE(small >>> 0, at + 4);
+    id.setHalf(at, small);
     return true;
   }
+  // `>` and `$` come here with every read of a stream.
+  if (end - start <= 1) return false;
   const text = buffer.toString("latin1", start, end);
   if (!DIGITS.test(text)) return false;
   const value = BigInt(text);

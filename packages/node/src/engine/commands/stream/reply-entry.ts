@@ -25,6 +25,8 @@ export function replyForwards(
   from: StreamId | EntryPlace,
   count: number,
 ): void {
+  // The caller has just read the entries at a position, so skipping them changes nothing for cold rows.
+  if ("rank" in from && reply instanceof SilentReply) return;
   reply.array(count);
   if ("rank" in from) streams.range.openAt(from);
   else if (count > 0) streams.range.openForwards(from);

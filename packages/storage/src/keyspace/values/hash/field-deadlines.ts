@@ -14,7 +14,7 @@ import type { CollectionEntries } from "../collection-entries.ts";
 import type { FieldCalendar } from "./field-calendar.ts";
 import { HASH_PREFIX_BYTES, HashedKey } from "../hashed-key.ts";
 import type { TreesInValue } from "../paged-value.ts";
-import { TIME_BYTES, timeAt, TimedKey } from "./timed-key.ts";
+import { TIME_BYTES, timeAt, TimedKey, writeTime } from "./timed-key.ts";
 
 const PLACE_BY_FIELD = 1;
 const PLACE_BY_TIME = 2;
@@ -48,6 +48,8 @@ export class FieldDeadlines {
   readonly #timeRoot: TreeRoot = new TreeRoot();
   readonly #timed: TimedKey = new TimedKey();
   readonly #name: HashedKey;
+  /** The earliest deadline, or 0 if there is none. */
+  earliestMs = 0;
   readonly #time: { buffer: Buffer; start: number; end: number } = {
     buffer: Buffer.alloc(TIME_BYTES),
     start: 0,
@@ -65,6 +67,7 @@ export class FieldDeadlines {
   open(ref: EntryRef): this {
     this.#trees.read(ref, PLACE_BY_FIELD, this.#fieldRoot);
     this.#trees.read(ref, PLACE_BY_TIME, this.#timeRoot);
+    this.#findEarliest();
     return this;
   }
 
@@ -73,15 +76,9 @@ export class FieldDeadlines {
     return this.#fieldRoot.count;
   }
 
-  /** The earliest deadline, or 0 if there is none. */
-  get earliestMs(): number {
-    if (this.#timeRoot.count === 0) return 0;
-    this.#byTime.seek(this.#timeRoot, 0);
-    return timeAt(this.#byTime.at.buffer, this.#byTime.at.keyStart);
-  }
-
   /** Counts the expired fields. Like a key, a field is still valid during the millisecond of its deadline. */
   expired(nowMs: number): number {
+    if (this.earliestMs >= nowMs) return 0;
     const { buffer, start, end } = this.#timed.set(nowMs, this.#time.buffer, 0, 0);
     this.#byTime.find(this.#timeRoot, buffer, start, end);
     return this.#byTime.at.rank;
@@ -98,30 +95,32 @@ export class FieldDeadlines {
     const { buffer, start, end } = name;
     const oldMs = this.of(buffer, start, end);
     if (oldMs === timeMs) return;
-    const earliestMs = this.earliestMs;
     if (oldMs !== 0) {
       const old = this.#timed.set(oldMs, buffer, start, end);
       this.#byTime.delete(this.#timeRoot, old.buffer, old.start, old.end);
     }
-    if (timeMs === 0) this.#byField.delete(this.#fieldRoot, buffer, start, end);
+    // The cursor of the tree by field is still where `of` has left it.
+    if (timeMs === 0) this.#byField.removeFound(this.#fieldRoot);
     else {
-      this.#time.buffer.writeUIntBE(timeMs, 0, TIME_BYTES);
-      this.#byField.put(this.#fieldRoot, name, this.#time);
-      this.#byTime.put(this.#timeRoot, this.#timed.set(timeMs, buffer, start, end), null);
+      writeTime(this.#time.buffer, timeMs);
+      if (oldMs === 0) this.#byField.addKey(this.#fieldRoot, name, this.#time);
+      else this.#byField.replace(this.#fieldRoot, this.#time);
+      const timed = this.#timed.set(timeMs, buffer, start, end);
+      if (!this.#byTime.findNearEnd(this.#timeRoot, timed))
+        this.#byTime.addKey(this.#timeRoot, timed, null);
     }
-    this.#save(ref, earliestMs);
+    this.#save(ref);
   }
 
   /** Removes the `count` earliest deadlines, and passes their fields to `visit`. */
   takeFirst(ref: EntryRef, count: number, visit: (name: ByteRange) => void): void {
-    const earliestMs = this.earliestMs;
     for (let rank = 0; rank < count; rank += 1) {
       const name = this.#nameAt(rank);
       this.#byField.delete(this.#fieldRoot, name.buffer, name.start, name.end);
       visit(name);
     }
     this.#byTime.remove(this.#timeRoot, 0, count);
-    this.#save(ref, earliestMs);
+    this.#save(ref);
   }
 
   /** Applies `rankOf` to the `count` fields that expire first, and returns the sorted results. */
@@ -135,9 +134,18 @@ export class FieldDeadlines {
     return this.#name.set(buffer, keyStart + TIME_BYTES + HASH_PREFIX_BYTES, keyEnd);
   }
 
-  #save(ref: EntryRef, earliestBeforeMs: number): void {
+  #save(ref: EntryRef): void {
     this.#trees.write(ref, PLACE_BY_FIELD, this.#fieldRoot);
     this.#trees.write(ref, PLACE_BY_TIME, this.#timeRoot);
-    this.#calendar.move(ref, earliestBeforeMs, this.earliestMs);
+    const beforeMs = this.earliestMs;
+    this.#findEarliest();
+    this.#calendar.move(ref, beforeMs, this.earliestMs);
+  }
+
+  #findEarliest(): void {
+    this.earliestMs = 0;
+    if (this.#timeRoot.count === 0) return;
+    this.#byTime.seek(this.#timeRoot, 0);
+    this.earliestMs = timeAt(this.#byTime.at.buffer, this.#byTime.at.keyStart);
   }
 }

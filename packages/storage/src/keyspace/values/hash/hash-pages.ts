@@ -6,12 +6,24 @@ import type { EntryMeasure } from "../../entries/entry-measure.ts";
 import { KeyspaceError } from "../../entries/errors.ts";
 import type { EntryRef } from "../../entries/ports.ts";
 import type { PageTree } from "../../pages/page-tree.ts";
-import type { CollectionEntries } from "../collection-entries.ts";
+import type { TreeShape } from "../../pages/tree-shape.ts";
+import { ENCODING_PACKED, ENCODING_PAGED, type CollectionEntries } from "../collection-entries.ts";
+import { HASH_PREFIX_BYTES } from "../hashed-key.ts";
 import { FieldCalendar } from "./field-calendar.ts";
 import { deadlineTrees, FieldDeadlines } from "./field-deadlines.ts";
 import { TreesInValue, type PagedValue, type TreePlace } from "../paged-value.ts";
 import { ValueType } from "../value-type.ts";
 
+export const HASH_SHAPE: TreeShape = {
+  element: "pair",
+  keyBytesMin: HASH_PREFIX_BYTES,
+  hashOffset: 0,
+  leafBytesMax: 1000,
+  mayBeCold: true,
+};
+
+export const PACKED_HASH: number = (ENCODING_PACKED << 4) | ValueType.Hash;
+export const PAGED_HASH: number = (ENCODING_PAGED << 4) | ValueType.Hash;
 /** The type byte of a hash with expiring fields. */
 export const EXPIRING_HASH: number = (9 << 4) | ValueType.Hash;
 

@@ -21,19 +21,18 @@ import { StringRows, type ElementSink } from "../../pages/string-rows.ts";
 import { TreeCursor } from "../../pages/tree-cursor.ts";
 import { TREE_ROOT_BYTES, TreeRoot } from "../../pages/tree-root.ts";
 import { TreeWalk, type TreeElement } from "../../pages/tree-walk.ts";
-import { ENCODING_PACKED, ENCODING_PAGED, type CollectionEntries } from "../collection-entries.ts";
+import { ENCODING_PACKED, type CollectionEntries } from "../collection-entries.ts";
 import { FieldDeadlines } from "./field-deadlines.ts";
 import { scanByHash } from "../hash-order-scan.ts";
-import { EXPIRING_HASH, HashPages } from "./hash-pages.ts";
+import { FirstFields } from "./first-fields.ts";
+import { EXPIRING_HASH, HASH_SHAPE, HashPages, PACKED_HASH, PAGED_HASH } from "./hash-pages.ts";
 import { HASH_PREFIX_BYTES, HashedKey } from "../hashed-key.ts";
 import { buildHashedTree } from "../hashed-tree.ts";
 import type { MemberList } from "../member-list.ts";
-import { ValueType } from "../value-type.ts";
+import type { FieldsAndValues } from "../stream/row-writer.ts";
 
 /** The most expired fields that one write removes from a hash, about 1 ms of work. */
 export const SWEPT_FIELDS_MAX = 200;
-const PACKED_TYPE_BYTE = (ENCODING_PACKED << 4) | ValueType.Hash;
-const PAGED_TYPE_BYTE = (ENCODING_PAGED << 4) | ValueType.Hash;
 const NO_BYTES = Buffer.alloc(0);
 const NO_RANGE: ByteRange = { buffer: NO_BYTES, start: 0, end: 0 };
 
@@ -52,6 +51,7 @@ export class Hashes {
   readonly #entries: CollectionEntries;
   readonly #tree: PageTree;
   readonly #name: HashedKey;
+  readonly #firstFields: FirstFields;
   readonly #value: { buffer: Buffer; start: number; end: number } = {
     ...NO_RANGE,
     buffer: NO_BYTES,
@@ -78,13 +78,8 @@ export class Hashes {
 
   constructor(entries: CollectionEntries) {
     this.#entries = entries;
-    this.#tree = new PageTree(entries.pages, {
-      element: "pair",
-      keyBytesMin: HASH_PREFIX_BYTES,
-      hashOffset: 0,
-      leafBytesMax: 1000,
-      mayBeCold: true,
-    });
+    this.#tree = new PageTree(entries.pages, HASH_SHAPE);
+    this.#firstFields = new FirstFields(entries);
     this.#walk = new TreeWalk(entries.pages, this.#tree.shape, this.#root);
     this.#name = new HashedKey(entries.live.hasher);
     this.paged = new HashPages(entries, this.#tree);
@@ -124,7 +119,7 @@ export class Hashes {
    */
   build(key: ByteRange, fields: MemberList, nowMs: number): boolean {
     if (fields.count <= this.#entries.limits.hashPackedEntriesMax) return false;
-    const ref = this.#entries.make(key, PAGED_TYPE_BYTE, TREE_ROOT_BYTES, nowMs);
+    const ref = this.#entries.make(key, PAGED_HASH, TREE_ROOT_BYTES, nowMs);
     const root = buildHashedTree(this.#entries, this.#tree.shape, fields, () => fields.value);
     this.paged.plain.write(ref, 0, root);
     this.edit(key, ref, nowMs);
@@ -262,6 +257,13 @@ export class Hashes {
     return 0;
   }
 
+  /** Creates the missing hash from some of the pairs at the indexes `[from, to)`, and returns their number. The caller puts the rest. */
+  putFirst(source: FieldsAndValues, from: number, to: number): number {
+    const count = this.#firstFields.choose(source, from, to);
+    if (count > 0) this.#open(this.#firstFields.make(this.#key, source, this.#nowMs), this.#nowMs);
+    return count;
+  }
+
   /** Sets a field and returns true if it is new. An existing deadline is removed unless `keepsDeadline`. */
   put(field: ByteRange, value: ByteRange, keepsDeadline = false): boolean {
     if (!this.#isPaged) {
@@ -284,7 +286,7 @@ export class Hashes {
     if (!this.find(bytes, start, end)) return false;
     const { live } = this.#entries;
     if (this.#isPaged) {
-      this.#tree.delete(this.#root, this.#name.buffer, this.#name.start, this.#name.end);
+      this.#tree.removeFound(this.#root);
       if (this.#isExpiring) this.#changeDeadline(0);
       this.paged.plain.write(this.#ref, 0, this.#root);
     } else {
@@ -356,7 +358,7 @@ export class Hashes {
     const added = stringBytes(field) + valueBytes;
     let offset = 0;
     if (this.#ref === 0) {
-      this.#ref = this.#entries.make(this.#key, PACKED_TYPE_BYTE, added, this.#nowMs);
+      this.#ref = this.#entries.make(this.#key, PACKED_HASH, added, this.#nowMs);
     } else {
       offset = entries.valueLength(this.#ref);
       this.#ref = live.splice(this.#ref, offset, 0, added);
@@ -373,12 +375,12 @@ export class Hashes {
     const { entries } = live.store;
     let packed = NO_BYTES;
     if (this.#ref === 0) {
-      this.#ref = this.#entries.make(this.#key, PAGED_TYPE_BYTE, TREE_ROOT_BYTES, this.#nowMs);
+      this.#ref = this.#entries.make(this.#key, PAGED_HASH, TREE_ROOT_BYTES, this.#nowMs);
     } else {
       const start = entries.valueStart(this.#ref);
       const end = start + entries.valueLength(this.#ref);
       packed = Buffer.from(entries.valueBuffer(this.#ref).subarray(start, end));
-      this.#ref = this.#entries.reshape(this.#ref, PAGED_TYPE_BYTE, TREE_ROOT_BYTES);
+      this.#ref = this.#entries.reshape(this.#ref, PAGED_HASH, TREE_ROOT_BYTES);
     }
     this.#isPaged = true;
     this.#root.clear();
@@ -424,7 +426,7 @@ export class Hashes {
     this.#hidden = this.#deadlines.expired(this.#nowMs);
     this.#hiddenRanks = null;
     if (this.#deadlines.count > 0) return;
-    this.#ref = this.#entries.reshape(this.#ref, PAGED_TYPE_BYTE, TREE_ROOT_BYTES);
+    this.#ref = this.#entries.reshape(this.#ref, PAGED_HASH, TREE_ROOT_BYTES);
     this.#isExpiring = false;
   }
 

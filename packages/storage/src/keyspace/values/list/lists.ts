@@ -244,22 +244,25 @@ export class Lists {
   ): Row {
     const { buffer, start, end, count } = this.#elements;
     const equal: number[] = [];
+    const most = where.isBackward ? Infinity : where.limit;
     let at = this.#elements.offsetOf(where.first);
     for (let place = where.first; place < where.behind; place += 1) {
-      if (wanted.isAt(buffer, at)) equal.push(at);
+      if (wanted.isAt(buffer, at) && equal.push(at) === most) break;
       at = endAt(buffer, at);
     }
-    const gone = where.isBackward ? equal.slice(-where.limit) : equal.slice(0, where.limit);
-    if (gone.length === 0) return { buffer, start, end, count };
+    const gone = Math.min(equal.length, where.limit);
+    if (gone === 0) return { buffer, start, end, count };
     const scratch = this.#scratchOf(end - start);
+    equal.push(end);
     let from = start;
     let to = 0;
-    for (const next of [...gone, end]) {
+    for (let place = equal.length - 1 - gone; place < equal.length; place += 1) {
+      const next = equal[place];
       copyBytes(buffer, from, next, scratch, to);
       to += next - from;
       from = next + wanted.end;
     }
-    return { buffer: scratch, start: 0, end: to, count: count - gone.length };
+    return { buffer: scratch, start: 0, end: to, count: count - gone };
   }
 
   /** Replaces the contents of the current piece with `kept`. */

@@ -9,7 +9,7 @@ import { TreeWalk, WALKED_RATIO } from "../../pages/tree-walk.ts";
 import { INTEGER_TEXT_BYTES_MAX } from "../canonical-integer.ts";
 import type { CollectionEntries } from "../collection-entries.ts";
 import { scanByHash } from "../hash-order-scan.ts";
-import { HASH_PREFIX_BYTES, HashedKey } from "../hashed-key.ts";
+import { HASH_PREFIX_BYTES, hashAt, HashedKey } from "../hashed-key.ts";
 import { Int64 } from "./int64.ts";
 import { findInteger, readInteger } from "./integer-row.ts";
 import { findPacked, layoutOf, SET_SHAPE, widthOfEncoding, type SetLayout } from "./set-layout.ts";
@@ -78,6 +78,13 @@ export class SetReader {
     let count = 0;
     for (let at = this.#from; at < this.#to; at = endAt(this.#row, at)) count += 1;
     return count;
+  }
+
+  /** See `Member`. */
+  get storedHash(): number | undefined {
+    return this.#layout === "tree"
+      ? hashAt(this.buffer, this.start - HASH_PREFIX_BYTES)
+      : undefined;
   }
 
   has(bytes: Uint8Array, start: number, end: number): boolean {

@@ -77,8 +77,8 @@ export class Sets {
   }
 
   /** Creates an empty member list. Sorted sets and hashes use it too. */
-  memberList(): MemberList {
-    return new MemberList(this.#entries.live.hasher);
+  memberList(expected = 0): MemberList {
+    return new MemberList(this.#entries.live.hasher, expected);
   }
 
   /** Replaces the key's value with a bulk-loaded set. Returns false without a change if the members may fit a small encoding. */

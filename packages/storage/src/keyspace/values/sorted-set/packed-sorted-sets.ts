@@ -4,10 +4,10 @@
  */
 import { copyBytes } from "../../entries/copy-bytes.ts";
 import type { ByteRange, EntryRef } from "../../entries/ports.ts";
-import { compareBytes } from "../../pages/byte-order.ts";
+import { KeySearch } from "../../pages/key-search.ts";
 import {
+  countStrings,
   endAt,
-  lengthAt,
   passStrings,
   startAt,
   stringBytes,
@@ -16,13 +16,14 @@ import {
 import type { CollectionEntries } from "../collection-entries.ts";
 import { isAboveMin, isBelowMax, isNeverMet, type LexRange } from "./lex-range.ts";
 import type { RankRange, ScoredMember } from "./scored-member.ts";
-import { readScore, SCORE_BYTES } from "./score-bytes.ts";
+import { readScore, SCORE_BYTES } from "../score-bytes.ts";
 import type { RowOf } from "./sorted-set-walk.ts";
 
 export class PackedSortedSets {
   /** The rank of the member that `find` found, or the set's size if it found none. */
   rank = 0;
   readonly #entries: CollectionEntries;
+  readonly #search: KeySearch = new KeySearch();
   /** The offset of that member in the value. */
   #offset = 0;
 
@@ -31,7 +32,9 @@ export class PackedSortedSets {
   }
 
   length(ref: EntryRef): number {
-    return this.#offsets(ref).length;
+    const { entries } = this.#entries.live.store;
+    const start = entries.valueStart(ref);
+    return countStrings(entries.valueBuffer(ref), start, start + entries.valueLength(ref));
   }
 
   /** Exposes the whole set as one row for `SortedSetWalk`. */
@@ -55,17 +58,18 @@ export class PackedSortedSets {
     const length = SCORE_BYTES + end - start;
     let at = first;
     let score = NaN;
-    this.rank = 0;
+    let rank = 0;
     while (at < last) {
+      const to = endAt(buffer, at);
       const from = startAt(buffer, at);
-      const to = from + lengthAt(buffer, at);
       if (to - from === length && isSame(buffer, from + SCORE_BYTES, bytes, start, end)) {
         score = readScore(buffer, from);
         break;
       }
       at = to;
-      this.rank += 1;
+      rank += 1;
     }
+    this.rank = rank;
     this.#offset = at - first;
     return score;
   }
@@ -111,7 +115,9 @@ export class PackedSortedSets {
   }
 
   removeRange(ref: EntryRef, { from, to }: RankRange): EntryRef {
-    return this.#cut(ref, this.#offsets(ref)[from], to - from);
+    const { entries } = this.#entries.live.store;
+    const start = entries.valueStart(ref);
+    return this.#cut(ref, passStrings(entries.valueBuffer(ref), start, from) - start, to - from);
   }
 
   /**
@@ -160,19 +166,11 @@ export class PackedSortedSets {
   /** Moves to the first scored member at or after these bytes. */
   #seek(ref: EntryRef, bytes: Uint8Array, start: number, end: number): void {
     const { entries } = this.#entries.live.store;
-    const buffer = entries.valueBuffer(ref);
     const first = entries.valueStart(ref);
-    const last = first + entries.valueLength(ref);
-    let at = first;
-    this.rank = 0;
-    while (at < last) {
-      const from = startAt(buffer, at);
-      const to = from + lengthAt(buffer, at);
-      if (compareBytes(buffer, from, to, bytes, start, end) >= 0) break;
-      at = to;
-      this.rank += 1;
-    }
-    this.#offset = at - first;
+    const search = this.#search;
+    search.seek(bytes, start, end);
+    this.#offset = search.run(entries, ref, first, false, 0) - first;
+    this.rank = search.passed;
   }
 
   #write(ref: EntryRef, offset: number, member: ScoredMember): void {

@@ -18,7 +18,7 @@ import { buildHashedTree } from "../hashed-tree.ts";
 import type { MemberList } from "../member-list.ts";
 import { TreesInValue } from "../paged-value.ts";
 import { type RankRange, ScoredMember } from "./scored-member.ts";
-import { readScore, SCORE_BYTES, writeScore } from "./score-bytes.ts";
+import { readScore, SCORE_BYTES, writeScore } from "../score-bytes.ts";
 import { ScoresReader } from "./scores-reader.ts";
 import type { RowOf } from "./sorted-set-walk.ts";
 

@@ -1,7 +1,7 @@
 /** The sort key of a member: its encoded score (`score-bytes.ts`) followed by its bytes. So byte order is the order of a sorted set. */
 import { copyBytes } from "../../entries/copy-bytes.ts";
 import type { ByteRange } from "../../entries/ports.ts";
-import { SCORE_BYTES, writeScore } from "./score-bytes.ts";
+import { SCORE_BYTES, writeScore } from "../score-bytes.ts";
 
 const ROOM_BYTES = 256;
 const KEPT_BYTES_MAX = 65_536;
@@ -12,13 +12,16 @@ export class ScoredMember implements ByteRange {
   readonly start = 0;
   end = 0;
   /** The bytes of the score alone. */
-  readonly score: ByteRange = { buffer: Buffer.alloc(SCORE_BYTES), start: 0, end: SCORE_BYTES };
+  readonly score: { buffer: Buffer; start: number; end: number } = {
+    buffer: this.buffer,
+    start: 0,
+    end: SCORE_BYTES,
+  };
 
   /** Takes a copy of the member. */
   set(score: number, bytes: Uint8Array, start: number, end: number): this {
     this.#makeRoom(SCORE_BYTES + end - start);
-    writeScore(this.score.buffer, 0, score);
-    copyBytes(this.score.buffer, 0, SCORE_BYTES, this.buffer, 0);
+    writeScore(this.buffer, 0, score);
     copyBytes(bytes, start, end, this.buffer, SCORE_BYTES);
     return this;
   }
@@ -50,7 +53,7 @@ export class ScoredMember implements ByteRange {
   #makeRoom(bytes: number): void {
     this.end = bytes;
     if (bytes > this.buffer.length || this.buffer.length > bytes + KEPT_BYTES_MAX) {
-      this.buffer = Buffer.allocUnsafeSlow(Math.max(bytes, ROOM_BYTES));
+      this.score.buffer = this.buffer = Buffer.allocUnsafeSlow(Math.max(bytes, ROOM_BYTES));
     }
   }
 }

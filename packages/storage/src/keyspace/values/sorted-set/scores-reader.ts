@@ -1,8 +1,8 @@
 /** Iterates over a large sorted set in hash order, which all large sets share. It is valid until the next change. */
 import type { ByteRange } from "../../entries/ports.ts";
 import type { TreeWalk } from "../../pages/tree-walk.ts";
-import { HASH_PREFIX_BYTES } from "../hashed-key.ts";
-import { readScore } from "./score-bytes.ts";
+import { HASH_PREFIX_BYTES, hashAt } from "../hashed-key.ts";
+import { readScore } from "../score-bytes.ts";
 
 /** Use either `next` or `scoreOfThat` on one reader, not both. */
 export class ScoresReader implements ByteRange {
@@ -15,6 +15,11 @@ export class ScoresReader implements ByteRange {
   constructor(walk: TreeWalk) {
     this.#walk = walk;
     this.buffer = walk.buffer;
+  }
+
+  /** See `Member`. */
+  get storedHash(): number {
+    return hashAt(this.buffer, this.#walk.keyStart);
   }
 
   get score(): number {

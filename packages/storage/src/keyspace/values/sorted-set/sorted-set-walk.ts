@@ -1,7 +1,7 @@
 /** Iterates over a sorted set in either direction. It is valid until the next change. */
 import { endAt, lengthAt, passStrings, SHORT_BYTES_MAX, startAt } from "../../pages/prefixed.ts";
 import { StringRows, type ElementSink } from "../../pages/string-rows.ts";
-import { readScore, SCORE_BYTES } from "./score-bytes.ts";
+import { readScore, SCORE_BYTES } from "../score-bytes.ts";
 
 /** A contiguous sequence of members: a packed set or a leaf. */
 export interface MemberRow {

@@ -1,5 +1,7 @@
 /** Sorted sets. A small one is packed in score order. A large one has two trees: by member hash, and by score and member. */
+import { NARROW_CONTENT_BYTES_MAX } from "../../entries/entry-layout.ts";
 import type { ByteRange, EntryRef } from "../../entries/ports.ts";
+import { prefixBytes, writeString } from "../../pages/prefixed.ts";
 import type { ElementSink } from "../../pages/string-rows.ts";
 import { ENCODING_PACKED, ENCODING_PAGED, type CollectionEntries } from "../collection-entries.ts";
 import type { LexBound, LexRange } from "./lex-range.ts";
@@ -7,6 +9,7 @@ import type { MemberList } from "../member-list.ts";
 import { PackedSortedSets } from "./packed-sorted-sets.ts";
 import { PagedSortedSets, SORTED_SET_ROOTS_BYTES } from "./paged-sorted-sets.ts";
 import type { PagedValue } from "../paged-value.ts";
+import { SCORE_BYTES } from "../score-bytes.ts";
 import { type RankRange, ScoredMember } from "./scored-member.ts";
 import type { ScoresReader } from "./scores-reader.ts";
 import { SortedSetWalk } from "./sorted-set-walk.ts";
@@ -44,6 +47,28 @@ export class SortedSets {
     if (members.count <= this.#entries.limits.sortedSetPackedEntriesMax) return false;
     const ref = this.#entries.make(key, PAGED_TYPE_BYTE, SORTED_SET_ROOTS_BYTES, nowMs);
     this.#large.build(ref, members);
+    return true;
+  }
+
+  /** Like `build`, for members that fit the packed encoding. There must be at least one. */
+  pack(key: ByteRange, members: MemberList, nowMs: number): boolean {
+    const { limits, live } = this.#entries;
+    if (members.count > limits.sortedSetPackedEntriesMax) return false;
+    let bytes = 0;
+    for (let place = 0; place < members.count; place += 1) {
+      const { start, end } = members.seek(place);
+      if (end - start > limits.sortedSetPackedValueBytesMax) return false;
+      bytes += prefixBytes(SCORE_BYTES + end - start) + SCORE_BYTES + end - start;
+    }
+    // Scripts are charged for each write to a longer value, so those writes must not be merged.
+    if (bytes > NARROW_CONTENT_BYTES_MAX) return false;
+    const ref = this.#entries.make(key, PACKED_TYPE_BYTE, bytes, nowMs);
+    const { entries } = live.store;
+    members.sortByScore();
+    for (let place = 0, at = entries.valueStart(ref); place < members.count; place += 1) {
+      const { score, buffer, start, end } = members.seek(place);
+      at = writeString(entries.valueBuffer(ref), at, this.#member.set(score, buffer, start, end));
+    }
     return true;
   }
 

@@ -5,6 +5,7 @@
  *
  * The last field is present only if the two times differ, which they never do below feature level 10.
  */
+import { copyBytes } from "../../entries/copy-bytes.ts";
 import type { ByteRange } from "../../entries/ports.ts";
 import { PAGE_ID_BYTES, readPageId, writePageId } from "../../pages/page-id.ts";
 
@@ -26,7 +27,7 @@ export class ConsumerRecord implements ByteRange {
   }
 
   copy(buffer: Uint8Array, start: number, end: number): this {
-    this.buffer.set(buffer.subarray(start, end));
+    copyBytes(buffer, start, end, this.buffer, 0);
     this.end = end - start;
     return this;
   }

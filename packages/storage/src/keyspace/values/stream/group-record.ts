@@ -52,7 +52,7 @@ export class GroupRecord implements ByteRange {
 
   /** Serializes the fields into `buffer`. */
   write(): this {
-    this.lastId.buffer.copy(this.buffer);
+    this.lastId.writeTo(this.buffer, 0);
     writeCounter(this.buffer, STREAM_ID_BYTES, this.entriesRead);
     writePageId(this.buffer, OFFSET_NEXT, this.nextConsumer);
     this.roots.forEach((root, place) => {

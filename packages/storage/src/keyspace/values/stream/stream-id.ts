@@ -51,17 +51,13 @@ export class StreamId implements ByteRange {
 
   /** Sets the time to a safe integer and the sequence number to 0. */
   toTime(milliseconds: number): this {
-    const { buffer } = this;
-    let high = Math.floor(milliseconds / TWO_32);
-    let low = milliseconds >>> 0;
-    for (let place = STREAM_ID_HALF_BYTES / 2 - 1; place >= 0; place -= 1) {
-      buffer[place] = high;
-      buffer[place + STREAM_ID_HALF_BYTES / 2] = low;
-      buffer[place + STREAM_ID_HALF_BYTES] = 0;
-      buffer[place + STREAM_ID_HALF_BYTES + STREAM_ID_HALF_BYTES / 2] = 0;
-      high >>>= 8;
-      low >>>= 8;
-    }
+    return this.setHalf(0, milliseconds).setHalf(STREAM_ID_HALF_BYTES, 0);
+  }
+
+  /** Sets the time or the sequence number, whose offset is `half`, to a safe integer. */
+  setHalf(half: number, value: number): this {
+    this.#words.setUint32(half, Math.floor(value / TWO_32));
+    this.#words.setUint32(half + 4, value >>> 0);
     return this;
   }
 

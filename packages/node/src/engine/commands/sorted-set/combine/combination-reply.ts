@@ -1,7 +1,7 @@
 import type { MemberList } from "@ferrite/storage";
 import type { KeyContext, WriteContext } from "../../command.ts";
 import { readCombination, type CombinationRequest } from "./combination-request.ts";
-import type { Combine } from "./combinations.ts";
+import { unite, type Combine } from "./combinations.ts";
 import { memberForm } from "../member-reply.ts";
 import { storeMembers } from "../store-members.ts";
 
@@ -39,7 +39,10 @@ export function storeCombination(
 }
 
 function inOrder(context: KeyContext, request: CombinationRequest, combine: Combine): MemberList {
-  const members = context.keyspace.sets.memberList();
+  const { sources } = request;
+  const expected =
+    combine === unite ? sources.reduce((most, { source }) => Math.max(most, source.length), 0) : 0;
+  const members = context.keyspace.sets.memberList(expected);
   combine(request, (member, score) => members.add(member, score, request.aggregate));
   members.sortByScore();
   return members;

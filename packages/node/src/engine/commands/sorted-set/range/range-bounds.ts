@@ -4,7 +4,7 @@
  */
 import type { EntryRef, KeyspaceApi, LexBound, RankRange } from "@ferrite/storage";
 import type { Argv } from "../../../resp/argv.ts";
-import { readDouble } from "../../arguments/double.ts";
+import { parseDouble, readDouble } from "../../arguments/double.ts";
 import { NOT_AN_INTEGER } from "../../error-texts.ts";
 import { parseInteger } from "../../arguments/integer.ts";
 
@@ -55,6 +55,8 @@ function isExclusive(argv: Argv, index: number): boolean {
 /** Mimics Redis's use of strtod: leading whitespace is skipped, a zero byte ends the text, and an empty text is 0. */
 function readScoreBound(argv: Argv, index: number): number {
   const start = argv.starts[index] + (isExclusive(argv, index) ? 1 : 0);
+  const score = parseDouble(argv.buffer, start, argv.ends[index]);
+  if (!Number.isNaN(score)) return score;
   const [text = ""] = argv.buffer.toString("latin1", start, argv.ends[index]).split("\0", 1);
   return text === "" ? 0 : readDouble(text.replace(/^[ \t-\r]+/, ""));
 }

@@ -2,8 +2,7 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../test/depth.ts";
-import { CHUNK_BYTES } from "../../src/keyspace/entries/chunk-supply.ts";
-import { AlikeKeys } from "../../src/keyspace/pages/alike-keys.ts";
+import { KeySearch } from "../../src/keyspace/pages/key-search.ts";
 import { PageTree } from "../../src/keyspace/pages/page-tree.ts";
 import { Pages } from "../../src/keyspace/pages/pages.ts";
 import { checkTree } from "../../src/keyspace/pages/tree-check.ts";
@@ -57,20 +56,16 @@ describe("Keys that begin alike", () => {
     },
   );
 
-  it("are passed by their words, but not where those would reach beyond the chunk", () => {
-    const chunk = Buffer.alloc(CHUNK_BYTES);
-    const view = new DataView(chunk.buffer, chunk.byteOffset, CHUNK_BYTES);
-    const page = Buffer.from("\u0007stream1".repeat(10), "latin1");
-    const alike = new AlikeKeys();
-    alike.seek(Buffer.from("stream2"), 0, 7);
-    const passed = [0, CHUNK_BYTES - page.length].map((start) => {
-      page.copy(chunk, start);
-      const stop = alike.pass(view, start, start + page.length, false, 0);
-      return [alike.passed, stop - start];
-    });
-    expect(passed).toEqual([
-      [10, 80],
-      [7, 56],
-    ]);
+  it("are also passed where their words would reach beyond the Buffer", () => {
+    const pages = new Pages({});
+    const { entries } = pages.live.store;
+    const count = 3000;
+    const bytes = Buffer.from("\u0007stream1".repeat(count), "latin1");
+    // A page of this size has a Buffer of its own, which ends with the last key.
+    const page = pages.find(pages.make(bytes.length));
+    entries.writeValue(page, bytes, 0, bytes.length);
+    const search = new KeySearch();
+    search.seek(Buffer.from("stream2"), 0, 7);
+    expect([search.run(entries, page, 0, false, 0), search.passed]).toEqual([bytes.length, count]);
   });
 });

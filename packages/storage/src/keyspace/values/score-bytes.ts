@@ -9,11 +9,19 @@ const double = new Float64Array(1);
 /** The low word first. */
 const words = new Uint32Array(double.buffer);
 
-export function writeScore(buffer: Uint8Array, at: number, score: number): void {
+/** The number of 32-bit words in a score. */
+export const SCORE_WORDS = 2;
+
+/** The high (0) or low (1) word of a score, as a signed integer that sorts like it. */
+export function scoreWord(score: number, index: number): number {
   double[0] = score + 0;
-  const isNegative = words[1] >= SIGN_BIT;
-  const low = isNegative ? ~words[0] : words[0];
-  const high = isNegative ? ~words[1] : words[1] ^ SIGN_BIT;
+  const negative = (words[1] | 0) >> 31;
+  return index === 0 ? words[1] ^ (negative >>> 1) : words[0] ^ negative ^ SIGN_BIT;
+}
+
+export function writeScore(buffer: Uint8Array, at: number, score: number): void {
+  const high = scoreWord(score, 0) ^ SIGN_BIT;
+  const low = scoreWord(score, 1) ^ SIGN_BIT;
   buffer[at] = high >>> 24;
   buffer[at + 1] = high >>> 16;
   buffer[at + 2] = high >>> 8;

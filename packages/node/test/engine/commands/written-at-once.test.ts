@@ -1,0 +1,49 @@
+/** A value that is written at once must equal one that grew element by element, because logs of earlier releases built it that way. */
+import * as fc from "fast-check";
+import { expect, it } from "vitest";
+import { Asked } from "./asked.ts";
+import { SPILLS_ALL } from "./spill-all.ts";
+
+const asked = new Asked();
+const { evaluator } = asked;
+const text = fc.oneof(
+  { weight: 12, arbitrary: fc.nat(200).map(String) },
+  { weight: 1, arbitrary: fc.constantFrom(64, 65, 244, 248, 950).map((n) => "x".repeat(n)) },
+);
+
+/** The state hash, and the bytes that scripts are charged for. */
+function outcomeOf(requests: readonly (readonly string[])[]): unknown {
+  evaluator.clear();
+  const { keyspace } = evaluator;
+  const { writtenBytes } = keyspace.sizes;
+  for (const words of requests) asked.send(words);
+  keyspace.checkInvariants();
+  return [keyspace.stateHash(), keyspace.sizes.writtenBytes - writtenBytes];
+}
+
+it.skipIf(SPILLS_ALL)(
+  "HSET creates the hash that HSETNX and HSET of single fields create",
+  async () => {
+    const pairs = fc.array(fc.tuple(text, text), { minLength: 1, maxLength: 40, size: "max" });
+    await fc.assert(
+      fc.property(pairs, ([first, ...rest]) => {
+        expect(outcomeOf([["HSET", "h", ...first, ...rest.flat()]])).toEqual(
+          outcomeOf([["HSETNX", "h", ...first], ...rest.map((pair) => ["HSET", "h", ...pair])]),
+        );
+      }),
+    );
+  },
+);
+
+it.skipIf(SPILLS_ALL)("ZRANGESTORE creates the small sorted set that ZADD creates", async () => {
+  const members = fc.uniqueArray(text, { minLength: 1, maxLength: 20 });
+  await fc.assert(
+    fc.property(members, (names) => {
+      const pairs = names.flatMap((name, rank) => [String(rank), name]);
+      const source = ["ZADD", "source", ...pairs];
+      expect(outcomeOf([source, ["ZRANGESTORE", "z", "source", "0", "-1"]])).toEqual(
+        outcomeOf([source, ["ZADD", "z", ...pairs]]),
+      );
+    }),
+  );
+});
