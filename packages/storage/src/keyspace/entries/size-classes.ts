@@ -53,5 +53,5 @@ const CLASS_OF_UNITS = buildLookup();
 
 /** The smallest class whose blocks hold `sizeBytes` (at most `BLOCK_BYTES_MAX`). */
 export function sizeClassOf(sizeBytes: number): number {
-  return CLASS_OF_UNITS[(sizeBytes + (UNIT_BYTES - 1)) >>> 3];
+  return CLASS_OF_UNITS[(sizeBytes + 7) >>> 3];
 }

@@ -9,15 +9,17 @@
 import { PAGE_ID_BYTES, readPageId, writePageId } from "./page-id.ts";
 import { endAt, prefixBytes, writePrefix } from "./prefixed.ts";
 
+const COUNT_OFFSET: number = PAGE_ID_BYTES;
+const SEPARATOR_OFFSET: number = COUNT_OFFSET + 4;
 /** The bytes of a child record before its separator. */
-export const INNER_HEAD_BYTES: number = PAGE_ID_BYTES + 4;
+export const INNER_HEAD_BYTES: number = SEPARATOR_OFFSET;
 
 export function innerPageId(buffer: Uint8Array, at: number): number {
   return readPageId(buffer, at);
 }
 
 export function innerCount(buffer: Uint8Array, at: number): number {
-  const from = at + PAGE_ID_BYTES;
+  const from = at + COUNT_OFFSET;
   return (
     (buffer[from] |
       (buffer[from + 1] << 8) |
@@ -28,7 +30,7 @@ export function innerCount(buffer: Uint8Array, at: number): number {
 }
 
 export function setInnerCount(buffer: Uint8Array, at: number, count: number): void {
-  const from = at + PAGE_ID_BYTES;
+  const from = at + COUNT_OFFSET;
   buffer[from] = count;
   buffer[from + 1] = count >>> 8;
   buffer[from + 2] = count >>> 16;
@@ -41,7 +43,7 @@ export function addToInnerCount(buffer: Uint8Array, at: number, change: number):
 
 /** Where the next child begins. */
 export function innerEnd(buffer: Uint8Array, at: number): number {
-  return endAt(buffer, at + INNER_HEAD_BYTES);
+  return endAt(buffer, at + SEPARATOR_OFFSET);
 }
 
 export function innerBytes(separatorLength: number): number {

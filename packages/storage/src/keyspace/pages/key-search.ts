@@ -8,7 +8,10 @@ import type { EntryStore } from "../entries/entry-store.ts";
 import type { EntryRef } from "../entries/ports.ts";
 import { wordsOf } from "../entries/words.ts";
 import { compareBytes, headOf, wordAt } from "./byte-order.ts";
-import { endAt, SHORT_BYTES_MAX, startAt } from "./prefixed.ts";
+import * as prefixed from "./prefixed.ts";
+
+// V8 inlines local constants, but loads imported ones at each use.
+const { endAt, SHORT_BYTES_MAX, startAt } = prefixed;
 
 const WORD_BYTES = 4;
 /** Enough for the longest internally generated key: a consumer number followed by a stream ID. */

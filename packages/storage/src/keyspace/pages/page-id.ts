@@ -3,18 +3,17 @@
  * nine years.
  */
 export const PAGE_ID_BYTES = 6;
-export const TWO_32 = 0x100000000;
 
 export function readPageId(buffer: Uint8Array, at: number): number {
   const low = buffer[at] | (buffer[at + 1] << 8) | (buffer[at + 2] << 16) | (buffer[at + 3] << 24);
   const high = buffer[at + 4] | (buffer[at + 5] << 8);
   // The separate branch lets V8 use small integers until it sees a large number.
-  return high === 0 && low >= 0 ? low : high * TWO_32 + (low >>> 0);
+  return high === 0 && low >= 0 ? low : high * 2 ** 32 + (low >>> 0);
 }
 
 export function writePageId(buffer: Uint8Array, at: number, id: number): void {
   const low = id | 0;
-  const high = id >= 0 && id < TWO_32 ? 0 : Math.floor(id / TWO_32);
+  const high = id >= 0 && id < 2 ** 32 ? 0 : Math.floor(id / 2 ** 32);
   buffer[at] = low;
   buffer[at + 1] = low >>> 8;
   buffer[at + 2] = low >>> 16;

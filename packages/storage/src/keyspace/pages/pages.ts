@@ -14,7 +14,7 @@ import type { Hasher } from "../entries/hash.ts";
 import { LiveEntries } from "../entries/live-entries.ts";
 import type { EntryRef } from "../entries/ports.ts";
 import { addToInnerCount, innerEnd, innerPageId } from "./inner-page.ts";
-import { PAGE_ID_BYTES, readPageId, TWO_32, writePageId } from "./page-id.ts";
+import { PAGE_ID_BYTES, readPageId, writePageId } from "./page-id.ts";
 import { TreeWatchers } from "./tree-watcher.ts";
 
 /** No key's value has this type. */
@@ -84,7 +84,7 @@ export class Pages {
   /** The page's entry, or 0. */
   lookup(id: number): EntryRef {
     const low = id | 0;
-    const high = id < TWO_32 ? 0 : Math.floor(id / TWO_32);
+    const high = id < 2 ** 32 ? 0 : Math.floor(id / 2 ** 32);
     const { entries, index } = this.live.store;
     const known = index.recentOfNumber(low);
     if (known !== 0 && entries.keyIsNumber(known, low, high)) return known;

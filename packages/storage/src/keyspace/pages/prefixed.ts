@@ -19,16 +19,16 @@ export const DIGITS_MARKED_BYTES: Uint8Array = Uint8Array.of(2, 3, 4, 5, 7, 10);
 
 /** The size of the prefix for a string of this length. */
 export function prefixBytes(length: number): number {
-  if (length <= SHORT_BYTES_MAX) return 1;
+  if (length < MARK_16) return 1;
   return length <= BYTES_MAX_16 ? 3 : 5;
 }
 
 /** The length of the string whose prefix stands at `at`. */
 export function lengthAt(buffer: Uint8Array, at: number): number {
   const mark = buffer[at];
-  if (mark <= SHORT_BYTES_MAX) return mark;
+  if (mark < MARK_16) return mark;
   if (mark === MARK_16) return buffer[at + 1] | (buffer[at + 2] << 8);
-  if (mark >= DIGITS_MARK_MIN) return DIGITS_MARKED_BYTES[mark - DIGITS_MARK_MIN];
+  if (mark > MARK_32) return DIGITS_MARKED_BYTES[mark - DIGITS_MARK_MIN];
   return (
     (buffer[at + 1] | (buffer[at + 2] << 8) | (buffer[at + 3] << 16) | (buffer[at + 4] << 24)) >>> 0
   );
@@ -37,15 +37,15 @@ export function lengthAt(buffer: Uint8Array, at: number): number {
 /** The offset of the payload of the string whose prefix is at `at`. */
 export function startAt(buffer: Uint8Array, at: number): number {
   const mark = buffer[at];
-  if (mark <= SHORT_BYTES_MAX || mark >= DIGITS_MARK_MIN) return at + 1;
+  if (mark < MARK_16 || mark > MARK_32) return at + 1;
   return at + (mark === MARK_16 ? 3 : 5);
 }
 
 /** The offset just past the string whose prefix is at `at`. */
 export function endAt(buffer: Uint8Array, at: number): number {
   const mark = buffer[at];
-  if (mark <= SHORT_BYTES_MAX) return at + 1 + mark;
-  if (mark >= DIGITS_MARK_MIN) return at + 1 + DIGITS_MARKED_BYTES[mark - DIGITS_MARK_MIN];
+  if (mark < MARK_16) return at + 1 + mark;
+  if (mark > MARK_32) return at + 1 + DIGITS_MARKED_BYTES[mark - DIGITS_MARK_MIN];
   return startAt(buffer, at) + lengthAt(buffer, at);
 }
 
@@ -68,7 +68,7 @@ export function passStrings(buffer: Uint8Array, start: number, count: number): n
 
 /** Writes the prefix and returns where the bytes go. */
 export function writePrefix(buffer: Uint8Array, at: number, length: number): number {
-  if (length <= SHORT_BYTES_MAX) {
+  if (length < MARK_16) {
     buffer[at] = length;
     return at + 1;
   }

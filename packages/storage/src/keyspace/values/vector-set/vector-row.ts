@@ -7,7 +7,6 @@
  */
 import { copyBytes } from "../../entries/copy-bytes.ts";
 import type { ByteRange } from "../../entries/ports.ts";
-import { TWO_32 } from "../../pages/page-id.ts";
 import { stringBytes, writeString } from "../../pages/prefixed.ts";
 
 export const ROW_ID_BYTES = 6;
@@ -30,15 +29,15 @@ export class RowKey implements ByteRange {
   readonly end: number = ROW_ID_BYTES;
 
   set(id: number): this {
-    const high = Math.floor(id / TWO_32);
+    const high = Math.floor(id / 2 ** 32);
     this.buffer.writeUInt16BE(high, 0);
-    this.buffer.writeUInt32BE(id % TWO_32, 2);
+    this.buffer.writeUInt32BE(id % 2 ** 32, 2);
     return this;
   }
 }
 
 export function rowIdAt(buffer: Buffer, at: number): number {
-  return buffer.readUInt16BE(at) * TWO_32 + buffer.readUInt32BE(at + 2);
+  return buffer.readUInt16BE(at) * 2 ** 32 + buffer.readUInt32BE(at + 2);
 }
 
 /** A reusable buffer, which each `set` overwrites. */
