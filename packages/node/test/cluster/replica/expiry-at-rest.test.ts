@@ -12,7 +12,7 @@ it.each([1, 3])(
     const cluster = new TestCluster(size, { tickMs: 5 });
     cluster.settle();
     const leader = cluster.leader();
-    const count = CYCLES * EXPIRY_KEYS_PER_CYCLE;
+    const count = 4 * CYCLES * EXPIRY_KEYS_PER_CYCLE;
     const script = `for n = 1, ${count} do redis.call('SET', 'k' .. n, 'v', 'PX', ${LIFE_MS}) end`;
     const written = leader.write(0, "EVAL", script, "0");
     cluster.runUntil("the keys", () => written.outcome !== null);

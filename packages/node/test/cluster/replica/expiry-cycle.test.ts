@@ -1,6 +1,7 @@
 import { Keyspace, SWEPT_FIELDS_MAX } from "@ferrite/storage";
 import { beforeEach, describe, expect, it } from "vitest";
 import {
+  BACKLOG_SHARES_MAX,
   EXPIRY_KEYS_PER_CYCLE,
   EXPIRY_SHARES_MAX,
   ExpiryCycle,
@@ -68,16 +69,26 @@ describe("the leader's look for what has expired", () => {
       keyspace.setString(range(`k${n}`), range("v"), { expireAtMs: NOW_MS, nowMs: NOW_MS });
     }
     const looks = [0, 1000, 1000, 1_000_000].map((changes, look) =>
-      cycle.tick(keyspace, NOW_MS + 1, 10 * look, changes),
+      cycle.tick(keyspace, NOW_MS + 1, 10 * look, { changes, unapplied: BACKLOG_SHARES_MAX }),
     );
     expect(looks.map((entries) => new Set(named(entries)).size)).toEqual([512, 2048, 512, most]);
     for (const entry of looks.flat()) expect(named([entry])).toHaveLength(EXPIRY_KEYS_PER_CYCLE);
   });
 
-  it("does the same for fields of hashes", () => {
+  it("doubles its work while it finds many keys, as far as apply keeps up", () => {
+    for (let n = 0; n < 2 * BACKLOG_SHARES_MAX * EXPIRY_KEYS_PER_CYCLE; n++) {
+      keyspace.setString(range(`k${n}`), range("v"), { expireAtMs: NOW_MS, nowMs: NOW_MS });
+    }
+    const entries = [0, 0, 0, 0, 0, 0, 10, 100, 0].map(
+      (unapplied, scan) => cycle.tick(keyspace, NOW_MS + 1, 10 * scan, { unapplied }).length,
+    );
+    expect(entries).toEqual([1, 2, 4, 8, 16, 16, 6, 1, 2]);
+  });
+
+  it("names more hashes with expired fields the more keys were changed", () => {
     for (let n = 0; n < 20; n++) addHash(`h${n}`, SWEPT_FIELDS_MAX / 2, NOW_MS);
     const hashesOfEntries = (changes: number, atMs: number): readonly number[] =>
-      cycle.tick(keyspace, NOW_MS + 1, atMs, changes).map((entry) => named([entry]).length);
+      cycle.tick(keyspace, NOW_MS + 1, atMs, { changes }).map((entry) => named([entry]).length);
     expect(hashesOfEntries(0, 0)).toEqual([2]);
     expect(hashesOfEntries(1000, 10)).toEqual([2, 2, 2, 2]);
   });

@@ -162,11 +162,12 @@ export class EntryWriter {
 
   /** Leader only. Appends entries for expired keys and users. */
   tick(monotonicMs: number): void {
-    const { clock } = this.#ports;
-    const { keyspace, users, changes, imports } = this.#ports.machine();
+    const { clock, core } = this.#ports;
+    const { keyspace, users, changes, imports, appliedIndex } = this.#ports.machine();
+    const load = { changes: changes.stamps.count, unapplied: core.lastIndex() - appliedIndex };
     const expiryTimeMs = imports.keepsExpired(clock.nowMs()) ? BEFORE_EXPIRY_MS : clock.nowMs();
     const keys = this.expiresActively
-      ? this.#keyExpiry.tick(keyspace, expiryTimeMs, monotonicMs, changes.stamps.count)
+      ? this.#keyExpiry.tick(keyspace, expiryTimeMs, monotonicMs, load)
       : [];
     for (const entry of keys) this.#propose(entry);
     // Only shard 0 removes expired users. The other shards copy its users.

@@ -16,12 +16,19 @@ const BUSY_CYCLE_MS = 10;
 /** The limits on keys named in one entry and examined for it, which amount to well below 1 ms of work. */
 export const EXPIRY_KEYS_PER_CYCLE = 512;
 export const EXPIRY_EXAMINED_PER_CYCLE = 4096;
+/** A share of work that finds this many keys indicates that more have expired. */
+const BUSY_SHARE_KEYS = EXPIRY_KEYS_PER_CYCLE / 4;
 /**
  * Clients can create expiring keys faster than one entry per cycle removes them. Each this many changes since the last cycle therefore add
  * one more share of work, up to `EXPIRY_SHARES_MAX`.
  */
 const CHANGES_PER_SHARE = EXPIRY_KEYS_PER_CYCLE / 2;
 export const EXPIRY_SHARES_MAX = 32;
+/**
+ * While scans find many expired keys, their shares double. Together with the entries that are not applied yet, they stay within this
+ * limit, so that a client's write waits for a few milliseconds of expiry at most, and a slow disk or quorum slows the expiry down.
+ */
+export const BACKLOG_SHARES_MAX = 16;
 
 export class ExpiryCycle {
   /** By database. */
@@ -29,6 +36,7 @@ export class ExpiryCycle {
   #nextAtMs = 0;
   #pauseMs = EXPIRY_CYCLE_MS;
   #changesBefore = 0;
+  #backlogShares = 1;
 
   /** The interval until the next scan. */
   get pauseMs(): number {
@@ -42,17 +50,18 @@ export class ExpiryCycle {
   /**
    * Returns entries, each for one database and still without a timestamp, that remove the keys expired at
    * `logicalNowMs`. An entry without keys frees more memory of deleted large collections. `changes` counts all key
-   * changes so far, other than expiry.
+   * changes so far, other than expiry. `unapplied` counts the entries in the log that are not applied yet.
    */
   tick(
     keyspace: KeyspaceApi,
     logicalNowMs: number,
     monotonicNowMs: number,
-    changes = 0,
+    { changes = 0, unapplied = 0 }: { readonly changes?: number; readonly unapplied?: number } = {},
   ): readonly Buffer[] {
     if (monotonicNowMs < this.#nextAtMs || !hasWork(keyspace)) return [];
     const earned = Math.floor(Math.max(0, changes - this.#changesBefore) / CHANGES_PER_SHARE);
-    const shares = Math.min(1 + earned, EXPIRY_SHARES_MAX);
+    const backlogShares = Math.min(this.#backlogShares, BACKLOG_SHARES_MAX - unapplied);
+    const shares = Math.max(backlogShares, Math.min(1 + earned, EXPIRY_SHARES_MAX));
     this.#changesBefore = changes;
     const entries: Buffer[] = [];
     let found = 0;
@@ -80,8 +89,9 @@ export class ExpiryCycle {
       name,
     );
     const fields = keyspace.hashes.visitDue(logicalNowMs, shares * SWEPT_FIELDS_MAX, name);
-    const hasMore =
-      found >= EXPIRY_KEYS_PER_CYCLE / 4 || fields >= SWEPT_FIELDS_MAX || keyspace.hasWaste;
+    const busyShares = Math.floor(Math.max(found / BUSY_SHARE_KEYS, fields / SWEPT_FIELDS_MAX));
+    this.#backlogShares = Math.max(1, 2 * Math.min(busyShares, shares));
+    const hasMore = busyShares > 0 || keyspace.hasWaste;
     this.#pauseMs = hasMore ? BUSY_CYCLE_MS : EXPIRY_CYCLE_MS;
     this.#nextAtMs = monotonicNowMs + this.#pauseMs;
     if (found === 0) return keyspace.hasWaste ? [this.#builderOf(0).seal(NO_ORIGIN)] : [];
