@@ -13,7 +13,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
-import { rdbPieces } from "../../packages/node/src/engine/rdb/file-writer.ts";
+import { rdbPieces } from "../../packages/node/test/engine/rdb/rdb-pieces.ts";
 import { missingRedis } from "../compat/redis-server.ts";
 import { FERRITE, TestCluster, until } from "./harness/cluster.ts";
 import { runProgram } from "./harness/program.ts";

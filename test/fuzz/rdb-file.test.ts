@@ -47,8 +47,8 @@ async function read(bytes: Buffer): Promise<Outcome> {
   const reader = new RdbReader(new ByteSource(pieces()), VALUE_BYTES_MAX);
   let heldBytes = 0;
   try {
-    for (let key = await reader.next(); key !== null; key = await reader.next()) {
-      heldBytes += key.name.length + (key.value?.length ?? 0);
+    for await (const keys of reader.keys()) {
+      for (const key of keys) heldBytes += key.name.length + (key.value?.length ?? 0);
     }
     return { error: null, heldBytes };
   } catch (error) {

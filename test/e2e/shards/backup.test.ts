@@ -2,7 +2,7 @@
 import { copyFileSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { rdbPieces } from "../../../packages/node/src/engine/rdb/file-writer.ts";
+import { rdbPieces } from "../../../packages/node/test/engine/rdb/rdb-pieces.ts";
 import { slotOf } from "../../../packages/node/src/engine/shards/slots.ts";
 import { FERRITE, TestCluster, until } from "../harness/cluster.ts";
 import { runProgram } from "../harness/program.ts";

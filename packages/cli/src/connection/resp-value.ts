@@ -1,4 +1,5 @@
 /** The subset of RESP2 that the CLI needs: reading replies and encoding commands. */
+import { writeInteger } from "@ferrite/node/rdb";
 import { ReplyReader, type ReplyValue } from "@ferrite/node/reply-reader";
 
 export type RespValue = string | number | null | RespError | readonly RespValue[];
@@ -50,29 +51,48 @@ function valueOf(reply: ReplyValue, encoding: BulkEncoding): RespValue {
 /** One argument of a command. */
 export type Word = string | Uint8Array;
 
-/** An upper bound for a length header with its CRLF. */
-const HEAD_BYTES_MAX = 16;
+/** An upper bound for a length header and the line end after its string. */
+const FRAME_BYTES_MAX = 16;
+const STAR = 0x2a;
+const DOLLAR = 0x24;
+const ASCII_END = 0x80;
 
 /** Encodes each request as an array of bulk strings. */
 export function encodeCommands(requests: readonly (readonly Word[])[]): Buffer {
   let size = 0;
   for (const words of requests) {
-    size += HEAD_BYTES_MAX;
-    for (const word of words) size += 2 * HEAD_BYTES_MAX + Buffer.byteLength(word);
+    size += FRAME_BYTES_MAX;
+    for (const word of words) size += FRAME_BYTES_MAX + byteLengthOf(word);
   }
   const out = Buffer.allocUnsafe(size);
   let at = 0;
   for (const words of requests) {
-    at += out.write(`*${words.length}\r\n`, at, "latin1");
+    out[at] = STAR;
+    at = endLine(out, writeInteger(out, at + 1, words.length));
     for (const word of words) {
-      at += out.write(`$${Buffer.byteLength(word)}\r\n`, at, "latin1");
-      if (typeof word === "string") at += out.write(word, at);
-      else {
-        out.set(word, at);
-        at += word.length;
-      }
-      at += out.write("\r\n", at, "latin1");
+      const length = byteLengthOf(word);
+      out[at] = DOLLAR;
+      at = endLine(out, writeInteger(out, at + 1, length));
+      if (typeof word !== "string") out.set(word, at);
+      else if (length !== word.length) out.write(word, at);
+      else for (let each = 0; each < length; each++) out[at + each] = word.charCodeAt(each);
+      at = endLine(out, at + length);
     }
   }
   return out.subarray(0, at);
+}
+
+/** Most text is a short ASCII word, for which a loop is faster than a native call. */
+function byteLengthOf(word: Word): number {
+  if (typeof word !== "string") return word.length;
+  for (let at = 0; at < word.length; at++) {
+    if (word.charCodeAt(at) >= ASCII_END) return Buffer.byteLength(word);
+  }
+  return word.length;
+}
+
+function endLine(out: Buffer, at: number): number {
+  out[at] = 0x0d;
+  out[at + 1] = 0x0a;
+  return at + 2;
 }

@@ -52,9 +52,9 @@ export async function checkFile(
 ): Promise<ImportReport> {
   const source = new ByteSource(file.open());
   const count: KeySink = {
-    write({ database }) {
-      cluster?.requireDatabase(database);
-      report.written++;
+    write(keys) {
+      for (const { database } of keys) cluster?.requireDatabase(database);
+      report.written += keys.length;
       return Promise.resolve();
     },
   };
@@ -120,26 +120,26 @@ interface Reading {
 async function readFile(world: World, file: RdbFile, reading: Reading): Promise<readonly Buffer[]> {
   const { source, options, report, sink, verb } = reading;
   const line = new ProgressLine(world.screens.notices);
-  let keys = 0;
-  const shown: KeySink = {
-    async write(key) {
-      keys++;
-      line.show(() => ({
-        doneBytes: source.offset,
-        totalBytes: file.sizeBytes,
-        note: `${keys} keys ${verb}`,
-      }));
-      options.onKey?.({ database: key.database, name: key.name.toString("latin1") });
-      await sink.write(key);
-    },
-  };
+  let count = 0;
   try {
     // Expiry is decided by the local clock, so a key that expires within the clock skew may count either way.
     const nowMs = options.keepsExpired === true ? 0 : Date.now();
     const reader = new RdbReader(source, VALUE_BYTES_MAX);
-    const libraries = await importKeys(reader, report, shown, nowMs);
+    for await (const batch of reader.keys()) {
+      const keys = batch.filter((key) => isImported(key, reader, report, nowMs));
+      count += keys.length;
+      line.show(() => ({
+        doneBytes: source.offset,
+        totalBytes: file.sizeBytes,
+        note: `${count} keys ${verb}`,
+      }));
+      for (const { database, name } of keys)
+        options.onKey?.({ database, name: name.toString("latin1") });
+      await sink.write(keys);
+    }
+    report.leftOutSearchIndexes = reader.searchIndexes;
     options.onFacts?.(reader.facts);
-    return libraries;
+    return reader.libraries;
   } catch (error) {
     if (!(error instanceof RdbError)) throw error;
     const text = `${file.name}, byte ${error.offset}: ${error.message}`;
@@ -149,30 +149,19 @@ async function readFile(world: World, file: RdbFile, reading: Reading): Promise<
   }
 }
 
-export interface KeySink {
-  write(key: RdbKey): Promise<void>;
+interface KeySink {
+  write(keys: readonly RdbKey[]): Promise<void>;
 }
 
-/**
- * Passes each importable key to `sink`, reports the others, and resolves with the code of each function library.
- * @throws RdbError, or an error of `sink`
- */
-async function importKeys(
-  reader: RdbReader,
-  report: ImportReport,
-  sink: KeySink,
-  nowMs: number,
-): Promise<readonly Buffer[]> {
-  for (let key = await reader.next(); key !== null; key = await reader.next()) {
-    if (key.expireAtMs !== null && key.expireAtMs <= nowMs) report.leaveOut("expired", key.name);
-    else if (reader.isImporting(key.name)) report.leaveOut("importing", key.name);
-    else if (key.database >= DATABASES) report.leaveOut("database", key.name, String(key.database));
-    else if (key.value !== null || key.encoded !== null) await sink.write(key);
-    else if (key.kind === "string") report.leaveOut("tooLong", key.name);
-    else report.leaveOut("type", key.name, key.kind);
-  }
-  report.leftOutSearchIndexes = reader.searchIndexes;
-  return reader.libraries;
+/** Reports a key that is left out. */
+function isImported(key: RdbKey, reader: RdbReader, report: ImportReport, nowMs: number): boolean {
+  if (key.expireAtMs !== null && key.expireAtMs <= nowMs) report.leaveOut("expired", key.name);
+  else if (reader.isImporting(key.name)) report.leaveOut("importing", key.name);
+  else if (key.database >= DATABASES) report.leaveOut("database", key.name, String(key.database));
+  else if (key.value !== null || key.encoded !== null) return true;
+  else if (key.kind === "string") report.leaveOut("tooLong", key.name);
+  else report.leaveOut("type", key.name, key.kind);
+  return false;
 }
 
 /** Routes each key to the writer of its database. */
@@ -189,14 +178,15 @@ class KeyWriters {
   }
 
   /** See KeyWriter.write. */
-  async write(key: RdbKey): Promise<void> {
-    let writer = this.#byDatabase.get(key.database);
-    if (writer === undefined) {
-      const session = await this.#cluster.of(key.database);
-      writer = new KeyWriter(session, this.#report, this.#onConflict);
-      this.#byDatabase.set(key.database, writer);
+  async write(keys: readonly RdbKey[]): Promise<void> {
+    for (const [database, own] of Map.groupBy(keys, (key) => key.database)) {
+      let writer = this.#byDatabase.get(database);
+      if (writer === undefined) {
+        writer = new KeyWriter(await this.#cluster.of(database), this.#report, this.#onConflict);
+        this.#byDatabase.set(database, writer);
+      }
+      await writer.write(own);
     }
-    await writer.write(key);
   }
 
   /** @throws CliError if the cluster refused a write */

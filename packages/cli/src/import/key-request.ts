@@ -45,8 +45,9 @@ export function keyRequest(key: Writable, onConflict: OnConflict): readonly Word
     return ["RESTORE", name, String(expireAtMs ?? 0), payload, "ABSTTL", ...replace];
   }
   if (value === null) return null;
-  const expiry = expireAtMs === null ? [] : ["PXAT", String(expireAtMs)];
-  return ["SET", name, value, ...(onConflict === "skip" ? ["NX"] : []), ...expiry];
+  const request = onConflict === "skip" ? ["SET", name, value, "NX"] : ["SET", name, value];
+  if (expireAtMs !== null) request.push("PXAT", String(expireAtMs));
+  return request;
 }
 
 /** The commands for a key that is written in parts. Without `replaces`, the key must not exist yet. */

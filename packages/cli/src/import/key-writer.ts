@@ -37,19 +37,22 @@ export class KeyWriter {
     this.#onConflict = onConflict;
   }
 
-  /** Waits while too many batches are in flight. @throws CliError if the cluster refused this key or an earlier one */
-  async write(key: Writable): Promise<void> {
-    if (!isWrittenWhole(key)) {
-      await this.finish();
-      return this.#writeParts(key);
+  /** Waits while too many batches are in flight. @throws CliError if the cluster refused one of these keys or an earlier one */
+  async write(keys: readonly Writable[]): Promise<void> {
+    for (const key of keys) {
+      if (!isWrittenWhole(key)) {
+        await this.finish();
+        await this.#writeParts(key);
+        continue;
+      }
+      const request = keyRequest(key, this.#onConflict);
+      if (request === null) continue;
+      this.#batch.push({ key, request });
+      this.#batchBytes += key.name.length + (key.value ?? key.encoded!).length;
+      if (this.#batch.length < BATCH_KEYS && this.#batchBytes < BATCH_BYTES) continue;
+      this.#send();
+      if (this.#underWay.length > BATCHES_UNDER_WAY_MAX) await this.#underWay.shift();
     }
-    const request = keyRequest(key, this.#onConflict);
-    if (request === null) return;
-    this.#batch.push({ key, request });
-    this.#batchBytes += request.reduce((bytes, word) => bytes + word.length, 0);
-    if (this.#batch.length < BATCH_KEYS && this.#batchBytes < BATCH_BYTES) return;
-    this.#send();
-    if (this.#underWay.length > BATCHES_UNDER_WAY_MAX) await this.#underWay.shift();
   }
 
   /** @throws CliError if the cluster refused a write */

@@ -1,9 +1,12 @@
 /**
- * Reads bytes in order from a stream of arbitrary chunks. It holds only the current chunk, or the value that is being
- * read.
+ * Reads bytes in order from a stream of arbitrary chunks. Parsers are synchronous, because a promise for each field costs many times as
+ * much as reading it. A parser that runs out of bytes is run again with more, so the source holds the record that is being read.
  */
 import { Crc64 } from "@ferrite/node/rdb";
 import { RdbError } from "./errors.ts";
+
+/** Interrupts a parser. It is created once, because a stack trace is expensive. */
+const OUT_OF_BYTES = new Error("invariant: bytes are taken outside ByteSource.parse");
 
 export class ByteSource {
   readonly #pieces: AsyncIterator<Uint8Array>;
@@ -11,13 +14,14 @@ export class ByteSource {
   #piece: Buffer = Buffer.alloc(0);
   /** The number of consumed bytes of the current chunk. */
   #at = 0;
+  /** The offset in the current chunk at which an interrupted parser starts again. */
+  #committed = 0;
+  /** The offset in the current chunk up to which the interrupted parser needs bytes. */
+  #wanted = 0;
   /** The number of bytes of the current chunk that the checksum includes. */
   #summed = 0;
   #bytesBefore = 0;
-  /** The recorded bytes before the current chunk, or null if `keep` is not active. */
-  #kept: Buffer[] | null = null;
-  /** The offset in the current chunk at which recording starts. */
-  #keptFrom = 0;
+  #hasEnded = false;
 
   constructor(pieces: AsyncIterable<Uint8Array>) {
     this.#pieces = pieces[Symbol.asyncIterator]();
@@ -28,36 +32,58 @@ export class ByteSource {
     return this.#bytesBefore + this.#at;
   }
 
-  /** Records all bytes that are read or skipped, until `keptBytes` is called. */
-  keep(): void {
-    this.#kept = [];
-    this.#keptFrom = this.#at;
+  /**
+   * Runs `parser`, which may call the synchronous methods. If it runs out of bytes, it runs again from its last `commit`.
+   * @throws RdbError if the stream ends first
+   */
+  async parse<Result>(parser: () => Result): Promise<Result> {
+    for (this.commit(); ;) {
+      try {
+        return parser();
+      } catch (error) {
+        if (error !== OUT_OF_BYTES) throw error;
+      }
+      // Doubling the bytes keeps the total work on a large record linear.
+      const count = Math.max(this.#wanted - this.#committed, 2 * (this.#at - this.#committed));
+      this.#at = this.#committed;
+      await this.#gather(count);
+    }
   }
 
-  keptBytes(): Buffer {
-    const kept = [...(this.#kept ?? []), this.#piece.subarray(this.#keptFrom, this.#at)];
-    this.#kept = null;
-    return kept.length === 1 ? kept[0] : Buffer.concat(kept);
+  /** Ends a record: the bytes consumed so far are not parsed again. */
+  commit(): void {
+    this.#committed = this.#at;
+  }
+
+  skip(count: number): void {
+    const end = this.#at + count;
+    if (end > this.#piece.length) {
+      this.#wanted = end;
+      throw this.#hasEnded ? this.#truncated() : OUT_OF_BYTES;
+    }
+    this.#at = end;
+  }
+
+  /** Returns the next bytes, which stay valid indefinitely. */
+  take(count: number): Buffer {
+    this.skip(count);
+    return this.#piece.subarray(this.#at - count, this.#at);
+  }
+
+  takeByte(): number {
+    this.skip(1);
+    return this.#piece[this.#at - 1];
+  }
+
+  /** Returns the consumed bytes from `offset` on, which must lie in the current record. */
+  takenSince(offset: number): Buffer {
+    return this.#piece.subarray(offset - this.#bytesBefore, this.#at);
   }
 
   /** The checksum of all consumed bytes. */
   checksum(): Buffer {
     this.#sumUp();
     return this.#checksum.digest();
-  }
-
-  /** Returns the next bytes, which stay valid indefinitely. @throws RdbError if the stream ends first */
-  async take(count: number): Promise<Buffer> {
-    if (this.#piece.length - this.#at < count) await this.#gather(count);
-    const start = this.#at;
-    this.#at += count;
-    return this.#piece.subarray(start, this.#at);
-  }
-
-  /** @throws RdbError at the end of the stream */
-  async takeByte(): Promise<number> {
-    if (this.#piece.length === this.#at) await this.#gather(1);
-    return this.#piece[this.#at++];
   }
 
   /** Returns the bytes that are available, up to `bytesMax`, or none at the end of the stream. */
@@ -67,51 +93,39 @@ export class ByteSource {
   }
 
   /** Skips bytes without buffering them. @throws RdbError if the stream ends first */
-  async skip(count: number): Promise<void> {
-    let left = count;
-    while (left > this.#piece.length - this.#at) {
-      left -= this.#piece.length - this.#at;
-      this.#at = this.#piece.length;
-      await this.#gather(1);
+  async discard(count: number): Promise<void> {
+    for (let left = count; left > 0;) {
+      const { length } = await this.takeSome(left);
+      if (length === 0) throw this.#truncated();
+      left -= length;
     }
-    this.#at += left;
   }
 
   async isAtEnd(): Promise<boolean> {
-    while (this.#at === this.#piece.length) {
-      const next = await this.#pieces.next();
-      if (next.done === true) return true;
-      this.#begin(asBuffer(next.value));
-    }
-    return false;
+    if (this.#at === this.#piece.length) await this.#gather(1);
+    return this.#at === this.#piece.length;
   }
 
-  /** Extends the current chunk until it holds `count` unconsumed bytes. */
+  /** Drops the consumed bytes, and extends the rest to `count` bytes or to the end of the stream. */
   async #gather(count: number): Promise<void> {
     let held = this.#piece.length - this.#at;
     const parts = held === 0 ? [] : [this.#piece.subarray(this.#at)];
-    while (held < count) {
+    while (held < count && !this.#hasEnded) {
       const next = await this.#pieces.next();
-      if (next.done === true) {
-        throw new RdbError(this.offset + held, "the file is truncated here");
+      if (next.done === true) this.#hasEnded = true;
+      else {
+        parts.push(asBuffer(next.value));
+        held += next.value.length;
       }
-      parts.push(asBuffer(next.value));
-      held += next.value.length;
     }
-    const [first] = parts;
-    this.#begin(first !== undefined && parts.length === 1 ? first : Buffer.concat(parts));
+    this.#sumUp();
+    this.#bytesBefore += this.#at;
+    this.#piece = parts.length === 1 ? parts[0] : Buffer.concat(parts);
+    this.#at = this.#committed = this.#summed = 0;
   }
 
-  #begin(piece: Buffer): void {
-    this.#sumUp();
-    if (this.#kept !== null) {
-      this.#kept.push(this.#piece.subarray(this.#keptFrom, this.#at));
-      this.#keptFrom = 0;
-    }
-    this.#bytesBefore += this.#at;
-    this.#piece = piece;
-    this.#at = 0;
-    this.#summed = 0;
+  #truncated(): RdbError {
+    return new RdbError(this.#bytesBefore + this.#piece.length, "the file is truncated here");
   }
 
   #sumUp(): void {

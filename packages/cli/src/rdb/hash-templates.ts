@@ -22,9 +22,9 @@ export class HashTemplates {
     this.#input = input;
   }
 
-  async readTemplate(): Promise<void> {
-    const id = await this.#input.length();
-    const names = await this.#strings(await this.#input.length());
+  readTemplate(): void {
+    const id = this.#input.length();
+    const names = this.#strings(this.#input.length());
     // Copy the names, because the views would retain whole chunks.
     this.#namesById.set(
       id,
@@ -33,14 +33,14 @@ export class HashTemplates {
   }
 
   /** Returns the type and value of an ordinary hash with the same fields. */
-  async readHash(type: number): Promise<Buffer> {
+  readHash(type: number): Buffer {
     const input = this.#input;
     const { offset } = input.source;
-    const packed = type === PACKED_TYPE ? await input.listpack() : null;
-    const id = packed === null ? await input.length() : Number(packed[0]?.toString());
+    const packed = type === PACKED_TYPE ? input.listpack() : null;
+    const id = packed === null ? input.length() : Number(packed[0]?.toString());
     const names = this.#namesById.get(id);
     if (names === undefined) throw new RdbError(offset, `the file has no hash template ${id}`);
-    const values = packed?.slice(1) ?? (await this.#strings(names.length));
+    const values = packed?.slice(1) ?? this.#strings(names.length);
     if (values.length !== names.length) {
       throw new RdbError(
         offset,
@@ -57,9 +57,9 @@ export class HashTemplates {
     return output.bytes;
   }
 
-  async #strings(count: number): Promise<Buffer[]> {
+  #strings(count: number): Buffer[] {
     const strings: Buffer[] = [];
-    while (strings.length < count) strings.push(await this.#input.requiredString());
+    while (strings.length < count) strings.push(this.#input.requiredString());
     return strings;
   }
 }

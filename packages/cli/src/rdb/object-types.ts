@@ -11,7 +11,7 @@ export type ValueKind = "string" | "list" | "set" | "zset" | "hash" | "stream" |
 export interface ObjectType {
   readonly kind: ValueKind;
   /** Advances the input past the value. */
-  skip(input: RdbInput): Promise<void>;
+  skip(input: RdbInput): void;
 }
 
 export const STRING_TYPE = 0;
@@ -36,7 +36,7 @@ const packed = (kind: ValueKind): ObjectType => ({ kind, skip: (input) => input.
 /** A count, followed by `strings` strings per element. */
 const counted = (kind: ValueKind, strings: number): ObjectType => ({
   kind,
-  skip: async (input) => input.skipStrings((await input.length()) * strings),
+  skip: (input) => input.skipStrings(input.length() * strings),
 });
 
 const stream = (version: number): ObjectType => ({
@@ -71,8 +71,8 @@ export const OBJECT_TYPES: Readonly<Record<number, ObjectType>> = {
   26: stream(4),
   27: stream(5),
   28: { kind: "array", skip: skipArray },
-  29: { kind: "hash", skip: (input) => skipTemplateNames(input).then(() => input.skipString()) },
-  31: { kind: "hash", skip: async (input) => input.skipStrings(await skipTemplateNames(input)) },
+  29: { kind: "hash", skip: skipPackedTemplateHash },
+  31: { kind: "hash", skip: (input) => input.skipStrings(skipTemplateNames(input)) },
 };
 
 /** Valkey shares the types up to Redis 7.2, from which it was forked. */
@@ -81,94 +81,99 @@ export const VALKEY_TYPES: Readonly<Record<number, ObjectType>> = {
   22: { kind: "hash", skip: skipTimedFields },
 };
 
-async function skipTextScores(input: RdbInput): Promise<void> {
-  const count = await input.length();
+function skipTextScores(input: RdbInput): void {
+  const count = input.length();
   for (let each = 0; each < count; each++) {
-    await input.skipString();
-    const length = await input.source.takeByte();
-    if (length < SCORE_WITHOUT_TEXT) await input.source.skip(length);
+    input.skipString();
+    const length = input.source.takeByte();
+    if (length < SCORE_WITHOUT_TEXT) input.source.skip(length);
   }
 }
 
-async function skipScores(input: RdbInput): Promise<void> {
-  const count = await input.length();
+function skipScores(input: RdbInput): void {
+  const count = input.length();
   for (let each = 0; each < count; each++) {
-    await input.skipString();
-    await input.source.skip(SCORE_BYTES);
+    input.skipString();
+    input.source.skip(SCORE_BYTES);
   }
 }
 
 /** Each quicklist node is its container format and a string. */
-async function skipNodes(input: RdbInput): Promise<void> {
-  const count = await input.length();
+function skipNodes(input: RdbInput): void {
+  const count = input.length();
   for (let each = 0; each < count; each++) {
-    await input.skipLengths(1);
-    await input.skipString();
+    input.skipLengths(1);
+    input.skipString();
   }
 }
 
-async function skipExpiringFields(input: RdbInput): Promise<void> {
-  await input.source.skip(TIME_BYTES);
-  const count = await input.length();
+function skipExpiringFields(input: RdbInput): void {
+  input.source.skip(TIME_BYTES);
+  const count = input.length();
   for (let each = 0; each < count; each++) {
-    await input.skipLengths(1);
-    await input.skipStrings(2);
+    input.skipLengths(1);
+    input.skipStrings(2);
   }
 }
 
 /** Each field has its value and its expiry time. */
-async function skipTimedFields(input: RdbInput): Promise<void> {
-  const count = await input.length();
+function skipTimedFields(input: RdbInput): void {
+  const count = input.length();
   for (let each = 0; each < count; each++) {
-    await input.skipStrings(2);
-    await input.source.skip(TIME_BYTES);
+    input.skipStrings(2);
+    input.source.skip(TIME_BYTES);
   }
 }
 
-async function skipExpiringPacked(input: RdbInput): Promise<void> {
-  await input.source.skip(TIME_BYTES);
-  await input.skipString();
+function skipExpiringPacked(input: RdbInput): void {
+  input.source.skip(TIME_BYTES);
+  input.skipString();
 }
 
 /** Returns the number of field names, which are in a listpack (form 0) or counted strings. */
-async function skipTemplateNames(input: RdbInput): Promise<number> {
-  if ((await input.length()) === 0) return (await input.listpack()).length;
-  const count = await input.length();
-  await input.skipStrings(count);
+function skipTemplateNames(input: RdbInput): number {
+  if (input.length() === 0) return input.listpack().length;
+  const count = input.length();
+  input.skipStrings(count);
   return count;
 }
 
-async function skipArray(input: RdbInput): Promise<void> {
-  const count = await input.length();
-  const hasInsertPosition = (await input.length()) === 1;
-  if (hasInsertPosition) await input.skipLengths(1);
+function skipPackedTemplateHash(input: RdbInput): void {
+  skipTemplateNames(input);
+  input.skipString();
+}
+
+function skipArray(input: RdbInput): void {
+  const count = input.length();
+  const hasInsertPosition = input.length() === 1;
+  if (hasInsertPosition) input.skipLengths(1);
   for (let each = 0; each < count; each++) {
-    await input.skipLengths(1);
-    const mark = await input.length();
-    if (mark === ARRAY_INTEGER || mark === ARRAY_FLOAT) await input.source.skip(8);
-    else await input.skipString();
+    input.skipLengths(1);
+    const mark = input.length();
+    if (mark === ARRAY_INTEGER || mark === ARRAY_FLOAT) input.source.skip(8);
+    else input.skipString();
   }
 }
 
 /** Module values are self-describing, so they can be skipped without the module. */
-export async function skipModuleValue(input: RdbInput): Promise<void> {
-  await input.skipLengths(1);
-  await skipModuleParts(input);
+export function skipModuleValue(input: RdbInput): void {
+  input.skipLengths(1);
+  skipModuleParts(input);
 }
 
 /** Returns the first integer among the parts, or null. */
-export async function skipModuleParts(input: RdbInput): Promise<number | null> {
+export function skipModuleParts(input: RdbInput): number | null {
   let first: number | null = null;
   for (;;) {
     const { offset } = input.source;
-    const mark = await input.length();
+    const mark = input.length();
     if (mark === MODULE_END) return first;
     if (mark < MODULE_FLOAT) {
-      const integer = await input.length();
+      const integer = input.length();
       first ??= integer;
-    } else if (mark === MODULE_FLOAT) await input.source.skip(4);
-    else if (mark === MODULE_DOUBLE) await input.source.skip(8);
-    else if (mark === MODULE_STRING) await input.skipString();
+    } else if (mark === MODULE_FLOAT) input.source.skip(4);
+    else if (mark === MODULE_DOUBLE) input.source.skip(8);
+    else if (mark === MODULE_STRING) input.skipString();
     else throw new RdbError(offset, `module data contains the unknown opcode ${mark}`);
   }
 }
@@ -182,46 +187,46 @@ const WITH_PRODUCERS = 4;
 const WITH_RELEASED_ENTRIES = 5;
 
 /** Skips a stream: its entries, then its groups with their consumers and pending entries. */
-async function skipStream(input: RdbInput, version: number): Promise<void> {
-  const packs = await input.length();
-  await input.skipStrings(packs * 2);
+function skipStream(input: RdbInput, version: number): void {
+  const packs = input.length();
+  input.skipStrings(packs * 2);
   // The length and the last ID; in later versions also the first ID, the highest deleted ID and the entries-added
   // counter.
-  await input.skipLengths(version >= WITH_FIRST_ID ? 8 : 3);
-  const groups = await input.length();
-  for (let each = 0; each < groups; each++) await skipGroup(input, version);
-  if (version >= WITH_PRODUCERS) await skipProducers(input);
+  input.skipLengths(version >= WITH_FIRST_ID ? 8 : 3);
+  const groups = input.length();
+  for (let each = 0; each < groups; each++) skipGroup(input, version);
+  if (version >= WITH_PRODUCERS) skipProducers(input);
 }
 
-async function skipGroup(input: RdbInput, version: number): Promise<void> {
-  await input.skipString();
+function skipGroup(input: RdbInput, version: number): void {
+  input.skipString();
   // The last delivered ID, and in later versions the entries-read counter.
-  await input.skipLengths(version >= WITH_FIRST_ID ? 3 : 2);
-  const pending = await input.length();
+  input.skipLengths(version >= WITH_FIRST_ID ? 3 : 2);
+  const pending = input.length();
   for (let each = 0; each < pending; each++) {
-    await input.source.skip(ID_BYTES + TIME_BYTES);
-    await input.skipLengths(1);
+    input.source.skip(ID_BYTES + TIME_BYTES);
+    input.skipLengths(1);
   }
-  const consumers = await input.length();
+  const consumers = input.length();
   for (let each = 0; each < consumers; each++) {
-    await input.skipString();
-    await input.source.skip(version >= WITH_ACTIVE_TIME ? 2 * TIME_BYTES : TIME_BYTES);
-    await input.source.skip((await input.length()) * ID_BYTES);
+    input.skipString();
+    input.source.skip(version >= WITH_ACTIVE_TIME ? 2 * TIME_BYTES : TIME_BYTES);
+    input.source.skip(input.length() * ID_BYTES);
   }
-  if (version >= WITH_RELEASED_ENTRIES) await input.source.skip((await input.length()) * ID_BYTES);
+  if (version >= WITH_RELEASED_ENTRIES) input.source.skip(input.length() * ID_BYTES);
 }
 
 /** Skips the records of idempotent producers, by which Redis detects duplicate entries. */
-async function skipProducers(input: RdbInput): Promise<void> {
-  await input.skipLengths(2);
-  const producers = await input.length();
+function skipProducers(input: RdbInput): void {
+  input.skipLengths(2);
+  const producers = input.length();
   for (let each = 0; each < producers; each++) {
-    await input.skipString();
-    const entries = await input.length();
+    input.skipString();
+    const entries = input.length();
     for (let entry = 0; entry < entries; entry++) {
-      await input.skipString();
-      await input.skipLengths(2);
+      input.skipString();
+      input.skipLengths(2);
     }
   }
-  await input.skipLengths(2);
+  input.skipLengths(2);
 }

@@ -31,29 +31,26 @@ export class RdbInput {
   }
 
   /** Imprecise above 2^53. Such numbers occur only in stream IDs, which are skipped. */
-  async length(): Promise<number> {
+  length(): number {
     const { offset } = this.source;
-    const first = await this.source.takeByte();
+    const first = this.source.takeByte();
     if (first >>> 6 === IN_PLACE_OF_STRING) {
       throw new RdbError(offset, `expected a length, but found 0x${first.toString(16)}`);
     }
     return this.#lengthAfter(first, offset);
   }
 
-  /** Skips a string that is longer than `bytesMax`, and returns null for it. */
-  async string(bytesMax: number): Promise<Buffer | null> {
+  /** For a string that is longer than `bytesMax`, returns the number of stored bytes instead, which the caller must skip. */
+  string(bytesMax: number): Buffer | number {
     const { source } = this;
     const { offset } = source;
-    const head = await this.#stringHead();
+    const head = this.#stringHead();
     if (head.kind === "integer") {
-      return Buffer.from(String((await source.take(head.bytes)).readIntLE(0, head.bytes)));
+      return Buffer.from(String(source.take(head.bytes).readIntLE(0, head.bytes)));
     }
     const storedLength = head.kind === "plain" ? head.length : head.packedLength;
-    if (Math.max(head.length, storedLength) > bytesMax) {
-      await source.skip(storedLength);
-      return null;
-    }
-    const stored = await source.take(storedLength);
+    if (Math.max(head.length, storedLength) > bytesMax) return storedLength;
+    const stored = source.take(storedLength);
     if (head.kind === "plain") return stored;
     const text = undoLzf(stored, head.length);
     if (text === null) throw new RdbError(offset, "a compressed string is corrupt");
@@ -61,17 +58,17 @@ export class RdbInput {
   }
 
   /** A string that cannot be skipped. */
-  async requiredString(): Promise<Buffer> {
+  requiredString(): Buffer {
     const { offset } = this.source;
-    const string = await this.string(STRING_BYTES_MAX);
-    if (string === null) throw new RdbError(offset, "a string is longer than 512 MiB");
+    const string = this.string(STRING_BYTES_MAX);
+    if (typeof string === "number") throw new RdbError(offset, "a string is longer than 512 MiB");
     return string;
   }
 
   /** The elements of a listpack. */
-  async listpack(): Promise<Buffer[]> {
+  listpack(): Buffer[] {
     const { offset } = this.source;
-    const bytes = await this.requiredString();
+    const bytes = this.requiredString();
     try {
       return [...listpack(bytes)];
     } catch (error) {
@@ -79,25 +76,25 @@ export class RdbInput {
     }
   }
 
-  async skipString(): Promise<void> {
-    const head = await this.#stringHead();
-    if (head.kind === "integer") await this.source.skip(head.bytes);
-    else await this.source.skip(head.kind === "plain" ? head.length : head.packedLength);
+  skipString(): void {
+    const head = this.#stringHead();
+    if (head.kind === "integer") this.source.skip(head.bytes);
+    else this.source.skip(head.kind === "plain" ? head.length : head.packedLength);
   }
 
-  async skipStrings(count: number): Promise<void> {
-    for (let each = 0; each < count; each++) await this.skipString();
+  skipStrings(count: number): void {
+    for (let each = 0; each < count; each++) this.skipString();
   }
 
-  async skipLengths(count: number): Promise<void> {
-    for (let each = 0; each < count; each++) await this.length();
+  skipLengths(count: number): void {
+    for (let each = 0; each < count; each++) this.length();
   }
 
-  async #stringHead(): Promise<StringHead> {
+  #stringHead(): StringHead {
     const { offset } = this.source;
-    const first = await this.source.takeByte();
+    const first = this.source.takeByte();
     if (first >>> 6 !== IN_PLACE_OF_STRING) {
-      return { kind: "plain", length: await this.#lengthAfter(first, offset) };
+      return { kind: "plain", length: this.#lengthAfter(first, offset) };
     }
     switch (first & 0x3f) {
       case 0:
@@ -109,19 +106,19 @@ export class RdbInput {
       case 3:
         return {
           kind: "compressed",
-          packedLength: await this.length(),
-          length: await this.length(),
+          packedLength: this.length(),
+          length: this.length(),
         };
       default:
         throw new RdbError(offset, `a string begins with the unknown byte 0x${first.toString(16)}`);
     }
   }
 
-  async #lengthAfter(first: number, offset: number): Promise<number> {
+  #lengthAfter(first: number, offset: number): number {
     if (first < 0x40) return first;
-    if (first < 0x80) return ((first & 0x3f) << 8) | (await this.source.takeByte());
-    if (first === LENGTH_32) return (await this.source.take(4)).readUInt32BE(0);
-    if (first === LENGTH_64) return Number((await this.source.take(8)).readBigUInt64BE(0));
+    if (first < 0x80) return ((first & 0x3f) << 8) | this.source.takeByte();
+    if (first === LENGTH_32) return this.source.take(4).readUInt32BE(0);
+    if (first === LENGTH_64) return Number(this.source.take(8).readBigUInt64BE(0));
     throw new RdbError(offset, `a length begins with the unknown byte 0x${first.toString(16)}`);
   }
 }

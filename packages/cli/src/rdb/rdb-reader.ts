@@ -1,5 +1,5 @@
 /**
- * Reads an RDB file key by key. It holds only one value and the function libraries in memory.
+ * Reads an RDB file in batches of keys. It holds only one batch and the function libraries in memory.
  *
  *   "REDIS" version (4 digits) | parts | 255 | CRC-64 of everything before, or zeros
  *
@@ -21,6 +21,8 @@ import {
 } from "./object-types.ts";
 import { RdbInput } from "./rdb-input.ts";
 
+/** A batch ends with the key that reaches this size. */
+const BATCH_BYTES = 32 * 1024;
 const CHECKSUM_BYTES = 8;
 /** Files of Redis 2.4 and older end without a checksum. */
 const WITH_CHECKSUM = 5;
@@ -62,6 +64,9 @@ export class RdbReader {
   readonly #templates: HashTemplates;
   readonly #valueBytesMax: number;
   #isValkey = false;
+  #isAtEnd = false;
+  /** The rest of the last key's string, which is too long to be held in memory. */
+  #unreadBytes = 0;
   #database = 0;
   #expireAtMs: number | null = null;
 
@@ -76,74 +81,93 @@ export class RdbReader {
     return this.importingSlots.length > 0 && hasSlot(this.importingSlots, slotOf(name));
   }
 
-  /** The next key, or null at the end. The source is then just behind the checksum. @throws RdbError for truncated, corrupt or unknown data */
-  async next(): Promise<RdbKey | null> {
+  /**
+   * Yields the keys, a few at a time. Afterwards the source is just behind the checksum.
+   * @throws RdbError for truncated, corrupt or unknown data
+   */
+  async *keys(): AsyncGenerator<readonly RdbKey[]> {
     const { source } = this.#input;
-    if (this.version === 0) {
-      const { version, isValkey } = checkMagic(await source.take(MAGIC_BYTES));
-      this.version = version;
-      this.#isValkey = isValkey;
+    const { version, isValkey } = checkMagic(await source.parse(() => source.take(MAGIC_BYTES)));
+    this.version = version;
+    this.#isValkey = isValkey;
+    while (!this.#isAtEnd) {
+      const keys: RdbKey[] = [];
+      await source.parse(() => this.#takeParts(keys));
+      await source.discard(this.#unreadBytes).catch((error: unknown) => {
+        throw this.#ofKey(keys.at(-1)!.name, error);
+      });
+      this.#unreadBytes = 0;
+      yield keys;
     }
-    for (;;) {
+    if (version >= WITH_CHECKSUM) await this.#checkSum();
+  }
+
+  /** A part changes the reader's state only after its last byte is read, because an incomplete one is parsed again. */
+  #takeParts(keys: RdbKey[]): void {
+    const { source } = this.#input;
+    const end = source.offset + BATCH_BYTES;
+    while (source.offset < end && this.#unreadBytes === 0 && !this.#isAtEnd) {
       const { offset } = source;
-      const part = await source.takeByte();
-      if (part === Part.End) {
-        if (this.version >= WITH_CHECKSUM) await this.#checkSum();
-        return null;
-      }
-      if (part < TYPE_END) return this.#key(part, offset);
-      await this.#takePart(part, offset);
+      const part = source.takeByte();
+      if (part < TYPE_END) keys.push(this.#key(part, offset));
+      else if (part === Part.End) this.#isAtEnd = true;
+      else this.#takePart(part, offset);
+      source.commit();
     }
   }
 
-  async #key(part: number, offset: number): Promise<RdbKey> {
-    const name = await this.#input.string(this.#valueBytesMax);
-    if (name === null) throw new RdbError(offset, "a key exceeds the maximum length");
-    const expireAtMs = this.#expireAtMs;
-    this.#expireAtMs = null;
+  #key(part: number, offset: number): RdbKey {
+    const name = this.#input.string(this.#valueBytesMax);
+    if (typeof name === "number") throw new RdbError(offset, "a key exceeds the maximum length");
     try {
-      const { kind, value, encoded } = await this.#value(part, offset);
+      const { kind, value, encoded } = this.#value(part, offset);
+      const expireAtMs = this.#expireAtMs;
+      this.#expireAtMs = null;
       return { database: this.#database, name, kind, expireAtMs, value, encoded };
     } catch (error) {
-      if (!(error instanceof RdbError)) throw error;
-      throw new RdbError(
-        error.offset,
-        `key ${keyText(name)} in database ${this.#database}: ${error.message}`,
-      );
+      throw this.#ofKey(name, error);
     }
   }
 
-  async #value(part: number, offset: number): Promise<Pick<RdbKey, "kind" | "value" | "encoded">> {
+  #ofKey(name: Buffer, error: unknown): unknown {
+    if (!(error instanceof RdbError)) return error;
+    const key = `key ${keyText(name)} in database ${this.#database}`;
+    return new RdbError(error.offset, `${key}: ${error.message}`);
+  }
+
+  #value(part: number, offset: number): Pick<RdbKey, "kind" | "value" | "encoded"> {
     const input = this.#input;
-    if (part === STRING_TYPE)
-      return { kind: "string", value: await input.string(this.#valueBytesMax), encoded: null };
+    if (part === STRING_TYPE) {
+      const value = input.string(this.#valueBytesMax);
+      if (typeof value !== "number") return { kind: "string", value, encoded: null };
+      this.#unreadBytes = value;
+      return { kind: "string", value: null, encoded: null };
+    }
     if (!this.#isValkey && TEMPLATE_TYPES.includes(part))
-      return { kind: "hash", value: null, encoded: await this.#templates.readHash(part) };
+      return { kind: "hash", value: null, encoded: this.#templates.readHash(part) };
     const type = (this.#isValkey ? VALKEY_TYPES : OBJECT_TYPES)[part];
     if (type === undefined) throw this.#unknown(`value type ${part}`, offset);
-    const isKept = isKnownValueType(part);
-    if (isKept) input.source.keep();
-    await type.skip(input);
-    const encoded = isKept ? Buffer.concat([Buffer.of(part), input.source.keptBytes()]) : null;
-    return {
-      kind: type.kind,
-      value: null,
-      encoded: encoded !== null && isKnownValue(encoded) ? encoded : null,
-    };
+    const start = input.source.offset;
+    type.skip(input);
+    if (!isKnownValueType(part)) return { kind: type.kind, value: null, encoded: null };
+    // The byte before the value is a placeholder for the type.
+    const encoded = Buffer.from(input.source.takenSince(start - 1));
+    encoded[0] = part;
+    return { kind: type.kind, value: null, encoded: isKnownValue(encoded) ? encoded : null };
   }
 
   /** Reads a part that is not a key. */
-  async #takePart(part: number, offset: number): Promise<void> {
+  #takePart(part: number, offset: number): void {
     const input = this.#input;
     switch (part) {
       case Part.Database:
-        this.#database = await input.length();
+        this.#database = input.length();
         return;
       case Part.ExpiryMs:
-        this.#expireAtMs = Number((await input.source.take(8)).readBigInt64LE(0));
+        this.#expireAtMs = Number(input.source.take(8).readBigInt64LE(0));
         return;
       case Part.ExpirySeconds:
-        this.#expireAtMs = (await input.source.take(4)).readInt32LE(0) * 1000;
+        this.#expireAtMs = input.source.take(4).readInt32LE(0) * 1000;
         return;
       case Part.Fact:
         return this.#takeFact();
@@ -181,53 +205,59 @@ export class RdbReader {
   }
 
   /** The name of a migration, and its ranges of slots. */
-  async #takeSlotImport(): Promise<void> {
+  #takeSlotImport(): void {
     const input = this.#input;
-    await input.skipString();
+    input.skipString();
     const ranges: [number, number][] = [];
-    for (let left = await input.length(); left > 0; left--)
-      ranges.push([await input.length(), await input.length()]);
+    for (let left = input.length(); left > 0; left--) ranges.push([input.length(), input.length()]);
     this.importingSlots = joinSlots(this.importingSlots, ranges);
   }
 
-  async #skipKeyMetadata(): Promise<void> {
+  #skipKeyMetadata(): void {
     const input = this.#input;
-    for (let left = await input.length(); left > 0; left--) {
-      await input.source.skip(METADATA_CLASS_BYTES);
-      await skipModuleParts(input);
+    for (let left = input.length(); left > 0; left--) {
+      input.source.skip(METADATA_CLASS_BYTES);
+      skipModuleParts(input);
     }
   }
 
-  async #skipModuleFacts(): Promise<void> {
+  #skipModuleFacts(): void {
     const input = this.#input;
-    input.source.keep();
-    await input.skipLengths(1);
-    const id = input.source.keptBytes();
+    const { offset } = input.source;
+    input.skipLengths(1);
+    const id = input.source.takenSince(offset);
     const isSearch = id.length === 9 && id.readBigUInt64BE(1) >> 10n === SEARCH_MODULE;
     // An integer opcode, and a number that says whether this data precedes or follows the keys.
-    await input.skipLengths(2);
-    const first = await skipModuleParts(input);
+    input.skipLengths(2);
+    const first = skipModuleParts(input);
     if (isSearch) this.searchIndexes += first ?? 0;
   }
 
-  async #takeLibrary(offset: number): Promise<void> {
-    const code = await this.#input.string(this.#valueBytesMax);
-    if (code === null) throw new RdbError(offset, "a function library exceeds the maximum length");
+  #takeLibrary(offset: number): void {
+    const code = this.#input.string(this.#valueBytesMax);
+    if (typeof code === "number")
+      throw new RdbError(offset, "a function library exceeds the maximum length");
     // Copy the code, because the view would retain the whole chunk.
     this.libraries.push(Buffer.from(code));
   }
 
-  async #takeFact(): Promise<void> {
-    const name = await this.#input.string(FACT_BYTES_MAX);
-    const value = await this.#input.string(FACT_BYTES_MAX);
-    if (name !== null && value !== null) this.facts.set(name.toString(), value.toString());
+  #takeFact(): void {
+    const [name, value] = [this.#factText(), this.#factText()];
+    if (name !== null && value !== null) this.facts.set(name, value);
+  }
+
+  #factText(): string | null {
+    const text = this.#input.string(FACT_BYTES_MAX);
+    if (typeof text !== "number") return text.toString();
+    this.#input.source.skip(text);
+    return null;
   }
 
   async #checkSum(): Promise<void> {
     const { source } = this.#input;
     const computed = source.checksum();
     const { offset } = source;
-    const written = await source.take(CHECKSUM_BYTES);
+    const written = await source.parse(() => source.take(CHECKSUM_BYTES));
     // The checksum is zero with `rdbchecksum no`.
     if (written.equals(computed) || written.equals(Buffer.alloc(CHECKSUM_BYTES))) return;
     throw new RdbError(offset, "checksum mismatch: the file is corrupt");

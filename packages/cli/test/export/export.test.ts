@@ -15,8 +15,7 @@ async function readKeys(bytes: Buffer): Promise<readonly RdbKey[]> {
     yield bytes;
   };
   const reader = new RdbReader(new ByteSource(pieces()), LONG.length);
-  const keys: RdbKey[] = [];
-  for (let key = await reader.next(); key !== null; key = await reader.next()) keys.push(key);
+  const keys = (await Array.fromAsync(reader.keys())).flat();
   return keys.toSorted((one, other) => one.name.compare(other.name));
 }
 

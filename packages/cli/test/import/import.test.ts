@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { NodeSession } from "../../src/connection/node-session.ts";
 import { OneNode } from "../user/one-node.ts";
-import { rdbPieces, type WrittenKey } from "@ferrite/node/rdb";
+import { rdbPieces, type WrittenKey } from "../../../node/test/engine/rdb/rdb-pieces.ts";
 
 const FIXTURE = fileURLToPath(new URL("../rdb/fixtures/redis-7.0.dump", import.meta.url));
 const NEWER = fileURLToPath(new URL("../rdb/fixtures/redis-8.8.dump", import.meta.url));

@@ -1,7 +1,8 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { ByteSource } from "../../src/rdb/byte-source.ts";
-import { contentsOf, Crc64, rdbPieces, type WrittenKey } from "@ferrite/node/rdb";
+import { contentsOf, Crc64 } from "@ferrite/node/rdb";
+import { rdbPieces, type WrittenKey } from "../../../node/test/engine/rdb/rdb-pieces.ts";
 import { ListpackOutput } from "../../../node/src/engine/rdb/listpack-output.ts";
 import { RdbError } from "../../src/rdb/errors.ts";
 import { RdbReader, type RdbKey } from "../../src/rdb/rdb-reader.ts";
@@ -20,9 +21,7 @@ async function readAll(
   { pieceBytes = 4096, valueBytesMax = VALUE_BYTES_MAX } = {},
 ): Promise<{ readonly keys: readonly RdbKey[]; readonly reader: RdbReader }> {
   const reader = new RdbReader(new ByteSource(cutInto(bytes, pieceBytes)), valueBytesMax);
-  const keys: RdbKey[] = [];
-  for (let key = await reader.next(); key !== null; key = await reader.next()) keys.push(key);
-  return { keys, reader };
+  return { keys: (await Array.fromAsync(reader.keys())).flat(), reader };
 }
 
 /** With a checksum that fits. */

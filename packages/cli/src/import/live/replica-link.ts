@@ -151,7 +151,7 @@ export class ReplicaLink {
   async #line(): Promise<string> {
     const bytes: number[] = [];
     for (;;) {
-      const byte = await this.#source.takeByte();
+      const byte = await this.#source.parse(() => this.#source.takeByte());
       if (byte !== LINE_FEED) bytes.push(byte);
       else if (bytes.length > 0) return Buffer.from(bytes).toString("latin1").replace(/\r$/, "");
       if (bytes.length > LINE_BYTES_MAX) {

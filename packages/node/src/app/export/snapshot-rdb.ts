@@ -1,12 +1,16 @@
 /** Converts snapshots to an RDB file with their keys and function libraries. */
-import { rdbPieces, type WrittenKey, type WrittenLibrary } from "../../engine/rdb/file-writer.ts";
+import { RdbFileWriter } from "../../engine/rdb/file-writer.ts";
 import { canRead, OLDEST_SERVERS, VALKEY_9, type RdbTarget } from "../../engine/rdb/target.ts";
 import type { StateHeader } from "../../engine/state-machine/state-header.ts";
 import type { Omission } from "./omissions.ts";
 import type { ReadSegment } from "./segment-reading.ts";
-import { readStateKeys, type KeyReading } from "./state-keys.ts";
+import { readStateKeys, type KeyReading, type KeyVisitor } from "./state-keys.ts";
 
 const LIBRARY_READERS = { ...OLDEST_SERVERS, redis: 700 };
+
+interface Library {
+  readonly code: Uint8Array;
+}
 
 export interface SnapshotSource {
   readonly snapshot: AsyncIterable<Buffer>;
@@ -28,11 +32,41 @@ export interface RdbConversion extends Pick<KeyReading, "onProgress" | "onLost">
  * `sources` are one snapshot, or one of each shard. Every shard has the libraries and search indexes, so only those of
  * the first source count. @throws BackupError, or KeyspaceError if a snapshot is truncated or corrupt
  */
-export function snapshotRdbPieces(
+export async function* snapshotRdbPieces(
   sources: Iterable<SnapshotSource> | AsyncIterable<SnapshotSource>,
   conversion: RdbConversion,
 ): AsyncGenerator<Buffer> {
-  return rdbPieces(contentsOf(sources, conversion), conversion.facts, conversion.target);
+  const { target, onOmitted, onWritten } = conversion;
+  const writer = new RdbFileWriter(conversion.facts, target);
+  const headerSince = canRead(target, VALKEY_9) ? VALKEY_9.valkey! : 0;
+  const stringSince = Math.max(OLDEST_SERVERS[target.server], headerSince);
+  let libraries: readonly Library[] | undefined;
+  const visitor: KeyVisitor = {
+    onHeader(header) {
+      if (libraries === undefined) conversion.onUsers?.(header.users);
+      libraries ??= librariesOf(header, conversion);
+    },
+    onString(record) {
+      onWritten?.("key", stringSince);
+      writer.string(record);
+    },
+    onKey(key) {
+      for (const kind of key.omittedParts) onOmitted({ kind, key });
+      if (key.since === null) return onOmitted({ kind: "key", key });
+      onWritten?.("key", Math.max(key.since, headerSince), key.type);
+      return writer.key(key);
+    },
+  };
+  for await (const { snapshot, readSegment } of sources) {
+    for await (const _ of readStateKeys(snapshot, visitor, { ...conversion, readSegment })) {
+      if (writer.isFull) yield writer.take();
+    }
+  }
+  for (const { code } of libraries ?? []) {
+    onWritten?.("library", Math.max(LIBRARY_READERS[target.server], headerSince));
+    writer.library(code);
+  }
+  yield writer.end();
 }
 
 /**
@@ -43,43 +77,19 @@ export async function findOmissions(
   snapshot: AsyncIterable<Buffer>,
   { target, onOmitted }: Pick<RdbConversion, "target" | "onOmitted">,
 ): Promise<void> {
-  const onHeader = (header: StateHeader): void => void librariesOf(header, { target, onOmitted });
-  for await (const key of readStateKeys(snapshot, { target, onHeader, onlyUnreadableTypes: true }))
-    onOmitted({ kind: "key", key });
-}
-
-async function* contentsOf(
-  sources: Iterable<SnapshotSource> | AsyncIterable<SnapshotSource>,
-  conversion: RdbConversion,
-): AsyncGenerator<WrittenKey | WrittenLibrary> {
-  const { target, onOmitted, onWritten } = conversion;
-  const headerSince = canRead(target, VALKEY_9) ? VALKEY_9.valkey! : 0;
-  let libraries: readonly WrittenLibrary[] | undefined;
-  const onHeader = (header: StateHeader): void => {
-    if (libraries === undefined) conversion.onUsers?.(header.users);
-    libraries ??= librariesOf(header, conversion);
+  const visitor: KeyVisitor = {
+    onHeader: (header) => void librariesOf(header, { target, onOmitted }),
+    onString: () => undefined,
+    onKey: (key) => onOmitted({ kind: "key", key }),
   };
-  for await (const { snapshot, readSegment } of sources) {
-    for await (const key of readStateKeys(snapshot, { ...conversion, readSegment, onHeader })) {
-      for (const kind of key.omittedParts ?? []) onOmitted({ kind, key });
-      if (key.since === null) onOmitted({ kind: "key", key });
-      else {
-        onWritten?.("key", Math.max(key.since, headerSince), key.type);
-        yield key;
-      }
-    }
-  }
-  for (const library of libraries ?? []) {
-    onWritten?.("library", Math.max(LIBRARY_READERS[target.server], headerSince));
-    yield library;
-  }
+  await Array.fromAsync(readStateKeys(snapshot, visitor, { target, onlyUnreadableTypes: true }));
 }
 
 /** Returns the libraries that the target loads, and reports the others and the search indexes. */
 function librariesOf(
   { scripts, searchIndexes = [] }: StateHeader,
   { target, onOmitted }: Pick<RdbConversion, "target" | "onOmitted">,
-): readonly WrittenLibrary[] {
+): readonly Library[] {
   for (let left = searchIndexes.length; left > 0; left--) onOmitted({ kind: "searchIndex" });
   return (scripts?.libraries ?? []).filter(({ code }) => {
     const loads =

@@ -2,7 +2,7 @@
 import { setImmediate } from "node:timers/promises";
 import { Keyspace, ValueType, type EntryRef, type SnapshotRecord } from "@ferrite/storage";
 import type { Exporter, StreamPart, ValueTypeSpec } from "../../engine/commands/value-type-spec.ts";
-import { typeName, VALUE_TYPES } from "../../engine/commands/value-types.ts";
+import { VALUE_TYPES } from "../../engine/commands/value-types.ts";
 import { ANY_REDIS, canRead, OLDEST_SERVERS, type RdbTarget } from "../../engine/rdb/target.ts";
 import { ValueOutput } from "../../engine/rdb/value-output.ts";
 import { ShardState } from "../../engine/shards/shard-state.ts";
@@ -19,7 +19,10 @@ import {
 } from "./segment-reading.ts";
 import { keyspaceStart, stateHeader } from "./state-head.ts";
 
-const KEYS_PER_TICK = 8192;
+const KEYS_PER_TICK = 2048;
+const BATCH_BYTES = 64 * 1024;
+/** Scanning many keys at once spares the arithmetic on the cursor. */
+const SCANNED_KEYS = 256;
 
 /** A key that the target cannot read has neither `value` nor `encoded`. */
 export interface StateKey {
@@ -34,85 +37,78 @@ export interface StateKey {
   /** The oldest version of the target's server that reads `value` or `encoded`. Null if the key has neither. */
   readonly since: number | null;
   /** The parts that `encoded` lacks. */
-  readonly omittedParts?: readonly StreamPart[];
+  readonly omittedParts: readonly StreamPart[];
   /** In Unix ms. May be in the past. */
   readonly expireAtMs: number | null;
+}
+
+export interface KeyVisitor {
+  /** Called before the first key. */
+  onHeader?(header: StateHeader): void;
+  /** Receives the resident strings. A record is valid only during the call. */
+  onString(record: Readonly<SnapshotRecord>): void;
+  /** Receives all other keys. */
+  onKey(key: StateKey): void;
 }
 
 export interface KeyReading {
   /** Default: any version of Redis. */
   readonly target?: RdbTarget;
-  /** Yields only the keys of types that the target cannot read in any form, which needs no encoding and no segments. */
+  /** Visits only the keys of types that the target cannot read in any form, which needs no encoding and no segments. */
   readonly onlyUnreadableTypes?: boolean;
   /** Called periodically while a large value is encoded, with the number of finished elements and the noun for its type. */
   readonly onProgress?: (elements: number, noun: string) => void;
-  /** Called before the first key. */
-  readonly onHeader?: (header: StateHeader) => void;
   /** Needed if the snapshot has cold values. It is called after the last piece, for every segment in order. */
   readonly readSegment?: ReadSegment;
-  /** Called instead of yielding a key whose cold value is corrupt. Default: throw. */
+  /** Called instead of visiting a key whose cold value is corrupt. Default: throw. */
   readonly onLost?: OnLost;
 }
 
 /**
- * Yields resident strings as they are read. Collections are buffered until the end, because their parts can be anywhere
- * in the snapshot. Cold values come last, each after the last segment that has a part of it. For a shard, yields only the keys in its
- * own slots. @throws BackupError, or KeyspaceError if the snapshot is truncated or corrupt
+ * Visits resident strings as they are read. Collections are buffered until the end, because their parts can be anywhere
+ * in the snapshot. Cold values come last, each after the last segment that has a part of it. For a shard, visits only the keys in its
+ * own slots. Yields after each piece and each `BATCH_BYTES` of other values, so that the caller can pass them on.
+ * @throws BackupError, or KeyspaceError if the snapshot is truncated or corrupt
  */
 export async function* readStateKeys(
   pieces: AsyncIterable<Buffer>,
+  visitor: KeyVisitor,
   reading: KeyReading = {},
-): AsyncGenerator<StateKey> {
+): AsyncGenerator<void> {
   const { target = ANY_REDIS, onlyUnreadableTypes = false } = reading;
   let timeMs = 0;
-  let strings: StateKey[] = [];
   const gathered = new GatheredValues();
   const keyspace = new Keyspace({ hashSeed: 0, coldValues: gathered });
   const slots = new ShardState();
   const takeString = (record: Readonly<SnapshotRecord>): void => {
-    const { buffer, keyStart, keyEnd, valueEnd, expireAtMs, database } = record;
-    if (onlyUnreadableTypes || slots.hides(buffer, keyStart, keyEnd)) return;
-    strings.push({
-      database,
-      // Copied, because the reader reuses its buffer.
-      name: Buffer.from(buffer.subarray(keyStart, keyEnd)),
-      type: typeName(ValueType.String),
-      value: Buffer.from(buffer.subarray(keyEnd, valueEnd)),
-      encoded: null,
-      since: OLDEST_SERVERS[target.server],
-      expireAtMs: expireAtMs === 0 ? null : expireAtMs,
-    });
+    const { buffer, keyStart, keyEnd } = record;
+    if (!onlyUnreadableTypes && !slots.hides(buffer, keyStart, keyEnd)) visitor.onString(record);
   };
   const reader = keyspace.restore({ takeString, onInvalid: reading.onLost });
   const onHeader = (header: StateHeader): void => {
     const { hashSeed = 0, shard, cold } = header;
     timeMs = header.timeMs;
     slots.restore(shard ?? null);
-    reading.onHeader?.(header);
+    visitor.onHeader?.(header);
     keyspace.hashSeed = hashSeed;
     keyspace.cold.segments.restore(cold ?? null);
   };
   for await (const piece of withoutHeader(pieces, onHeader)) {
     reader.write(piece);
-    yield* strings;
-    strings = [];
+    yield;
   }
   reader.end();
   const encoder = new ValueEncoder(keyspace, { ...reading, target, timeMs });
-  let visited = 0;
-  for (const ref of visibleEntries(keyspace, slots)) {
-    const isDue = onlyUnreadableTypes
+  const isDue = (ref: EntryRef): boolean =>
+    onlyUnreadableTypes
       ? !hasForm(VALUE_TYPES[keyspace.type(ref)], target)
       : !gathered.postpone(keyspace, ref);
-    if (isDue) yield await encoder.keyOf(ref);
-    // Cold keys produce no output here, so nothing else would let a node's event loop run.
-    if (++visited % KEYS_PER_TICK === 0) await setImmediate();
-  }
+  yield* encoder.visit(visibleEntries(keyspace, slots), visitor, isDue);
   if (onlyUnreadableTypes) return;
   const segments = Array.from(keyspace.cold.segments.sealed.values(), ({ segment }) => segment);
   const { readSegment = withoutSegments, onLost = refuseLost } = reading;
   for await (const contents of readSegments(segments, readSegment)) {
-    for (const ref of gathered.complete(keyspace, contents, onLost)) yield await encoder.keyOf(ref);
+    yield* encoder.visit(gathered.complete(keyspace, contents, onLost), visitor);
   }
 }
 
@@ -120,7 +116,7 @@ function* visibleEntries(keyspace: Keyspace, slots: ShardState): Generator<Entry
   let cursor = 0n;
   do {
     const refs: EntryRef[] = [];
-    cursor = keyspace.scanAll(cursor, 1, 0, (ref) => refs.push(ref));
+    cursor = keyspace.scanAll(cursor, SCANNED_KEYS, 0, (ref) => refs.push(ref));
     for (const ref of refs) {
       const start = keyspace.keyStart(ref);
       if (!slots.hides(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref))) yield ref;
@@ -149,56 +145,75 @@ class ValueEncoder {
     this.#encoding = encoding;
   }
 
-  async keyOf(ref: EntryRef): Promise<StateKey> {
+  async *visit(
+    refs: Iterable<EntryRef>,
+    visitor: KeyVisitor,
+    isDue?: (ref: EntryRef) => boolean,
+  ): AsyncGenerator<void> {
+    let count = 0;
+    let batchBytes = 0;
+    for (const ref of refs) {
+      // Lets a node's event loop run, even if no key produces output.
+      if (++count % KEYS_PER_TICK === 0) await setImmediate();
+      if (isDue?.(ref) === false) continue;
+      const pending = this.#keyOf(ref);
+      const key = pending instanceof Promise ? await pending : pending;
+      visitor.onKey(key);
+      batchBytes += key.name.length + ((key.value ?? key.encoded)?.length ?? 0);
+      if (batchBytes < BATCH_BYTES) continue;
+      batchBytes = 0;
+      yield;
+    }
+    yield;
+  }
+
+  /** Only a type that is encoded in steps needs a promise. */
+  #keyOf(ref: EntryRef): StateKey | Promise<StateKey> {
     const keyspace = this.#keyspace;
-    const { target } = this.#encoding;
+    const { target, timeMs } = this.#encoding;
     const expireAtMs = keyspace.expireAtMs(ref);
     const type = VALUE_TYPES[keyspace.type(ref)];
-    const key = {
-      ...keyAt(keyspace, ref),
+    const { database, name } = keyAt(keyspace, ref);
+    const key: { -readonly [Field in keyof StateKey]: StateKey[Field] } = {
+      database,
+      name,
       type: type.name,
+      value: null,
+      encoded: null,
+      since: null,
+      omittedParts: [],
       expireAtMs: expireAtMs === 0 ? null : expireAtMs,
     };
     if (keyspace.type(ref) === ValueType.String && keyspace.cold.isCold(ref)) {
       const at = keyspace.valueStart(ref);
-      const value = keyspace.valueBuffer(ref).subarray(at, at + keyspace.valueLength(ref));
-      return { ...key, value, encoded: null, since: OLDEST_SERVERS[target.server] };
+      key.value = keyspace.valueBuffer(ref).subarray(at, at + keyspace.valueLength(ref));
+      key.since = OLDEST_SERVERS[target.server];
+      return key;
     }
-    const unreadable = { ...key, value: null, encoded: null, since: null };
-    if (!hasForm(type, target)) return unreadable;
+    if (!hasForm(type, target)) return key;
+    const rdb = type.rdb!;
+    const output = new ValueOutput();
     const omittedParts: StreamPart[] = [];
-    const encoded = await this.#encode(type, ref, (part) => omittedParts.push(part));
-    const readers = type.rdb!.forms[encoded[0]];
-    if (!canRead(target, readers)) return unreadable;
-    return { ...key, value: null, encoded, since: readers[target.server]!, omittedParts };
+    const finished = (): StateKey => {
+      const encoded = output.bytes;
+      const readers = rdb.forms[encoded[0]];
+      if (!canRead(target, readers)) return key;
+      return Object.assign(key, { encoded, since: readers[target.server]!, omittedParts });
+    };
+    if (rdb.newExporter !== null) return this.#export(type, ref, output).then(finished);
+    const onOmitted = (part: StreamPart): void => void omittedParts.push(part);
+    // Passing 0 as the current time includes expired fields, just as expired keys are included.
+    rdb.dump(keyspace, ref, output, { nowMs: 0, target, idempotentIdsAtMs: timeMs, onOmitted });
+    return finished();
   }
 
-  async #encode(
-    type: ValueTypeSpec,
-    ref: EntryRef,
-    onOmitted: (part: StreamPart) => void,
-  ): Promise<Buffer> {
-    const rdb = type.rdb!;
-    const { target, timeMs, onProgress } = this.#encoding;
-    const output = new ValueOutput();
-    if (rdb.newExporter === null) {
-      // Passing 0 as the current time includes expired fields, just as expired keys are included.
-      rdb.dump(this.#keyspace, ref, output, {
-        nowMs: 0,
-        target,
-        idempotentIdsAtMs: timeMs,
-        onOmitted,
-      });
-      return output.bytes;
-    }
-    const exporter = this.#exporters.get(type) ?? rdb.newExporter();
-    this.#exporters.set(type, exporter);
+  async #export(type: ValueTypeSpec, ref: EntryRef, output: ValueOutput): Promise<void> {
+    const exporter = this.#exporters.getOrInsertComputed(type, () => type.rdb!.newExporter!());
     for (const elements of exporter(this.#keyspace, ref, output)) {
-      onProgress?.(elements, type.nouns[0]);
+      this.#encoding.onProgress?.(elements, type.nouns[0]);
       // Lets the process handle an interrupt.
       await setImmediate();
     }
-    return output.bytes;
   }
 }
 

@@ -5,6 +5,7 @@
  */
 import { Crc64 } from "./crc64.ts";
 import { ANY_REDIS, canRead, VALKEY_9, type RdbTarget } from "./target.ts";
+import { ValueOutput } from "./value-output.ts";
 
 /** The opcodes of an RDB file (`RDB_OPCODE_...` in Redis). */
 export const Part = {
@@ -23,11 +24,9 @@ export const Part = {
 } as const;
 
 const STRING_TYPE = 0;
-/** Output is yielded once it reaches this size. */
-const PIECE_BYTES = 256 * 1024;
-
-const LENGTH_6_MAX = 0x3f;
-const LENGTH_14_MAX = 0x3fff;
+const PIECE_BYTES = 128 * 1024;
+/** A piece usually ends some way past `PIECE_BYTES`. */
+const PIECE_ROOM_BYTES = 4 * PIECE_BYTES;
 
 export interface WrittenKey {
   /** Default: 0. */
@@ -41,93 +40,83 @@ export interface WrittenKey {
   readonly expireAtMs: number | null;
 }
 
-export interface WrittenLibrary {
-  readonly code: Uint8Array;
+/** A string key whose value follows its name in `buffer`. */
+interface StringRecord {
+  readonly database: number;
+  /** 0 means no expiry. */
+  readonly expireAtMs: number;
+  readonly buffer: Uint8Array;
+  readonly keyStart: number;
+  readonly keyEnd: number;
+  readonly valueEnd: number;
 }
 
-/** `facts` are the file's auxiliary fields, such as ctime. */
-export async function* rdbPieces(
-  contents: AsyncIterable<WrittenKey | WrittenLibrary>,
-  facts: ReadonlyMap<string, string>,
-  target: RdbTarget = ANY_REDIS,
-): AsyncGenerator<Buffer> {
-  const pieces = new PieceBuilder();
-  pieces.add(Buffer.from(canRead(target, VALKEY_9) ? "VALKEY080" : "REDIS0009"));
-  for (const [name, value] of facts) {
-    pieces.add(Buffer.of(Part.Fact));
-    pieces.addString(Buffer.from(name));
-    pieces.addString(Buffer.from(value));
-  }
-  let database = 0;
-  pieces.add(Buffer.of(Part.Database, database));
-  for await (const item of contents) {
-    if ("code" in item) {
-      pieces.add(Buffer.of(Part.Function));
-      pieces.addString(item.code);
-      continue;
-    }
-    if ((item.database ?? 0) !== database) {
-      database = item.database ?? 0;
-      pieces.add(Buffer.of(Part.Database, database));
-    }
-    addKey(pieces, item);
-    if (pieces.length >= PIECE_BYTES) yield pieces.take();
-  }
-  pieces.add(Buffer.of(Part.End));
-  yield pieces.take();
-  yield pieces.checksum();
-}
-
-function addKey(
-  pieces: PieceBuilder,
-  { name, value, encoded = null, expireAtMs }: WrittenKey,
-): void {
-  if (expireAtMs !== null) {
-    const expiry = Buffer.alloc(9);
-    expiry[0] = Part.ExpiryMs;
-    expiry.writeBigInt64LE(BigInt(expireAtMs), 1);
-    pieces.add(expiry);
-  }
-  pieces.add(encoded === null ? Buffer.of(STRING_TYPE) : encoded.subarray(0, 1));
-  pieces.addString(name);
-  if (encoded !== null) pieces.add(encoded.subarray(1));
-  else if (value !== null) pieces.addString(value);
-}
-
-class PieceBuilder {
-  length = 0;
-  #parts: Uint8Array[] = [];
+export class RdbFileWriter {
   readonly #checksum = new Crc64();
+  #output = new ValueOutput(PIECE_ROOM_BYTES);
+  #database = 0;
 
-  add(bytes: Uint8Array): void {
-    this.#parts.push(bytes);
-    this.length += bytes.length;
+  /** `facts` are the file's auxiliary fields, such as ctime. */
+  constructor(facts: ReadonlyMap<string, string>, target: RdbTarget = ANY_REDIS) {
+    const output = this.#output;
+    output.raw(Buffer.from(canRead(target, VALKEY_9) ? "VALKEY080" : "REDIS0009"));
+    for (const [name, value] of facts) {
+      output.byte(Part.Fact);
+      output.rawString(Buffer.from(name));
+      output.rawString(Buffer.from(value));
+    }
+    output.raw(Buffer.of(Part.Database, this.#database));
   }
 
-  addString(bytes: Uint8Array): void {
-    this.add(encodeLength(bytes.length));
-    this.add(bytes);
+  /** Whether enough bytes are waiting for `take`. */
+  get isFull(): boolean {
+    return this.#output.sizeBytes >= PIECE_BYTES;
   }
 
+  library(code: Uint8Array): void {
+    this.#output.byte(Part.Function);
+    this.#output.rawString(code);
+  }
+
+  key({ database = 0, name, value, encoded = null, expireAtMs }: WrittenKey): void {
+    const output = this.#beginKey(database, expireAtMs, encoded?.[0] ?? STRING_TYPE);
+    output.rawString(name);
+    if (encoded !== null) output.raw(encoded, 1);
+    else if (value !== null) output.rawString(value);
+  }
+
+  string({ database, expireAtMs, buffer, keyStart, keyEnd, valueEnd }: StringRecord): void {
+    const output = this.#beginKey(database, expireAtMs === 0 ? null : expireAtMs, STRING_TYPE);
+    output.rawString(buffer, keyStart, keyEnd);
+    output.rawString(buffer, keyEnd, valueEnd);
+  }
+
+  /** Returns the bytes written since the last call. */
   take(): Buffer {
-    const piece = Buffer.concat(this.#parts, this.length);
-    this.#parts = [];
-    this.length = 0;
+    const piece = this.#output.bytes;
+    this.#output = new ValueOutput(PIECE_ROOM_BYTES);
     this.#checksum.update(piece, 0, piece.length);
     return piece;
   }
 
-  /** Covers all pieces taken so far. */
-  checksum(): Buffer {
-    return this.#checksum.digest();
+  /** Returns the rest of the file. */
+  end(): Buffer {
+    this.#output.byte(Part.End);
+    return Buffer.concat([this.take(), this.#checksum.digest()]);
   }
-}
 
-function encodeLength(length: number): Buffer {
-  if (length <= LENGTH_6_MAX) return Buffer.of(length);
-  if (length <= LENGTH_14_MAX) return Buffer.of(0x40 | (length >>> 8), length & 0xff);
-  const bytes = Buffer.alloc(5);
-  bytes[0] = 0x80;
-  bytes.writeUInt32BE(length, 1);
-  return bytes;
+  #beginKey(database: number, expireAtMs: number | null, type: number): ValueOutput {
+    const output = this.#output;
+    if (database !== this.#database) {
+      this.#database = database;
+      output.byte(Part.Database);
+      output.length(database);
+    }
+    if (expireAtMs !== null) {
+      output.byte(Part.ExpiryMs);
+      output.int64(expireAtMs);
+    }
+    output.byte(type);
+    return output;
+  }
 }

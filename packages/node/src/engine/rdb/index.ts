@@ -1,5 +1,6 @@
 /** Redis's value encodings, for readers and writers of RDB files. */
 export { Crc64 } from "./crc64.ts";
+export { writeInteger } from "./integer-text.ts";
 export { undoLzf } from "./lzf.ts";
 export { readStoredVector } from "./stored-vector.ts";
 export { hasReducedVectors } from "./vector-set-reader.ts";
@@ -14,4 +15,3 @@ export { listpack } from "./packed-rows.ts";
 export { isKnownValue, isKnownValueType, readValue } from "./value-reader.ts";
 export type { ValueVisitor, VectorElement, VectorSetFacts } from "./value-visitor.ts";
 export { Part } from "./file-writer.ts";
-export { rdbPieces, type WrittenKey } from "./file-writer.ts";

@@ -13,11 +13,20 @@ const ROOM_BYTES = 256;
 const INTEGER_TEXT_BYTES_MAX = 11;
 /** Up to this length, a loop copies faster than a native call. */
 const LOOP_BYTES_MAX = 32;
-const NINE = 0x39;
+const MINUS = 0x2d;
+const ZERO = 0x30;
 
 export class ValueOutput {
-  #bytes: Buffer = Buffer.allocUnsafe(ROOM_BYTES);
+  #bytes: Buffer;
   #length = 0;
+
+  constructor(roomBytes: number = ROOM_BYTES) {
+    this.#bytes = Buffer.allocUnsafe(roomBytes);
+  }
+
+  get sizeBytes(): number {
+    return this.#length;
+  }
 
   /** The output so far, valid until the next write. */
   get bytes(): Buffer {
@@ -42,7 +51,7 @@ export class ValueOutput {
     this.#room(9);
     const at = this.#length;
     if (length < 0x40) {
-      this.#length = this.#bytes.writeUInt8(Number(length), at);
+      this.#bytes[this.#length++] = Number(length);
     } else if (length < 0x4000) {
       this.#length = this.#bytes.writeUInt16BE(0x4000 | Number(length), at);
     } else if (length <= 0xffffffff) {
@@ -56,6 +65,11 @@ export class ValueOutput {
 
   string(bytes: Uint8Array, start = 0, end: number = bytes.length): void {
     if (end - start <= INTEGER_TEXT_BYTES_MAX && this.#integer(bytes, start, end)) return;
+    this.rawString(bytes, start, end);
+  }
+
+  /** Like `string`, but never as an integer. */
+  rawString(bytes: Uint8Array, start = 0, end: number = bytes.length): void {
     this.length(end - start);
     this.raw(bytes, start, end);
   }
@@ -79,10 +93,16 @@ export class ValueOutput {
 
   /** Writes the string as an integer and returns true if it is the canonical text of an int32. */
   #integer(bytes: Uint8Array, start: number, end: number): boolean {
-    if (bytes[start] > NINE) return false;
-    const text = Buffer.prototype.toString.call(bytes, "latin1", start, end);
-    const value = Number(text);
-    if (!/^-?\d+$/u.test(text) || String(value) !== text || value !== (value | 0)) return false;
+    const first = bytes[start] === MINUS ? start + 1 : start;
+    if (first >= end || (bytes[first] === ZERO && end - start > 1)) return false;
+    let value = 0;
+    for (let at = first; at < end; at++) {
+      const digit = bytes[at] - ZERO;
+      if (digit < 0 || digit > 9) return false;
+      value = 10 * value + digit;
+    }
+    if (first > start) value = -value;
+    if (value !== (value | 0)) return false;
     const form = value === (value << 24) >> 24 ? 0 : value === (value << 16) >> 16 ? 1 : 2;
     this.byte(0xc0 | form);
     this.signed(value, 1 << form);

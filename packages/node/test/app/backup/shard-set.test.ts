@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { snapshotOf } from "../../../../storage/test/keyspace/snapshot-taking.ts";
 import { shardSetProblem } from "../../../src/app/backup/shard-set.ts";
 import type { ShardFacts } from "../../../src/app/export/state-head.ts";
-import { readStateKeys } from "../../../src/app/export/state-keys.ts";
+import { readStateKeys, type KeyVisitor } from "../../../src/app/export/state-keys.ts";
 import type { ShardRecord } from "../../../src/engine/shards/shard-state.ts";
 import type { SlotMap } from "../../../src/engine/shards/slot-map.ts";
 import { slotOf, type SlotRanges } from "../../../src/engine/shards/slots.ts";
@@ -67,7 +67,12 @@ it("An export skips the keys that a shard has given away but not deleted yet", a
     yield Buffer.concat([header, snapshotOf(keyspace)]);
   };
   const read: string[] = [];
-  for await (const { name } of readStateKeys(pieces())) read.push(name.toString());
+  const visitor: KeyVisitor = {
+    onString: ({ buffer, keyStart, keyEnd }) =>
+      read.push(buffer.toString("utf8", keyStart, keyEnd)),
+    onKey: ({ name }) => read.push(name.toString()),
+  };
+  await Array.fromAsync(readStateKeys(pieces(), visitor));
   const own = names.filter((name) => slotOf(Buffer.from(name)) < 8192);
   expect(own.length).toBeLessThan(names.length);
   expect(read.toSorted()).toEqual(own.toSorted());

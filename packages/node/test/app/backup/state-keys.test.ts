@@ -1,7 +1,7 @@
 import { Keyspace } from "@ferrite/storage";
 import { expect, it } from "vitest";
 import { snapshotOf } from "../../../../storage/test/keyspace/snapshot-taking.ts";
-import { readStateKeys, type StateKey } from "../../../src/app/export/state-keys.ts";
+import { readStateKeys, type KeyVisitor } from "../../../src/app/export/state-keys.ts";
 import { encodeHeader } from "../../../src/engine/state-machine/snapshot-format.ts";
 
 const NOW_MS = 1_700_000_000_000;
@@ -23,14 +23,23 @@ function state(): Buffer {
   return Buffer.concat([header, snapshotOf(keyspace)]);
 }
 
-async function read(bytes: Buffer, pieceBytes: number): Promise<readonly StateKey[]> {
+async function read(bytes: Buffer, pieceBytes: number): Promise<readonly object[]> {
   const pieces = async function* (): AsyncGenerator<Buffer> {
     for (let at = 0; at < bytes.length; at += pieceBytes) {
       yield bytes.subarray(at, at + pieceBytes);
     }
   };
-  const keys: StateKey[] = [];
-  for await (const key of readStateKeys(pieces())) keys.push(key);
+  const keys: { name: Buffer; value: Buffer | null; expireAtMs: number | null }[] = [];
+  const visitor: KeyVisitor = {
+    onString: ({ buffer, keyStart, keyEnd, valueEnd, expireAtMs }) =>
+      keys.push({
+        name: Buffer.from(buffer.subarray(keyStart, keyEnd)),
+        value: Buffer.from(buffer.subarray(keyEnd, valueEnd)),
+        expireAtMs: expireAtMs || null,
+      }),
+    onKey: (key) => keys.push(key),
+  };
+  await Array.fromAsync(readStateKeys(pieces(), visitor));
   return keys.toSorted((one, other) => one.name.compare(other.name));
 }
 
