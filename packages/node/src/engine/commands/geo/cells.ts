@@ -55,7 +55,8 @@ export function scoreAt(position: Position): number {
 
 /** Returns the lowest score in the cell. With `further` 1, returns the exclusive end of its score range. */
 export function firstScoreIn(cell: Cell, further = 0): number {
-  return (numberOf(cell) + further) * 2 ** (2 * (FINEST_STEP - cell.step));
+  const side = 1 << (FINEST_STEP - cell.step);
+  return (numberOf(cell) + further) * side * side;
 }
 
 export function boundsOf({ column, row, step }: Cell): CellBounds {
@@ -80,9 +81,12 @@ export function positionOf(score: number): Position {
 }
 
 function cellOf(score: number): Cell {
-  const isWhole = score >= 0 && score < 2 ** 53;
-  const bits = isWhole ? Math.floor(score) : NaN;
-  const [high, low] = isWhole ? [Math.floor(bits / TWO_32), bits >>> 0] : wordsOf(score);
+  return score >= 0 && score < 2 ** 53
+    ? cellOfWords(Math.floor(score / TWO_32), score >>> 0)
+    : cellOfWords(...wordsOf(score));
+}
+
+function cellOfWords(high: number, low: number): Cell {
   return {
     column: gather(high >>> 1) * 2 ** 16 + gather(low >>> 1),
     row: gather(high) * 2 ** 16 + gather(low),

@@ -24,12 +24,21 @@ export function distanceMeters(from: Position, to: Position): number {
   return 2 * EARTH_RADIUS_METERS * asin(Math.sqrt(haversine));
 }
 
-/** A much cheaper distance, accurate to a few centimetres, for ruling out distant members. */
-export function roughDistanceMeters(from: Position, to: Position): number {
-  const fromLatitude = toRadians(from.latitude);
-  const toLatitude = toRadians(to.latitude);
-  const east = Math.sin(toRadians(to.longitude - from.longitude) / 2);
-  const north = Math.sin((toLatitude - fromLatitude) / 2);
-  const haversine = north * north + Math.cos(fromLatitude) * Math.cos(toLatitude) * east * east;
-  return 2 * EARTH_RADIUS_METERS * Math.asin(Math.min(Math.sqrt(haversine), 1));
+/** A lower bound without trigonometry, for ruling out distant members. It is close to the distance unless that is thousands of kilometres. */
+export function distanceMetersMin(from: Position, to: Position): number {
+  const east = sineMin(toRadians(Math.abs(to.longitude - from.longitude)) / 2);
+  const north = sineMin(toRadians(Math.abs(to.latitude - from.latitude)) / 2);
+  const cosines = cosineMin(toRadians(from.latitude)) * cosineMin(toRadians(to.latitude));
+  return 2 * EARTH_RADIUS_METERS * Math.sqrt(north * north + cosines * east * east);
+}
+
+/** A Taylor series that ends with a negative term is a lower bound. `angle` must be between 0 and pi. */
+function sineMin(angle: number): number {
+  return Math.max(angle - (angle * angle * angle) / 6, 0);
+}
+
+/** Like `sineMin`, for a latitude. */
+function cosineMin(angle: number): number {
+  const square = angle * angle;
+  return Math.max(1 - square * (1 / 2 - square * (1 / 24 - square / 720)), 0);
 }

@@ -70,7 +70,7 @@ function isCovered(center: Cell, extent: ReturnType<typeof extentOf>): boolean {
 
 /** Columns and rows wrap around. */
 function beside(cell: Cell, [east, north]: readonly [number, number]): Cell {
-  const last = 2 ** cell.step - 1;
+  const last = (1 << cell.step) - 1;
   return {
     column: east === 0 ? cell.column : (cell.column + east) & last,
     row: north === 0 ? cell.row : (cell.row + north) & last,

@@ -2,8 +2,8 @@
 import type { Position } from "./cells.ts";
 import {
   distanceMeters,
+  distanceMetersMin,
   EARTH_RADIUS_METERS,
-  roughDistanceMeters,
   toDegrees,
   toRadians,
 } from "./distance.ts";
@@ -28,9 +28,8 @@ interface Extent {
   readonly north: number;
 }
 
-/** The relative and absolute error bounds of `roughDistanceMeters`. */
-const ROUGH_PART = 1e-6;
-const ROUGH_METERS = 0.1;
+/** Exceeds the rounding errors of `distanceMeters` and `distanceMetersMin`. */
+const ERROR_METERS_MAX = 0.1;
 
 export function circle(center: Position, radiusMeters: number): SearchShape {
   return {
@@ -102,14 +101,18 @@ export function distanceWithin(shape: SearchShape, position: Position): number {
     const beside = { longitude: center.longitude, latitude: position.latitude };
     const above = { longitude: position.longitude, latitude: center.latitude };
     const isInside =
-      distanceMeters(position, above) <= heightMeters &&
-      distanceMeters(position, beside) <= widthMeters;
+      !Number.isNaN(distanceUpTo(position, above, heightMeters)) &&
+      !Number.isNaN(distanceUpTo(position, beside, widthMeters));
     return isInside ? distanceMeters(center, position) : NaN;
   }
-  const rough = roughDistanceMeters(center, position);
-  if (rough > widthMeters * (1 + ROUGH_PART) + ROUGH_METERS) return NaN;
-  const distance = distanceMeters(center, position);
-  return distance > widthMeters ? NaN : distance;
+  return distanceUpTo(center, position, widthMeters);
+}
+
+/** Returns NaN for a greater distance. */
+function distanceUpTo(from: Position, to: Position, metersMax: number): number {
+  if (distanceMetersMin(from, to) > metersMax + ERROR_METERS_MAX) return NaN;
+  const distance = distanceMeters(from, to);
+  return distance > metersMax ? NaN : distance;
 }
 
 /** Returns the bounding box in degrees. Its width is measured at the edge nearer to the pole, where it is greatest. */
