@@ -9,9 +9,19 @@ const ZEROS_MAX = 7;
 const PLACES_MAX = 6;
 const SMALL_EXPONENT = 4;
 
+/** Whether Redis and JavaScript both print the number with a point and no exponent. It may miss some. */
+function isPlainFraction(value: number): boolean {
+  const magnitude = Math.abs(value);
+  if (magnitude < 1e-3 || Number.isInteger(value)) return false;
+  if (magnitude < 1e4) return true;
+  const text = String(magnitude);
+  return text.length - 1 - text.indexOf(".") <= PLACES_MAX;
+}
+
 export function shortDecimal(value: number): string {
   if (!Number.isFinite(value)) return Number.isNaN(value) ? "nan" : value > 0 ? "inf" : "-inf";
   if (value === 0) return Object.is(value, -0) ? "-0" : "0";
+  if (isPlainFraction(value)) return String(value);
   const sign = value < 0 ? "-" : "";
   const [mantissa = "", power = "0"] = Math.abs(value).toExponential().split("e");
   const digits = mantissa.replace(".", "");
