@@ -67,6 +67,7 @@ export type { ColdName, ColdReadCounter } from "./keyspace/cold/cold-returns.ts"
 export { segmentsOf } from "./keyspace/cold/ports.ts";
 export { readStub } from "./keyspace/entries/cold-stub.ts";
 export { copyBytes } from "./keyspace/entries/copy-bytes.ts";
+export { pooledArray } from "./keyspace/values/pooled-array.ts";
 export { sortByWords, type WordOrder } from "./keyspace/values/word-sort.ts";
 export { compareBytes, wordAt } from "./keyspace/pages/byte-order.ts";
 export { copyWords, WORD_COPY_BYTES_MAX, wordsOf } from "./keyspace/entries/words.ts";

@@ -66,6 +66,9 @@ describe("Keys that begin alike", () => {
     entries.writeValue(page, bytes, 0, bytes.length);
     const search = new KeySearch();
     search.seek(Buffer.from("stream2"), 0, 7);
-    expect([search.run(entries, page, 0, false, 0), search.passed]).toEqual([bytes.length, count]);
+    expect([search.open(entries, page).run(0, false, 0), search.passed]).toEqual([
+      bytes.length,
+      count,
+    ]);
   });
 });

@@ -49,8 +49,9 @@ export function startsWith(
   start: number,
   end: number,
 ): boolean {
-  for (let from = start, to = at; from < end; from += 1, to += 1) {
-    if (buffer[to] !== bytes[from]) return false;
+  // Names tend to differ at their ends.
+  for (let place = end - start - 1; place >= 0; place -= 1) {
+    if (buffer[at + place] !== bytes[start + place]) return false;
   }
   return true;
 }

@@ -6,6 +6,7 @@
  * Every element in a child's subtree is at or above its separator, and every element of earlier children is below it. The first child's
  * separator is ignored. Trees without keys have empty separators.
  */
+import { copyBytes } from "../entries/copy-bytes.ts";
 import { PAGE_ID_BYTES, readPageId, writePageId } from "./page-id.ts";
 import { endAt, prefixBytes, writePrefix } from "./prefixed.ts";
 
@@ -60,5 +61,5 @@ export function writeInner(buffer: Uint8Array, at: number, child: InnerChild): v
   writePageId(buffer, at, child.id);
   setInnerCount(buffer, at, child.count);
   const from = writePrefix(buffer, at + INNER_HEAD_BYTES, child.separator.length);
-  buffer.set(child.separator, from);
+  copyBytes(child.separator, 0, child.separator.length, buffer, from);
 }

@@ -13,6 +13,7 @@ import * as prefixed from "./prefixed.ts";
 // V8 inlines local constants, but loads imported ones at each use.
 const { endAt, SHORT_BYTES_MAX, startAt } = prefixed;
 
+const NO_BYTES = Buffer.alloc(0);
 const WORD_BYTES = 4;
 /** Enough for the longest internally generated key: a consumer number followed by a stream ID. */
 const WORDS = 6;
@@ -24,7 +25,14 @@ export class KeySearch {
   lastPassed = 0;
   /** Whether the last `run` stopped at the search key. */
   isFound = false;
-  #key: Uint8Array = new Uint8Array(0);
+  /** The value that is searched is `buffer[first, #last)`. */
+  buffer: Buffer = NO_BYTES;
+  first = 0;
+  #last = 0;
+  #view: DataView = wordsOf(NO_BYTES);
+  /** The words of a key that starts here or later may extend past the buffer. */
+  #wordsEnd = 0;
+  #key: Uint8Array = NO_BYTES;
   #start = 0;
   #end = 0;
   /** The search key as comparable words (see `headOf`). The first word decides most searches, so the others are computed on demand. */
@@ -40,20 +48,32 @@ export class KeySearch {
     this.#lastWord = 0;
   }
 
-  /**
-   * Returns the offset of the first key that is not smaller, or at least that of the value's end if there is none. The search covers
-   * the entry's value from the length prefix at `from`. Each key is followed by a value if `isPair`, and then by `gapBytes`.
-   */
-  run(entries: EntryStore, ref: EntryRef, from: number, isPair: boolean, gapBytes: number): number {
+  /** Selects the entry whose value is searched. */
+  open(entries: EntryStore, ref: EntryRef): this {
     const buffer = entries.valueBuffer(ref);
-    const view = entries.isWide(ref) ? wordsOf(buffer) : entries.arena.viewOf(ref);
-    const end = entries.valueStart(ref) + entries.valueLength(ref);
+    this.first = entries.valueStart(ref);
+    this.#last = this.first + entries.valueLength(ref);
+    if (buffer !== this.buffer) {
+      this.buffer = buffer;
+      this.#view = entries.isWide(ref) ? wordsOf(buffer) : entries.arena.viewOf(ref);
+      this.#wordsEnd = buffer.length - WORDS * WORD_BYTES;
+    }
+    return this;
+  }
+
+  /**
+   * Returns the offset of the first key that is not smaller, or at least that of the value's end if there is none. The search begins
+   * at the length prefix at `from`. Each key is followed by a value if `isPair`, and then by `gapBytes`.
+   */
+  run(from: number, isPair: boolean, gapBytes: number): number {
+    const { buffer } = this;
+    const end = this.#last;
     this.passed = 0;
     this.isFound = false;
-    const wordsEnd = Math.min(end, buffer.length - WORDS * WORD_BYTES);
+    const wordsEnd = Math.min(end, this.#wordsEnd);
     let at = from;
     for (;;) {
-      at = this.#passSmaller(view, at, wordsEnd, isPair, gapBytes);
+      at = this.#passSmaller(at, wordsEnd, isPair, gapBytes);
       if (at >= end) return at;
       const keyEnd = endAt(buffer, at);
       const order = compareBytes(
@@ -79,13 +99,8 @@ export class KeySearch {
   }
 
   /** Skips keys while they are certainly smaller and all length prefixes are one byte. */
-  #passSmaller(
-    view: DataView,
-    from: number,
-    end: number,
-    isPair: boolean,
-    gapBytes: number,
-  ): number {
+  #passSmaller(from: number, end: number, isPair: boolean, gapBytes: number): number {
+    const view = this.#view;
     const words = this.#words;
     const head = words[0];
     // Without the coercion to integers, V8 converts these in every iteration.

@@ -1,7 +1,8 @@
 /** Chooses where to split a page (a B+ tree node) that has become too long. */
+import { copyBytes } from "../entries/copy-bytes.ts";
 import type { ByteRange } from "../entries/ports.ts";
 import { innerCount, innerEnd, INNER_HEAD_BYTES } from "./inner-page.ts";
-import { lengthAt, startAt } from "./prefixed.ts";
+import { endAt, lengthAt, startAt } from "./prefixed.ts";
 import type { TreePath } from "./tree-path.ts";
 
 /** The keys on either side of a split. */
@@ -71,17 +72,22 @@ export class LeafCut {
     growth: "start" | "middle" | "end",
   ): InnerCut | null {
     const end = start + length;
-    const children: number[] = [];
-    for (let at = start; at < end; at = innerEnd(buffer, at)) children.push(at);
-    if (children.length < 3) return null;
-    const chosen = chooseChild(children, start + length / 2, growth);
-    const at = children[chosen];
-    const from = startAt(buffer, at + INNER_HEAD_BYTES);
+    const second = innerEnd(buffer, start);
+    if (second >= end || innerEnd(buffer, second) >= end) return null;
+    let at = second;
+    if (growth !== "start") {
+      const wanted = growth === "end" ? end : start + length / 2;
+      while (at < wanted && innerEnd(buffer, at) < end) at = innerEnd(buffer, at);
+      // The last child's separator fills more than half of the page.
+      if (growth === "middle" && at < wanted) at = second;
+    }
+    const prefix = at + INNER_HEAD_BYTES;
+    const separator = copyOf(buffer, startAt(buffer, prefix), endAt(buffer, prefix));
     return {
       offset: at - start,
-      countBefore: sum(buffer, children.slice(0, chosen)),
-      countBehind: sum(buffer, children.slice(chosen)),
-      separator: Buffer.from(buffer.subarray(from, from + lengthAt(buffer, at + INNER_HEAD_BYTES))),
+      countBefore: sum(buffer, start, at),
+      countBehind: sum(buffer, at, end),
+      separator,
     };
   }
 }
@@ -104,20 +110,18 @@ export function separatorOf(before: ByteRange, behind: ByteRange): Buffer {
   ) {
     same += 1;
   }
-  return Buffer.from(behind.buffer.subarray(behind.start, behind.start + same + 1));
+  return copyOf(behind.buffer, behind.start, behind.start + same + 1);
 }
 
-function chooseChild(
-  children: readonly number[],
-  middle: number,
-  growth: "start" | "middle" | "end",
-): number {
-  if (growth === "end") return children.length - 1;
-  if (growth === "start") return 1;
-  const chosen = children.findIndex((at) => at >= middle);
-  return Math.min(Math.max(chosen, 1), children.length - 1);
+/** The number of elements below the children in `[start, end)`. */
+function sum(buffer: Buffer, start: number, end: number): number {
+  let count = 0;
+  for (let at = start; at < end; at = innerEnd(buffer, at)) count += innerCount(buffer, at);
+  return count;
 }
 
-function sum(buffer: Uint8Array, children: readonly number[]): number {
-  return children.reduce((total, at) => total + innerCount(buffer, at), 0);
+function copyOf(bytes: Uint8Array, start: number, end: number): Buffer {
+  const copy = Buffer.allocUnsafe(end - start);
+  copyBytes(bytes, start, end, copy, 0);
+  return copy;
 }

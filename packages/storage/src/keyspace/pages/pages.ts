@@ -91,12 +91,11 @@ export class Pages {
     return index.findNumber(hashOf(low, high), low, high);
   }
 
-  /** Prefetches a page that is about to be searched, and its index slot, which a resize needs. No result depends on it. */
-  fetch(id: number): void {
-    const { entries, index } = this.live.store;
-    const slot = index.hashAtHome(hashOf(id | 0, 0));
-    const ref = index.recentOfNumber(id | 0) || this.find(id);
-    this.fetched = (slot ^ entries.arena.fetch(ref)) & 0xff;
+  /** `find` for a page that is about to be searched, and is probably not in the CPU cache. */
+  fetch(id: number): EntryRef {
+    const ref = this.find(id);
+    this.fetched = this.live.store.entries.arena.fetch(ref) & 0xff;
+    return ref;
   }
 
   /** Creates a page of `length` uninitialized bytes and returns its number. */

@@ -99,16 +99,17 @@ export class TreePath {
 
   /** Moves to the key or its insertion point, and returns whether it exists. The tree must not be empty. */
   toKey(root: TreeRoot, key: Uint8Array, start: number, end: number): boolean {
-    let id = root.id;
     this.#leafRank = 0;
     this.#uncounted = root.height;
     this.leafCount = root.count;
     this.#search.seek(key, start, end);
+    let id = root.id;
+    let ref = this.#pages.find(id);
     for (let height = root.height; height > 0; height -= 1) {
-      id = this.#childOfKey(height, id);
-      this.#pages.fetch(id);
+      id = this.#childOfKey(height, id, ref);
+      ref = this.#pages.fetch(id);
     }
-    this.#pointToLeaf(id);
+    this.#pointToLeaf(id, ref);
     this.#enterLeaf(root);
     return this.#toKeyInLeaf();
   }
@@ -126,10 +127,8 @@ export class TreePath {
   }
 
   #toKeyInLeaf(): boolean {
-    const search = this.#search;
-    const { entries } = this.#pages.live.store;
-    const at = search.run(entries, this.leafRef, this.leafStart, this.#isPair, 0);
-    this.#stand(at, search.passed);
+    const search = this.#search.open(this.#pages.live.store.entries, this.leafRef);
+    this.#stand(search.first, search.run(search.first, this.#isPair, 0), search.passed);
     return search.isFound;
   }
 
@@ -147,11 +146,12 @@ export class TreePath {
     this.leafCount = root.count;
     // The pages of a small tree, and those at the ends of any tree, are probably in the CPU cache already.
     const isSeldomThere = root.height > 1 && rank > 0 && rank < root.count - 1;
+    let ref = this.#pages.find(id);
     for (let height = root.height; height > 0; height -= 1) {
-      id = this.#childOfRank(height, id, rank);
-      if (isSeldomThere) this.#pages.fetch(id);
+      id = this.#childOfRank(height, id, ref, rank);
+      ref = isSeldomThere ? this.#pages.fetch(id) : this.#pages.find(id);
     }
-    this.#pointToLeaf(id);
+    this.#pointToLeaf(id, ref);
   }
 
   /** Moves to the element at this rank, or past the last one. The tree must not be empty. */
@@ -164,20 +164,22 @@ export class TreePath {
   toRankInLeaf(root: TreeRoot, rank: number): void {
     this.#enterLeaf(root);
     const place = rank - this.leafRank;
+    const { leafStart } = this;
     if (place >= this.leafCount) {
-      this.#stand(this.leafEnd, this.leafCount);
+      this.#stand(leafStart, this.leafEnd, this.leafCount);
       return;
     }
-    const { buffer } = this;
-    let at = this.leafStart;
-    if (this.#elementBytes > 0) at += place * this.#elementBytes;
-    else at = passStrings(buffer, at, this.#isPair ? 2 * place : place);
-    this.#stand(at, place);
+    const at =
+      this.#elementBytes > 0
+        ? leafStart + place * this.#elementBytes
+        : passStrings(this.buffer, leafStart, this.#isPair ? 2 * place : place);
+    this.#stand(leafStart, at, place);
   }
 
   /** Advances within the leaf. Returns false at its end. */
   nextInLeaf(): boolean {
-    this.#stand(this.behind(this.buffer, this.leafStart + this.offset), this.place + 1);
+    const { leafStart } = this;
+    this.#stand(leafStart, this.behind(this.buffer, leafStart + this.offset), this.place + 1);
     return this.place < this.leafCount;
   }
 
@@ -191,7 +193,8 @@ export class TreePath {
 
   /** Moves to an element of this leaf whose offset is known. */
   standAt(offset: number, place: number): void {
-    this.#stand(this.leafStart + offset, place);
+    const { leafStart } = this;
+    this.#stand(leafStart, leafStart + offset, place);
   }
 
   /** Returns the offset just past the element at `at`. */
@@ -200,15 +203,11 @@ export class TreePath {
     return this.#isPair ? endAt(buffer, end) : end;
   }
 
-  #childOfKey(height: number, id: number): number {
-    const { entries } = this.#pages.live.store;
-    const ref = this.#pages.find(id);
+  #childOfKey(height: number, id: number, ref: EntryRef): number {
     this.refs[height] = ref;
-    const buffer = entries.valueBuffer(ref);
-    const first = entries.valueStart(ref);
-    const search = this.#search;
-    const second = innerEnd(buffer, first) + INNER_HEAD_BYTES;
-    const stop = search.run(entries, ref, second, false, INNER_HEAD_BYTES);
+    const search = this.#search.open(this.#pages.live.store.entries, ref);
+    const { buffer, first } = search;
+    const stop = search.run(innerEnd(buffer, first) + INNER_HEAD_BYTES, false, INNER_HEAD_BYTES);
     let chosen = first;
     if (search.isFound) chosen = stop - INNER_HEAD_BYTES;
     else if (search.passed > 0) chosen = search.lastPassed - INNER_HEAD_BYTES;
@@ -231,9 +230,8 @@ export class TreePath {
     this.#uncounted = 0;
   }
 
-  #childOfRank(height: number, id: number, rank: number): number {
+  #childOfRank(height: number, id: number, ref: EntryRef, rank: number): number {
     const { entries } = this.#pages.live.store;
-    const ref = this.#pages.find(id);
     this.refs[height] = ref;
     const buffer = entries.valueBuffer(ref);
     const first = entries.valueStart(ref);
@@ -289,10 +287,10 @@ export class TreePath {
     return innerPageId(buffer, at);
   }
 
-  #pointToLeaf(id: number): void {
+  #pointToLeaf(id: number, ref: EntryRef): void {
     assertInvariant(id !== 0, "an empty tree has no leaf");
     this.leafId = id;
-    this.leafRef = this.#pages.find(id);
+    this.leafRef = ref;
   }
 
   #enterLeaf(root: TreeRoot): void {
@@ -323,8 +321,8 @@ export class TreePath {
   }
 
   /** Sets the position, and decodes the element at `at` if there is one. */
-  #stand(at: number, place: number): void {
-    this.offset = at - this.leafStart;
+  #stand(leafStart: number, at: number, place: number): void {
+    this.offset = at - leafStart;
     this.place = place;
     if (place >= this.leafCount) return;
     const { buffer } = this;

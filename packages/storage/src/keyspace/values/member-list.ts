@@ -7,13 +7,13 @@ import { copyBytes } from "../entries/copy-bytes.ts";
 import type { Hasher } from "../entries/hash.ts";
 import type { ByteRange } from "../entries/ports.ts";
 import { compareBytes, wordAt } from "../pages/byte-order.ts";
+import { pooledArray } from "./pooled-array.ts";
 import { SCORE_WORDS, scoreWord } from "./score-bytes.ts";
 import { sortByWords } from "./word-sort.ts";
 
 /** The initial size of the buffer, for each member that is expected. */
 const ROOM_BYTES = 16;
 const EXPECTED_MIN = 16;
-const SLOT_BYTES = 4;
 
 /** A member's record: | start f64 | score f64 | length u32 | hash u32 |. Its value lies between its end and the next member's start. */
 const RECORD_BYTES = 24;
@@ -59,7 +59,7 @@ export class MemberList implements ByteRange {
     this.buffer = Buffer.allocUnsafe(count * ROOM_BYTES);
     this.value = { buffer: this.buffer, start: 0, end: 0 };
     this.#records = viewOf(Buffer.allocUnsafe(count * RECORD_BYTES));
-    this.#slots = emptySlots(2 ** (32 - Math.clz32(2 * count - 1)));
+    this.#slots = pooledArray(Uint32Array, 2 ** (33 - Math.clz32(count - 1))).fill(0);
   }
 
   /** Returns true if the member is new. Without `join`, an existing member keeps its score. */
@@ -136,7 +136,8 @@ export class MemberList implements ByteRange {
   }
 
   #startOf(number: number): number {
-    return this.#records.getFloat64(number * RECORD_BYTES, true);
+    // V8 would otherwise treat this offset as a double, also in the shared functions that receive it.
+    return Math.trunc(this.#records.getFloat64(number * RECORD_BYTES, true));
   }
 
   #endOf(number: number): number {
@@ -188,7 +189,7 @@ export class MemberList implements ByteRange {
   }
 
   #spread(): void {
-    const slots = emptySlots(this.#slots.length * 4);
+    const slots = new Uint32Array(this.#slots.length * 4);
     const mask = slots.length - 1;
     for (let number = 0; number < this.count; number += 1) {
       let slot = this.#hashOf(number) & mask;
@@ -197,12 +198,6 @@ export class MemberList implements ByteRange {
     }
     this.#slots = slots;
   }
-}
-
-/** Short Buffers come from a pool, which is much cheaper than the memory of a new typed array. */
-function emptySlots(count: number): Uint32Array {
-  const { buffer, byteOffset } = Buffer.allocUnsafe(count * SLOT_BYTES);
-  return new Uint32Array(buffer, byteOffset, count).fill(0);
 }
 
 function viewOf({ buffer, byteOffset, length }: Buffer): DataView {

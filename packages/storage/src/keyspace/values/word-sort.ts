@@ -2,6 +2,7 @@
  * A radix sort for items whose order mostly follows from a few 32-bit words, such as a score or the first bytes of a string. It is
  * several times faster than a sort that calls a function for each comparison.
  */
+import { pooledArray } from "./pooled-array.ts";
 
 /** The order of the items 0, 1, 2 and so on. */
 export interface WordOrder {
@@ -42,11 +43,11 @@ class WordSort {
 
   constructor(count: number, order: WordOrder) {
     this.#order = order;
-    this.items = new Uint32Array(count);
+    this.items = pooledArray(Uint32Array, count);
     for (let item = 0; item < count; item += 1) this.items[item] = item;
     const isShort = count <= INSERTED_ITEMS_MAX;
-    this.#words = isShort ? fewWords : new Int32Array(count);
-    this.#spare = isShort ? fewWords : new Int32Array(2 * count);
+    this.#words = isShort ? fewWords : pooledArray(Int32Array, count);
+    this.#spare = isShort ? fewWords : pooledArray(Int32Array, 2 * count);
   }
 
   /** Sorts the items in `[from, to)`, whose words before `depth` are equal. */

@@ -2,10 +2,9 @@
  * Holds copies of many byte strings outside V8's heap. A string or Buffer each would take twenty times the memory of a
  * short list element. Exhausting the heap in a write would crash every node, and crash it again at each replay.
  */
-import { compareBytes, copyBytes, wordAt } from "@ferrite/storage";
+import { compareBytes, copyBytes, pooledArray, wordAt } from "@ferrite/storage";
 
 const INITIAL_BYTES = 256;
-/** V8 allocates a typed array of this size cheaply. */
 const INITIAL_STRINGS = 8;
 
 export class ByteStrings {
@@ -19,11 +18,12 @@ export class ByteStrings {
 
   /** It can grow beyond the `expected` number of strings. */
   constructor(expected = 0) {
-    this.#starts = new Float64Array(Math.max(expected + 1, INITIAL_STRINGS));
+    this.#starts = pooledArray(Float64Array, Math.max(expected + 1, INITIAL_STRINGS));
+    this.#starts[0] = 0;
   }
 
   add(bytes: Uint8Array, start: number, end: number): void {
-    const at = this.#starts[this.count];
+    const at = this.#startOf(this.count);
     const behind = at + end - start;
     if (behind > this.buffer.length) {
       const longer = Buffer.allocUnsafe(Math.max(behind, this.buffer.length * 2));
@@ -42,33 +42,32 @@ export class ByteStrings {
 
   /** Selects the string with this index. */
   seek(index: number): this {
-    this.start = this.#starts[index];
-    this.end = this.#starts[index + 1];
+    this.start = this.#startOf(index);
+    this.end = this.#startOf(index + 1);
     return this;
   }
 
   /** Compares the strings at two indexes bytewise. */
   compare(left: number, right: number): number {
     const { buffer } = this;
-    const starts = this.#starts;
-    return compareBytes(
-      buffer,
-      starts[left],
-      starts[left + 1],
-      buffer,
-      starts[right],
-      starts[right + 1],
-    );
+    const start = this.#startOf(left);
+    const end = this.#startOf(left + 1);
+    return compareBytes(buffer, start, end, buffer, this.#startOf(right), this.#startOf(right + 1));
   }
 
   /** See `wordAt`. */
   wordOf(index: number, depth: number): number {
-    return wordAt(this.buffer, this.#starts[index], this.#starts[index + 1], depth);
+    return wordAt(this.buffer, this.#startOf(index), this.#startOf(index + 1), depth);
   }
 
   handTo(sink: { bulkRange(buffer: Buffer, start: number, end: number): void }): void {
     for (let index = 0; index < this.count; index++) {
-      sink.bulkRange(this.buffer, this.#starts[index], this.#starts[index + 1]);
+      sink.bulkRange(this.buffer, this.#startOf(index), this.#startOf(index + 1));
     }
+  }
+
+  /** Without the conversion, V8 would treat offsets as doubles, also in the shared functions that receive them. */
+  #startOf(index: number): number {
+    return Math.trunc(this.#starts[index]);
   }
 }

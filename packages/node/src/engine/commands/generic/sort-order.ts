@@ -1,5 +1,5 @@
 /** Computes the order for SORT: numeric or bytewise, by the elements or by the values that BY names. */
-import { SCORE_WORDS, scoreWord, sortByWords, type WordOrder } from "@ferrite/storage";
+import { pooledArray, SCORE_WORDS, scoreWord, sortByWords, type WordOrder } from "@ferrite/storage";
 import type { ByteStrings } from "../algorithms/byte-strings.ts";
 import type { KeyContext } from "../command.ts";
 import { SortCopies, TOO_MUCH_TO_COPY } from "./sort-copies.ts";
@@ -59,13 +59,13 @@ function byNumber(
   elements: ByteStrings,
   by: SortPattern | null,
 ): WordOrder | string {
-  const weights = new Float64Array(elements.count);
+  const weights = pooledArray(Float64Array, elements.count);
   for (let index = 0; index < elements.count; index++) {
     const element = elements.seek(index);
     const text = by === null ? element : by.find(context, element);
     if (text !== null && by !== null)
       context.budget?.require((text.end - text.start) * 4 * READ_NS, 0);
-    if (text !== null) weights[index] = sortWeight(context, text);
+    weights[index] = text === null ? 0 : sortWeight(context, text);
     if (Number.isNaN(weights[index])) return NO_NUMBER;
   }
   return {

@@ -31,10 +31,10 @@ export function moveElement(context: WriteContext, from: ListSide, to: ListSide)
   const destination = findOfType(context, 2, ValueType.List);
   if (destination === OTHER_TYPE) return;
   const length = lists.length(source);
-  lists.read(source, from === "start" ? 0 : length - 1, 1, reply);
   // Rotating a list of one element must keep the key and its expiry.
   const staysAsItIs = source === destination && (from === to || length === 1);
-  if (!staysAsItIs) move(context, source, from, to);
+  if (staysAsItIs) lists.read(source, from === "start" ? 0 : length - 1, 1, reply);
+  else move(context, source, from, to);
   context.changed(2, KeyEvent.List, pushEvent(to));
   reportElementRemoval(
     context,
@@ -46,9 +46,10 @@ export function moveElement(context: WriteContext, from: ListSide, to: ListSide)
 }
 
 function move(context: WriteContext, source: EntryRef, from: ListSide, to: ListSide): void {
-  const { argv, keyspace, nowMs } = context;
+  const { argv, keyspace, nowMs, reply } = context;
   const { lists } = keyspace;
   lists.take(source, from, 1, moved);
+  reply.bulkRange(moved.bytes, 0, moved.length);
   const key = { buffer: argv.buffer, start: argv.starts[2], end: argv.ends[2] };
   const ref = keyspace.find(key.buffer, key.start, key.end, nowMs);
   if (ref === 0) lists.writer.beginNew(key, to, nowMs);

@@ -37,7 +37,7 @@ export const xack: WriteCommand = write("xack", "stream", {
     }
     let acknowledged = 0;
     for (let index = 3; index < argv.count; index += 1) {
-      parseId(context, index, id);
+      if (argv.count > 4) parseId(context, index, id);
       if (keyspace.streams.group.acknowledge(id)) acknowledged += 1;
     }
     if (acknowledged > 0) {

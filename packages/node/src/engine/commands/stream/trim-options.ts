@@ -96,7 +96,10 @@ export class TrimOptions {
     if (argv.buffer[argv.starts[index]] < LETTERS_MIN) return true;
     if (argv.isWord(index, "NOMKSTREAM")) return false;
     const hasMore = index + 1 < argv.count;
-    if (hasMore && ["MAXLEN", "MINID", "LIMIT"].some((word) => argv.isWord(index, word)))
+    if (
+      hasMore &&
+      (argv.isWord(index, "MAXLEN") || argv.isWord(index, "MINID") || argv.isWord(index, "LIMIT"))
+    )
       return false;
     return this.#laterOption() === null;
   }

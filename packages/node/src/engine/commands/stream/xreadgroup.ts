@@ -76,10 +76,12 @@ function runXreadgroup(context: WriteContext): void {
       deliveries.push(deliverAgain(context, options, keyIndex, from));
       continue;
     }
-    if (noteAttempt(context, keyIndex, options.group + 1)) closeGroup(context, options.group);
+    const hasChanged = noteAttempt(context, keyIndex, options.group + 1);
     const mayRead = line?.isTaken(keyIndex, queue) !== true;
     const found = deliverAvailable(context, options, keyIndex, mayRead);
+    // A delivery has closed the group already.
     if (found.delivery !== null) deliveries.push(found.delivery);
+    else if (hasChanged) closeGroup(context, options.group);
     nextIdleInMs = Math.min(nextIdleInMs, found.nextIdleInMs);
   }
   if (deliveries.length === 0 && line !== undefined) {

@@ -5,7 +5,7 @@
  *   packed    | members in the order in which they came |             while few and short
  *   tree      | the root of a tree of members by hash |
  */
-import { endAt, lengthAt, startAt } from "../../pages/prefixed.ts";
+import { endAt, startAt } from "../../pages/prefixed.ts";
 import { startsWith } from "../../pages/byte-order.ts";
 import { ENCODING_PACKED, ENCODING_PAGED } from "../collection-entries.ts";
 import { HASH_PREFIX_BYTES } from "../hashed-key.ts";
@@ -54,9 +54,10 @@ export function findPacked(
   end: number,
 ): number {
   const length = end - start;
-  for (let at = from; at < to; at = endAt(buffer, at)) {
-    if (lengthAt(buffer, at) !== length) continue;
-    if (startsWith(buffer, startAt(buffer, at), bytes, start, end)) return at;
+  for (let at = from, next = from; at < to; at = next) {
+    const member = startAt(buffer, at);
+    next = endAt(buffer, at);
+    if (next - member === length && startsWith(buffer, member, bytes, start, end)) return at;
   }
   return -1;
 }

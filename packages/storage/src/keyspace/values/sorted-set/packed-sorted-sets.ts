@@ -4,6 +4,7 @@
  */
 import { copyBytes } from "../../entries/copy-bytes.ts";
 import type { ByteRange, EntryRef } from "../../entries/ports.ts";
+import { startsWith } from "../../pages/byte-order.ts";
 import { KeySearch } from "../../pages/key-search.ts";
 import {
   countStrings,
@@ -62,7 +63,7 @@ export class PackedSortedSets {
     while (at < last) {
       const to = endAt(buffer, at);
       const from = startAt(buffer, at);
-      if (to - from === length && isSame(buffer, from + SCORE_BYTES, bytes, start, end)) {
+      if (to - from === length && startsWith(buffer, from + SCORE_BYTES, bytes, start, end)) {
         score = readScore(buffer, from);
         break;
       }
@@ -165,11 +166,9 @@ export class PackedSortedSets {
 
   /** Moves to the first scored member at or after these bytes. */
   #seek(ref: EntryRef, bytes: Uint8Array, start: number, end: number): void {
-    const { entries } = this.#entries.live.store;
-    const first = entries.valueStart(ref);
-    const search = this.#search;
+    const search = this.#search.open(this.#entries.live.store.entries, ref);
     search.seek(bytes, start, end);
-    this.#offset = search.run(entries, ref, first, false, 0) - first;
+    this.#offset = search.run(search.first, false, 0) - search.first;
     this.rank = search.passed;
   }
 
@@ -190,17 +189,4 @@ export class PackedSortedSets {
     this.#entries.remove(ref);
     return 0;
   }
-}
-
-function isSame(
-  buffer: Uint8Array,
-  at: number,
-  bytes: Uint8Array,
-  start: number,
-  end: number,
-): boolean {
-  for (let place = end - start - 1; place >= 0; place -= 1) {
-    if (buffer[at + place] !== bytes[start + place]) return false;
-  }
-  return true;
 }

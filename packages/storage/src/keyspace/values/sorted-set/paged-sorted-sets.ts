@@ -2,6 +2,7 @@
  * Large sorted sets have two trees. The score tree maps members, ordered by hash, to scores. The order tree is keyed by score and member,
  * and provides ranks.
  */
+import { copyBytes } from "../../entries/copy-bytes.ts";
 import type { ByteRange, EntryRef } from "../../entries/ports.ts";
 import { PageTree } from "../../pages/page-tree.ts";
 import { lengthAt, startAt } from "../../pages/prefixed.ts";
@@ -145,7 +146,7 @@ export class PagedSortedSets {
     }
     const scores = this.trees.read(ref, SCORES, this.#scoresRoot);
     if (to - from <= left) {
-      this.#copyMembers(order, from, to, (bytes, start, end) => {
+      this.#visitMembers(order, from, to, (bytes, start, end) => {
         const hashed = this.#hashed.set(bytes, start + SCORE_BYTES, end);
         this.#scores.delete(scores, hashed.buffer, 0, hashed.end);
       });
@@ -237,33 +238,23 @@ export class PagedSortedSets {
 
   #addScores(scores: TreeRoot, order: TreeRoot): void {
     const value = { buffer: Buffer.alloc(SCORE_BYTES), start: 0, end: SCORE_BYTES };
-    this.#copyMembers(order, 0, order.count, (bytes, start, end) => {
-      bytes.copy(value.buffer, 0, start, start + SCORE_BYTES);
+    this.#visitMembers(order, 0, order.count, (bytes, start, end) => {
+      copyBytes(bytes, start, start + SCORE_BYTES, value.buffer, 0);
       this.#scores.put(scores, this.#hashed.set(bytes, start + SCORE_BYTES, end), value);
     });
   }
 
-  /** Visits copies of the scored members in this range of ranks, so `visit` may change any tree except the order tree. */
-  #copyMembers(
+  /** Visits the scored members in this range of ranks. `visit` may change any tree except the order tree, whose leaves do not move meanwhile. */
+  #visitMembers(
     order: TreeRoot,
     from: number,
     to: number,
     visit: (bytes: Buffer, start: number, end: number) => void,
   ): void {
     const { at } = this.#order;
-    for (let rank = from; rank < to;) {
-      this.#order.seek(order, rank);
-      const { entries } = this.#entries.pages.live.store;
-      const start = at.leafStart + at.offset;
-      const row = Buffer.from(
-        at.buffer.subarray(start, at.leafStart + entries.valueLength(at.leafRef)),
-      );
-      const end = Math.min(to, at.leafRank + at.leafCount);
-      for (let place = 0; rank < end; rank += 1) {
-        const member = startAt(row, place);
-        place = member + lengthAt(row, place);
-        visit(row, member, place);
-      }
+    for (let rank = from; rank < to; rank += 1) {
+      if (rank === from || !at.nextInLeaf()) this.#order.seek(order, rank);
+      visit(at.buffer, at.keyStart, at.keyEnd);
     }
   }
 

@@ -223,6 +223,11 @@ export class StreamRows {
   /** The rank of the row that would hold this ID, or 0 if the ID precedes all rows. */
   rankOf(id: StreamId): number {
     const { sizes } = this.#trees;
+    const last = this.#head.sizes.count - 1;
+    if (last <= 0) return 0;
+    // Most reads are for the newest entries.
+    sizes.seek(this.#head.sizes, last);
+    if (id.compareAt(sizes.at.buffer, sizes.at.keyStart) >= 0) return last;
     const isFirst = sizes.find(this.#head.sizes, id.buffer, id.start, id.end);
     return isFirst ? sizes.at.rank : Math.max(sizes.at.rank - 1, 0);
   }
