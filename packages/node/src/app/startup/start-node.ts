@@ -283,6 +283,7 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
       () => view.keyspace.usedBytes + running.replica.core.logBytes(),
       (err) =>
         logger.warn({ err }, "idle garbage collection is unavailable, so memory is returned later"),
+      () => running.replica.busy.commandBegins(),
     );
     parts.add("idle garbage collection", endCollecting);
   }

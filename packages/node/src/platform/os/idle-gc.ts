@@ -1,10 +1,12 @@
 /**
  * Collects garbage when the node is idle. V8 collects only on allocation, so an idle node would keep the garbage of its
- * last work, such as snapshot buffers or all keys after FLUSHALL.
+ * last work, such as snapshot buffers or all keys after FLUSHALL. It then returns the freed memory to the system.
  */
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import { measureMemory } from "node:vm";
 import { untouchedBytes } from "@ferrite/storage";
+import { freeMemoryRelease } from "./free-memory.ts";
+import { withoutWarnings } from "./node-warnings.ts";
 
 export const MOMENT_MS = 1000;
 /** The node is idle after this many consecutive samples with lower utilization and less growth than the next two limits. */
@@ -48,18 +50,30 @@ export class IdleWatch {
   }
 }
 
-/** Affects the whole process, and stops if a collection fails. Returns a function that stops it. */
+/**
+ * Affects the whole process, and stops if a collection fails. Returns a function that stops it. `mayBlock` announces the release of
+ * memory, which blocks the event loop.
+ */
 export function collectWhenIdle(
   datasetBytes: () => number,
   failed: (error: unknown) => void,
+  mayBlock: () => void,
 ): () => void {
   const watch = new IdleWatch(lastingBytes() - datasetBytes());
+  // Resident memory that V8 does not count grows when buffers are freed.
+  const unusedWatch = new IdleWatch(residentBytes() - lastingBytes());
+  let release: (() => void) | null = null;
   let before = performance.eventLoopUtilization();
   const timer = setInterval(() => {
     const now = performance.eventLoopUtilization();
     const { utilization } = performance.eventLoopUtilization(now, before);
     before = now;
-    const overheadBytes = lastingBytes() - datasetBytes();
+    const usedBytes = lastingBytes();
+    if (unusedWatch.isCollectionDue({ utilization, overheadBytes: residentBytes() - usedBytes })) {
+      mayBlock();
+      (release ??= freeMemoryRelease())?.();
+    }
+    const overheadBytes = usedBytes - datasetBytes();
     if (!watch.isCollectionDue({ utilization, overheadBytes })) return;
     collectInSteps().catch((error: unknown) => {
       clearInterval(timer);
@@ -78,14 +92,15 @@ function lastingBytes(): number {
 
 /** `measureMemory` is the only way to start an incremental collection, during which clients are still served. */
 async function collectInSteps(): Promise<void> {
-  // Suppresses Node's one-time ExperimentalWarning, which is not JSON and which operators cannot act on.
-  const emitWarning: unknown = Reflect.get(process, "emitWarning");
-  Reflect.set(process, "emitWarning", () => undefined);
-  let measured: Promise<unknown>;
+  await withoutWarnings(() => measureMemory({ execution: "eager" } as object));
+}
+
+/** Returns 0 if the size cannot be read, for which Node.js has to open a file. */
+function residentBytes(): number {
   try {
-    measured = measureMemory({ execution: "eager" } as object);
-  } finally {
-    Reflect.set(process, "emitWarning", emitWarning);
+    return process.memoryUsage.rss();
+  } catch {
+    // File descriptors are exhausted. The next sample tries again.
+    return 0;
   }
-  await measured;
 }
