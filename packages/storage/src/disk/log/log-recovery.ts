@@ -52,19 +52,14 @@ export interface Recovery extends Pick<RecoveredLog, "entries" | "left"> {
   readonly spare: { readonly number: number; readonly headerTorn: boolean } | null;
 }
 
-interface Loaded {
-  readonly file: string;
-  readonly number: number;
-  readonly bytes: Uint8Array;
-}
-
 /** Throws `StorageError` if the log is corrupt, belongs to another cluster or group, or has an unknown version. */
 export function recoverLog(fileSystem: FileSystem, options: LogOptions): Recovery {
   const numbers = fileSystem
     .list(options.directory)
     .map(segmentNumberOf)
     .filter((number) => number !== null);
-  const spare = findSpare(fileSystem, options, numbers);
+  const loader = new SegmentLoader(fileSystem);
+  const spare = findSpare(fileSystem, options, numbers, loader);
   const begun = spare === null ? numbers : numbers.slice(0, -1);
   if (begun.length === 0) {
     checkNewLog(options, spare);
@@ -76,22 +71,32 @@ export function recoverLog(fileSystem: FileSystem, options: LogOptions): Recover
       spare,
     };
   }
-  return new LogReader(fileSystem, options, spare).read(begun);
+  return new LogReader(fileSystem, options, spare).read(begun, loader);
 }
 
 function pathOf(options: LogOptions, number: number): string {
   return `${options.directory}/${segmentFileName(number)}`;
 }
 
-function load(fileSystem: FileSystem, options: LogOptions, number: number): Loaded {
-  const file = pathOf(options, number);
-  const handle = fileSystem.open(file, "read");
-  try {
-    const bytes = new Uint8Array(handle.sizeBytes());
-    const count = handle.read(bytes, 0);
-    return { file, number, bytes: bytes.subarray(0, count) };
-  } finally {
-    handle.close();
+/** Reads whole segments into one buffer, because the page faults of new memory cost more than the read. */
+class SegmentLoader {
+  readonly #fileSystem: FileSystem;
+  #memory = new Uint8Array(0);
+
+  constructor(fileSystem: FileSystem) {
+    this.#fileSystem = fileSystem;
+  }
+
+  /** The bytes are valid until the next call. */
+  load(file: string): Uint8Array {
+    const handle = this.#fileSystem.open(file, "read");
+    try {
+      const sizeBytes = handle.sizeBytes();
+      if (sizeBytes > this.#memory.length) this.#memory = new Uint8Array(sizeBytes);
+      return this.#memory.subarray(0, handle.read(this.#memory.subarray(0, sizeBytes), 0));
+    } finally {
+      handle.close();
+    }
   }
 }
 
@@ -134,6 +139,7 @@ function findSpare(
   fileSystem: FileSystem,
   options: LogOptions,
   numbers: readonly number[],
+  loader: SegmentLoader,
 ): Recovery["spare"] {
   const number = numbers.at(-1);
   if (number === undefined) {
@@ -149,7 +155,7 @@ function findSpare(
   if (!headerZero && !headerCut) {
     return null;
   }
-  const { bytes } = load(fileSystem, options, number);
+  const bytes = loader.load(file);
   if (endOfContent(bytes, header.length) > header.length) {
     throw damaged("The header of this log segment is lost, but it holds records", {
       file,
@@ -188,7 +194,7 @@ class LogReader {
     this.#entries = new RecoveredEntries(this.#afterIndex, options.heldBytes ?? Infinity);
   }
 
-  read(numbers: readonly number[]): Recovery {
+  read(numbers: readonly number[], loader: SegmentLoader): Recovery {
     const headers = numbers.map((number) => this.#readHeader(number));
     const firstLive = headers.findLastIndex((header) => header.resetsLog);
     const live = headers.slice(Math.max(firstLive, 0));
@@ -197,7 +203,7 @@ class LogReader {
     let end: ReturnType<typeof scanRecords> | null = null;
     for (const [i, header] of live.entries()) {
       const next = live[i + 1] ?? null;
-      end = this.#readSegment(header, next, end?.previousChecksum ?? null);
+      end = this.#readSegment(header, next, end?.previousChecksum ?? null, loader);
     }
     const active = live.at(-1)!;
     if (end!.sealed) {
@@ -276,8 +282,10 @@ class LogReader {
     header: OpenedSegmentHeader,
     next: OpenedSegmentHeader | null,
     previousChecksum: number | null,
+    loader: SegmentLoader,
   ): ReturnType<typeof scanRecords> {
-    const { file, bytes } = load(this.#fileSystem, this.#options, header.number);
+    const file = pathOf(this.#options, header.number);
+    const bytes = loader.load(file);
     this.#beginSegment(header, { file, offsetBytes: 0 });
     let highest = header.baseIndex;
     const context = {
@@ -347,9 +355,9 @@ class LogReader {
     if (first <= this.#afterIndex) {
       this.#termAtAfter = null;
     }
-    // Each record is copied, because a view would keep the whole segment in memory for as long as one entry lives. A decrypted body is
-    // already a copy.
-    const copy = record.encrypted ? entries : entries.slice();
+    // Entries that are kept must be copied out of the loader's memory. A decrypted body is already a copy.
+    const isKept = first + record.entryCount - 1 > this.#afterIndex;
+    const copy = isKept && !record.encrypted ? entries.slice() : entries;
     readEntries(copy, { index: first, count: record.entryCount }, (entry) => {
       if (entry.index > this.#afterIndex) {
         this.#entries.add(entry);
