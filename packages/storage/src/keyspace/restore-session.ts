@@ -5,6 +5,7 @@ import { DATABASES } from "./entries/entry-layout.ts";
 import { KeyspaceError } from "./entries/errors.ts";
 import type { LiveEntries } from "./entries/live-entries.ts";
 import type { EntryRef } from "./entries/ports.ts";
+import { copyWords, WORD_COPY_BYTES_MAX, wordsOf } from "./entries/words.ts";
 import { PAGE_ID_BYTES, readPageId } from "./pages/page-id.ts";
 import { BOOKS, isCalendarPage, PAGE_TYPE_BYTE } from "./pages/pages.ts";
 import { SnapshotReader, type SnapshotRecord } from "./snapshot-reader.ts";
@@ -167,7 +168,18 @@ function put(live: LiveEntries, record: SnapshotRecord): boolean {
     return false;
   }
   const made = live.make(typeByte, buffer, keyStart, keyEnd, valueEnd - keyEnd, expireAtMs, 0);
-  store.entries.writeValue(made, buffer, keyEnd, valueEnd);
+  const { entries } = store;
+  const length = valueEnd - keyEnd;
+  if (length > WORD_COPY_BYTES_MAX || entries.isWide(made))
+    entries.writeValue(made, buffer, keyEnd, valueEnd);
+  else
+    copyWords(
+      wordsOf(buffer),
+      keyEnd,
+      length,
+      entries.arena.viewOf(made),
+      entries.valueStart(made),
+    );
   store.index.insert(hash, made);
   return true;
 }

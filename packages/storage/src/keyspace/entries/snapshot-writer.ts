@@ -30,6 +30,10 @@ import {
 } from "./snapshot-format.ts";
 import type { Store } from "./store.ts";
 
+/** The entries of this many slots stay in the L1 cache until they are written. */
+const PREFETCHED_SLOTS = 64;
+const prefetchedRefs = new Uint32Array(PREFETCHED_SLOTS);
+
 export interface SnapshotWriterOptions {
   readonly store: Store;
   /** Must differ from the epoch of every existing entry. */
@@ -42,6 +46,8 @@ export interface SnapshotWriterOptions {
 
 export class SnapshotWriter implements KeyspaceSnapshot {
   readonly store: Store;
+  /** Accumulates the prefetched words, so that the compiler cannot eliminate their reads. */
+  sum = 0;
   readonly #epoch: number;
   readonly #onEnd: (outcome: "done" | "cancelled") => void;
   readonly #entryCount: number;
@@ -96,10 +102,18 @@ export class SnapshotWriter implements KeyspaceSnapshot {
     if (!this.#images.drain(out, budget.bytes)) {
       return false;
     }
-    this.#position = this.store.index.walk(this.#position, budget.slots, (ref) => {
+    const hasRoom = (): boolean => this.#images.isEmpty && out.length < budget.bytes;
+    const visit = (ref: number): boolean => {
       this.#visit(ref, out);
-      return this.#images.isEmpty && out.length < budget.bytes;
-    });
+      return hasRoom();
+    };
+    let slotsLeft = budget.slots;
+    do {
+      const slots = Math.min(slotsLeft, PREFETCHED_SLOTS);
+      this.#prefetch(slots);
+      this.#position = this.store.index.walk(this.#position, slots, visit);
+      slotsLeft -= slots;
+    } while (slotsLeft > 0 && this.#position < HASH_END && hasRoom());
     if (!this.#images.drain(out, budget.bytes) || this.#position < HASH_END) {
       return false;
     }
@@ -120,6 +134,19 @@ export class SnapshotWriter implements KeyspaceSnapshot {
   #end(outcome: "done" | "cancelled"): void {
     this.#state = outcome;
     this.#onEnd(outcome);
+  }
+
+  /** Entries in hash order lie at random addresses. A loop that does nothing else lets the CPU overlap their cache misses. */
+  #prefetch(slots: number): void {
+    const { index, entries } = this.store;
+    let count = 0;
+    index.walk(this.#position, slots, (ref) => {
+      if (count < PREFETCHED_SLOTS) prefetchedRefs[count++] = ref;
+      return true;
+    });
+    let sum = 0;
+    for (let at = 0; at < count; at++) sum ^= entries.firstWords(prefetchedRefs[at]);
+    this.sum = sum & 0xff;
   }
 
   #visit(ref: number, out: SnapshotBytes): void {

@@ -3,15 +3,18 @@
  * meanwhile, so the file holds the state at exactly one index.
  */
 import type { SnapshotMeta } from "@ferrite/raft";
-import type {
-  KeyspaceSnapshot,
-  SnapshotSink,
-  SnapshotStore,
-  SnapshotBytes,
+import {
+  copyBytes,
+  copyWords,
+  WORD_COPY_BYTES_MAX,
+  wordsOf,
+  type KeyspaceSnapshot,
+  type SnapshotSink,
+  type SnapshotStore,
+  type SnapshotBytes,
 } from "@ferrite/storage";
 import { encodeHeader } from "../../../engine/state-machine/snapshot-format.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
-import { asBuffer } from "../../../engine/state-machine/batch.ts";
 
 /** Index slots visited in one slice: well below 1 ms of work. */
 export const SLICE_SLOTS = 1024;
@@ -143,7 +146,8 @@ export class SliceBytes implements SnapshotBytes {
       this.giveBack(this.#buffer);
       this.#buffer = grown;
     }
-    asBuffer(source).copy(this.#buffer, this.length, start, end);
+    if (end - start > WORD_COPY_BYTES_MAX) copyBytes(source, start, end, this.#buffer, this.length);
+    else copyWords(wordsOf(source), start, end - start, wordsOf(this.#buffer), this.length);
     this.length = needed;
   }
 
