@@ -19,7 +19,7 @@ export interface BackupStore {
   list(): Promise<readonly StoredFile[]>;
   /**
    * The file appears only when it is complete. Returns its size. S3 chooses its part size from `expectedBytes`.
-   * `readBack` gets the stored bytes, and its failure is that of the write.
+   * A piece must not change after it is yielded. `readBack` gets the stored bytes, and its failure is that of the write.
    */
   write(
     name: string,

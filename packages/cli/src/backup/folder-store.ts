@@ -74,17 +74,27 @@ export class FolderStore implements BackupStore {
     let sizeBytes = 0;
     try {
       const file = await open(partial, "wx", 0o600);
+      let syncedBytes = 0;
+      const append = async (piece: Buffer): Promise<void> => {
+        await file.writeFile(piece);
+        sizeBytes += piece.length;
+        if (sizeBytes - syncedBytes < SYNC_BYTES) return;
+        await file.datasync();
+        syncedBytes = sizeBytes;
+      };
+      // The next piece is produced while the previous one is written.
+      let writing = Promise.resolve();
       try {
-        let syncedBytes = 0;
         for await (const piece of pieces) {
-          await file.writeFile(piece);
-          sizeBytes += piece.length;
-          if (sizeBytes - syncedBytes < SYNC_BYTES) continue;
-          await file.datasync();
-          syncedBytes = sizeBytes;
+          await writing;
+          writing = append(piece);
+          // The next await rethrows the error.
+          writing.catch(() => undefined);
         }
+        await writing;
         await file.sync();
       } finally {
+        await Promise.allSettled([writing]);
         await file.close();
       }
       await readBack?.(this.read(partialName));

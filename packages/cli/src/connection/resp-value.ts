@@ -44,7 +44,7 @@ function valueOf(reply: ReplyValue, encoding: BulkEncoding): RespValue {
   if ("items" in reply) return reply.items.map((item) => valueOf(item, encoding));
   if (reply.kind === "integer") return Number(reply.text);
   if (reply.kind === "string" && encoding === "latin1") return reply.text;
-  const text = Buffer.from(reply.text, "latin1").toString("utf8");
+  const text = isAscii(reply.text) ? reply.text : Buffer.from(reply.text, "latin1").toString();
   return reply.kind === "error" ? new RespError(text) : text;
 }
 
@@ -82,13 +82,14 @@ export function encodeCommands(requests: readonly (readonly Word[])[]): Buffer {
   return out.subarray(0, at);
 }
 
-/** Most text is a short ASCII word, for which a loop is faster than a native call. */
 function byteLengthOf(word: Word): number {
-  if (typeof word !== "string") return word.length;
-  for (let at = 0; at < word.length; at++) {
-    if (word.charCodeAt(at) >= ASCII_END) return Buffer.byteLength(word);
-  }
-  return word.length;
+  return typeof word === "string" && !isAscii(word) ? Buffer.byteLength(word) : word.length;
+}
+
+/** Most text is a short ASCII word, for which a loop is faster than a native conversion. */
+function isAscii(text: string): boolean {
+  for (let at = 0; at < text.length; at++) if (text.charCodeAt(at) >= ASCII_END) return false;
+  return true;
 }
 
 function endLine(out: Buffer, at: number): number {

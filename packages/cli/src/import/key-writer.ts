@@ -14,7 +14,7 @@ import {
 import { ChannelWriter } from "./replay/channel-writer.ts";
 import { writeInParts } from "./write-in-parts.ts";
 
-const BATCH_KEYS = 512;
+const BATCH_KEYS = 2048;
 const BATCH_BYTES = 1024 * 1024;
 const BATCHES_UNDER_WAY_MAX = 4;
 

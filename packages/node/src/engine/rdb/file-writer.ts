@@ -25,8 +25,8 @@ export const Part = {
 
 const STRING_TYPE = 0;
 const PIECE_BYTES = 128 * 1024;
-/** A piece usually ends some way past `PIECE_BYTES`. */
-const PIECE_ROOM_BYTES = 4 * PIECE_BYTES;
+/** A piece gets room for as many bytes as the previous one had, up to this limit, and a margin. */
+const PIECE_ROOM_BYTES_MAX = 1024 * 1024;
 
 export interface WrittenKey {
   /** Default: 0. */
@@ -53,7 +53,7 @@ interface StringRecord {
 
 export class RdbFileWriter {
   readonly #checksum = new Crc64();
-  #output = new ValueOutput(PIECE_ROOM_BYTES);
+  #output = new ValueOutput();
   #database = 0;
 
   /** `facts` are the file's auxiliary fields, such as ctime. */
@@ -94,7 +94,7 @@ export class RdbFileWriter {
   /** Returns the bytes written since the last call. */
   take(): Buffer {
     const piece = this.#output.bytes;
-    this.#output = new ValueOutput(PIECE_ROOM_BYTES);
+    this.#output = new ValueOutput(Math.min(piece.length, PIECE_ROOM_BYTES_MAX) + PIECE_BYTES);
     this.#checksum.update(piece, 0, piece.length);
     return piece;
   }

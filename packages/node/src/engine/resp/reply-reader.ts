@@ -55,6 +55,7 @@ const FRAME_KINDS: Readonly<Record<string, readonly [kind: Frame["kind"], elemen
   ">": ["list", 1],
   "%": ["map", 2],
 };
+const CARRIAGE_RETURN = 0x0d;
 const LINE_FEED = 0x0a;
 const LINE_END_BYTES = 2;
 /** The minimum that an element counts against the limit. */
@@ -105,7 +106,7 @@ export class ReplyReader {
   #readLine(bytes: Buffer, from: number): number {
     // The CR may have been the last byte of the previous piece.
     const isSplit = bytes[from] === LINE_FEED && this.#line.endsWith("\r");
-    const end = isSplit ? from - 1 : bytes.indexOf("\r\n", from, "latin1");
+    const end = isSplit ? from - 1 : lineEnd(bytes, from);
     if (end < 0 && !isSplit) {
       this.#line += bytes.toString("latin1", from);
       return bytes.length;
@@ -174,4 +175,12 @@ export class ReplyReader {
     this.#frames.pop();
     this.#add({ kind: frame.kind, items: frame.items, cutItems: frame.cutItems });
   }
+}
+
+/** Returns the offset of the next CRLF, or -1. Most lines are so short that a loop is faster than a native search. */
+function lineEnd(bytes: Buffer, from: number): number {
+  for (let at = from; at + 1 < bytes.length; at++) {
+    if (bytes[at] === CARRIAGE_RETURN && bytes[at + 1] === LINE_FEED) return at;
+  }
+  return -1;
 }
