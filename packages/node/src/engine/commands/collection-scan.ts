@@ -1,5 +1,5 @@
 /** The shared implementation of HSCAN, SSCAN and ZSCAN. */
-import { ValueType, type EntryRef } from "@ferrite/storage";
+import { ValueType, type ByteRange, type EntryRef } from "@ferrite/storage";
 import { ByteStrings } from "./algorithms/byte-strings.ts";
 import type { KeyContext } from "./command.ts";
 import { matchesWithEffort } from "./effort.ts";
@@ -14,6 +14,9 @@ import { COPY_NS } from "./costs.ts";
 import { FEATURE_LEVEL_MAX } from "../feature-level.ts";
 import { hasRedis8Options } from "../replay/level-rules.ts";
 
+/** Enough for a scan with the default count. */
+const EXPECTED_STRINGS = 32;
+
 export interface ScannedRange {
   /** The hash at which the scan resumes; 0 starts it. */
   readonly cursor: number;
@@ -24,7 +27,7 @@ export interface ScannedRange {
 export type ScanElements = (
   ref: EntryRef,
   range: ScannedRange,
-  add: (name: Uint8Array, value?: Uint8Array) => void,
+  add: (buffer: Buffer, start: number, end: number, value?: ByteRange) => void,
 ) => number;
 
 /** Runs a scan of the collection at argument 1, and writes the reply. */
@@ -37,7 +40,7 @@ export function scanCollection(context: KeyContext, type: ValueType, scan: ScanE
   }
   const ref = findOfTypeToRead(context, 1, type);
   if (ref === OTHER_TYPE) return;
-  const found = new ByteStrings();
+  const found = new ByteStrings(EXPECTED_STRINGS);
   let next = 0;
   if (ref !== 0) {
     const options = parseScanOptions(argv, 3, extraOption(context, type));
@@ -46,12 +49,13 @@ export function scanCollection(context: KeyContext, type: ValueType, scan: ScanE
       return;
     }
     const { count, glob, noValues } = options;
-    next = scan(ref, { cursor: Number(cursor), count }, (name, value) => {
-      if (glob !== null && !matchesWithEffort(budget, glob, name, 0, name.length)) return;
-      const bytes = name.length + (noValues ? 0 : (value?.length ?? 0));
+    next = scan(ref, { cursor: Number(cursor), count }, (buffer, start, end, value) => {
+      if (glob !== null && !matchesWithEffort(budget, glob, buffer, start, end)) return;
+      const hasValue = value !== undefined && !noValues;
+      const bytes = end - start + (hasValue ? value.end - value.start : 0);
       budget?.require(bytes * COPY_NS, bytes * 2);
-      found.add(name, 0, name.length);
-      if (value !== undefined && !noValues) found.add(value, 0, value.length);
+      found.add(buffer, start, end);
+      if (hasValue) found.add(value.buffer, value.start, value.end);
     });
   }
   reply.array(2);

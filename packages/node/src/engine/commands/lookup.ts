@@ -23,10 +23,9 @@ export function findKeyToRead(context: KeyContext, index: number): EntryRef {
   return counted(context, index, findKey(context, index));
 }
 
-/** `findKeyToRead` for a key that is given as latin1 text. */
-export function findNamedToRead(context: KeyContext, name: string): EntryRef {
+/** `findKeyToRead` for a key that is not an argument. */
+export function findNamedToRead(context: KeyContext, key: Buffer): EntryRef {
   const { keyspace, nowMs, lookups } = context;
-  const key = Buffer.from(name, "latin1");
   const ref = keyspace.find(key, 0, key.length, nowMs);
   markUsed(context, ref);
   if (lookups === undefined) return ref;

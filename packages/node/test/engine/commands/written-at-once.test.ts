@@ -35,15 +35,27 @@ it.skipIf(SPILLS_ALL)(
   },
 );
 
-it.skipIf(SPILLS_ALL)("ZRANGESTORE creates the small sorted set that ZADD creates", async () => {
-  const members = fc.uniqueArray(text, { minLength: 1, maxLength: 20 });
-  await fc.assert(
-    fc.property(members, (names) => {
-      const pairs = names.flatMap((name, rank) => [String(rank), name]);
-      const source = ["ZADD", "source", ...pairs];
-      expect(outcomeOf([source, ["ZRANGESTORE", "z", "source", "0", "-1"]])).toEqual(
-        outcomeOf([source, ["ZADD", "z", ...pairs]]),
-      );
-    }),
-  );
-});
+const members = fc.array(
+  fc.oneof(
+    { weight: 60, arbitrary: fc.nat(20_000).map((number) => `m${number}`) },
+    { weight: 1, arbitrary: text },
+  ),
+  { minLength: 1, maxLength: 150, size: "max" },
+);
+
+it.skipIf(SPILLS_ALL).each(["SADD", "ZADD"])(
+  "%s creates the value that single insertions create",
+  async (name) => {
+    await fc.assert(
+      fc.property(members, (names) => {
+        const parts = names.map((member, at) =>
+          name === "SADD" ? [member] : [`${at % 7}`, member],
+        );
+        expect(outcomeOf([[name, "k", ...parts.flat()]])).toEqual(
+          outcomeOf(parts.map((part) => [name, "k", ...part])),
+        );
+      }),
+      { numRuns: 40 },
+    );
+  },
+);

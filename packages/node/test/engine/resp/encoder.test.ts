@@ -216,6 +216,16 @@ test("A whole score is answered as its text is, in both protocols", () => {
   }
 });
 
+test.each([
+  [0.001, "0.001"],
+  [0.000_123_45, "1.2345e-4"],
+  [-9999.123_456_7, "-9999.1234567"],
+  [12_345.123_456, "12345.123456"],
+  [12_345.123_456_7, "1.23451234567e+4"],
+])("The score %d is printed as %s", (score, text) => {
+  expect(formatScore(score)).toBe(text);
+});
+
 test("A chunk that is used again shows each answer at its own length", () => {
   const reply = new RespReply();
   for (const number of [7, 8, 1000, 9]) {

@@ -33,7 +33,7 @@ export class ByteStrings {
     copyBytes(bytes, start, end, this.buffer, at);
     this.count++;
     if (this.count === this.#starts.length) {
-      const more = new Float64Array(this.count * 2);
+      const more = pooledArray(Float64Array, this.count * 2);
       more.set(this.#starts);
       this.#starts = more;
     }

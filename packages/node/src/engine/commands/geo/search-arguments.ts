@@ -54,7 +54,7 @@ export class SearchArguments {
     const refusal =
       this.#readFixed() ??
       this.#readOptions(FIXED_ARGUMENTS[kind]) ??
-      refuseRequest(request, kind, quotedArgument(this.#argv, 0));
+      refuseRequest(request, kind, () => quotedArgument(this.#argv, 0));
     return refusal ?? request;
   }
 

@@ -61,7 +61,7 @@ export function emptyRequest(): SearchRequest {
 export function refuseRequest(
   request: SearchRequest,
   kind: SearchKind,
-  commandName: string,
+  commandName: () => string,
 ): string | null {
   const { withDistance, withHash, withPosition } = request;
   if (request.target !== 0 && (withDistance || withHash || withPosition)) {
@@ -70,10 +70,10 @@ export function refuseRequest(
   }
   const isSearch = kind === "search" || kind === "searchstore";
   if (isSearch && request.centerIs === "nothing") {
-    return `ERR exactly one of FROMMEMBER or FROMLONLAT can be specified for ${commandName}`;
+    return `ERR exactly one of FROMMEMBER or FROMLONLAT can be specified for ${commandName()}`;
   }
   if (isSearch && request.size === null) {
-    return `ERR exactly one of BYRADIUS and BYBOX can be specified for ${commandName}`;
+    return `ERR exactly one of BYRADIUS and BYBOX can be specified for ${commandName()}`;
   }
   const isUnlimited = request.takesAny && request.count === 0;
   return isUnlimited ? "ERR the ANY argument requires COUNT argument" : null;

@@ -123,11 +123,8 @@ export const hscan: ReadCommand = read("hscan", "hash", {
     scanCollection(context, ValueType.Hash, (ref, range, add) => {
       hashes.open(ref, context.nowMs);
       return hashes.scan(range.cursor, range.count, () => {
-        const { buffer } = hashes;
-        add(
-          buffer.subarray(hashes.fieldStart, hashes.fieldEnd),
-          buffer.subarray(hashes.valueStart, hashes.valueEnd),
-        );
+        const { buffer, fieldStart, fieldEnd, valueStart, valueEnd } = hashes;
+        add(buffer, fieldStart, fieldEnd, { buffer, start: valueStart, end: valueEnd });
       });
     });
   },

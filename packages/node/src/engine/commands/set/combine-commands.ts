@@ -64,7 +64,9 @@ function storeMembers(
 
 function addEach({ keyspace, nowMs }: WriteContext, key: ByteRange, members: MemberList): void {
   keyspace.sets.edit(key, 0, nowMs);
-  for (let place = 0; place < members.count; place++) keyspace.sets.add(members.seek(place));
+  for (let place = keyspace.sets.addFirst(members); place < members.count; place++) {
+    keyspace.sets.add(members.seek(place));
+  }
 }
 
 /** SUNION key [key ...] */

@@ -108,7 +108,7 @@ export const sscan: ReadCommand = read("sscan", "set", {
   run(context) {
     scanCollection(context, ValueType.Set, (ref, { cursor, count }, add) => {
       const set = context.keyspace.sets.open(ref);
-      return set.scan(cursor, count, () => add(set.buffer.subarray(set.start, set.end)));
+      return set.scan(cursor, count, () => add(set.buffer, set.start, set.end));
     });
   },
 });

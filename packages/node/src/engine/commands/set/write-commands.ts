@@ -6,6 +6,7 @@ import { arg, KEY, keyAt, multiple, optional, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { popCost, SEEK_NS, seekCost } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
+import { FIRST_MEMBERS_MIN, firstMembers } from "../first-members.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { drawRanks, randomRank } from "../random-ranks.ts";
@@ -27,7 +28,11 @@ export const sadd: WriteCommand = write("sadd", "set", {
     if (!openSetToWrite(context, 1)) return;
     const { argv, keyspace, reply } = context;
     let added = 0;
-    for (let index = 2; index < argv.count; index++) {
+    if (keyspace.sets.isMissing && argv.count - 2 >= FIRST_MEMBERS_MIN) {
+      const most = keyspace.limits.setPackedEntriesMax;
+      added = keyspace.sets.addFirst(firstMembers(context, { first: 2, step: 1 }, most));
+    }
+    for (let index = 2 + added; index < argv.count; index++) {
       if (keyspace.sets.add(member.set(argv, index))) added++;
     }
     if (added > 0) context.changed(1, KeyEvent.Set, "sadd");

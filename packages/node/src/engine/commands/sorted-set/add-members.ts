@@ -4,6 +4,7 @@ import type { WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { parseDouble } from "../arguments/double.ts";
 import { NOT_A_FLOAT, SYNTAX_ERROR } from "../error-texts.ts";
+import { FIRST_MEMBERS_MIN, firstMembers } from "../first-members.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 
 export interface AddOptions {
@@ -68,14 +69,20 @@ export function putMembers(
   const { sortedSets } = keyspace;
   let ref = findOfType(context, 1, ValueType.SortedSet);
   if (ref === OTHER_TYPE) return;
+  let added = 0;
   if (ref === 0 && !options.onlyThere) {
     const key = { buffer: argv.buffer, start: argv.starts[1], end: argv.ends[1] };
-    ref = sortedSets.make(key, nowMs);
+    if (scores.length >= FIRST_MEMBERS_MIN) {
+      const most = keyspace.limits.sortedSetPackedEntriesMax;
+      const members = firstMembers(context, { scores, first, step }, most);
+      ref = sortedSets.pack(key, members, nowMs);
+      if (ref !== 0) added = members.count;
+    }
+    if (ref === 0) ref = sortedSets.make(key, nowMs);
   }
-  let added = 0;
   let changed = 0;
   let result: number | null = null;
-  for (let at = 0; at < scores.length && ref !== 0; at++) {
+  for (let at = added; at < scores.length && ref !== 0; at++) {
     const member = first + at * step;
     const old = sortedSets.find(ref, argv.buffer, argv.starts[member], argv.ends[member]);
     const score = scoreAfter(options, old, scores[at]);

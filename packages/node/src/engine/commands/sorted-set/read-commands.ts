@@ -1,5 +1,6 @@
 /** The commands that read the members of a sorted set, their scores and their ranks. */
 import { ValueType, type EntryRef } from "@ferrite/storage";
+import { integerRange, textRange } from "../arguments/argument-range.ts";
 import { formatDouble, formatScore } from "../../resp/double.ts";
 import { INT64_MAX } from "../arguments/integer.ts";
 import { scanCollection } from "../collection-scan.ts";
@@ -144,7 +145,12 @@ export const zscan: ReadCommand = read("zscan", "sorted-set", {
       const packedText = context.olderRedis?.hasLongDoubles ? olderPackedScore : formatScore;
       const textOf = sortedSets.isPacked(ref) ? packedText : formatDouble;
       return sortedSets.scan(ref, cursor, count, (buffer, start, end, score) =>
-        add(buffer.subarray(start, end), Buffer.from(textOf(score))),
+        add(
+          buffer,
+          start,
+          end,
+          Number.isSafeInteger(score) ? integerRange(score) : textRange(textOf(score)),
+        ),
       );
     });
   },

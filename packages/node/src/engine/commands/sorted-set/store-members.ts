@@ -16,7 +16,7 @@ export function storeMembers(
   const key = { buffer: argv.buffer, start: argv.starts[index], end: argv.ends[index] };
   if (members.count > 0) {
     const { sortedSets } = keyspace;
-    if (!sortedSets.build(key, members, nowMs) && !sortedSets.pack(key, members, nowMs))
+    if (!sortedSets.build(key, members, nowMs) && sortedSets.pack(key, members, nowMs) === 0)
       addEach(context, key, members);
     context.changed(index, KeyEvent.SortedSet, event);
   } else if (keyspace.remove(key.buffer, key.start, key.end, nowMs)) {

@@ -1,4 +1,5 @@
 /** Sets. `open` returns a reader, and `edit` selects the set that `add` and `delete` modify. set-layout.ts describes the encodings. */
+import { NARROW_CONTENT_BYTES_MAX } from "../../entries/entry-layout.ts";
 import type { ByteRange, EntryRef } from "../../entries/ports.ts";
 import { PageTree } from "../../pages/page-tree.ts";
 import {
@@ -102,6 +103,33 @@ export class Sets {
   /** The name that OBJECT ENCODING reports. */
   encodingName(ref: EntryRef): string {
     return layoutOf(this.#entries.encoding(ref)) === "integers" ? "intset" : "hashtable";
+  }
+
+  /**
+   * Replaces the value of the key being edited with the leading members that `add` would pack, and returns their number. The caller adds
+   * the rest.
+   */
+  addFirst(members: MemberList): number {
+    const { limits, live } = this.#entries;
+    const most = Math.min(members.count, limits.setPackedEntriesMax);
+    let count = 0;
+    let bytes = 0;
+    for (; count < most; count += 1) {
+      const { buffer, start, end } = members.seek(count);
+      if (count === 0 && this.#integer.read(buffer, start, end)) break;
+      if (end - start > limits.setPackedValueBytesMax) break;
+      // Scripts are charged for each write to a longer value, so those writes must not be merged.
+      if (bytes + stringBytes(members) > NARROW_CONTENT_BYTES_MAX) break;
+      bytes += stringBytes(members);
+    }
+    if (count === 0) return 0;
+    this.#ref = this.#entries.make(this.#key, PACKED_SET, bytes, this.#nowMs);
+    this.#layout = "packed";
+    const { entries } = live.store;
+    for (let place = 0, at = entries.valueStart(this.#ref); place < count; place += 1) {
+      at = writeString(entries.valueBuffer(this.#ref), at, members.seek(place));
+    }
+    return count;
   }
 
   /** Returns true if the member is new. */

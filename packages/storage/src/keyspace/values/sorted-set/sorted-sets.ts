@@ -50,18 +50,18 @@ export class SortedSets {
     return true;
   }
 
-  /** Like `build`, for members that fit the packed encoding. There must be at least one. */
-  pack(key: ByteRange, members: MemberList, nowMs: number): boolean {
+  /** Replaces the key's value with a packed set. Returns 0 without a change if there are no members, or if they do not fit. */
+  pack(key: ByteRange, members: MemberList, nowMs: number): EntryRef {
     const { limits, live } = this.#entries;
-    if (members.count > limits.sortedSetPackedEntriesMax) return false;
+    if (members.count === 0 || members.count > limits.sortedSetPackedEntriesMax) return 0;
     let bytes = 0;
     for (let place = 0; place < members.count; place += 1) {
       const { start, end } = members.seek(place);
-      if (end - start > limits.sortedSetPackedValueBytesMax) return false;
+      if (end - start > limits.sortedSetPackedValueBytesMax) return 0;
       bytes += prefixBytes(SCORE_BYTES + end - start) + SCORE_BYTES + end - start;
     }
     // Scripts are charged for each write to a longer value, so those writes must not be merged.
-    if (bytes > NARROW_CONTENT_BYTES_MAX) return false;
+    if (bytes > NARROW_CONTENT_BYTES_MAX) return 0;
     const ref = this.#entries.make(key, PACKED_TYPE_BYTE, bytes, nowMs);
     const { entries } = live.store;
     members.sortByScore();
@@ -69,7 +69,7 @@ export class SortedSets {
       const { score, buffer, start, end } = members.seek(place);
       at = writeString(entries.valueBuffer(ref), at, this.#member.set(score, buffer, start, end));
     }
-    return true;
+    return ref;
   }
 
   isPacked(ref: EntryRef): boolean {
@@ -133,6 +133,7 @@ export class SortedSets {
 
   /** Counts the members with a lower score or, with `isBehind`, a lower or equal score. */
   rankOfScore(ref: EntryRef, score: number, isBehind: boolean): number {
+    if (score === (isBehind ? Infinity : -Infinity)) return isBehind ? this.length(ref) : 0;
     return this.#rankOf(ref, this.#member.setBound(score, isBehind));
   }
 

@@ -110,10 +110,13 @@ export class StreamRange {
 
   #readOffsets(): void {
     const { entry } = this;
-    this.#offsets.length = 0;
+    const offsets = this.#offsets;
+    offsets.length = 0;
     this.#rows.openRow(this.#rank, entry);
-    while (entry.next()) {
-      if (!entry.isDeleted && entry.id.compare(this.#to) <= 0) this.#offsets.push(entry.offset);
+    entry.collectOffsets(offsets);
+    for (; offsets.length > 0; offsets.pop()) {
+      entry.standAt(offsets.at(-1)!);
+      if (entry.id.compare(this.#to) <= 0) break;
     }
   }
 

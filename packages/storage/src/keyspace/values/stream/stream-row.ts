@@ -122,6 +122,14 @@ export class RowReader {
     this.#standBefore(at);
   }
 
+  /** Skips the rest of the row without decoding it, and appends the offsets of the entries that are not deleted. */
+  collectOffsets(offsets: number[]): void {
+    for (let at = this.#behind(); at < this.#end; at = this.#behindEntry(at)) {
+      if (this.buffer[at] < HEAD_DELETED_MIN) offsets.push(at - this.#start);
+    }
+    this.#standBefore(this.#end);
+  }
+
   /** Reads the entry at this offset. */
   standAt(offset: number): void {
     this.#read(this.#start + offset);

@@ -67,11 +67,10 @@ export const zrangestore: WriteCommand = write("zrangestore", "sorted-set", {
     }
     const ref = findOfTypeToRead(context, 2, ValueType.SortedSet);
     if (ref === OTHER_TYPE) return;
-    const members = keyspace.sets.memberList();
-    if (ref !== 0) {
-      const { walk } = walkRange(keyspace, ref, request);
-      while (walk.next()) members.add(walk, walk.score);
-    }
+    const { walk, count } =
+      ref === 0 ? { walk: null, count: 0 } : walkRange(keyspace, ref, request);
+    const members = keyspace.sets.memberList(count);
+    while (walk?.next()) members.add(walk, walk.score);
     storeMembers(context, 1, "zrangestore", members);
   },
 });
