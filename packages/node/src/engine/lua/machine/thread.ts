@@ -10,7 +10,13 @@ import {
 } from "../values/function.ts";
 import { meter, spendBytes, spendWork } from "../values/meter.ts";
 import type { Prototype } from "../values/prototype.ts";
-import { LuaObject, type LuaTypeName, type LuaValue, type Tracer } from "../values/value.ts";
+import {
+  LuaObject,
+  valueList,
+  type LuaTypeName,
+  type LuaValue,
+  type Tracer,
+} from "../values/value.ts";
 
 /** An active call. The object is reused by the next call at the same depth. */
 export interface Frame {
@@ -44,7 +50,7 @@ const THREAD_BYTES = 500;
 
 /** The stack of a script, or of a coroutine in it. */
 export class LuaThread extends LuaObject {
-  readonly stack: LuaValue[] = [];
+  readonly stack: LuaValue[] = valueList();
   readonly frames: Frame[] = [createFrame()];
   /** The index of the current frame. Frame 0 is a placeholder. */
   depth = 0;
@@ -122,9 +128,13 @@ export class LuaThread extends LuaObject {
   /** Creates a closure inside `outer`, whose registers begin at `base`. */
   closure(prototype: Prototype, outer: LuaFunction, base: number): LuaFunction {
     const { openCount } = this;
-    const upvalues = prototype.captures.map((source) =>
-      source < 0 ? outer.upvalues[~source] : this.#share(base + source),
-    );
+    const { captures } = prototype;
+    // oxlint-disable-next-line unicorn/no-new-array -- see `nils`
+    const upvalues = new Array<Upvalue>(captures.length);
+    for (let at = 0; at < captures.length; at++) {
+      const source = captures[at];
+      upvalues[at] = source < 0 ? outer.upvalues[~source] : this.#share(base + source);
+    }
     if (meter.countsClosures) {
       const shared = this.openCount - openCount;
       spendBytes(CLOSURE_BYTES + upvalues.length * PLACE_BYTES + shared * UPVALUE_BYTES);
@@ -134,11 +144,16 @@ export class LuaThread extends LuaObject {
 
   #share(index: number): Upvalue {
     const open = this.#open;
-    let at = open.length;
-    while (at > 0 && open[at - 1].index >= index) at--;
+    let at = 0;
+    for (let end = open.length; at < end;) {
+      const middle = (at + end) >>> 1;
+      if (open[middle].index < index) at = middle + 1;
+      else end = middle;
+    }
     if (at < open.length && open[at].index === index) return open[at];
     const upvalue = new Upvalue(this.stack, index, this);
-    open.splice(at, 0, upvalue);
+    for (let to = open.push(upvalue) - 1; to > at; to--) open[to] = open[to - 1];
+    open[at] = upvalue;
     return upvalue;
   }
 

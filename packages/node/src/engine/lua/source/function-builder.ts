@@ -1,6 +1,6 @@
 import { hashString } from "../values/string-hash.ts";
 import type { LocalName, Prototype } from "../values/prototype.ts";
-import type { LuaValue } from "../values/value.ts";
+import { valueList, type LuaValue } from "../values/value.ts";
 import type { Lexer } from "./lexer.ts";
 import { Op } from "./opcodes.ts";
 
@@ -37,7 +37,7 @@ export class FunctionBuilder {
   readonly #chunkName: string;
   readonly #lineDefined: number;
   readonly #lines: number[] = [];
-  readonly #constants: LuaValue[] = [];
+  readonly #constants = valueList();
   readonly #constantIndexes = new Map<LuaValue, number>();
   readonly #captures: number[] = [];
   readonly #upvalueNames: string[] = [];
@@ -68,7 +68,9 @@ export class FunctionBuilder {
       code: Int32Array.from(this.code),
       lines: Int32Array.from(this.#lines),
       constants: this.#constants,
-      hashes: this.#constants.map((value) => (typeof value === "string" ? hashString(value) : 0)),
+      hashes: Int32Array.from(this.#constants, (value) =>
+        typeof value === "string" ? hashString(value) : 0,
+      ),
       prototypes: this.prototypes,
       captures: this.#captures,
       upvalueNames: this.#upvalueNames,
@@ -118,7 +120,7 @@ export class FunctionBuilder {
     const known = this.#constantIndexes.get(value);
     if (known !== undefined) return known;
     this.#constantIndexes.set(value, this.#constants.length);
-    return this.#constants.push(value) - 1;
+    return this.#constants.push(typeof value === "string" ? interned(value) : value) - 1;
   }
 
   constantAt(index: number): LuaValue {
@@ -202,4 +204,11 @@ export class FunctionBuilder {
     const who = this.#lineDefined === 0 ? "main function" : `function at line ${this.#lineDefined}`;
     this.#lexer.failWithout(`${who} has more than ${limit} ${what}`);
   }
+}
+
+const INTERNED_LENGTH_MAX = 64;
+
+/** V8 keeps one copy of each property name, and compares two such strings by address. */
+function interned(text: string): string {
+  return text.length > INTERNED_LENGTH_MAX ? text : Object.keys({ __proto__: null, [text]: 0 })[0];
 }

@@ -40,7 +40,7 @@ export interface Meter {
   countsWork: boolean;
 }
 
-export const meter: Meter = {
+const state: Meter = {
   budget: null,
   stepsLeft: UNLIMITED,
   workLeft: UNLIMITED,
@@ -52,28 +52,31 @@ export const meter: Meter = {
   countsWork: false,
 };
 
+/** The functions below use `state`, because V8 treats only a binding that is not exported as a constant. */
+export const meter: Meter = state;
+
 /** Nothing is metered outside scripts. */
 export function stopMeter(): void {
-  meter.budget?.stopped();
-  meter.budget = null;
-  meter.collects = false;
-  meter.stepsLeft = UNLIMITED;
-  meter.countsWork = false;
-  meter.bytesLeft = UNLIMITED;
-  meter.stringBytesMax = UNLIMITED;
+  state.budget?.stopped();
+  state.budget = null;
+  state.collects = false;
+  state.stepsLeft = UNLIMITED;
+  state.countsWork = false;
+  state.bytesLeft = UNLIMITED;
+  state.stringBytesMax = UNLIMITED;
 }
 
 export function spendSteps(count: number): void {
-  meter.stepsLeft -= count;
-  if (meter.stepsLeft < 0) throw limitError("interpreter steps");
-  if (meter.budget !== null) spendWork(count);
+  state.stepsLeft -= count;
+  if (state.stepsLeft < 0) throw limitError("interpreter steps");
+  if (state.budget !== null) spendWork(count);
 }
 
 export function spendWork(count: number): void {
-  if (!meter.countsWork) return;
-  meter.workLeft -= count;
-  if (meter.workLeft >= 0) return;
-  if (meter.budget !== null) throw meter.budget.outOfWork();
+  if (!state.countsWork) return;
+  state.workLeft -= count;
+  if (state.workLeft >= 0) return;
+  if (state.budget !== null) throw state.budget.outOfWork();
   spendSteps(Infinity);
 }
 
@@ -82,41 +85,41 @@ const FREE_TEXT_BYTES = 1024;
 
 /** Call before creating a text that steps do not pay for, such as an error message. */
 export function spendText(length: number): void {
-  if (!meter.countsWork || length <= FREE_TEXT_BYTES) return spendUnderBudget(0, length);
+  if (!state.countsWork || length <= FREE_TEXT_BYTES) return spendUnderBudget(0, length);
   checkLength(length);
   spendExactBytes(length);
   // Where garbage is refunded, memory does not bound the number of such texts.
-  if (meter.collects) spendWork(length >>> 3);
+  if (state.collects) spendWork(length >>> 3);
 }
 
 /** For an object of this nominal size. Under a budget, allocating and collecting it is work too. */
 export function spendBytes(count: number): void {
-  if (meter.budget === null) spendExactBytes(count);
+  if (state.budget === null) spendExactBytes(count);
   else spendUnderBudget(count >>> 3, count * HEAP_FACTOR);
 }
 
 export function spendExactBytes(count: number): void {
   if (count === Infinity) throw limitError("lua-memory-limit");
-  meter.bytesLeft -= count;
-  if (meter.bytesLeft < 0) reclaim(count);
+  state.bytesLeft -= count;
+  if (state.bytesLeft < 0) reclaim(count);
 }
 
 function reclaim(count: number): void {
   const { budget } = meter;
   if (budget === null) throw limitError("lua-memory-limit");
-  if (!meter.collects || !budget.reclaim(count)) throw budget.outOfMemory();
+  if (!state.collects || !budget.reclaim(count)) throw budget.outOfMemory();
 }
 
 /** For costs that old log entries did not pay, because their few steps kept them small. */
 export function spendUnderBudget(work: number, bytes: number): void {
-  if (meter.budget === null) return;
+  if (state.budget === null) return;
   spendExactBytes(bytes);
   spendWork(work);
 }
 
 /** Checks the length of a string that grows piece by piece. */
 export function checkLength(length: number): void {
-  if (length > meter.stringBytesMax) spendBytes(Infinity);
+  if (length > state.stringBytesMax) spendBytes(Infinity);
 }
 
 /** Call before copying a string of this length. A step pays for 64 bytes. */
@@ -135,7 +138,7 @@ const SHORT_BYTES_MAX = 256 * 1024;
 export function spendJoin(length: number): void {
   checkLength(length);
   if (length > SHORT_BYTES_MAX) spendExactBytes(length);
-  else if (meter.budget === null) spendExactBytes(ENTRY_BYTES + (length >>> 2));
+  else if (state.budget === null) spendExactBytes(ENTRY_BYTES + (length >>> 2));
   else spendUnderBudget(length >>> 6, PIECE_BYTES + length - (length >>> 2));
   spendSteps(1 + (length >>> 8));
 }
@@ -147,9 +150,13 @@ export function spendPieces(count: number): void {
   spendUnderBudget(count, count * PIECE_BYTES);
 }
 
+/** For replacing one character or word of a text. */
+export function spendMatch(): void {
+  spendUnderBudget(6, PIECE_BYTES);
+}
+
 /** Call before replacing the matches of a global pattern. */
 export function spendMatches(text: string, pattern: RegExp): void {
-  if (meter.budget === null) return;
-  for (const matches = text.matchAll(pattern); matches.next().done !== true;)
-    spendUnderBudget(6, PIECE_BYTES);
+  if (state.budget === null) return;
+  for (const matches = text.matchAll(pattern); matches.next().done !== true;) spendMatch();
 }

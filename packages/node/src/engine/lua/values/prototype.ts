@@ -16,7 +16,7 @@ export interface Prototype {
   readonly lines: Int32Array;
   readonly constants: readonly LuaValue[];
   /** The hash of each string constant; 0 for other constants. */
-  readonly hashes: readonly number[];
+  readonly hashes: Int32Array;
   readonly prototypes: readonly Prototype[];
   /** The source of each upvalue: a register of the enclosing function, or `~n` for that function's upvalue n. */
   readonly captures: readonly number[];

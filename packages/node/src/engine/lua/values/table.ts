@@ -3,28 +3,26 @@
  * free slots from the end. The layout decides the order of `pairs` and the result of `#` for an array with holes, so it
  * is followed exactly to match Redis on every node.
  */
+import { bitsFor, chooseArraySize, countElements, countIndex } from "./array-size.ts";
 import { ENTRY_BYTES, spendBytes, spendSteps, spendWork } from "./meter.ts";
 import { hashString } from "./string-hash.ts";
-import { LuaObject, type LuaTypeName, type LuaValue, type Tracer } from "./value.ts";
+import { LuaObject, nils, type LuaTypeName, type LuaValue, type Tracer } from "./value.ts";
 
 /** A hash entry takes three elements: key, value, and the index of the next entry in its chain or -1. */
 const ENTRY = 3;
 const TABLE_BYTES = 100;
 /** The shared empty hash part. It is never written. */
-const NO_ENTRIES: LuaValue[] = [undefined, undefined, -1];
+const NO_ENTRIES = freeEntries(1);
 /** The cost of the rehash that the first insert into an empty table triggers. */
 const EMPTY_REHASH_STEPS = 2;
-const NO_ELEMENTS: LuaValue[] = [];
+const NO_ELEMENTS = nils(0);
 /** Chain entries that can be traversed free of charge. */
 const FREE_PASSES = 16;
 /** Empty slots that can be skipped, and key bytes that can be compared, free of charge. */
 const FREE_SKIPPED_SLOTS = 64;
 const FREE_KEY_BYTES = 256;
-const ARRAY_BITS_MAX = 26;
 const MAX_INT = 2 ** 31 - 1;
 
-/** Scratch space for a rehash: the number of keys in (2^(n-1), 2^n]. */
-const keyCounts = new Int32Array(ARRAY_BITS_MAX + 1);
 const double = new Float64Array(1);
 const doubleWords = new Uint32Array(double.buffer);
 
@@ -149,6 +147,15 @@ export class LuaTable extends LuaObject {
       else known = middle;
     }
     return known;
+  }
+
+  /** The number of keys that have a value. It charges nothing. */
+  countEntries(): number {
+    const entries = this.#entries;
+    let count = 0;
+    for (const value of this.#array) if (value !== undefined) count++;
+    for (let at = 1; at < entries.length; at += ENTRY) if (entries[at] !== undefined) count++;
+    return count;
   }
 
   /** Grows the array part to at least `size`. */
@@ -302,8 +309,7 @@ export class LuaTable extends LuaObject {
   /** Resizes both parts to fit one more key. */
   #rehash(extra: LuaValue): void {
     spendSteps((this.#mask + 1) * 2 + (this.#array.length >>> 2));
-    keyCounts.fill(0);
-    let indexes = this.#countArray();
+    let indexes = countElements(this.#array);
     let total = indexes + 1;
     const entries = this.#entries;
     for (let at = 0; at < entries.length; at += ENTRY) {
@@ -314,15 +320,6 @@ export class LuaTable extends LuaObject {
     indexes += countIndex(extra);
     const { size, count } = chooseArraySize(indexes);
     this.#resize(size, total - count);
-  }
-
-  #countArray(): number {
-    const array = this.#array;
-    let count = 0;
-    for (let at = 0; at < array.length; at++) {
-      if (array[at] !== undefined) count += countIndex(at + 1);
-    }
-    return count;
   }
 
   #resize(arraySize: number, hashSize: number): void {
@@ -344,10 +341,10 @@ export class LuaTable extends LuaObject {
 
   #growArray(size: number): void {
     spendBytes((size - this.#array.length) * 8);
-    // The first `push` would allocate 17 elements, and KEYS usually has one.
-    if (this.#array === NO_ELEMENTS) this.#array = [undefined];
     const array = this.#array;
-    while (array.length < size) array.push(undefined);
+    const grown = nils(size);
+    for (let at = 0; at < array.length; at++) grown[at] = array[at];
+    this.#array = grown;
   }
 
   #replaceEntries(count: number): void {
@@ -360,8 +357,7 @@ export class LuaTable extends LuaObject {
     }
     const size = 1 << bitsFor(count);
     spendBytes(size * ENTRY_BYTES);
-    const entries: LuaValue[] = [undefined, undefined, -1];
-    for (let made = 1; made < size; made++) entries.push(undefined, undefined, -1);
+    const entries = freeEntries(size);
     this.#entries = entries;
     this.#mask = size - 1;
     this.#lastFree = entries.length;
@@ -406,7 +402,9 @@ function haveSameFields(
 }
 
 function areEqual(one: LuaValue[], other: LuaValue[]): boolean {
-  return one.length === other.length && one.every((value, at) => Object.is(value, other[at]));
+  if (one.length !== other.length) return false;
+  for (let at = 0; at < one.length; at++) if (!Object.is(one[at], other[at])) return false;
+  return true;
 }
 
 function fieldsOf(array: LuaValue[], entries: LuaValue[]): Map<LuaValue, LuaValue> {
@@ -427,30 +425,8 @@ function spendKey(key: string, comparisons: number): void {
   if (key.length > FREE_KEY_BYTES) spendWork(comparisons * (key.length >>> 8));
 }
 
-function bitsFor(count: number): number {
-  return 32 - Math.clz32(count - 1);
-}
-
-/** Returns 1, and counts the key, if it could be in an array part. */
-function countIndex(key: LuaValue): number {
-  if (typeof key !== "number" || key <= 0 || (key | 0) !== key) return 0;
-  if (key > 2 ** ARRAY_BITS_MAX) return 0;
-  keyCounts[bitsFor(key)]++;
-  return 1;
-}
-
-/** The largest power of two that would be more than half full, and the number of keys that it would hold. */
-function chooseArraySize(indexes: number): { size: number; count: number } {
-  let size = 0;
-  let count = 0;
-  let seen = 0;
-  for (let bits = 0, limit = 1; limit / 2 < indexes; bits++, limit *= 2) {
-    seen += keyCounts[bits];
-    if (keyCounts[bits] > 0 && seen > limit / 2) {
-      size = limit;
-      count = seen;
-    }
-    if (seen === indexes) break;
-  }
-  return { size, count };
+function freeEntries(count: number): LuaValue[] {
+  const entries = nils(count * ENTRY);
+  for (let at = 2; at < entries.length; at += ENTRY) entries[at] = -1;
+  return entries;
 }

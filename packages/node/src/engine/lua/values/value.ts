@@ -1,6 +1,26 @@
 /** Lua values are JavaScript primitives where possible. Strings are byte strings. */
 export type LuaValue = undefined | boolean | number | string | LuaObject;
 
+/**
+ * An empty array for values. V8 would store `[]` as doubles while it has only numbers and `undefined`. Code that sees several
+ * representations is slower, and converting one is slow too.
+ */
+export function valueList(): LuaValue[] {
+  const values = [""];
+  values.pop();
+  return values;
+}
+
+/** Like `valueList`, with `count` nils. They are holes, which `every`, `map` and `forEach` skip. */
+export function nils(count: number): LuaValue[] {
+  // oxlint-disable-next-line unicorn/no-new-array -- only with `new` does V8 remember the representation
+  const values = new Array<LuaValue>(count);
+  values[0] = "";
+  if (count === 0) values.pop();
+  else values[0] = undefined;
+  return values;
+}
+
 export type LuaTypeName =
   | "nil"
   | "boolean"
