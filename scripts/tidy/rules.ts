@@ -15,10 +15,7 @@ export const FILE_LINES_MAX = 500;
 export const BLOB_SIZE_BYTES_MAX = 300_000;
 
 /** Files that may exceed the line limit, each with its reason. Remove a file once it is short enough. */
-export const longFiles: Readonly<Record<string, string>> = {
-  "packages/node/src/engine/lua/machine/interpreter.ts":
-    "one loop carries out all instructions: calls between them would cost more than they do",
-};
+export const longFiles: Readonly<Record<string, string>> = {};
 
 const isCode = (path: string): boolean => /\.(ts|mts|mjs)$/.test(path);
 const isText = (path: string): boolean => /\.(ts|mts|mjs|md|json|yaml|yml|sh)$/.test(path);

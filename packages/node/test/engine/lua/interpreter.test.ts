@@ -61,8 +61,11 @@ test("powers, sines and their like are the nearest doubles", () => {
 });
 
 test("numbers of instructions in the interpreter are those of the table", () => {
-  const file = new URL("../../../src/engine/lua/machine/interpreter.ts", import.meta.url);
-  const source = readFileSync(fileURLToPath(file), "utf8");
+  const source = ["interpreter", "instructions"]
+    .map((name) => new URL(`../../../src/engine/lua/machine/${name}.ts`, import.meta.url))
+    .map((file) => readFileSync(fileURLToPath(file), "utf8"))
+    .join("");
   const cases = [...source.matchAll(/case (\d+):(?: \{)?\s*\/\/ (\w+)/g)];
-  expect(Object.fromEntries(cases.map(([, number, name]) => [name, Number(number)]))).toEqual(Op);
+  const found = new Set(cases.map(([, number, name]) => `${name} ${number}`));
+  expect(found).toEqual(new Set(Object.entries(Op).map((entry) => entry.join(" "))));
 });

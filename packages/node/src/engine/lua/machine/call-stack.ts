@@ -133,6 +133,15 @@ export abstract class CallStack implements CallHost {
     return frame;
   }
 
+  /** For a tail call: reuses the current frame for the compiled function at `at`. */
+  reenter(thread: LuaThread, frame: Frame, at: number, count: number): void {
+    const { stack } = thread;
+    thread.close(frame.base);
+    for (let index = 0; index <= count; index++) stack[frame.at + index] = stack[at + index];
+    this.arrange(thread, frame, frame.at, count);
+    frame.tailCalls++;
+  }
+
   /** Sets the parameters to their arguments or nil. Extra arguments for `...` stay below the registers. */
   arrange(thread: LuaThread, frame: Frame, at: number, count: number): void {
     const { stack } = thread;

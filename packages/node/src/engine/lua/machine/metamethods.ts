@@ -14,7 +14,7 @@ const CHAIN_WORK = 8;
 const INDEX_HASH = hashString("__index");
 const NEWINDEX_HASH = hashString("__newindex");
 
-export type ArithmeticEvent = "__add" | "__sub" | "__mul" | "__div" | "__mod" | "__pow" | "__unm";
+type ArithmeticEvent = "__add" | "__sub" | "__mul" | "__div" | "__mod" | "__pow" | "__unm";
 
 /** The slow paths of instructions: metamethods, string coercion and errors. */
 export abstract class Metamethods extends CallStack {
