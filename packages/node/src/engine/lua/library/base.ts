@@ -22,7 +22,7 @@ import {
   spendPieces,
 } from "../values/meter.ts";
 import { LuaTable } from "../values/table.ts";
-import { NULL_POINTER, typeNameOf, type LuaValue } from "../values/value.ts";
+import { nils, NULL_POINTER, typeNameOf, type LuaValue } from "../values/value.ts";
 import { compiledBytes, trackChunk } from "../values/prototype.ts";
 
 /** The base of the fake addresses that `tostring` shows, chosen to resemble those in Redis. */
@@ -148,7 +148,9 @@ export function baseFunctions(machine: Interpreter): Readonly<Record<string, Nat
       const count = to - from + 1;
       if (count + call.count > STACK_VALUES_MAX) call.fail("too many results to unpack");
       spendSteps(count);
-      return Array.from({ length: count }, (_, index) => table.get(from + index));
+      const values = nils(count);
+      for (let index = 0; index < count; index++) values[index] = table.get(from + index);
+      return values;
     },
   };
 }

@@ -1,18 +1,18 @@
 /** Converts between numbers and big-endian byte strings. */
-const view = new DataView(new ArrayBuffer(8));
+const bytes = new Uint8Array(8);
+const view = new DataView(bytes.buffer);
 
 /** NaN has the sign that 0/0 produces on x86. */
 const NOT_A_NUMBER = "\xff\xf8\0\0\0\0\0\0";
 const SHORT_NOT_A_NUMBER = "\xff\xc0\0\0";
 
-function viewBytes(count: number): string {
-  let text = "";
-  for (let at = 0; at < count; at++) text += String.fromCharCode(view.getUint8(at));
-  return text;
+/** The four bytes of the view from `at`. */
+function viewWord(at: number): string {
+  return String.fromCharCode(bytes[at], bytes[at + 1], bytes[at + 2], bytes[at + 3]);
 }
 
 function fillView(text: string, start: number, count: number): void {
-  for (let at = 0; at < count; at++) view.setUint8(at, text.charCodeAt(start + at));
+  for (let at = 0; at < count; at++) bytes[at] = text.charCodeAt(start + at);
 }
 
 export function integerBytes(value: bigint, count: number): string {
@@ -34,13 +34,13 @@ export function readInteger(text: string, start: number, count: number): bigint 
 export function doubleBytes(value: number): string {
   if (Number.isNaN(value)) return NOT_A_NUMBER;
   view.setFloat64(0, value);
-  return viewBytes(8);
+  return viewWord(0) + viewWord(4);
 }
 
 export function floatBytes(value: number): string {
   if (Number.isNaN(value)) return SHORT_NOT_A_NUMBER;
   view.setFloat32(0, value);
-  return viewBytes(4);
+  return viewWord(0);
 }
 
 export function readDouble(text: string, start: number): number {

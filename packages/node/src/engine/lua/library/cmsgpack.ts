@@ -3,8 +3,9 @@ import { STACK_VALUES_MAX } from "../values/limits.ts";
 import { checkLength, spendSteps, spendString, spendPieces } from "../values/meter.ts";
 import { LuaTable } from "../values/table.ts";
 import type { LuaValue } from "../values/value.ts";
-import { doubleBytes, floatBytes, integerBytes } from "./byte-order.ts";
+import { doubleBytes, floatBytes } from "./byte-order.ts";
 import { MessageReader } from "./message-reader.ts";
+import { StringBuilder } from "./string-builder.ts";
 
 /** Tables nested deeper are encoded as nil. */
 const DEPTH_MAX = 16;
@@ -13,10 +14,10 @@ const INTEGER_LIMIT = 2 ** 63;
 const functions: Readonly<Record<string, NativeFunction>> = {
   pack: (call) => {
     if (call.count === 0) call.failArgument(0, "MessagePack pack needs input.");
-    let packed = "";
-    for (let index = 1; index <= call.count; index++) packed += encode(call, call.get(index), 0);
+    const packed = new StringBuilder();
+    for (let index = 1; index <= call.count; index++) encode(packed, call.get(index), 0);
     spendString(packed.length);
-    return packed;
+    return packed.finish();
   },
   unpack: (call) => decode(call, 0, 0),
   unpack_one: (call) => decode(call, 1, call.optionalInteger(2, 0)),
@@ -37,31 +38,36 @@ export function cmsgpackTable(): LuaTable {
   return table;
 }
 
-function encode(call: LuaCall, value: LuaValue, depth: number): string {
+function encode(packed: StringBuilder, value: LuaValue, depth: number): void {
   spendSteps(1);
   spendPieces(2);
-  if (typeof value === "string") return encodeString(value);
-  if (typeof value === "number") return encodeNumber(value);
-  if (typeof value === "boolean") return value ? "\xc3" : "\xc2";
-  if (!(value instanceof LuaTable) || depth === DEPTH_MAX) return "\xc0";
-  let packed: string;
-  if (isArray(value)) {
-    const { length } = value;
-    packed = header(length, 0x90, 0xdc);
-    for (let index = 1; index <= length; index++) {
-      packed += encode(call, call.index(value, index), depth + 1);
-      checkLength(packed.length);
-    }
-    return packed;
+  if (typeof value === "string") encodeString(packed, value);
+  else if (typeof value === "number") encodeNumber(packed, value);
+  else if (typeof value === "boolean") packed.byte(value ? 0xc3 : 0xc2);
+  else if (!(value instanceof LuaTable) || depth === DEPTH_MAX) packed.byte(0xc0);
+  else if (isArray(value)) encodeArray(packed, value, depth + 1);
+  else encodeMap(packed, value, depth + 1);
+}
+
+/** No element is nil, so `__index` never applies. */
+function encodeArray(packed: StringBuilder, table: LuaTable, depth: number): void {
+  const { length } = table;
+  const start = packed.length;
+  encodeHeader(packed, length, 0x90, 0xdc);
+  for (let index = 1; index <= length; index++) {
+    encode(packed, table.get(index), depth);
+    checkLength(packed.length - start);
   }
-  let count = 0;
-  packed = "";
-  for (let at = value.entryFrom(0); at >= 0; at = value.entryAfter(at)) {
-    count++;
-    packed += encode(call, value.keyAt(at), depth + 1) + encode(call, value.valueAt(at), depth + 1);
-    checkLength(packed.length);
+}
+
+function encodeMap(packed: StringBuilder, table: LuaTable, depth: number): void {
+  encodeHeader(packed, table.countEntries(), 0x80, 0xde);
+  const start = packed.length;
+  for (let at = table.entryFrom(0); at >= 0; at = table.entryAfter(at)) {
+    encode(packed, table.keyAt(at), depth);
+    encode(packed, table.valueAt(at), depth);
+    checkLength(packed.length - start);
   }
-  return header(count, 0x80, 0xde) + packed;
 }
 
 /** Whether the keys are exactly 1 to n. */
@@ -78,37 +84,47 @@ function isArray(table: LuaTable): boolean {
   return largest === count;
 }
 
-function header(count: number, short: number, long: number): string {
-  if (count <= 15) return String.fromCharCode(short | count);
-  return count <= 0xff_ff
-    ? String.fromCharCode(long) + integerBytes(BigInt(count), 2)
-    : String.fromCharCode(long + 1) + integerBytes(BigInt(count), 4);
+function encodeHeader(packed: StringBuilder, count: number, short: number, long: number): void {
+  if (count <= 15) packed.byte(short | count);
+  else if (count <= 0xff_ff) encodeSized(packed, long, count, 2);
+  else encodeSized(packed, long + 1, count, 4);
 }
 
-function encodeString(text: string): string {
-  spendString(text.length);
+function encodeString(packed: StringBuilder, text: string): void {
   const { length } = text;
-  if (length < 32) return String.fromCharCode(0xa0 | length) + text;
-  if (length <= 0xff) return `\xd9${String.fromCharCode(length)}${text}`;
-  return length <= 0xff_ff
-    ? `\xda${integerBytes(BigInt(length), 2)}${text}`
-    : `\xdb${integerBytes(BigInt(length), 4)}${text}`;
+  spendString(length);
+  if (length < 32) packed.byte(0xa0 | length);
+  else encodeShortest(packed, 0xd9, length, length);
+  packed.text(text);
 }
 
-function encodeNumber(value: number): string {
-  const fits = value >= -INTEGER_LIMIT && value < INTEGER_LIMIT;
-  if (fits && Number.isInteger(value)) return encodeInteger(BigInt(value));
-  return Math.fround(value) === value ? `\xca${floatBytes(value)}` : `\xcb${doubleBytes(value)}`;
-}
-
-function encodeInteger(value: bigint): string {
-  if (value >= -32n && value <= 127n) return integerBytes(value, 1);
-  const first = value >= 0n ? 0xcc : 0xd0;
+function encodeNumber(packed: StringBuilder, value: number): void {
+  if (!Number.isInteger(value) || value < -INTEGER_LIMIT || value >= INTEGER_LIMIT) {
+    const isFloat = Math.fround(value) === value;
+    packed.byte(isFloat ? 0xca : 0xcb);
+    packed.text(isFloat ? floatBytes(value) : doubleBytes(value));
+  } else if (value > 127) encodeShortest(packed, 0xcc, value, value);
   // A negative number needs one more bit for its sign.
-  const magnitude = value >= 0n ? value : 2n * -(value + 1n);
-  let size = 0;
-  while (size < 3 && magnitude >> BigInt(8 << size) !== 0n) size++;
-  return String.fromCharCode(first + size) + integerBytes(value, 1 << size);
+  else if (value < -32) encodeShortest(packed, 0xd0, value, -2 * (value + 1));
+  else packed.byte(value);
+}
+
+/** Uses the first of the types from `kind`, of 1, 2, 4 and 8 bytes, that can hold `magnitude`. */
+function encodeShortest(
+  packed: StringBuilder,
+  kind: number,
+  value: number,
+  magnitude: number,
+): void {
+  const rank = magnitude <= 0xff ? 0 : magnitude <= 0xff_ff ? 1 : magnitude < 2 ** 32 ? 2 : 3;
+  encodeSized(packed, kind + rank, value, 1 << rank);
+}
+
+/** Writes a type byte and a big-endian integer of `size` bytes. */
+function encodeSized(packed: StringBuilder, kind: number, value: number, size: number): void {
+  packed.byte(kind);
+  const high = Math.floor(value / 2 ** 32);
+  for (let at = size - 1; at >= 0; at--) packed.byte((at < 4 ? value : high) >> (8 * (at & 3)));
 }
 
 /** As `%d` prints it. */

@@ -1,21 +1,28 @@
-import { parseNumber } from "../numbers/parse-number.ts";
+import { parseNumber, parsePlain } from "../numbers/parse-number.ts";
+import { classesOf, DIGIT, LETTER } from "../values/character-classes.ts";
 import type { LuaCall } from "../values/function.ts";
 import { spendSteps, spendString, spendPieces } from "../values/meter.ts";
 import { LuaTable } from "../values/table.ts";
 import { NULL_POINTER, type LuaValue } from "../values/value.ts";
 import { ARRAY_FIELD, JSON_DEPTH_MAX, type JsonSettings } from "./json-settings.ts";
 
-/** Token names for error messages, by first character. */
-const SYMBOLS: Readonly<Record<string, string>> = {
-  "{": "T_OBJ_BEGIN",
-  "}": "T_OBJ_END",
-  "[": "T_ARR_BEGIN",
-  "]": "T_ARR_END",
-  ",": "T_COMMA",
-  ":": "T_COLON",
-};
-const BLANKS = " \t\n\r";
-const WORDS = "fiInNt+-0123456789";
+const QUOTE = 0x22;
+const MINUS = 0x2d;
+const POINT = 0x2e;
+const BACKSLASH = 0x5c;
+/** The tokens of one character, by its code, with their names in error messages. */
+const SYMBOLS: readonly (string | undefined)[] = Array.from(
+  { length: 128 },
+  (_, code) =>
+    ({
+      "{": "T_OBJ_BEGIN",
+      "}": "T_OBJ_END",
+      "[": "T_ARR_BEGIN",
+      "]": "T_ARR_END",
+      ",": "T_COMMA",
+      ":": "T_COLON",
+    })[String.fromCharCode(code)],
+);
 const ESCAPES: Readonly<Record<string, string>> = {
   '"': '"',
   "\\": "\\",
@@ -124,8 +131,8 @@ export class JsonDecoder {
     }
     this.#next();
     if (this.#token !== "T_ARR_END") {
-      for (let index = 1; ; index++) {
-        table.set(index, this.#read());
+      for (let count = 0; ; count++) {
+        table.append(count, this.#read());
         this.#next();
         if (this.#token === "T_ARR_END") break;
         if (this.#token !== "T_COMMA") this.#refuse("comma or array end");
@@ -136,18 +143,22 @@ export class JsonDecoder {
     return table;
   }
 
+  /** The code of a character, or 0 after the end. */
+  #codeAt(at: number): number {
+    return at < this.#text.length ? this.#text.charCodeAt(at) : 0;
+  }
+
   #next(): void {
-    const text = this.#text;
-    while (this.#at < text.length && BLANKS.includes(text[this.#at])) this.#at++;
+    let code = this.#codeAt(this.#at);
+    while (isBlank(code)) code = this.#codeAt(++this.#at);
     this.#tokenStart = this.#at;
-    const character = text[this.#at] ?? "\0";
-    if (character === "\0") this.#token = "T_END";
-    else if (character === '"') this.#readString();
-    else if (character in SYMBOLS) {
-      this.#token = SYMBOLS[character];
+    const symbol = code < SYMBOLS.length ? SYMBOLS[code] : undefined;
+    if (symbol !== undefined) {
+      this.#token = symbol;
       this.#at++;
-    } else if (!WORDS.includes(character)) this.#token = "invalid token";
-    else if (character === "-" || (character >= "0" && character <= "9")) {
+    } else if (code === QUOTE) this.#readString();
+    else if (code === 0) this.#token = "T_END";
+    else if (code === MINUS || (classesOf[code] & DIGIT) !== 0) {
       const isInvalid = !this.#settings.decodesInvalidNumbers && this.#find(INVALID_NUMBER) !== "";
       if (isInvalid) this.#token = "invalid number";
       else this.#readNumber();
@@ -174,10 +185,18 @@ export class JsonDecoder {
   }
 
   #readNumber(): void {
-    const found = this.#find(NUMBER);
-    this.#at += found.length;
-    this.#token = found === "" ? "invalid number" : "T_NUMBER";
-    this.#value = parseNumber(found);
+    const start = this.#at;
+    let end = start + 1;
+    while (continuesNumber(this.#codeAt(end))) end++;
+    let value = parsePlain(this.#text, start, end);
+    if (value === undefined) {
+      const found = this.#find(NUMBER);
+      end = start + found.length;
+      value = parseNumber(found);
+    }
+    this.#at = end;
+    this.#token = end === start ? "invalid number" : "T_NUMBER";
+    this.#value = value;
   }
 
   #fail(reason: string): void {
@@ -191,16 +210,15 @@ export class JsonDecoder {
     let value = "";
     let start = this.#at;
     for (;;) {
-      const character = text[this.#at] ?? "\0";
-      if (character === "\0") {
+      let at = start;
+      let code = this.#codeAt(at);
+      while (code !== QUOTE && code !== BACKSLASH && code !== 0) code = this.#codeAt(++at);
+      this.#at = at;
+      if (code === 0) {
         this.#fail("unexpected end of string");
         return;
       }
-      if (character === '"') break;
-      if (character !== "\\") {
-        this.#at++;
-        continue;
-      }
+      if (code === QUOTE) break;
       value += text.slice(start, this.#at);
       const escaped = text[this.#at + 1] ?? "\0";
       const piece = escaped === "u" ? this.#unicodeEscape() : ESCAPES[escaped];
@@ -242,6 +260,14 @@ export class JsonDecoder {
     const digits = this.#text.slice(at + 2, at + 6);
     return HEXADECIMAL.test(digits) ? Number.parseInt(digits, 16) : undefined;
   }
+}
+
+function isBlank(code: number): boolean {
+  return code === 0x20 || code === 0x09 || code === 0x0a || code === 0x0d;
+}
+
+function continuesNumber(code: number): boolean {
+  return code === POINT || (classesOf[code] & (DIGIT | LETTER)) !== 0;
 }
 
 /** Returns a byte string. */

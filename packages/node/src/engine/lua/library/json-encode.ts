@@ -3,53 +3,64 @@ import type { LuaCall } from "../values/function.ts";
 import {
   checkLength,
   meter,
+  spendMatch,
+  spendPieces,
   spendSteps,
   spendString,
-  spendPieces,
-  spendMatches,
 } from "../values/meter.ts";
 import { LuaTable } from "../values/table.ts";
 import { NULL_POINTER, typeNameOf, type LuaValue } from "../values/value.ts";
 import { ARRAY_FIELD, JSON_DEPTH_MAX, type JsonSettings } from "./json-settings.ts";
+import { StringBuilder } from "./string-builder.ts";
 
-/** ASCII control characters. */
-const CONTROLS = /[^ -~\u0080-\u00FF]/g;
-const TO_ESCAPE = /["\\/]|[^ -~\u0080-\u00FF]/;
+const QUOTE = 0x22;
+const COMMA = 0x2c;
+const SLASH = 0x2f;
+const COLON = 0x3a;
+const OPEN_ARRAY = 0x5b;
+const BACKSLASH = 0x5c;
+const CLOSE_ARRAY = 0x5d;
+const OPEN_OBJECT = 0x7b;
+const CLOSE_OBJECT = 0x7d;
 /** The cost of escaping one control character. */
 const ESCAPE_STEPS = 10;
+/** The letter after the backslash. */
 const SHORT_ESCAPES: Readonly<Record<string, string>> = {
-  "\b": String.raw`\b`,
-  "\t": String.raw`\t`,
-  "\n": String.raw`\n`,
-  "\f": String.raw`\f`,
-  "\r": String.raw`\r`,
+  "\b": "b",
+  "\t": "t",
+  "\n": "n",
+  "\f": "f",
+  "\r": "r",
 };
-const ALL_TO_ESCAPE = new RegExp(TO_ESCAPE, "g");
 const DEFAULT_PRECISION = 14;
 
 /** Tables whose keys are all positive integers become arrays. Others become objects, in the order of `pairs`. */
 export function encodeJson(call: LuaCall, settings: JsonSettings, value: LuaValue): string {
-  const text = new JsonEncoder(call, settings).encode(value, 0);
-  spendString(text.length);
-  return text;
+  const json = new StringBuilder();
+  new JsonEncoder(call, settings, json).encode(value, 0);
+  spendString(json.length);
+  return json.finish();
 }
 
 class JsonEncoder {
   readonly #call: LuaCall;
   readonly #settings: JsonSettings;
+  readonly #json: StringBuilder;
 
-  constructor(call: LuaCall, settings: JsonSettings) {
+  constructor(call: LuaCall, settings: JsonSettings, json: StringBuilder) {
     this.#call = call;
     this.#settings = settings;
+    this.#json = json;
   }
 
-  encode(value: LuaValue, depth: number): string {
+  encode(value: LuaValue, depth: number): void {
+    const json = this.#json;
     spendSteps(1);
     spendPieces(2);
-    if (typeof value === "string") return quote(value);
-    if (typeof value === "number") return this.#number(value);
-    if (typeof value === "boolean") return String(value);
-    if (value === undefined || value === NULL_POINTER) return "null";
+    if (typeof value === "string") return quote(json, value);
+    if (typeof value === "number") return json.text(this.#number(value));
+    if (typeof value === "boolean") return json.text(value ? "true" : "false");
+    if (value === undefined || value === NULL_POINTER) return json.text("null");
     if (!(value instanceof LuaTable)) return this.#refuse(value, "type not supported");
     const inner = depth + 1;
     if (inner > Math.min(this.#settings.encodeDepthMax, JSON_DEPTH_MAX)) {
@@ -58,26 +69,31 @@ class JsonEncoder {
     const mark = this.#settings.knowsArrayMetatable && value.metatable?.get(ARRAY_FIELD);
     const isMarked = mark !== undefined && mark !== false;
     const length = isMarked ? value.length : this.#arrayLength(value);
-    let text = "";
+    const start = json.length + 1;
     if (isMarked || length > 0) {
+      json.byte(OPEN_ARRAY);
       for (let index = 1; index <= length; index++) {
-        text += (index > 1 ? "," : "") + this.encode(value.get(index), inner);
-        checkLength(text.length);
+        if (index > 1) json.byte(COMMA);
+        this.encode(value.get(index), inner);
+        checkLength(json.length - start);
       }
-      return `[${text}]`;
+      return json.byte(CLOSE_ARRAY);
     }
+    json.byte(OPEN_OBJECT);
     for (let at = value.entryFrom(0); at >= 0; at = value.entryAfter(at)) {
-      const comma = text === "" ? "" : ",";
-      text += `${comma + this.#key(value.keyAt(at))}:${this.encode(value.valueAt(at), inner)}`;
-      checkLength(text.length);
+      if (json.length > start) json.byte(COMMA);
+      this.#key(value.keyAt(at));
+      json.byte(COLON);
+      this.encode(value.valueAt(at), inner);
+      checkLength(json.length - start);
     }
-    return `{${text}}`;
+    json.byte(CLOSE_OBJECT);
   }
 
-  #key(key: LuaValue): string {
-    if (typeof key === "string") return quote(key);
-    if (typeof key === "number") return `"${this.#number(key)}"`;
-    return this.#refuse(key, "table key must be a number or string");
+  #key(key: LuaValue): void {
+    if (typeof key === "string") quote(this.#json, key);
+    else if (typeof key === "number") this.#json.text(`"${this.#number(key)}"`);
+    else this.#refuse(key, "table key must be a number or string");
   }
 
   #number(value: number): string {
@@ -115,20 +131,27 @@ class JsonEncoder {
   }
 }
 
-function quote(text: string): string {
-  spendString(text.length);
-  if (!TO_ESCAPE.test(text)) return `"${text}"`;
-  // Fails early: the charge below would exceed the limit only after seconds of work.
-  if (text.length >>> 1 > meter.stepsLeft) spendSteps(Infinity);
-  spendMatches(text, ALL_TO_ESCAPE);
-  let escaped = text.replaceAll("\\", String.raw`\\`);
-  escaped = escaped.replaceAll('"', String.raw`\"`).replaceAll("/", String.raw`\/`);
-  let count = 0;
-  escaped = escaped.replace(CONTROLS, (character) => {
-    count++;
-    const code = character.charCodeAt(0).toString(16).padStart(4, "0");
-    return SHORT_ESCAPES[character] ?? String.raw`\u${code}`;
-  });
-  spendSteps((text.length >>> 1) + count * ESCAPE_STEPS);
-  return `"${escaped}"`;
+function quote(json: StringBuilder, text: string): void {
+  const { length } = text;
+  spendString(length);
+  json.byte(QUOTE);
+  let hasEscapes = false;
+  let controls = 0;
+  for (let at = 0; at < length; at++) {
+    const code = text.charCodeAt(at);
+    const isControl = code < 0x20 || code === 0x7f || code > 0xff;
+    if (isControl || code === QUOTE || code === BACKSLASH || code === SLASH) {
+      // Fails early if the charge after the loop is certain to exceed the limit.
+      if (length >>> 1 > meter.stepsLeft) spendSteps(Infinity);
+      spendMatch();
+      hasEscapes = true;
+      json.byte(BACKSLASH);
+    }
+    if (isControl) {
+      controls++;
+      json.text(SHORT_ESCAPES[text[at]] ?? `u${code.toString(16).padStart(4, "0")}`);
+    } else json.byte(code);
+  }
+  if (hasEscapes) spendSteps((length >>> 1) + controls * ESCAPE_STEPS);
+  json.byte(QUOTE);
 }

@@ -2,7 +2,7 @@ import type { LuaCall } from "../values/function.ts";
 import { spendSteps, spendString } from "../values/meter.ts";
 import { LuaTable } from "../values/table.ts";
 import type { LuaValue } from "../values/value.ts";
-import { readDouble, readFloat, readInteger } from "./byte-order.ts";
+import { readDouble, readFloat } from "./byte-order.ts";
 
 /** Maximum nesting. Redis fails at a few thousand levels, when its stack runs out. */
 const DEPTH_MAX = 1000;
@@ -36,7 +36,7 @@ export class MessageReader {
     if (kind < 0xa0) return this.#array(this.#skip(1, kind & 0xf));
     // Containers bypass `#readLong`, which would add a stack frame per level.
     if (kind < 0xdc) return this.#readLong(kind);
-    const length = Number(this.#integer(kind % 2 === 0 ? 2 : 4));
+    const length = this.#integer(kind % 2 === 0 ? 2 : 4, false);
     return kind < 0xde ? this.#array(length) : this.#map(length);
   }
 
@@ -57,18 +57,16 @@ export class MessageReader {
       case 0xcd:
       case 0xce:
       case 0xcf:
-        return Number(BigInt.asIntN(64, this.#integer(1 << (kind - 0xcc))));
+        return this.#integer(1 << (kind - 0xcc), kind === 0xcf);
       case 0xd0:
       case 0xd1:
       case 0xd2:
-      case 0xd3: {
-        const size = 1 << (kind - 0xd0);
-        return Number(BigInt.asIntN(8 * size, this.#integer(size)));
-      }
+      case 0xd3:
+        return this.#integer(1 << (kind - 0xd0), true);
       case 0xd9:
       case 0xda:
       case 0xdb:
-        return this.#string(0, Number(this.#integer(1 << (kind - 0xd9))));
+        return this.#string(0, this.#integer(1 << (kind - 0xd9), false));
       default:
         return this.#call.fail("Bad data format in input.");
     }
@@ -84,10 +82,21 @@ export class MessageReader {
   }
 
   /** Reads the integer after the type byte. */
-  #integer(size: number): bigint {
+  #integer(size: number, isSigned: boolean): number {
     this.#need(1 + size);
-    const value = readInteger(this.#text, this.at + 1, size);
-    this.at += 1 + size;
+    const start = this.at + 1;
+    this.at = start + size;
+    // Both halves are exact, so their sum is rounded once.
+    if (size === 8) return this.#word(start, 4) * 2 ** 32 + (this.#word(start + 4, 4) >>> 0);
+    const value = this.#word(start, size);
+    const unusedBits = 32 - 8 * size;
+    return isSigned ? (value << unusedBits) >> unusedBits : value >>> 0;
+  }
+
+  /** Up to four big-endian bytes as a signed 32-bit integer. */
+  #word(start: number, size: number): number {
+    let value = 0;
+    for (let at = start; at < start + size; at++) value = (value << 8) | this.#text.charCodeAt(at);
     return value;
   }
 

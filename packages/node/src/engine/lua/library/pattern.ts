@@ -9,9 +9,10 @@ import {
   SPACE,
   UPPER,
 } from "../values/character-classes.ts";
+import type { LuaCall } from "../values/function.ts";
 import { CAPTURES_MAX, PATTERN_DEPTH_MAX } from "../values/limits.ts";
 import { spendSteps, spendWork, spendUnderBudget, ENTRY_BYTES } from "../values/meter.ts";
-import type { LuaValue } from "../values/value.ts";
+import { nils, type LuaValue } from "../values/value.ts";
 
 const ESCAPE = 37;
 const OPEN_CAPTURE = 40;
@@ -42,31 +43,37 @@ const CLASSES: Readonly<Record<string, number>> = {
   w: LETTER | DIGIT,
   x: HEXADECIMAL,
 };
+/** The same by character code, for both cases. */
+const CLASSES_BY_CODE = Uint8Array.from(
+  { length: 256 },
+  (_, code) => CLASSES[String.fromCharCode(code).toLowerCase()] ?? 0,
+);
+const CASE_BIT = 32;
+const SMALL_Z = 122;
 
 /**
- * Matches a Lua 5.1 pattern against one text. As in Lua, a pattern ends at its first zero byte. `fail` raises an error
- * in the calling library function.
+ * Matches a Lua 5.1 pattern against one text. As in Lua, a pattern ends at its first zero byte.
  */
 export class PatternMatcher {
   readonly text: string;
   /** The number of captures of the last match. */
   captureCount = 0;
   readonly #pattern: string;
-  readonly #fail: (message: string) => never;
+  readonly #call: LuaCall;
   readonly #starts: number[] = [];
   readonly #lengths: number[] = [];
   #depth = 0;
 
-  constructor(text: string, pattern: string, fail: (message: string) => never) {
+  constructor(call: LuaCall, text: string, pattern: string) {
     this.text = text;
     spendWork(pattern.length >>> 8);
     const end = pattern.indexOf("\0");
     this.#pattern = end < 0 ? pattern : pattern.slice(0, end);
-    this.#fail = fail;
+    this.#call = call;
   }
 
   get isAnchored(): boolean {
-    return this.#pattern.charCodeAt(0) === CARET;
+    return this.#codeAt(0) === CARET;
   }
 
   /** The end of a match at `start`, or -1. `patternStart` skips an anchor. */
@@ -81,22 +88,29 @@ export class PatternMatcher {
     spendUnderBudget(1, ENTRY_BYTES);
     if (index >= this.captureCount) {
       if (index === 0) return this.text.slice(start, end);
-      this.#fail("invalid capture index");
+      this.#call.fail("invalid capture index");
     }
     const length = this.#lengths[index];
-    if (length === UNFINISHED) this.#fail("unfinished capture");
+    if (length === UNFINISHED) this.#call.fail("unfinished capture");
     const from = this.#starts[index];
     return length === POSITION ? from + 1 : this.text.slice(from, from + length);
   }
 
   captures(start: number, end: number, hasWhole: boolean): LuaValue[] {
     const count = this.captureCount === 0 && hasWhole ? 1 : this.captureCount;
-    return Array.from({ length: count }, (_, index) => this.capture(index, start, end));
+    const values = nils(count);
+    for (let index = 0; index < count; index++) values[index] = this.capture(index, start, end);
+    return values;
+  }
+
+  /** The code of a character of the pattern, or 0 after its end. */
+  #codeAt(p: number): number {
+    return p < this.#pattern.length ? this.#pattern.charCodeAt(p) : 0;
   }
 
   #match(start: number, patternStart: number): number {
     this.#depth++;
-    if (this.#depth > PATTERN_DEPTH_MAX) this.#fail("pattern too complex");
+    if (this.#depth > PATTERN_DEPTH_MAX) this.#call.fail("pattern too complex");
     const end = this.#matchItems(start, patternStart);
     this.#depth--;
     return end;
@@ -108,8 +122,8 @@ export class PatternMatcher {
     let p = patternStart;
     while (p < pattern.length) {
       spendSteps(1);
-      const code = pattern.charCodeAt(p);
-      const next = pattern.charCodeAt(p + 1);
+      const code = this.#codeAt(p);
+      const next = this.#codeAt(p + 1);
       if (code === OPEN_CAPTURE) {
         return next === CLOSE_CAPTURE
           ? this.#openCapture(at, p + 2, POSITION)
@@ -125,7 +139,7 @@ export class PatternMatcher {
         continue;
       }
       const itemEnd = this.#itemEnd(p);
-      const suffix = pattern.charCodeAt(itemEnd);
+      const suffix = this.#codeAt(itemEnd);
       if (suffix === STAR) return this.#matchMost(at, p, itemEnd);
       if (suffix === MINUS) return this.#matchLeast(at, p, itemEnd);
       const isOne = this.#matchesOne(at, p, itemEnd);
@@ -148,7 +162,7 @@ export class PatternMatcher {
     if (kind === 98) return this.#matchBalanced(at, p + 2);
     if (kind !== 102) return this.#matchCapture(at, kind);
     const set = p + 2;
-    if (this.#pattern.charCodeAt(set) !== OPEN_SET) this.#fail("missing '[' after '%f' in pattern");
+    if (this.#codeAt(set) !== OPEN_SET) this.#call.fail("missing '[' after '%f' in pattern");
     const last = this.#itemEnd(set) - 1;
     const before = at === 0 ? 0 : this.text.charCodeAt(at - 1);
     const behind = at < this.text.length ? this.text.charCodeAt(at) : 0;
@@ -159,19 +173,19 @@ export class PatternMatcher {
   #itemEnd(start: number): number {
     const pattern = this.#pattern;
     let p = start + 1;
-    const code = pattern.charCodeAt(start);
+    const code = this.#codeAt(start);
     if (code === ESCAPE) {
-      if (p >= pattern.length) this.#fail("malformed pattern (ends with '%')");
+      if (p >= pattern.length) this.#call.fail("malformed pattern (ends with '%')");
       return p + 1;
     }
     if (code !== OPEN_SET) return p;
-    if (pattern.charCodeAt(p) === CARET) p++;
+    if (this.#codeAt(p) === CARET) p++;
     do {
-      if (p >= pattern.length) this.#fail("malformed pattern (missing ']')");
-      const isEscape = pattern.charCodeAt(p) === ESCAPE;
+      if (p >= pattern.length) this.#call.fail("malformed pattern (missing ']')");
+      const isEscape = this.#codeAt(p) === ESCAPE;
       p++;
       if (isEscape && p < pattern.length) p++;
-    } while (pattern.charCodeAt(p) !== CLOSE_SET);
+    } while (this.#codeAt(p) !== CLOSE_SET);
     spendWork((p - start) >>> 1);
     return p + 1;
   }
@@ -179,24 +193,23 @@ export class PatternMatcher {
   #matchesOne(at: number, p: number, itemEnd: number): boolean {
     if (at >= this.text.length) return false;
     const code = this.text.charCodeAt(at);
-    const item = this.#pattern.charCodeAt(p);
+    const item = this.#codeAt(p);
     if (item === POINT) return true;
-    if (item === ESCAPE) return isInClass(code, this.#pattern[p + 1]);
+    if (item === ESCAPE) return isInClass(code, this.#codeAt(p + 1));
     return item === OPEN_SET ? this.#isInSet(code, p, itemEnd - 1) : item === code;
   }
 
   /** The set begins with `[` at `start` and ends with `]` at `last`. */
   #isInSet(code: number, start: number, last: number): boolean {
     spendWork((last - start) >>> 1);
-    const pattern = this.#pattern;
-    const isOpposite = pattern.charCodeAt(start + 1) === CARET;
+    const isOpposite = this.#codeAt(start + 1) === CARET;
     for (let p = start + (isOpposite ? 2 : 1); p < last; p++) {
-      const item = pattern.charCodeAt(p);
+      const item = this.#codeAt(p);
       if (item === ESCAPE) {
         p++;
-        if (isInClass(code, pattern[p])) return !isOpposite;
-      } else if (pattern.charCodeAt(p + 1) === MINUS && p + 2 < last) {
-        if (item <= code && code <= pattern.charCodeAt(p + 2)) return !isOpposite;
+        if (isInClass(code, this.#codeAt(p))) return !isOpposite;
+      } else if (this.#codeAt(p + 1) === MINUS && p + 2 < last) {
+        if (item <= code && code <= this.#codeAt(p + 2)) return !isOpposite;
         p += 2;
       } else if (item === code) return !isOpposite;
     }
@@ -205,9 +218,9 @@ export class PatternMatcher {
 
   #matchBalanced(at: number, p: number): number {
     const { text } = this;
-    if (p + 1 >= this.#pattern.length) this.#fail("unbalanced pattern");
-    const opening = this.#pattern.charCodeAt(p);
-    const closing = this.#pattern.charCodeAt(p + 1);
+    if (p + 1 >= this.#pattern.length) this.#call.fail("unbalanced pattern");
+    const opening = this.#codeAt(p);
+    const closing = this.#codeAt(p + 1);
     if (text.charCodeAt(at) !== opening) return -1;
     let depth = 1;
     for (let end = at + 1; end < text.length; end++) {
@@ -245,7 +258,7 @@ export class PatternMatcher {
 
   #openCapture(at: number, p: number, length: number): number {
     const index = this.captureCount;
-    if (index >= CAPTURES_MAX) this.#fail("too many captures");
+    if (index >= CAPTURES_MAX) this.#call.fail("too many captures");
     this.#starts[index] = at;
     this.#lengths[index] = length;
     this.captureCount++;
@@ -257,7 +270,7 @@ export class PatternMatcher {
   #closeCapture(at: number, p: number): number {
     let index = this.captureCount - 1;
     while (index >= 0 && this.#lengths[index] !== UNFINISHED) index--;
-    if (index < 0) this.#fail("invalid pattern capture");
+    if (index < 0) this.#call.fail("invalid pattern capture");
     this.#lengths[index] = at - this.#starts[index];
     const end = this.#match(at, p);
     if (end < 0) this.#lengths[index] = UNFINISHED;
@@ -267,7 +280,7 @@ export class PatternMatcher {
   #matchCapture(at: number, digit: number): number {
     const index = digit - 49;
     if (index < 0 || index >= this.captureCount || this.#lengths[index] === UNFINISHED) {
-      this.#fail("invalid capture index");
+      this.#call.fail("invalid capture index");
     }
     const length = this.#lengths[index];
     const from = this.#starts[index];
@@ -283,11 +296,9 @@ function isDigit(code: number): boolean {
 }
 
 /** An upper-case letter negates its class. Any other character matches itself. */
-function isInClass(code: number, letter: string): boolean {
-  const small = letter.toLowerCase();
-  const isSmall = small === letter;
-  if (small === "z") return (code === 0) === isSmall;
-  const classes = Object.hasOwn(CLASSES, small) ? CLASSES[small] : 0;
-  if (classes === 0) return letter.charCodeAt(0) === code;
-  return ((classesOf[code] & classes) !== 0) === isSmall;
+function isInClass(code: number, letter: number): boolean {
+  const isSmall = (letter & CASE_BIT) !== 0;
+  const classes = CLASSES_BY_CODE[letter];
+  if (classes > 0) return ((classesOf[code] & classes) !== 0) === isSmall;
+  return (letter | CASE_BIT) === SMALL_Z ? (code === 0) === isSmall : letter === code;
 }

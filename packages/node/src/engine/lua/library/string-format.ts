@@ -1,4 +1,6 @@
+import { toInteger } from "../machine/native-call.ts";
 import { formatExponential, formatFixed, formatGeneral } from "../numbers/format-number.ts";
+import { classesOf, DIGIT } from "../values/character-classes.ts";
 import type { LuaCall } from "../values/function.ts";
 import {
   checkLength,
@@ -12,6 +14,11 @@ import {
 /** The cost of `%%`. */
 const ESCAPE_WORK = 24;
 const FLAGS = "-+ #0";
+const PERCENT = 37;
+const POINT = 46;
+const DIGIT_0 = 48;
+/** The most digits of a width or precision. */
+const DIGITS_MAX = 2;
 /** Like Lua, `%s` without a precision copies strings of this length unformatted. */
 const LONG_STRING = 100;
 const INTEGER_LIMIT = 2 ** 63;
@@ -37,7 +44,7 @@ export function format(call: LuaCall): string {
     spendPieces(1);
     result += template.slice(at, next);
     at = next + 1;
-    if (template[at] === "%") {
+    if (codeAt(template, at) === PERCENT) {
       spendWork(ESCAPE_WORK);
       result += "%";
       at++;
@@ -59,27 +66,34 @@ export function format(call: LuaCall): string {
   return result;
 }
 
+/** The code of a character, or 0 after the end. */
+function codeAt(text: string, at: number): number {
+  return at < text.length ? text.charCodeAt(at) : 0;
+}
+
 function readDirective(call: LuaCall, template: string, start: number): Directive {
   let end = start;
-  while (end < template.length && FLAGS.includes(template[end])) end++;
+  // No flag comes after the digit 0 in ASCII.
+  while (codeAt(template, end) <= DIGIT_0 && FLAGS.includes(template[end] ?? "\0")) end++;
   if (end - start > FLAGS.length) call.fail("invalid format (repeated flags)");
   const flags = template.slice(start, end);
-  const digits = (): string => {
-    const found = /^\d{0,2}/.exec(template.slice(end, end + 2))![0];
-    end += found.length;
-    return found;
+  const digits = (): number => {
+    let value = 0;
+    for (let count = 0; (classesOf[codeAt(template, end)] & DIGIT) !== 0; count++) {
+      if (count === DIGITS_MAX) call.fail("invalid format (width or precision too long)");
+      value = value * 10 + template.charCodeAt(end++) - DIGIT_0;
+    }
+    return value;
   };
-  const width = Number(digits());
+  const width = digits();
   let precision = -1;
-  if (template[end] === ".") {
+  if (codeAt(template, end) === POINT) {
     end++;
-    precision = Number(digits());
-  }
-  if (/\d/.test(template[end] ?? "")) {
-    call.fail("invalid format (width or precision too long)");
+    precision = digits();
   }
   return { flags, width, precision, end };
 }
+
 function convert(
   call: LuaCall,
   argument: number,
@@ -144,7 +158,7 @@ function untilZero(text: string): string {
 }
 
 function withSign(text: string, flags: string): string {
-  if (text.startsWith("-")) return text;
+  if (flags === "" || text.startsWith("-")) return text;
   return (flags.includes("+") ? "+" : flags.includes(" ") ? " " : "") + text;
 }
 
@@ -159,9 +173,11 @@ function pad(text: string, directive: Directive, isNumber: boolean): string {
 }
 
 function signed(value: number, directive: Directive): string {
-  const integer = toSigned(value);
-  const digits = withPrecision((integer < 0n ? -integer : integer).toString(), directive.precision);
-  const text = withSign((integer < 0n ? "-" : "") + digits, directive.flags);
+  const integer = toInteger(value);
+  const magnitude = Math.abs(integer);
+  const digits = String(Number.isSafeInteger(magnitude) ? magnitude : BigInt(magnitude));
+  const sign = integer < 0 ? "-" : "";
+  const text = withSign(sign + withPrecision(digits, directive.precision), directive.flags);
   return pad(text, directive, directive.precision < 0);
 }
 
@@ -177,18 +193,15 @@ function unsigned(value: number, base: number, directive: Directive, prefix: str
 
 /** Pads to the minimum digit count. Precision 0 prints 0 as nothing. */
 function withPrecision(digits: string, precision: number): string {
+  if (precision < 0) return digits;
   return precision === 0 && digits === "0" ? "" : digits.padStart(precision, "0");
 }
 
-/** Converts a double to int64 as x86 does. */
-function toSigned(value: number): bigint {
-  if (!(Math.abs(value) < INTEGER_LIMIT)) return -(2n ** 63n);
-  return BigInt(Math.trunc(value));
-}
-
+/** Converts a double to uint64 as x86 does. */
 function toUnsigned(value: number): bigint {
-  if (value < INTEGER_LIMIT || Number.isNaN(value)) return BigInt.asUintN(64, toSigned(value));
-  return BigInt.asUintN(64, toSigned(value - INTEGER_LIMIT) + 2n ** 63n);
+  if (value < INTEGER_LIMIT || Number.isNaN(value))
+    return BigInt.asUintN(64, BigInt(toInteger(value)));
+  return BigInt.asUintN(64, BigInt(toInteger(value - INTEGER_LIMIT)) + 2n ** 63n);
 }
 
 const QUOTED = /["\\\n\r\0]/g;

@@ -14,7 +14,8 @@ import { typeNameOf, type LuaValue } from "../values/value.ts";
 import { describe } from "./base.ts";
 import { PatternMatcher } from "./pattern.ts";
 
-const SPECIAL = /[$^*+?.([%-]/;
+/** Finds a special character before the first zero byte. */
+const SPECIAL = /^[^\0$^*+?.([%-]*[$^*+?.([%-]/;
 const QUICK_WORD_BYTES = 64;
 
 /** The functions of `string` that take a pattern. */
@@ -25,10 +26,6 @@ export const searchFunctions: Readonly<Record<string, NativeFunction>> = {
   match: (call) => find(call, false),
 };
 
-function matcherOf(call: LuaCall, text: string, pattern: string): PatternMatcher {
-  return new PatternMatcher(text, pattern, (message) => call.fail(message));
-}
-
 function find(call: LuaCall, wantsPlace: boolean): LuaValue | readonly LuaValue[] {
   const text = call.string(1);
   const pattern = call.string(2);
@@ -37,13 +34,13 @@ function find(call: LuaCall, wantsPlace: boolean): LuaValue | readonly LuaValue[
   if (wantsPlace) {
     const isPlain = call.get(4) !== undefined && call.get(4) !== false;
     spendWork(pattern.length >>> 4);
-    if (isPlain || !SPECIAL.test(pattern.split("\0", 1)[0])) {
+    if (isPlain || !SPECIAL.test(pattern)) {
       spendSteps(1 + ((text.length - start) >>> 2));
       const at = placeOf(text, pattern, start);
       return at < 0 ? undefined : [at + 1, at + pattern.length];
     }
   }
-  const matcher = matcherOf(call, text, pattern);
+  const matcher = new PatternMatcher(call, text, pattern);
   const { isAnchored } = matcher;
   for (let at = start; at <= text.length; at++) {
     const end = matcher.matchAt(at, isAnchored ? 1 : 0);
@@ -77,7 +74,7 @@ function iterate(call: LuaCall): LuaFunction {
   spendUnderBudget(0, ITERATOR_BYTES);
   return nativeClosure(held, (inner) => {
     const text = held[0];
-    const matcher = matcherOf(inner, text, held[1]);
+    const matcher = new PatternMatcher(inner, text, held[1]);
     for (let at = next; at <= text.length; at++) {
       const end = matcher.matchAt(at, 0);
       spendSteps(1);
@@ -91,11 +88,11 @@ function iterate(call: LuaCall): LuaFunction {
 
 function replace(call: LuaCall): readonly LuaValue[] {
   const text = call.string(1);
-  const matcher = matcherOf(call, text, call.string(2));
+  const matcher = new PatternMatcher(call, text, call.string(2));
   const replacement = call.get(3);
-  const type = typeNameOf(replacement);
   const limit = call.optionalInt32(4, text.length + 1);
-  if (!["number", "string", "function", "table"].includes(type)) {
+  const isText = typeof replacement === "string" || typeof replacement === "number";
+  if (!isText && !(replacement instanceof LuaFunction || replacement instanceof LuaTable)) {
     call.failArgument(3, "string/function/table expected");
   }
   const { isAnchored } = matcher;
@@ -159,7 +156,7 @@ function expand(matcher: PatternMatcher, template: string, start: number, end: n
     at++;
     const escaped = at < template.length ? template[at] : "\0";
     if (escaped === "0") result += matcher.text.slice(start, end);
-    else if (/\d/.test(escaped)) {
+    else if (escaped >= "1" && escaped <= "9") {
       result += describe(matcher.capture(Number(escaped) - 1, start, end));
     } else result += escaped;
   }

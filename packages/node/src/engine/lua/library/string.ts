@@ -1,7 +1,7 @@
 import { NOTHING, type LuaCall, type NativeFunction } from "../values/function.ts";
 import { STACK_VALUES_MAX } from "../values/limits.ts";
 import { spendSteps, spendString, spendPieces, spendMatches } from "../values/meter.ts";
-import type { LuaValue } from "../values/value.ts";
+import { nils, type LuaValue } from "../values/value.ts";
 import { format } from "./string-format.ts";
 import { searchFunctions } from "./string-search.ts";
 
@@ -84,5 +84,7 @@ function bytes(call: LuaCall): readonly LuaValue[] {
   if (count <= 0) return NOTHING;
   if (count + call.count > STACK_VALUES_MAX) call.fail("stack overflow (string slice too long)");
   spendSteps(count * 2);
-  return Array.from({ length: count }, (_, index) => text.charCodeAt(start - 1 + index));
+  const codes = nils(count);
+  for (let index = 0; index < count; index++) codes[index] = text.charCodeAt(start - 1 + index);
+  return codes;
 }

@@ -45,9 +45,7 @@ export function formatGeneral(value: number, precision: number, keepsZeros: bool
 /** C's %f. */
 export function formatFixed(value: number, precision: number, keepsPoint: boolean): string {
   if (!Number.isFinite(value)) return formatInfinite(value);
-  const digits = scaledInteger(Math.abs(value), precision)
-    .toString()
-    .padStart(precision + 1, "0");
+  const digits = scaledDigits(Math.abs(value), precision).padStart(precision + 1, "0");
   const whole = digits.slice(0, digits.length - precision);
   const fraction = digits.slice(digits.length - precision);
   const point = precision > 0 || keepsPoint ? "." : "";
@@ -94,22 +92,27 @@ function withoutZeros(text: string): string {
 const MANTISSA_BITS = 52;
 /** The base cost of scaling; large exponents add to it. */
 const SCALING_WORK = 40;
-const double = new Float64Array(1);
-const doubleBits = new BigUint64Array(double.buffer);
+const double = new DataView(new ArrayBuffer(8));
+/** The powers of ten that are exact doubles. */
+const POWERS_OF_TEN = Array.from({ length: 23 }, (_, exponent) => Number(`1e${exponent}`));
 
 /**
- * `magnitude` * 10^`decimals`, rounded exactly, with ties to even as in C and unlike `toPrecision` and `toFixed`.
+ * The digits of `magnitude` * 10^`decimals`, rounded exactly, with ties to even as in C and unlike `toPrecision` and `toFixed`.
  * `magnitude` must be finite and not negative.
  */
-function scaledInteger(magnitude: number, decimals: number): bigint {
-  double[0] = magnitude;
-  const bits = doubleBits[0];
-  const exponent = Number(bits >> BigInt(MANTISSA_BITS));
-  const fraction = bits & ((1n << BigInt(MANTISSA_BITS)) - 1n);
-  const mantissa = exponent === 0 ? fraction : fraction | (1n << BigInt(MANTISSA_BITS));
+function scaledDigits(magnitude: number, decimals: number): string {
+  double.setFloat64(0, magnitude);
+  const exponent = double.getUint32(0) >>> (MANTISSA_BITS - 32);
   const power = Math.max(exponent, 1) - 1023 - MANTISSA_BITS;
   spendWork(SCALING_WORK + (Math.abs(power) >>> 3));
-  let numerator = mantissa;
+  if (decimals >= 0 && decimals < POWERS_OF_TEN.length) {
+    // Every half below 2^52 is a double, so rounding the product can reach a tie but cannot cross one.
+    const scaled = magnitude * POWERS_OF_TEN[decimals];
+    const rounded = Math.round(scaled);
+    if (scaled < 2 ** MANTISSA_BITS && rounded - scaled !== 0.5) return String(rounded);
+  }
+  const fraction = double.getBigUint64(0) & ((1n << BigInt(MANTISSA_BITS)) - 1n);
+  let numerator = exponent === 0 ? fraction : fraction | (1n << BigInt(MANTISSA_BITS));
   let denominator = 1n;
   if (decimals >= 0) numerator *= 10n ** BigInt(decimals);
   else denominator = 10n ** BigInt(-decimals);
@@ -118,7 +121,7 @@ function scaledInteger(magnitude: number, decimals: number): bigint {
   const quotient = numerator / denominator;
   const twice = (numerator % denominator) * 2n;
   const isUp = twice > denominator || (twice === denominator && (quotient & 1n) === 1n);
-  return isUp ? quotient + 1n : quotient;
+  return String(isUp ? quotient + 1n : quotient);
 }
 
 interface Digits {
@@ -133,7 +136,7 @@ function significantDigits(magnitude: number, count: number): Digits {
   // The shortest form can have an exponent one too high, so start one lower.
   let exponent = Number(magnitude.toExponential().split("e")[1]) - 1;
   for (;;) {
-    const digits = scaledInteger(magnitude, count - 1 - exponent).toString();
+    const digits = scaledDigits(magnitude, count - 1 - exponent);
     if (digits.length <= count) return { digits, exponent };
     exponent++;
   }

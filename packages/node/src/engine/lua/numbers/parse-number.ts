@@ -8,14 +8,17 @@ const INFINITE = /^([+-]?)inf(?:inity)?$/i;
 const NOT_A_NUMBER = /^[+-]?nan(?:\(\w*\))?$/i;
 const BLANKS_BEFORE = /^[ \t\n\v\f\r]+/;
 const BLANKS = " \t\n\v\f\r";
-const PLAIN_DIGITS_MAX = 15;
+/** This many digits are an exact double, and so is the power of ten that divides them. */
+const PLAIN_LENGTH_MAX = 15;
+const MINUS = 45;
+const POINT = 46;
 /** Powers of two up to this exponent, positive or negative, are normal doubles. */
 const EXPONENT_MAX = 1000;
 
 /** Returns undefined if the text is not a number. */
 export function parseNumber(text: string): number | undefined {
-  const plain = parsePlain(text);
-  if (plain >= 0) return plain;
+  const plain = parsePlain(text, 0, text.length);
+  if (plain !== undefined) return plain;
   const zero = text.indexOf("\0");
   let end = zero < 0 ? text.length : zero;
   while (end > 0 && BLANKS.includes(text[end - 1])) end--;
@@ -28,17 +31,24 @@ export function parseNumber(text: string): number | undefined {
   return NOT_A_NUMBER.test(word) ? NaN : undefined;
 }
 
-/** The fast path for plain digits; otherwise returns -1. */
-function parsePlain(text: string): number {
-  const length = text.length;
-  if (length === 0 || length > PLAIN_DIGITS_MAX) return -1;
+/** Parses a short decimal without an exponent, such as -12.5. Returns undefined for any other text. */
+export function parsePlain(text: string, start: number, end: number): number | undefined {
+  if (end === start || end - start > PLAIN_LENGTH_MAX) return undefined;
+  const first = text.charCodeAt(start) === MINUS ? start + 1 : start;
   let value = 0;
-  for (let at = 0; at < length; at++) {
-    const digit = text.charCodeAt(at) - 48;
-    if (digit < 0 || digit > 9) return -1;
-    value = value * 10 + digit;
+  // 0 until the point.
+  let scale = 0;
+  for (let at = first; at < end; at++) {
+    const code = text.charCodeAt(at);
+    if (code >= 48 && code <= 57) {
+      value = value * 10 + (code - 48);
+      scale *= 10;
+    } else if (code === POINT && scale === 0 && at > first) scale = 1;
+    else return undefined;
   }
-  return value;
+  if (scale > 1) value /= scale;
+  if (first === start) return value;
+  return first === end ? undefined : -value;
 }
 
 function parseHexadecimal([, sign, whole = "", fraction = "", exponent = "0"]: RegExpExecArray):
