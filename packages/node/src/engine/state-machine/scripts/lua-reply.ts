@@ -87,7 +87,8 @@ export class LuaReply implements Reply {
   }
 
   bulkText(text: string): void {
-    this.bulk(Buffer.from(text));
+    if (!isAscii(text)) this.bulk(Buffer.from(text));
+    else if (this.#hasRoom(text.length)) this.#put(text);
   }
 
   nullBulk(): void {
@@ -233,6 +234,11 @@ export function errorTable(text: string, isCounted: boolean): LuaTable {
 /** Whether this is a command's error, which the statistics have already counted. */
 export function isCountedError(value: LuaValue): boolean {
   return value instanceof LuaTable && value.get(COUNTED) === true;
+}
+
+function isAscii(text: string): boolean {
+  for (let at = 0; at < text.length; at++) if (text.charCodeAt(at) > 0x7f) return false;
+  return true;
 }
 
 function parseDecimal(text: string): number {

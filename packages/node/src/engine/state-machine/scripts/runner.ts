@@ -38,6 +38,8 @@ const TOO_LARGE = "what the script returns would take more than 512 MiB";
  */
 const RESULT_BYTES_UNCHECKED = 64 * 1024;
 
+const CONVERTED_BYTES = 1024;
+
 /** Identifies the running script for error messages and permission checks. */
 export interface Running {
   /** The hash of a script, the name of a function. */
@@ -120,8 +122,16 @@ export interface ScriptStart {
 /** Arguments `from` to `end` as a list. */
 export function argumentList({ buffer, starts, ends }: Argv, from: number, end: number): LuaTable {
   const list = new LuaTable();
+  // A substring is much cheaper than a conversion, so short arguments are converted together.
+  let converted = "";
+  let offset = 0;
   for (let index = from; index < end; index++) {
-    list.append(index - from, byteString(buffer, starts[index], ends[index]));
+    if (ends[index] > offset + converted.length) {
+      offset = starts[index];
+      const limit = Math.min(offset + CONVERTED_BYTES, ends[end - 1]);
+      converted = byteString(buffer, offset, Math.max(limit, ends[index]));
+    }
+    list.append(index - from, converted.slice(starts[index] - offset, ends[index] - offset));
   }
   return list;
 }
