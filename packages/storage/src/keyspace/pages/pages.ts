@@ -93,9 +93,10 @@ export class Pages {
 
   /** `find` for a page that is about to be searched, and is probably not in the CPU cache. */
   fetch(id: number): EntryRef {
-    const ref = this.find(id);
-    this.fetched = this.live.store.entries.arena.fetch(ref) & 0xff;
-    return ref;
+    const { entries, index } = this.live.store;
+    // `find` waits for the page's header, so the other cache lines are requested first.
+    this.fetched = entries.arena.fetch(index.recentOfNumber(id | 0) || this.find(id)) & 0xff;
+    return this.find(id);
   }
 
   /** Creates a page of `length` uninitialized bytes and returns its number. */

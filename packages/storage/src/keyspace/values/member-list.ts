@@ -13,7 +13,7 @@ import { sortByWords } from "./word-sort.ts";
 
 /** The initial size of the buffer, for each member that is expected. */
 const ROOM_BYTES = 16;
-const EXPECTED_MIN = 16;
+const EXPECTED_MIN = 32;
 
 /** A member's record: | start f64 | score f64 | length u32 | hash u32 |. Its value lies between its end and the next member's start. */
 const RECORD_BYTES = 24;
@@ -189,7 +189,7 @@ export class MemberList implements ByteRange {
   }
 
   #spread(): void {
-    const slots = new Uint32Array(this.#slots.length * 4);
+    const slots = pooledArray(Uint32Array, this.#slots.length * 4).fill(0);
     const mask = slots.length - 1;
     for (let number = 0; number < this.count; number += 1) {
       let slot = this.#hashOf(number) & mask;
