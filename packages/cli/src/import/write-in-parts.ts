@@ -44,7 +44,8 @@ async function checkWordLengths(
   name: Buffer,
   batch: readonly (readonly Word[])[],
 ): Promise<void> {
-  const longest = batch.flat().reduce((bytes, word) => Math.max(bytes, word.length), 0);
+  let longest = 0;
+  for (const words of batch) for (const word of words) longest = Math.max(longest, word.length);
   if (longest <= BULK_BYTES_MIN) return;
   const [setting] = await cluster.ask([["CONFIG", "GET", "proto-max-bulk-len"]]);
   // A user that may not read the setting has to try.

@@ -248,3 +248,23 @@ describe("A file that is written", () => {
     );
   });
 });
+
+describe("A key that spans many pieces", () => {
+  it("is parsed only a logarithmic number of times", async () => {
+    const source = new ByteSource(cutInto(Buffer.alloc(4096), 1));
+    let runs = 0;
+    await source.parse(() => {
+      runs++;
+      for (let left = 4096; left > 0; left--) source.takeByte();
+    });
+    expect(runs).toBe(14);
+  });
+
+  it("is named if the file ends in a string that is too long to be held", async () => {
+    const bytes = file("0009", [0, 1], "k", [40], "v".repeat(40)).subarray(0, 30);
+    await expect(readAll(bytes, { pieceBytes: 7, valueBytesMax: 10 })).rejects.toMatchObject({
+      offset: 30,
+      message: 'key "k" in database 0: the file is truncated here',
+    });
+  });
+});

@@ -5,6 +5,8 @@
 const POLYNOMIAL_HIGH = 0x95ac9329;
 const POLYNOMIAL_LOW = 0xac4bc9b5;
 const SLICES = 8;
+/** A view of a short array would make V8 move its bytes off the heap. */
+const NO_WORDS = new DataView(new ArrayBuffer(0));
 
 /** Entry `256 * n + byte` is the checksum of that byte followed by n zero bytes. */
 const { high: HIGH, low: LOW } = makeTables();
@@ -18,7 +20,7 @@ export class Crc64 {
     let low = this.#low;
     let at = start;
     // Eight bytes at a time ("slicing by 8"): their table lookups do not depend on each other.
-    const words = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+    const words = end - at < SLICES ? NO_WORDS : new DataView(bytes.buffer, bytes.byteOffset, end);
     for (; at + SLICES <= end; at += SLICES) {
       low ^= words.getInt32(at, true);
       high ^= words.getInt32(at + 4, true);
@@ -35,12 +37,16 @@ export class Crc64 {
     this.#low = low;
   }
 
-  /** The checksum as stored in a file: eight bytes, little-endian. */
-  digest(): Buffer {
-    const bytes = Buffer.alloc(8);
-    bytes.writeInt32LE(this.#low, 0);
-    bytes.writeInt32LE(this.#high, 4);
+  /** Writes the checksum as a file stores it: eight bytes, little-endian. */
+  digest(bytes: Buffer = Buffer.alloc(8), at = 0): Buffer {
+    bytes.writeInt32LE(this.#low, at);
+    bytes.writeInt32LE(this.#high, at + 4);
     return bytes;
+  }
+
+  /** Whether `bytes` has the digest at `at`. */
+  matches(bytes: Buffer, at: number): boolean {
+    return bytes.readInt32LE(at) === this.#low && bytes.readInt32LE(at + 4) === this.#high;
   }
 }
 

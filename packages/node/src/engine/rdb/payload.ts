@@ -18,7 +18,6 @@ const REDIS_8_10 = 15;
 const VALKEY_9_0 = 80;
 const CHECKSUM_BYTES = 8;
 const FOOTER_BYTES: number = 2 + CHECKSUM_BYTES;
-const NO_CHECKSUM = Buffer.alloc(CHECKSUM_BYTES);
 
 /** The footer for a type and value. */
 export function payloadFooter(value: Uint8Array): Buffer {
@@ -36,8 +35,10 @@ function versionOf(type: number): number {
 export function footerOf(content: Uint8Array, version: number): Buffer {
   const footer = Buffer.alloc(FOOTER_BYTES);
   footer.writeUInt16LE(version, 0);
-  checksumOf(content, footer.subarray(0, 2)).copy(footer, 2);
-  return footer;
+  const checksum = new Crc64();
+  checksum.update(content, 0, content.length);
+  checksum.update(footer, 0, 2);
+  return checksum.digest(footer, 2);
 }
 
 /**
@@ -63,14 +64,9 @@ export function checkedContent(payload: Buffer, asRelease03: boolean): Buffer | 
   const end = payload.length - FOOTER_BYTES;
   if (end < 0 || (asRelease03 && payload.readUInt16LE(end) > REDIS_8_6)) return null;
   const content = payload.subarray(0, end);
-  const written = payload.subarray(end + 2);
-  if (!asRelease03 && written.equals(NO_CHECKSUM)) return content;
-  return checksumOf(content, payload.subarray(end, end + 2)).equals(written) ? content : null;
-}
-
-function checksumOf(value: Uint8Array, version: Uint8Array): Buffer {
   const checksum = new Crc64();
-  checksum.update(value, 0, value.length);
-  checksum.update(version, 0, version.length);
-  return checksum.digest();
+  // The checksum of no bytes is zero.
+  if (!asRelease03 && checksum.matches(payload, end + 2)) return content;
+  checksum.update(payload, 0, end + 2);
+  return checksum.matches(payload, end + 2) ? content : null;
 }
