@@ -11,13 +11,17 @@ export function valueList(): LuaValue[] {
   return values;
 }
 
+/** V8 makes a longer `new Array` a dictionary, but an array that grows beyond this length stays contiguous. */
+const PREALLOCATED_MAX = 2 ** 25;
+
 /** Like `valueList`, with `count` nils. They are holes, which `every`, `map` and `forEach` skip. */
 export function nils(count: number): LuaValue[] {
   // oxlint-disable-next-line unicorn/no-new-array -- only with `new` does V8 remember the representation
-  const values = new Array<LuaValue>(count);
+  const values = new Array<LuaValue>(count > PREALLOCATED_MAX ? 1 : count);
   values[0] = "";
   if (count === 0) values.pop();
   else values[0] = undefined;
+  while (values.length < count) values.push(undefined);
   return values;
 }
 
