@@ -3,6 +3,7 @@ import { Prng } from "../../../../../test/compat/prng.ts";
 import { StringBuilder } from "../../../src/engine/lua/library/string-builder.ts";
 import { formatFixed } from "../../../src/engine/lua/numbers/format-number.ts";
 import { parseNumber } from "../../../src/engine/lua/numbers/parse-number.ts";
+import { CharacterFinder } from "../../../src/engine/lua/values/character-classes.ts";
 
 test("a string builder gives what concatenation gives", () => {
   const prng = new Prng(1);
@@ -13,10 +14,21 @@ test("a string builder gives what concatenation gives", () => {
       const code = prng.below(256);
       const text = String.fromCharCode(code).repeat(prng.below(lengthMax + 1));
       builder.byte(code ^ 1);
-      builder.text(text);
+      builder.text(`<${text}>`, 1, text.length + 1);
       expected += String.fromCharCode(code ^ 1) + text;
     }
     expect([builder.length, builder.finish()]).toEqual([expected.length, expected]);
+  }
+});
+
+test("a character is found at any distance", () => {
+  const finder = new CharacterFinder(/[,;]/);
+  for (let distance = 0; distance < 40; distance++) {
+    const text = `,${"x".repeat(distance)}`;
+    expect([finder.find(text, 1), finder.find(`${text};x,`, 1)]).toEqual([
+      text.length,
+      text.length,
+    ]);
   }
 });
 

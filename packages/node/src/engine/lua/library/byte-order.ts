@@ -15,20 +15,33 @@ function fillView(text: string, start: number, count: number): void {
   for (let at = 0; at < count; at++) bytes[at] = text.charCodeAt(start + at);
 }
 
-export function integerBytes(value: bigint, count: number): string {
+/** A byte of a 64-bit integer in two's complement. Rank 0 is the lowest, and those from 8 are 0. */
+export function integerByte(value: number, rank: number): number {
+  if (rank >= 8) return 0;
+  return ((rank < 4 ? value : Math.floor(value / 2 ** 32)) >> (8 * (rank & 3))) & 255;
+}
+
+export function integerBytes(value: number, count: number): string {
   let text = "";
-  for (let at = count - 1; at >= 0; at--) {
-    text += String.fromCharCode(Number((value >> BigInt(8 * at)) & 255n));
-  }
+  for (let rank = count - 1; rank >= 0; rank--)
+    text += String.fromCharCode(integerByte(value, rank));
   return text;
 }
 
-export function readInteger(text: string, start: number, count: number): bigint {
-  let value = 0n;
-  for (let at = start; at < start + count; at++) {
-    value = (value << 8n) | BigInt(text.charCodeAt(at));
-  }
-  return value;
+/** Of more than eight bytes, only the lowest eight count. */
+export function readInteger(text: string, start: number, count: number, isSigned: boolean): number {
+  const end = start + count;
+  if (count <= 4) return readWord(text, start, end, isSigned);
+  // Both halves are exact, so their sum is rounded once.
+  const high = readWord(text, Math.max(start, end - 8), end - 4, isSigned);
+  return high * 2 ** 32 + readWord(text, end - 4, end, false);
+}
+
+function readWord(text: string, start: number, end: number, isSigned: boolean): number {
+  let value = 0;
+  for (let at = start; at < end; at++) value = (value << 8) | text.charCodeAt(at);
+  const unusedBits = 32 - 8 * (end - start);
+  return isSigned ? (value << unusedBits) >> unusedBits : value >>> 0;
 }
 
 export function doubleBytes(value: number): string {

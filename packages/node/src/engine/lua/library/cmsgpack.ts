@@ -3,7 +3,7 @@ import { STACK_VALUES_MAX } from "../values/limits.ts";
 import { checkLength, spendSteps, spendString, spendPieces } from "../values/meter.ts";
 import { LuaTable } from "../values/table.ts";
 import type { LuaValue } from "../values/value.ts";
-import { doubleBytes, floatBytes } from "./byte-order.ts";
+import { doubleBytes, floatBytes, integerByte } from "./byte-order.ts";
 import { MessageReader } from "./message-reader.ts";
 import { StringBuilder } from "./string-builder.ts";
 
@@ -123,8 +123,7 @@ function encodeShortest(
 /** Writes a type byte and a big-endian integer of `size` bytes. */
 function encodeSized(packed: StringBuilder, kind: number, value: number, size: number): void {
   packed.byte(kind);
-  const high = Math.floor(value / 2 ** 32);
-  for (let at = size - 1; at >= 0; at--) packed.byte((at < 4 ? value : high) >> (8 * (at & 3)));
+  for (let rank = size - 1; rank >= 0; rank--) packed.byte(integerByte(value, rank));
 }
 
 /** As `%d` prints it. */

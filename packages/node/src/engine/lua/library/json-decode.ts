@@ -1,5 +1,12 @@
 import { parseNumber, parsePlain } from "../numbers/parse-number.ts";
-import { classesOf, DIGIT, LETTER } from "../values/character-classes.ts";
+import {
+  CharacterFinder,
+  classesOf,
+  codeAt,
+  DIGIT,
+  isDigit,
+  LETTER,
+} from "../values/character-classes.ts";
 import type { LuaCall } from "../values/function.ts";
 import { spendSteps, spendString, spendPieces } from "../values/meter.ts";
 import { LuaTable } from "../values/table.ts";
@@ -9,7 +16,7 @@ import { ARRAY_FIELD, JSON_DEPTH_MAX, type JsonSettings } from "./json-settings.
 const QUOTE = 0x22;
 const MINUS = 0x2d;
 const POINT = 0x2e;
-const BACKSLASH = 0x5c;
+const STRING_STOPS = new CharacterFinder(/["\\\0]/);
 /** The tokens of one character, by its code, with their names in error messages. */
 const SYMBOLS: readonly (string | undefined)[] = Array.from(
   { length: 128 },
@@ -143,14 +150,9 @@ export class JsonDecoder {
     return table;
   }
 
-  /** The code of a character, or 0 after the end. */
-  #codeAt(at: number): number {
-    return at < this.#text.length ? this.#text.charCodeAt(at) : 0;
-  }
-
   #next(): void {
-    let code = this.#codeAt(this.#at);
-    while (isBlank(code)) code = this.#codeAt(++this.#at);
+    let code = codeAt(this.#text, this.#at);
+    while (isBlank(code)) code = codeAt(this.#text, ++this.#at);
     this.#tokenStart = this.#at;
     const symbol = code < SYMBOLS.length ? SYMBOLS[code] : undefined;
     if (symbol !== undefined) {
@@ -158,7 +160,7 @@ export class JsonDecoder {
       this.#at++;
     } else if (code === QUOTE) this.#readString();
     else if (code === 0) this.#token = "T_END";
-    else if (code === MINUS || (classesOf[code] & DIGIT) !== 0) {
+    else if (code === MINUS || isDigit(code)) {
       const isInvalid = !this.#settings.decodesInvalidNumbers && this.#find(INVALID_NUMBER) !== "";
       if (isInvalid) this.#token = "invalid number";
       else this.#readNumber();
@@ -187,7 +189,7 @@ export class JsonDecoder {
   #readNumber(): void {
     const start = this.#at;
     let end = start + 1;
-    while (continuesNumber(this.#codeAt(end))) end++;
+    while (continuesNumber(codeAt(this.#text, end))) end++;
     let value = parsePlain(this.#text, start, end);
     if (value === undefined) {
       const found = this.#find(NUMBER);
@@ -210,10 +212,8 @@ export class JsonDecoder {
     let value = "";
     let start = this.#at;
     for (;;) {
-      let at = start;
-      let code = this.#codeAt(at);
-      while (code !== QUOTE && code !== BACKSLASH && code !== 0) code = this.#codeAt(++at);
-      this.#at = at;
+      this.#at = STRING_STOPS.find(text, start);
+      const code = codeAt(this.#text, this.#at);
       if (code === 0) {
         this.#fail("unexpected end of string");
         return;

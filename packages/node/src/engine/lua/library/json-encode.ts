@@ -1,4 +1,5 @@
 import { formatGeneral, formatNumber } from "../numbers/format-number.ts";
+import { CharacterFinder } from "../values/character-classes.ts";
 import type { LuaCall } from "../values/function.ts";
 import {
   checkLength,
@@ -22,6 +23,7 @@ const BACKSLASH = 0x5c;
 const CLOSE_ARRAY = 0x5d;
 const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
+const TO_ESCAPE = new CharacterFinder(/["\\/]|[^ -~\u0080-\u00FF]/);
 /** The cost of escaping one control character. */
 const ESCAPE_STEPS = 10;
 /** The letter after the backslash. */
@@ -135,23 +137,23 @@ function quote(json: StringBuilder, text: string): void {
   const { length } = text;
   spendString(length);
   json.byte(QUOTE);
-  let hasEscapes = false;
+  let from = 0;
   let controls = 0;
-  for (let at = 0; at < length; at++) {
+  for (let at = TO_ESCAPE.find(text, 0); at < length; at = TO_ESCAPE.find(text, from)) {
+    // Fails early if the charge after the loop is certain to exceed the limit.
+    if (length >>> 1 > meter.stepsLeft) spendSteps(Infinity);
+    spendMatch();
+    json.text(text, from, at);
+    json.byte(BACKSLASH);
     const code = text.charCodeAt(at);
-    const isControl = code < 0x20 || code === 0x7f || code > 0xff;
-    if (isControl || code === QUOTE || code === BACKSLASH || code === SLASH) {
-      // Fails early if the charge after the loop is certain to exceed the limit.
-      if (length >>> 1 > meter.stepsLeft) spendSteps(Infinity);
-      spendMatch();
-      hasEscapes = true;
-      json.byte(BACKSLASH);
-    }
-    if (isControl) {
+    if (code === QUOTE || code === BACKSLASH || code === SLASH) json.byte(code);
+    else {
       controls++;
       json.text(SHORT_ESCAPES[text[at]] ?? `u${code.toString(16).padStart(4, "0")}`);
-    } else json.byte(code);
+    }
+    from = at + 1;
   }
-  if (hasEscapes) spendSteps((length >>> 1) + controls * ESCAPE_STEPS);
+  if (from > 0) spendSteps((length >>> 1) + controls * ESCAPE_STEPS);
+  json.text(text, from);
   json.byte(QUOTE);
 }

@@ -2,7 +2,7 @@ import type { LuaCall } from "../values/function.ts";
 import { spendSteps, spendString } from "../values/meter.ts";
 import { LuaTable } from "../values/table.ts";
 import type { LuaValue } from "../values/value.ts";
-import { readDouble, readFloat } from "./byte-order.ts";
+import { readDouble, readFloat, readInteger } from "./byte-order.ts";
 
 /** Maximum nesting. Redis fails at a few thousand levels, when its stack runs out. */
 const DEPTH_MAX = 1000;
@@ -84,20 +84,7 @@ export class MessageReader {
   /** Reads the integer after the type byte. */
   #integer(size: number, isSigned: boolean): number {
     this.#need(1 + size);
-    const start = this.at + 1;
-    this.at = start + size;
-    // Both halves are exact, so their sum is rounded once.
-    if (size === 8) return this.#word(start, 4) * 2 ** 32 + (this.#word(start + 4, 4) >>> 0);
-    const value = this.#word(start, size);
-    const unusedBits = 32 - 8 * size;
-    return isSigned ? (value << unusedBits) >> unusedBits : value >>> 0;
-  }
-
-  /** Up to four big-endian bytes as a signed 32-bit integer. */
-  #word(start: number, size: number): number {
-    let value = 0;
-    for (let at = start; at < start + size; at++) value = (value << 8) | this.#text.charCodeAt(at);
-    return value;
+    return this.#skip(1 + size, readInteger(this.#text, this.at + 1, size, isSigned));
   }
 
   #string(header: number, length: number): string {

@@ -1,5 +1,8 @@
 import {
   classesOf,
+  codeAt,
+  isDigit,
+  untilZero,
   CONTROL,
   DIGIT,
   HEXADECIMAL,
@@ -67,8 +70,7 @@ export class PatternMatcher {
   constructor(call: LuaCall, text: string, pattern: string) {
     this.text = text;
     spendWork(pattern.length >>> 8);
-    const end = pattern.indexOf("\0");
-    this.#pattern = end < 0 ? pattern : pattern.slice(0, end);
+    this.#pattern = untilZero(pattern);
     this.#call = call;
   }
 
@@ -103,9 +105,8 @@ export class PatternMatcher {
     return values;
   }
 
-  /** The code of a character of the pattern, or 0 after its end. */
   #codeAt(p: number): number {
-    return p < this.#pattern.length ? this.#pattern.charCodeAt(p) : 0;
+    return codeAt(this.#pattern, p);
   }
 
   #match(start: number, patternStart: number): number {
@@ -289,10 +290,6 @@ export class PatternMatcher {
     const isSame = this.text.startsWith(this.text.slice(from, from + length), at);
     return isSame ? at + length : -1;
   }
-}
-
-function isDigit(code: number): boolean {
-  return code >= 48 && code <= 57;
 }
 
 /** An upper-case letter negates its class. Any other character matches itself. */

@@ -19,16 +19,17 @@ export class StringBuilder {
     buffer[this.#buffered++] = value;
   }
 
-  text(text: string): void {
-    const { length } = text;
+  /** Appends a text, or a part of it. */
+  text(text: string, from = 0, end: number = text.length): void {
+    const length = end - from;
     if (length > COPIED_LENGTH_MAX) {
       this.#flush();
-      this.#flushed += text;
+      this.#flushed += text.slice(from, end);
       return;
     }
     if (this.#buffered + length > buffer.length) this.#flush();
     const start = this.#buffered;
-    for (let at = 0; at < length; at++) buffer[start + at] = text.charCodeAt(at);
+    for (let at = 0; at < length; at++) buffer[start + at] = text.charCodeAt(from + at);
     this.#buffered = start + length;
   }
 

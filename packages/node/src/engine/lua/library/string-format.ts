@@ -1,6 +1,6 @@
 import { toInteger } from "../machine/native-call.ts";
 import { formatExponential, formatFixed, formatGeneral } from "../numbers/format-number.ts";
-import { classesOf, DIGIT } from "../values/character-classes.ts";
+import { codeAt, isDigit, untilZero } from "../values/character-classes.ts";
 import type { LuaCall } from "../values/function.ts";
 import {
   checkLength,
@@ -66,11 +66,6 @@ export function format(call: LuaCall): string {
   return result;
 }
 
-/** The code of a character, or 0 after the end. */
-function codeAt(text: string, at: number): number {
-  return at < text.length ? text.charCodeAt(at) : 0;
-}
-
 function readDirective(call: LuaCall, template: string, start: number): Directive {
   let end = start;
   // No flag comes after the digit 0 in ASCII.
@@ -79,7 +74,7 @@ function readDirective(call: LuaCall, template: string, start: number): Directiv
   const flags = template.slice(start, end);
   const digits = (): number => {
     let value = 0;
-    for (let count = 0; (classesOf[codeAt(template, end)] & DIGIT) !== 0; count++) {
+    for (let count = 0; isDigit(codeAt(template, end)); count++) {
       if (count === DIGITS_MAX) call.fail("invalid format (width or precision too long)");
       value = value * 10 + template.charCodeAt(end++) - DIGIT_0;
     }
@@ -150,11 +145,6 @@ function convert(
     default:
       return call.fail(`invalid option '%${untilZero(conversion)}' to 'format'`);
   }
-}
-
-function untilZero(text: string): string {
-  const end = text.indexOf("\0");
-  return end < 0 ? text : text.slice(0, end);
 }
 
 function withSign(text: string, flags: string): string {

@@ -1,3 +1,4 @@
+import { CharacterFinder, untilZero } from "../values/character-classes.ts";
 import { flatCopy } from "../values/collection.ts";
 import { nativeClosure, NOTHING, type LuaCall, type NativeFunction } from "../values/function.ts";
 import {
@@ -14,8 +15,7 @@ import { typeNameOf, type LuaValue } from "../values/value.ts";
 import { describe } from "./base.ts";
 import { PatternMatcher } from "./pattern.ts";
 
-/** Finds a special character before the first zero byte. */
-const SPECIAL = /^[^\0$^*+?.([%-]*[$^*+?.([%-]/;
+const SPECIAL = new CharacterFinder(/[$^*+?.([%-]/);
 const QUICK_WORD_BYTES = 64;
 
 /** The functions of `string` that take a pattern. */
@@ -34,7 +34,7 @@ function find(call: LuaCall, wantsPlace: boolean): LuaValue | readonly LuaValue[
   if (wantsPlace) {
     const isPlain = call.get(4) !== undefined && call.get(4) !== false;
     spendWork(pattern.length >>> 4);
-    if (isPlain || !SPECIAL.test(pattern)) {
+    if (isPlain || !SPECIAL.isIn(untilZero(pattern))) {
       spendSteps(1 + ((text.length - start) >>> 2));
       const at = placeOf(text, pattern, start);
       return at < 0 ? undefined : [at + 1, at + pattern.length];

@@ -1,8 +1,9 @@
 import { toInteger } from "../machine/native-call.ts";
+import { codeAt, isDigit, untilZero } from "../values/character-classes.ts";
 import { type LuaCall, type NativeFunction } from "../values/function.ts";
 import { STACK_VALUES_MAX } from "../values/limits.ts";
 import { checkLength, spendSteps, spendString, spendWork } from "../values/meter.ts";
-import type { LuaValue } from "../values/value.ts";
+import { valueList, type LuaValue } from "../values/value.ts";
 import {
   doubleBytes,
   floatBytes,
@@ -16,19 +17,8 @@ import { parseNumber } from "../numbers/parse-number.ts";
 const MAX_INT = 2 ** 31 - 1;
 const INTEGER_SIZE_MAX = 32;
 const ALIGNMENT = 8;
-const SIZES: Readonly<Record<string, number>> = {
-  b: 1,
-  B: 1,
-  h: 2,
-  H: 2,
-  l: 8,
-  L: 8,
-  T: 8,
-  f: 4,
-  d: 8,
-  x: 1,
-};
-const INTEGERS = "bBhHlLTiI";
+/** A number in a format ends after this many digits. */
+const DIGITS_MAX = 20;
 
 /** The `struct` library, which packs values in C's memory layout. */
 export const structFunctions: Readonly<Record<string, NativeFunction>> = {
@@ -54,6 +44,7 @@ export const structFunctions: Readonly<Record<string, NativeFunction>> = {
 class StructFormat {
   option = "";
   size = 0;
+  isInteger = false;
   /** Alignment bytes before the value. */
   padding = 0;
   isBigEndian = false;
@@ -64,7 +55,7 @@ class StructFormat {
 
   constructor(call: LuaCall) {
     this.#call = call;
-    this.#text = call.string(1).split("\0", 1)[0];
+    this.#text = untilZero(call.string(1));
   }
 
   /** Returns false at the end. */
@@ -112,9 +103,19 @@ class StructFormat {
     return reversed;
   }
 
+  /** Also sets `isInteger`. */
   #sizeOf(option: string): number {
+    this.isInteger = false;
     if (option === "c") return this.#number(1);
-    if (option !== "i" && option !== "I") return SIZES[option] ?? 0;
+    if (option === "x") return 1;
+    if (option === "f") return 4;
+    if (option === "d") return 8;
+    this.isInteger = true;
+    if (option === "b" || option === "B") return 1;
+    if (option === "h" || option === "H") return 2;
+    if (option === "l" || option === "L" || option === "T") return 8;
+    this.isInteger = option === "i" || option === "I";
+    if (!this.isInteger) return 0;
     const size = this.#number(4);
     if (size > INTEGER_SIZE_MAX) {
       this.#call.fail(`integral size ${size} is larger than limit of ${INTEGER_SIZE_MAX}`);
@@ -123,11 +124,13 @@ class StructFormat {
   }
 
   #number(otherwise: number): number {
-    const digits = /^\d*/.exec(this.#text.slice(this.#at, this.#at + 20))![0];
-    if (digits === "") return otherwise;
-    if (Number(digits) > MAX_INT) this.#call.fail("integral size overflow");
-    this.#at += digits.length;
-    return Number(digits);
+    const start = this.#at;
+    let value = 0;
+    while (this.#at < start + DIGITS_MAX && isDigit(codeAt(this.#text, this.#at))) {
+      value = value * 10 + this.#text.charCodeAt(this.#at++) - 48;
+    }
+    if (value > MAX_INT) this.#call.fail("integral size overflow");
+    return this.#at === start ? otherwise : value;
   }
 }
 
@@ -136,9 +139,9 @@ function pack(call: LuaCall): string {
   let argument = 1;
   let packed = "";
   while (format.next(packed.length)) {
-    packed += "\0".repeat(format.padding);
+    if (format.padding > 0) packed += "\0".repeat(format.padding);
     const { option, size } = format;
-    if (INTEGERS.includes(option)) {
+    if (format.isInteger) {
       argument++;
       expect(call, argument, "number");
       packed += format.ordered(integerBytes(toBits(call.number(argument)), size));
@@ -169,11 +172,10 @@ function expect(call: LuaCall, argument: number, type: string): void {
   if (argument > call.count) call.failArgument(argument, `${type} expected, got nil`);
 }
 
-/** Converts a double to uint64 as C does. */
-function toBits(value: number): bigint {
-  if (Number.isNaN(value)) return 2n ** 63n;
-  if (value < 2 ** 63) return BigInt.asUintN(64, BigInt(toInteger(value)));
-  return value < 2 ** 64 ? BigInt(value) : 0n;
+/** An integer whose 64 bits are those of C's conversion to uint64. */
+function toBits(value: number): number {
+  if (value >= 2 ** 64) return 0;
+  return value >= 2 ** 63 ? value : toInteger(value);
 }
 
 function unpack(call: LuaCall): readonly LuaValue[] {
@@ -183,7 +185,7 @@ function unpack(call: LuaCall): readonly LuaValue[] {
   if (start === 0) call.failArgument(3, "offset must be 1 or greater");
   // The C library treats a negative offset as a huge unsigned one.
   let position = start < 0 ? Infinity : start - 1;
-  const values: LuaValue[] = [];
+  const values = valueList();
   while (format.next(position)) {
     position += format.padding;
     const { option } = format;
@@ -197,9 +199,10 @@ function unpack(call: LuaCall): readonly LuaValue[] {
     if (values.length + call.count + 2 > STACK_VALUES_MAX) {
       call.fail("stack overflow (too many results)");
     }
-    if (INTEGERS.includes(option)) {
+    if (format.isInteger) {
       const bytes = format.ordered(data.slice(position, position + size));
-      values.push(fromBits(readInteger(bytes, 0, size), size, option !== option.toUpperCase()));
+      // A lower-case option is signed.
+      values.push(readInteger(bytes, 0, size, option >= "a"));
     } else if (option === "f" || option === "d") {
       const bytes = format.ordered(data.slice(position, position + size));
       values.push(option === "f" ? readFloat(bytes, 0) : readDouble(bytes, 0));
@@ -223,11 +226,6 @@ function unpack(call: LuaCall): readonly LuaValue[] {
     spendString(size);
     position += size;
   }
-  return [...values, position + 1];
-}
-
-/** Integers wider than 64 bits keep their low bits. */
-function fromBits(value: bigint, size: number, isSigned: boolean): number {
-  const bits = BigInt.asUintN(64, value);
-  return Number(isSigned && size > 0 ? BigInt.asIntN(Math.min(size, 8) * 8, bits) : bits);
+  values.push(position + 1);
+  return values;
 }

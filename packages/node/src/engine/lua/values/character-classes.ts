@@ -24,3 +24,49 @@ function classify(byte: number): number {
   if (/[!-~]/.test(character) && !/[\da-zA-Z]/.test(character)) classes |= PUNCTUATION;
   return classes;
 }
+
+/** The code of a character, or 0 after the end, as in C. Reading past the end would make V8 use slower code. */
+export function codeAt(text: string, at: number): number {
+  return at < text.length ? text.charCodeAt(at) : 0;
+}
+
+export function isDigit(code: number): boolean {
+  return code >= 48 && code <= 57;
+}
+
+/** The text as C sees it. */
+export function untilZero(text: string): string {
+  return text.slice(0, ZERO.find(text, 0));
+}
+
+/** A regular expression scans faster than a loop, but takes as long to start as the loop takes for this many characters. */
+const LOOPED_CHARACTERS = 16;
+
+/** Searches byte strings for any of a set of characters. */
+export class CharacterFinder {
+  readonly #pattern: RegExp;
+  readonly #isWanted: Uint8Array;
+
+  /** `pattern` matches one character. */
+  constructor(pattern: RegExp) {
+    this.#pattern = new RegExp(pattern, "g");
+    this.#isWanted = Uint8Array.from({ length: 256 }, (_, byte) =>
+      Number(pattern.test(String.fromCharCode(byte))),
+    );
+  }
+
+  isIn(text: string): boolean {
+    return this.find(text, 0) < text.length;
+  }
+
+  /** The position of the first such character at or after `from`, or the length of the text. */
+  find(text: string, from: number): number {
+    const end = Math.min(from + LOOPED_CHARACTERS, text.length);
+    for (let at = from; at < end; at++) if (this.#isWanted[text.charCodeAt(at)] !== 0) return at;
+    if (end === text.length) return end;
+    this.#pattern.lastIndex = end;
+    return this.#pattern.test(text) ? this.#pattern.lastIndex - 1 : text.length;
+  }
+}
+
+const ZERO = new CharacterFinder(/\0/);

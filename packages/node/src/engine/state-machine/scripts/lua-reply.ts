@@ -6,6 +6,7 @@ import { addEffort } from "../../commands/effort.ts";
 import { formatScore } from "../../resp/double.ts";
 import { byteString } from "../../resp/byte-strings.ts";
 import type { Reply } from "../../resp/reply.ts";
+import { CharacterFinder } from "../../lua/values/character-classes.ts";
 import { ENTRY_BYTES, meter } from "../../lua/values/meter.ts";
 import { hashString } from "../../lua/values/string-hash.ts";
 import { LuaTable } from "../../lua/values/table.ts";
@@ -17,6 +18,8 @@ const ERR_HASH: number = hashString("err");
 /** Redis sets this field, visibly to scripts, on errors that its statistics have already counted. */
 const COUNTED = "ignore_error_stats_update";
 const COUNTED_HASH: number = hashString(COUNTED);
+
+const NOT_ASCII = new CharacterFinder(/[\u0080-\uFFFF]/);
 
 /** A list, map or set that is still being filled. */
 interface Open {
@@ -87,7 +90,7 @@ export class LuaReply implements Reply {
   }
 
   bulkText(text: string): void {
-    if (!isAscii(text)) this.bulk(Buffer.from(text));
+    if (NOT_ASCII.isIn(text)) this.bulk(Buffer.from(text));
     else if (this.#hasRoom(text.length)) this.#put(text);
   }
 
@@ -233,12 +236,7 @@ export function errorTable(text: string, isCounted: boolean): LuaTable {
 
 /** Whether this is a command's error, which the statistics have already counted. */
 export function isCountedError(value: LuaValue): boolean {
-  return value instanceof LuaTable && value.get(COUNTED) === true;
-}
-
-function isAscii(text: string): boolean {
-  for (let at = 0; at < text.length; at++) if (text.charCodeAt(at) > 0x7f) return false;
-  return true;
+  return value instanceof LuaTable && value.getString(COUNTED, COUNTED_HASH) === true;
 }
 
 function parseDecimal(text: string): number {

@@ -56,9 +56,9 @@ export class Runtimes {
 
   running(kind: "script" | "function", olderRedis: OlderRedis | undefined): LuaRuntime {
     const runtimes = kind === "script" ? this.#texts : this.#functions;
-    if (!runtimes.has(olderRedis))
-      runtimes.set(olderRedis, this.#made(kind === "script", olderRedis));
-    const runtime = runtimes.get(olderRedis)!;
+    const runtime =
+      runtimes.get(olderRedis) ??
+      runtimes.getOrInsert(olderRedis, this.#made(kind === "script", olderRedis));
     if (kind === "script") this.#declareArguments(runtime);
     return this.#limited(runtime);
   }
