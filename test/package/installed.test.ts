@@ -21,14 +21,15 @@ beforeAll(async () => {
   const file = await outside.pack();
   const { address, commit } = await outside.publish();
   const allowed = `ferrite-server@${address}#${commit}`;
+  const denied = "--allow-build=!msgpackr-extract";
   // By itself: what pnpm says first is the refusal, and not that somebody else holds what it needs.
   const refused = await outside.refusal(outside.folder("pnpm-refused"), "pnpm", "add", address);
   installed.npmFile.begin(() => install("npm-file", ["npm", "install", file]));
-  installed.pnpmFile.begin(() => install("pnpm-file", ["pnpm", "add", file]));
+  installed.pnpmFile.begin(() => install("pnpm-file", ["pnpm", "add", denied, file]));
   installed.npmGit.begin(() => install("npm-git", ["npm", "install", address]));
   installed.pnpmGit.begin(async () => {
     expect(refused).toContain(allowed);
-    return await install("pnpm-git", ["pnpm", "add", `--allow-build=${allowed}`, address]);
+    return await install("pnpm-git", ["pnpm", "add", denied, `--allow-build=${allowed}`, address]);
   });
 });
 afterAll(async () => {

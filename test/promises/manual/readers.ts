@@ -285,7 +285,7 @@ POLICY`]: NO_VAULT,
       "ferrite completion fish > ~/.config/fish/completions/ferrite.fish": {
         before: "mkdir -p ~/.config/fish/completions",
       },
-      "pnpm add --allow-build='ferrite-server@git+https://git.example.org/ferrite.git#<commit>' git+https://git.example.org/ferrite.git":
+      "pnpm add --allow-build='!msgpackr-extract' --allow-build='ferrite-server@git+https://git.example.org/ferrite.git#<commit>' git+https://git.example.org/ferrite.git":
         NO_REGISTRY,
     },
   },
