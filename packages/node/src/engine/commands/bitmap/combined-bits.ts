@@ -1,5 +1,5 @@
 /** The operations of BITOP over strings of any length, in 64-bit words. V8 compiles the loops without allocating a bigint. */
-import type { ByteRange } from "@ferrite/storage";
+import { copyBytes, type ByteRange } from "@ferrite/storage";
 
 export type BitOperation = "and" | "or" | "xor" | "not" | "diff" | "diff1" | "andor" | "one";
 
@@ -15,7 +15,8 @@ class Block {
   /** Takes `length` bytes from `offset` on. A shorter source counts as padded with zeros. */
   load({ buffer, start, end }: ByteRange, offset: number, length: number): BigInt64Array {
     const from = Math.min(start + offset, end);
-    const copied = buffer.copy(this.bytes, 0, from, Math.min(from + length, end));
+    const copied = Math.min(length, end - from);
+    copyBytes(buffer, from, from + copied, this.bytes, 0);
     if (copied < length) this.bytes.fill(0, copied, length);
     return this.words;
   }
