@@ -59,9 +59,9 @@ export const WORD_EXPIRY_WIDE = 6;
 export const LENGTH_BITS = 14;
 export const LENGTH_MASK = 0x3fff;
 
-/** Bytes before the key, by flags. `FLAG_EXPIRY` and `FLAG_WIDE` appear as numbers, because V8 loads exported constants at each use. */
+/** Bytes before the key, by flags. */
 export function headerBytes(flags: number): number {
-  return 12 + (flags & 1) * 12 + ((flags & 2) >>> 1) * 12;
+  return 12 + (flags & FLAG_EXPIRY) * 12 + ((flags & FLAG_WIDE) >>> 1) * 12;
 }
 
 /** The longest key, in bytes (Redis' limit for a bulk string). */

@@ -4,22 +4,34 @@
  * A reference is the arena address of the entry's block. It stays valid until the entry is destroyed or moved. A narrow
  * entry fits into its block; a wide one keeps its value in an external Buffer (entry-layout.ts).
  */
-import * as addresses from "./arena-address.ts";
+import { CHUNK_SHIFT, UNIT_MASK } from "./arena-address.ts";
 import { Arena, CACHE_LINE_WORDS } from "./arena.ts";
 import type { Stub, StubOwner } from "./cold-stub.ts";
 import { copyBytes } from "./copy-bytes.ts";
-import * as layout from "./entry-layout.ts";
+import {
+  DATABASES,
+  PARTITIONS,
+  FLAG_EXPIRY,
+  FLAG_WIDE,
+  headerBytes,
+  LENGTH_BITS,
+  LENGTH_MASK,
+  NARROW_CONTENT_BYTES_MAX,
+  PARTITION_MASK,
+  PARTITION_SHIFT,
+  WORD_CLOCK,
+  WORD_EXPIRY_NARROW,
+  WORD_EXPIRY_WIDE,
+  WORD_LENGTHS,
+  WORD_META,
+  WORD_WIDE_KEY_ID,
+  WORD_WIDE_VALUE_LENGTH,
+  type EntryFields,
+} from "./entry-layout.ts";
 import { assertInvariant } from "./errors.ts";
 import { ExternalValues } from "./external-values.ts";
 import { CLASS_BYTES, sizeClassOf } from "./size-classes.ts";
 import { WideEntries } from "./wide-entries.ts";
-
-// V8 inlines local constants, but loads imported ones at each use.
-const { CHUNK_SHIFT, UNIT_MASK } = addresses;
-const { DATABASES, PARTITIONS, FLAG_EXPIRY, FLAG_WIDE, headerBytes, LENGTH_BITS } = layout;
-const { LENGTH_MASK, NARROW_CONTENT_BYTES_MAX, PARTITION_MASK, PARTITION_SHIFT } = layout;
-const { WORD_CLOCK, WORD_EXPIRY_NARROW, WORD_EXPIRY_WIDE, WORD_LENGTHS, WORD_META } = layout;
-const { WORD_WIDE_KEY_ID, WORD_WIDE_VALUE_LENGTH } = layout;
 
 export class EntryStore {
   readonly arena: Arena;
@@ -93,7 +105,7 @@ export class EntryStore {
 
   /** Makes an entry with a copy of the key; its value has `valueLength` bytes of undefined content. */
   create(
-    fields: layout.EntryFields,
+    fields: EntryFields,
     key: Uint8Array,
     keyStart: number,
     keyEnd: number,
@@ -414,13 +426,7 @@ export class EntryStore {
   }
 
   /** Replaces a wide entry by one with these fields and this key, which takes over the value's Buffer or stub. */
-  moveWide(
-    ref: number,
-    fields: layout.EntryFields,
-    key: Uint8Array,
-    start: number,
-    end: number,
-  ): number {
+  moveWide(ref: number, fields: EntryFields, key: Uint8Array, start: number, end: number): number {
     const value = this.wide.isCold(ref) ? this.wide.stubOf(ref) : 0;
     const moved = this.createWide(fields, key, start, end, value);
     this.wide.moveValue(ref, moved);
@@ -432,7 +438,7 @@ export class EntryStore {
     return this.arena.words[ref >>> CHUNK_SHIFT][(ref & UNIT_MASK) << 1];
   }
 
-  fieldsOf(ref: number, expireAtMs: number): layout.EntryFields {
+  fieldsOf(ref: number, expireAtMs: number): EntryFields {
     return {
       database: this.databaseOf(ref),
       typeByte: this.typeByte(ref),
@@ -452,7 +458,7 @@ export class EntryStore {
 
   /** `value` is the value's length, or a stub for a cold entry. */
   createWide(
-    fields: layout.EntryFields,
+    fields: EntryFields,
     key: Uint8Array,
     keyStart: number,
     keyEnd: number,

@@ -2,7 +2,7 @@
  * Handles wide entries: those too large for a block of the arena, whose value, and perhaps key, has a Buffer of its
  * own, and cold ones, whose value is on disk. `entry-layout.ts` describes their extra header words.
  */
-import * as addresses from "./arena-address.ts";
+import { CHUNK_SHIFT, UNIT_MASK } from "./arena-address.ts";
 import type { Arena } from "./arena.ts";
 import {
   readStub,
@@ -13,13 +13,19 @@ import {
   type StubOwner,
 } from "./cold-stub.ts";
 import { copyBytes } from "./copy-bytes.ts";
-import * as layout from "./entry-layout.ts";
+import {
+  FLAG_COLD,
+  FLAG_WIDE,
+  headerBytes,
+  WIDE_INLINE_KEY_BYTES_MAX,
+  WORD_CLOCK,
+  WORD_LENGTHS,
+  WORD_WIDE_KEY_ID,
+  WORD_WIDE_VALUE_ID,
+  WORD_WIDE_VALUE_LENGTH,
+  type EntryFields,
+} from "./entry-layout.ts";
 import { EXTERNAL_OVERHEAD_BYTES, type ExternalValues } from "./external-values.ts";
-
-// V8 inlines local constants, but loads imported ones at each use.
-const { CHUNK_SHIFT, UNIT_MASK } = addresses;
-const { FLAG_COLD, FLAG_WIDE, headerBytes, WIDE_INLINE_KEY_BYTES_MAX, WORD_CLOCK } = layout;
-const { WORD_LENGTHS, WORD_WIDE_KEY_ID, WORD_WIDE_VALUE_ID, WORD_WIDE_VALUE_LENGTH } = layout;
 
 /** A value that has grown is likely to grow again, so it gets its length divided by this as spare capacity. */
 const GROWTH_SLACK_DIVISOR = 8;
@@ -43,7 +49,7 @@ export class WideEntries {
    * the caller writes the expiry.
    */
   create(
-    fields: layout.EntryFields,
+    fields: EntryFields,
     narrowFlags: number,
     key: Uint8Array,
     keyStart: number,
