@@ -101,7 +101,9 @@ function print(title: string, rows: readonly Row[]): void {
   if (rows.length === 0) return;
   console.log(`\n${title}`);
   for (const { name, ours, theirs, ratio } of rows) {
-    const rates = [ours, theirs].map((rate) => rate.toFixed(0).padStart(10)).join("");
+    const rates = [ours, theirs]
+      .map((rate) => rate.toFixed(rate < 100 ? 2 : 0).padStart(10))
+      .join("");
     console.log(`${ratio.toFixed(2).padStart(6)}  ${name.padEnd(26)}${rates}`);
   }
 }

@@ -88,7 +88,7 @@ export class FolderStore implements BackupStore {
         for await (const piece of pieces) {
           await writing;
           writing = append(piece);
-          // The next await rethrows the error.
+          // This only keeps the rejection from counting as unhandled. The next await throws the error.
           writing.catch(() => undefined);
         }
         await writing;

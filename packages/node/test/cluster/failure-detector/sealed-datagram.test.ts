@@ -64,7 +64,7 @@ describe("a datagram", () => {
     );
   });
 
-  it("is not taken when somebody made it up", async () => {
+  it("is dropped if it consists of arbitrary bytes", async () => {
     const { open } = pair();
     await fc.assert(
       fc.property(fc.uint8Array({ maxLength: DATAGRAM_BYTES * 2 }), (bytes) => {

@@ -13,7 +13,7 @@ function errorTextOf(prefixes: Prefixes): Map<ClientView, Invalidation> {
   return reported;
 }
 
-it("who has stayed is told once of exactly the keys that begin with its prefix", async () => {
+it("sends each remaining client one invalidation with exactly the keys that have its prefix", async () => {
   const tenant = fc.record({ prefix: text, stays: fc.boolean() });
   await fc.assert(
     fc.property(fc.array(tenant), fc.uniqueArray(text), (tenants, keys) => {

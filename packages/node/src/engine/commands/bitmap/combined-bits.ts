@@ -47,7 +47,7 @@ function combineBlock(
   const count = Math.ceil(length / STEP_BYTES) * (STEP_BYTES / 8);
   const words = result.load(sources[0], offset, length);
   if (operation === "not") return xor(words, ALL_ONES, count);
-  // For ONE, `other` collects the bits that repeat. For the last three operations, it is the union of the other sources.
+  // For ONE, `other` collects the bits that repeat. For DIFF, DIFF1 and ANDOR, it is the union of the other sources.
   const isPlain = operation === "and" || operation === "or" || operation === "xor";
   if (!isPlain) other.bytes.fill(0, 0, length);
   for (let index = 1; index < sources.length; index++) {
