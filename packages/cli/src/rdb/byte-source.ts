@@ -8,6 +8,9 @@ import { RdbError } from "./errors.ts";
 /** Interrupts a parser. It is created once, because a stack trace is expensive. */
 const OUT_OF_BYTES = new Error("invariant: bytes are taken outside ByteSource.parse");
 
+/** The longest string that Redis accepts by default. A longer field is refused, because a corrupt length would fill the memory. */
+export const FIELD_BYTES_MAX: number = 512 * 1024 * 1024;
+
 export class ByteSource {
   readonly #pieces: AsyncIterator<Uint8Array>;
   readonly #checksum = new Crc64();
@@ -58,6 +61,10 @@ export class ByteSource {
   skip(count: number): void {
     const end = this.#at + count;
     if (end > this.#piece.length) {
+      if (count > FIELD_BYTES_MAX) {
+        const reason = `a length of ${count} bytes is corrupt, or exceeds the limit of 512 MiB`;
+        throw new RdbError(this.offset, reason);
+      }
       this.#wanted = end;
       throw this.#hasEnded ? this.#truncated() : OUT_OF_BYTES;
     }
@@ -96,7 +103,10 @@ export class ByteSource {
   async discard(count: number): Promise<void> {
     for (let left = count; left > 0;) {
       const { length } = await this.takeSome(left);
-      if (length === 0) throw this.#truncated();
+      if (length === 0) {
+        const reason = `the file is truncated here, or an earlier length of ${count} bytes is corrupt`;
+        throw new RdbError(this.offset, reason);
+      }
       left -= length;
     }
   }

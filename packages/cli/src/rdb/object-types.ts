@@ -15,6 +15,8 @@ export interface ObjectType {
 }
 
 export const STRING_TYPE = 0;
+export const MODULE_TYPE = 7;
+export const ARRAY_TYPE = 28;
 
 /** A text score starts with its length. Lengths from this value up mean NaN or infinity, and no text follows. */
 const SCORE_WITHOUT_TEXT = 253;
@@ -22,7 +24,7 @@ const SCORE_BYTES = 8;
 const TIME_BYTES = 8;
 
 /** The opcodes before the parts of a module value. */
-const MODULE_END = 0;
+export const MODULE_END = 0;
 const MODULE_FLOAT = 3;
 const MODULE_DOUBLE = 4;
 const MODULE_STRING = 5;
@@ -52,7 +54,7 @@ export const OBJECT_TYPES: Readonly<Record<number, ObjectType>> = {
   3: { kind: "zset", skip: skipTextScores },
   4: counted("hash", 2),
   5: { kind: "zset", skip: skipScores },
-  7: { kind: "module", skip: skipModuleValue },
+  [MODULE_TYPE]: { kind: "module", skip: skipModuleValue },
   9: packed("hash"),
   10: packed("list"),
   11: packed("set"),
@@ -70,7 +72,6 @@ export const OBJECT_TYPES: Readonly<Record<number, ObjectType>> = {
   25: { kind: "hash", skip: skipExpiringPacked },
   26: stream(4),
   27: stream(5),
-  28: { kind: "array", skip: skipArray },
   29: { kind: "hash", skip: skipPackedTemplateHash },
   31: { kind: "hash", skip: (input) => input.skipStrings(skipTemplateNames(input)) },
 };
@@ -143,39 +144,50 @@ function skipPackedTemplateHash(input: RdbInput): void {
   input.skipString();
 }
 
-function skipArray(input: RdbInput): void {
-  const count = input.length();
-  const hasInsertPosition = input.length() === 1;
-  if (hasInsertPosition) input.skipLengths(1);
-  for (let each = 0; each < count; each++) {
+/** Reads past an array without holding it in memory. */
+export async function discardArray(input: RdbInput): Promise<void> {
+  const { source } = input;
+  const count = await source.parse(() => {
+    const elements = input.length();
+    const hasInsertPosition = input.length() === 1;
+    if (hasInsertPosition) input.skipLengths(1);
+    return elements;
+  });
+  const elementBytes = (): number => {
     input.skipLengths(1);
     const mark = input.length();
-    if (mark === ARRAY_INTEGER || mark === ARRAY_FLOAT) input.source.skip(8);
-    else input.skipString();
-  }
+    return mark === ARRAY_INTEGER || mark === ARRAY_FLOAT ? 8 : input.storedBytes();
+  };
+  for (let each = 0; each < count; each++) await source.discard(await source.parse(elementBytes));
 }
 
-/** Module values are self-describing, so they can be skipped without the module. */
-export function skipModuleValue(input: RdbInput): void {
-  input.skipLengths(1);
-  skipModuleParts(input);
+/** Module values are self-describing, so they can be skipped without the module. The module's ID has been read. */
+function skipModuleValue(input: RdbInput): void {
+  for (let part = modulePart(input); part !== null; part = modulePart(input))
+    input.source.skip(part.restBytes);
 }
 
-/** Returns the first integer among the parts, or null. */
-export function skipModuleParts(input: RdbInput): number | null {
+/** Reads past module data without holding it in memory. Returns the first integer among its parts, or null. */
+export async function discardModuleParts(input: RdbInput): Promise<number | null> {
   let first: number | null = null;
   for (;;) {
-    const { offset } = input.source;
-    const mark = input.length();
-    if (mark === MODULE_END) return first;
-    if (mark < MODULE_FLOAT) {
-      const integer = input.length();
-      first ??= integer;
-    } else if (mark === MODULE_FLOAT) input.source.skip(4);
-    else if (mark === MODULE_DOUBLE) input.source.skip(8);
-    else if (mark === MODULE_STRING) input.skipString();
-    else throw new RdbError(offset, `module data contains the unknown opcode ${mark}`);
+    const part = await input.source.parse(() => modulePart(input));
+    if (part === null) return first;
+    first ??= part.integer ?? null;
+    await input.source.discard(part.restBytes);
   }
+}
+
+/** Reads the header of the next part. Returns null after the last part. */
+function modulePart(input: RdbInput): { integer?: number; restBytes: number } | null {
+  const { offset } = input.source;
+  const mark = input.length();
+  if (mark === MODULE_END) return null;
+  if (mark < MODULE_FLOAT) return { integer: input.length(), restBytes: 0 };
+  if (mark === MODULE_FLOAT) return { restBytes: 4 };
+  if (mark === MODULE_DOUBLE) return { restBytes: 8 };
+  if (mark === MODULE_STRING) return { restBytes: input.storedBytes() };
+  throw new RdbError(offset, `module data contains the unknown opcode ${mark}`);
 }
 
 const ID_BYTES = 16;

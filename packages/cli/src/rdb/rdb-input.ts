@@ -7,12 +7,10 @@
  *   11000000 + 1, 11000001 + 2, 11000010 + 4   a string stored as an integer, little-endian
  *   11000011 length length bytes               an LZF string: compressed length, original length, data
  */
-import type { ByteSource } from "./byte-source.ts";
+import { FIELD_BYTES_MAX, type ByteSource } from "./byte-source.ts";
 import { RdbError } from "./errors.ts";
 import { listpack, RdbValueError, undoLzf } from "@ferrite/node/rdb";
 
-/** The longest string that Redis accepts by default. */
-const STRING_BYTES_MAX: number = 512 * 1024 * 1024;
 const LENGTH_32 = 0x80;
 const LENGTH_64 = 0x81;
 const IN_PLACE_OF_STRING = 3;
@@ -60,7 +58,7 @@ export class RdbInput {
   /** A string that cannot be skipped. */
   requiredString(): Buffer {
     const { offset } = this.source;
-    const string = this.string(STRING_BYTES_MAX);
+    const string = this.string(FIELD_BYTES_MAX);
     if (typeof string === "number") throw new RdbError(offset, "a string is longer than 512 MiB");
     return string;
   }
@@ -76,10 +74,15 @@ export class RdbInput {
     }
   }
 
-  skipString(): void {
+  /** Reads the header of a string, and returns the number of bytes that follow it. */
+  storedBytes(): number {
     const head = this.#stringHead();
-    if (head.kind === "integer") this.source.skip(head.bytes);
-    else this.source.skip(head.kind === "plain" ? head.length : head.packedLength);
+    if (head.kind === "integer") return head.bytes;
+    return head.kind === "plain" ? head.length : head.packedLength;
+  }
+
+  skipString(): void {
+    this.source.skip(this.storedBytes());
   }
 
   skipStrings(count: number): void {

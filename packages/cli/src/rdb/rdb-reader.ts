@@ -6,15 +6,19 @@
  * Each part starts with an opcode, and is either a key or metadata of the file, a database or the next key. A new version
  * only adds types and opcodes, so a file of any version is read as long as it contains known ones.
  */
-import { isKnownValue, isKnownValueType, Part } from "@ferrite/node/rdb";
+import { isKnownValue, Part } from "@ferrite/node/rdb";
 import { hasSlot, joinSlots, slotOf, type SlotRanges } from "@ferrite/node/slots";
 import { keyText } from "../terminal/key-text.ts";
 import type { ByteSource } from "./byte-source.ts";
 import { RdbError } from "./errors.ts";
 import { HashTemplates, TEMPLATE_OPCODE, TEMPLATE_TYPES } from "./hash-templates.ts";
 import {
+  ARRAY_TYPE,
+  discardArray,
+  discardModuleParts,
+  MODULE_END,
+  MODULE_TYPE,
   OBJECT_TYPES,
-  skipModuleParts,
   STRING_TYPE,
   VALKEY_TYPES,
   type ValueKind,
@@ -50,6 +54,8 @@ export interface RdbKey {
   readonly encoded: Buffer | null;
 }
 
+type RdbValue = Pick<RdbKey, "kind" | "value" | "encoded">;
+
 export class RdbReader {
   /** The code of each function library read so far. */
   readonly libraries: Buffer[] = [];
@@ -65,8 +71,8 @@ export class RdbReader {
   readonly #valueBytesMax: number;
   #isValkey = false;
   #isAtEnd = false;
-  /** The rest of the last key's string, which is too long to be held in memory. */
-  #unreadBytes = 0;
+  /** Reads past the rest of the last part, which is not imported and may be too large for memory. */
+  #discardRest: (() => Promise<unknown>) | null = null;
   #database = 0;
   #expireAtMs: number | null = null;
 
@@ -93,10 +99,8 @@ export class RdbReader {
     while (!this.#isAtEnd) {
       const keys: RdbKey[] = [];
       await source.parse(() => this.#takeParts(keys));
-      await source.discard(this.#unreadBytes).catch((error: unknown) => {
-        throw this.#ofKey(keys.at(-1)!.name, error);
-      });
-      this.#unreadBytes = 0;
+      await this.#discardRest?.();
+      this.#discardRest = null;
       yield keys;
     }
     if (version >= WITH_CHECKSUM) await this.#checkSum();
@@ -106,7 +110,7 @@ export class RdbReader {
   #takeParts(keys: RdbKey[]): void {
     const { source } = this.#input;
     const end = source.offset + BATCH_BYTES;
-    while (source.offset < end && this.#unreadBytes === 0 && !this.#isAtEnd) {
+    while (source.offset < end && this.#discardRest === null && !this.#isAtEnd) {
       const { offset } = source;
       const part = source.takeByte();
       if (part < TYPE_END) keys.push(this.#key(part, offset));
@@ -121,6 +125,7 @@ export class RdbReader {
     if (typeof name === "number") throw new RdbError(offset, "a key exceeds the maximum length");
     try {
       const { kind, value, encoded } = this.#value(part, offset);
+      if (this.#discardRest !== null) this.#discardRest = this.#naming(name, this.#discardRest);
       const expireAtMs = this.#expireAtMs;
       this.#expireAtMs = null;
       return { database: this.#database, name, kind, expireAtMs, value, encoded };
@@ -129,31 +134,48 @@ export class RdbReader {
     }
   }
 
+  #naming(name: Buffer, read: () => Promise<unknown>): () => Promise<unknown> {
+    return () =>
+      read().catch((error: unknown) => {
+        throw this.#ofKey(name, error);
+      });
+  }
+
   #ofKey(name: Buffer, error: unknown): unknown {
     if (!(error instanceof RdbError)) return error;
     const key = `key ${keyText(name)} in database ${this.#database}`;
     return new RdbError(error.offset, `${key}: ${error.message}`);
   }
 
-  #value(part: number, offset: number): Pick<RdbKey, "kind" | "value" | "encoded"> {
+  #value(part: number, offset: number): RdbValue {
     const input = this.#input;
     if (part === STRING_TYPE) {
       const value = input.string(this.#valueBytesMax);
       if (typeof value !== "number") return { kind: "string", value, encoded: null };
-      this.#unreadBytes = value;
-      return { kind: "string", value: null, encoded: null };
+      return this.#unsupported("string", () => input.source.discard(value));
     }
+    if (!this.#isValkey && part === ARRAY_TYPE)
+      return this.#unsupported("array", () => discardArray(input));
     if (!this.#isValkey && TEMPLATE_TYPES.includes(part))
       return { kind: "hash", value: null, encoded: this.#templates.readHash(part) };
     const type = (this.#isValkey ? VALKEY_TYPES : OBJECT_TYPES)[part];
     if (type === undefined) throw this.#unknown(`value type ${part}`, offset);
     const start = input.source.offset;
+    if (part === MODULE_TYPE) {
+      input.skipLengths(1);
+      const empty = Buffer.of(part, ...input.source.takenSince(start), MODULE_END);
+      if (!isKnownValue(empty)) return this.#unsupported("module", () => discardModuleParts(input));
+    }
     type.skip(input);
-    if (!isKnownValueType(part)) return { kind: type.kind, value: null, encoded: null };
     // The byte before the value is a placeholder for the type.
     const encoded = Buffer.from(input.source.takenSince(start - 1));
     encoded[0] = part;
     return { kind: type.kind, value: null, encoded: isKnownValue(encoded) ? encoded : null };
+  }
+
+  #unsupported(kind: ValueKind, discardRest: () => Promise<unknown>): RdbValue {
+    this.#discardRest = discardRest;
+    return { kind, value: null, encoded: null };
   }
 
   /** Reads a part that is not a key. */
@@ -215,10 +237,13 @@ export class RdbReader {
 
   #skipKeyMetadata(): void {
     const input = this.#input;
-    for (let left = input.length(); left > 0; left--) {
-      input.source.skip(METADATA_CLASS_BYTES);
-      skipModuleParts(input);
-    }
+    const count = input.length();
+    this.#discardRest = async () => {
+      for (let each = 0; each < count; each++) {
+        await input.source.discard(METADATA_CLASS_BYTES);
+        await discardModuleParts(input);
+      }
+    };
   }
 
   #skipModuleFacts(): void {
@@ -229,8 +254,10 @@ export class RdbReader {
     const isSearch = id.length === 9 && id.readBigUInt64BE(1) >> 10n === SEARCH_MODULE;
     // An integer opcode, and a number that says whether this data precedes or follows the keys.
     input.skipLengths(2);
-    const first = skipModuleParts(input);
-    if (isSearch) this.searchIndexes += first ?? 0;
+    this.#discardRest = async () => {
+      const first = await discardModuleParts(input);
+      if (isSearch) this.searchIndexes += first ?? 0;
+    };
   }
 
   #takeLibrary(offset: number): void {

@@ -264,7 +264,56 @@ describe("A key that spans many pieces", () => {
     const bytes = file("0009", [0, 1], "k", [40], "v".repeat(40)).subarray(0, 30);
     await expect(readAll(bytes, { pieceBytes: 7, valueBytesMax: 10 })).rejects.toMatchObject({
       offset: 30,
-      message: 'key "k" in database 0: the file is truncated here',
+      message:
+        'key "k" in database 0: the file is truncated here, or an earlier length of 40 bytes is corrupt',
+    });
+  });
+});
+
+describe("A corrupt length", () => {
+  const MODULE_ID = [0x81, 1, 2, 3, 4, 5, 6, 7, 8];
+  const PIECE = Buffer.alloc(1024 * 1024);
+  const PIECES = 8;
+
+  /** Returns the error, the number of pieces that were read, and the most bytes that the source held. */
+  async function refusal(part: readonly number[]) {
+    let pieces = 0;
+    let heldBytes = 0;
+    const input = async function* (): AsyncGenerator<Buffer> {
+      yield Buffer.from([...Buffer.from("REDIS0015"), ...part]);
+      for (; pieces < PIECES; pieces++) {
+        heldBytes = Math.max(heldBytes, pieces * PIECE.length - source.offset);
+        yield PIECE;
+      }
+    };
+    const source = new ByteSource(input());
+    const keys = Array.fromAsync(new RdbReader(source, VALUE_BYTES_MAX).keys());
+    const { message } = (await keys.catch((error: unknown) => error)) as RdbError;
+    return { message, pieces, heldBytes };
+  }
+
+  it.each([
+    [
+      "a value of an unsupported module",
+      [7, ...text("k"), ...MODULE_ID, 5],
+      'key "k" in database 0: ',
+    ],
+    ["an array", [28, ...text("k"), 1, 0, 0, 0], 'key "k" in database 0: '],
+    ["a module's auxiliary data", [247, ...MODULE_ID, 2, 1, 5], ""],
+    ["a key's metadata", [243, 1, ...Buffer.from("name"), 5], ""],
+  ])("in %s is reported without buffering the rest of the file", async (_, part, key) => {
+    expect(await refusal([...part, 0x80, 0x10, 0, 0, 0])).toEqual({
+      message: `${key}the file is truncated here, or an earlier length of 268435456 bytes is corrupt`,
+      pieces: PIECES,
+      heldBytes: 0,
+    });
+  });
+
+  it("above 512 MiB in a collection is refused at once", async () => {
+    expect(await refusal([2, ...text("k"), 1, 0x80, 0x20, 0, 0, 1])).toMatchObject({
+      message:
+        'key "k" in database 0: a length of 536870913 bytes is corrupt, or exceeds the limit of 512 MiB',
+      pieces: 0,
     });
   });
 });

@@ -12,6 +12,6 @@ export { contentsOf } from "./value-contents.ts";
 export { ValueInput } from "./value-input.ts";
 export { ValueOutput } from "./value-output.ts";
 export { listpack } from "./packed-rows.ts";
-export { isKnownValue, isKnownValueType, readValue } from "./value-reader.ts";
+export { isKnownValue, readValue } from "./value-reader.ts";
 export type { ValueVisitor, VectorElement, VectorSetFacts } from "./value-visitor.ts";
 export { Part } from "./file-writer.ts";
