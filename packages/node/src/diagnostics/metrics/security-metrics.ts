@@ -115,7 +115,7 @@ export function auditMetrics(source: AuditMetricsSource): Metric[] {
     counter("ferrite_audit_records_total", "Audit records created.", () => source.status().records),
     counter(
       "ferrite_audit_repeated_events_total",
-      "Repeated identical failures that were summarized instead of recorded individually.",
+      "Repeated failures and data commands that were summarized instead of recorded individually.",
       () => source.status().repeated,
     ),
     counter(

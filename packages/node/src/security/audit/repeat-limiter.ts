@@ -1,10 +1,18 @@
 /**
- * Prevents a password guesser from flooding the audit log. In each window, the first few equal failures from an address are
+ * Prevents a password guesser or a bulk job from flooding the audit log. In each window, the first few equal events from an address are
  * recorded individually. The rest are counted and summarized in one record when the window ends.
  */
 import { LogLimiter } from "../../platform/logging/log-limiter.ts";
 import type { AuditEvent } from "./audit-trail.ts";
 import { REPEAT_KEYS_MAX, REPEAT_WINDOW_MS } from "./limits.ts";
+
+/** Data commands that Redis puts in @dangerous. Applications and imports run them thousands of times per second. */
+const DATA_COMMANDS: ReadonlySet<string | undefined> = new Set([
+  "keys",
+  "restore",
+  "sort",
+  "sort_ro",
+]);
 
 /** Receives a summary event and the number of events that it represents. */
 export type Summarize = (event: AuditEvent, count: number) => void;
@@ -29,15 +37,23 @@ export class RepeatLimiter {
 
   /** False when the event is only counted. */
   admit(event: AuditEvent, nowMs: number): boolean {
-    if (this.#limit === 0 || event.outcome !== "failure" || event.client === undefined) return true;
-    const key = `${event.action} ${hostOf(event.client.address)}`;
-    return this.#limiter.pass(key, nowMs, event) !== null;
+    const key = this.#limit === 0 ? null : repeatKey(event);
+    return key === null || this.#limiter.pass(key, nowMs, event) !== null;
   }
 
   /** Closes expired windows, or all windows if `nowMs` is Infinity. */
   expire(nowMs: number): void {
     this.#limiter.expire(nowMs);
   }
+}
+
+/** Events with equal keys are repeats. Returns null for an event that is always recorded. */
+function repeatKey({ action, outcome, command, client }: AuditEvent): string | null {
+  if (client === undefined) return null;
+  if (outcome === "failure") return `${action} ${hostOf(client.address)}`;
+  if (action !== "command.dangerous" || !DATA_COMMANDS.has(command)) return null;
+  const { address, database, certificateFingerprint, user } = client;
+  return `${command} ${hostOf(address)} ${database} ${certificateFingerprint} ${user}`;
 }
 
 /** Strips the port, which differs for each connection. */

@@ -1,5 +1,6 @@
 import { renameSync, truncateSync, unlinkSync, writeFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
+import { dangerousCommand } from "../../../src/security/audit/events.ts";
 import { REPEAT_KEYS_MAX } from "../../../src/security/audit/limits.ts";
 import { RepeatLimiter } from "../../../src/security/audit/repeat-limiter.ts";
 import {
@@ -306,5 +307,38 @@ describe("Repeated failures (S52, S26)", () => {
     limiter.expire(Number.POSITIVE_INFINITY);
     expect(admitted).toBe(total);
     expect(counted).toBe(total);
+  });
+});
+
+describe("Repeated dangerous commands", () => {
+  const { client } = refusedLogin("10.0.0.9:1");
+
+  /** Returns the user, the database and the count of each record of the command. */
+  async function recorded(command: string, callers: readonly object[]): Promise<unknown[]> {
+    const { trail, dataDirectory } = await startWorld({ settings: { auditRepeatLimit: 1 } });
+    for (const caller of callers) {
+      trail.record(dangerousCommand({ ...client!, user: "ada", ...caller }, { command }));
+    }
+    await trail.close();
+    return recordsOnDisk(dataDirectory)
+      .filter((record) => record["command"] === command)
+      .map(({ user, db, count }) => [user, db, count]);
+  }
+
+  it.each(["restore", "sort", "sort_ro", "keys"])(
+    "summarizes the calls of %s for each user and database",
+    async (command) => {
+      const connections = Array.from({ length: 5000 }, (_, at) => ({ address: `10.0.0.9:${at}` }));
+      expect(await recorded(command, [...connections, { user: "bob" }, { database: 3 }])).toEqual([
+        ["ada", 0, 1],
+        ["bob", 0, 1],
+        ["ada", 3, 1],
+        ["ada", 0, 4999],
+      ]);
+    },
+  );
+
+  it.each(["flushall", "client|kill"])("records every call of %s", async (command) => {
+    expect(await recorded(command, [{}, {}, {}])).toHaveLength(3);
   });
 });
