@@ -17,15 +17,11 @@ export const ENGINE_FLAGS: readonly string[] = [
    */
   "--heap-growing-percent=200",
   /**
-   * Optimizes a function after this many calls instead of 3000. Code that runs once per batch of writes runs a few
-   * hundred times a second, and would stay slow for ten seconds or more after each restart.
+   * Runs V8's most expensive compiler on a function after this many calls instead of 3000. It takes about 10 ms per
+   * function, which only a function on the path of every request earns back. Maglev compiles the others after 400 calls,
+   * in less than a tenth of that time, and its jobs wait for the same threads.
    */
-  "--invocation-count-for-turbofan=500",
-  /**
-   * Raises the inlining budget from 920 bytes. The keyspace consists of many short functions that reread the same
-   * header unless they are compiled together. This saves 5% of the CPU time per write.
-   */
-  "--max-inlined-bytecode-size-cumulative=3000",
+  "--invocation-count-for-turbofan=10000",
   /**
    * Once objects from an allocation site have lived long, as requests do in a burst, V8 allocates later ones in the old
    * generation, even after the burst. They then retain what they reference until a full collection. After 1,000
