@@ -32,6 +32,7 @@ class NoDisk implements FileSystem {
     write: () => undefined,
     read: () => 0,
     sync: () => undefined,
+    allocate: () => false,
     reserve: (sizeBytes) => void (this.#sizeBytes = sizeBytes),
     truncate: () => undefined,
     sizeBytes: () => this.#sizeBytes,

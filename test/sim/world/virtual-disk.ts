@@ -302,6 +302,12 @@ export class VirtualDisk implements FileSystem {
           inode.write(Buffer.alloc(sizeBytes - inode.current.length), inode.current.length);
         }
       },
+      allocate: (startBytes, endBytes) => {
+        begin("write");
+        this.#takeRoom(endBytes - inode.current.length, path);
+        inode.write(Buffer.alloc(endBytes - startBytes), startBytes);
+        return true;
+      },
       truncate: (sizeBytes) => {
         begin("write");
         this.#freedBytes += Math.max(0, inode.current.length - sizeBytes);

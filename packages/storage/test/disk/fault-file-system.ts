@@ -220,6 +220,12 @@ export class FaultFileSystem implements FileSystem {
           throw systemError("ENOSPC", path);
         }
       },
+      allocate: (startBytes, endBytes) => {
+        step();
+        this.#makeRoom(node, endBytes, path);
+        this.#write(node, new Uint8Array(endBytes - startBytes), startBytes);
+        return true;
+      },
       truncate: (sizeBytes) => {
         step();
         node.bytes = resized(node.bytes, sizeBytes);

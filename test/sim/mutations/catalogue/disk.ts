@@ -32,7 +32,7 @@ export const disk: readonly Mutation[] = [
     patches: [
       {
         file: ACTIVE,
-        find: "    this.#handle.write(bytes, this.#endBytes);\n    this.#handle.sync();",
+        find: "    this.#writeDurably(bytes, this.#endBytes);",
         replace: "    this.#handle.write(bytes, this.#endBytes);",
       },
     ],

@@ -22,6 +22,11 @@ export interface FileHandle {
    * continues where it stopped. It does not sync.
    */
   reserve(sizeBytes: number): void;
+  /**
+   * Makes a range read as zeros and allocates its space without writing it, extending the file if necessary. It does not sync. Returns
+   * false, having changed nothing, if the file system cannot do that.
+   */
+  allocate(startBytes: number, endBytes: number): boolean;
   truncate(sizeBytes: number): void;
   sizeBytes(): number;
   close(): void;

@@ -17,6 +17,7 @@ import { makeDirectoryDurably, syncDirectoryNames } from "./durable-directory.ts
 import { systemErrorCode } from "../errors.ts";
 import type { FileHandle, FileSystem } from "./file-system.ts";
 import type { GradualRemoval } from "./gradual-removal.ts";
+import type { Allocate } from "./space-allocation.ts";
 import type { SpareDescriptors } from "./spare-descriptors.ts";
 
 const fileMode = 0o600;
@@ -27,8 +28,10 @@ let zeroBlock: Uint8Array | null = null;
 
 class NodeFileHandle implements FileHandle {
   readonly #descriptor: number;
+  readonly #allocate: Allocate | null;
 
-  constructor(descriptor: number) {
+  constructor(descriptor: number, allocate: Allocate | null) {
+    this.#allocate = allocate;
     this.#descriptor = descriptor;
   }
 
@@ -66,6 +69,10 @@ class NodeFileHandle implements FileHandle {
     }
   }
 
+  allocate(startBytes: number, endBytes: number): boolean {
+    return this.#allocate?.(this.#descriptor, startBytes, endBytes) ?? false;
+  }
+
   truncate(sizeBytes: number): void {
     ftruncateSync(this.#descriptor, sizeBytes);
   }
@@ -82,9 +89,15 @@ class NodeFileHandle implements FileHandle {
 export class NodeFileSystem implements FileSystem {
   readonly #spare: SpareDescriptors | null;
   readonly #removal: GradualRemoval | null;
+  readonly #allocate: Allocate | null;
 
   /** `spare` supplies file descriptors when the process runs out. `removal` frees the space of removed files gradually. */
-  constructor(spare: SpareDescriptors | null = null, removal: GradualRemoval | null = null) {
+  constructor(
+    spare: SpareDescriptors | null = null,
+    removal: GradualRemoval | null = null,
+    allocate: Allocate | null = null,
+  ) {
+    this.#allocate = allocate;
     this.#removal = removal;
     this.#spare = spare;
   }
@@ -99,6 +112,7 @@ export class NodeFileSystem implements FileSystem {
           : constants.O_RDWR;
     return new NodeFileHandle(
       this.#opening(() => openSync(path, flags | constants.O_NOFOLLOW, fileMode)),
+      this.#allocate,
     );
   }
 

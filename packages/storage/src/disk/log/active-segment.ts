@@ -1,4 +1,5 @@
 /** The segment being written. It appends records and maintains the chain of sequence numbers and checksums. */
+import { shortageOf } from "../errors.ts";
 import type { FileHandle } from "../files/file-system.ts";
 import type { RecordBuilder } from "./record-builder.ts";
 import { finishRecord, sealExtentBytes } from "../formats/record-format.ts";
@@ -49,6 +50,9 @@ export class ActiveSegment {
    */
   #unfinished: { readonly bytes: Uint8Array; readonly checksum: number } | null = null;
 
+  /** Whether a write that lacked disk space has yet to be discarded. */
+  #hasFailedWrite = false;
+
   /** Takes ownership of `handle`. Each instance draws its own nonce salt (record-cipher.ts). */
   constructor(handle: FileHandle, end: SegmentEnd, randomBytes: RandomBytes) {
     this.#handle = handle;
@@ -89,8 +93,7 @@ export class ActiveSegment {
   /** May be retried after an error. */
   writeHeader(): void {
     if (this.#header !== null) {
-      this.#handle.write(this.#header, 0);
-      this.#handle.sync();
+      this.#writeDurably(this.#header, 0);
       this.#header = null;
     }
   }
@@ -169,11 +172,31 @@ export class ActiveSegment {
   }
 
   #append({ bytes, checksum }: { readonly bytes: Uint8Array; readonly checksum: number }): void {
-    this.#handle.write(bytes, this.#endBytes);
-    this.#handle.sync();
+    this.#writeDurably(bytes, this.#endBytes);
     this.#unfinished = null;
     this.#endBytes += bytes.length;
     this.#sequence += 1;
     this.#previousChecksum = checksum;
+  }
+
+  #writeDurably(bytes: Uint8Array, position: number): void {
+    this.#discardFailedWrite(position);
+    try {
+      this.#handle.write(bytes, position);
+      this.#handle.sync();
+    } catch (error) {
+      this.#hasFailedWrite = shortageOf(error) !== null;
+      this.#discardFailedWrite(position);
+      throw error;
+    }
+  }
+
+  /**
+   * After a failed sync, the page cache keeps bytes that a later process would take for durable. If the space was only allocated, ext4 can also
+   * lose every overwrite of them. Allocating the range again resets both.
+   */
+  #discardFailedWrite(position: number): void {
+    if (this.#hasFailedWrite) this.#handle.allocate(position, this.sizeBytes);
+    this.#hasFailedWrite = false;
   }
 }

@@ -2,8 +2,8 @@
  * Preallocates the next segment in slices between the log's writes, because zero-filling 64 MiB at once would delay them. The file has
  * its final name from the start, and counts as empty until it has a header.
  *
- * Old segments are not recycled. Torn writes are detected by the zeros that they leave, so a recycled file would need the same
- * zero-filling.
+ * Zeros are written for small records, so that their syncs need not update the file's metadata. For large records that update costs less
+ * than the zeros would, so their space is only allocated. Recovery reads zeros either way.
  */
 import type { FileHandle, FileSystem } from "../files/file-system.ts";
 import { segmentFileName } from "../formats/segment-format.ts";
@@ -13,10 +13,16 @@ const reserveSliceBytesMin = 512 * 1024;
 export const reserveSliceBytesMax: number = 8 * 1024 * 1024;
 const zeros: Uint8Array = new Uint8Array(reserveSliceBytesMin);
 
+/** Space is allocated instead of written while the recent records average at least this size. */
+const largeRecordBytesMin: number = 256 * 1024;
+/** The number of records over which their size is averaged. */
+const averagedRecords = 8;
+
 export class SegmentReserve {
   readonly #fileSystem: FileSystem;
   readonly #directory: string;
-  readonly #number: number;
+  #number: number;
+  #averageRecordBytes = 0;
   #handle: FileHandle | null = null;
   /**
    * The length that is known to be durable. The file may be longer after a failed sync, or if an earlier process never synced. The
@@ -39,6 +45,17 @@ export class SegmentReserve {
     return `${this.#directory}/${segmentFileName(this.#number)}`;
   }
 
+  /** Notes the size of a record that is about to be written. */
+  noteRecord(sizeBytes: number): void {
+    this.#averageRecordBytes += (sizeBytes - this.#averageRecordBytes) / averagedRecords;
+  }
+
+  /** Goes on with the following segment, after this one was taken and has become active. */
+  advance(): void {
+    this.#number += 1;
+    this.#reservedBytes = 0;
+  }
+
   /**
    * Durably zero-fills about `wantedBytes` more, up to `targetBytes` in total. Returns true once the target is reached.
    * Throws system errors. A retry after a full disk continues from the durable length.
@@ -50,8 +67,11 @@ export class SegmentReserve {
     const sizeBytes = Math.min(targetBytes, this.#reservedBytes + sliceBytes);
     if (sizeBytes > this.#reservedBytes) {
       this.#cutUncertain(handle);
-      for (let at = this.#reservedBytes; at < sizeBytes; at += zeros.length) {
-        handle.write(zeros.subarray(0, sizeBytes - at), at);
+      const isLarge = this.#averageRecordBytes >= largeRecordBytesMin;
+      if (!isLarge || !handle.allocate(this.#reservedBytes, sizeBytes)) {
+        for (let at = this.#reservedBytes; at < sizeBytes; at += zeros.length) {
+          handle.write(zeros.subarray(0, sizeBytes - at), at);
+        }
       }
       handle.sync();
       this.#reservedBytes = sizeBytes;

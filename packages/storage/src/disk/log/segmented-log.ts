@@ -50,7 +50,7 @@ export class SegmentedLog {
   #active: ActiveSegment;
   /** Segments with open files: the active one and, during a roll to the next segment, its successor or predecessor. */
   readonly #open: Set<ActiveSegment>;
-  #reserve: SegmentReserve;
+  readonly #reserve: SegmentReserve;
   /** The bytes written since the last `prepare`. */
   #writtenBytes = 0;
   /** The last index, including buffered entries. */
@@ -320,6 +320,7 @@ export class SegmentedLog {
 
   #writeRecord(builder: RecordBuilder): void {
     const isEncrypted = this.#keys !== null;
+    this.#reserve.noteRecord(builder.entryBytes);
     if (!this.#active.fits(builder) || this.#active.isEncrypted !== isEncrypted) {
       const neededBytes = segmentHeaderBytes + builder.extentBytes(isEncrypted) + sealExtentBytes;
       const pages = Math.ceil(neededBytes / pageBytes);
@@ -412,8 +413,7 @@ export class SegmentedLog {
         this.#active = next;
         this.#rollWanted = false;
         this.#segments.push({ number: next.number, lastIndex: base.index });
-        const { directory } = this.#options;
-        this.#reserve = new SegmentReserve(this.#fileSystem, directory, next.number + 1);
+        this.#reserve.advance();
       },
     );
   }

@@ -13,6 +13,7 @@ import { LogRing } from "./log-ring.ts";
 import { LogWorkerLoop, type UrgentRequest } from "./log-worker-loop.ts";
 import { NodeFileSystem } from "../files/node-file-system.ts";
 import { SegmentedLog } from "../log/segmented-log.ts";
+import { spaceAllocation } from "../files/space-allocation.ts";
 import { SpareDescriptors } from "../files/spare-descriptors.ts";
 
 export interface LogWorkerData {
@@ -54,7 +55,7 @@ function run(data: LogWorkerData): void {
   const spare = new SpareDescriptors();
   const removal = new GradualRemoval();
   try {
-    const fileSystem = new NodeFileSystem(spare, removal);
+    const fileSystem = new NodeFileSystem(spare, removal, spaceAllocation());
     const log = SegmentedLog.resume(fileSystem, data.options, data.position);
     const loop = new LogWorkerLoop(log, new LogRing(data.ringMemory), removal, {
       done: () => post(doneMessage),

@@ -128,7 +128,7 @@ export class WorkerLogWriter implements KeyedLogWriter {
     this.#worker = new Worker(new URL(file, import.meta.url), {
       workerData: data,
       transferList: [transfers.port2, urgent.port2],
-      execArgv: [],
+      execArgv: ["--disable-warning=ExperimentalWarning"],
       name: "ferrite-log",
     });
     this.#worker.on("message", (message: LogWorkerMessage) => this.#onMessage(message));
