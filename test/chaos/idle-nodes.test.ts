@@ -3,7 +3,7 @@ import { report } from "../e2e/harness/cluster.ts";
 import { measureIdleNodes } from "./idle-nodes/measure.ts";
 
 /**
- * Processor time is reported and not judged, as other programs make a node's work dearer: docs/reference/benchmarks.md has what it is. A
+ * Processor time is reported and not judged, as other programs make a node's work dearer: `pnpm bench idle` measures it. A
  * node that looks every 10 ms whether there is something to do wakes up more than a hundred times.
  */
 const WAKES_PER_SECOND_MAX = 80;

@@ -62,7 +62,7 @@ function rowOf(
   };
 }
 
-/** Renders the unavailability windows, the operation counts and the verdicts. docs/reference/benchmarks.md shows a run. */
+/** Renders the unavailability windows, the operation counts and the verdicts. */
 export function renderReport(report: ChaosReport): string {
   const seconds = Math.round(report.durationMs / 1000);
   const made = report.made.length;

@@ -8,7 +8,7 @@ import { digest } from "./harness/digest.ts";
 import { runProgram } from "./harness/program.ts";
 import { eventually } from "./harness/eventually.ts";
 
-/** FERRITE_BACKUP_KEYS=1000000 makes a measurement of it: docs/reference/benchmarks.md. */
+/** FERRITE_BACKUP_KEYS=1000000 turns the test into a measurement. */
 const KEYS = Number(process.env["FERRITE_BACKUP_KEYS"] ?? 20_000);
 const TIMEOUT_MS = 300_000 + KEYS;
 const WRITERS = 24;

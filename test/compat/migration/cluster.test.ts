@@ -19,7 +19,7 @@ import {
   type Server,
 } from "./sources.ts";
 
-/** FERRITE_MIGRATION_KEYS=1000000 makes a measurement of it: docs/reference/benchmarks.md. */
+/** FERRITE_MIGRATION_KEYS=1000000 turns the test into a measurement. */
 const KEYS = Number(process.env["FERRITE_MIGRATION_KEYS"] ?? 20_000);
 const TIMEOUT_MS = 400_000 + 2 * KEYS;
 const FILL_BATCH = 10_000;

@@ -134,11 +134,6 @@ export const READERS: Readonly<Record<string, Reader>> = {
       },
     },
   },
-  "docs/reference/benchmarks.md": {
-    scenes: {
-      "pnpm bench semantic-cache --python python3": SUITE,
-    },
-  },
   "docs/operating/certificates.md": {
     has: "mkdir -p /etc/ferrite",
     scenes: {
