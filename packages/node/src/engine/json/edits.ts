@@ -14,15 +14,18 @@ const MEMBER_BYTES = 96;
 export class Editor {
   root: JsonValue;
   isChanged = false;
+  /** `root` is the value to which this many segments of the command's path lead. */
+  readonly depth: number;
   readonly #charge: Charge;
 
-  constructor(root: JsonValue, charge: Charge) {
+  constructor(root: JsonValue, charge: Charge, depth = 0) {
+    this.depth = depth;
     this.root = root;
     this.#charge = charge;
   }
 
   select({ segments }: Pick<JsonPath, "segments">): Match[] {
-    return selectMatches(segments, this.root, this.#charge);
+    return selectMatches(segments.slice(this.depth), this.root, this.#charge);
   }
 
   /** The current value at the match's position. A path can match the same position twice. */

@@ -33,9 +33,12 @@ const ESCAPED: readonly string[] = Array.from({ length: 256 }, (_, byte) => {
   return text.length > 1 ? text : "";
 });
 
-/** The compact text. @throws JsonError if it would exceed a limit of documents, so `parseJson` accepts every result. */
-export function printJson(value: JsonValue, charge: Charge = NO_CHARGE): Buffer {
-  return new Printer(COMPACT, false, charge).print(value);
+/**
+ * The compact text of a value that is nested `depth` levels deep.
+ * @throws JsonError if it would exceed a limit of documents, so `parseJson` accepts every result
+ */
+export function printJson(value: JsonValue, charge: Charge = NO_CHARGE, depth = 0): Buffer {
+  return new Printer(COMPACT, false, charge).print(value, depth);
 }
 
 export function printReply(value: JsonValue, layout: Layout, charge: Charge): Buffer {
@@ -79,9 +82,9 @@ class Printer {
     this.#charge = charge;
   }
 
-  print(value: JsonValue): Buffer {
+  print(value: JsonValue, depth = 0): Buffer {
     this.#charge(8, 384);
-    this.#value(value, 0);
+    this.#value(value, depth);
     return this.#buffer.subarray(0, this.#length);
   }
 

@@ -83,6 +83,11 @@ export function followsMovedArrays(level: number): boolean {
   return level >= LEVEL_0_3;
 }
 
+/** A JSON command parses and is charged for only the part of a document that its path leads into. */
+export function parsesJsonParts(level: number): boolean {
+  return level >= LEVEL_0_4;
+}
+
 /** The state of a shard has epochs, the status of groups, repairs and a copy of the shared settings. */
 export function hasShardRepair(level: number): boolean {
   return level >= LEVEL_0_3;

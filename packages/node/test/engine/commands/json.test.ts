@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { LEVEL_0_2, LEVEL_0_3 } from "../../../src/engine/feature-level.ts";
+import { LEVEL_0_2, LEVEL_0_3, LEVEL_0_4 } from "../../../src/engine/feature-level.ts";
 import { payloadFooter } from "../../../src/engine/rdb/payload.ts";
 import { Asked, type Answer } from "./asked.ts";
 
@@ -312,5 +312,34 @@ describe("RESTORE", () => {
     const asked = new Asked();
     asked.evaluator.featureLevel = LEVEL_0_2 - 1;
     expect(asked.send(["RESTORE", "k", "0", payload(3, "1")])).toBe("-ERR Bad data format");
+  });
+});
+
+describe("a path that leads into a part of the document", () => {
+  const text = String.raw`{"a\"":"],\\","ab":{},"a":{"e":[],"l":[[1,"}"],{"n":1,"x,":[2]},3],"n":4},"n":3}`;
+  const paths = String.raw`$.a $.ab $['a"'] a.n $.a.e[0] $.ab.x $.a.l[0][1] $.a.l[1].n $.a.l[1]['x,'] $.a.l[2] $.a.l[3]
+    $.a.l[-1] $.a.l.n $.a[0] $.n.x $.a.x.y $.a..n $.a.* $.a.l[0:2] $.a.n[?(@>1)] $.a.l[?(@==$.n)] $.a.l[1].*`;
+  const requests = [
+    "GET",
+    "TYPE",
+    "DEL",
+    "CLEAR",
+    "ARRPOP",
+    "SET [0]",
+    "NUMINCRBY 9",
+    'MERGE {"n":null}',
+  ];
+
+  const asked = new Asked();
+
+  it.each(paths.split(/\s+/))("has the same effects as on the whole document: %s", (path) => {
+    for (const [name, ...rest] of requests.map((request) => request.split(" "))) {
+      const [inPart, inWhole] = [LEVEL_0_4, LEVEL_0_3].map((level) => {
+        asked.evaluator.featureLevel = level;
+        expect(asked.send(["JSON.SET", "k", "$", text])).toBe("OK");
+        return [asked.send([`JSON.${name}`, "k", path, ...rest]), asked.ask("JSON.GET k")];
+      });
+      expect(inPart, name).toEqual(inWhole);
+    }
   });
 });

@@ -3,7 +3,7 @@
  * null for matches of other types.
  */
 import type { Editor } from "../../json/edits.ts";
-import { selectValues, type JsonPath, type JsonValue } from "../../json/index.ts";
+import type { JsonPath, JsonValue } from "../../json/index.ts";
 import type { Match } from "../../json/select.ts";
 import { typeNameOf } from "../../json/value.ts";
 import type { Result } from "./definition.ts";
@@ -28,7 +28,7 @@ export const REPLY_STEPS = 6;
 export function readValues(request: JsonRequest, path: JsonPath, index = 1): JsonValue[] | null {
   const text = request.text(index);
   if (text === null) return null;
-  const values = selectValues(path, request.parse(text), request.charge);
+  const values = request.select(text, path);
   request.charge(values.length * REPLY_STEPS);
   return values;
 }
@@ -63,7 +63,7 @@ export function editEach<Value extends JsonValue, Each>(
   edit: (value: Value, editor: Editor, match: Match) => Each,
 ): (Each | undefined)[] {
   const followsArrays = followsMovedArrays(request.context.featureLevel);
-  return request.edit(1, (editor) =>
+  return request.edit(1, path, (editor) =>
     editor.select(path).map((match) => {
       request.charge(2 * REPLY_STEPS, 64);
       // An edit of an outer array moves its elements, so a match's position may now hold another value. Arrays are edited in place.

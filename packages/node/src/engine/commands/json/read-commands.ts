@@ -89,7 +89,7 @@ function textAt(request: JsonRequest, text: Buffer, path: JsonPath, layout: Layo
     charge(REPLY_STEPS + text.length / BYTES_PER_STEP, path.isLegacy ? 128 : 128 + text.length);
     return path.isLegacy ? text : Buffer.concat([OPEN, text, CLOSE]);
   }
-  const values = selectValues(path, request.parse(text), charge);
+  const values = request.select(text, path);
   if (!path.isLegacy) return printReply(values, layout, charge);
   return values.length === 0 ? null : printReply(values[0], layout, charge);
 }

@@ -4,9 +4,17 @@
  */
 import { ValueType } from "@ferrite/storage";
 import { Editor } from "../../json/edits.ts";
-import { JsonError, parseJson, parsePath, printJson } from "../../json/index.ts";
+import { JsonError, parseJson, parsePath, printJson, selectValues } from "../../json/index.ts";
 import type { JsonPath, JsonValue } from "../../json/index.ts";
-import { BYTES_PER_STEP, PATH_BYTES_MAX, type Charge } from "../../json/limits.ts";
+import {
+  BYTES_PER_STEP,
+  DOCUMENT_BYTES_MAX,
+  PATH_BYTES_MAX,
+  type Charge,
+} from "../../json/limits.ts";
+import { TOO_LARGE } from "../../json/parser.ts";
+import { findPart, type DocumentPart } from "../../json/part.ts";
+import { parsesJsonParts } from "../../replay/level-rules.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import type { KeyContext, WriteContext } from "../command.ts";
@@ -84,6 +92,13 @@ export class JsonRequest<Context extends KeyContext = KeyContext> {
     return parseJson(text, this.charge);
   }
 
+  /** The values that the path selects in a stored document. */
+  select(text: Buffer, path: JsonPath): JsonValue[] {
+    const { start, end, depth } = this.partOf(text, path, false);
+    const rest = { ...path, segments: path.segments.slice(depth) };
+    return selectValues(rest, this.parse(text.subarray(start, end)), this.charge);
+  }
+
   /** Charges a refused command, which a script could otherwise repeat for free. Creating an error records a stack trace. */
   abandon(): void {
     this.charge(400);
@@ -93,6 +108,12 @@ export class JsonRequest<Context extends KeyContext = KeyContext> {
   /** Charges what is left. A write then stores its changes. */
   finish(): void {
     this.meter.flush();
+  }
+
+  protected partOf(text: Buffer, path: JsonPath, keepsParent: boolean): DocumentPart {
+    return parsesJsonParts(this.context.featureLevel ?? Infinity)
+      ? findPart(text, path, this.charge, keepsParent)
+      : { start: 0, end: text.length, depth: 0 };
   }
 
   protected textOf(ref: number): Buffer | null {
@@ -130,22 +151,32 @@ export class JsonWrite extends JsonRequest<WriteContext> {
     return super.parse(text);
   }
 
-  /** Lets `change` edit the document of a key, which must exist. */
-  edit<Result>(index: number, change: (editor: Editor) => Result): Result {
+  /** Lets `change` edit what `path` selects in the document of a key, which must exist. See `findPart` for `keepsParent`. */
+  edit<Result>(
+    index: number,
+    path: JsonPath,
+    change: (editor: Editor) => Result,
+    keepsParent = false,
+  ): Result {
     const text = this.text(index);
     if (text === null) throw new Refusal(NO_SUCH_DOCUMENT);
     // The declared cost covers only the stored document, not what this request has made of it.
-    const isDeclared = this.#changesByKey.get(this.argv.latin1(index)) === undefined;
-    const editor = new Editor(isDeclared ? this.parse(text) : super.parse(text), this.charge);
+    if (this.#changesByKey.get(this.argv.latin1(index)) === undefined)
+      this.meter.credit(text.length * DECLARED_BYTE_NS);
+    const { start, end, depth } = this.partOf(text, path, keepsParent);
+    const editor = new Editor(super.parse(text.subarray(start, end)), this.charge, depth);
     const result = change(editor);
-    if (editor.isChanged) this.put(index, editor.root);
+    if (!editor.isChanged) return result;
+    const part = printJson(editor.root, this.charge, depth);
+    if (text.length - (end - start) + part.length > DOCUMENT_BYTES_MAX)
+      throw new JsonError(TOO_LARGE);
+    const parts = [text.subarray(0, start), part, text.subarray(end)];
+    this.#putText(index, depth === 0 ? part : Buffer.concat(parts));
     return result;
   }
 
   put(index: number, root: JsonValue): void {
-    const text = printJson(root, this.charge);
-    this.charge(60 + text.length / BYTES_PER_STEP, 512 + text.length);
-    this.#record(index, text);
+    this.#putText(index, printJson(root, this.charge));
   }
 
   delete(index: number): void {
@@ -161,6 +192,11 @@ export class JsonWrite extends JsonRequest<WriteContext> {
       else storeText(keyspace, key, text, nowMs);
       this.context.changed(index, KeyEvent.Module, this.#event);
     }
+  }
+
+  #putText(index: number, text: Buffer): void {
+    this.charge(60 + text.length / BYTES_PER_STEP, 512 + text.length);
+    this.#record(index, text);
   }
 
   #record(index: number, text: Buffer | null): void {

@@ -1,4 +1,5 @@
 /** The commands that set, merge, delete and clear values of any type. */
+import type { Editor } from "../../json/edits.ts";
 import { numberOf, type JsonPath, type JsonValue } from "../../json/index.ts";
 import { block, KEY, multiple, oneOf, optional, word } from "../builders.ts";
 import type { CommandSpec } from "../command.ts";
@@ -40,7 +41,7 @@ function writeInto(
   value: JsonValue,
   mode: Mode,
 ): boolean {
-  return request.edit(index, (editor) => {
+  return request.edit(index, path, (editor) => {
     const matches = editor.select(path);
     if (mode === (matches.length > 0 ? "NX" : "XX")) return false;
     if (matches.length === 0) editor.add(path, value);
@@ -118,11 +119,9 @@ function runDelete(request: JsonWrite): Result {
     request.delete(1);
     return 1;
   }
-  const { count, root } = request.edit(1, (editor) => ({
-    count: editor.remove(editor.select(path)),
-    root: editor.root,
-  }));
-  if (count > 0 && sizeOf(root) === 0) request.delete(1);
+  const remove = (editor: Editor) => ({ count: editor.remove(editor.select(path)), editor });
+  const { count, editor } = request.edit(1, path, remove, true);
+  if (count > 0 && editor.depth === 0 && sizeOf(editor.root) === 0) request.delete(1);
   return count;
 }
 
@@ -158,7 +157,7 @@ const clear = jsonWrite(
   (request) => {
     request.expectEnd(3);
     const path = request.path(2);
-    return request.edit(1, (editor) => {
+    const empty = (editor: Editor): number => {
       const filled = editor
         .select(path)
         .filter(({ value }) => (numberOf(value) ?? sizeOf(value)) !== 0);
@@ -168,7 +167,8 @@ const clear = jsonWrite(
         editor.replace(match, Array.isArray(value) ? [] : value instanceof Map ? new Map() : 0);
       }
       return matches.length;
-    });
+    };
+    return request.edit(1, path, empty, true);
   },
 );
 
