@@ -140,7 +140,8 @@ export interface KeyspaceApi {
 
   /**
    * Sets a string. `expireAtMs` is a Unix time in ms, 0 for no expiry, or -1 to keep the expiry of an unexpired entry. The value is copied.
-   * It must not lie in this keyspace's memory, unless it belongs to the entry of the same key.
+   * It must not lie in this keyspace's memory, unless it belongs to the entry of the same key. If its buffer is empty, the range only
+   * gives the length, and the caller must write the bytes.
    */
   setString(
     key: ByteRange,

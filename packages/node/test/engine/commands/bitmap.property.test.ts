@@ -12,8 +12,10 @@ import {
 } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { readWideBits, writeWideBits } from "../../../src/engine/commands/bitmap/bit-field.ts";
-import { BLOCK_BYTES, combineBits } from "../../../src/engine/commands/bitmap/combined-bits.ts";
+import { BitKernel, BLOCK_BYTES } from "../../../src/engine/commands/algorithms/bit-kernel.ts";
+import { combineBits } from "../../../src/engine/commands/bitmap/combined-bits.ts";
 import { findBit } from "../../../src/engine/commands/bitmap/first-bit.ts";
+import { Asked } from "./asked.ts";
 import { countOnes } from "../../../src/engine/commands/bitmap/ones.ts";
 
 /** Long runs of one byte with others between, so that searches go far. */
@@ -94,10 +96,35 @@ describe("Bits of strings", () => {
             row |= (((values[at][bit >> 3] ?? 0) >> (bit & 7)) & 1) << at;
           expected[bit >> 3] |= Number(table[row]) << (bit & 7);
         }
-        combineBits(target, sources, operation);
+        combineBits(sources, operation, target.length, () => ({ buffer: target, start: 0 }));
         expect(target.equals(expected)).toBe(true);
       }),
     );
+  });
+
+  it("give the same results in WebAssembly and in plain JavaScript", async () => {
+    const kernels = [new BitKernel(), new BitKernel(true)];
+    await assert(
+      property(uint8Array({ minLength: 1 }), integer({ min: 1, max: 3 }), (pattern, table) => {
+        const [compiled, plain] = kernels.map(({ memory, functions }) => {
+          memory.fill(pattern);
+          functions.combine(0, BLOCK_BYTES + 32, BLOCK_BYTES, table);
+          functions.raiseRegisters(0, 2 * BLOCK_BYTES, BLOCK_BYTES);
+          const equal = functions.countBytes(0, BLOCK_BYTES, memory[0]);
+          return [
+            equal,
+            functions.countOnes(0, BLOCK_BYTES),
+            memory.toString("hex", 0, BLOCK_BYTES),
+          ];
+        });
+        expect(compiled).toEqual(plain);
+      }),
+    );
+  });
+
+  it("are counted across blocks", () => {
+    const bytes = Buffer.alloc(2 * BLOCK_BYTES + 70, 0xfe);
+    expect(countOnes(bytes, 3, bytes.length - 1)).toBe(7 * (bytes.length - 4));
   });
 
   it("are counted in random bytes", async () => {
@@ -126,3 +153,18 @@ describe("Bits of strings", () => {
     );
   });
 });
+
+it.each([100, BLOCK_BYTES - 100, BLOCK_BYTES, 3 * BLOCK_BYTES + 5])(
+  "BITOP replaces a source of %i bytes with the result",
+  (length) => {
+    const asked = new Asked();
+    asked.send(["SET", "b", Buffer.alloc(3 * BLOCK_BYTES + 5, "  \0")]);
+    const own = Buffer.alloc(length, "abcde");
+    asked.send(["SET", "a", own]);
+    asked.ask("BITOP XOR c a b");
+    asked.ask("BITOP XOR a b a");
+    const expected = Buffer.alloc(3 * BLOCK_BYTES + 5, "  \0").map((byte, at) => byte ^ own[at]);
+    const text = Buffer.from(expected).toString("latin1");
+    expect(asked.ask("MGET a c")).toEqual([text, text]);
+  },
+);

@@ -91,8 +91,9 @@ export class Strings {
     const { entries } = store;
     const isShort = end - start <= WORD_COPY_BYTES_MAX && !entries.isWide(ref);
     const words = isShort ? request.wordsOf(value) : null;
-    if (words === null) entries.writeValue(ref, value, start, end);
-    else copyWords(words, start, end - start, entries.arena.viewOf(ref), entries.valueStart(ref));
+    if (words !== null)
+      copyWords(words, start, end - start, entries.arena.viewOf(ref), entries.valueStart(ref));
+    else if (value.length > 0) entries.writeValue(ref, value, start, end);
   }
 
   /** See KeyspaceApi.copyValue. */

@@ -1,3 +1,4 @@
+import type { ByteRange } from "@ferrite/storage";
 import { keyAt, keyRange, write, oneOf, word } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -11,6 +12,7 @@ const OPERATIONS = ["and", "or", "xor", "not"] as const;
 const ALL_OPERATIONS = [...OPERATIONS, "diff", "diff1", "andor", "one"] as const;
 /** These combine the first source with the union of the others. */
 const AGAINST_OTHERS: ReadonlySet<BitOperation> = new Set(["diff", "diff1", "andor"]);
+const NO_BYTES: ByteRange = { buffer: Buffer.alloc(0), start: 0, end: 0 };
 
 /** BITOP operation destkey key [key ...] */
 export const bitop: WriteCommand = write("bitop", "bitmap", {
@@ -64,9 +66,11 @@ function runBitop(context: WriteContext): void {
       context.changed(2, KeyEvent.Generic, "del");
     }
   } else {
-    const result = combine(context, sources, { operation, length });
-    const value = { buffer: result, start: 0, end: length };
-    keyspace.setString(key, value, { expireAtMs: 0, nowMs });
+    const ranges = sources.map((ref) => (ref === 0 ? NO_BYTES : rangeOf(context, ref)));
+    combineBits(ranges, operation, length, () => {
+      const unwritten = { ...NO_BYTES, end: length };
+      return rangeOf(context, keyspace.setString(key, unwritten, { expireAtMs: 0, nowMs }));
+    });
     context.changed(2, KeyEvent.String, "set");
   }
   reply.integer(length);
@@ -79,18 +83,7 @@ function readOperation({ argv, featureLevel }: WriteContext): BitOperation | nul
   return known.find((name) => argv.isWord(1, name.toUpperCase())) ?? null;
 }
 
-/** Uses a temporary buffer, because the destination may be one of the sources. */
-function combine(
-  { keyspace }: WriteContext,
-  sources: readonly number[],
-  { operation, length }: { readonly operation: BitOperation; readonly length: number },
-): Buffer {
-  const result = Buffer.allocUnsafe(length);
-  const ranges = sources.map((ref) => {
-    if (ref === 0) return { buffer: result, start: 0, end: 0 };
-    const start = keyspace.valueStart(ref);
-    return { buffer: keyspace.valueBuffer(ref), start, end: start + keyspace.valueLength(ref) };
-  });
-  combineBits(result, ranges, operation);
-  return result;
+function rangeOf({ keyspace }: WriteContext, ref: number): ByteRange {
+  const start = keyspace.valueStart(ref);
+  return { buffer: keyspace.valueBuffer(ref), start, end: start + keyspace.valueLength(ref) };
 }
