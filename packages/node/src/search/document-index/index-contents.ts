@@ -1,31 +1,21 @@
-/**
- * The documents of one index. Each has an ID that is local to this node, and a record from which its postings can be removed again:
- *
- *   | key length u32 | deadline f64 | key | field values as JSON |
- */
+/** The documents of one index. Each has an ID that is local to this node, and a record. */
 import { OrderedMaps, type MapEntry, type OrderedMap } from "@ferrite/storage";
 import { scoreAt } from "../../engine/commands/geo/cells.ts";
-import { byteString, writeByteString } from "../../engine/resp/byte-strings.ts";
 import type { IndexDefinition, IndexField } from "../../engine/search/index-definition.ts";
 import { tagsOf } from "../../engine/search/terms.ts";
 import {
   InvalidDocument,
   parsePosition,
   type Document,
-  type FieldValues,
 } from "../../engine/commands/search/document-reader.ts";
+import { DocumentRecord, encodeRecord } from "./document-record.ts";
 import { DocumentWords } from "./document-words.ts";
 import { FieldVectors, type VectorPorts } from "./field-vectors.ts";
 import { idAt, idKey, Postings, type IdRun } from "./postings.ts";
 
-const RECORD_HEAD_BYTES = 12;
 const LEAF_BYTES = 1000;
 
-export interface DocumentRecord {
-  readonly values: FieldValues;
-  readonly deadlineMs: number;
-  readonly sizeBytes: number;
-}
+type IndexedValues = Pick<Document, "values" | "deadlineMs">;
 
 export class IndexContents {
   readonly definition: IndexDefinition;
@@ -113,21 +103,8 @@ export class IndexContents {
     return this.#deadlines.between(0, nowMs);
   }
 
-  keyOf(id: number): string | null {
-    const entry = this.#records.get(idKey(id));
-    if (entry === null) return null;
-    const start = entry.valueStart + RECORD_HEAD_BYTES;
-    return byteString(entry.buffer, start, start + entry.buffer.readUInt32LE(entry.valueStart));
-  }
-
   recordOf(id: number): DocumentRecord {
-    const { buffer, valueStart, valueEnd } = this.#records.get(idKey(id))!;
-    const start = valueStart + RECORD_HEAD_BYTES + buffer.readUInt32LE(valueStart);
-    return {
-      values: JSON.parse(byteString(buffer, start, valueEnd)) as FieldValues,
-      deadlineMs: buffer.readDoubleLE(valueStart + 4),
-      sizeBytes: valueEnd - start,
-    };
+    return new DocumentRecord(this.#records.get(idKey(id))!);
   }
 
   /** Null removes the key. */
@@ -141,7 +118,10 @@ export class IndexContents {
     const known = this.idOfKey(key);
     if (known === null && after === null) return;
     const id = known ?? this.#newId(key);
-    this.#updateFields(id, known === null ? null : this.recordOf(id), after);
+    const old = known === null ? null : this.recordOf(id);
+    const { length } = this.definition.fields;
+    const before = old && { values: old.allValues(length), deadlineMs: old.deadlineMs };
+    this.#updateFields(id, before, after);
     this.factors[id] = after?.factor ?? NaN;
     if (after !== null) return this.#records.set(idKey(id), encodeRecord(key, after));
     this.#records.delete(idKey(id));
@@ -176,7 +156,7 @@ export class IndexContents {
     this.frequencyMaxima.set(frequencyMaxima);
   }
 
-  #updateFields(id: number, before: DocumentRecord | null, after: Document | null): void {
+  #updateFields(id: number, before: IndexedValues | null, after: Document | null): void {
     this.#deadlines.update(id, deadlinesOf(before), deadlinesOf(after));
     let isTextChanged = false;
     for (const [position, field] of this.definition.fields.entries()) {
@@ -212,13 +192,4 @@ export function termsOf(field: IndexField, values: readonly string[]): (string |
 
 function deadlinesOf(document: { readonly deadlineMs: number } | null): number[] {
   return document === null || document.deadlineMs === 0 ? [] : [document.deadlineMs];
-}
-
-function encodeRecord(key: string, { values, deadlineMs }: Document): Buffer {
-  const text = key + JSON.stringify(values);
-  const record = Buffer.allocUnsafe(RECORD_HEAD_BYTES + text.length);
-  record.writeUInt32LE(key.length, 0);
-  record.writeDoubleLE(deadlineMs, 4);
-  writeByteString(text, record, RECORD_HEAD_BYTES);
-  return record;
 }

@@ -15,6 +15,7 @@ import {
 import { hasAngle, lengthOf, type Candidates, type ThreadQuestion } from "./field-vectors.ts";
 import { distinct, kept, scored, unionOf, type Matches } from "./id-sets.ts";
 import type { IndexAccess } from "./index-access.ts";
+import type { DocumentRecord } from "./document-record.ts";
 import { termsOf, type IndexContents } from "./index-contents.ts";
 import { idOf, type IdRun } from "./postings.ts";
 import { patternOf, type TermPattern } from "./term-patterns.ts";
@@ -67,6 +68,14 @@ interface Word {
   stem: string | null | undefined;
 }
 
+interface OpenDocument {
+  readonly id: number;
+  readonly record: DocumentRecord;
+  /** Whether reading its fields has been charged. */
+  isCharged: boolean;
+  words: readonly Word[] | undefined;
+}
+
 export class SearchScope {
   readonly contents: IndexContents;
   readonly access: IndexAccess;
@@ -78,8 +87,7 @@ export class SearchScope {
   /** Only one document is split into words at a time, so only the largest is charged for. */
   #splitBytes = 0;
   /** The document that was read last, since a query usually tests it several times. */
-  #last: { readonly id: number; readonly values: FieldValues; words?: readonly Word[] } | null =
-    null;
+  #last: OpenDocument | null = null;
   #allIds: Uint32Array | null = null;
 
   constructor(parts: ScopeParts) {
@@ -89,7 +97,7 @@ export class SearchScope {
     this.#parts = parts;
     for (const id of this.idsIn([contents.due(context.nowMs)])) {
       this.charge(4 * SEEK_NS);
-      const document = reader.read(context.keyspace, contents.keyOf(id)!, context.nowMs);
+      const document = reader.read(context.keyspace, contents.recordOf(id).key, context.nowMs);
       this.#due.set(id, document instanceof InvalidDocument ? null : (document?.values ?? null));
     }
   }
@@ -194,20 +202,25 @@ export class SearchScope {
   }
 
   keyOf(id: number): string {
-    const key = this.contents.keyOf(id)!;
+    const { key } = this.#open(id).record;
     this.charge(SEEK_NS + key.length);
     return key;
   }
 
   valuesOf(id: number, field: number): readonly string[] | null {
-    if (this.#last?.id !== id) {
-      const { values, sizeBytes } = this.contents.recordOf(id);
-      this.charge(2 * SEEK_NS + sizeBytes * DIMENSION_NS);
-      this.#last = { id, values: this.#due.get(id) ?? values };
-    }
-    const values = this.#last.values[field];
+    const last = this.#open(id);
+    if (!last.isCharged) this.charge(2 * SEEK_NS + last.record.sizeBytes * DIMENSION_NS);
+    last.isCharged = true;
+    const current = this.#due.get(id);
+    const values = current ? current[field] : last.record.valuesOf(field);
     this.charge(WALK_NS * (1 + (values?.length ?? 0)));
     return values;
+  }
+
+  #open(id: number): OpenDocument {
+    if (this.#last?.id !== id)
+      this.#last = { id, record: this.contents.recordOf(id), isCharged: false, words: undefined };
+    return this.#last;
   }
 
   /** Returns the tags or numbers under which a field is indexed. */
@@ -229,7 +242,8 @@ export class SearchScope {
       this.charge(0, Math.max(0, bytes - this.#splitBytes));
       this.#splitBytes = Math.max(this.#splitBytes, bytes);
       const words: Word[] = [];
-      text.forEach(last.values, (word, field, position) =>
+      const { length } = this.contents.definition.fields;
+      text.forEach(this.#due.get(id) ?? last.record.allValues(length), (word, field, position) =>
         words.push({ text: word, field, position, stem: undefined }),
       );
       last.words = words;
