@@ -25,9 +25,10 @@ export function findGeoMatches(
   context: KeyContext,
   ref: EntryRef,
   shape: SearchShape,
+  ranges: readonly RankRange[],
   { count, order, takesAny }: SearchRequest,
 ): readonly GeoMatch[] {
-  const found = matchesWithin(context, ref, shape, takesAny ? count : Infinity);
+  const found = matchesWithin(context, ref, shape, ranges, takesAny ? count : Infinity);
   const wanted = count === 0 ? found.length : Math.min(count, found.length);
   // COUNT without an order means the nearest members, unless ANY is given.
   if (order !== "none" || (count > 0 && !takesAny)) {
@@ -58,10 +59,11 @@ function matchesWithin(
   { keyspace, budget }: KeyContext,
   ref: EntryRef,
   shape: SearchShape,
+  ranges: readonly RankRange[],
   enough: number,
 ): GeoMatch[] {
   const found: GeoMatch[] = [];
-  for (const { from, to } of candidateRanges(keyspace, ref, shape)) {
+  for (const { from, to } of ranges) {
     const walk = keyspace.sortedSets.walk(ref, from, to - from, false);
     while (walk.next()) {
       addEffort(CANDIDATE_STEPS);

@@ -4,8 +4,9 @@ import type { KeyContext, WriteContext } from "../command.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { storeMembers } from "../sorted-set/store-members.ts";
 import { positionOf } from "./cells.ts";
+import { costOfRanges, isChargedWhileRunning } from "./costs.ts";
 import { DISTANCE_DIGITS } from "./distance.ts";
-import { findGeoMatches, type GeoMatch } from "./matches.ts";
+import { candidateRanges, findGeoMatches, type GeoMatch } from "./matches.ts";
 import { replyPosition } from "./position-reply.ts";
 import { SearchArguments } from "./search-arguments.ts";
 import { shapeOf, type SearchForm, type SearchRequest } from "./search-request.ts";
@@ -25,8 +26,16 @@ export function runGeoSearch(
     return;
   }
   const { center, size, target } = request;
-  const isKnown = ref !== 0 && center !== null && size !== null;
-  const found = isKnown ? findGeoMatches(context, ref, shapeOf(center, size), request) : [];
+  let found: readonly GeoMatch[] = [];
+  if (ref !== 0 && center !== null && size !== null) {
+    const shape = shapeOf(center, size);
+    const ranges = candidateRanges(context.keyspace, ref, shape);
+    if (isChargedWhileRunning(form, context.featureLevel ?? Infinity)) {
+      const { workNs, temporaryBytes } = costOfRanges(request, ranges);
+      context.budget?.require(workNs, temporaryBytes);
+    }
+    found = findGeoMatches(context, ref, shape, ranges, request);
+  }
   const unitMeters = size?.unitMeters ?? 1;
   if (write === null || target === 0) replyGeoMatches(context, found, { ...request, unitMeters });
   else {
