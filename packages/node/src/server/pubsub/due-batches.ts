@@ -10,6 +10,7 @@ import { readMessages } from "./message-batch.ts";
 export interface DueBatchesPorts {
   /** See Deliveries.deliverRun. */
   deliverRun(publications: readonly Publication[], receivers: number[]): number;
+  hasSubscribers(): boolean;
   isSendingBehind(): boolean;
   soon(run: () => void): void;
 }
@@ -33,7 +34,7 @@ export class DueBatches {
     this.#ports = ports;
   }
 
-  /** `done` gets the receiver count of each message. */
+  /** `done` gets the receiver count of each message, or no counts if this node has no subscribers. */
   add(bytes: Buffer, done: DueBatch["done"]): void {
     this.#batches.push({ bytes, publications: null, receivers: [], done });
     this.#sizeBytes += bytes.length;
@@ -50,7 +51,9 @@ export class DueBatches {
       const { bytes, receivers, done } = batch;
       const mayWait = this.#sizeBytes <= DUE_BYTES_MAX;
       if (mayWait && receivers.length === 0 && this.#ports.isSendingBehind()) return;
-      const publications = (batch.publications ??= readMessages(bytes));
+      const publications = (batch.publications ??= this.#ports.hasSubscribers()
+        ? readMessages(bytes)
+        : []);
       while (receivers.length < publications.length) {
         if (mayWait && (handoutsLeft <= 0 || bytesLeft <= 0)) return this.#plan();
         handoutsLeft -= this.#ports.deliverRun(publications, receivers);

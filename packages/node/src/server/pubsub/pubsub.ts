@@ -115,6 +115,7 @@ export class PubSub implements PubSubView, MessageReceiver {
     this.#outbox = new Outbox({ post, questions: this.#questions, ...outbound });
     this.#due = new DueBatches({
       deliverRun: (publications, receivers) => this.#deliveries.deliverRun(publications, receivers),
+      hasSubscribers: () => !this.#subscriptions.isEmpty,
       isSendingBehind: () => ports.isSendingBehind(),
       soon,
     });

@@ -11,6 +11,7 @@ function bench(subscribers: number) {
   const planned: (() => void)[] = [];
   const state = { isBehind: false, given: "", answers: [] as (readonly number[])[] };
   const due = new DueBatches({
+    hasSubscribers: () => true,
     isSendingBehind: () => state.isBehind,
     soon: (run) => void planned.push(run),
     deliverRun: (publications, receivers) => {

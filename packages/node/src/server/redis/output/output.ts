@@ -96,7 +96,8 @@ export class Output {
   hold(requestBytes: number): HeldReply {
     this.placePushed();
     const { reply } = this;
-    return this.#line.hold(reply.takePending(), reply.protocol, requestBytes);
+    if (reply.pendingBytes > 0) this.#line.append(reply.takePending());
+    return this.#line.hold(reply.protocol, requestBytes);
   }
 
   /** Supplies a held reply. */

@@ -67,9 +67,8 @@ export class ReplyQueue {
     this.sizeBytes += message.length;
   }
 
-  /** Adds a placeholder after the unsent replies in `before`. */
-  hold(before: Buffer, protocol: 2 | 3, requestBytes: number): HeldReply {
-    this.append(before);
+  /** Adds a placeholder. */
+  hold(protocol: 2 | 3, requestBytes: number): HeldReply {
     const place: HeldReply = { protocol, requestBytes, bytes: null };
     this.#places.push(place);
     this.#hasResp2 = protocol === 2 || (this.#hasResp2 && this.openCount > 0);
