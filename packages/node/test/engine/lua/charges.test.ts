@@ -30,6 +30,11 @@ const CHARGES: readonly (readonly [string, string, readonly number[]])[] = [
     [7948, 386_010, 26_266],
   ],
   [
+    "each kind of first item in a pattern",
+    "for _, p in ipairs{'b', 'b+1', 'b*1', 'b-1', 'b?1', '%d', '%A+', '%d*', '.1', '$', '^a', '%.', ''} do ('ab1 bb.'):gsub(p, '') end",
+    [503, 19_890, 2471],
+  ],
+  [
     "tables",
     "local t = {} for i = 1, 500 do t[i * 7 % 400] = i t['k' .. i % 90] = i t[i - 50] = nil end for k in pairs(t) do end unpack(t, 1, 40)",
     [16_096, 964_860, 274_489],

@@ -51,6 +51,10 @@ const CLASSES_BY_CODE = Uint8Array.from(
   { length: 256 },
   (_, code) => CLASSES[String.fromCharCode(code).toLowerCase()] ?? 0,
 );
+/** The first characters that do not stand for themselves. An empty pattern begins with the zero byte. */
+const IS_SPECIAL = Uint8Array.from({ length: 256 }, (_, code) =>
+  Number("\0%()[^$".includes(String.fromCharCode(code))),
+);
 const CASE_BIT = 32;
 const SMALL_Z = 122;
 
@@ -66,12 +70,15 @@ export class PatternMatcher {
   readonly #starts: number[] = [];
   readonly #lengths: number[] = [];
   #depth = 0;
+  /** Where the first item ends, if it is a character or a class that every match must begin with. Otherwise 0. */
+  readonly #firstEnd: number;
 
   constructor(call: LuaCall, text: string, pattern: string) {
     this.text = text;
     spendWork(pattern.length >>> 8);
     this.#pattern = untilZero(pattern);
     this.#call = call;
+    this.#firstEnd = requiredItemEnd(this.#pattern);
   }
 
   get isAnchored(): boolean {
@@ -80,6 +87,10 @@ export class PatternMatcher {
 
   /** The end of a match at `start`, or -1. `patternStart` skips an anchor. */
   matchAt(start: number, patternStart: number): number {
+    if (this.#firstEnd > 0 && !this.#matchesOne(start, 0, this.#firstEnd)) {
+      spendSteps(1);
+      return -1;
+    }
     this.captureCount = 0;
     this.#depth = 0;
     return this.#match(start, patternStart);
@@ -290,6 +301,15 @@ export class PatternMatcher {
     const isSame = this.text.startsWith(this.text.slice(from, from + length), at);
     return isSame ? at + length : -1;
   }
+}
+
+function requiredItemEnd(pattern: string): number {
+  const code = codeAt(pattern, 0);
+  const isClass = code === ESCAPE && CLASSES_BY_CODE[codeAt(pattern, 1)] > 0;
+  if (!isClass && IS_SPECIAL[code] === 1) return 0;
+  const end = isClass ? 2 : 1;
+  const suffix = codeAt(pattern, end);
+  return suffix === STAR || suffix === MINUS || suffix === QUESTION ? 0 : end;
 }
 
 /** An upper-case letter negates its class. Any other character matches itself. */

@@ -61,7 +61,8 @@ export abstract class Instructions extends Metamethods {
       case 12: {
         // SELF
         const object = stack[base + b];
-        const method = this.index(object, constants[code[pc + 1]], b);
+        const key = code[pc + 1];
+        const method = this.method(object, constants[key] as string, hashes[key], b);
         stack[at + 1] = object;
         stack[at] = method;
         return pc + 2;

@@ -1,7 +1,7 @@
 import { power, quickPower } from "../numbers/power.ts";
 import { LuaFunction } from "../values/function.ts";
 import { spendJoin, spendSteps, spendWork } from "../values/meter.ts";
-import { hashString } from "../values/string-hash.ts";
+import { FREE_HASH_BYTES, hashString } from "../values/string-hash.ts";
 import { LuaTable } from "../values/table.ts";
 import { typeNameOf, type LuaValue } from "../values/value.ts";
 import { CallStack, NO_PLACE } from "./call-stack.ts";
@@ -49,6 +49,19 @@ export abstract class Metamethods extends CallStack {
       from = handler;
     }
     return this.runError("loop in gettable");
+  }
+
+  /** Like `index`, with the same charges. It finds a function of `string` without hashing its name again. */
+  method(object: LuaValue, name: string, hash: number, register: number): LuaValue {
+    if (typeof object === "string" && name.length <= FREE_HASH_BYTES) {
+      const library = this.stringMetatable?.getString("__index", INDEX_HASH);
+      const method = library instanceof LuaTable ? library.getString(name, hash) : undefined;
+      if (method !== undefined) {
+        spendWork(CHAIN_WORK);
+        return method;
+      }
+    }
+    return this.index(object, name, register);
   }
 
   setIndex(object: LuaValue, key: LuaValue, value: LuaValue, register: number = NO_PLACE): void {

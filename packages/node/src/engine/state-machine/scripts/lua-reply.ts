@@ -213,7 +213,9 @@ export class LuaReply implements Reply {
   #fill(open: Open, value: LuaValue): void {
     const { table, kind, key } = open;
     if (kind === "list") {
-      table.set(key, value);
+      // Only RESP3 has nil elements.
+      if (this.protocol === 2) table.append((key as number) - 1, value);
+      else table.set(key, value);
       open.key = (key as number) + 1;
     } else if (kind === "set") table.set(value, true);
     else if (key === undefined) open.key = value;
