@@ -30,7 +30,7 @@ import { LiveReplicaView } from "./wiring/live-replica-view.ts";
 import { BufferedPeerRejections, openAudit, startAudit } from "./wiring/node-audit.ts";
 import { joinCluster, peerPolicy } from "./boot/join-cluster.ts";
 import { NodeCertificates } from "./wiring/node-certificates.ts";
-import { withStartupProbes, waitingServer } from "./wiring/node-http.ts";
+import { loadHttpModules, withStartupProbes, waitingServer } from "./wiring/node-http.ts";
 import { runMembership } from "./wiring/node-membership.ts";
 import { startProbes } from "./wiring/node-probes.ts";
 import { runStandby } from "./wiring/node-standby.ts";
@@ -179,6 +179,8 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
     onWaiting: () => progress.ends(),
   });
   parts.add("apply progress", () => safeMode.recorder.close());
+  // The main thread would otherwise be idle while the recorder's thread starts.
+  if (config.httpPort !== null) await Promise.all([loadHttpModules(), safeMode.recorder.started]);
   const opening = openReplica({
     safeMode,
     config,

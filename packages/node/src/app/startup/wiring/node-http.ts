@@ -89,6 +89,18 @@ export async function withStartupProbes<T>(
   }
 }
 
+export function loadHttpModules(): Promise<
+  [
+    typeof import("../../../server/http/http-server.ts"),
+    typeof import("../../../diagnostics/metrics/registry.ts"),
+  ]
+> {
+  return Promise.all([
+    import("../../../server/http/http-server.ts"),
+    import("../../../diagnostics/metrics/registry.ts"),
+  ]);
+}
+
 export async function startHttp(parts: {
   readonly config: NodeConfig;
   readonly settings: Settings;
@@ -113,10 +125,7 @@ export async function startHttp(parts: {
   const { config, settings, view, running, server, access, audit, logger } = parts;
   const { certificates } = parts;
   if (config.httpPort === null) return null;
-  const [{ startHttpServer }, { createMetricsRegistry }] = await Promise.all([
-    import("../../../server/http/http-server.ts"),
-    import("../../../diagnostics/metrics/registry.ts"),
-  ]);
+  const [{ startHttpServer }, { createMetricsRegistry }] = await loadHttpModules();
   const onError = (error: Error): void => logger.error({ err: error }, "an HTTP request failed");
   const monotonicNowMs = (): number => performance.now();
   const tokens = await TokenRegistry.open({
