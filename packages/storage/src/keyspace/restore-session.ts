@@ -22,6 +22,8 @@ export interface InvalidKey {
 export interface RestoreOptions {
   /** Receives the records of resident strings, which are then not stored. A record is valid only during the call. */
   readonly takeString?: ((record: Readonly<SnapshotRecord>) => void) | undefined;
+  /** Stores resident strings with empty values, which is enough to verify a snapshot. */
+  readonly emptiesStrings?: boolean;
   /** With this, the snapshot is loaded without its invalid keys. Without it, they fail the restore. */
   readonly onInvalid?: ((key: InvalidKey) => void) | undefined;
 }
@@ -47,7 +49,10 @@ export class RestoreSession {
   #open = true;
 
   /** The target stores must be empty. */
-  constructor({ takeString, onInvalid }: RestoreOptions, targets: RestoreTargets) {
+  constructor(
+    { takeString, emptiesStrings = false, onInvalid }: RestoreOptions,
+    targets: RestoreTargets,
+  ) {
     this.#onInvalid = onInvalid;
     this.#targets = targets;
     const { keys, pages } = targets;
@@ -68,6 +73,7 @@ export class RestoreSession {
         if (!isWellPacked(typeByte, buffer, keyEnd, valueEnd)) {
           return this.#reject(record, "its elements cannot be read");
         }
+        if (emptiesStrings && isString(typeByte)) record.valueEnd = keyEnd;
         if (takeString === undefined || !isString(typeByte)) return add(keys, record);
         if (record.database < DATABASES) takeString(record);
         return true;

@@ -103,6 +103,17 @@ describe("restore", () => {
     }
   });
 
+  it("keeps only the keys of strings with emptiesStrings, and still finds a duplicate", () => {
+    const key = record("a", "value");
+    const keyspace = new Keyspace({ hashSeed: 7 });
+    const session = keyspace.restore({ emptiesStrings: true });
+    session.write(Buffer.concat([start(2), key]));
+    const lengths: number[] = [];
+    keyspace.scanAll(0n, 10, 0, (ref) => lengths.push(keyspace.valueLength(ref)));
+    expect(lengths).toEqual([0]);
+    expect(() => session.write(Buffer.concat([key, END]))).toThrow("a key twice");
+  });
+
   it("names what is wrong", () => {
     const key = record("a", "1");
     const wrong: [Buffer, RegExp][] = [

@@ -34,9 +34,11 @@ export class SnapshotCheck {
     this.#facts = facts;
     this.#memoryBytesMax = memoryBytesMax;
     const machine = emptyState(facts.clusterId, facts.configuration);
-    // Any bytes are a valid string, so strings are not kept if memory may be short.
+    // Any bytes are a valid string, so only its key is kept, to detect duplicates. If memory may be short, the key is dropped too.
     const fits = facts.sizeBytes * LOADED_SIZE_FACTOR <= memoryBytesMax;
-    const records = machine.keyspace.restore(fits ? {} : { takeString: () => undefined });
+    const records = machine.keyspace.restore(
+      fits ? { emptiesStrings: true } : { takeString: () => undefined },
+    );
     this.#loading = { machine, records };
   }
 
