@@ -90,6 +90,9 @@ importers:
       '@types/node':
         specifier: 26.6.13
         version: 26.6.13
+      rolldown:
+        specifier: 1.6.0
+        version: 1.6.0
       typescript:
         specifier: 7.1.2
         version: 7.1.2
@@ -268,9 +271,6 @@ importers:
       redis:
         specifier: 6.4.0
         version: 6.4.0(@opentelemetry/api@1.10.0)
-      rolldown:
-        specifier: 1.6.0
-        version: 1.6.0
       scslre:
         specifier: 0.3.0
         version: 0.3.0

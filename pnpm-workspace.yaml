@@ -11,7 +11,6 @@ publicHoistPattern:
   - oxfmt
   - oxlint
   - oxlint-tsgolint
-  - rolldown
   - vitest
   - wabt
 

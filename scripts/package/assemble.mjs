@@ -1,53 +1,77 @@
 // @ts-check
-import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join, posix } from "node:path";
-
 /**
- * Assembles the package. It follows imports from the entry points and copies the compiled files to `dist/`, rewriting
- * imports of our packages to relative paths:
+ * Assembles the package in `dist/`. The code is a bundle of our packages. The declarations are the compiler's files that
+ * the entry point reaches, in which imports of our packages are rewritten to relative paths:
  *
- *     packages/node/dist/index.js   ->   dist/node/index.js
- *     from "@ferrite/storage"       ->   from "../storage/index.js"
+ *     packages/node/dist/index.d.ts   ->   dist/node/index.d.ts
+ *     from "@ferrite/storage"         ->   from "../storage/index.js"
  */
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, isAbsolute, join, posix } from "node:path";
+
+import { writeBundle } from "../setup/program.mjs";
 
 const OURS = "@ferrite/";
-/** Matches imports as the compiler emits them: a one-line statement, or `import("x")` or `import.meta.resolve("x")` anywhere. */
-const IMPORT =
-  /(^(?:import|export) (?:[^"\n]* from )?|\bimport(?:\.meta\.resolve)?\()"([^"\n]+)"/gm;
-/** Worker threads are referenced by file name. */
-const WORKER = /"(\.\/[\w-]+-worker\.js)"/g;
-/** Static assets are in a folder that the serving module names. */
-const PAGE = /"\.\/(page)\/"/g;
+/** The embedding API, below `packages/cli/src` and without an extension. */
+const API = "embedding/index";
+/** Matches imports as the compiler emits them: a one-line statement, or `import("x")` anywhere. */
+const IMPORT = /(^(?:import|export) (?:[^"\n]* from )?|\bimport\()"([^"\n]+)"/gm;
+/** The bundler does not count these as imports. */
+const RESOLVED = /\bimport\.meta\.resolve\("([^"\n]+)"/g;
 const SOURCE_MAP = /^\/\/# sourceMappingURL=.*\n?/gm;
 
 /**
  * Recreates `dist/`.
  * @param {string} root folder of the repository, compiled
- * @param {readonly string[]} doors the entry points, below `dist/`
- * @returns {{ fileCount: number, dependencies: readonly string[] }} `dependencies`: the imported third-party packages
+ * @returns {Promise<readonly string[]>} the imported third-party packages
  */
-export function assemble(root, doors) {
+export async function assemble(root) {
   rmSync(join(root, "dist"), { recursive: true, force: true });
-  const found = new Set(doors);
-  /** @type {Set<string>} */
-  const dependencies = new Set();
+  const specifiers = [...(await bundleCode(root)), ...copyDeclarations(root)];
+  const packages = specifiers.filter((name) => !name.startsWith("node:")).map(packageOf);
+  return [...new Set(packages)].toSorted();
+}
+
+/**
+ * @param {string} root
+ * @returns {Promise<readonly string[]>} the external imports
+ */
+async function bundleCode(root) {
+  /** @type {string[]} */
+  const specifiers = [];
+  const chunks = await writeBundle(root, join(root, "dist/cli"), {
+    entries: { embedding: join(root, "packages/cli/src", `${API}.ts`) },
+    sourcemap: false,
+    external(specifier) {
+      if (specifier.startsWith(".") || specifier.startsWith(OURS) || isAbsolute(specifier))
+        return false;
+      specifiers.push(specifier);
+      return true;
+    },
+  });
+  for (const { code } of chunks) {
+    for (const [, specifier = ""] of code.matchAll(RESOLVED)) specifiers.push(specifier);
+  }
+  return specifiers;
+}
+
+/**
+ * @param {string} root
+ * @returns {readonly string[]} the external imports
+ */
+function copyDeclarations(root) {
+  const found = new Set([`cli/${API}.d.ts`]);
+  /** @type {string[]} */
+  const specifiers = [];
   // Iterating a Set also visits the items that are added meanwhile.
   for (const file of found) {
     const [owner = "", ...path] = file.split("/");
     const compiled = join(root, "packages", owner, "dist", ...path);
     const text = readFileSync(compiled, "utf8").replaceAll(SOURCE_MAP, "");
-    for (const [, worker = ""] of text.matchAll(WORKER)) {
-      found.add(posix.join(posix.dirname(file), worker));
-    }
-    for (const [, page = ""] of text.matchAll(PAGE)) {
-      const folder = posix.join(posix.dirname(file), page);
-      const source = join(root, "packages", owner, "src", ...path.slice(0, -1), page);
-      cpSync(source, join(root, "dist", folder), { recursive: true, filter: isServed });
-    }
     const rewritten = text.replaceAll(IMPORT, (statement, keyword, specifier) => {
       const target = resolve(root, file, specifier);
       if (target === null) {
-        if (!specifier.startsWith("node:")) dependencies.add(packageOf(specifier));
+        specifiers.push(specifier);
         return statement;
       }
       found.add(target);
@@ -57,16 +81,7 @@ export function assemble(root, doors) {
     mkdirSync(dirname(written), { recursive: true });
     writeFileSync(written, rewritten);
   }
-  return { fileCount: found.size, dependencies: [...dependencies].toSorted() };
-}
-
-/**
- * Excludes the compiler's configuration files.
- * @param {string} path
- * @returns {boolean}
- */
-export function isServed(path) {
-  return !path.endsWith(".json");
+  return specifiers;
 }
 
 /**
@@ -77,17 +92,16 @@ export function isServed(path) {
  * @returns {string | null}
  */
 function resolve(root, file, specifier) {
-  const isTypes = file.endsWith(".d.ts");
   if (specifier.startsWith(".")) {
     const target = posix.join(posix.dirname(file), specifier);
     // Declarations import source names, such as `./settings.ts`.
-    return isTypes ? target.replace(/(\.d)?\.[jt]s$/, ".d.ts") : target;
+    return target.replace(/(\.d)?\.[jt]s$/, ".d.ts");
   }
   if (!specifier.startsWith(OURS)) return null;
   const [owner = "", ...door] = specifier.slice(OURS.length).split("/");
   const manifest = JSON.parse(readFileSync(join(root, "packages", owner, "package.json"), "utf8"));
-  const { types, default: code } = manifest.exports[[".", ...door].join("/")];
-  return posix.join(owner, posix.relative("dist", isTypes ? types : code));
+  const { types } = manifest.exports[[".", ...door].join("/")];
+  return posix.join(owner, posix.relative("dist", types));
 }
 
 /**

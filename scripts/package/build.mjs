@@ -9,7 +9,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 import { assemble } from "./assemble.mjs";
-import { checkDependencies, entryPointsOf, readManifest } from "./manifest.mjs";
+import { checkDependencies, readManifest } from "./manifest.mjs";
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 
@@ -32,8 +32,8 @@ const compiled = spawnSync(process.execPath, [compiler, "-b", "packages/cli"], {
 });
 if (compiled.status !== 0) process.exit(1);
 const manifest = readManifest(root);
-const { fileCount, dependencies } = assemble(root, entryPointsOf(manifest));
+const dependencies = await assemble(root);
 const problems = checkDependencies(root, manifest, dependencies);
 for (const problem of problems) console.error(`package.json: ${problem}`);
 if (problems.length > 0) process.exit(1);
-console.log(`${manifest.name} ${manifest.version}: ${fileCount} files in dist`);
+console.log(`${manifest.name} ${manifest.version} is in dist`);

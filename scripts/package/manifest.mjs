@@ -2,14 +2,10 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** The program that `ferrite.cjs` starts. */
-const PROGRAM = "cli/bin.js";
-
 /**
  * @typedef {object} Manifest
  * @property {string} name
  * @property {string} version
- * @property {Record<string, string | Record<string, string>>} exports
  * @property {Record<string, string>} [dependencies]
  */
 
@@ -19,19 +15,6 @@ const PROGRAM = "cli/bin.js";
  */
 export function readManifest(folder) {
   return JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
-}
-
-/**
- * The package's entry points, below `dist/`.
- * @param {Manifest} manifest
- * @returns {readonly string[]}
- */
-export function entryPointsOf(manifest) {
-  const targets = Object.values(manifest.exports).flatMap((door) =>
-    typeof door === "string" ? [door] : Object.values(door),
-  );
-  const compiled = targets.filter((path) => path.startsWith("./dist/"));
-  return [PROGRAM, ...compiled.map((path) => path.slice("./dist/".length))];
 }
 
 /**

@@ -1,7 +1,7 @@
 // @ts-check
 /**
  * Bundles a checkout's `ferrite` into a few files. Loading its two thousand modules one by one takes three quarters of
- * a start's CPU time. The published package is not bundled, so that third-party code stays an ordinary dependency.
+ * a start's CPU time. The published package has the same bundle, but without third-party code, which stays an ordinary dependency.
  */
 import { createHash } from "node:crypto";
 import {
@@ -74,6 +74,24 @@ export function isProgramNew(root) {
  */
 export async function makeProgram(root) {
   const madeFrom = fingerprint(root);
+  const folder = join(root, FOLDER);
+  await writeBundle(root, folder, { external: UNUSED_BY_FASTIFY, sourcemap: true });
+  mkdirSync(join(folder, COMPILED), { recursive: true });
+  writeWhole(join(folder, STAMP), madeFrom);
+  removeOld(folder);
+}
+
+/**
+ * Writes the program, its worker threads and its static assets to `folder`.
+ * @param {string} root
+ * @param {string} folder
+ * @param {object} options
+ * @param {import("rolldown").ExternalOption} options.external the imports that are not bundled
+ * @param {boolean} options.sourcemap
+ * @param {Record<string, string>} [options.entries] further entry points: the source's path by the file's name
+ * @returns {Promise<import("rolldown").OutputChunk[]>}
+ */
+export async function writeBundle(root, folder, { external, sourcemap, entries }) {
   const { rolldown } = await import("rolldown");
   const sources = sourceFiles(root);
   const workers = sources.filter((path) => path.endsWith("-worker.ts"));
@@ -81,25 +99,29 @@ export async function makeProgram(root) {
     cwd: root,
     input: {
       [basename(ENTRY, ".js")]: join(root, "packages/cli/src/bin.ts"),
+      ...entries,
       // Worker threads are referenced by file name, relative to the module that starts them.
       ...Object.fromEntries(workers.map((path) => [basename(path, ".ts"), path])),
     },
     platform: "node",
-    external: UNUSED_BY_FASTIFY,
+    external,
     resolve: { conditionNames: ["@ferrite/source", "node", "import", "default"] },
   });
   const { output } = await bundle.generate({
     format: "esm",
-    sourcemap: true,
+    sourcemap,
     // V8 keeps the source text in memory, with two bytes for every character if one of them is not ASCII.
     charset: "ascii",
     comments: { legal: true, annotation: false, jsdoc: false },
     codeSplitting: {
-      groups: GOSSIP_PARTS.map(([name, test]) => ({ name: `gossip-${name}`, test })),
+      groups: [
+        ...GOSSIP_PARTS.map(([name, test]) => ({ name: `gossip-${name}`, test })),
+        // This polyfill must run before the certificate library, and a file's external imports run before its own code.
+        { name: "reflect-metadata", test: /certs.reflect-metadata\.ts$/ },
+      ],
     },
   });
   await bundle.close();
-  const folder = join(root, FOLDER);
   mkdirSync(folder, { recursive: true });
   const entriesLast = output.toSorted((a, b) => rank(a) - rank(b));
   for (const file of entriesLast) {
@@ -109,9 +131,7 @@ export async function makeProgram(root) {
     mkdirSync(join(folder, PAGE), { recursive: true });
     writeWhole(join(folder, PAGE, basename(path)), readFileSync(path));
   }
-  mkdirSync(join(folder, COMPILED), { recursive: true });
-  writeWhole(join(folder, STAMP), madeFrom);
-  removeOld(folder);
+  return output.filter((file) => file.type === "chunk");
 }
 
 /**

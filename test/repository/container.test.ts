@@ -10,7 +10,6 @@ import { fileURLToPath } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
 import { expectAwsSdk } from "../e2e/harness/aws-sdk.ts";
-import { isServed } from "../../scripts/package/assemble.mjs";
 import { freePorts } from "../e2e/harness/free-ports.ts";
 import { RespClient } from "../e2e/harness/resp-client.ts";
 import { ShardedCluster } from "../e2e/harness/sharded-cluster.ts";
@@ -92,7 +91,7 @@ test.runIf(isRoot)(
       const page = fileURLToPath(
         new URL("../../packages/node/src/server/http/console/page", import.meta.url),
       );
-      for (const name of readdirSync(page).filter(isServed)) {
+      for (const name of readdirSync(page).filter((file) => !file.endsWith(".json"))) {
         const path = name === "index.html" ? "/console" : `/console/${name}`;
         expect(await get(path)).toBe(readFileSync(join(page, name), "utf8"));
       }

@@ -1,58 +1,69 @@
 /** What goes into the package that others install: shown a small workspace of two packages. */
 import { spawnSync } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
 import { assemble } from "../../scripts/package/assemble.mjs";
-import { checkDependencies, entryPointsOf, readManifest } from "../../scripts/package/manifest.mjs";
+import { checkDependencies } from "../../scripts/package/manifest.mjs";
 import { PlantedTree, repository } from "./planted-tree.ts";
 
 let tree: PlantedTree;
 beforeEach(() => {
-  const door = { types: "./dist/index.d.ts", default: "./dist/index.js" };
-  const inner = { types: "./dist/inner/index.d.ts", default: "./dist/inner/index.js" };
+  const entry = { "@ferrite/source": "./src/index.ts", types: "./dist/index.d.ts" };
   tree = new PlantedTree()
     .write("packages/cli/package.json", JSON.stringify({ dependencies: { pino: "10.4.0" } }))
-    .write("packages/node/package.json", JSON.stringify({ exports: { ".": door, "./in": inner } }))
     .write(
-      "packages/cli/dist/bin.js",
-      `import { start } from "@ferrite/node";\nimport { pino } from "pino";\nimport "node:fs";\n` +
-        `export const late = () => [import("@ferrite/node/in"), "not from \\"here\\""];\n//# sourceMappingURL=bin.js.map`,
+      "packages/node/package.json",
+      JSON.stringify({ name: "@ferrite/node", exports: { ".": entry } }),
     )
-    .write("packages/node/dist/index.js", `export const start = "./log-worker.js";\n`)
-    .write("packages/node/dist/log-worker.js", `export {};\n`)
-    .write("packages/node/dist/inner/index.js", `export { start } from "../index.js";\n`)
-    .write("packages/node/dist/inner/index.d.ts", `export type A = import("./a.ts").A;\n`)
-    .write("packages/node/dist/inner/a.d.ts", `export type { B as A } from "@ferrite/node";\n`)
-    .write("packages/node/dist/index.d.ts", `export type B = 1;\n`)
-    .write("packages/node/dist/forgotten.test.js", `export {};\n`);
+    .write(
+      "packages/cli/src/bin.ts",
+      `import "pino";\nimport "node:fs";\nconsole.log(import.meta.resolve("stemmer/wasm"));\n`,
+    )
+    .write("packages/cli/src/embedding/index.ts", `export { start } from "@ferrite/node";\n`)
+    .write("packages/node/src/index.ts", `export const start = (): string => "started";\n`)
+    .write("packages/node/src/log-worker.ts", `await import("@scope/late/part");\n`)
+    .write("packages/node/src/unused.ts", `import "unused";\n`)
+    .write("packages/node/src/page/index.html", "<p>")
+    .write(
+      "packages/cli/dist/embedding/index.d.ts",
+      `export type A = import("./a.ts").A;\n//# sourceMappingURL=index.d.ts.map`,
+    )
+    .write("packages/cli/dist/embedding/a.d.ts", `export type { B as A } from "@ferrite/node";\n`)
+    .write("packages/node/dist/index.d.ts", `export type { B } from "zod";\n`);
+  const links = join(tree.root, "packages/cli/node_modules/@ferrite");
+  mkdirSync(links, { recursive: true });
+  symlinkSync(join(tree.root, "packages/node"), join(links, "node"));
 });
 
 const written = (path: string): string => readFileSync(join(tree.root, "dist", path), "utf8");
 
 describe("The package", () => {
-  test("holds what its doors reach, with paths in the place of our packages' names", () => {
-    const { fileCount, dependencies } = assemble(tree.root, [
-      "cli/bin.js",
-      "node/inner/index.d.ts",
+  test("bundles our packages, and leaves third-party code as dependencies", async () => {
+    expect(await assemble(tree.root)).toEqual(["@scope/late", "pino", "stemmer", "zod"]);
+    expect(readdirSync(join(tree.root, "dist/cli")).toSorted()).toEqual([
+      "bin.js",
+      "embedding",
+      "embedding.js",
+      "log-worker.js",
+      "page",
     ]);
-    expect(written("cli/bin.js")).toBe(
-      `import { start } from "../node/index.js";\nimport { pino } from "pino";\nimport "node:fs";\n` +
-        `export const late = () => [import("../node/inner/index.js"), "not from \\"here\\""];\n`,
+    expect(written("cli/embedding.js")).toContain(`() => "started"`);
+    expect(written("cli/page/index.html")).toBe("<p>");
+  });
+
+  test("has the declarations of the embedding API, with relative imports", async () => {
+    await assemble(tree.root);
+    expect(written("cli/embedding/index.d.ts")).toBe(`export type A = import("./a.js").A;\n`);
+    expect(written("cli/embedding/a.d.ts")).toBe(
+      `export type { B as A } from "../../node/index.js";\n`,
     );
-    expect(written("node/inner/index.d.ts")).toBe(`export type A = import("./a.js").A;\n`);
-    expect(written("node/inner/a.d.ts")).toBe(`export type { B as A } from "../index.js";\n`);
-    expect(existsSync(join(tree.root, "dist/node/log-worker.js"))).toBe(true);
-    expect(existsSync(join(tree.root, "dist/node/forgotten.test.js"))).toBe(false);
-    expect(fileCount).toBe(7);
-    expect(dependencies).toEqual(["pino"]);
   });
 
   test("lists what it imports, no more and no less, in the versions of our packages", () => {
     const manifest = (dependencies: Record<string, string>) => ({
       name: "planted",
       version: "1.0.0",
-      exports: {},
       dependencies,
     });
     const check = (dependencies: Record<string, string>): readonly string[] =>
@@ -63,11 +74,6 @@ describe("The package", () => {
       "zod is among the dependencies and imported by nothing",
     ]);
     expect(check({ pino: "10.4.1" })).toEqual([expect.stringContaining("pino is 10.4.0 in")]);
-  });
-
-  test("begins at the program and at every door of package.json", () => {
-    expect(entryPointsOf(readManifest(repository))).toContain("cli/bin.js");
-    expect(entryPointsOf(readManifest(repository)).length).toBeGreaterThan(2);
   });
 });
 

@@ -42,7 +42,7 @@ export function runOnNewCluster(release: string, program: string): Promise<Print
   );
 }
 
-/** The unbundled program, as the package ships it. */
+/** The compiler's output, which every release has. */
 function compiledProgram(root: string): string {
   return join(root, "packages/cli/dist/bin.js");
 }
