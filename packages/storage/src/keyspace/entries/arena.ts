@@ -16,16 +16,12 @@
  * The number of slabs in use depends on the allocation history, but `blockBytes` does not. Blocks can be moved (compaction.ts), so that any
  * total below `blockBytesMax` fits.
  */
-import * as addresses from "./arena-address.ts";
+import { CHUNK_SHIFT, SLAB_MASK, SLAB_SHIFT, UNIT_MASK } from "./arena-address.ts";
 import { CHUNK_BYTES, ChunkSupply } from "./chunk-supply.ts";
 import { copyBytes } from "./copy-bytes.ts";
 import { assertInvariant, KeyspaceError } from "./errors.ts";
 import type { TouchMemory } from "./ports.ts";
-import * as sizeClasses from "./size-classes.ts";
-
-// V8 inlines local constants, but loads imported ones at each use.
-const { CHUNK_SHIFT, SLAB_MASK, SLAB_SHIFT, UNIT_MASK } = addresses;
-const { CLASS_BLOCKS, CLASS_BYTES, CLASS_COUNT, SLAB_BYTES, sizeClassOf } = sizeClasses;
+import { CLASS_BLOCKS, CLASS_BYTES, CLASS_COUNT, SLAB_BYTES, sizeClassOf } from "./size-classes.ts";
 
 export const SLABS_PER_CHUNK: number = CHUNK_BYTES / SLAB_BYTES;
 const ALL_SLABS_FREE = (1 << SLABS_PER_CHUNK) - 1;

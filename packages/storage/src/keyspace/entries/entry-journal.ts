@@ -3,17 +3,23 @@
  * kept by key, because entries move. A value in a Buffer of its own is retained instead of copied.
  */
 import type { Stub } from "./cold-stub.ts";
-import * as addresses from "./arena-address.ts";
-import * as layout from "./entry-layout.ts";
+import { CHUNK_SHIFT, UNIT_MASK } from "./arena-address.ts";
+import {
+  FLAG_EXPIRY,
+  FLAG_WIDE,
+  headerBytes,
+  LENGTH_BITS,
+  LENGTH_MASK,
+  PARTITION_MASK,
+  PARTITION_SHIFT,
+  WIDE_INLINE_KEY_BYTES_MAX,
+  WORD_CLOCK,
+  WORD_LENGTHS,
+} from "./entry-layout.ts";
 import type { EntryStore } from "./entry-store.ts";
 import type { EntryRef } from "./ports.ts";
 import type { Store } from "./store.ts";
 import { copyWords, wordsOf } from "./words.ts";
-
-// V8 inlines local constants, but loads imported ones at each use.
-const { CHUNK_SHIFT, UNIT_MASK } = addresses;
-const { FLAG_EXPIRY, FLAG_WIDE, headerBytes, LENGTH_BITS, LENGTH_MASK, PARTITION_MASK } = layout;
-const { PARTITION_SHIFT, WIDE_INLINE_KEY_BYTES_MAX, WORD_CLOCK, WORD_LENGTHS } = layout;
 
 /** About what V8 needs for an image or a patch, besides its bytes. */
 const RECORD_BYTES = 160;

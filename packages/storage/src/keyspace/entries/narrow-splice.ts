@@ -3,17 +3,19 @@
  * narrow if it fits into one block of the arena, and otherwise wide. Each byte is moved only once, even if the entry
  * changes its size class.
  */
-import * as addresses from "./arena-address.ts";
+import { CHUNK_SHIFT, UNIT_MASK } from "./arena-address.ts";
 import type { Arena } from "./arena.ts";
 import { copyBytes } from "./copy-bytes.ts";
-import * as layout from "./entry-layout.ts";
+import {
+  FLAG_WIDE,
+  headerBytes,
+  LENGTH_BITS,
+  LENGTH_MASK,
+  NARROW_CONTENT_BYTES_MAX,
+  WORD_LENGTHS,
+} from "./entry-layout.ts";
 import { sizeClassOf } from "./size-classes.ts";
 import { copyWords } from "./words.ts";
-
-// V8 inlines local constants, but loads imported ones at each use.
-const { CHUNK_SHIFT, UNIT_MASK } = addresses;
-const { FLAG_WIDE, headerBytes, LENGTH_BITS, LENGTH_MASK, NARROW_CONTENT_BYTES_MAX } = layout;
-const { WORD_LENGTHS } = layout;
 
 /** A native copy is faster for longer ranges. */
 const WORD_MOVED_BYTES_MAX = 256;

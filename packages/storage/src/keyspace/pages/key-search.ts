@@ -8,10 +8,7 @@ import type { EntryStore } from "../entries/entry-store.ts";
 import type { EntryRef } from "../entries/ports.ts";
 import { wordsOf } from "../entries/words.ts";
 import { compareBytes, headOf, wordAt } from "./byte-order.ts";
-import * as prefixed from "./prefixed.ts";
-
-// V8 inlines local constants, but loads imported ones at each use.
-const { endAt, SHORT_BYTES_MAX, startAt } = prefixed;
+import { endAt, SHORT_BYTES_MAX, startAt } from "./prefixed.ts";
 
 const NO_BYTES = Buffer.alloc(0);
 const WORD_BYTES = 4;

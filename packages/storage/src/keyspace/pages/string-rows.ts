@@ -5,11 +5,8 @@
 import { copyBytes } from "../entries/copy-bytes.ts";
 import { copyWords, wordsOf } from "../entries/words.ts";
 import { DIGITS_TEXT_BYTES_MAX, halvesInUse, unpackHalves } from "./digits.ts";
-import * as prefixed from "./prefixed.ts";
+import { DIGITS_MARK_MIN, DIGITS_MARKED_BYTES, endAt, startAt } from "./prefixed.ts";
 import { isStemmed, STEM_BYTES_MAX } from "./stemmed-digits.ts";
-
-// V8 inlines local constants, but loads imported ones at each use.
-const { DIGITS_MARK_MIN, DIGITS_MARKED_BYTES, endAt, startAt } = prefixed;
 
 /** Receives elements one by one, as a reply does. The bytes are valid only during the call. */
 export interface ElementSink {

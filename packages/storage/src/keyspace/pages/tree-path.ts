@@ -5,16 +5,12 @@
 import { assertInvariant } from "../entries/errors.ts";
 import type { EntryRef } from "../entries/ports.ts";
 import { compareBytes } from "./byte-order.ts";
-import * as innerPages from "./inner-page.ts";
+import { innerBytes, innerCount, innerEnd, innerPageId, INNER_HEAD_BYTES } from "./inner-page.ts";
 import { KeySearch } from "./key-search.ts";
 import type { Pages } from "./pages.ts";
-import * as prefixed from "./prefixed.ts";
+import { endAt, lengthAt, passStrings, startAt } from "./prefixed.ts";
 import type { TreeRoot } from "./tree-root.ts";
 import type { TreeShape } from "./tree-shape.ts";
-
-// V8 inlines local constants, but loads imported ones at each use.
-const { innerBytes, innerCount, innerEnd, innerPageId, INNER_HEAD_BYTES } = innerPages;
-const { endAt, lengthAt, passStrings, startAt } = prefixed;
 
 const NO_BYTES = Buffer.alloc(0);
 

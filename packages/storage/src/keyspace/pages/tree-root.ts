@@ -3,10 +3,7 @@
  *
  *   | page 48 bits | height | elements 48 bits |
  */
-import * as pageIds from "./page-id.ts";
-
-// V8 inlines local constants, but loads imported ones at each use.
-const { PAGE_ID_BYTES, readPageId, writePageId } = pageIds;
+import { PAGE_ID_BYTES, readPageId, writePageId } from "./page-id.ts";
 
 export const TREE_ROOT_BYTES: number = PAGE_ID_BYTES + 1 + PAGE_ID_BYTES;
 

@@ -3,13 +3,10 @@ import type { EntryRef } from "../entries/ports.ts";
 import { compareBytes, headOf } from "./byte-order.ts";
 import { innerCount, innerEnd, innerPageId } from "./inner-page.ts";
 import type { Pages } from "./pages.ts";
-import * as prefixed from "./prefixed.ts";
+import { endAt, lengthAt, SHORT_BYTES_MAX, startAt } from "./prefixed.ts";
 import { TreePath } from "./tree-path.ts";
 import type { TreeRoot } from "./tree-root.ts";
 import type { TreeShape } from "./tree-shape.ts";
-
-// V8 inlines local constants, but loads imported ones at each use.
-const { endAt, lengthAt, SHORT_BYTES_MAX, startAt } = prefixed;
 
 /** The location of an element. The value range is meaningless in trees without values. */
 export interface TreeElement {
