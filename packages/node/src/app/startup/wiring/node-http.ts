@@ -17,6 +17,8 @@ import type { HandleRequest } from "../../../server/http/api/api-server.ts";
 import { SemanticCacheCounts } from "../../../server/http/semantic-cache/cache-counts.ts";
 import { noRefusals } from "../../../server/http/counters.ts";
 import type { HttpServerHandle } from "../../../server/http/listener.ts";
+import type * as HttpServer from "../../../server/http/http-server.ts";
+import type * as Metrics from "../../../diagnostics/metrics/registry.ts";
 import { HTTP_LIMITS } from "../../../server/http/limits.ts";
 import { TokenRegistry } from "../../../server/http/tokens/token-registry.ts";
 import { tokenFileProblem } from "../../../server/http/tokens/token-file.ts";
@@ -89,12 +91,7 @@ export async function withStartupProbes<T>(
   }
 }
 
-export function loadHttpModules(): Promise<
-  [
-    typeof import("../../../server/http/http-server.ts"),
-    typeof import("../../../diagnostics/metrics/registry.ts"),
-  ]
-> {
+export function loadHttpModules(): Promise<[typeof HttpServer, typeof Metrics]> {
   return Promise.all([
     import("../../../server/http/http-server.ts"),
     import("../../../diagnostics/metrics/registry.ts"),
