@@ -75,11 +75,15 @@ export class FolderStore implements BackupStore {
     try {
       const file = await open(partial, "wx", 0o600);
       let syncedBytes = 0;
+      let syncing = Promise.resolve();
       const append = async (piece: Buffer): Promise<void> => {
         await file.writeFile(piece);
         sizeBytes += piece.length;
         if (sizeBytes - syncedBytes < SYNC_BYTES) return;
-        await file.datasync();
+        // Writing continues during a sync, but only until the next one is due.
+        await syncing;
+        syncing = file.datasync();
+        syncing.catch(() => undefined);
         syncedBytes = sizeBytes;
       };
       // The next piece is produced while the previous one is written.
@@ -92,9 +96,11 @@ export class FolderStore implements BackupStore {
           writing.catch(() => undefined);
         }
         await writing;
+        await syncing;
         await file.sync();
       } finally {
         await Promise.allSettled([writing]);
+        await Promise.allSettled([syncing]);
         await file.close();
       }
       await readBack?.(this.read(partialName));
