@@ -5,7 +5,7 @@
  *   | sums of floats, 8 bytes | 64: the query | 327,680: rows ... |
  */
 import { STORED_PRODUCTS_MODULE } from "./stored-products-module.ts";
-import { instantiate, PAGE_BYTES, PlainMemory } from "./web-assembly.ts";
+import { PAGE_BYTES, PlainMemory, webAssembly } from "./web-assembly.ts";
 
 const PAGES = 12;
 const QUERY_AT = 64;
@@ -30,9 +30,9 @@ export class StoredProducts {
 
   /** `isPlain` disables WebAssembly. */
   constructor(isPlain = false) {
-    const compiled = isPlain ? null : instantiate(STORED_PRODUCTS_MODULE, PAGES);
+    const compiled = isPlain ? null : compile();
     const buffer = compiled?.buffer ?? new PlainMemory(PAGES).buffer;
-    this.#functions = (compiled?.exports as Functions | undefined) ?? null;
+    this.#functions = compiled?.functions ?? null;
     this.#view = new DataView(buffer);
     this.#query = new Uint8Array(buffer, QUERY_AT, ROWS_AT - QUERY_AT);
     this.rows = new Uint8Array(buffer, ROWS_AT);
@@ -87,5 +87,20 @@ export class StoredProducts {
     const view = this.#view;
     const left = view.getFloat32(QUERY_AT + at * FLOAT_BYTES, true);
     return Math.fround(left * view.getFloat32(ROWS_AT + offset + at * FLOAT_BYTES, true));
+  }
+}
+
+/** Returns null without SIMD support, or if no address space is left for another memory. */
+function compile(): { readonly buffer: ArrayBuffer; readonly functions: Functions } | null {
+  const bytes = Uint8Array.from(atob(STORED_PRODUCTS_MODULE), (sign) => sign.charCodeAt(0));
+  if (webAssembly?.validate(bytes) !== true) return null;
+  try {
+    const memory = new webAssembly.Memory({ initial: PAGES, maximum: PAGES });
+    const module = new webAssembly.Module(bytes);
+    const { exports } = new webAssembly.Instance(module, { vectors: { memory } });
+    return { buffer: memory.buffer, functions: exports as Functions };
+  } catch (error) {
+    if (error instanceof RangeError) return null;
+    throw error;
   }
 }

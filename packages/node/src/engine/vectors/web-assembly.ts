@@ -36,21 +36,3 @@ export class PlainMemory implements PagedMemory {
     return before / PAGE_BYTES;
   }
 }
-
-/** Gives a module a memory of fixed size. Returns null without SIMD support, or if no address space is left for another memory. */
-export function instantiate(
-  base64: string,
-  pages: number,
-): { readonly buffer: ArrayBuffer; readonly exports: unknown } | null {
-  const bytes = Uint8Array.from(atob(base64), (sign) => sign.charCodeAt(0));
-  if (webAssembly?.validate(bytes) !== true) return null;
-  try {
-    const memory = new webAssembly.Memory({ initial: pages, maximum: pages });
-    const module = new webAssembly.Module(bytes);
-    const { exports } = new webAssembly.Instance(module, { vectors: { memory } });
-    return { buffer: memory.buffer, exports };
-  } catch (error) {
-    if (error instanceof RangeError) return null;
-    throw error;
-  }
-}

@@ -12,8 +12,7 @@ import {
 } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { readWideBits, writeWideBits } from "../../../src/engine/commands/bitmap/bit-field.ts";
-import { BitKernel, BLOCK_BYTES } from "../../../src/engine/commands/algorithms/bit-kernel.ts";
-import { combineBits } from "../../../src/engine/commands/bitmap/combined-bits.ts";
+import { BLOCK_BYTES, combineBits } from "../../../src/engine/commands/bitmap/combined-bits.ts";
 import { findBit } from "../../../src/engine/commands/bitmap/first-bit.ts";
 import { Asked } from "./asked.ts";
 import { countOnes } from "../../../src/engine/commands/bitmap/ones.ts";
@@ -100,31 +99,6 @@ describe("Bits of strings", () => {
         expect(target.equals(expected)).toBe(true);
       }),
     );
-  });
-
-  it("give the same results in WebAssembly and in plain JavaScript", async () => {
-    const kernels = [new BitKernel(), new BitKernel(true)];
-    await assert(
-      property(uint8Array({ minLength: 1 }), integer({ min: 1, max: 3 }), (pattern, table) => {
-        const [compiled, plain] = kernels.map(({ memory, functions }) => {
-          memory.fill(pattern);
-          functions.combine(0, BLOCK_BYTES + 32, BLOCK_BYTES, table);
-          functions.raiseRegisters(0, 2 * BLOCK_BYTES, BLOCK_BYTES);
-          const equal = functions.countBytes(0, BLOCK_BYTES, memory[0]);
-          return [
-            equal,
-            functions.countOnes(0, BLOCK_BYTES),
-            memory.toString("hex", 0, BLOCK_BYTES),
-          ];
-        });
-        expect(compiled).toEqual(plain);
-      }),
-    );
-  });
-
-  it("are counted across blocks", () => {
-    const bytes = Buffer.alloc(2 * BLOCK_BYTES + 70, 0xfe);
-    expect(countOnes(bytes, 3, bytes.length - 1)).toBe(7 * (bytes.length - 4));
   });
 
   it("are counted in random bytes", async () => {

@@ -6,7 +6,6 @@ import openToolkit from "wabt";
 
 const sources = new URL("../../../src/", import.meta.url);
 const MODULES = [
-  "engine/commands/algorithms/bit-kernel",
   "engine/vectors/similarity",
   "engine/vectors/stored-products",
   "server/http/semantic-cache/number-list",

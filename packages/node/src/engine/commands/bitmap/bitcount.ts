@@ -5,8 +5,7 @@ import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { findStringToRead, NOT_A_STRING } from "../string/value.ts";
 import { spanEnd, spanStart, type Span } from "./bit-offset.ts";
-import { onesOf } from "../algorithms/bit-kernel.ts";
-import { countOnes } from "./ones.ts";
+import { countOnes, onesOf } from "./ones.ts";
 import { bitScanCost } from "./costs.ts";
 
 /** BITCOUNT key [start end [BYTE | BIT]] */

@@ -1,16 +1,29 @@
-/** The operations of BITOP over strings of any length. The result is computed a block at a time. */
-import type { ByteRange } from "@ferrite/storage";
-import { bitKernel, BLOCK_BYTES, TruthTable } from "../algorithms/bit-kernel.ts";
+/** The operations of BITOP over strings of any length, in 64-bit words. V8 compiles the loops without allocating a bigint. */
+import { copyBytes, type ByteRange } from "@ferrite/storage";
 
 export type BitOperation = "and" | "or" | "xor" | "not" | "diff" | "diff1" | "andor" | "one";
 
-const { And, Or, Xor } = TruthTable;
-const PLAIN_TABLES: Partial<Record<BitOperation, number>> = { and: And, or: Or, xor: Xor };
+/** The result is computed a block at a time, which stays in the CPU's cache. Copying a source into a block aligns and pads it. */
+export const BLOCK_BYTES: number = 16 * 1024;
+/** Each loop takes four words at a time. */
+const STEP_BYTES = 32;
 
-/** The positions of the blocks in the kernel's memory. */
-const RESULT = 0;
-const SOURCE = BLOCK_BYTES;
-const OTHER = 2 * BLOCK_BYTES;
+class Block {
+  readonly words = new BigInt64Array(BLOCK_BYTES / 8);
+  readonly bytes = Buffer.from(this.words.buffer);
+
+  /** Takes `length` bytes from `offset` on. A shorter source counts as padded with zeros. */
+  load({ buffer, start, end }: ByteRange, offset: number, length: number): BigInt64Array {
+    const from = Math.min(start + offset, end);
+    const copied = Math.min(length, end - from);
+    copyBytes(buffer, from, from + copied, this.bytes, 0);
+    if (copied < length) this.bytes.fill(0, copied, length);
+    return this.words;
+  }
+}
+
+const [result, source, other] = [new Block(), new Block(), new Block()];
+const ALL_ONES = new BigInt64Array(BLOCK_BYTES / 8).fill(-1n);
 
 /**
  * `length` is that of the longest source. `makeTarget` is called after the first block of every source has been read, so it may free
@@ -27,7 +40,7 @@ export function combineBits(
     const blockLength = Math.min(length - offset, BLOCK_BYTES);
     combineBlock(sources, operation, offset, blockLength);
     target ??= makeTarget();
-    bitKernel().memory.copy(target.buffer, target.start + offset, RESULT, RESULT + blockLength);
+    result.bytes.copy(target.buffer, target.start + offset, 0, blockLength);
   }
 }
 
@@ -37,41 +50,56 @@ function combineBlock(
   offset: number,
   length: number,
 ): void {
-  const { memory, functions } = bitKernel();
-  load(RESULT, sources[0], offset, length);
-  if (operation === "not") return invert(RESULT, length);
-  const table = PLAIN_TABLES[operation];
-  // For ONE, `OTHER` collects the bits that repeat. For DIFF, DIFF1 and ANDOR, it is the union of the other sources.
-  if (table === undefined) memory.fill(0, OTHER, OTHER + length);
+  const count = Math.ceil(length / STEP_BYTES) * (STEP_BYTES / 8);
+  const words = result.load(sources[0], offset, length);
+  if (operation === "not") return xor(words, ALL_ONES, count);
+  // For ONE, `other` collects the bits that repeat. For DIFF, DIFF1 and ANDOR, it is the union of the other sources.
+  const isPlain = operation === "and" || operation === "or" || operation === "xor";
+  if (!isPlain) other.bytes.fill(0, 0, length);
   for (let index = 1; index < sources.length; index++) {
     const { start, end } = sources[index];
     if (start + offset >= end) {
-      if (operation === "and") return void memory.fill(0, RESULT, RESULT + length);
+      if (operation === "and") return void result.bytes.fill(0, 0, length);
       continue;
     }
-    load(SOURCE, sources[index], offset, length);
-    if (table !== undefined) functions.combine(RESULT, SOURCE, length, table);
+    const next = source.load(sources[index], offset, length);
+    if (operation === "and") and(words, next, count);
+    else if (operation === "or") or(words, next, count);
+    else if (operation === "xor") xor(words, next, count);
     else if (operation === "one") {
-      // The result is the parity so far. A bit of the source repeats if it clears the parity.
-      functions.combine(RESULT, SOURCE, length, Xor);
-      functions.combine(SOURCE, RESULT, length, Or);
-      functions.combine(SOURCE, RESULT, length, Xor);
-      functions.combine(OTHER, SOURCE, length, Or);
-    } else functions.combine(OTHER, SOURCE, length, Or);
+      for (let at = 0; at < count; at++) other.words[at] |= words[at] & next[at];
+      or(words, next, count);
+    } else or(other.words, next, count);
   }
-  if (table !== undefined) return;
-  if (operation !== "andor") invert(operation === "diff1" ? RESULT : OTHER, length);
-  functions.combine(RESULT, OTHER, length, And);
+  if (isPlain) return;
+  if (operation === "diff1") xor(words, ALL_ONES, count);
+  else if (operation !== "andor") xor(other.words, ALL_ONES, count);
+  and(words, other.words, count);
 }
 
-/** A shorter source counts as padded with zeros. */
-function load(at: number, { buffer, start, end }: ByteRange, offset: number, length: number): void {
-  const from = Math.min(start + offset, end);
-  bitKernel().load(at, length, buffer, from, Math.min(from + length, end));
+function and(target: BigInt64Array, words: BigInt64Array, count: number): void {
+  for (let at = 0; at < count; at += 4) {
+    target[at] &= words[at];
+    target[at + 1] &= words[at + 1];
+    target[at + 2] &= words[at + 2];
+    target[at + 3] &= words[at + 3];
+  }
 }
 
-function invert(at: number, length: number): void {
-  const { memory, functions } = bitKernel();
-  memory.fill(0xff, SOURCE, SOURCE + length);
-  functions.combine(at, SOURCE, length, Xor);
+function or(target: BigInt64Array, words: BigInt64Array, count: number): void {
+  for (let at = 0; at < count; at += 4) {
+    target[at] |= words[at];
+    target[at + 1] |= words[at + 1];
+    target[at + 2] |= words[at + 2];
+    target[at + 3] |= words[at + 3];
+  }
+}
+
+function xor(target: BigInt64Array, words: BigInt64Array, count: number): void {
+  for (let at = 0; at < count; at += 4) {
+    target[at] ^= words[at];
+    target[at + 1] ^= words[at + 1];
+    target[at + 2] ^= words[at + 2];
+    target[at + 3] ^= words[at + 3];
+  }
 }

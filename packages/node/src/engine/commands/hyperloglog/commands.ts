@@ -87,6 +87,8 @@ function addToDraft(context: WriteContext, ref: number): void {
 
 /** The number of values of a 6-bit register. */
 const REGISTER_VALUES = 64;
+/** It carries no state between commands. */
+const union = new RegisterUnion();
 
 /** PFCOUNT key [key ...] */
 export const pfcount: ReadCommand = read("pfcount", "hyperloglog", {
@@ -137,7 +139,7 @@ function countOne(context: KeyContext): void {
 
 function countUnion(context: KeyContext): void {
   const { argv, reply } = context;
-  const union = new RegisterUnion();
+  union.bytes.fill(0);
   for (let index = 1; index < argv.count; index++) {
     const ref = requireHyperLogLog(context, findStringToRead(context, index));
     if (ref === NOT_A_HYPERLOGLOG) return;
@@ -166,7 +168,7 @@ export const pfmerge: WriteCommand = write("pfmerge", "hyperloglog", {
   cost: registersCost,
   run(context) {
     const { argv, reply } = context;
-    const union = new RegisterUnion();
+    union.bytes.fill(0);
     let target = 0;
     let becomesDense = false;
     // The destination is also a source.

@@ -1,5 +1,4 @@
 /** The dense encoding: packed 6-bit registers. `start` is the offset of the first one. */
-import { bitKernel } from "../algorithms/bit-kernel.ts";
 import { REGISTERS } from "./layout.ts";
 
 const REGISTER_MASK = 0x3f;
@@ -28,32 +27,54 @@ export function writeRegister(
   }
 }
 
-const PACKED_BYTES = (REGISTERS * 6) / 8;
+const HIGH_BITS = 0x80808080;
 
-/** The highest value of each register in several HyperLogLogs, one byte each. It is valid until the next use of the bit kernel. */
+/** The highest value of each register in several HyperLogLogs, one byte each. */
 export class RegisterUnion {
-  readonly #kernel = bitKernel();
-  readonly bytes: Uint8Array = this.#kernel.memory.subarray(0, REGISTERS).fill(0);
+  readonly bytes: Uint8Array = new Uint8Array(REGISTERS);
+  readonly #words = new DataView(this.bytes.buffer);
 
+  /** Four registers take three bytes, and are compared in one word without a branch. */
   addDense(buffer: Uint8Array, start: number): void {
-    this.#kernel.load(REGISTERS, PACKED_BYTES, buffer, start, start + PACKED_BYTES);
-    this.#kernel.functions.raiseRegisters(0, REGISTERS, REGISTERS);
+    const words = this.#words;
+    for (let index = 0, at = start; index < REGISTERS; index += 4, at += 3) {
+      const four = buffer[at] | (buffer[at + 1] << 8) | (buffer[at + 2] << 16);
+      const halves = (four & 0xfff) | ((four & 0xfff000) << 4);
+      const theirs = (halves & 0x003f003f) | ((halves & 0x0fc00fc0) << 2);
+      // Each byte of `excess` is 128 plus the amount by which the union is higher.
+      const excess = ((words.getInt32(index, true) | HIGH_BITS) - theirs) | 0;
+      const isHigher = excess & HIGH_BITS;
+      words.setInt32(index, theirs + (excess & (isHigher - (isHigher >>> 7))), true);
+    }
   }
 
-  /** Adds to `histogram` how many registers have each value. One pass per value is faster than incrementing a counter per register. */
+  /** Adds to `histogram` how many registers have each value. */
   count(histogram: Int32Array): void {
-    const { functions } = this.#kernel;
-    for (let value = 0, left = REGISTERS; value <= REGISTER_MASK && left > 0; value++) {
-      const count = functions.countBytes(0, REGISTERS, value);
-      histogram[value] += count;
-      left -= count;
+    const words = this.#words;
+    let zeros = 0;
+    for (let index = 0; index < REGISTERS; index += 4) {
+      const four = words.getInt32(index, true);
+      if (four === 0) {
+        zeros += 4;
+        continue;
+      }
+      histogram[four & REGISTER_MASK]++;
+      histogram[(four >>> 8) & REGISTER_MASK]++;
+      histogram[(four >>> 16) & REGISTER_MASK]++;
+      histogram[four >>> 24]++;
     }
+    histogram[0] += zeros;
   }
 }
 
 /** Adds to `histogram` how many registers have each value. */
 export function countDense(histogram: Int32Array, buffer: Uint8Array, start: number): void {
-  const union = new RegisterUnion();
-  union.addDense(buffer, start);
-  union.count(histogram);
+  let at = start;
+  for (let index = 0; index < REGISTERS; index += 4, at += 3) {
+    const four = buffer[at] | (buffer[at + 1] << 8) | (buffer[at + 2] << 16);
+    histogram[four & REGISTER_MASK]++;
+    histogram[(four >>> 6) & REGISTER_MASK]++;
+    histogram[(four >>> 12) & REGISTER_MASK]++;
+    histogram[four >>> 18]++;
+  }
 }
