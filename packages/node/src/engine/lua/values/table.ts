@@ -241,7 +241,8 @@ export class LuaTable extends LuaObject {
   #mainPosition(key: LuaValue): number {
     if (typeof key === "string") return (hashString(key) & this.#mask) * ENTRY;
     if (typeof key === "number") {
-      if (key === 0) return 0;
+      // The sign of a computed NaN depends on the CPU, and must not decide what a lookup is charged.
+      if (key === 0 || Number.isNaN(key)) return 0;
       double[0] = key;
       return (((doubleWords[0] + doubleWords[1]) >>> 0) % (this.#mask | 1)) * ENTRY;
     }
