@@ -113,6 +113,9 @@ importers:
       '@aws-sdk/lib-storage':
         specifier: 3.1203.0
         version: 3.1203.0
+      '@ferrite/acl':
+        specifier: workspace:*
+        version: link:../acl
       '@ferrite/node':
         specifier: workspace:*
         version: link:../node
@@ -131,6 +134,9 @@ importers:
       pino-pretty:
         specifier: 13.2.0
         version: 13.2.0
+      zod:
+        specifier: 4.7.4
+        version: 4.7.4
 
   packages/node:
     dependencies:

@@ -10,6 +10,7 @@ import { doctorCommand } from "./doctor/doctor-command.ts";
 import { drillCommand } from "./drill/drill-command.ts";
 import { exportCommand } from "./export/export-command.ts";
 import { importCommand } from "./import/import-command.ts";
+import { initCommand } from "./init/init-command.ts";
 import { memberCommand } from "./member/member-command.ts";
 import { safeModeCommand } from "./safe-mode/safe-mode-command.ts";
 import { shardCommand } from "./shard/shard-command.ts";
@@ -27,6 +28,7 @@ export async function allCommands(
 ): Promise<Command[]> {
   const commands = [
     devCommand(world, finish),
+    initCommand(world),
     startCommand(world, finish),
     statusCommand(world, finish),
     doctorCommand(world, finish),

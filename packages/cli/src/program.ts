@@ -1,10 +1,13 @@
 /** Assembles the command line, runs a command and reports its failure. */
+import { join } from "node:path";
 import { inspect } from "node:util";
 import { ConfigError } from "@ferrite/node/config";
+import { isThere } from "@ferrite/node/text-files";
 import { Command, CommanderError } from "commander";
 import { CertificateError } from "./certs/errors.ts";
 import { usesDefaultNode, useLocalCluster } from "./dev/local-cluster.ts";
 import { CliError } from "./errors.ts";
+import { PLAN_FILE } from "./init/folder-layout.ts";
 import { startCommand } from "./start/start-command.ts";
 import { configureOutput } from "./terminal/command-output.ts";
 import { pathProblem } from "./terminal/path-problem.ts";
@@ -14,6 +17,7 @@ import { SIGNAL_EXIT_CODES, type World } from "./world.ts";
 const EXAMPLES = `
 Examples:
   $ ferrite dev                        three nodes on this machine
+  $ ferrite init node1=10.0.0.1 ...    set up a cluster on your servers
   $ ferrite start                      a single node
   $ ferrite status --port 6479         the whole cluster, seen from one node
   $ ferrite doctor                     diagnose problems and suggest fixes
@@ -43,6 +47,10 @@ export async function run(args: readonly string[], world: World): Promise<number
   });
   let isNodeOpen = false;
   program.hook("preAction", async (_program, command) => {
+    if (args[0] !== "start" && isThere(join(world.workingDirectory, PLAN_FILE))) {
+      const { useClusterFolder } = await import("./init/cluster-connection.ts");
+      if (await useClusterFolder(command, world)) return;
+    }
     isNodeOpen = usesDefaultNode(command);
     if (isNodeOpen) await useLocalCluster(command, world);
   });

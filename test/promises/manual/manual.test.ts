@@ -1,10 +1,11 @@
 /** Every command that the README and the pages under docs/ show does what the page says, as typed. */
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { afterAll, describe, expect, it } from "vitest";
+import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { NO_METADATA_LOOKUP } from "../../child-environment.ts";
 import { FERRITE } from "../../e2e/harness/cluster.ts";
+import { Outside } from "../../package/outside.ts";
 import { pathWithFerrite } from "../ferrite-command.ts";
 import { canHaveMachine, Machine } from "./machine.ts";
 import { readPage, type Reader } from "./read-page.ts";
@@ -23,6 +24,16 @@ const programs = mkdtempSync(join(tmpdir(), "ferrite-manual-"));
 const path = pathWithFerrite(programs, FERRITE);
 afterAll(() => rmSync(programs, { recursive: true, force: true }));
 
+/** Installs the package where every user can run it. */
+async function installedProgram(): Promise<string> {
+  const outside = new Outside();
+  onTestFinished(() => outside.remove());
+  chmodSync(outside.root, 0o755);
+  const prefix = outside.folder("global");
+  await outside.run(prefix, "npm", "install", "--global", "--prefix", prefix, await outside.pack());
+  return join(prefix, "bin/ferrite");
+}
+
 async function problemsOf(text: string, reader: Reader, page = ""): Promise<string[]> {
   const machine = new Machine(ROOT, {
     ...NO_METADATA_LOOKUP,
@@ -30,6 +41,7 @@ async function problemsOf(text: string, reader: Reader, page = ""): Promise<stri
     HOME: "/srv/reader",
     CHECKOUT: ROOT,
     PAGE: join(ROOT, page),
+    ...(reader.needsPackage === true && { INSTALLED: await installedProgram() }),
   });
   try {
     return await readPage(machine, text, reader);

@@ -22,6 +22,8 @@ export interface Scene {
 export interface Reader {
   /** The reason why none of the page's commands can run here. */
   readonly notRun?: string;
+  /** The page runs the installed package, whose program is in `$INSTALLED`. */
+  readonly needsPackage?: boolean;
   /** A setup script for the page's prerequisites. */
   readonly has?: string;
   /** Unavailable programs, each with the reason. A command that starts with one runs only if it has a scene. */

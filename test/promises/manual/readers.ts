@@ -1,4 +1,5 @@
 /** For each page of the manual, its prerequisites and the context that its commands need. */
+import { PRODUCTION } from "./production-reader.ts";
 import type { Reader, Scene } from "./read-page.ts";
 
 const DEV_IS_UP = "Ctrl-C stops";
@@ -356,23 +357,10 @@ done`]: { notRun: NO_KUBERNETES },
         SUITE,
     },
   },
+  "docs/getting-started/production.md": PRODUCTION,
   "docs/operating/running.md": {
     lacks: { docker: NO_DOCKER },
     scenes: {
-      "ferrite status --host rediss://admin@10.0.0.1 --cacert certs/ca.pem --login-password-file admin.secret":
-        {
-          // All three servers are this machine, so each node needs its own files and loopback ports.
-          before: `for n in 1 2 3; do
-              cp certs/ca.pem certs/node$n
-              shown '# ferrite.conf' | sed "/^peers/!s/node1/node$n/; /^peers/!s/10.0.0.1/10.0.0.$n/;
-                s|/etc/ferrite|$PWD/certs/node$n|; s|/var/lib/ferrite|data$n|" > node$n.conf
-              ferrite start node$n.conf --port 6\${n}79 --http-port 8\${n}80 \\
-                --set password-hash-iterations=1000 > node$n.log 2>&1 &
-            done
-            for n in 1 2 3; do timeout 60 grep -qF '${NODE_IS_UP}' <(timeout 60 tail -Fn +1 node$n.log); done
-            ferrite user set --port 6179 admin on '~*' '&*' +@all
-            ferrite user passwd --port 6179 admin --generate > admin.secret`,
-        },
       "useradd --system ferrite": NO_SYSTEMD,
       "cp deploy/systemd/ferrite.service /etc/systemd/system/": NO_SYSTEMD,
       "systemctl enable --now ferrite": NO_SYSTEMD,

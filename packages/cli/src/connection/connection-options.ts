@@ -30,8 +30,8 @@ REDISCLI_AUTH. If none is set, the command prompts for it.`;
 
 const WHICH_NODE =
   "\n" +
-  "Without --host and --port, the command connects to the `ferrite dev` cluster of the current " +
-  "directory, if one is running.";
+  "Without --host and --port, the command connects to the cluster of `ferrite init` or `ferrite dev` " +
+  "in the current directory, if there is one.";
 
 /** Adds the connection options that most commands share. */
 export function withConnection(command: Command): Command {

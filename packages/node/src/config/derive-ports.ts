@@ -1,6 +1,7 @@
 /** Derives the ports and announced addresses that were not configured. */
 import type { ConfigProblem } from "./config-error.ts";
 import { formatHostPort, parseHostPort } from "./host-port.ts";
+import type { BindAddress } from "./kinds/network-kinds.ts";
 import type { HostFacts, NodeConfig } from "./node-config.ts";
 import type { SettingValues } from "./schema.ts";
 import { DEFAULT_SOURCE, type CollectedSettings } from "./sources.ts";
@@ -25,20 +26,41 @@ export function derivePorts(
   const port = plainPort(values, tlsPort);
   const problems: ConfigProblem[] = [];
   const peerPort = derivePeerPort(values, port ?? tlsPort ?? 0, peers, problems);
-  const clientBind = port === null ? (values.tlsBind ?? values.bind) : values.bind;
+  const peerHost = values.nodeAddress ?? values.peerBind ?? "127.0.0.1";
   const ports = {
     port,
     tlsPort,
     peerPort,
     peerAnnounce:
-      values.peerAnnounce ??
-      peers.ownAddress ??
-      announce(values.peerBind ?? "127.0.0.1", peerPort ?? 0, host),
-    clientAnnounce:
-      values.clientAnnounce ??
-      announce(clientBind[0]?.address ?? "127.0.0.1", port ?? tlsPort ?? 0, host),
+      values.peerAnnounce ?? peers.ownAddress ?? announce(peerHost, peerPort ?? 0, host),
+    clientAnnounce: values.clientAnnounce ?? clientAddress(values, { port, tlsPort }, host),
   };
   return { ports, problems };
+}
+
+/** With `node-address`, clients are sent to the port that other machines can reach, if there is one. */
+function clientAddress(
+  { nodeAddress, bind, tlsBind }: SettingValues,
+  { port, tlsPort }: Pick<Ports, "port" | "tlsPort">,
+  host: HostFacts,
+): string {
+  const isPlainOpen = port !== null && bind.some(({ address }) => !isLoopback(address));
+  const openPort = isPlainOpen ? port : tlsPort;
+  if (nodeAddress !== null && openPort !== null) return announce(nodeAddress, openPort, host);
+  const [first] = port === null ? (tlsBind ?? bind) : bind;
+  return announce(first?.address ?? "127.0.0.1", port ?? tlsPort ?? 0, host);
+}
+
+/** The TLS port listens where the plaintext port does. If that is only loopback, `node-address` is added. */
+export function tlsBindOf({ tlsBind, bind, nodeAddress }: SettingValues): readonly BindAddress[] {
+  const isAdded =
+    nodeAddress !== null &&
+    bind.every(({ address }) => isLoopback(address) && address !== nodeAddress);
+  return tlsBind ?? (isAdded ? [{ address: nodeAddress, optional: false }, ...bind] : bind);
+}
+
+export function isLoopback(address: string): boolean {
+  return address === "::1" || address === "localhost" || address.startsWith("127.");
 }
 
 /** If the node would have no client listener at all, it picks a free port. */

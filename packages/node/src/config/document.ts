@@ -64,7 +64,7 @@ tls-auth-clients-user-map "Ada King=ada" build-*=ci
 ### Paths
 
 A relative path in a file is resolved against \`dir\`, as in Redis. A relative path in a flag or variable is resolved against
-the working directory. If the file does not exist there, the other location is tried. \`~\` is the home directory. The node
+the working directory. If the file does not exist there, the other location is tried, and then the directory of the configuration file. \`~\` is the home directory. The node
 does not start if a configured file is missing.
 
 ### Environment variables

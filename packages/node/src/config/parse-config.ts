@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { atRestWarnings } from "./table/at-rest-settings.ts";
 import { tokenWarnings } from "./table/security-settings.ts";
 import { ConfigError, type ConfigProblem } from "./config-error.ts";
-import { derivePorts } from "./derive-ports.ts";
+import { derivePorts, isLoopback, tlsBindOf } from "./derive-ports.ts";
 import { foundersOf, hasPeersOrSeeds } from "./founders.ts";
 import type { HostFacts, NodeConfig } from "./node-config.ts";
 import { isNodeName } from "./kinds/network-kinds.ts";
@@ -54,7 +54,7 @@ export function readSettings(
   const collected = collectSettings(sources);
   const problems: ConfigProblem[] = [...collected.problems];
   const config = {
-    ...build({ collected, host, problems }),
+    ...build({ collected, host, problems, file: sources.file?.absolutePath ?? null }),
     origin: {
       file: sources.file?.absolutePath ?? null,
       filesWithSecrets: sources.file ? filesWithSecrets(sources.file) : [],
@@ -75,6 +75,8 @@ interface Building {
   readonly collected: CollectedSettings;
   readonly host: HostFacts;
   readonly problems: ConfigProblem[];
+  /** The absolute path of the configuration file. */
+  readonly file: string | null;
 }
 
 function build(building: Building): NodeConfig {
@@ -87,10 +89,10 @@ function build(building: Building): NodeConfig {
     areOthers: hasPeersOrSeeds({ ...values, peers }),
     ownAddress: self?.address,
   });
-  const { dataDir, paths, problems: misplaced } = resolvePaths(collected, host);
+  const { dataDir, paths, problems: misplaced } = resolvePaths(collected, host, building.file);
   building.problems.push(...problems, ...misplaced);
   const { clientOutputBufferLimits, ...plain } = values;
-  const tlsBind = values.tlsBind ?? values.bind;
+  const tlsBind = tlsBindOf(values);
   return {
     ...plain,
     ...paths,
@@ -179,8 +181,4 @@ function redisDataWarnings({ dataDir }: NodeConfig, { exists }: HostFacts): stri
       `${join(dataDir, name)} is a Redis data file and is not loaded: copy its data with ` +
       "`ferrite import`",
   );
-}
-
-function isLoopback(address: string): boolean {
-  return address === "::1" || address === "localhost" || address.startsWith("127.");
 }

@@ -1,7 +1,8 @@
 /**
  * Resolves the paths in settings. A relative path in a file is resolved against `dir`, as in Redis, and one in a flag
- * or variable against the working directory. If nothing exists there, the other directory is tried.
+ * or variable against the working directory. If nothing exists there, the other directory is tried, and then that of the configuration file.
  */
+import { dirname } from "node:path";
 import type { ConfigProblem } from "./config-error.ts";
 import { resolvePath } from "./file/resolve-path.ts";
 import type { Origin } from "./given.ts";
@@ -21,7 +22,11 @@ export interface ResolvedPaths {
   readonly problems: readonly ConfigProblem[];
 }
 
-export function resolvePaths(collected: CollectedSettings, host: HostFacts): ResolvedPaths {
+export function resolvePaths(
+  collected: CollectedSettings,
+  host: HostFacts,
+  file: string | null,
+): ResolvedPaths {
   const { values, sourceOf, originOf } = collected;
   const problems: ConfigProblem[] = [];
   const place = (field: SettingField, text: string, directories: readonly string[]): string => {
@@ -44,7 +49,7 @@ export function resolvePaths(collected: CollectedSettings, host: HostFacts): Res
     paths[field] =
       text === null
         ? null
-        : place(field, text, baseDirectoriesFor(origin, dataDir, host.workingDirectory));
+        : place(field, text, baseDirectoriesFor(origin, dataDir, host.workingDirectory, file));
   }
   return { dataDir, paths, problems };
 }
@@ -54,6 +59,8 @@ export function baseDirectoriesFor(
   origin: Origin,
   dataDir: string,
   workingDirectory: string,
+  file: string | null,
 ): string[] {
-  return origin === "file" ? [dataDir, workingDirectory] : [workingDirectory, dataDir];
+  const usual = origin === "file" ? [dataDir, workingDirectory] : [workingDirectory, dataDir];
+  return file === null ? usual : [...usual, dirname(file)];
 }

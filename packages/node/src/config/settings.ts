@@ -239,7 +239,11 @@ export class Settings implements SettingsView {
   #place(path: string): ResolvedPath {
     const { dataDir, origin } = this.#config;
     const { workingDirectory = dataDir, ...host } = origin?.host ?? {};
-    return resolvePath(path, baseDirectoriesFor("file", dataDir, workingDirectory), host);
+    return resolvePath(
+      path,
+      baseDirectoriesFor("file", dataDir, workingDirectory, origin?.file ?? null),
+      host,
+    );
   }
 
   #replace(next: NodeConfig): void {

@@ -130,6 +130,15 @@ export const optionalListenAddress: ValueKind<string | null> = {
   print: (value) => value ?? "",
 };
 
+/** An address that can be both listened on and dialed. Null when empty. */
+export const nodeAddress: ValueKind<string | null> = {
+  ...optionalListenAddress,
+  parse: (value) =>
+    ["*", "0.0.0.0", "::"].includes(value)
+      ? refuse("argument must be an address that other machines can connect to")
+      : optionalListenAddress.parse(value),
+};
+
 /** An interface of the RESP listener. Optional ones (`-::1` in Redis' syntax) may be missing on this machine. */
 export interface BindAddress {
   readonly address: string;

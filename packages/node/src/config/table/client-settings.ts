@@ -69,7 +69,8 @@ export const CLIENT_SETTINGS: SettingTable<ClientConfig> = {
     group: "clients",
     kind: hostPort,
     defaultText: "",
-    defaultMeaning: "the first bind address and port",
+    defaultMeaning:
+      "node-address with the port that is open on it; else the first bind address and port",
     about:
       "Address of this node that is announced to clients in CLUSTER NODES, MOVED and INFO. If its " +
       "port is `port`, TLS clients are sent to `tls-port` on the same host.",

@@ -34,11 +34,10 @@ export const CLUSTER_SETTINGS: SettingTable<ClusterConfig> = {
     kind: optionalListenAddress,
     defaultText: "",
     defaultMeaning:
-      "the host of peer-announce or of the node's own entry in peers, if that is an address of this machine; else 127.0.0.1",
+      "the host of peer-announce, if that is an address of this machine; else 127.0.0.1",
     about:
       "Address to listen on for other nodes. Set `0.0.0.0` explicitly to listen on all " +
       "interfaces.",
-    common: true,
   },
   peerPort: {
     name: "peer-port",
@@ -56,9 +55,8 @@ export const CLUSTER_SETTINGS: SettingTable<ClusterConfig> = {
     group: "cluster",
     kind: hostPort,
     defaultText: "",
-    defaultMeaning: "the node's own entry in peers; else peer-bind and peer-port",
+    defaultMeaning: "the node's own entry in peers; else node-address or peer-bind, and peer-port",
     about: "Address that other nodes use to connect to this node.",
-    common: true,
   },
   peers: {
     name: "peers",

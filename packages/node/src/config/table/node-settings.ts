@@ -1,10 +1,11 @@
 /** The settings of the node itself. */
-import { locationName, nodeName } from "../kinds/network-kinds.ts";
+import { locationName, nodeAddress, nodeName } from "../kinds/network-kinds.ts";
 import { path, integer } from "../kinds/value-kinds.ts";
 import type { SettingTable } from "./setting.ts";
 
 export interface GeneralConfig {
   readonly nodeName: string | null;
+  readonly nodeAddress: string | null;
   readonly dataDir: string | null;
   readonly shutdownDelayMs: number;
   readonly region: string;
@@ -19,6 +20,17 @@ export const NODE_SETTINGS: SettingTable<GeneralConfig> = {
     defaultText: "",
     defaultMeaning: "the machine's host name",
     about: "The node's name, unique in the cluster. Its certificate must cover it.",
+    common: true,
+  },
+  nodeAddress: {
+    name: "node-address",
+    group: "node",
+    kind: nodeAddress,
+    defaultText: "",
+    about:
+      "The address or host name at which other machines reach this node. The peer port and the " +
+      "TLS port listen on it, and the node announces it to other nodes and to clients. The " +
+      "`-bind` and `-announce` settings override it.",
     common: true,
   },
   dataDir: {

@@ -60,7 +60,7 @@ export const TLS_SETTINGS: SettingTable<ClientTlsConfig> = {
     group: "tls",
     kind: optionalBindAddresses,
     defaultText: "",
-    defaultMeaning: "the same as bind",
+    defaultMeaning: "the same as bind, plus node-address if that is only loopback",
     about: "Addresses to listen on for Redis clients over TLS.",
   },
   tlsCertFile: {

@@ -195,6 +195,7 @@ const emptySettings: SettingsView = {
 export function testConfig(overrides: Partial<NodeConfig> = {}): NodeConfig {
   return {
     nodeName: "node-a",
+    nodeAddress: null,
     dataDir: "",
     bind: ["127.0.0.1"],
     port: 0,

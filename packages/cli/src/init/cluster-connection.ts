@@ -1,0 +1,65 @@
+/** Makes commands that run in the folder of `ferrite init` connect to its cluster, as the administrator. */
+import { join } from "node:path";
+import { isThere } from "@ferrite/node/text-files";
+import type { Command } from "commander";
+import { newLayout } from "../certs/directory-layout.ts";
+import type { ConnectionFlags } from "../connection/connection-options.ts";
+import { parseLocation } from "../connection/node-location.ts";
+import { openSession } from "../connection/operator-login.ts";
+import { CliError } from "../errors.ts";
+import type { World } from "../world.ts";
+import { readPlan, type Machine } from "./cluster-plan.ts";
+import { CLIENT_AUTHORITY, passwordFile } from "./folder-layout.ts";
+
+/** How long a machine may take to accept the login before the next one is tried. */
+const ATTEMPT_TIMEOUT_MS = 3000;
+
+/** Fills in the connection options that were not given. Returns false if the command is meant for another server. */
+export async function useClusterFolder(command: Command, world: World): Promise<boolean> {
+  const isGiven = (name: string): boolean =>
+    ![undefined, "default"].includes(command.getOptionValueSource(name));
+  const set = (name: string, value: string): void => {
+    if (!isGiven(name)) command.setOptionValueWithSource(name, value, "config");
+  };
+  const connects = command.options.some((option) => option.attributeName() === "cacert");
+  if (!connects || ["port", "unixsocket", "config"].some(isGiven)) return false;
+  const { machines } = await readPlan(world.workingDirectory);
+  const { host, user, port } = parseLocation(command.opts<ConnectionFlags>().host);
+  const named = machines.find(({ name, address }) => host === name || host === address);
+  if (isGiven("host") && (named === undefined || port !== null)) return false;
+
+  const layout = newLayout(CLIENT_AUTHORITY, "folders");
+  if (!isGiven("insecure")) set("cacert", layout.authority.certFile);
+  set("cert", layout.client("admin").certFile);
+  set("key", layout.client("admin").keyFile);
+  if (user === null && !isGiven("user")) {
+    set("user", "admin");
+    const file = passwordFile("admin");
+    const hasVariable = (world.environment["FERRITE_PASSWORD"] ?? "") !== "";
+    if (!hasVariable && isThere(join(world.workingDirectory, file))) set("loginPasswordFile", file);
+  }
+  if (user !== null) set("user", user);
+  const first = machines.filter(({ shard }) => shard === 0);
+  const machine = named ?? (await servingMachine(world, command.opts(), first)) ?? first[0];
+  command.setOptionValueWithSource("host", machine?.address, "config");
+  return true;
+}
+
+/** The first machine that replies to a login, even with a refusal. */
+async function servingMachine(
+  world: World,
+  flags: ConnectionFlags,
+  machines: readonly Machine[],
+): Promise<Machine | undefined> {
+  for (const machine of machines) {
+    try {
+      const attempt = { ...flags, host: machine.address, timeout: ATTEMPT_TIMEOUT_MS };
+      (await openSession(world, attempt)).close();
+      return machine;
+    } catch (error) {
+      if (!(error instanceof CliError) || error.code === "interrupted") throw error;
+      if (error.code !== "unreachable") return machine;
+    }
+  }
+  return undefined;
+}
