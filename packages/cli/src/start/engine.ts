@@ -17,12 +17,6 @@ export const ENGINE_FLAGS: readonly string[] = [
    */
   "--heap-growing-percent=200",
   /**
-   * Runs V8's most expensive compiler on a function after this many calls instead of 3000. It takes 10 to 20 ms per
-   * function, which only a function on the path of every request earns back. Maglev compiles the others after 400 calls,
-   * in less than a tenth of that time, and its jobs wait for the same threads.
-   */
-  "--invocation-count-for-turbofan=20000",
-  /**
    * Raises the inlining budget from 920 bytes. The keyspace consists of many short functions that reread the same
    * header unless they are compiled together. This saves 9% of the instructions of a pipelined write.
    */
