@@ -65,6 +65,22 @@ describe("the space of log segments", () => {
     expect(fileSystem.allocatedBytes).toBe(0);
   });
 
+  it("is zeroed ahead of small records that follow large ones", () => {
+    const fileSystem = new ObservedFileSystem();
+    const { log } = open(fileSystem, { segmentBytes: 4 * MIB });
+    const written = [...entries(1, 8, 1, 600_000), ...entries(9, 20)];
+    for (const entry of written) {
+      if (entry.index === 9) fileSystem.writtenBytes = 0;
+      log.append({ hardState: null, entries: [entry] });
+      log.sync();
+      log.prepare();
+    }
+    log.close();
+    expect(fileSystem.writtenBytes).toBeGreaterThan(MIB / 2);
+    expect(fileSystem.writtenBytes).toBeLessThan(1.1 * MIB);
+    expect(plain(open(fileSystem).recovered.entries)).toEqual(plain(written));
+  });
+
   it("is written as zeros where the file system cannot allocate", () => {
     const fileSystem = new ObservedFileSystem();
     fileSystem.canAllocate = false;

@@ -8,6 +8,7 @@ import type { RandomBytes } from "../encryption/random-bytes.ts";
 import { RecordSealer } from "../formats/record-cipher.ts";
 import { encodeSegmentHeader, segmentHeaderBytes } from "../formats/segment-format.ts";
 import type { SegmentHeader } from "../formats/segment-format.ts";
+import { zeros } from "./segment-reserve.ts";
 
 /** The write position of a segment. */
 export interface SegmentEnd {
@@ -35,6 +36,8 @@ export interface Beginning {
 export class ActiveSegment {
   readonly number: number;
   readonly sizeBytes: number;
+  /** The space from this offset on may only be allocated. A resumed segment is taken to have none. */
+  zeroedBytes: number;
   readonly #handle: FileHandle;
   readonly #salt: number;
   readonly #key: FileKey | null;
@@ -58,6 +61,7 @@ export class ActiveSegment {
     this.#handle = handle;
     this.number = end.number;
     this.sizeBytes = end.sizeBytes;
+    this.zeroedBytes = end.sizeBytes;
     this.#salt = end.salt;
     this.#key = end.key;
     this.#sealer = end.key === null ? null : new RecordSealer(end.key, randomBytes);
@@ -137,6 +141,18 @@ export class ActiveSegment {
   seal(): void {
     this.#unfinished ??= this.#finishedSeal();
     this.#append(this.#unfinished);
+  }
+
+  /**
+   * Writes zeros into allocated space just ahead of the records. Otherwise each sync would update the file's metadata, and wait for the
+   * writes of other files. No record may be unfinished. Fails like `write`.
+   */
+  zeroAhead(): void {
+    const start = Math.max(this.zeroedBytes, this.#endBytes);
+    if (start >= Math.min(this.sizeBytes, this.#endBytes + zeros.length)) return;
+    const slice = zeros.subarray(0, this.sizeBytes - start);
+    this.#writeDurably(slice, start);
+    this.zeroedBytes = start + slice.length;
   }
 
   close(): void {

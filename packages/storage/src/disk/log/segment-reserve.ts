@@ -11,7 +11,7 @@ import { segmentFileName } from "../formats/segment-format.ts";
 /** The bounds on the bytes that are zero-filled and synced in one slice. Larger writes cause larger slices. */
 const reserveSliceBytesMin = 512 * 1024;
 export const reserveSliceBytesMax: number = 8 * 1024 * 1024;
-const zeros: Uint8Array = new Uint8Array(reserveSliceBytesMin);
+export const zeros: Uint8Array = new Uint8Array(reserveSliceBytesMin);
 
 /** Space is allocated instead of written while the recent records average at least this size. */
 const largeRecordBytesMin: number = 256 * 1024;
@@ -30,6 +30,8 @@ export class SegmentReserve {
    * The uncertain part is therefore truncated and written again.
    */
   #reservedBytes = 0;
+  /** The length of the file's start that was written, and not only allocated. */
+  zeroedBytes = 0;
 
   constructor(fileSystem: FileSystem, directory: string, number: number) {
     this.#fileSystem = fileSystem;
@@ -45,6 +47,10 @@ export class SegmentReserve {
     return `${this.#directory}/${segmentFileName(this.#number)}`;
   }
 
+  get hasLargeRecords(): boolean {
+    return this.#averageRecordBytes >= largeRecordBytesMin;
+  }
+
   /** Notes the size of a record that is about to be written. */
   noteRecord(sizeBytes: number): void {
     this.#averageRecordBytes += (sizeBytes - this.#averageRecordBytes) / averagedRecords;
@@ -54,6 +60,7 @@ export class SegmentReserve {
   advance(): void {
     this.#number += 1;
     this.#reservedBytes = 0;
+    this.zeroedBytes = 0;
   }
 
   /**
@@ -67,11 +74,11 @@ export class SegmentReserve {
     const sizeBytes = Math.min(targetBytes, this.#reservedBytes + sliceBytes);
     if (sizeBytes > this.#reservedBytes) {
       this.#cutUncertain(handle);
-      const isLarge = this.#averageRecordBytes >= largeRecordBytesMin;
-      if (!isLarge || !handle.allocate(this.#reservedBytes, sizeBytes)) {
+      if (!this.hasLargeRecords || !handle.allocate(this.#reservedBytes, sizeBytes)) {
         for (let at = this.#reservedBytes; at < sizeBytes; at += zeros.length) {
           handle.write(zeros.subarray(0, sizeBytes - at), at);
         }
+        if (this.zeroedBytes === this.#reservedBytes) this.zeroedBytes = sizeBytes;
       }
       handle.sync();
       this.#reservedBytes = sizeBytes;

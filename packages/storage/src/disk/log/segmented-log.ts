@@ -218,6 +218,7 @@ export class SegmentedLog {
     return this.#guarded(() => {
       this.#finishSteps();
       this.#startOver();
+      if (!this.#reserve.hasLargeRecords) this.#active.zeroAhead();
       // The slice is proportional to the bytes written, because any shortfall delays the write that needs the next segment.
       if (this.#reserve.reservedBytes < this.#reserveDueBytes()) {
         this.#reserve.step(this.#nextBytes(), this.#writtenBytes * this.#reserveRatio());
@@ -413,6 +414,7 @@ export class SegmentedLog {
         this.#active = next;
         this.#rollWanted = false;
         this.#segments.push({ number: next.number, lastIndex: base.index });
+        next.zeroedBytes = this.#reserve.zeroedBytes;
         this.#reserve.advance();
       },
     );
