@@ -17,8 +17,13 @@ export const ENGINE_FLAGS: readonly string[] = [
    */
   "--heap-growing-percent=200",
   /**
+   * Optimizes a function after this many calls instead of 3000. Code that runs once per batch of writes runs a few
+   * hundred times a second, and would stay slow for ten seconds or more after each restart.
+   */
+  "--invocation-count-for-turbofan=500",
+  /**
    * Raises the inlining budget from 920 bytes. The keyspace consists of many short functions that reread the same
-   * header unless they are compiled together. This saves 9% of the instructions of a pipelined write.
+   * header unless they are compiled together. This saves 5% of the CPU time per write.
    */
   "--max-inlined-bytecode-size-cumulative=3000",
   /**

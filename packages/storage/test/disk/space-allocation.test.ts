@@ -68,7 +68,7 @@ describe("the space of log segments", () => {
   it("is zeroed ahead of small records that follow large ones", () => {
     const fileSystem = new ObservedFileSystem();
     const { log } = open(fileSystem, { segmentBytes: 4 * MIB });
-    const written = [...entries(1, 8, 1, 600_000), ...entries(9, 20)];
+    const written = [...entries(1, 8, 1, 900_000), ...entries(9, 20)];
     for (const entry of written) {
       if (entry.index === 9) fileSystem.writtenBytes = 0;
       log.append({ hardState: null, entries: [entry] });
