@@ -19,6 +19,7 @@ import {
   type FormReaders,
   type RdbTarget,
 } from "../../engine/rdb/target.ts";
+import { hasFullPermissions } from "../../security/authorization/full-permissions.ts";
 import { newAccessRequest } from "../../security/authorization/request-filler.ts";
 
 /** A server may lack the modules that have these commands. */
@@ -71,7 +72,7 @@ class UserWriter {
     const note = (text: string): void =>
       void this.notes.push([Buffer.from(user.name, "latin1"), text]);
     const dropped = new Set<string>();
-    const rules = user.isUnrestricted
+    const rules = this.#mayDoAll(user)
       ? ["~* &* +@all"]
       : user.selectors().map((selector, at) => {
           const words = this.#selectorWords(selector, at > 0, dropped).join(" ");
@@ -92,9 +93,16 @@ class UserWriter {
     ].join(" ");
   }
 
+  /** New commands that `acl-new-commands deny` still withholds must stay denied, so they rule out `+@all`. */
+  #mayDoAll(user: User): boolean {
+    return (
+      user.isUnrestricted || (hasFullPermissions(user) && this.#scratch.newCommands().length === 0)
+    );
+  }
+
   #lostRestrictions(user: User): readonly string[] {
     const hasDatabases =
-      !user.isUnrestricted && user.selectors().some(({ databases }) => databases !== undefined);
+      !this.#mayDoAll(user) && user.selectors().some(({ databases }) => databases !== undefined);
     const denied = this.#catalogue.commands.filter(
       ({ id, isNoAuth }) => isNoAuth && !user.mayRun(id),
     );

@@ -227,9 +227,14 @@ function auditConfigCheck(node: CheckedNode): CheckResult {
     const command = toSet(node, "auditEnabled", "yes");
     return error(check, { symptom: "the audit log is disabled", cause, command });
   }
-  const isSent =
-    auditStdout || [auditSyslog, auditOtlpUrl, auditWebhookUrl].some((url) => url !== null);
-  if (isSent) return good(check, "the audit log is also sent to a remote sink");
+  if ([auditSyslog, auditOtlpUrl, auditWebhookUrl].some((url) => url !== null))
+    return good(check, "the audit log is also sent to a remote sink");
+  if (auditStdout) {
+    const text =
+      "the audit log is also written to standard output; it leaves this machine only if the " +
+      "journal or a log collector forwards it";
+    return good(check, text);
+  }
   return warning(check, {
     symptom: "the audit log is stored only on this machine",
     cause: "an attacker who controls the machine can delete it",

@@ -1,6 +1,7 @@
 /** Checks the ACL users for missing passwords and excessive permissions. */
 import type { User } from "@ferrite/acl";
 import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
+import { hasFullPermissions } from "../../security/authorization/full-permissions.ts";
 import { redisCli, shellWord, type CheckedNode } from "./checked-node.ts";
 import { error, good, manual, unknown, warning } from "./results.ts";
 
@@ -49,7 +50,7 @@ function defaultUserCheck(
 
 function administratorsCheck(users: readonly User[]): CheckResult {
   const check = "users-administrators";
-  const administrators = users.filter((user) => user.isUnrestricted && user.passwords.length > 0);
+  const administrators = users.filter(isAdministrator);
   if (administrators.length >= 2) {
     return good(check, `${administrators.length} users with a password have full permissions`);
   }
@@ -63,6 +64,10 @@ function administratorsCheck(users: readonly User[]): CheckResult {
     command:
       "ferrite user set rescue on '~*' '&*' +@all && ferrite user passwd rescue --generate   # keep it in a safe place",
   });
+}
+
+function isAdministrator(user: User): boolean {
+  return hasFullPermissions(user) && user.passwords.length > 0;
 }
 
 function openUsersCheck(users: readonly User[]): readonly CheckResult[] {
@@ -80,7 +85,7 @@ function openUsersCheck(users: readonly User[]): readonly CheckResult[] {
 function wideUsersCheck({ config }: CheckedNode, users: readonly User[]): CheckResult {
   const check = "users-applications";
   const others = users.filter(({ name }) => name !== "default");
-  const wide = others.filter((user) => user.isUnrestricted || user.selectors().some(isWide));
+  const wide = others.filter((user) => user.selectors().some(isWide));
   if (wide.length === 0)
     return good(check, `${others.length} users, each restricted to specific keys`);
   const text = `${namesOf(wide)} can access every key, which suits administrators but not applications`;
