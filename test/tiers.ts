@@ -82,6 +82,8 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/e2e/shards/{joining,independence,announcing}",
     // These go through every data view in a browser, also with collections of a million elements.
     "test/e2e/{console-data,shards/console}",
+    // These wait for the console's polls, and start a browser in a network namespace.
+    "test/e2e/{console-access,console-cluster}",
     // It builds the older releases. The CI tier builds only the latest one.
     "test/promises/releases/full-restart",
     // These restart a released program many times.

@@ -32,7 +32,7 @@ export function checkBoundaries(root: string): BoundaryReport {
   let fileCount = 0;
   let importCount = 0;
   for (const [name, rule] of Object.entries(packageRules)) {
-    const files = listFiles(root, `${rule.folder}/src`, [".ts", ".mts"]);
+    const files = listFiles(root, `${rule.folder}/src`, [".ts", ".tsx", ".mts"]);
     if (files.length === 0) {
       problems.push(`${rule.folder}/src: no source file was found, so nothing was checked`);
       continue;

@@ -7,6 +7,7 @@ import { join } from "node:path";
  * @property {string} name
  * @property {string} version
  * @property {Record<string, string>} [dependencies]
+ * @property {Record<string, string>} [devDependencies]
  */
 
 /**
@@ -29,10 +30,12 @@ export function checkDependencies(root, manifest, imported) {
   const listed = Object.keys(own);
   const missing = imported.filter((name) => !listed.includes(name));
   const idle = listed.filter((name) => !imported.includes(name));
+  // The libraries of the console's page are bundled, so only the build needs them.
+  const pinned = { ...manifest.devDependencies, ...own };
   const others = readdirSync(join(root, "packages")).flatMap((folder) => {
     const { name, dependencies = {} } = readManifest(join(root, "packages", folder));
     return Object.entries(dependencies)
-      .filter(([dependency, version]) => dependency in own && own[dependency] !== version)
+      .filter(([dependency, version]) => dependency in pinned && pinned[dependency] !== version)
       .map(([dependency, version]) => `${dependency} is ${version} in ${name}`);
   });
   return [

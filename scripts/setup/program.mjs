@@ -13,14 +13,16 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { createRequire } from "node:module";
+import { basename, join } from "node:path";
 
 /** Below the root. */
 const FOLDER = "packages/cli/dist/program";
 const ENTRY = "bin.js";
 const STAMP = "made-from";
-/** Name of the folders with static assets. The bundle has one beside the program. */
+/** The folder beside the program that holds the console's page. */
 export const PAGE = "page";
+const PAGE_SOURCES = "packages/node/src/server/http/console/page";
 /** If a folder of this name exists, the program keeps its compile cache there. */
 const COMPILED = "compiled";
 /** Files of earlier builds are kept this long, because a running program may still import them. */
@@ -93,8 +95,7 @@ export async function makeProgram(root) {
  */
 export async function writeBundle(root, folder, { external, sourcemap, entries }) {
   const { rolldown } = await import("rolldown");
-  const sources = sourceFiles(root);
-  const workers = sources.filter((path) => path.endsWith("-worker.ts"));
+  const workers = filesOfSources(root).filter((path) => path.endsWith("-worker.ts"));
   const bundle = await rolldown({
     cwd: root,
     input: {
@@ -127,11 +128,51 @@ export async function writeBundle(root, folder, { external, sourcemap, entries }
   for (const file of entriesLast) {
     writeWhole(join(folder, file.fileName), file.type === "chunk" ? file.code : file.source);
   }
-  for (const path of pageFiles(root)) {
-    mkdirSync(join(folder, PAGE), { recursive: true });
-    writeWhole(join(folder, PAGE, basename(path)), readFileSync(path));
-  }
+  await writePage(root, join(folder, PAGE));
   return output.filter((file) => file.type === "chunk");
+}
+
+/**
+ * Bundles the console's page with its libraries, whose licences it writes to `licenses.txt`.
+ * @param {string} root
+ * @param {string} folder
+ */
+async function writePage(root, folder) {
+  const { build } = await import("rolldown");
+  const sources = join(root, PAGE_SOURCES);
+  const { output } = await build({
+    cwd: sources,
+    input: join(sources, "main.tsx"),
+    platform: "browser",
+    tsconfig: join(sources, "tsconfig.json"),
+    write: false,
+    output: {
+      minify: true,
+      postBanner: "/*! The bundled libraries' licences are in licenses.txt. */",
+    },
+  });
+  const [{ code, moduleIds }] = output;
+  const libraries = new Set(
+    moduleIds.flatMap((id) => /^.*node_modules.(?:@[\w-]+.)?[\w-]+/.exec(id) ?? []),
+  );
+  const read = (/** @type {string[]} */ ...parts) => readFileSync(join(...parts), "utf8");
+  const licenses = [...libraries].toSorted().map((library) => {
+    const { name, version } = JSON.parse(read(library, "package.json"));
+    return `${name} ${version}\n\n${read(library, "LICENSE")}`;
+  });
+  const plotStyles = createRequire(join(sources, "main.tsx")).resolve("uplot/dist/uPlot.min.css");
+  mkdirSync(folder, { recursive: true });
+  for (const [name, content] of Object.entries({
+    "main.js": code,
+    "console.css": [read(plotStyles), read(sources, "console.css"), read(sources, "data.css")].join(
+      "\n",
+    ),
+    "licenses.txt": licenses.join("\n\n"),
+    "icon.svg": read(sources, "icon.svg"),
+    "index.html": read(sources, "index.html"),
+  })) {
+    writeWhole(join(folder, name), content);
+  }
 }
 
 /**
@@ -172,29 +213,11 @@ function writeWhole(path, content) {
  */
 function fingerprint(root) {
   const hash = createHash("sha256");
-  for (const path of [join(root, "pnpm-lock.yaml"), ...sourceFiles(root), ...pageFiles(root)]) {
+  for (const path of [join(root, "pnpm-lock.yaml"), ...filesOfSources(root)]) {
     const { mtimeMs, size } = statSync(path);
     hash.update(`${path} ${mtimeMs} ${size}\n`);
   }
   return hash.digest("hex");
-}
-
-/**
- * @param {string} root
- * @returns {readonly string[]}
- */
-function sourceFiles(root) {
-  return filesOfSources(root).filter((path) => path.endsWith(".ts"));
-}
-
-/**
- * @param {string} root
- * @returns {readonly string[]}
- */
-function pageFiles(root) {
-  return filesOfSources(root).filter(
-    (path) => basename(dirname(path)) === PAGE && !path.endsWith(".json"),
-  );
 }
 
 /**
@@ -207,5 +230,6 @@ function filesOfSources(root) {
     .flatMap((folder) =>
       readdirSync(folder, { recursive: true, encoding: "utf8" }).map((name) => join(folder, name)),
     )
+    .filter((path) => /\.(?:tsx?|css|html|svg)$/.test(path))
     .toSorted();
 }

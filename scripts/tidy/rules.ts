@@ -17,8 +17,8 @@ export const BLOB_SIZE_BYTES_MAX = 300_000;
 /** Files that may exceed the line limit, each with its reason. Remove a file once it is short enough. */
 export const longFiles: Readonly<Record<string, string>> = {};
 
-const isCode = (path: string): boolean => /\.(ts|mts|mjs)$/.test(path);
-const isText = (path: string): boolean => /\.(ts|mts|mjs|md|json|yaml|yml|sh)$/.test(path);
+const isCode = (path: string): boolean => /\.(tsx?|mts|mjs)$/.test(path);
+const isText = (path: string): boolean => /\.(tsx?|mts|mjs|md|json|yaml|yml|sh)$/.test(path);
 const isTest = (path: string): boolean => /(^|\/)test\//.test(path);
 
 // The patterns use one-letter classes, so that this file does not match them.

@@ -178,11 +178,139 @@ describe.skipIf(mayBeSkipped)("The console's data views", () => {
       await user.dialog.getByRole("textbox").fill('"mine"');
       await call(change);
       await user.click("Save");
-      await user.dialog.getByText("has changed the value").waitFor();
+      await user.dialog.getByText("has changed or expired").waitFor();
       expect(await user.dialog.getByRole("textbox").inputValue()).toBe('"mine"');
       expect(await call(read)).toContain("theirs");
       await user.click("Cancel");
     }
+  });
+
+  it("show all of a long element on request", async () => {
+    const long = `${"x".repeat(10_000)}end`;
+    await open("reader");
+    for (const line of [
+      "sadd k short $",
+      "xadd k 1-1 f $",
+      "hset k $ v",
+      "hset k f $",
+      "rpush k a $",
+      "zadd k 1 a 2 $",
+      "vadd k values 2 1 1 $",
+    ]) {
+      await call("del k");
+      await call(line.replace("$", long));
+      await user.show("k", "truncated");
+      await user.click("View");
+      await user.dialog.waitFor();
+      const boxes = await user.dialog.getByRole("textbox").all();
+      expect((await Promise.all(boxes.map((box) => box.inputValue()))).join(), line).toContain(
+        long,
+      );
+      await user.click("Close");
+    }
+  });
+
+  it("delete and set an expiry only if the key is as it was shown, or on a second confirmation", async () => {
+    await open("ops");
+    for (const [create, button, change, check, expected] of [
+      ["set k old", "Delete key", "set k new", "get k", "new"],
+      ["hset k f old", "Delete key", "hset k f new", "hget k f", "new"],
+      ["sadd k old", "Delete key", "sadd k new", "scard k", 2],
+      ["hset k f old", "Delete", "hset k f new", "hget k f", "new"],
+      ["zadd k 1 old", "Delete", "zadd k 2 old", "zscore k old", "2"],
+      ["set k old", "Set expiry", "set k new", "ttl k", -1],
+      ["set k old ex 500", "Set expiry", "persist k", "ttl k", -1],
+    ] as const) {
+      await call("del k");
+      await call(create);
+      await user.show("k", "old");
+      await user.click(button);
+      await user.dialog.waitFor();
+      if (button === "Set expiry") await user.dialog.getByRole("textbox").fill("9000");
+      await call(change);
+      await user.click(button === "Set expiry" ? "Save" : "Delete", user.dialog);
+      await user.dialog.getByText("has changed or expired").waitFor();
+      expect(await call(check), `${create}, ${change}`).toBe(expected);
+      if (change !== "persist k") await user.click("Cancel");
+    }
+    await user.confirm("Save anyway");
+    expect(await call("ttl k")).toBeGreaterThan(8000);
+  });
+
+  it("keep an expiry that is saved unchanged, and do not add to a key that has expired", async () => {
+    await call("rpush k old");
+    await call("expire k 1000");
+    const expiry = await call("pexpiretime k");
+    await open("ops");
+    await user.show("k", "old");
+    await user.click("Set expiry");
+    await user.confirm("Save");
+    expect(await call("pexpiretime k")).toBe(expiry);
+    await user.click("Add");
+    await user.dialog.getByRole("textbox").fill("new");
+    await call("pexpire k 1");
+    await eventually(async () => expect(await call("exists k")).toBe(0));
+    await user.click("Add", user.dialog);
+    await user.dialog.getByText("has changed or expired").waitFor();
+    expect(await call("exists k")).toBe(0);
+  });
+
+  it("say that a write may have happened after a lost reply, and do not offer to repeat it", async () => {
+    await call("rpush k old");
+    await open("ops");
+    await user.show("k", "old");
+    await user.page.route("**/edit", async (route) => {
+      await route.fetch();
+      await route.abort();
+    });
+    await user.click("Add");
+    await user.dialog.getByRole("textbox").fill("new");
+    await user.click("Add", user.dialog);
+    await user.dialog.getByText("may have been saved").waitFor();
+    expect(await user.dialog.getByRole("button").allTextContents()).toEqual(["Close"]);
+    await user.click("Close");
+    await user.row("new").waitFor();
+    expect(await call("lrange k 0 -1")).toEqual(["old", "new"]);
+  });
+
+  it("find a name that looks like a pattern, and return to it after a reload and with Back", async () => {
+    await call("mset cart[42] tea cart4 coffee");
+    await open("ops");
+    await user.show("cart[42]", "tea");
+    await user.list.getByText("cart4", { exact: true }).click();
+    await user.detail.getByText("coffee").waitFor();
+    await user.page.reload();
+    await user.detail.getByText("coffee").waitFor();
+    expect(await user.page.getByLabel("Key or pattern").inputValue()).toBe("cart[42]");
+    await user.page.goBack();
+    await user.detail.getByText("tea").waitFor();
+  });
+
+  it("name a binary key at the prompt", async () => {
+    await client.call("set", Buffer.from("bin\xff", "latin1"), "found");
+    await open("ops", "Overview");
+    expect(await user.run(String.raw`GET "bin\xff"`)).toBe('"found"');
+  });
+
+  it("find the one key that holds most of the memory, and show what remains unexplained", async () => {
+    const pairs = Array.from({ length: 12_000 }, (_, at) => [`small:${at}`, "x".repeat(100)]);
+    await client.call("mset", ...pairs.flat());
+    // The key that SCAN returns last is in no sample.
+    let last = "";
+    for (let cursor = "0", isFirst = true; isFirst || cursor !== "0"; isFirst = false) {
+      const [next, names] = (await call(`scan ${cursor} count 5000`)) as [string, string[]];
+      [cursor, last] = [next, names.at(-1) ?? last];
+    }
+    await client.call("set", last, "x".repeat(6_000_000));
+    await open("ops", "Memory");
+    await user.page
+      .getByText(/All 12,000 keys were measured. The figures add up to 7.\d MiB/)
+      .waitFor();
+    await call("set elsewhere x");
+    await call("setrange elsewhere 8000000 x");
+    await call("move elsewhere 1");
+    await user.click("Sample");
+    await user.page.getByRole("row", { name: /unexplained 5\d%/ }).waitFor();
   });
 
   it("give a restricted user only the permitted values, and clear messages", async () => {

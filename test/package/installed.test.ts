@@ -119,7 +119,7 @@ describe("the package", () => {
       const script = await fetch(`http://127.0.0.1:${ports.http[0]}/console/main.js`);
       expect([script.status, await script.text()]).toEqual([
         200,
-        expect.stringMatching(/^import /m),
+        expect.stringContaining("licenses.txt"),
       ]);
     } finally {
       await ferrite.end("SIGTERM");

@@ -5,11 +5,12 @@ import { once } from "node:events";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { createServer, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
 import { expectAwsSdk } from "../e2e/harness/aws-sdk.ts";
+import { FERRITE } from "../e2e/harness/cluster.ts";
 import { freePorts } from "../e2e/harness/free-ports.ts";
 import { RespClient } from "../e2e/harness/resp-client.ts";
 import { ShardedCluster } from "../e2e/harness/sharded-cluster.ts";
@@ -88,10 +89,11 @@ test.runIf(isRoot)(
       await (await fetch(`http://127.0.0.1:${httpPort}${path}`)).text();
     try {
       await expect.poll(() => get("/readyz")).toBe("ok\n");
-      const page = fileURLToPath(
-        new URL("../../packages/node/src/server/http/console/page", import.meta.url),
-      );
-      for (const name of readdirSync(page).filter((file) => !file.endsWith(".json"))) {
+      const page = join(dirname(FERRITE), "page");
+      expect(readdirSync(page)).toEqual(expect.arrayContaining(["main.js", "licenses.txt"]));
+      for (const name of readdirSync(page).filter((file) =>
+        /^(?:index|main|console|icon|licenses)\./.test(file),
+      )) {
         const path = name === "index.html" ? "/console" : `/console/${name}`;
         expect(await get(path)).toBe(readFileSync(join(page, name), "utf8"));
       }

@@ -4,15 +4,15 @@ import { chromium, type Browser, type Locator, type Page } from "playwright-core
 import type { TestNode } from "./cluster.ts";
 
 /** Debian's package. In CI it must be there: a test that is always skipped proves nothing. */
-const CHROMIUM = "/usr/bin/chromium";
+export const CHROMIUM = "/usr/bin/chromium";
 export const mayBeSkipped: boolean = !existsSync(CHROMIUM) && process.env["CI"] !== "true";
 export const PASSWORD = "a-password-of-the-browser-test";
 
 /** The flags keep the browser off the network. */
-export function launchBrowser(): Promise<Browser> {
+export function launchBrowser(executablePath: string = CHROMIUM): Promise<Browser> {
   const disabled = ["gpu", "quic", "background-networking", "component-update", "sync"];
   const args = ["--no-first-run", ...disabled.map((name) => `--disable-${name}`)];
-  return chromium.launch({ executablePath: CHROMIUM, args });
+  return chromium.launch({ executablePath, args });
 }
 
 export class ConsoleUser {
@@ -31,7 +31,7 @@ export class ConsoleUser {
     tab = "Keys",
   ): Promise<ConsoleUser> {
     const origin = `http://${node.host}:${node.httpPort}`;
-    const user = new ConsoleUser(await browser.newPage(), origin);
+    const user = new ConsoleUser(await (await browser.newContext()).newPage(), origin);
     const authorization = `Basic ${btoa(`${name}:${PASSWORD}`)}`;
     await user.page.request.post(`${origin}/console/login`, { headers: { authorization } });
     await user.page.goto(`${origin}/console`);
@@ -39,7 +39,7 @@ export class ConsoleUser {
     return user;
   }
 
-  private constructor(page: Page, origin: string) {
+  constructor(page: Page, origin: string) {
     this.page = page;
     this.list = page.getByRole("group", { name: "Found keys" });
     this.detail = page.getByRole("article", { name: "Selected key" });
@@ -54,6 +54,24 @@ export class ConsoleUser {
     page.on("request", (request) => {
       if (!request.url().startsWith(`${origin}/`)) this.problems.push(request.url());
     });
+  }
+
+  /** Fills in the login form. */
+  async logIn(name: string): Promise<void> {
+    await this.page.getByLabel("User").fill(name);
+    await this.page.getByLabel("Password").fill(PASSWORD);
+    await this.click("Log in");
+    await this.page.getByRole("banner").getByText(name, { exact: true }).waitFor();
+  }
+
+  /** Runs a line at the prompt, and returns its reply. */
+  async run(line: string): Promise<string | null> {
+    const replies = this.page.getByRole("log").locator("pre");
+    const prompt = this.page.getByLabel("Command", { exact: true });
+    await prompt.fill(line);
+    const count = await replies.count();
+    await prompt.press("Enter");
+    return await replies.nth(count).textContent();
   }
 
   click(name: string, within: Page | Locator = this.page): Promise<void> {

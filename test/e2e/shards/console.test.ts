@@ -49,12 +49,28 @@ describe.skipIf(mayBeSkipped)("The console of a sharded cluster", () => {
     await user.page.getByText("All 20 keys were measured").waitFor();
   });
 
+  it("runs a prompt's command on the shard of its key, but not from within a transaction", async () => {
+    await open("ops");
+    await user.click("Overview");
+    await user.page.getByText("Every shard has a leader; all 2 members respond.").waitFor();
+    expect(await user.run("HGET item:1 name")).toBe('"coffee"');
+    expect(await user.run("WATCH item:1")).toMatch(/MOVED/);
+    expect(await user.run("MULTI")).toBe("OK");
+    expect(await user.run("DEL item:1")).toMatch(/MOVED/);
+    expect(await user.run("DISCARD")).toBe("OK");
+    expect(await call("exists item:1")).toBe(1);
+    await user.page.getByLabel("Node", { exact: true }).selectOption("On s1n1");
+    expect(await user.run("FERRITE.STATUS")).toContain("s1n1");
+  });
+
   it("applies a read-only user's rules on the other shard", async () => {
     await call("set {a}payroll secret");
     await open("reader");
     await user.show("item:1", "name");
     expect(await user.detail.getByRole("button").allTextContents()).toEqual(["Reload"]);
     await user.show("{a}payroll", "NOPERM");
+    await user.click("Overview");
+    expect(await user.run("DEL item:1")).toMatch(/NOPERM/);
     const post = (path: string, data: unknown): ReturnType<typeof user.page.request.post> =>
       user.page.request.post(`${user.page.url()}/${path}`, {
         data,
@@ -176,5 +192,6 @@ describe.skipIf(mayBeSkipped)("The console of a sharded cluster", () => {
     await user.page.getByText("shard 1 is unavailable").waitFor();
     await user.page.getByText(/keys so far/).waitFor();
     expect(await user.list.textContent()).toContain("{b}:");
+    await user.page.getByRole("status").getByText("Shard 1 has no known leader.").waitFor();
   });
 });

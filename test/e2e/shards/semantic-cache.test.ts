@@ -219,9 +219,7 @@ it.skipIf(!existsSync(CHROMIUM) && process.env["CI"] !== "true")(
       expect(await shards.getByRole("row", { name: "s2n1" }).textContent()).toMatch(/5,46[12]/);
       await page.keyboard.type("GET greeting\n");
       const reply = await page.getByRole("log").locator("pre").textContent();
-      expect(reply).toMatch(
-        new RegExp(`^\\(error\\) MOVED .*\\nThis key belongs to shard ${owner}\\.`),
-      );
+      expect(reply).toBe("(nil)");
     } finally {
       await browser.close();
     }

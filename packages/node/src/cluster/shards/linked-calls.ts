@@ -1,9 +1,10 @@
 /** Requests between shards: chooses the member to send to, and authorizes incoming requests. */
-import type {
-  CallHandler,
-  CallOutcome,
-  ShardCall,
-  ShardCalls,
+import {
+  CONSOLE_DATA_CALL,
+  type CallHandler,
+  type CallOutcome,
+  type ShardCall,
+  type ShardCalls,
 } from "../../engine/commands/views/shards-view.ts";
 import { shardOf, type ShardMember } from "../../engine/shards/slot-map.ts";
 import { FailureReasons, UNAVAILABLE } from "./failure-reasons.ts";
@@ -79,7 +80,9 @@ export class LinkedCalls implements ShardCalls {
     done: (outcome: CallOutcome) => void,
   ): void {
     const map = this.#node.linkedRecord?.map;
-    const to = (map === undefined ? undefined : shardOf(map, shardId))?.clusterId ?? null;
+    const to = this.#isInOwnGroup(call.kind, member.name)
+      ? this.#node.options.clusterId
+      : ((map === undefined ? undefined : shardOf(map, shardId))?.clusterId ?? null);
     if (to === null) this.#node.ports.defer(() => done(unsent(`shard ${shardId} has not joined`)));
     else this.send(member, to, call, done);
   }
@@ -109,6 +112,12 @@ export class LinkedCalls implements ShardCalls {
     return shard?.clusterId === clusterId && shard.members.some(({ name }) => name === from.name);
   }
 
+  /** Whether the request may use the member table in place of the slot map, which an unsharded cluster lacks. */
+  #isInOwnGroup(kind: string, name: string): boolean {
+    const { table } = this.#node.replica.members;
+    return kind === CONSOLE_DATA_CALL && table.all().some(({ record }) => record.name === name);
+  }
+
   #receive(request: ShardRequest, from: LinkedNode, reply: (outcome: CallOutcome) => void): void {
     const node = this.#node;
     // Shards that restart together can serve only after they have voted for each other.
@@ -118,7 +127,9 @@ export class LinkedCalls implements ShardCalls {
       return reply(unsent("the node at this address belongs to another group"));
     }
     if (request.kind === SYNC) return this.onSync(request, from, reply);
-    if (!this.isKnown(request, from)) {
+    const isOwn =
+      request.clusterId === node.options.clusterId && this.#isInOwnGroup(request.kind, from.name);
+    if (!isOwn && !this.isKnown(request, from)) {
       return reply(unsent(`the node does not know ${from.name} as a member of a shard`));
     }
     return this.#handle(request, reply, { shardId: request.shardId, name: from.name });

@@ -2,14 +2,11 @@
 import { Verdict } from "@ferrite/acl";
 import { denialText } from "../../../engine/commands/denial.ts";
 import type { ClientView } from "../../../engine/commands/views/client-view.ts";
+import { CONSOLE_DATA_CALL } from "../../../engine/commands/views/shards-view.ts";
 import { clientsMaxRefusal } from "../../../security/authorization/login.ts";
 import { auditClient, auditEnds } from "../../../security/audit/audit-client.ts";
 import { authenticationAccepted, dangerousCommand } from "../../../security/audit/events.ts";
-import {
-  CONSOLE_DATA_CALL,
-  type ConsoleBackend,
-  type DataBackend,
-} from "../../../server/http/console/console-backend.ts";
+import type { ConsoleBackend, DataBackend } from "../../../server/http/console/console-backend.ts";
 import type { DataService } from "../../../server/http/console/data-service.ts";
 import { HttpError } from "../../../server/http/http-error.ts";
 import type { RespServer } from "../../../server/redis/server.ts";
@@ -52,6 +49,14 @@ export function serveConsoleData(server: RespServer): void {
 function dataBackend(server: RespServer): DataBackend {
   return {
     shards: server.shards,
+    nodes() {
+      const { id: shardId = 0, map } = server.shards.slots.record ?? {};
+      const own = server.replica.members().toSorted((a, b) => Number(b.isSelf) - Number(a.isSelf));
+      const others = map?.shards.filter(({ id }) => id !== shardId) ?? [];
+      return [{ id: shardId, members: own }, ...others].flatMap(({ id, members }) =>
+        members.map((member) => ({ ...member, shardId: id })),
+      );
+    },
     enter(stream, { name, rights, from }) {
       if (rights.kind !== "user") throw new Error("invariant: only users have data views");
       // The session has authenticated, so the limits for unauthenticated clients do not apply.

@@ -52,6 +52,9 @@ export interface ShardCall {
   readonly timeoutMs: number;
 }
 
+/** The kind of the console's requests. It alone also travels between the members of an unsharded cluster. */
+export const CONSOLE_DATA_CALL = "console-data";
+
 /** A member of a joined shard, authenticated by its certificate. */
 export interface ShardCaller {
   readonly shardId: number;

@@ -150,6 +150,7 @@ async function run(
     node,
     caller,
     parameters: request.params as Readonly<Record<string, string>>,
+    headers: request.headers,
     query: request.query as never,
     body: (route.bodyByHand?.read(request.body) ?? request.body) as never,
     setHeader: (name: string, value: string) => void reply.header(name, value),

@@ -34,11 +34,13 @@ const MEMBER = z.object({
   clients: z
     .int()
     .nullable()
-    .describe("Connected clients, as last reported by the member; null if there is no report."),
+    .describe(
+      "Connected clients, as last reported by the member; null if there is no current report.",
+    ),
   operations_per_second: z
     .number()
     .nullable()
-    .describe("Command rate, as last reported by the member; null if there is no report."),
+    .describe("Command rate, as last reported by the member; null if there is no current report."),
 });
 
 const STATUS = z.object({
@@ -128,7 +130,7 @@ function clusterStatus(node: HttpNode, isFerrocache: boolean): z.infer<typeof ST
       match_index: member.matchIndex,
       peer_address: member.peerAddress,
       client_address: member.clientAddress,
-      ...(member.isSelf ? ownLoad(node) : saidBy(member, gossip)),
+      ...(member.isSelf ? ownLoad(node) : saidBy(member, gossip, replica.liveness)),
     })),
     ...(sharding === null ? {} : { sharding }),
   };
@@ -145,13 +147,15 @@ function ownLoad({ server }: HttpNode): Load {
   };
 }
 
-/** The load and address that the member has gossiped. */
-function saidBy({ id }: MemberView, rows: readonly GossipRow[]): Load {
-  const facts = rows.find((row) => row.id === id)?.facts ?? null;
+/** The address that the member has gossiped, and its load unless that report is out of date. */
+function saidBy(member: MemberView, rows: readonly GossipRow[], liveness: LivenessView): Load {
+  const { facts, state } = rows.find(({ id }) => id === member.id) ?? {};
+  const isCurrent = state === "alive" && healthOf(member, liveness).status === "alive";
+  const load = isCurrent ? facts?.load : undefined;
   return {
     http_address: facts?.addresses?.http ?? null,
-    clients: facts?.load.clients ?? null,
-    operations_per_second: facts?.load.operationsPerSecond ?? null,
+    clients: load?.clients ?? null,
+    operations_per_second: load?.operationsPerSecond ?? null,
   };
 }
 

@@ -1,8 +1,12 @@
-/** The routes that only the web console needs: login, session, commands and logout. */
+/** The routes that only the web console needs: sessions, the prompt and the views of the data. */
 import { z } from "zod";
-import { readWords } from "../../../config/words.ts";
+import { Argv } from "../../../engine/resp/argv.ts";
+import { splitInline } from "../../../engine/resp/inline.ts";
+import { DATA_LIMITS, DATA_REPLIES, EDIT, INSPECTION } from "../console/data-messages.ts";
+import type { DataMessage, DataReplies } from "../console/data-messages.ts";
 import { logIn } from "../console/login.ts";
 import { replyText } from "../console/reply-text.ts";
+import type { ConsoleSession } from "../console/session.ts";
 import type { TokenRights } from "../tokens/token.ts";
 import { auditRoute } from "./audit.ts";
 import { clientsRoute } from "./clients.ts";
@@ -10,21 +14,39 @@ import { clusterStatusRoute } from "./cluster-status.ts";
 import { LOGIN_PATH } from "./gate.ts";
 import { HttpError } from "../http-error.ts";
 import type { HttpNode } from "./http-node.ts";
-import { route, type HttpRoute, type RouteRights } from "./route.ts";
+import { route, type Call, type HttpRoute, type RouteRights } from "./route.ts";
 
 const LINE_CHARACTERS_MAX = 16_384;
-/** JSON escaping turns a character into at most six bytes. */
-const BODY_BYTES_MAX = 6 * LINE_CHARACTERS_MAX + 64;
 /** Longer than `COMMAND_TIMEOUT_MS` in console/inner-client.ts. */
 const ANSWER_TIMEOUT_MS = 35_000;
+/** Commands that concern their connection. On another node, each command has a connection of its own. */
+const STATEFUL =
+  /^(?:multi|exec|discard|(?:un)?watch|select|auth|hello|reset|quit|monitor|[ps]?subscribe)$/i;
+
+const SHARED = { method: "POST", scopes: [], command: null } as const;
+const DATA = {
+  ...SHARED,
+  runsCommands: true,
+  recordsItself: true,
+  bodyBytesMax: DATA_LIMITS.bodyBytesMax,
+  answer: DATA_REPLIES,
+  responseTimeoutMs: ANSWER_TIMEOUT_MS,
+} as const;
+
+const BYTE_STRINGS = "Keys and values are strings with one character for each byte.";
 
 const SESSION = z.object({
+  identity: z
+    .string()
+    .nullable()
+    .describe("For the Console-Identity header; null without a session."),
   user: z
     .string()
     .nullable()
     .describe("The user name, or null for a token that has scopes instead of a user."),
   token: z.string().nullable().describe("The token's name, or null if no token was used."),
   node: z.string(),
+  nodes: z.array(z.string()).describe("The names of the members of all shards."),
   shards: z
     .array(z.int())
     .describe("The IDs of the shards that may hold keys; empty if the cluster is not sharded."),
@@ -39,60 +61,56 @@ const SESSION = z.object({
 });
 
 export const loginRoute: HttpRoute = route({
-  method: "POST",
+  ...SHARED,
   path: LOGIN_PATH,
   summary: "Start a console session",
   description:
     "Authenticate with a token, or with `Authorization: Basic` and a cluster user; " +
     "percent-encode `%` and `:` in the user name. The session cookie is valid only under " +
     "/console. A user's session appears in CLIENT LIST.",
-  scopes: [],
-  command: null,
   answer: SESSION,
-  run: async ({ node, caller, setHeader }) => {
+  run: async ({ node, caller, headers, setHeader }) => {
     const { proof, from } = caller;
     if (proof === null) throw new Error("invariant: a login is never answered by a session");
     const session = await logIn(node.console.backend, proof, from);
-    setHeader("set-cookie", node.console.sessions.open(session, from.isTls));
-    const user = session.client?.view.user ?? null;
-    const scopes = proof.kind === "token" ? proof.token.rights : null;
-    const rights: TokenRights | null = user === null ? scopes : { kind: "user", user };
-    return described(node, { rights, token: session.tokenName, runs: session.client !== null });
+    const { sessions } = node.console;
+    sessions.close(sessions.find(headers));
+    // A proxy may have ended TLS.
+    const isSecure = from.isTls || headers.origin?.startsWith("https:") === true;
+    setHeader("set-cookie", sessions.open(session, isSecure));
+    const rights = session.rights({ find: () => (proof.kind === "token" ? proof.token : null) });
+    return await described(node, session, rights, session.tokenName);
   },
 });
 
 export const sessionRoute: HttpRoute = route({
+  ...SHARED,
   method: "GET",
   path: "/console/session",
   summary: "Get the caller's identity and permissions",
   description: "Describes the console session or the token that made the request.",
-  scopes: [],
-  command: null,
   answer: SESSION,
-  run: ({ node, caller }) => {
-    const { session, client, rights } = caller;
-    const token = session === null ? client.name || null : session.tokenName;
-    return described(node, { rights, token, runs: (session?.client ?? null) !== null });
-  },
+  run: ({ node, caller: { session, client, rights } }) =>
+    described(node, session, rights, session === null ? client.name || null : session.tokenName),
 });
 
 export const commandRoute: HttpRoute = route({
-  method: "POST",
+  ...SHARED,
   path: "/console/command",
   summary: "Run a command as the session's user",
   description:
     "The command is subject to the user's ACL rules and is audited, as if it had been sent with " +
-    "redis-cli.",
-  scopes: [],
-  command: null,
+    "redis-cli. A command whose keys belong to another shard runs there.",
   body: z.strictObject({
     line: z
       .string()
       .min(1)
       .max(LINE_CHARACTERS_MAX)
       .describe("The command line, quoted as in redis-cli."),
+    node: z.string().optional().describe("The name of another node that runs the command."),
   }),
-  bodyBytesMax: BODY_BYTES_MAX,
+  // JSON escaping turns a character into at most six bytes.
+  bodyBytesMax: 6 * LINE_CHARACTERS_MAX + 512,
   recordsItself: true,
   answer: z.object({
     reply: z.string().describe("The reply, formatted as in redis-cli. Long replies are truncated."),
@@ -103,31 +121,14 @@ export const commandRoute: HttpRoute = route({
     504: "The command timed out.",
   },
   responseTimeoutMs: ANSWER_TIMEOUT_MS,
-  run: async ({ node, caller, body: { line } }) => {
-    const client = caller.session?.client ?? null;
-    if (client === null) {
-      throw new HttpError(403, "commands need a user: log in to the console as one");
-    }
-    const read = readWords(line.trim());
-    if (!read.ok) throw new HttpError(400, read.problem);
-    const words = read.words.map(({ text }) => Buffer.from(text, "utf8"));
-    if (words.length === 0) throw new HttpError(400, "there is no command");
-    if (isSilent(read.words.map(({ text }) => text))) {
-      throw new HttpError(400, "the console shows every reply and does not support CLIENT REPLY");
-    }
-    const reply = await client.inner.ask(words);
-    const hint = reply.kind === "error" ? redirectionHint(node, reply.text) : "";
-    return { reply: replyText(reply, line) + hint, is_error: reply.kind === "error" };
-  },
+  run: (call) => once(call, () => runLine(call, call.body.line, call.body.node)),
 });
 
 export const logoutRoute: HttpRoute = route({
-  method: "POST",
+  ...SHARED,
   path: "/console/logout",
   summary: "End a console session",
   description: "Closes the session's connection and cancels any blocking command.",
-  scopes: [],
-  command: null,
   answer: z.object({ status: z.literal("ok") }),
   run: ({ node, caller, setHeader }) => {
     setHeader("set-cookie", node.console.sessions.close(caller.session));
@@ -135,39 +136,95 @@ export const logoutRoute: HttpRoute = route({
   },
 });
 
-/** A session belongs to one node, so the console cannot follow a redirection. */
-function redirectionHint({ server }: HttpNode, errorText: string): string {
-  const slot = /^MOVED (\d+) /.exec(errorText)?.[1];
-  if (slot === undefined || !server.shards.isSharded) return "";
-  const owner = server.shards.slots.ownerOf(Number(slot));
-  return `\nThis key belongs to shard ${owner}. Run the command in the console of one of its members.`;
-}
+export const inspectRoute: HttpRoute = route({
+  ...DATA,
+  path: "/console/inspect",
+  summary: "Read data as the session's user",
+  description: `Runs commands that change no data, on any shard or node. ${BYTE_STRINGS}`,
+  body: INSPECTION,
+  refusals: { 504: "The connection was closed before the replies." },
+  run: (call) => send(call, { inspect: call.body }),
+});
 
-/** CLIENT REPLY could suppress the reply that the console waits for. */
-function isSilent([command = "", subcommand = ""]: readonly string[]): boolean {
-  return command.toLowerCase() === "client" && subcommand.toLowerCase() === "reply";
-}
-
-function described(
-  node: HttpNode,
-  who: {
-    readonly rights: TokenRights | null;
-    readonly token: string | null;
-    readonly runs: boolean;
+export const editRoute: HttpRoute = route({
+  ...DATA,
+  path: "/console/edit",
+  summary: "Change a key as the session's user",
+  description: `Runs writes on the key's shard, and records them in its audit log. ${BYTE_STRINGS}`,
+  body: EDIT,
+  refusals: {
+    409: "The key has changed or expired.",
+    504: "The edit may or may not have been applied.",
   },
-): z.infer<typeof SESSION> {
-  const { rights, token, runs } = who;
+  run: (call) => once(call, () => send(call, { edit: call.body })),
+});
+
+/** Runs the session's latest request only once, if it is repeated with its Idempotency-Key. */
+function once<Result>(
+  { caller, headers }: Call<unknown, unknown>,
+  run: () => Promise<Result>,
+): Promise<Result> {
+  return caller.session?.once(headers["idempotency-key"]?.toString(), run) ?? run();
+}
+
+async function send(
+  { node, caller }: Call<unknown, unknown>,
+  request: DataMessage["request"],
+): Promise<DataReplies> {
+  const user = caller.session?.client?.view.user ?? null;
+  if (user === null) throw new HttpError(403, "data needs a user: log in to the console as one");
+  const { ends, isTls } = caller.from;
+  return await (await node.console.data()).send({ user, from: { ends, isTls }, request });
+}
+
+async function runLine(call: Call<unknown, unknown>, line: string, node: string | undefined) {
+  const client = call.caller.session?.client;
+  if (!client) throw new HttpError(403, "commands need a user: log in to the console as one");
+  const [bytes, argv] = [Buffer.from(line), new Argv()];
+  if (!splitInline(bytes, 0, bytes.length, argv)) throw new HttpError(400, "unbalanced quotes");
+  if (argv.count === 0) throw new HttpError(400, "there is no command");
+  const words = Array.from({ length: argv.count }, (_, at) => argv.latin1(at));
+  if (/^client reply$/i.test(words.slice(0, 2).join(" "))) {
+    throw new HttpError(400, "the console shows every reply and does not support CLIENT REPLY");
+  }
+  const { database, transaction } = client.view;
+  const mayLeave = !STATEFUL.test(words[0]) && transaction.queuedCommands < 0;
+  let shard: number | undefined;
+  if (node === undefined) {
+    const reply = await client.inner.ask(words.map((word) => Buffer.from(word, "latin1")));
+    const slot = reply.kind === "error" ? /^MOVED (\d+) /.exec(reply.text)?.[1] : undefined;
+    if (slot === undefined || !mayLeave)
+      return { reply: replyText(reply, line), is_error: reply.kind === "error" };
+    shard = call.node.server.shards.slots.ownerOf(Number(slot));
+  } else if (!mayLeave) {
+    throw new HttpError(400, "transactions and connection commands run only on this node");
+  }
+  const { replies } = await send(call, { prompt: { database, words, node, shard } });
+  const reply = replies[0] as string | { readonly error: string };
+  return typeof reply === "string"
+    ? { reply, is_error: false }
+    : { reply: reply.error, is_error: true };
+}
+
+async function described(
+  node: HttpNode,
+  session: ConsoleSession | null,
+  rights: TokenRights | null,
+  token: string | null,
+): Promise<z.infer<typeof SESSION>> {
   const may = (wanted: RouteRights): boolean => rights !== null && wouldAdmit(node, rights, wanted);
   return {
+    identity: session?.identity ?? null,
     user: rights?.kind === "user" ? Buffer.from(rights.user, "latin1").toString("utf8") : null,
     token,
     node: node.server.replica.nodeName,
+    nodes: (await node.console.data()).nodeNames(),
     shards: shardsWithKeys(node),
     may: {
       status: may(clusterStatusRoute),
       clients: may(clientsRoute),
       audit: may(auditRoute),
-      commands: runs,
+      commands: Boolean(session?.client),
     },
   };
 }

@@ -76,6 +76,7 @@ export class DirectRoutes {
       parameters: {},
       query: {} as never,
       body: body as never,
+      headers: request.headers,
       setHeader: (name, value) => void response.setHeader(name, value),
       onGone: (listener) => void response.once("close", listener),
     });

@@ -48,6 +48,8 @@ export interface GateOptions extends GuessesOptions {
 
 /** The only route that accepts a password. */
 export const LOGIN_PATH = "/console/login";
+/** The header in which the console's page names the user that it shows. All tabs of a browser share one cookie. */
+const IDENTITY = "console-identity";
 const BEARER = /^Bearer +(\S.*)$/i;
 /** The message for any bad token, as in ferrocache, the semantic cache server whose API this one follows. */
 const UNAUTHORIZED = "unauthorized";
@@ -123,7 +125,8 @@ export class Gate {
 
   /** An Authorization header takes precedence over the cookie. */
   #showsSession(headers: IncomingHttpHeaders): boolean {
-    return headers.authorization === undefined && this.#options.sessions.isShown(headers);
+    if (headers.authorization !== undefined) return false;
+    return headers[IDENTITY] !== undefined || this.#options.sessions.isShown(headers);
   }
 
   /** Browsers send the cookie automatically, so the request must come from the console's own page. */
@@ -143,6 +146,9 @@ export class Gate {
     if (session === null || rights === null) {
       const forget = { "set-cookie": sessions.close(session) };
       throw new HttpError(401, "the session has ended", forget);
+    }
+    if ((headers[IDENTITY] ?? session.identity) !== session.identity) {
+      throw new HttpError(401, "another user has logged in with this browser");
     }
     return { ...anonymous, client: session.auditClient(anonymous.client), session, rights };
   }

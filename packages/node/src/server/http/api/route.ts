@@ -2,6 +2,7 @@
  * The definition of a route: path, permissions, input and output. Request validation and the OpenAPI document both
  * derive from it, so they cannot disagree.
  */
+import type { IncomingHttpHeaders } from "node:http";
 import { z } from "zod";
 import type { TokenScope } from "../tokens/token.ts";
 import type { HttpNode } from "./http-node.ts";
@@ -14,6 +15,7 @@ export interface Call<Query, Body> {
   readonly parameters: Readonly<Record<string, string>>;
   readonly query: Query;
   readonly body: Body;
+  readonly headers: IncomingHttpHeaders;
   /** Sets a response header. */
   readonly setHeader: (name: string, value: string) => void;
   /** Calls `listener` when the response closes, as it does if the client disconnects. */

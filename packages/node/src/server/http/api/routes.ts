@@ -10,8 +10,14 @@ import { cacheStatsRoute } from "./semantic-cache-stats.ts";
 import { auditRoute } from "./audit.ts";
 import { clusterStatusRoute } from "./cluster-status.ts";
 import { clientsRoute } from "./clients.ts";
-import { commandRoute, loginRoute, logoutRoute, sessionRoute } from "./console.ts";
-import { editRoute, inspectRoute } from "./console-data.ts";
+import {
+  editRoute,
+  inspectRoute,
+  commandRoute,
+  loginRoute,
+  logoutRoute,
+  sessionRoute,
+} from "./console.ts";
 import {
   drainRoute,
   compactRoute,

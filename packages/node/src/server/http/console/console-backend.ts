@@ -1,6 +1,7 @@
 /** How console sessions and HTTP requests become RESP clients. The wiring layer implements it. */
 import type { ClientView } from "../../../engine/commands/views/client-view.ts";
 import type { ShardsView } from "../../../engine/commands/views/shards-view.ts";
+import type { ShardMember } from "../../../engine/shards/slot-map.ts";
 import type { WriteConditions } from "../../../engine/state-machine/conditional-write.ts";
 import type { HttpError } from "../http-error.ts";
 import type { TokenRights } from "../tokens/token.ts";
@@ -40,11 +41,10 @@ export interface PoolBackend {
   clientsMax(): number;
 }
 
-/** The kind of the data views' requests between shards. */
-export const CONSOLE_DATA_CALL = "console-data";
-
 export interface DataBackend extends PoolBackend {
   readonly shards: ShardsView;
+  /** The members of all shards, with this node first. */
+  nodes(): readonly (ShardMember & { readonly shardId: number })[];
   /** The revision of the user table, which means the same on all shards. */
   aclRevision(): number;
   /** The error with which the user's rules would deny a command, or null. No denial is recorded. */

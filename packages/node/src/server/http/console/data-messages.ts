@@ -17,11 +17,13 @@ export const DATA_LIMITS = {
   waitingRequestsMax: 32,
   /** How often an edit is tried while other clients change other parts of its key. */
   editAttemptsMax: 20,
+  /** The inspections that one edit may depend on. */
+  seenMax: 8,
 } as const;
 
 /** Commands that neither change data, nor block, nor change the state of the shared client. */
 const INSPECTING = (
-  "SCAN DBSIZE TYPE PTTL MEMORY KEYINFO STRLEN GETRANGE HLEN HSCAN HGET LLEN LRANGE LINDEX SCARD " +
+  "SCAN DBSIZE TYPE PTTL PEXPIRETIME MEMORY KEYINFO STRLEN GETRANGE HLEN HSCAN HGET LLEN LRANGE LINDEX SCARD " +
   "SSCAN ZCARD ZRANGE ZSCORE XLEN XREVRANGE JSON.GET VCARD VINFO VRANGE VEMB VGETATTR BF.INFO " +
   "CF.INFO CMS.INFO TOPK.INFO TOPK.LIST TDIGEST.INFO TDIGEST.QUANTILE SLOWLOG HOTKEYS"
 ).split(" ");
@@ -42,29 +44,36 @@ export type DataReply =
   | { readonly error: string }
   | { readonly start: string | readonly DataReply[]; readonly cut: number };
 
-export interface Inspection {
+/** Without `node`, `shard` and `key`, this node runs the request. */
+interface Target {
   readonly database: number;
-  /** The shard that runs the commands. Without it or `key`, this node runs them. */
+  readonly node?: string | undefined;
   readonly shard?: number | undefined;
   readonly key?: string | undefined;
+}
+
+export interface Reading {
   readonly commands: readonly Command[];
   readonly string_bytes: number;
+}
+
+export interface Inspection extends Target, Reading {
   readonly skip_denied: boolean;
-  /** Commands that are only checked against the user's rules. */
   readonly dry_run: readonly Command[];
 }
 
-export interface Edit {
-  readonly database: number;
+export interface Edit extends Target {
   readonly key: string;
   readonly commands: readonly Command[];
   readonly unchanged?: { readonly command: Command; readonly reply: string | null } | undefined;
+  readonly seen?: readonly (Reading & { readonly digest: string })[] | undefined;
 }
 
 export interface DataReplies {
   readonly replies: readonly DataReply[];
   /** For each command of `dry_run`, the reason for its denial, or null. */
   readonly denials: readonly (string | null)[];
+  readonly digest?: string | undefined;
 }
 
 export interface DataMessage {
@@ -73,7 +82,10 @@ export interface DataMessage {
   /** The revision of the user table on the node that has the session. */
   readonly aclRevision: number;
   readonly from: Pick<Visitor, "ends" | "isTls">;
-  readonly request: { readonly inspect: Inspection } | { readonly edit: Edit };
+  readonly request:
+    | { readonly inspect: Inspection }
+    | { readonly edit: Edit }
+    | { readonly prompt: Target & { readonly words: Command } };
 }
 
 const BYTES = z
@@ -99,10 +111,7 @@ function commandOf(names: readonly string[]): z.ZodType<Command> {
   );
 }
 
-export const INSPECTION: z.ZodType<Inspection> = z.strictObject({
-  database: DATABASE,
-  shard: z.int().min(0).optional().describe("The shard that runs the commands."),
-  key: BYTES.optional().describe("Runs the commands on the shard that owns this key."),
+const READING = {
   commands: listOf(commandOf(INSPECTING), DATA_LIMITS.commandsMax),
   string_bytes: z
     .int()
@@ -110,6 +119,14 @@ export const INSPECTION: z.ZodType<Inspection> = z.strictObject({
     .max(DATA_LIMITS.stringBytesMax)
     .default(4096)
     .describe("Longer strings in a reply are truncated."),
+};
+
+export const INSPECTION: z.ZodType<Inspection> = z.strictObject({
+  database: DATABASE,
+  node: z.string().optional().describe("The name of the node that runs the commands."),
+  shard: z.int().min(0).optional().describe("The shard that runs the commands."),
+  key: BYTES.optional().describe("Runs the commands on the shard that owns this key."),
+  ...READING,
   skip_denied: z
     .boolean()
     .default(false)
@@ -128,6 +145,9 @@ export const EDIT: z.ZodType<Edit> = z
       .strictObject({ command: commandOf(INSPECTING), reply: BYTES.nullable() })
       .optional()
       .describe("The edit is made only if this command still has this reply."),
+    seen: listOf(z.strictObject({ ...READING, digest: z.string() }), DATA_LIMITS.seenMax)
+      .optional()
+      .describe("The edit is made only if these inspections still have these digests."),
   })
   .refine(
     ({ key, commands }) =>
@@ -148,7 +168,11 @@ export const DATA_MESSAGE: z.ZodType<DataMessage> = z.object({
       origin: z.enum(["loopback", "unix", "remote"]),
     }),
   }),
-  request: z.union([z.object({ inspect: INSPECTION }), z.object({ edit: EDIT })]),
+  request: z.union([
+    z.object({ inspect: INSPECTION }),
+    z.object({ edit: EDIT }),
+    z.object({ prompt: z.object({ database: DATABASE, words: z.array(BYTES).min(1) }) }),
+  ]),
 });
 
 export const DATA_REPLIES: z.ZodType<DataReplies> = z.object({
@@ -156,6 +180,7 @@ export const DATA_REPLIES: z.ZodType<DataReplies> = z.object({
     .array(z.any())
     .describe("A string, null, an array, `{error}`, or `{start, cut}` for a truncated reply."),
   denials: z.array(z.string().nullable()),
+  digest: z.string().optional().describe("A hash of an inspection's replies, for `seen`."),
 });
 
 export function dataReply(reply: ReplyValue): DataReply {

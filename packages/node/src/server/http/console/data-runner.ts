@@ -2,11 +2,12 @@
  * Runs the requests of the data views on this node, whichever node has the session. They use an in-process client that is
  * logged in as the session's user, so ACLs, limits and the audit log apply as they do to any client.
  */
+import { hash } from "node:crypto";
 import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
 import { HttpError } from "../http-error.ts";
 import type { CommandClient } from "./command-client.ts";
 import { CommandClients } from "./command-clients.ts";
-import type { DataBackend } from "./console-backend.ts";
+import type { DataBackend, PoolCaller } from "./console-backend.ts";
 import {
   DATA_LIMITS,
   dataReply,
@@ -16,8 +17,10 @@ import {
   type Edit,
   type Inspection,
 } from "./data-messages.ts";
+import { ConsoleClient } from "./inner-client.ts";
+import { replyText } from "./reply-text.ts";
 
-const CHANGED = "another client has changed the value since it was loaded; nothing was saved";
+const CHANGED = "the key has changed or expired since it was loaded; nothing was saved";
 
 /** A client serves one request at a time, because SELECT and WATCH apply to the whole connection. */
 interface ClientState {
@@ -40,6 +43,7 @@ export class DataRunner {
   async run(message: DataMessage): Promise<DataReplies> {
     const { user, from, request } = message;
     const caller = { name: "console-data", rights: { kind: "user", user }, from } as const;
+    if ("prompt" in request) return await this.#prompt(caller, request.prompt);
     const client = this.#clients.of(caller, "writes");
     const state = this.#states.get(client) ?? {
       last: Promise.resolve(),
@@ -66,6 +70,24 @@ export class DataRunner {
     return await result;
   }
 
+  /** Any command may block or change its connection, so it gets a connection of its own. */
+  async #prompt(
+    caller: PoolCaller,
+    { database, words }: { database: number; words: Command },
+  ): Promise<DataReplies> {
+    const client = new ConsoleClient(() => undefined, 504);
+    try {
+      const refusal = this.#backend.enter(client.stream, caller, new Map());
+      if (refusal !== null) throw refusal;
+      if (database !== 0) accepted(await client.ask(bytesOf(["SELECT", String(database)])));
+      const reply = await client.ask(bytesOf(words));
+      const text = replyText(reply, words.join(" "));
+      return { replies: [reply.kind === "error" ? { error: text } : text], denials: [] };
+    } finally {
+      client.close();
+    }
+  }
+
   async #inspect(client: CommandClient, user: string, request: Inspection): Promise<DataReplies> {
     const { commands, database } = request;
     const denialOf = (command: Command): string | null =>
@@ -74,11 +96,14 @@ export class DataRunner {
       Math.floor(DATA_LIMITS.replyBytesMax / commands.length),
       request.string_bytes,
     );
-    const replies = commands.map(async (command) => {
-      const error = request.skip_denied ? denialOf(command) : null;
-      return error === null ? dataReply(await ask(client, command)) : { error };
-    });
-    return { replies: await Promise.all(replies), denials: request.dry_run.map(denialOf) };
+    const replies = await Promise.all(
+      commands.map(async (command) => {
+        const error = request.skip_denied ? denialOf(command) : null;
+        return error === null ? dataReply(await ask(client, command)) : { error };
+      }),
+    );
+    const digest = hash("sha256", JSON.stringify(replies), "base64url");
+    return { replies, denials: request.dry_run.map(denialOf), digest };
   }
 
   /** Unlike ordinary writes, edits are always recorded. */
@@ -92,7 +117,7 @@ export class DataRunner {
     const names = edit.commands.map(([name]) => name.toLowerCase());
     const run = { command: `console ${names.join(" ")}`, keys: [edit.key] };
     try {
-      const replies = await applyEdit(client, edit);
+      const replies = await this.#edit(client, message.user, edit);
       this.#backend.recordEdit(message, run);
       return { replies: replies.map(dataReply), denials: [] };
     } catch (error) {
@@ -102,36 +127,47 @@ export class DataRunner {
       throw error;
     }
   }
-}
 
-async function applyEdit(client: CommandClient, edit: Edit): Promise<readonly ReplyValue[]> {
-  const { key, commands, unchanged } = edit;
-  if (unchanged === undefined && commands.length === 1) {
-    const reply = accepted(await ask(client, commands[0]));
-    // Only SET with a failed condition replies with nil.
-    if (reply.kind === "nil") throw new HttpError(409, CHANGED);
-    return [reply];
-  }
-  for (let attempt = 0; attempt < DATA_LIMITS.editAttemptsMax; attempt++) {
-    accepted(await ask(client, ["WATCH", key]));
-    try {
-      if (unchanged !== undefined) {
-        const now = dataReply(accepted(await ask(client, unchanged.command)));
-        if (now !== unchanged.reply) throw new HttpError(409, CHANGED);
+  async #edit(client: CommandClient, user: string, edit: Edit): Promise<readonly ReplyValue[]> {
+    const { database, key, commands, unchanged, seen = [] } = edit;
+    const check = async (): Promise<void> => {
+      const now = unchanged && dataReply(accepted(await ask(client, unchanged.command)));
+      if (now !== unchanged?.reply) throw new HttpError(409, CHANGED);
+      for (const { digest, ...reading } of seen) {
+        const again = { ...reading, database, skip_denied: true, dry_run: [] };
+        if ((await this.#inspect(client, user, again)).digest !== digest)
+          throw new HttpError(409, CHANGED);
       }
-      // If MULTI were denied, pipelined commands would run without the condition.
-      accepted(await ask(client, ["MULTI"]));
-      const replies = await Promise.all([...commands, ["EXEC"]].map((each) => ask(client, each)));
-      const result = replies.map(accepted).at(-1);
-      if (result?.kind === "list") return result.items.map(accepted);
-    } catch (error) {
-      // A client that may still be in the transaction must not serve another request.
-      const reply = client.isGone ? null : await ask(client, ["UNWATCH"]);
-      if (reply?.kind !== "status" || reply.text !== "OK") client.stream.destroy();
-      throw error;
+    };
+    // A user without transactions may still delete and add. `seen` is then checked just before the write.
+    const mayWatch = [["WATCH", key], ["MULTI"], ["EXEC"]].every(
+      (command) => this.#backend.denialOf(user, bytesOf(command), database) === null,
+    );
+    if (unchanged === undefined && commands.length === 1 && (seen.length === 0 || !mayWatch)) {
+      await check();
+      const reply = accepted(await ask(client, commands[0]));
+      // Only SET with a failed condition replies with nil.
+      if (reply.kind === "nil") throw new HttpError(409, CHANGED);
+      return [reply];
     }
+    for (let attempt = 0; attempt < DATA_LIMITS.editAttemptsMax; attempt++) {
+      accepted(await ask(client, ["WATCH", key]));
+      try {
+        await check();
+        // If MULTI were denied, pipelined commands would run without the condition.
+        accepted(await ask(client, ["MULTI"]));
+        const replies = await Promise.all([...commands, ["EXEC"]].map((each) => ask(client, each)));
+        const result = replies.map(accepted).at(-1);
+        if (result?.kind === "list") return result.items.map(accepted);
+      } catch (error) {
+        // A client that may still be in the transaction must not serve another request.
+        const reply = client.isGone ? null : await ask(client, ["UNWATCH"]);
+        if (reply?.kind !== "status" || reply.text !== "OK") client.stream.destroy();
+        throw error;
+      }
+    }
+    throw new HttpError(409, "other clients keep changing this key; nothing was saved");
   }
-  throw new HttpError(409, "other clients keep changing this key; nothing was saved");
 }
 
 function ask(client: CommandClient, command: Command): Promise<ReplyValue> {

@@ -1,11 +1,11 @@
-/** Sends each request of the data views to its shard. The page names a key or a shard's ID, never an address. */
+/** Sends each request of the data views to its node. The page names a key, a shard or a member, never an address. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { z } from "zod";
 import { QUERY_RETRY_MS, UNAVAILABLE } from "../../../cluster/shards/all-shards-query.ts";
-import type { CallOutcome } from "../../../engine/commands/views/shards-view.ts";
+import { CONSOLE_DATA_CALL, type CallOutcome } from "../../../engine/commands/views/shards-view.ts";
 import { slotOf } from "../../../engine/shards/slots.ts";
 import { HttpError } from "../http-error.ts";
-import { CONSOLE_DATA_CALL, type DataBackend } from "./console-backend.ts";
+import type { DataBackend } from "./console-backend.ts";
 import {
   DATA_MESSAGE,
   DATA_REPLIES,
@@ -14,6 +14,7 @@ import {
   type DataReply,
 } from "./data-messages.ts";
 import { DataRunner } from "./data-runner.ts";
+import { COMMAND_TIMEOUT_MS } from "./inner-client.ts";
 
 const CALL_TIMEOUT_MS = 15_000;
 const RETRY_DELAY_MS = 100;
@@ -30,32 +31,51 @@ export class DataService {
     this.#runner = new DataRunner(backend);
   }
 
+  nodeNames(): string[] {
+    return this.#backend
+      .nodes()
+      .map(({ name }) => name)
+      .toSorted();
+  }
+
   /** @throws HttpError */
   async send(sent: Omit<DataMessage, "aclRevision">): Promise<DataReplies> {
     const { shards } = this.#backend;
     const { request } = sent;
     const message = { ...sent, aclRevision: this.#backend.aclRevision() };
-    const { key, shard } =
-      "edit" in request ? { ...request.edit, shard: undefined } : request.inspect;
-    if (!shards.isSharded || (key ?? shard) === undefined) return await this.#runner.run(message);
-    const call = { kind: CONSOLE_DATA_CALL, body: message, timeoutMs: CALL_TIMEOUT_MS };
-    const deadlineMs = performance.now() + QUERY_RETRY_MS;
+    const { key, shard, node } =
+      "edit" in request ? request.edit : "inspect" in request ? request.inspect : request.prompt;
+    const nodes = node === undefined ? [] : this.#backend.nodes();
+    const member = nodes.find(({ name }) => name === node);
+    if (member === undefined && node !== undefined)
+      throw new HttpError(400, `there is no node ${node}`);
+    const isHere = member ? member === nodes[0] : !shards.isSharded || (key ?? shard) === undefined;
+    if (isHere) return await this.#runner.run(message);
+    const timeoutMs = "prompt" in request ? COMMAND_TIMEOUT_MS : CALL_TIMEOUT_MS;
+    const call = { kind: CONSOLE_DATA_CALL, body: message, timeoutMs };
+    const deadlineMs = performance.now() + (member ? 0 : QUERY_RETRY_MS);
     for (; ; await sleep(RETRY_DELAY_MS)) {
-      const id = shard ?? shards.slots.ownerOf(slotOf(Buffer.from(key!, "latin1")));
-      if (shards.slots.record?.map.shards.some((each) => each.id === id) !== true) {
+      const id =
+        member?.shardId ?? shard ?? shards.slots.ownerOf(slotOf(Buffer.from(key!, "latin1")));
+      if (!member && shards.slots.record?.map.shards.some((each) => each.id === id) !== true) {
         throw new HttpError(400, `there is no shard ${id}`);
       }
       const outcome = await new Promise<CallOutcome>((resolve) =>
-        shards.calls.call(id, call, resolve),
+        member
+          ? shards.calls.callMember(id, member, call, resolve)
+          : shards.calls.call(id, call, resolve),
       );
       if (outcome.ok) return repliesIn(outcome.body);
       const { errorText, isSent } = outcome;
-      if (isSent && "edit" in request) {
-        const text = `shard ${id} did not confirm the edit, which may have been applied`;
-        throw new HttpError(504, `${text}: ${errorText}`);
+      const callee = node ?? `shard ${id}`;
+      if (isSent && !("inspect" in request)) {
+        throw new HttpError(
+          504,
+          `${callee} did not confirm the request, which may have been applied: ${errorText}`,
+        );
       }
       if (!TEMPORARY.test(errorText) || performance.now() >= deadlineMs) {
-        throw new HttpError(503, `shard ${id} is unavailable: ${errorText}`);
+        throw new HttpError(503, `${callee} is unavailable: ${errorText}`);
       }
     }
   }

@@ -9,14 +9,14 @@ const SHOWN_BYTES_MAX: number = 256 * 1024;
 /** Longer than any write's timeout. WAIT may take longer, and its reply is then dropped. */
 export const COMMAND_TIMEOUT_MS = 30_000;
 
-const GONE = "the node has closed this connection: log in again";
+const GONE = "the node has closed this connection";
 
 export class ConsoleClient extends InProcessConnection {
   readonly #onUnasked: (reply: ReplyValue) => void;
 
-  /** `onUnasked` receives replies that belong to no request. */
-  constructor(onUnasked: (reply: ReplyValue) => void) {
-    super(SHOWN_BYTES_MAX, () => new HttpError(401, GONE));
+  /** `onUnasked` receives replies that belong to no request. `lostStatus` is that of a request which gets no reply. */
+  constructor(onUnasked: (reply: ReplyValue) => void, lostStatus = 401) {
+    super(SHOWN_BYTES_MAX, () => new HttpError(lostStatus, GONE));
     this.#onUnasked = onUnasked;
   }
 

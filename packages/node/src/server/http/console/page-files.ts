@@ -4,37 +4,16 @@ import { readFile } from "node:fs/promises";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { FastifyInstance } from "fastify";
 
-/** Next to this file, or in the source tree if only this package was compiled. */
-const FOLDERS = ["./page/", "../../../../src/server/http/console/page/"] as const;
+/** The bundler writes the page beside the program. Unbundled code uses the page of the checkout's bundle. */
+const FOLDERS = ["./page/", "../../../../../cli/dist/program/page/"] as const;
 
-const SCRIPT = "text/javascript; charset=utf-8";
-/** Content types by name under /console/. No other file is ever read. */
+/** Content types by name. No other file is ever read. */
 const FILES: Readonly<Record<string, string>> = {
+  "index.html": "text/html; charset=utf-8",
+  "main.js": "text/javascript; charset=utf-8",
   "console.css": "text/css; charset=utf-8",
-  "data.css": "text/css; charset=utf-8",
   "icon.svg": "image/svg+xml",
-  "main.js": SCRIPT,
-  "node-api.js": SCRIPT,
-  "elements.js": SCRIPT,
-  "login-view.js": SCRIPT,
-  "members-view.js": SCRIPT,
-  "shards-view.js": SCRIPT,
-  "metrics-text.js": SCRIPT,
-  "plots-view.js": SCRIPT,
-  "clients-view.js": SCRIPT,
-  "audit-view.js": SCRIPT,
-  "prompt-view.js": SCRIPT,
-  "formats.js": SCRIPT,
-  "bytes-text.js": SCRIPT,
-  "data-api.js": SCRIPT,
-  "tabs-view.js": SCRIPT,
-  "key-scan.js": SCRIPT,
-  "keys-view.js": SCRIPT,
-  "key-view.js": SCRIPT,
-  "value-types.js": SCRIPT,
-  "confirmation.js": SCRIPT,
-  "memory-view.js": SCRIPT,
-  "activity-views.js": SCRIPT,
+  "licenses.txt": "text/plain; charset=utf-8",
 };
 
 /** The page loads only from its own origin and cannot be framed. Trusted Types stop text from becoming script. */
@@ -61,19 +40,17 @@ const HEADERS = {
 } as const;
 
 export async function addConsolePage(server: FastifyInstance): Promise<void> {
-  const pages = [
-    ["/console", "index.html", "text/html; charset=utf-8"] as const,
-    ...Object.entries(FILES).map(([name, type]) => [`/console/${name}`, name, type] as const),
-  ];
-  const read = new Map<string, Buffer>();
-  for (const [url, name, type] of pages) {
+  for (const [name, type] of Object.entries(FILES)) {
     // Yields to the event loop, because the router compiles code for each path.
     await nextTurn();
-    server.get(url, { config: { isPage: true } }, async (_request, reply) => {
-      const bytes = read.get(name) ?? (await readPageFile(name));
-      read.set(name, bytes);
-      return reply.headers(HEADERS).type(type).send(bytes);
-    });
+    let bytes: Buffer | undefined;
+    const url = name === "index.html" ? "/console" : `/console/${name}`;
+    server.get(url, { config: { isPage: true } }, async (_request, reply) =>
+      reply
+        .headers(HEADERS)
+        .type(type)
+        .send((bytes ??= await readPageFile(name))),
+    );
   }
   // The page uses relative URLs, so that it works under any proxy path.
   server.get("/console/", { config: { isPage: true } }, (_request, reply) =>
@@ -84,8 +61,6 @@ export async function addConsolePage(server: FastifyInstance): Promise<void> {
 }
 
 async function readPageFile(name: string): Promise<Buffer> {
-  const [folder = FOLDERS[0]] = FOLDERS.filter((path) =>
-    existsSync(new URL(path, import.meta.url)),
-  );
+  const folder = FOLDERS.find((path) => existsSync(new URL(path, import.meta.url))) ?? FOLDERS[0];
   return await readFile(new URL(`${folder}${name}`, import.meta.url));
 }

@@ -18,6 +18,7 @@ export class ConsoleSession {
   /** Null for a scoped token, which has no user and cannot run commands. */
   readonly client: SessionClient | null;
   readonly #token: Token | null;
+  #latest: { readonly key: string; readonly result: Promise<unknown> } | null = null;
 
   constructor(parts: { readonly token: Token | null; readonly client: SessionClient | null }) {
     this.#token = parts.token;
@@ -27,6 +28,18 @@ export class ConsoleSession {
   /** Null if the login used no token. */
   get tokenName(): string | null {
     return this.#token?.name ?? null;
+  }
+
+  /** Names the current user, or else the token, in ASCII. */
+  get identity(): string {
+    return encodeURIComponent(this.client?.view.user ?? `token ${this.tokenName}`);
+  }
+
+  /** A browser repeats a request whose connection was closed. The repetition has the same key and gets the same result. */
+  once<Result>(key: string | undefined, run: () => Promise<Result>): Promise<Result> {
+    if (key === undefined) return run();
+    if (this.#latest?.key !== key) this.#latest = { key, result: run() };
+    return this.#latest.result as Promise<Result>;
   }
 
   /** The current rights, or null if the session has ended. */

@@ -5,7 +5,7 @@ import { digestOf } from "../tokens/token.ts";
 import type { ConsoleSession } from "./session.ts";
 
 export const SESSION_LIMITS = {
-  /** Beyond this, the least recently used session ends. */
+  /** Beyond this, the user with the most sessions loses the least recently used one. */
   sessionsMax: 64,
   /** Counted from the last request; an open page polls every few seconds. */
   idleMs: 900_000,
@@ -35,8 +35,6 @@ export class ConsoleSessions {
 
   /** Returns the value of Set-Cookie. */
   open(session: ConsoleSession, isTls: boolean): string {
-    const oldest = this.#entries.keys().next();
-    if (this.#entries.size >= SESSION_LIMITS.sessionsMax && !oldest.done) this.#end(oldest.value);
     const secret = randomBytes(SECRET_BYTES).toString("base64url");
     const key = keyOf(secret);
     this.#entries.set(key, {
@@ -44,6 +42,15 @@ export class ConsoleSessions {
       endsAtMs: this.#nowMs() + SESSION_LIMITS.ageMs,
       idle: setTimeout(() => this.#end(key), SESSION_LIMITS.idleMs).unref(),
     });
+    if (this.#entries.size > SESSION_LIMITS.sessionsMax) {
+      const byUser = Map.groupBy(this.#entries, ([, entry]) => entry.session.identity);
+      const own = byUser.get(session.identity)!;
+      const most = [...byUser.values()].reduce(
+        (a, b) => (b.length > a.length ? b : a),
+        own.length > 1 ? own : [],
+      );
+      this.#end(most[0][0]);
+    }
     return this.#cookie(secret, isTls);
   }
 
@@ -84,18 +91,16 @@ export class ConsoleSessions {
     entry.session.client?.inner.close();
   }
 
-  /** The cookie is hidden from scripts, withheld from cross-site requests, and sent only under /console. */
+  /** Without a Path, the browser limits the cookie to the folder of the login's URL, which includes a proxy's prefix. */
   #cookie(secret: string, isTls: boolean): string {
     const secure = isTls ? "; Secure" : "";
-    return `${this.#cookieName}=${secret}; Path=/console; HttpOnly; SameSite=Strict${secure}`;
+    return `${this.#cookieName}=${secret}; HttpOnly; SameSite=Strict${secure}`;
   }
 
   #secretIn({ cookie = "" }: IncomingHttpHeaders): string | null {
-    for (const pair of cookie.split(";")) {
-      const [name = "", value = ""] = pair.trim().split("=", 2);
-      if (name === this.#cookieName && value !== "") return value;
-    }
-    return null;
+    const start = `${this.#cookieName}=`;
+    const pair = cookie.split(";").find((each) => each.trim().startsWith(start));
+    return pair?.trim().slice(start.length) || null;
   }
 }
 

@@ -7,7 +7,7 @@ import {
   nameText,
   unescaped,
   valueText,
-} from "../../../../src/server/http/console/page/bytes-text.js";
+} from "../../../../src/server/http/console/page/bytes-text.ts";
 
 const piece = fc.oneof(
   fc.uint8Array({ maxLength: 4 }).map((bytes) => Buffer.from(bytes)),

@@ -60,6 +60,13 @@ it.each([
   ["inspect", { commands: times(DATA_LIMITS.commandsMax + 1, ["DBSIZE"]) }, /^commands: Too big/],
   ["inspect", { commands: times(60_000, []) }, /more than 50000 lists/],
   ["inspect", { commands: [times(DATA_LIMITS.wordsMax + 1, "TYPE")] }, /Too big/],
+  ["inspect", { commands: [], node: "127.0.0.1:1" }, /^there is no node/],
+  [
+    "edit",
+    { ...SET, seen: times(DATA_LIMITS.seenMax + 1, { commands: [], digest: "" }) },
+    /^seen: Too big/,
+  ],
+  ["edit", { ...SET, seen: [{ commands: [["DEL", "k"]], digest: "" }] }, /must begin with/],
   ["edit", { key: "k", commands: [["FLUSHALL", "k"]] }, /must begin with/],
   ["edit", { key: "k", commands: [["SET", "other", "v"]] }, /must name the key/],
   ["edit", { key: "k", commands: [["DEL", "k", "other"]] }, /must name the key/],
@@ -153,3 +160,27 @@ it.each([
   );
   expect([got, await run("HGET k field")]).toEqual([status, value]);
 });
+
+it.each(["+@all", "+@read +@write"])(
+  "a user with %s deletes a key only as it was seen",
+  async (rules) => {
+    const cookie = await logIn("writer", `~* ${rules}`);
+    const commands = [["LRANGE", "k", "0", "-1"]];
+    const look = async (): Promise<unknown> => {
+      const [, body] = await post("inspect", { commands }, cookie);
+      const { digest } = body as { readonly digest: string };
+      return { key: "k", commands: [["DEL", "k"]], seen: [{ commands, digest }] };
+    };
+    await run("RPUSH k old");
+    const outdated = await look();
+    await run("RPUSH k new");
+    expect([(await post("edit", outdated, cookie))[0], await run("LLEN k")]).toEqual([
+      409,
+      "(integer) 2",
+    ]);
+    expect([(await post("edit", await look(), cookie))[0], await run("LLEN k")]).toEqual([
+      200,
+      "(integer) 0",
+    ]);
+  },
+);

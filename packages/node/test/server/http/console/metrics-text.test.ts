@@ -3,7 +3,7 @@ import {
   growth,
   quantile,
   readMetrics,
-} from "../../../../src/server/http/console/page/metrics-text.js";
+} from "../../../../src/server/http/console/page/metrics-text.ts";
 
 /** A histogram whose ranges end at 0.1 s, 1 s and never. */
 function reading(within: number, later: number, never = 0): ReadonlyMap<string, number> {

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
+import { ferriteProgram } from "../../../../../../test/e2e/harness/ferrite-program.ts";
 import { TOKEN_FILE_AGE_MS_MAX } from "../../../../src/server/http/tokens/token-registry.ts";
 import { ApiFixture } from "../api/api-fixture.ts";
 
@@ -32,7 +33,7 @@ async function logIn(authorization?: string): Promise<string> {
   const answer = await room.fetch("/console/login", { method: "POST", headers });
   if (answer.status !== 200) return `${answer.status} ${await answer.text()}`;
   const cookie = answer.headers.get("set-cookie") ?? "";
-  expect(cookie).toMatch(/; Path=\/console; HttpOnly; SameSite=Strict$/);
+  expect(cookie).toMatch(/^[^;]+; HttpOnly; SameSite=Strict$/);
   return cookie.split(";")[0];
 }
 
@@ -130,6 +131,23 @@ describe("a session", () => {
 });
 
 describe("the cookie", () => {
+  it("does nothing for a page that shows another user, and a new login ends its former session", async () => {
+    await open();
+    await addUser("alice", "+@all ~*");
+    const cookie = await logIn(basic("alice", PASSWORD));
+    const statusAs = async (identity: string, shown = cookie): Promise<number> =>
+      (
+        await room.ask("/console/api/stats", {
+          headers: { ...fromPage(shown), "console-identity": identity },
+        })
+      )[0];
+    expect([await statusAs("alice"), await statusAs("bob"), await statusAs("default", "")]).toEqual(
+      [200, 401, 401],
+    );
+    await room.fetch("/console/login", { method: "POST", headers: fromPage(cookie) });
+    expect(await statusAs("alice")).toBe(401);
+  });
+
   it("does nothing for pages of other origins, also of this machine, or where none is named", async () => {
     await open();
     const cookie = await logIn();
@@ -163,6 +181,7 @@ describe("a command", () => {
 });
 
 it("the page runs nothing but its own files, in no frame, and knows no other paths", async () => {
+  await ferriteProgram();
   await open({ authToken: ROOT });
   const page = await room.fetch("/");
   expect(page.url).toMatch(/:\d+\/console$/);
@@ -178,6 +197,9 @@ it("the page runs nothing but its own files, in no frame, and knows no other pat
   const files = [...html.matchAll(/(?:src|href)="([^"]+)"/g)].map(([, path]) => path);
   expect(files.length).toBeGreaterThan(2);
   for (const path of files) expect((await room.fetch(`/${path}`)).status, path).toBe(200);
+  const licenses = await (await room.fetch("/console/licenses.txt")).text();
+  for (const name of ["preact", "@preact/signals", "uplot"])
+    expect(licenses).toMatch(new RegExp(`^${name} \\d.*\n\n.*MIT`, "m"));
   expect((await room.fetch("/console/tsconfig.json")).status).toBe(401);
   expect((await room.fetch("/console/")).url).toMatch(/\/console$/);
 });

@@ -10,39 +10,30 @@ const HIDDEN = /(?![\n\t])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Poi
 /** Values with many levels are not indented further, so that formatting cannot multiply their size. */
 const INDENT_LEVELS_MAX = 32;
 
-/** @param {string} bytes */
-function decoded(bytes) {
+function decoded(bytes: string): string {
   return decoder.decode(Uint8Array.from(bytes, (byte) => byte.charCodeAt(0)));
 }
 
-/** @param {string} text */
-export function bytesOf(text) {
+export function bytesOf(text: string): string {
   return Array.from(encoder.encode(text), (byte) => String.fromCharCode(byte)).join("");
 }
 
-/** @param {string} bytes */
-function hex(bytes) {
+function hex(bytes: string): string {
   return Array.from(bytes, (byte) => `\\x${byte.charCodeAt(0).toString(16).padStart(2, "0")}`).join(
     "",
   );
 }
 
-/**
- * Writes invalid bytes and hidden characters as `\xHH`, and doubles backslashes. `unescaped` is the inverse.
- * @param {string} bytes
- */
-function escaped(bytes) {
+/** Writes invalid bytes and hidden characters as `\xHH`, and doubles backslashes. `unescaped` is the inverse. */
+function escaped(bytes: string): string {
   return bytes
     .replaceAll("\\", "\\\\")
     .replaceAll(SEQUENCE, (sequence) => (sequence.length === 1 ? hex(sequence) : decoded(sequence)))
     .replaceAll(HIDDEN, (character) => hex(bytesOf(character)));
 }
 
-/**
- * @param {string} text
- * @param {boolean} [isPattern] keeps doubled backslashes, which a glob pattern needs
- */
-export function unescaped(text, isPattern = false) {
+/** A glob pattern keeps its doubled backslashes. */
+export function unescaped(text: string, isPattern = false): string {
   return bytesOf(text).replaceAll(/\\\\|\\x[\da-f]{2}/gi, (escape) => {
     if (escape.length === 2) return isPattern ? escape : "\\";
     const byte = String.fromCharCode(Number.parseInt(escape.slice(2), 16));
@@ -50,25 +41,17 @@ export function unescaped(text, isPattern = false) {
   });
 }
 
-/** @param {string} bytes */
-export function literalPattern(bytes) {
+export function literalPattern(bytes: string): string {
   return bytes.replaceAll(/[\\*?[\]]/g, "\\$&");
 }
 
-/**
- * A key or field on one line. Names are always escaped, so that no name can imitate the escapes of another.
- * @param {string} bytes
- */
-export function nameText(bytes) {
+/** A key or field on one line. Names are always escaped, so that no name can imitate the escapes of another. */
+export function nameText(bytes: string): string {
   return bytes === "" ? '""' : escaped(bytes).replaceAll(/[\n\t]/g, hex);
 }
 
-/**
- * A value as it is if it is plain text, and escaped otherwise.
- * @param {string} bytes
- * @returns {{ text: string, isEscaped: boolean }}
- */
-export function valueText(bytes) {
+/** A value as it is if it is plain text, and escaped otherwise. */
+export function valueText(bytes: string): { text: string; isEscaped: boolean } {
   const text = escaped(bytes);
   const plain = decoded(bytes);
   return text === plain.replaceAll("\\", "\\\\")
@@ -76,11 +59,8 @@ export function valueText(bytes) {
     : { text, isEscaped: true };
 }
 
-/**
- * Indents JSON, which may be truncated, without parsing its numbers. Hidden characters become JSON's own escapes.
- * @param {string} bytes
- */
-export function jsonText(bytes) {
+/** Indents JSON, which may be truncated, without parsing its numbers. Hidden characters become JSON's own escapes. */
+export function jsonText(bytes: string): string {
   const text = decoded(bytes);
   let out = "";
   let depth = 0;
@@ -111,11 +91,8 @@ export function jsonText(bytes) {
   );
 }
 
-/**
- * Whether a string holds a JSON object or array in valid UTF-8.
- * @param {string} bytes
- */
-export function isJson(bytes) {
+/** Whether a string holds a JSON object or array in valid UTF-8. */
+export function isJson(bytes: string): boolean {
   const text = decoded(bytes);
   if (!/^[[{]/.test(text) || bytesOf(text) !== bytes) return false;
   try {

@@ -1,12 +1,9 @@
 /** Parses /metrics and computes changes between two readings. */
 
-/** @typedef {ReadonlyMap<string, number>} Reading by name with labels, as written */
+/** Values by name with labels, as written. */
+export type Reading = ReadonlyMap<string, number>;
 
-/**
- * @param {string} text
- * @returns {Reading}
- */
-export function readMetrics(text) {
+export function readMetrics(text: string): Reading {
   const lines = text.split("\n").filter((line) => line !== "" && !line.startsWith("#"));
   return new Map(
     lines.map((line) => {
@@ -16,27 +13,19 @@ export function readMetrics(text) {
   );
 }
 
-/**
- * The increase of a counter. A decrease means that it was reset.
- * @param {Reading} before
- * @param {Reading} now
- * @param {string} name
- * @returns {number}
- */
-export function growth(before, now, name) {
+/** The increase of a counter. A decrease means that it was reset. */
+export function growth(before: Reading, now: Reading, name: string): number {
   const value = now.get(name) ?? 0;
   const last = before.get(name) ?? 0;
   return value >= last ? value - last : value;
 }
 
-/**
- * A quantile, in seconds, of the observations between two readings; null if there were none.
- * @param {Reading} before
- * @param {Reading} now
- * @param {{ name: string, part: number }} of the histogram's name, and the quantile (0.5 for the median)
- * @returns {number | null}
- */
-export function quantile(before, now, { name, part }) {
+/** A quantile, in seconds, of the observations between two readings; null if there were none. */
+export function quantile(
+  before: Reading,
+  now: Reading,
+  { name, part }: { name: string; part: number },
+): number | null {
   const start = `${name}_bucket{le="`;
   const buckets = [...now.keys()]
     .filter((key) => key.startsWith(start))

@@ -1,0 +1,243 @@
+/** The console's sessions in a browser, and the ways to reach it: through a proxy, with HTTPS and from a remote address. */
+import { spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { createServer, request } from "node:http";
+import type { AddressInfo } from "node:net";
+import { join } from "node:path";
+import { ensureDevelopmentCertificates } from "@ferrite/cli";
+import type { Browser, BrowserContext } from "playwright-core";
+import {
+  afterAll,
+  afterEach,
+  beforeAll,
+  beforeEach,
+  describe,
+  expect,
+  it,
+  onTestFinished,
+} from "vitest";
+import { SESSION_LIMITS } from "../../packages/node/src/server/http/console/sessions.ts";
+import { CHROMIUM, ConsoleUser, launchBrowser, mayBeSkipped, PASSWORD } from "./harness/browser.ts";
+import { TestCluster } from "./harness/cluster.ts";
+import { eventually } from "./harness/eventually.ts";
+
+const READY = "Ready to accept connections";
+const hasNamespaces = spawnSync("unshare", ["--net", "ip", "link"]).status === 0;
+
+describe.skipIf(mayBeSkipped)("Access to the console", () => {
+  let cluster: TestCluster;
+  let browser: Browser;
+  let context: BrowserContext;
+  let origin: string;
+  const tabs: ConsoleUser[] = [];
+
+  const call = (line: string): Promise<unknown> => cluster.call(0, ...line.split(" "));
+
+  async function openTab(url = `${origin}/console`, within = context): Promise<ConsoleUser> {
+    const tab = new ConsoleUser(await within.newPage(), new URL(url).origin);
+    tabs.push(tab);
+    await eventually(() => tab.page.goto(url));
+    return tab;
+  }
+
+  async function showSecret(name: string): Promise<ConsoleUser> {
+    const tab = await openTab();
+    await tab.logIn(name);
+    await tab.click("Keys");
+    await tab.show("payroll", "secret");
+    return tab;
+  }
+
+  async function expectLoggedOut({ page }: ConsoleUser): Promise<void> {
+    await page.getByText("You have been logged out.").waitFor();
+    expect(page.url() + (await page.content())).not.toMatch(/payroll|secret/);
+  }
+
+  /** Logs in as the default user, and changes a key at the prompt and in the key browser. */
+  async function work(tab: ConsoleUser): Promise<void> {
+    await tab.logIn("default");
+    expect(await tab.run("HSET k f old")).toBe("(integer) 1");
+    await tab.click("Keys");
+    await tab.show("k", "old");
+    await tab.click("Edit");
+    await tab.confirm("Save", "new");
+    await tab.page.reload();
+    await tab.detail.getByText("new").waitFor();
+  }
+
+  beforeAll(async () => {
+    const environment = { FERRITE_AUTH_TOKEN: "a-token-that-prevents-logins-without-a-password" };
+    [cluster, browser] = await Promise.all([
+      TestCluster.start({ nodes: 1, environment }),
+      launchBrowser(),
+    ]);
+    await cluster.newestLevel();
+    origin = `http://127.0.0.1:${cluster.nodes[0].httpPort}`;
+    for (const name of ["ops", "other", "leaver"])
+      await call(`acl setuser ${name} on >${PASSWORD} ~* +@all`);
+    await call(`acl setuser guest on >${PASSWORD} ~open +@read`);
+    await call("set payroll secret");
+  });
+  afterAll(async () => {
+    await browser?.close();
+    await cluster?.close();
+  });
+  beforeEach(async () => {
+    context = await browser.newContext({ ignoreHTTPSErrors: true });
+  });
+  afterEach(async () => {
+    await context.close();
+    expect(tabs.splice(0).flatMap(({ problems }) => problems)).toEqual([]);
+  });
+
+  it("ends for a deleted user, whose values disappear without a click", async () => {
+    const tab = await showSecret("leaver");
+    await call("acl deluser leaver");
+    await expectLoggedOut(tab);
+  });
+
+  it("ends in all tabs with a logout, and a failed logout says so", async () => {
+    const first = await showSecret("ops");
+    const second = await openTab();
+    await second.page.route("**/logout", (route) => route.abort(), { times: 1 });
+    await second.click("Log out");
+    await second.page.getByText("The logout failed").waitFor();
+    expect(await second.run("ACL WHOAMI")).toBe('"ops"');
+    await second.click("Log out");
+    await expectLoggedOut(first);
+  });
+
+  it("follows another login in the same browser, and runs nothing under the old name", async () => {
+    const tab = await showSecret("ops");
+    // Without its polls, the page learns of the other login only when it acts.
+    await tab.page.route(/session|api\//, (route) =>
+      "console-identity" in route.request().headers() ? route.abort() : route.continue(),
+    );
+    await tab.click("Delete key");
+    const authorization = `Basic ${btoa(`other:${PASSWORD}`)}`;
+    expect(
+      (
+        await context.request.post(`${origin}/console/login`, { headers: { authorization } })
+      ).status(),
+    ).toBe(200);
+    await tab.click("Delete", tab.dialog);
+    await tab.page.getByRole("banner").getByText("other", { exact: true }).waitFor();
+    expect(await tab.page.content()).not.toContain("secret");
+    expect(await call("exists payroll")).toBe(1);
+  });
+
+  it("follows AUTH in another tab, which keeps its replies", async () => {
+    const first = await showSecret("ops");
+    const second = await openTab();
+    await second.run("PING");
+    expect(await second.run(`AUTH guest ${PASSWORD}`)).toBe("OK");
+    expect(await second.page.getByRole("log").textContent()).toBe("> PINGPONG> AUTH …OK");
+    await first.page.getByRole("banner").getByText("guest", { exact: true }).waitFor();
+    expect(await first.page.content()).not.toContain("secret");
+  });
+
+  it("survives any number of logins by another user", async () => {
+    const tab = await showSecret("ops");
+    // Polls would keep the session from being the least recently used one.
+    await tab.page.goto("about:blank");
+    const headers = { authorization: `Basic ${btoa(`guest:${PASSWORD}`)}` };
+    for (let count = 0; count <= SESSION_LIMITS.sessionsMax; count++) {
+      await expect
+        .poll(
+          async () => (await fetch(`${origin}/console/login`, { method: "POST", headers })).status,
+        )
+        .toBe(200);
+    }
+    await tab.page.goBack();
+    await tab.detail.getByText("secret").waitFor();
+  });
+
+  it("works below a proxy's path, and runs a request once that the browser repeats", async () => {
+    let dropsNext = false;
+    const proxy = createServer((incoming, response) => {
+      const { method, url = "" } = incoming;
+      if (!url.startsWith("/tools/ferrite/")) return void response.writeHead(404).end();
+      const headers = { ...incoming.headers, "x-forwarded-for": "192.0.2.7" };
+      const forwarded = request(
+        origin + url.slice("/tools/ferrite".length),
+        { method, headers },
+        (reply) => {
+          const drops = dropsNext && url.endsWith("/command");
+          if (!drops) return void reply.pipe(response.writeHead(reply.statusCode!, reply.headers));
+          dropsNext = false;
+          reply.resume();
+          incoming.socket.destroy();
+        },
+      );
+      incoming.pipe(forwarded);
+    }).listen(0, "127.0.0.1");
+    onTestFinished(() => proxy.close().closeAllConnections());
+    await once(proxy, "listening");
+    const tab = await openTab(
+      `http://127.0.0.1:${(proxy.address() as AddressInfo).port}/tools/ferrite/`,
+    );
+    await tab.logIn("ops");
+    expect(await context.cookies()).toMatchObject([{ path: "/tools/ferrite/console" }]);
+    await tab.page.getByRole("figure", { name: "Keyspace memory" }).waitFor();
+    await tab.page.getByRole("table", { name: "Members" }).waitFor();
+    dropsNext = true;
+    // The browser repeats the request only if it has used the connection before.
+    expect(await tab.run("INCR visits")).toMatch(/^\(integer\) 1$|may have run/);
+    expect(await call("get visits")).toBe("1");
+    await tab.click("Log out");
+    await tab.page.getByRole("button", { name: "Log in" }).waitFor();
+    expect(await context.cookies()).toEqual([]);
+  });
+
+  it("works with HTTPS, where the cookie is Secure", async () => {
+    const secure = await TestCluster.prepare({ nodes: 1 });
+    onTestFinished(() => secure.close());
+    const directory = join(secure.directory, "https");
+    const files = (await ensureDevelopmentCertificates({ directory, nodeNames: ["node1"] })).get(
+      "node1",
+    )!;
+    const tls = {
+      "http-tls": "yes",
+      "tls-cert-file": files.certFile,
+      "tls-key-file": files.keyFile,
+      "tls-ca-cert-file": files.caFile,
+    };
+    secure.spawn(0, { ...tls, requirepass: PASSWORD });
+    await secure.says(0, READY);
+    await work(await openTab(`https://127.0.0.1:${secure.nodes[0].httpPort}/console`));
+    expect(await context.cookies()).toMatchObject([
+      { secure: true, httpOnly: true, sameSite: "Strict" },
+    ]);
+  });
+
+  // The node and a second browser share a network namespace, whose address is reserved for documentation.
+  it.runIf(hasNamespaces)(
+    "works from a remote address, with a warning about the missing encryption",
+    async () => {
+      const address = "192.0.2.1";
+      const setUp = `ip link set lo up && ip address add ${address}/32 dev lo && exec "$@"`;
+      const launcherOf = (): string[] => ["unshare", "--net", "sh", "-c", setUp, "sh"];
+      const remote = await TestCluster.prepare({ nodes: 1, hostOf: () => address, launcherOf });
+      onTestFinished(() => remote.close());
+      remote.spawn(0, { requirepass: PASSWORD });
+      await remote.says(0, READY);
+      const program = join(remote.directory, "chromium");
+      writeFileSync(
+        program,
+        `#!/bin/sh\nexec nsenter --net --target ${remote.pid(0)} ${CHROMIUM} "$@"\n`,
+        { mode: 0o700 },
+      );
+      const inside = await launchBrowser(program);
+      onTestFinished(() => inside.close());
+      const tab = await openTab(
+        `http://${address}:${remote.nodes[0].httpPort}/console`,
+        await inside.newContext(),
+      );
+      await tab.page.getByText("This connection is not encrypted").waitFor();
+      await work(tab);
+      await tab.click("Overview");
+      expect(await tab.run("CLIENT INFO")).toContain(` addr=${address}:`);
+    },
+  );
+});
