@@ -72,7 +72,7 @@ describe.skipIf(mayBeSkipped)("The console of a sharded cluster", () => {
     await user.click("Overview");
     expect(await user.run("DEL item:1")).toMatch(/NOPERM/);
     const post = (path: string, data: unknown): ReturnType<typeof user.page.request.post> =>
-      user.page.request.post(`${user.page.url()}/${path}`, {
+      user.page.request.post(new URL(`console/${path}`, user.page.url()).href, {
         data,
         headers: { origin: new URL(user.page.url()).origin },
       });
@@ -158,6 +158,8 @@ describe.skipIf(mayBeSkipped)("The console of a sharded cluster", () => {
     "estimates memory from a sample, and limits the length of the list",
     { timeout: 300_000 },
     async () => {
+      // These large values would make the sample grow.
+      await call("del {a}string {a}json");
       // The shards get different numbers of keys, so each sample has its own weight.
       for (const [tag, count] of [
         ["{a}", 20_000],

@@ -5,7 +5,8 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import type { FastifyInstance } from "fastify";
 
 /** The bundler writes the page beside the program. Unbundled code uses the page of the checkout's bundle. */
-const FOLDERS = ["./page/", "../../../../../cli/dist/program/page/"] as const;
+const BUNDLED = "./page/";
+const OF_CHECKOUT = "../../../../../cli/dist/program/page/";
 
 /** Content types by name. No other file is ever read. */
 const FILES: Readonly<Record<string, string>> = {
@@ -61,6 +62,6 @@ export async function addConsolePage(server: FastifyInstance): Promise<void> {
 }
 
 async function readPageFile(name: string): Promise<Buffer> {
-  const folder = FOLDERS.find((path) => existsSync(new URL(path, import.meta.url))) ?? FOLDERS[0];
+  const folder = existsSync(new URL(`${BUNDLED}main.js`, import.meta.url)) ? BUNDLED : OF_CHECKOUT;
   return await readFile(new URL(`${folder}${name}`, import.meta.url));
 }
