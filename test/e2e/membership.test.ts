@@ -97,7 +97,9 @@ describe("a cluster under load", () => {
       const unknown = await member(0, "remove", "nobody");
       expect(unknown.exitCode).toBe(1);
       expect(unknown.errorOutput).toContain("unknown member: nobody");
-      const taken = await member(1, "add", "node2");
+      const again = await member(1, "add", "node2");
+      expect(again).toMatchObject({ exitCode: 0, errorOutput: expect.stringContaining("already") });
+      const taken = await member(1, "add", "node2", "--learner");
       expect(taken.errorOutput).toContain("name taken");
       const voter = await member(2, "promote", "node1");
       expect(voter.errorOutput).toContain("a voter already");

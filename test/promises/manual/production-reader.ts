@@ -35,7 +35,7 @@ export const PRODUCTION: Reader = {
     }`,
   scenes: {
     "ferrite doctor --security --strict": { after: restorable("10.0.0.3", "main") },
-    "for n in 1 2 3; do ferrite member add west$n --learner; done": {
+    "ferrite member add west1 west2 west3 --learner": {
       after: restorable("10.1.0.1", "west"),
     },
     'ssh root@10.1.0.1 runuser -u ferrite -- ferrite standby promote --config /etc/ferrite/ferrite.conf --yes-i-give-up-the-other-members "$CLUSTER_ID"':

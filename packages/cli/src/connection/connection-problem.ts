@@ -34,6 +34,10 @@ const TLS_PROBLEMS: Readonly<Record<string, string>> = {
   ERR_OSSL_BAD_DECRYPT: "the passphrase of --key is wrong",
 };
 
+export function isTlsProblem(code: string): boolean {
+  return Object.hasOwn(TLS_PROBLEMS, code);
+}
+
 /** `isTls` means that the connection used TLS, and `hasAuthority` that `--cacert` was given. */
 export function connectionProblem(error: unknown, isTls = false, hasAuthority = true): string {
   const { code = "", message } = error as NodeJS.ErrnoException;

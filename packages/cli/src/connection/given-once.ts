@@ -16,6 +16,10 @@ export function givenOnce<T>(world: World, what: string, get: () => Promise<T>):
   return given.get(what) as Promise<T>;
 }
 
+export function wasGiven(world: World, what: string): boolean {
+  return byRun.get(world.process)?.has(what) === true;
+}
+
 /** Forgets a secret that turned out to be wrong. */
 export function forgetGiven(world: World, what: string): void {
   byRun.get(world.process)?.delete(what);

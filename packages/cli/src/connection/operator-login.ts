@@ -3,7 +3,7 @@ import type { Secret } from "@ferrite/node/text-files";
 import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
 import { resolveFlags, type ConnectionFlags } from "./connection-options.ts";
-import { forgetGiven, givenOnce, readOrRemember } from "./given-once.ts";
+import { forgetGiven, givenOnce, readOrRemember, wasGiven } from "./given-once.ts";
 import { NodeSession, type SessionOptions } from "./node-session.ts";
 import { readPasswordFile, readPasswordText } from "./password-file.ts";
 import { RespError, type RespValue } from "./resp-value.ts";
@@ -93,6 +93,15 @@ export async function givenPassword(
   return null;
 }
 
+/** Whether this run has prompted for the login password. */
+export function wasPasswordTyped(world: World): boolean {
+  return wasGiven(world, typedKey(CREDENTIALS));
+}
+
+function typedKey({ option }: Credentials): string {
+  return `typed for ${option}`;
+}
+
 interface Login {
   readonly user: string | undefined;
   readonly password: Secret | null;
@@ -101,7 +110,7 @@ interface Login {
 
 async function logIn(session: NodeSession, world: World, login: Login): Promise<void> {
   const who = login.user ?? "default";
-  const typed = `typed for ${login.credentials.option}`;
+  const typed = typedKey(login.credentials);
   let { password } = login;
   if (password === null && login.user === undefined) {
     const [reply] = await session.ask([["PING"]]);

@@ -1,17 +1,19 @@
 /** The checks that compare the replies of all nodes. They do no I/O. */
 import { error, good, warning, type CheckResult, timeText, unknown } from "@ferrite/node/checkup";
-import { SETTINGS, parseHostPort } from "@ferrite/node/config";
+import { isLoopbackAddress, SETTINGS, parseHostPort } from "@ferrite/node/config";
+import { linkProblemIn } from "../member/member-report.ts";
 import { shellWord } from "../terminal/typed-command.ts";
 import { LAG_ENTRIES_MAX } from "../status/cluster-report.ts";
+import type { ClusterResult } from "./diagnosis.ts";
 import { isReachedByOthers, type AnsweringMember, type ExaminedMember } from "./examined-node.ts";
 import { safeModeCheck } from "./safe-mode-check.ts";
 
-export function clusterChecks(members: readonly ExaminedMember[]): readonly CheckResult[] {
+export function clusterChecks(members: readonly ExaminedMember[]): readonly ClusterResult[] {
   const answering = members.filter(
     (member): member is AnsweringMember => typeof member.answer !== "string",
   );
   return [
-    ...silenceChecks(members, answering),
+    ...members.flatMap((member) => silenceCheck(member, answering) ?? []),
     quorumCheck(members, answering),
     ...leaderChecks(answering),
     ...joinChecks(answering),
@@ -23,29 +25,74 @@ export function clusterChecks(members: readonly ExaminedMember[]): readonly Chec
   ];
 }
 
-function silenceChecks(
-  members: readonly ExaminedMember[],
+/** Explains why a member gave no answer. It advises starting the node only if nothing shows that it is running. */
+function silenceCheck(
+  member: ExaminedMember,
   answering: readonly AnsweringMember[],
-): readonly CheckResult[] {
+): CheckResult | null {
   const check = "answer";
-  return members.flatMap((member): CheckResult[] => {
-    const { name, answer, startCommand } = member;
-    if (typeof answer !== "string") return [];
-    const safeMode = safeModeCheck(`${name}: ${answer}`);
-    if (safeMode !== null) return [safeMode];
-    const symptom = `${name} does not respond: ${answer}`;
-    if (!isReachedByOthers(member, answering)) {
-      const cause = "the node is down, hung or unreachable";
-      return [error(check, { symptom, cause, command: startCommand })];
-    }
-    const cause =
-      "the other nodes can reach it, but the address that it announces to clients is " +
-      "unreachable from here";
-    const command =
-      `redis-cli config get client-announce   # on ${name}; clients must be able to reach this ` +
-      "address";
-    return [warning(check, { symptom, cause, command })];
-  });
+  const { name, answer, startCommand, ownProblem = null } = member;
+  if (typeof answer !== "string") return null;
+  const safeMode = safeModeCheck(`${name}: ${answer}`);
+  if (safeMode !== null) return safeMode;
+  const symptom = `${name} does not respond: ${answer}`;
+  const views = answering.flatMap((each) =>
+    each.answer.status.members.filter((seen) => seen.name === name),
+  );
+  const isReached = isReachedByOthers(member, answering);
+  const problem = isReached ? null : linkProblem(answering, name);
+  // A paused process keeps its connections, so it also looks like one that cannot be dialed.
+  if (problem !== null && member.isStuck !== true) {
+    const symptom = `${name} is running, but has no link to the cluster`;
+    return error("links", {
+      symptom,
+      cause: problem,
+      command: linkCommand(name, problem, views[0]),
+    });
+  }
+  if (ownProblem !== null) return { ...ownProblem, state: isReached ? "warning" : "error" };
+  if (isReached) {
+    const address = views[0].clientAddress;
+    const cause = isLoopbackAddress(address)
+      ? `the other nodes can reach it, but it announces the loopback address ${address} to clients`
+      : "the other nodes can reach it, but the address that it announces to clients is " +
+        "unreachable from here";
+    const command = `${portTest(address)}   # on a client; if it fails, check node-address or client-announce on ${name}, and the firewall`;
+    return warning(check, { symptom, cause, command });
+  }
+  const isGossiping = views.some(
+    (seen) => seen.isGossiping === true && seen.health === "alive" && seen.suspectedBy.length === 0,
+  );
+  if (!isGossiping) {
+    return error(check, {
+      symptom,
+      cause: "the node is down, hung or unreachable",
+      command: startCommand,
+    });
+  }
+  const cause =
+    "it is running, because its gossip arrives, but no node can connect to its peer port";
+  return error(check, { symptom, cause, command: linkCommand(name, cause, views[0]) });
+}
+
+function linkProblem(answering: readonly AnsweringMember[], name: string): string | null {
+  return linkProblemIn(
+    answering.flatMap(({ answer }) => answer.membership ?? []),
+    name,
+  );
+}
+
+/** An address that cannot be dialed is tested from another node. For other causes, the node's own files are checked. */
+function linkCommand(name: string, cause: string, seen?: { readonly peerAddress: string }): string {
+  const address = seen?.peerAddress ?? "";
+  return isLoopbackAddress(address) || cause.includes("is refused:")
+    ? `ferrite doctor --config FILE   # on the host of ${name}`
+    : `${portTest(address)}   # on another node`;
+}
+
+function portTest(address: string): string {
+  const { host, port } = parseHostPort(address) ?? { host: "HOST", port: "PORT" };
+  return `nc -vz ${shellWord(host)} ${port}`;
 }
 
 function quorumCheck(
@@ -61,7 +108,7 @@ function quorumCheck(
   const spare = up.length - majority;
   const seen = `${up.length} of ${voters.length} voters are up, ${majority} are needed`;
   const silent = voters.find((member) => !up.includes(member));
-  const command = silent?.startCommand ?? "ferrite member list";
+  const command = (silent && silenceCheck(silent, answering)?.command) ?? "ferrite member list";
   if (spare < 0) {
     const cause =
       "without a quorum nothing can be committed: writes are rejected, and soon reads are too";
@@ -141,7 +188,7 @@ export function joinCheck(symptom: string): CheckResult {
     cause:
       "the first shard must admit a shard by an invitation, join-token or member-join auto; after " +
       "that, a shard that cannot reach it serves only while it reaches a majority of the shards",
-    command: "ferrite doctor --host OTHER   # a node of the first shard, with the same options",
+    command: "ferrite doctor --host OTHER   # a node of the first shard",
   });
 }
 
@@ -171,25 +218,21 @@ function versionCheck(answering: readonly AnsweringMember[]): CheckResult {
   );
 }
 
-function settingChecks(answering: readonly AnsweringMember[]): readonly CheckResult[] {
+function settingChecks(answering: readonly AnsweringMember[]): readonly ClusterResult[] {
   const check = "settings-alike";
   const said = answering.filter(({ answer }) => answer.settings !== null);
   const names = new Set(said.flatMap(({ answer }) => [...(answer.settings?.keys() ?? [])]));
-  const found = [...names].flatMap((name): CheckResult[] => {
+  const found = [...names].flatMap((name): ClusterResult[] => {
     const values = said.map(({ answer }) => answer.settings?.get(name) ?? "");
     if (new Set(values).size <= 1) return [];
     const list = said.map(
       (member, at) => `${member.name}: ${values[at] === "" ? '""' : values[at]}`,
     );
-    return [
-      warning(check, {
-        symptom: `${name} differs (${list.join(", ")})`,
-        cause:
-          "clients see different behavior depending on which node they use or which node is " +
-          "the leader",
-        command: alikeCommand(name, values, said),
-      }),
-    ];
+    const { command, on } = alikeCommand(name, values, said);
+    const symptom = `${name} differs (${list.join(", ")})`;
+    const cause =
+      "clients see different behavior depending on which node they use or which node is the leader";
+    return [{ ...warning(check, { symptom, cause, command }), on }];
   });
   if (found.length > 0 || said.length < 2) return found;
   return [good(check, "settings that should match are the same on all nodes")];
@@ -203,16 +246,17 @@ function alikeCommand(
   name: string,
   values: readonly string[],
   said: readonly AnsweringMember[],
-): string {
+): { readonly command: string; readonly on: readonly string[] } {
   const wanted = values.includes("yes") ? "yes" : (values[0] ?? "");
   const others = said.flatMap((member, at) => (values[at] === wanted ? [] : [member.name]));
   const where = others.join(", ");
   const value = wanted === "" ? "''" : shellWord(wanted);
   const isLive = Object.values(SETTINGS).some((each) => each.name === name && each.live === true);
-  return isLive
+  const command = isLive
     ? `redis-cli config set ${name} ${value}   # on ${where}, and in its configuration file`
     : `echo ${shellWord(`${name} ${wanted}`)} >> /etc/ferrite/ferrite.conf   # on ${where}: ` +
-        "then restart one node at a time";
+      "then restart one node at a time";
+  return { command, on: others };
 }
 
 /** Reports the alarms in the cluster's replicated state. */
@@ -260,39 +304,38 @@ function clockChecks(answering: readonly AnsweringMember[]): readonly CheckResul
 }
 
 /** Checks the links between nodes, which can be down although both nodes are reachable from here. */
-function linkChecks(answering: readonly AnsweringMember[]): readonly CheckResult[] {
+function linkChecks(answering: readonly AnsweringMember[]): readonly ClusterResult[] {
   const check = "links";
   if (answering.length < 2) return [];
   const pairs = answering.flatMap((from) =>
     answering.filter((to) => to !== from).map((to) => ({ from, to, seen: seenFrom(from, to) })),
   );
   const cut = pairs.filter(({ seen }) => seen?.connected === false);
-  const results: CheckResult[] = cut.map(({ from, to, seen }) => {
-    const { host, port } = parseHostPort(seen?.peerAddress ?? "") ?? { host: "HOST", port: "PORT" };
-    return error(check, {
+  const results: ClusterResult[] = cut.map(({ from, to, seen }) =>
+    error(check, {
       symptom: `${from.name} has no connection to ${to.name}, although both are reachable from here`,
       cause:
+        linkProblem([from], to.name) ??
         "a firewall blocks its peer port, its address has changed, or one node rejects the " +
-        "other's certificate",
-      command:
-        `nc -vz ${host} ${port}   # on ${from.name}; its log says why a certificate was ` +
-        "rejected",
-    });
-  });
+          "other's certificate",
+      command: `${portTest(seen?.peerAddress ?? "")}   # on ${from.name}; its log says why a certificate was rejected`,
+    }),
+  );
   const silent = pairs.filter(
     ({ seen }) =>
       seen?.connected === true && (seen.health === "suspected" || seen.health === "failed"),
   );
   for (const { from, to } of silent) {
-    results.push(
-      warning(check, {
+    results.push({
+      on: [to.name],
+      ...warning(check, {
         symptom: `${to.name} does not respond to pings from ${from.name}`,
         cause:
           "a firewall drops UDP between them, or the node stalls at times; failover from a hung " +
           "leader will take longer",
         command: `redis-cli config get gossip-port   # on ${to.name}: allow this port for UDP and TCP`,
       }),
-    );
+    });
   }
   return results.length > 0 ? results : [good(check, "all responding nodes can reach each other")];
 }

@@ -33,13 +33,18 @@ export function doctorCommand(world: World, finish: (code: number) => void): Com
     .option("--strict", "warnings count as errors in the exit status", false)
     .option("--verbose", "also show the checks that passed", false)
     .addHelpText("after", EXAMPLES)
-    .action(async (flags: DoctorFlags) => {
+    .action(async (flags: DoctorFlags, command: Command) => {
       const scope = flags.security ? "security" : "health";
       const { config: file } = flags;
+      const filledIn = Object.keys(flags).filter(
+        (name) => command.getOptionValueSource(name) === "config",
+      );
       const results =
         file === undefined
           ? // Both modules load much of the server.
-            await (await import("./examine-cluster.ts")).examineCluster(world, flags, scope)
+            await (
+              await import("./examine-cluster.ts")
+            ).examineCluster(world, flags, { scope, filledIn })
           : await (await import("./examine-file.ts")).examineFile(world, file, scope);
       const found = diagnosis(results);
       if (flags.json) world.print(JSON.stringify(found, null, 2));

@@ -1,10 +1,11 @@
 /** Queries all members of a running cluster, and combines their own checks with the checks between them. */
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { error, good, unknown, type CheckResult } from "@ferrite/node/checkup";
+import { error, good, uncoveredAddress, unknown, type CheckResult } from "@ferrite/node/checkup";
 import { isThere } from "@ferrite/node/text-files";
-import { formatHostPort } from "@ferrite/node/config";
+import { formatHostPort, isLoopbackAddress } from "@ferrite/node/config";
 import { resolveFlags, type ConnectionFlags } from "../connection/connection-options.ts";
+import { isTlsProblem } from "../connection/connection-problem.ts";
 import { ReplyTimeout } from "../connection/node-session.ts";
 import { NotServing, withSession } from "../connection/operator-login.ts";
 import { shardsOf, type FoundShard } from "../connection/shard-discovery.ts";
@@ -12,6 +13,7 @@ import { readShardList, type ShardList } from "../connection/shard-list.ts";
 import { readTls } from "../connection/tls-options.ts";
 import { DATA_DIRECTORY_DEFAULT } from "../dev/plan.ts";
 import { CliError } from "../errors.ts";
+import { readPlan } from "../init/cluster-plan.ts";
 import { askNode } from "../status/ask-node.ts";
 import { askMembers, membersOf, readStatus, type Member } from "../status/members.ts";
 import type { NodeReport } from "../status/node-report.ts";
@@ -21,7 +23,11 @@ import type { World } from "../world.ts";
 import { clusterChecks, joinCheck } from "./cluster-checks.ts";
 import { of, type Finding } from "./diagnosis.ts";
 import { answerOf, examineNode, type ExaminedMember } from "./examined-node.ts";
-import { withConnectionOptions } from "./suggested-commands.ts";
+import {
+  withWorkingCommand,
+  type ClusterFolder,
+  type ExaminedGroup,
+} from "./suggested-commands.ts";
 import { safeModeCheck } from "./safe-mode-check.ts";
 
 /** Longer than an election takes. */
@@ -29,12 +35,20 @@ const RECHECK_DELAY_MS = 1500;
 
 type Scope = "health" | "security";
 
-/** @throws CliError if the login is refused or an argument is invalid */
+/**
+ * @param filledIn the options that were taken from the current folder
+ * @throws CliError if the login is refused or an argument is invalid
+ */
 export async function examineCluster(
   world: World,
   flags: ConnectionFlags,
-  scope: Scope,
+  { scope, filledIn }: { readonly scope: Scope; readonly filledIn: readonly string[] },
 ): Promise<readonly Finding[]> {
+  // Only the folder of `ferrite init` provides the host.
+  const folder = filledIn.includes("host")
+    ? { machines: (await readPlan(world.workingDirectory)).machines, filledIn }
+    : null;
+  const contacted = { world, folder, flags, members: [] };
   let first: { readonly seen: NodeReport; readonly list: ShardList | null };
   try {
     first = await withSession(world, flags, async (session) => {
@@ -44,15 +58,15 @@ export async function examineCluster(
   } catch (failure) {
     if (!(failure instanceof CliError)) throw failure;
     const safeMode = safeModeCheck(failure.message);
-    if (safeMode !== null) return of(null, [safeMode]);
+    if (safeMode !== null) return typed(of(null, [safeMode]), contacted);
     if (failure.code !== "unreachable") throw failure;
     const shardProblem =
       failure.cause instanceof NotServing ? await askShardProblem(world, flags) : null;
-    if (shardProblem !== null) return of(null, [joinCheck(shardProblem)]);
-    return [unreachable(world, flags, failure)];
+    if (shardProblem !== null) return typed(of(null, [joinCheck(shardProblem)]), contacted);
+    return typed([unreachable(world, flags, failure)], contacted);
   }
   const { seen, list } = first;
-  const own = { members: membersOf(seen, flags), flags, scope };
+  const own = { members: membersOf(seen, flags), flags, scope, folder };
   if (list === null) return (await examineGroup(world, own)).findings;
   const others = shardsOf(list, seen.nodeId, flags).filter(
     ({ id, clusterId }) => id !== list.shardId && clusterId !== null,
@@ -61,7 +75,7 @@ export async function examineCluster(
     examineGroup(world, own).then((group) => ({ id: list.shardId, ...group })),
     ...others.map(async (shard) => ({
       id: shard.id,
-      ...(await examineGroup(world, { ...(await findGroup(world, shard, list)), scope })),
+      ...(await examineGroup(world, { ...(await findGroup(world, shard, list)), scope, folder })),
     })),
   ]);
   const ofShards = groups
@@ -72,7 +86,9 @@ export async function examineCluster(
   if (scope === "security") return ofShards;
   const between = shardChecks(list, new Map(groups.map(({ id, reports }) => [id, reports])));
   const well = good("shards", `all slots are served, evenly, by ${list.shards.length} shards`);
-  return [...typed(of(null, between.length > 0 ? between : [well]), flags), ...ofShards];
+  const members = shardsOf(list, seen.nodeId, flags).flatMap(({ nodes }) => nodes);
+  const found = of(null, between.length > 0 ? between : [well]);
+  return [...typed(found, { ...contacted, members }), ...ofShards];
 }
 
 /** A node that cannot check logins yet serves FERRITE.STATUS without one. */
@@ -112,7 +128,12 @@ async function findGroup(world: World, shard: FoundShard, list: ShardList): Prom
 
 async function examineGroup(
   world: World,
-  { members, flags, scope }: FoundGroup & { readonly scope: Scope },
+  {
+    members,
+    flags,
+    scope,
+    folder,
+  }: FoundGroup & { readonly scope: Scope; readonly folder: ClusterFolder | null },
 ): Promise<{ readonly findings: readonly Finding[]; readonly reports: readonly NodeReport[] }> {
   const examineAll = (): Promise<readonly ExaminedMember[]> =>
     Promise.all(members.map((member) => examine(world, member, scope)));
@@ -129,14 +150,11 @@ async function examineGroup(
   const reports = examined.flatMap(({ answer }) =>
     typeof answer === "string" ? [] : [answer.status],
   );
-  return { findings: typed(found, flags), reports };
+  return { findings: typed(found, { world, folder, flags, members }), reports };
 }
 
-function typed(findings: readonly Finding[], flags: ConnectionFlags): readonly Finding[] {
-  return findings.map((finding) => ({
-    ...finding,
-    command: finding.command === null ? null : withConnectionOptions(finding.command, flags),
-  }));
+function typed(findings: readonly Finding[], group: ExaminedGroup): readonly Finding[] {
+  return findings.map((finding) => withWorkingCommand(finding, group));
 }
 
 /** Whether an error may be transient, as during an election or a reconnect. */
@@ -152,8 +170,33 @@ async function examine(world: World, member: Member, scope: Scope): Promise<Exam
     return { ...known, answer: answerOf(member, answer) };
   } catch (failure) {
     if (!(failure instanceof CliError)) throw failure;
-    return { ...known, answer: failure.message };
+    const isStuck = failure.cause instanceof ReplyTimeout;
+    return { ...known, answer: failure.message, ownProblem: ownProblem(member, failure), isStuck };
   }
+}
+
+/** The finding for a failure which shows that the member's process is running, or null. */
+function ownProblem({ name, flags }: Member, failure: CliError): CheckResult | null {
+  const { host, port } = resolveFlags(flags);
+  const where = formatHostPort({ host, port });
+  const named = `${name} does not respond: ${failure.message}`;
+  const { code = "", cert } = (failure.cause ?? {}) as {
+    readonly code?: string;
+    readonly cert?: { readonly subjectaltname?: string };
+  };
+  if (failure.cause instanceof ReplyTimeout) return silent(where, named);
+  if (failure.cause instanceof NotServing) {
+    const command = `journalctl -u ferrite -n 20   # on the host of ${name}; or read its log elsewhere`;
+    return { ...notServing(named), command };
+  }
+  if (code === "ERR_TLS_CERT_ALTNAME_INVALID" && !isLoopbackAddress(where))
+    return uncoveredAddress(name, host, cert?.subjectaltname);
+  if (failure.code !== "refused" && !isTlsProblem(code)) return null;
+  return error("answer", {
+    symptom: named,
+    cause: `a process listens at ${where}, but the TLS handshake or the login fails`,
+    command: `ferrite doctor --config FILE   # on the host of ${name}, with its configuration file`,
+  });
 }
 
 /** A node of this folder's development cluster is started by hand; any other is assumed to be a systemd service. */
@@ -174,8 +217,9 @@ function unreachable(world: World, flags: ConnectionFlags, failure: CliError): F
     host === "127.0.0.1" &&
     isThere(join(world.workingDirectory, DATA_DIRECTORY_DEFAULT, "node1.conf"));
   const where = unixsocket ?? formatHostPort({ host, port });
-  if (failure.cause instanceof ReplyTimeout) return silent(where, failure);
-  if (failure.cause instanceof NotServing) return notServing(failure);
+  if (failure.cause instanceof ReplyTimeout)
+    return { node: null, ...silent(where, failure.message) };
+  if (failure.cause instanceof NotServing) return { node: null, ...notServing(failure.message) };
   return {
     node: null,
     ...error("answer", {
@@ -188,31 +232,25 @@ function unreachable(world: World, flags: ConnectionFlags, failure: CliError): F
   };
 }
 
-function silent(where: string, failure: CliError): Finding {
-  return {
-    node: null,
-    ...error("answer", {
-      symptom: failure.message,
-      cause:
-        `${where} accepts connections but does not reply: the process is paused, or stuck in a ` +
-        "long-running command (see docs/operating/troubleshooting.md)",
-      command: "top   # on the node's host: a stuck node uses a full CPU core",
-    }),
-  };
+function silent(where: string, symptom: string): CheckResult {
+  return error("answer", {
+    symptom,
+    cause:
+      `${where} accepts connections but does not reply: the process is paused, or stuck in a ` +
+      "long-running command (see docs/operating/troubleshooting.md)",
+    command: "top   # on the node's host: a stuck node uses a full CPU core",
+  });
 }
 
-function notServing(failure: CliError): Finding {
-  return {
-    node: null,
-    ...error("answer", {
-      symptom: failure.message,
-      cause:
-        "the node cannot authenticate clients until it has loaded its data and caught up with a " +
-        "quorum, and in a further shard, until the first shard has admitted it; /readyz on its " +
-        "HTTP port and its log show what is missing",
-      command:
-        "ferrite doctor --host OTHER   # another member, with the same options; if none " +
-        "responds, start the nodes that are down",
-    }),
-  };
+function notServing(symptom: string): CheckResult {
+  return error("answer", {
+    symptom,
+    cause:
+      "the node cannot authenticate clients until it has loaded its data and caught up with a " +
+      "quorum, and in a further shard, until the first shard has admitted it; /readyz on its " +
+      "HTTP port and its log show what is missing",
+    command:
+      "ferrite doctor --host OTHER   # another member; if none responds, start the nodes that " +
+      "are down",
+  });
 }

@@ -31,7 +31,7 @@ export async function examineFile(
     warning("settings", {
       symptom: text,
       cause: "this is valid, but probably unintended",
-      command: `$EDITOR ${shellWord(file)}`,
+      command: `\${EDITOR:-vi} ${shellWord(file)}`,
     }),
   );
   results.push(...(await checkNode({ config, live: null }, scope)));
@@ -59,7 +59,7 @@ function parse(world: World, file: string): ParsedConfig | readonly CheckResult[
       error("settings", {
         symptom: `${source}: ${text}`,
         cause: "the node cannot start with this configuration",
-        command: `$EDITOR ${shellWord(file)}`,
+        command: `\${EDITOR:-vi} ${shellWord(file)}`,
       }),
     );
   }
@@ -79,7 +79,7 @@ async function portChecks(world: World, config: NodeConfig): Promise<readonly Ch
     return [
       unknown(
         check,
-        `this node is running as process ${owner} and holds its ports; check it with ${asked}`,
+        `this node is running as process ${owner} and holds its ports; check it with ${asked} and your login`,
       ),
     ];
   }

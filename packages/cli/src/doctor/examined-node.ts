@@ -32,6 +32,10 @@ export interface ExaminedMember {
   /** The best guess at the command that starts the node. */
   readonly startCommand: string;
   readonly answer: ExaminedNode | string;
+  /** The finding for a node that gave no answer although its process is running. */
+  readonly ownProblem?: CheckResult | null;
+  /** It accepted the connection and did not reply. */
+  readonly isStuck?: boolean;
 }
 
 /**

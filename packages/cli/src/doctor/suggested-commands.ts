@@ -1,59 +1,139 @@
-/** Adds the user's connection options to suggested commands, so that they reach the examined cluster. */
-import { resolveFlags, type ConnectionFlags } from "../connection/connection-options.ts";
+/** Completes suggested commands with the operator's way to connect and log in, so that they work as printed. */
+import { formatHostPort, isLoopbackAddress } from "@ferrite/node/config";
+import {
+  resolveFlags,
+  TLS_PORT_DEFAULT,
+  type ConnectionFlags,
+} from "../connection/connection-options.ts";
+import { wasPasswordTyped } from "../connection/operator-login.ts";
+import type { Machine } from "../init/cluster-plan.ts";
+import { PEER_AUTHORITY } from "../init/folder-layout.ts";
+import type { Member } from "../status/members.ts";
 import { shellWord } from "../terminal/typed-command.ts";
+import type { World } from "../world.ts";
+import type { Finding } from "./diagnosis.ts";
+
+/** In the folder of `ferrite init`: its machines, and the options that every command fills in by itself. */
+export interface ClusterFolder {
+  readonly machines: readonly Machine[];
+  readonly filledIn: readonly string[];
+}
+
+export interface ExaminedGroup {
+  readonly world: World;
+  readonly folder: ClusterFolder | null;
+  /** These flags reach one of the members, so that the suggested commands act on this group. */
+  readonly flags: ConnectionFlags;
+  readonly members: readonly Pick<Member, "name" | "flags">[];
+}
 
 /** The `ferrite` commands that connect to a cluster. The others work on local files. */
-const ASKS_CLUSTER = /^ferrite (status|member|shard|user|doctor --security)\b/;
-const OPTIONS = {
-  port: "--port",
-  unixsocket: "--unixsocket",
+const ASKS_CLUSTER = /^ferrite (?:status|member|shard|user|doctor --security)\b/;
+/** Nodes of 0.3.0 add an address, which may be on their loopback interface. */
+const REDIS_CLI = /^redis-cli(?: -h \S+)?(?: -p \d+)?/;
+/** One command changes these settings on all nodes. */
+const CLUSTER_WIDE = / config set (?:maxdisk|default-read-consistency|acl-new-commands) /;
+/** These commands create files for a node wherever the CA is. */
+const NEEDS_AUTHORITY = /^ferrite (?:certs (?:init|node|crl)|drill|backup)\b/;
+/** Standard input or a pipe, which cannot be read a second time. */
+const READ_ONCE = /^(?:-$|\/dev\/(?:stdin$|fd\/)|\/proc\/self\/)/;
+const LOGIN_OPTIONS = {
   user: "--user",
   loginPasswordFile: "--login-password-file",
   cacert: "--cacert",
   cert: "--cert",
   key: "--key",
   keyPassphraseFile: "--key-passphrase-file",
-  sni: "--sni",
 } as const;
 
-/** The connection options as they were given, without the defaults. */
-function connectionOptions(flags: ConnectionFlags): string {
-  const named = Object.entries(OPTIONS).flatMap(([name, option]) => {
-    const value = flags[name as keyof typeof OPTIONS];
-    // Standard input cannot be read a second time.
-    return value === undefined || value === "-" ? [] : [`${option} ${shellWord(String(value))}`];
+/** Returns the finding with a command that reaches the nodes that it is meant for. */
+export function withWorkingCommand({ on, ...finding }: Finding, group: ExaminedGroup): Finding {
+  if (finding.command === null) return finding;
+  const line = group.folder === null ? finding.command : inFolder(finding, finding.command);
+  const [command = "", ...notes] = line.split("   # ");
+  const names = CLUSTER_WIDE.test(command) ? [] : (on ?? [finding.node]);
+  const nodes = group.members.filter(({ name }) => names.includes(name)).map(({ flags }) => flags);
+  const parts = command.split(" && ").flatMap((part) => {
+    if (REDIS_CLI.test(part)) {
+      return (nodes.length === 0 ? [group.flags] : nodes).map((flags) =>
+        part.replace(REDIS_CLI, () => redisCli(group.world, flags)),
+      );
+    }
+    if (ASKS_CLUSTER.test(part)) return [part, ...ferriteOptions(group)].join(" ");
+    // The operator fills in the host.
+    if (part.startsWith("ferrite doctor --host "))
+      return [part, ...loginOptions(group.flags, group.folder?.filledIn)].join(" ");
+    return part;
   });
-  return [
-    ...(flags.host === "127.0.0.1" ? [] : [`--host ${shellWord(flags.host)}`]),
-    ...named,
-    ...(flags.tls === true ? ["--tls"] : []),
-    ...(flags.insecure === true ? ["--insecure"] : []),
-  ].join(" ");
+  const isForHost =
+    line === finding.command &&
+    finding.node !== null &&
+    nodes.some((flags) => !isLoopbackAddress(formatHostPort(resolveFlags(flags)))) &&
+    ![REDIS_CLI, ASKS_CLUSTER, NEEDS_AUTHORITY].some((pattern) => pattern.test(command));
+  const note = [...(isForHost ? ["on the node's host"] : []), ...notes].join("; ");
+  return { ...finding, command: parts.join(" && ") + (note === "" ? "" : `   # ${note}`) };
 }
 
-/** `redis-cli` with the equivalent options. */
-function redisCli(flags: ConnectionFlags): string {
-  const { host, port, unixsocket, tls, cacert, cert, key } = resolveFlags(flags);
-  const where = unixsocket === undefined ? ["-h", host, "-p", String(port)] : ["-s", unixsocket];
-  const files = Object.entries({ cacert, cert, key }).flatMap(([name, file]) =>
-    file === undefined ? [] : [`--${name}`, file],
-  );
-  return ["redis-cli", ...where, ...(tls ? ["--tls"] : []), ...files].map(shellWord).join(" ");
+/** The folder has the CAs and every machine's certificates, and `install.sh` puts them on the machine. */
+function inFolder({ check, node }: Finding, line: string): string {
+  const install = "&& ferrite init   # then copy the node's folder to it and run install.sh";
+  if (node !== null && line.startsWith("ferrite certs renew ")) {
+    const authority = check === "certificate-peers" ? ` --out ${PEER_AUTHORITY}` : "";
+    return `ferrite certs renew ${shellWord(node)}${authority} ${install}`;
+  }
+  if (check === "certificate-address") return `${line.split("   # ")[0]} ${install}`;
+  return line.replace("--config FILE", "--config /etc/ferrite/ferrite.conf");
 }
 
-/** Inserts the options before the comment in a line like `ferrite member add node4   # then start node4`. */
-export function withConnectionOptions(line: string, flags: ConnectionFlags): string {
-  const way = connectionOptions(flags);
-  if (way === "") return line;
-  const [command = "", ...notes] = line.split("   #");
-  const parts = command
-    .split(" && ")
-    .map((part) => (ASKS_CLUSTER.test(part) ? `${part} ${way}` : part))
-    // Only `ferrite.*` commands get the address, because the `config` commands are meant for other nodes.
-    .map((part) => part.replace(/^redis-cli(?= ferrite\.)/, redisCli(flags)));
-  // A comment may end with a command, which needs the options too.
-  const reported = notes.map((note) =>
-    note.replace(/(?<=: )ferrite (?:status|member|user)\b.*$/, (last) => `${last} ${way}`),
-  );
-  return [parts.join(" && "), ...reported].join("   #");
+/** The connection options as they were given, without the defaults. */
+function ferriteOptions({ flags, folder }: ExaminedGroup): string[] {
+  const { host, port, unixsocket, sni } = flags;
+  const isUsualPort = (port ?? TLS_PORT_DEFAULT) === TLS_PORT_DEFAULT;
+  const machine = folder?.machines.find(({ address }) => address === host && isUsualPort);
+  const serverName = sni === undefined ? [] : ["--sni", sni];
+  if (machine !== undefined) {
+    const where = ["--host", machine.name, ...serverName].map(shellWord);
+    return [...where, ...loginOptions(flags, folder?.filledIn)];
+  }
+  const where = [
+    ...(host === "127.0.0.1" ? [] : ["--host", host]),
+    ...(port === undefined ? [] : ["--port", String(port)]),
+    ...(unixsocket === undefined ? [] : ["--unixsocket", unixsocket]),
+    ...serverName,
+  ];
+  return [...where.map(shellWord), ...loginOptions(flags)];
+}
+
+function loginOptions(flags: ConnectionFlags, filledIn: readonly string[] = []): string[] {
+  const named = Object.entries(LOGIN_OPTIONS).flatMap(([name, option]) => {
+    const value = flags[name as keyof typeof LOGIN_OPTIONS];
+    const isOmitted = value === undefined || READ_ONCE.test(value) || filledIn.includes(name);
+    return isOmitted ? [] : [option, shellWord(value)];
+  });
+  if (flags.insecure === true) return [...named, "--insecure"];
+  return flags.tls === true && flags.cacert === undefined ? [...named, "--tls"] : named;
+}
+
+/** `redis-cli` with the equivalent options. It gets the password from where this run got it, or asks for it. */
+function redisCli(world: World, flags: ConnectionFlags): string {
+  const { host, port, unixsocket, tls, insecure, loginPasswordFile, ...more } = resolveFlags(flags);
+  const { cacert, cert, key, sni, user } = more;
+  const words = [
+    "redis-cli",
+    ...(unixsocket === undefined ? ["-h", host, "-p", String(port)] : ["-s", unixsocket]),
+    ...(tls ? ["--tls"] : []),
+    ...(insecure === true ? ["--insecure"] : []),
+    ...Object.entries({ cacert, cert, key, sni, user }).flatMap(([name, value]) =>
+      value === undefined ? [] : [`--${name}`, value],
+    ),
+  ];
+  const command = words.map(shellWord).join(" ");
+  if (loginPasswordFile !== undefined) {
+    return READ_ONCE.test(loginPasswordFile)
+      ? `${command} --askpass`
+      : `REDISCLI_AUTH=$(cat ${shellWord(loginPasswordFile)}) ${command}`;
+  }
+  if ((world.environment["FERRITE_PASSWORD"] ?? "") !== "")
+    return `REDISCLI_AUTH=$FERRITE_PASSWORD ${command}`;
+  return wasPasswordTyped(world) ? `${command} --askpass` : command;
 }

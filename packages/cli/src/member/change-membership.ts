@@ -9,6 +9,7 @@ import {
 import { withSession } from "../connection/operator-login.ts";
 import { CliError } from "../errors.ts";
 import { findMembers, type Member } from "../status/members.ts";
+import { printable } from "../terminal/table.ts";
 import type { World } from "../world.ts";
 import {
   askChange,
@@ -16,6 +17,7 @@ import {
   type ChangeReport,
   type MemberReport,
 } from "./member-report.ts";
+import { NewcomerWatch, NO_CONTACT } from "./newcomer-watch.ts";
 import { describeChange, isOver, progressLine } from "./render-members.ts";
 
 export interface ChangeFlags extends ConnectionFlags {
@@ -32,6 +34,9 @@ const POLL_MS = 250;
 const SILENCE_MS_MAX = 15_000;
 /** A node that knows no leader or does not know the change for this long may be partitioned, so the next node is asked. */
 const BEHIND_MS_MAX = 5000;
+
+/** Stands for the change that added an existing member. Real changes count from 1. */
+const NO_CHANGE_ID = 0;
 
 const WAITING = `
 The command shows progress and waits until the change is complete. Interrupting the command does not stop the change:
@@ -61,7 +66,54 @@ export async function changeMembership(
 ): Promise<void> {
   const members = flags.wait ? await findMembers(world, flags) : [];
   const taken = await withSession(world, flags, (session) => askChange(session, words));
-  const over = flags.wait ? await follow({ world, flags, members }, taken) : taken;
+  await finishChange({ world, flags, members }, taken);
+}
+
+/**
+ * Adds a node, or continues an earlier attempt: it follows the change if that is in progress, and only checks replication if the
+ * node is a member with this role.
+ * @throws CliError as `changeMembership` does
+ */
+export async function addMember(
+  world: World,
+  flags: ChangeFlags & { readonly learner: boolean; readonly address?: string },
+  name: string,
+): Promise<void> {
+  const { learner, address } = flags;
+  const { change, members } = await withSession(world, flags, readMembership);
+  const member = members.find((each) => each.name === name);
+  const isUnderWay = change?.kind === "add" && change.name === name && !isOver(change);
+  const isSame = isUnderWay
+    ? change.learner === learner && (address === undefined || address === change.address)
+    : member?.role === (learner ? "learner" : "voter") &&
+      (address === undefined || address === member.peerAddress);
+  if (!isSame) {
+    const options = [
+      ...(address === undefined ? [] : ["ADDRESS", address]),
+      ...(learner ? ["LEARNER"] : []),
+    ];
+    return await changeMembership(world, flags, ["ADD", name, ...options]);
+  }
+  const earlier: ChangeReport = isUnderWay
+    ? change
+    : {
+        id: NO_CHANGE_ID,
+        kind: "add",
+        name,
+        newcomer: name,
+        targetId: member?.id ?? null,
+        replacedId: null,
+        learner,
+        phase: "done",
+        reason: null,
+      };
+  if (!isUnderWay && !flags.json) world.complain(printable(`${name} is already a member`));
+  await finishChange({ world, flags, members: await findMembers(world, flags) }, earlier);
+}
+
+async function finishChange(following: Following, taken: ChangeReport): Promise<void> {
+  const { world, flags } = following;
+  const over = flags.wait ? await follow(following, taken) : taken;
   if (flags.json) world.print(JSON.stringify(over, null, 2));
   else if (!isOver(over)) world.print(`${describeChange(over)}: accepted`);
   else if (over.phase === "done") world.print(`${describeChange(over)}: done`);
@@ -84,17 +136,27 @@ async function follow(following: Following, taken: ChangeReport): Promise<Change
   let target = 0;
   const endMs = Date.now() + flags.waitTimeout * 1000;
   let printed = "";
+  const show = (line: string): void => {
+    if (line !== printed && !flags.json) world.complain(line);
+    printed = line;
+  };
+  const watch = taken.newcomer === null ? null : new NewcomerWatch(world, members, taken.newcomer);
   let heardMs = Date.now();
   /** The number of consecutive failed polls. */
   let silent = 0;
   let upToDateMs = Date.now();
   let change = taken;
   while (!isOver(change)) {
-    if (Date.now() > endMs) {
+    const isHopeless = (await watch?.isHopeless()) ?? false;
+    if (isHopeless || Date.now() > endMs) {
+      const isAbsent = change.phase === "waiting" && change.reason === null;
+      const cause = watch?.problem ?? (isAbsent ? NO_CONTACT : null);
+      const state = cause === null ? printed : printable(`${change.newcomer}: ${cause}`);
       throw new CliError(
         "unreachable",
-        `${describeChange(change)} is not complete after ${flags.waitTimeout} s and continues: ` +
-          "`ferrite member list` shows its progress",
+        `${describeChange(change)} is not complete${isHopeless ? "" : ` after ${flags.waitTimeout} s`} and continues: ` +
+          "`ferrite member list` shows its progress, and `ferrite member cancel` cancels it" +
+          (state === "" ? "" : `\n${state}`),
       );
     }
     await pause(POLL_MS);
@@ -110,11 +172,10 @@ async function follow(following: Following, taken: ChangeReport): Promise<Change
         upToDateMs = heardMs;
       }
       if (!knowsIt) continue;
-      if (now.id > taken.id) return outcomeByMembers(change, report.members);
-      change = now;
-      const line = progressLine(report, change);
-      if (line !== printed && !flags.json && !isOver(change)) world.complain(line);
-      printed = line;
+      change = now.id > taken.id ? outcomeByMembers(change, report.members) : now;
+      const problem = watch?.problem ?? null;
+      const because = problem === null ? "" : printable(` (${problem})`);
+      if (!isOver(change)) show(progressLine(report, change) + because);
     } catch (error) {
       const isSilence = error instanceof CliError && error.code === "unreachable";
       silent += 1;
@@ -122,6 +183,13 @@ async function follow(following: Following, taken: ChangeReport): Promise<Change
       if (!isSilence || areAllSilent) throw error;
       target = (target + 1) % targets.length;
     }
+  }
+  // The leader makes a node a voter only once it has caught up, so a voter that was just added needs no further check.
+  const isNewVoter = change.kind === "add" && change.learner !== true && change.id !== NO_CHANGE_ID;
+  const wasVoter = members.some(({ id, isLearner }) => id === change.replacedId && !isLearner);
+  if (change.phase === "done" && !isNewVoter && !wasVoter) {
+    const what = describeChange(change);
+    await watch?.untilReplicating(endMs, (state) => show(printable(`${what}: ${state}`)));
   }
   return change;
 }

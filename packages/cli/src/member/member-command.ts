@@ -9,7 +9,7 @@ import { withSession } from "../connection/operator-login.ts";
 import type { World } from "../world.ts";
 import { CliError } from "../errors.ts";
 import { readStatus } from "../status/members.ts";
-import { changeMembership, withChange, type ChangeFlags } from "./change-membership.ts";
+import { addMember, changeMembership, withChange, type ChangeFlags } from "./change-membership.ts";
 import { readMembership } from "./member-report.ts";
 import { membershipLines } from "./render-members.ts";
 
@@ -17,6 +17,7 @@ const EXAMPLES = `
 Examples:
   $ ferrite member list
   $ ferrite member add node4                 then start node4 with the members as its peers
+  $ ferrite member add west1 west2 --learner run it again to complete an interrupted run
   $ ferrite member remove node1
   $ ferrite member shrink 3                  then scale the StatefulSet to 3
   $ ferrite member replace node2 --by node5
@@ -71,7 +72,7 @@ interface AddFlags extends ChangeFlags {
 function memberAdd(world: World): Command {
   return withChange(
     new Command("add")
-      .argument("<name>", "the node-name of the new node; its certificate must cover it")
+      .argument("<name...>", "the node-name of each new node; its certificate must cover it")
       .option("--address <host:port>", "accept the node only if it announces this peer address")
       .option(
         "--learner",
@@ -79,11 +80,14 @@ function memberAdd(world: World): Command {
         false,
       ),
   )
-    .description("add a node, and promote it to a voter once it has caught up")
-    .action(async (name: string, flags: AddFlags) => {
-      const address = flags.address === undefined ? [] : ["ADDRESS", flags.address];
-      const learner = flags.learner ? ["LEARNER"] : [];
-      await changeMembership(world, flags, ["ADD", name, ...address, ...learner]);
+    .description("add nodes one after another, and wait until each replicates")
+    .action(async (names: readonly string[], flags: AddFlags) => {
+      if (names.length > 1 && flags.address !== undefined)
+        throw new CliError("badArgument", "--address applies to one node, so give only one name");
+      for (const [at, name] of names.entries()) {
+        // The cluster accepts one change at a time.
+        await addMember(world, { ...flags, wait: flags.wait || at < names.length - 1 }, name);
+      }
     });
 }
 

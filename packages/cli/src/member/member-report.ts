@@ -30,6 +30,9 @@ export interface ChangeReport {
   readonly newcomer: string | null;
   readonly targetId: string | null;
   readonly replacedId: string | null;
+  readonly learner?: boolean;
+  /** The only peer address at which the newcomer is accepted, or null. */
+  readonly address?: string | null;
   readonly phase: string;
   readonly reason: string | null;
 }
@@ -48,12 +51,20 @@ export interface MembershipReport {
   /** The change in progress, or the latest one. */
   readonly change: ChangeReport | null;
   readonly alarms: readonly AlarmReport[];
+  /** By name, why a node that is running has no working link with the node that replied. */
+  readonly linkProblems: Readonly<Record<string, string | undefined>>;
 }
 
 /** @throws CliError */
 export async function readMembership(session: NodeSession): Promise<MembershipReport> {
   const reply = await session.askOne("FERRITE.MEMBER", "LIST");
   return understood(session, decodeMembership(reply));
+}
+
+/** Why the node has no working link, according to the first of these reports that knows. */
+export function linkProblemIn(reports: readonly MembershipReport[], name: string): string | null {
+  const report = reports.find(({ linkProblems }) => Object.hasOwn(linkProblems, name));
+  return report?.linkProblems[name] ?? null;
 }
 
 /** Requests a change. The session must not be used afterwards, because the change may remove its node. @throws CliError */
@@ -81,12 +92,16 @@ export function decodeMembership(value: RespValue): MembershipReport | null {
   const members = fields?.get("members");
   if (fields === null || !Array.isArray(members)) return null;
   const alarms = fields.get("alarms");
+  const problems: Fields = readFields(fields.get("link_problems") ?? null) ?? new Map();
   return {
     featureLevel: number(fields, "feature_level"),
     goalIndex: number(fields, "goal_index"),
     members: known(members as readonly RespValue[], decodeMember),
     change: decodeOne(fields.get("change") ?? null, decodeChange),
     alarms: Array.isArray(alarms) ? known(alarms as readonly RespValue[], decodeAlarm) : [],
+    linkProblems: Object.fromEntries(
+      [...problems.keys()].map((name) => [name, text(problems, name) ?? ""]),
+    ),
   };
 }
 
@@ -135,6 +150,8 @@ function decodeChange(fields: Fields): ChangeReport | null {
     newcomer: text(fields, "newcomer"),
     targetId: text(fields, "target_id"),
     replacedId: text(fields, "replaced_id"),
+    learner: truth(fields, "learner"),
+    address: text(fields, "address"),
     phase,
     reason: text(fields, "reason"),
   };

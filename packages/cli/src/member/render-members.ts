@@ -3,12 +3,15 @@ import type { Style } from "../world.ts";
 import { printable, renderTable, type Column } from "../terminal/table.ts";
 import type { ChangeReport, MemberReport, MembershipReport } from "./member-report.ts";
 
-/** The member table, followed by the change in progress and any alarms. */
+/** The member table, followed by the change in progress, broken links and alarms. */
 export function membershipLines(report: MembershipReport, style: Style): string[] {
   const lines = renderTable(columns(report, style), report.members, style);
   const { change } = report;
   if (change !== null && !isOver(change)) {
     lines.push("", `Change ${change.id}: ${progressLine(report, change)}`);
+  }
+  for (const [name, problem] of Object.entries(report.linkProblems)) {
+    lines.push(style.bad(printable(`No link: ${name}: ${problem}`)));
   }
   for (const { kind, nodeId, text } of report.alarms) {
     const name = report.members.find(({ id }) => id === nodeId)?.name ?? nodeId ?? "cluster";

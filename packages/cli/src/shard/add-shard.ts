@@ -1,10 +1,13 @@
 /** `ferrite shard add`: invites a group, says how to start it, and waits until it has joined. */
+import { isLoopbackAddress } from "@ferrite/node/config";
 import type { NodeSession } from "../connection/node-session.ts";
 import { withSession } from "../connection/operator-login.ts";
 import { openShardSession, shardsOf } from "../connection/shard-discovery.ts";
 import { readShardList, type ShardList } from "../connection/shard-list.ts";
 import { CliError } from "../errors.ts";
-import { readStatus } from "../status/members.ts";
+import { linkProblemIn } from "../member/member-report.ts";
+import { surveyMembers } from "../member/newcomer-watch.ts";
+import { findMembers, readStatus } from "../status/members.ts";
 import { printable } from "../terminal/table.ts";
 import { withTypedCommands } from "../terminal/typed-command.ts";
 import type { World } from "../world.ts";
@@ -61,16 +64,51 @@ export async function addShard(
     const isGone = ({ shards }: ShardList): boolean => !shards.some((each) => each.id === id);
     if (!hasJoined(list)) world.complain(`waiting for shard ${id} to join`);
     const isOver = (seen: ShardList): boolean => hasJoined(seen) || isGone(seen);
-    list = await watchMap(world, flags, { ...accepted, what: `adding shard ${id}`, isOver });
+    list = await watchMap(world, flags, { ...accepted, what: `adding shard ${id}`, isOver }).catch(
+      (error: unknown) => explainAbsence(world, flags, names, error),
+    );
     if (isGone(list)) throw new CliError("refused", `shard ${id} was removed before it joined`);
   }
   const shard = list.shards.find((each) => each.id === id);
+  if (hasJoined(list)) refuseLoopback(list, id);
   if (flags.json)
     return world.print(JSON.stringify({ ...shard, joined: hasJoined(list) }, null, 2));
   if (!hasJoined(list)) return;
   const isEmpty = shard?.slots.length === 0 && list.moves.length === 0;
   const next = isEmpty ? "; `ferrite shard rebalance` gives it slots" : "";
   world.print(withTypedCommands(world, `shard ${id} has joined${next}`));
+}
+
+/** Adds to a timeout why the invited nodes have not joined. @throws CliError */
+async function explainAbsence(
+  world: World,
+  flags: WaitFlags,
+  names: readonly string[],
+  error: unknown,
+): Promise<never> {
+  if (!(error instanceof CliError) || !error.message.includes("is not complete")) throw error;
+  const reports = await surveyMembers(world, await findMembers(world, flags));
+  const refused = names.flatMap((name) => {
+    const problem = linkProblemIn(reports, name);
+    return problem === null ? [] : [printable(`${name}: ${problem}`)];
+  });
+  const absent =
+    "the nodes have not formed their group or cannot reach the first shard; their logs and " +
+    "/readyz give the reason";
+  const lines = [error.message, ...(refused.length > 0 ? refused : [absent])];
+  throw new CliError(error.code, lines.join("\n"), { cause: error });
+}
+
+/** A shard joins over its own connection, but slots move only if the other shards can dial it. @throws CliError */
+function refuseLoopback({ shards }: ShardList, id: number): void {
+  const membersOf = (shard: number) => shards.find((each) => each.id === shard)?.members ?? [];
+  const local = membersOf(id).find(({ peerAddress }) => isLoopbackAddress(peerAddress));
+  if (local === undefined || membersOf(0).some(({ peerAddress }) => isLoopbackAddress(peerAddress)))
+    return;
+  const text =
+    `shard ${id} has joined, but ${local.name} announces the loopback address ${local.peerAddress}, ` +
+    "which other machines cannot reach; set node-address on it and restart it";
+  throw new CliError("refused", printable(text));
 }
 
 /** Whether these nodes already run as that shard. If not, a new invitation lets a restored group replace it. */

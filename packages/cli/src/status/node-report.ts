@@ -15,6 +15,8 @@ export interface MemberReport {
   readonly matchIndex: number | null;
   /** The member has announced its shutdown. */
   readonly hasLeft: boolean;
+  /** Its gossip messages arrive. */
+  readonly isGossiping?: boolean;
   /** The names of the members to which it does not respond. */
   readonly suspectedBy: readonly string[];
   /** The reporting node's failure detector state for the member, or null if it reports none. */
@@ -131,6 +133,7 @@ function decodeMember(value: RespValue): MemberReport | null {
     connected: truth(fields, "connected"),
     matchIndex: number(fields, "match_index"),
     hasLeft: text(fields, "gossip") === "left",
+    isGossiping: text(fields, "gossip") === "alive",
     suspectedBy: texts(fields, "suspected_by"),
     health: text(fields, "health"),
     region: text(fields, "region"),

@@ -158,17 +158,18 @@ function balanceChecks(shards: readonly ListedShard[], reports: ShardReports): C
     ];
   }
   const used = shards.flatMap(({ id }) => {
-    const bytes = leaderOf(reports.get(id))?.dataBytes ?? null;
-    return bytes === null ? [] : [{ id, bytes }];
+    const { dataBytes: bytes = null, nodeName = "" } = leaderOf(reports.get(id)) ?? {};
+    return bytes === null ? [] : [{ id, bytes, nodeName }];
   });
   const mean = used.reduce((sum, { bytes }) => sum + bytes, 0) / used.length;
   return used
     .filter(({ bytes }) => bytes > mean * UNEVEN_RATIO && bytes - mean > UNEVEN_BYTES_MIN)
-    .map(({ id, bytes }) => ({
+    .map(({ id, bytes, nodeName }) => ({
       check: "balance",
       state: "warning",
       symptom: `shard ${id} holds ${bytesText(bytes)} of data, and the mean is ${bytesText(mean)}`,
       cause: "a few keys are very large, or many keys share one hash tag",
       command: `redis-cli --memkeys   # on a node of shard ${id}`,
+      on: [nodeName],
     }));
 }

@@ -16,6 +16,7 @@ interface Said {
   /** Members that it has no connection to. */
   readonly cut?: readonly string[];
   readonly suspected?: readonly string[];
+  readonly linkProblems?: Readonly<Record<string, string>>;
   readonly version?: string;
   readonly clusterId?: string;
 }
@@ -52,6 +53,7 @@ function up(name: string, said: Said = {}): ExaminedMember {
       featureLevel: 1,
     })),
     alarms: [],
+    linkProblems: said.linkProblems ?? {},
   } as unknown as ExaminedNode["membership"];
   const clock = { offsetMs: said.offsetMs ?? 0, uncertaintyMs: 2 };
   const settings = new Map(Object.entries(said.settings ?? { maxmemory: said.maxmemory ?? "0" }));
@@ -93,6 +95,19 @@ it("does not count a node as lost that only we can not reach", () => {
   const suspected = ["n3"];
   const hanging = [up("n1", { suspected }), up("n2", { suspected }), member("n3", "no answer")];
   expect(wrong(hanging)).toEqual(["error answer", "warning quorum"]);
+});
+
+it("does not advise starting a node that connects to the others", () => {
+  const cause = "it connects from 10.0.0.3, but n2 cannot connect to it";
+  const results = clusterChecks([
+    up("n1", { cut: ["n3"] }),
+    up("n2", { cut: ["n3"], linkProblems: { n3: cause } }),
+    member("n3", "connection refused"),
+  ]);
+  expect(results[0]).toMatchObject({ state: "error", check: "links", cause });
+  expect(new Set(results.flatMap(({ command }) => command ?? []))).toEqual(
+    new Set(["nc -vz 10.0.0.3 16379   # on another node"]),
+  );
 });
 
 it("does not count a node of another cluster that answers at a member's address", () => {

@@ -6,7 +6,6 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { ensureDevelopmentCertificates } from "../../src/certs/index.ts";
-import { withConnectionOptions } from "../../src/doctor/suggested-commands.ts";
 import { run } from "../../src/program.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 import { OneNode, type Answer } from "../user/one-node.ts";
@@ -96,36 +95,14 @@ it("--security has the whole checklist; --strict makes its warnings count", asyn
   const answer = await node.run(words);
   expect(answer.code).toBe(0);
   expect(answer.printed.join("\n")).toMatch(
-    /warning users-default .*without a password\n {2}why: .*\n {2}run: {2}ferrite user set default off/,
+    /warning users-default .*without a password\n {2}why: .*\n {2}run: {2}ferrite user set admin on/,
   );
   // Without it the line would be meant for the cluster of this folder, or port 6379.
   expect(answer.printed.join("\n")).toContain(
-    `run:  ferrite user set default off --port ${node.port}   # once`,
+    `ferrite user passwd admin --generate --port ${node.port} && ferrite user set default off --port ${node.port}\n`,
   );
   expect(answer.printed.join("\n")).toContain("manual firewall");
   expect((await node.run([...words, "--strict"])).code).toBe(1);
-});
-
-it("has lines to type that go to the cluster that was examined", () => {
-  const flags = { host: "10.0.0.1", port: 7000, timeout: 1, json: false };
-  const typed = (line: string): string => withConnectionOptions(line, flags);
-  expect(typed("ferrite member add node4   # then start node4")).toBe(
-    "ferrite member add node4 --host 10.0.0.1 --port 7000   # then start node4",
-  );
-  expect(typed("ferrite user set a '&*' && ferrite user passwd a")).toBe(
-    "ferrite user set a '&*' --host 10.0.0.1 --port 7000 && ferrite user passwd a --host 10.0.0.1 --port 7000",
-  );
-  expect(typed("redis-cli ferrite.state check")).toBe(
-    "redis-cli -h 10.0.0.1 -p 7000 ferrite.state check",
-  );
-  expect(typed("ferrite status   # before: ferrite user passwd admin --generate")).toBe(
-    "ferrite status --host 10.0.0.1 --port 7000   " +
-      "# before: ferrite user passwd admin --generate --host 10.0.0.1 --port 7000",
-  );
-  const elsewhere = ["ferrite certs crl", "ferrite start --port 1", "redis-cli config set a 1"];
-  expect(elsewhere.map(typed)).toEqual(elsewhere);
-  const own = { host: "127.0.0.1", timeout: 1, json: false };
-  expect(withConnectionOptions("ferrite status", own)).toBe("ferrite status");
 });
 
 it("--config names settings that are wrong, with their line, and a file that is not there", async () => {

@@ -194,6 +194,39 @@ it("waits for all removals but the last when it is told not to wait", async () =
   expect(await shrink("--no-wait")).toBe("remove ferrite-10: done\nremove ferrite-3: accepted");
 });
 
+/** A leader with 90 log entries whose learners have these numbers of entries. Adding one is done at once, as in a real cluster. */
+async function leaderOf(learners: Map<string, number>, ...words: string[]): Promise<string> {
+  const add = (name: string) => (): Reply => {
+    learners.set(name, name === "slow" ? 40 : 90);
+    return ["id", 1, "kind", "add", "name", name, "newcomer", name, "learner", 1, "phase", "done"];
+  };
+  const node: Server = await fakeNode({
+    west2: add("west2"),
+    slow: add("slow"),
+    STATUS: () => statusOf([node]),
+    LIST: () => {
+      const members = [...learners].map(([name, has]) =>
+        Object.entries({ id: name, name, role: "learner", connected: 1, match_index: has }).flat(),
+      );
+      return ["goal_index", 90, "members", members];
+    },
+  });
+  const world = new FakeWorld();
+  const options = ["--learner", "--wait-timeout", "1", "--port", String(portOf(node))];
+  const code = await run(["member", "add", ...words, ...options], world);
+  return `${code} ${world.output} | ${world.errors.split("\n").at(-1)}`;
+}
+
+it("adds the learners that are missing, and stops at one that stays behind", async () => {
+  const learners = new Map([["west1", 90]]);
+  expect(await leaderOf(learners, "west1", "west2", "slow", "west4")).toBe(
+    "1 add west1: done\nadd west2: done | ferrite: slow is a member, but is not known to " +
+      "replicate: it is behind, with 40 of 90 log entries",
+  );
+  expect([...learners.keys()]).toEqual(["west1", "west2", "slow"]);
+  expect(await leaderOf(learners, "a", "b", "--address", "h:1")).toContain("applies to one node");
+});
+
 it("does not take an answer that it can not read for a change", async () => {
   const node = await fakeNode({ REMOVE: () => "OK" });
   const world = new FakeWorld();

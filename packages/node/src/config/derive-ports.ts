@@ -63,6 +63,11 @@ export function isLoopback(address: string): boolean {
   return address === "::1" || address === "localhost" || address.startsWith("127.");
 }
 
+/** Like `isLoopback`, for `host:port`. */
+export function isLoopbackAddress(address: string): boolean {
+  return isLoopback(parseHostPort(address)?.host ?? "");
+}
+
 /** If the node would have no client listener at all, it picks a free port. */
 function plainPort(values: SettingValues, tlsPort: number | null): number | null {
   const hasOtherWay = tlsPort !== null || values.unixSocket !== null;

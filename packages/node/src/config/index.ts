@@ -3,6 +3,7 @@
  * can print its help without loading the server.
  */
 export { ConfigError, type ConfigProblem } from "./config-error.ts";
+export { isLoopbackAddress } from "./derive-ports.ts";
 export { closestName } from "./did-you-mean.ts";
 export { plainVariable } from "./environment.ts";
 export { quoteWord } from "./words.ts";

@@ -272,6 +272,11 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
     this.#probeKeyListener = listener;
   }
 
+  /** Why a running node has no working link with this one, or null. */
+  linkProblemOf(name: string): string | null {
+    return this.#links.problemOf(name);
+  }
+
   /** Refusals by reason, since the start. */
   get refusals(): Readonly<Record<PeerRefusalReason, number>> {
     return this.#links.refusals.counts;

@@ -1,13 +1,16 @@
 /** Checks the certificates that a running node uses, or those in the files of a stopped node. */
+import type { X509Certificate } from "node:crypto";
+import { isIP } from "node:net";
 import { endsSoon, NOTICE_DAYS, type Validity } from "../../platform/tls/expiry-notice.ts";
 import { inspectCredentials } from "../../platform/tls/inspect.ts";
 import type { CredentialHealth, CredentialUse } from "../../platform/tls/live-credentials.ts";
 import type { TlsFiles } from "../../platform/tls/source.ts";
 import { certificateDaysLeft } from "../../engine/commands/certificate-days.ts";
 import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
+import { parseHostPort } from "../../config/host-port.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { clientTlsFiles, peerTlsFiles } from "../../config/tls-files.ts";
-import { shellWord, type CheckedNode } from "./checked-node.ts";
+import { isThisMachine, shellWord, type CheckedNode } from "./checked-node.ts";
 import { error, good, warning } from "./results.ts";
 
 export async function certificateChecks(
@@ -15,7 +18,12 @@ export async function certificateChecks(
   nowMs: number,
 ): Promise<readonly CheckResult[]> {
   const { config, live } = node;
-  if (live !== null) return live.certificates.flatMap((health) => healthChecks(health, live.nowMs));
+  if (live !== null) {
+    return [
+      ...live.certificates.flatMap((health) => healthChecks(health, live.nowMs)),
+      ...addressChecks(config, live.clientCertificate),
+    ];
+  }
   const uses: readonly (readonly [CredentialUse, TlsFiles | null])[] = [
     ["clients", clientTlsFiles(config)],
     ["peers", peerTlsFiles(config)],
@@ -25,6 +33,39 @@ export async function certificateChecks(
     if (files !== null) results.push(...(await fileChecks(use, files, { config, nowMs })));
   }
   return results;
+}
+
+/** Cluster and Sentinel clients connect to the address that a node announces, and verify its certificate against that. */
+function addressChecks(config: NodeConfig, certificate: X509Certificate | null): CheckResult[] {
+  const host = parseHostPort(config.clientAnnounce)?.host;
+  const hasTls = (config.tlsPort ?? config.sentinelTlsPort) !== null;
+  if (certificate === null || host === undefined || !hasTls) return [];
+  const covering =
+    isIP(host) === 0
+      ? certificate.checkHost(host, { subject: "never" })
+      : certificate.checkIP(host);
+  return [
+    covering === undefined
+      ? uncoveredAddress(config.nodeName, host, certificate.subjectAltName)
+      : good("certificate-address", "the certificate covers the address that clients are sent to"),
+  ];
+}
+
+/** `alternativeNames` is the certificate's list in OpenSSL's text form. The suggested command keeps those names. */
+export function uncoveredAddress(name: string, host: string, alternativeNames = ""): CheckResult {
+  const kept = alternativeNames.split(", ").flatMap((entry) => {
+    const [, kind, value] = /^(DNS|IP Address|URI):([^"]+)$/.exec(entry) ?? [];
+    if (kind === undefined || value === name || isThisMachine(value)) return [];
+    return [kind === "URI" ? "--uri" : "--host", value];
+  });
+  const words = [name, "--host", host, ...kept].map(shellWord).join(" ");
+  return warning("certificate-address", {
+    symptom: `the certificate of ${name} does not cover ${host}, which it announces to clients`,
+    cause:
+      "a client that verifies addresses cannot connect to this node, which may show only after " +
+      "a failover or the promotion of a standby",
+    command: `ferrite certs node ${words} --force   # in the folder of the CA; then install the files on ${name}`,
+  });
 }
 
 function nameOf(use: CredentialUse): string {
@@ -70,7 +111,10 @@ function healthChecks(health: CredentialHealth, nowMs: number): readonly CheckRe
     const subject = `a CA for ${use}`;
     // A start of 0 makes the CA count as long-lived, so it gets the full notice period.
     const validity = { validFromMs: 0, validUntilMs: authorityUntilMs };
-    results.push(ageCheck(check, { subject, certFile, ...validity, nowMs }));
+    const command =
+      `ferrite certs init --out new-${use}-ca   # then rotate the CA, as ` +
+      "docs/operating/certificates.md describes";
+    results.push({ ...ageCheck(check, { subject, certFile, ...validity, nowMs }), command });
   }
   return results;
 }
@@ -113,7 +157,8 @@ async function fileChecks(
     nowMs,
   });
   const asPeer = use === "peers" ? ` --as peer --node-name ${shellWord(config.nodeName)}` : "";
-  const command = `ferrite certs check --cert ${shellWord(certFile)} --key ${shellWord(keyFile)}${asPeer}`;
+  const ca = files.caFile === null ? "" : ` --ca ${shellWord(files.caFile)}`;
+  const command = `ferrite certs check --cert ${shellWord(certFile)} --key ${shellWord(keyFile)}${ca}${asPeer}`;
   const results = found.problems.map(({ text }) =>
     error(check, { symptom: text, cause: "the node cannot start with these files", command }),
   );
@@ -126,6 +171,7 @@ async function fileChecks(
   for (const text of found.warnings) {
     results.push(warning(check, { symptom: text, cause: `this affects ${use}`, command }));
   }
+  if (use === "clients") results.push(...addressChecks(config, found.leaf));
   const [own] = found.chain;
   if (own !== undefined) {
     results.push(ageCheck(check, { ...own, certFile, nowMs }));

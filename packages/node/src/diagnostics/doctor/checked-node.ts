@@ -1,11 +1,11 @@
 /** The input of the checks: a node's configuration and, if it is running, its state. */
+import type { X509Certificate } from "node:crypto";
 import type { UserTable } from "@ferrite/acl";
 import type { CredentialHealth } from "../../platform/tls/live-credentials.ts";
 import type { AtRestView } from "../../engine/commands/views/at-rest-view.ts";
 import type { AuditView } from "../../engine/commands/views/audit-log-view.ts";
 import type { DiskFacts } from "../../engine/commands/views/disk-facts.ts";
 import type { TieringFacts } from "../../engine/commands/views/tiering-facts.ts";
-import { parseHostPort } from "../../config/host-port.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { SETTINGS, type SettingField } from "../../config/schema.ts";
 import { originOfAddress } from "../../security/authentication/client-origin.ts";
@@ -22,6 +22,8 @@ export interface LiveNode {
   readonly audit: AuditView;
   readonly disk: DiskFacts;
   readonly certificates: readonly CredentialHealth[];
+  /** The certificate that the node presents to clients. */
+  readonly clientCertificate: X509Certificate | null;
   /** Bytes of keys and values. */
   readonly usedBytes: number;
   /** Whether `maxmemory-policy` allows any key to be evicted. */
@@ -44,24 +46,20 @@ export interface LiveNode {
   readonly nowMs: number;
 }
 
-/** The shell command that sets a value: CONFIG SET if possible, otherwise a flag or a line for the file. */
+/**
+ * The shell command that sets a value: CONFIG SET if possible, otherwise a flag or a line for the file. Only `ferrite doctor` knows
+ * how the operator reaches a node, so it adds the connection options to every `redis-cli` and `ferrite` command.
+ */
 export function toSet(node: CheckedNode, field: SettingField, value: string): string {
   const { name, live } = SETTINGS[field];
   const { origin } = node.config;
   if (node.live !== null && live === true) {
-    return `${redisCli(node.config)} config set ${name} ${shellWord(value)}`;
+    return `redis-cli config set ${name} ${shellWord(value)}`;
   }
   const file = origin?.file ?? null;
   return file === null
-    ? `ferrite start --${name} ${shellWord(value)}`
+    ? `ferrite start --${name} ${shellWord(value)}   # with the node's other options`
     : `echo ${shellWord(`${name} ${value}`)} >> ${shellWord(file)}   # then restart the node`;
-}
-
-/** Omits password and TLS options, which the user must add. */
-export function redisCli({ clientAnnounce, port }: NodeConfig): string {
-  const address = parseHostPort(clientAnnounce);
-  const host = address === null || address.host === "127.0.0.1" ? "" : ` -h ${address.host}`;
-  return `redis-cli${host} -p ${port ?? address?.port ?? 6379}`;
 }
 
 /** Quotes a word for the shell if necessary. */

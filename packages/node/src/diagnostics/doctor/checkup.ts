@@ -56,12 +56,18 @@ function tooLate(name: string): Promise<readonly CheckResult[]> {
 
 /** Implements FERRITE.DOCTOR. */
 export class NodeCheckup implements CheckupView {
+  readonly linkProblemOf: CheckupView["linkProblemOf"];
   readonly #config: () => NodeConfig;
   readonly #live: () => LiveNode;
   /** Concurrent requests for one scope share a run, so they add no load to the disk. */
   readonly #underWay = new Map<CheckupScope, Promise<readonly CheckResult[]>>();
 
-  constructor(config: () => NodeConfig, live: () => LiveNode) {
+  constructor(
+    config: () => NodeConfig,
+    live: () => LiveNode,
+    linkProblemOf: CheckupView["linkProblemOf"],
+  ) {
+    this.linkProblemOf = linkProblemOf;
     this.#config = config;
     this.#live = live;
   }

@@ -4,7 +4,7 @@ import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
 import { memoryLimit, type MemoryLimit } from "../../platform/os/memory-limit.ts";
 import { OPEN_FILES_RESERVED, openFilesCount, openFilesMax } from "../../platform/os/open-files.ts";
 import { CLOCK_OFFSET_MS_MAX } from "../../cluster/replica/majority-clock.ts";
-import { redisCli, toSet, type CheckedNode } from "./checked-node.ts";
+import { toSet, type CheckedNode } from "./checked-node.ts";
 import { error, good, sizeText, timeText, unknown, warning } from "./results.ts";
 
 const MEBIBYTE = 1024 * 1024;
@@ -124,7 +124,7 @@ function clockCheck({ live, config }: CheckedNode): CheckResult {
         "lease-reads depend on the clock"
       : "the clock is not synchronized, or the machine was cloned or paused; key expiry " +
         "depends on the clock",
-    command: `timedatectl set-ntp true && timedatectl; ${redisCli(config)} time`,
+    command: "timedatectl set-ntp true && timedatectl",
   });
 }
 

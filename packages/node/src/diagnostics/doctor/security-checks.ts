@@ -1,5 +1,7 @@
 /** Checks a node against the production security checklist, and lists the items that need manual review. */
+import { isIP } from "node:net";
 import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
+import { parseHostPort } from "../../config/host-port.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { peerTlsFiles } from "../../config/tls-files.ts";
 import { isThisMachine, toSet, type CheckedNode } from "./checked-node.ts";
@@ -51,7 +53,7 @@ const MANUAL: readonly CheckResult[] = [
   manual(
     "drills",
     "certificate rotation and user deletion have been rehearsed under load",
-    "ferrite drill rotate-certs",
+    "ferrite drill rotate-certs   # in the folder of a running `ferrite dev`",
   ),
   manual(
     "alarms",
@@ -101,7 +103,7 @@ function clientCertificateCheck(node: CheckedNode): CheckResult | null {
     cause: "a password alone is enough to connect from anywhere",
     command: isAsked
       ? toSet(node, "tlsAuthClients", "yes")
-      : toSet(node, "tlsCaCertFile", "ca.crt"),
+      : toSet(node, "tlsCaCertFile", "CA_FILE"),
   });
 }
 
@@ -127,10 +129,11 @@ function peerInterfaceCheck(node: CheckedNode): CheckResult | null {
   const check = "peer-interface";
   if (peerBind !== "0.0.0.0" && peerBind !== "::")
     return good(check, "the peer port listens on one interface");
+  const host = parseHostPort(node.config.peerAnnounce)?.host ?? "";
   return warning(check, {
     symptom: `the peer port listens on every interface (${peerBind})`,
     cause: "unauthenticated clients cannot get in, but they can consume CPU time",
-    command: toSet(node, "peerBind", "ADDRESS"),
+    command: toSet(node, "peerBind", isIP(host) === 0 ? "ADDRESS" : host),
   });
 }
 
@@ -153,7 +156,7 @@ function tokenCheck(node: CheckedNode): CheckResult | null {
     symptom: "cluster-token is not set",
     cause:
       "a node of another cluster with the same CA cannot be distinguished until both clusters " +
-      "have data",
+      "have data; all nodes must get the same token at the same time",
     command: toSet(node, "clusterToken", "NAME"),
   });
 }
@@ -205,7 +208,7 @@ function revocationCheck(node: CheckedNode): CheckResult | null {
   return warning(check, {
     symptom: "there is no revocation list",
     cause: "if a key is compromised, only replacing the CA would lock it out",
-    command: `ferrite certs crl   # then ${toSet(node, "peerTlsCrlFile", "ca.crl")}`,
+    command: "ferrite certs crl   # then copy the list to every node and set peer-tls-crl-file",
   });
 }
 

@@ -1,6 +1,6 @@
 /** Checks a node's services: encryption keys, audit sinks, the semantic cache, Sentinel, read consistency and leases. */
 import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
-import { redisCli, toSet, type CheckedNode } from "./checked-node.ts";
+import { toSet, type CheckedNode } from "./checked-node.ts";
 import { error, good, manual, unknown, warning } from "./results.ts";
 
 export function serviceChecks(node: CheckedNode): readonly CheckResult[] {
@@ -22,7 +22,7 @@ function consistencyChecks({ config, live }: CheckedNode): readonly CheckResult[
       "read-consistency",
       "the cluster's default read consistency is session, so a read can miss another " +
         "connection's acknowledged write; this command makes all reads linearizable",
-      `${redisCli(config)} config set default-read-consistency lease`,
+      "redis-cli config set default-read-consistency lease",
     ),
   ];
 }
@@ -47,15 +47,13 @@ function sentinelChecks(node: CheckedNode): readonly CheckResult[] {
       symptom: "a Redis Sentinel monitors this node, and its clients will not fail over",
       cause:
         "Redis Sentinel cannot promote a Ferrite node; stop it and point its clients at the sentinel-port of each node",
-      command: hasPort
-        ? `${redisCli(node.config)} client list type pubsub`
-        : toSet(node, "sentinelPort", "26379"),
+      command: hasPort ? "redis-cli client list type pubsub" : toSet(node, "sentinelPort", "26379"),
     }),
   ];
 }
 
 /** Reports only failures, because most nodes do not use the semantic cache. */
-function answerChecks({ config, live }: CheckedNode): readonly CheckResult[] {
+function answerChecks({ live }: CheckedNode): readonly CheckResult[] {
   const refusal = live?.answersRefusal ?? null;
   if (refusal === null) return [];
   return [
@@ -64,7 +62,7 @@ function answerChecks({ config, live }: CheckedNode): readonly CheckResult[] {
       cause:
         "the usual cause is too little memory for the vector index, which needs about a quarter " +
         "as much as the entries",
-      command: `${redisCli(config)} info memory`,
+      command: "redis-cli info memory",
     }),
   ];
 }
@@ -81,7 +79,7 @@ function keyChecks({ config, live }: CheckedNode): readonly CheckResult[] {
     error(check, {
       symptom: `the key-encryption key cannot be used: ${problem}`,
       cause: "the node keeps running with the keys it has loaded, but could not restart",
-      command: `${redisCli(config)} ferrite.atrest status`,
+      command: "redis-cli ferrite.atrest status",
     }),
   ];
 }
@@ -93,7 +91,7 @@ function auditSinkChecks({ config, live }: CheckedNode): readonly CheckResult[] 
   if (status === undefined)
     return [unknown(check, "the audit log can only be checked on a running node")];
   const failing = status.sinks.filter(({ failure }) => failure !== null);
-  const command = `${redisCli(config)} ferrite.audit status`;
+  const command = "redis-cli ferrite.audit status";
   const results = failing.map(({ name, failure, queuedRecords }) =>
     error(check, {
       symptom: `audit records do not reach ${name}: ${failure ?? ""}`,

@@ -1,8 +1,8 @@
 /** Checks the ACL users for missing passwords and excessive permissions. */
-import type { User } from "@ferrite/acl";
+import type { User, UserTable } from "@ferrite/acl";
 import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
 import { hasFullPermissions } from "../../security/authorization/full-permissions.ts";
-import { redisCli, shellWord, type CheckedNode } from "./checked-node.ts";
+import { shellWord, type CheckedNode } from "./checked-node.ts";
 import { error, good, manual, unknown, warning } from "./results.ts";
 
 /** Longer lists of names are truncated. */
@@ -17,10 +17,10 @@ export function userChecks(node: CheckedNode, isOpen: boolean): readonly CheckRe
   }
   const users = live.users.all().filter((user) => user.isEnabled);
   return [
-    defaultUserCheck(node, users, isOpen),
-    administratorsCheck(users),
+    defaultUserCheck(node, users, isOpen, newAdministrator(live.users, "admin")),
+    administratorsCheck(users, newAdministrator(live.users, "rescue")),
     ...openUsersCheck(users),
-    wideUsersCheck(node, users),
+    wideUsersCheck(users),
   ];
 }
 
@@ -28,6 +28,7 @@ function defaultUserCheck(
   { config }: CheckedNode,
   users: readonly User[],
   isOpen: boolean,
+  creation: string,
 ): CheckResult {
   const check = "users-default";
   const user = users.find(({ name }) => name === "default");
@@ -36,8 +37,8 @@ function defaultUserCheck(
   const found = {
     symptom: "any local client is the default user, without a password",
     cause: "any local program or proxy has all of that user's permissions",
-    command:
-      "ferrite user set default off   # once an administrator has a password: ferrite user passwd admin --generate",
+    // Disabling the only administrator would lock the operator out.
+    command: `${users.some(isAdministrator) ? "" : `${creation} && `}ferrite user set default off`,
   };
   if (!isOpen || config.protectedMode) return warning(check, found);
   const cause = "protected-mode is off, and the port is open to other machines";
@@ -48,7 +49,7 @@ function defaultUserCheck(
   });
 }
 
-function administratorsCheck(users: readonly User[]): CheckResult {
+function administratorsCheck(users: readonly User[], creation: string): CheckResult {
   const check = "users-administrators";
   const administrators = users.filter(isAdministrator);
   if (administrators.length >= 2) {
@@ -61,9 +62,15 @@ function administratorsCheck(users: readonly User[]): CheckResult {
         ? "no user with a password has full permissions"
         : `only ${nameOf(one)} has full permissions`,
     cause: "you are locked out if the passwords of all users who can manage users are lost",
-    command:
-      "ferrite user set rescue on '~*' '&*' +@all && ferrite user passwd rescue --generate   # keep it in a safe place",
+    command: `${creation}   # keep the password in a safe place`,
   });
+}
+
+/** The commands that create an administrator. They use a free name, so that they change no existing user. */
+function newAdministrator(users: UserTable, wanted: string): string {
+  let name = wanted;
+  for (let number = 2; users.get(name) !== undefined; number++) name = `${wanted}${number}`;
+  return `ferrite user set ${name} on '~*' '&*' +@all && ferrite user passwd ${name} --generate`;
 }
 
 function isAdministrator(user: User): boolean {
@@ -82,14 +89,14 @@ function openUsersCheck(users: readonly User[]): readonly CheckResult[] {
   ];
 }
 
-function wideUsersCheck({ config }: CheckedNode, users: readonly User[]): CheckResult {
+function wideUsersCheck(users: readonly User[]): CheckResult {
   const check = "users-applications";
   const others = users.filter(({ name }) => name !== "default");
   const wide = others.filter((user) => user.selectors().some(isWide));
   if (wide.length === 0)
     return good(check, `${others.length} users, each restricted to specific keys`);
   const text = `${namesOf(wide)} can access every key, which suits administrators but not applications`;
-  return manual(check, text, `${redisCli(config)} acl list`);
+  return manual(check, text, "ferrite user list");
 }
 
 /** Includes read-only and write-only access to all keys. */

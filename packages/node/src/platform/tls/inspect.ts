@@ -47,6 +47,8 @@ export interface CredentialInspection {
   /** Empty if a node would accept the files. */
   readonly problems: readonly CertificateProblem[];
   readonly warnings: readonly string[];
+  /** Null if the file is unreadable. */
+  readonly leaf: X509Certificate | null;
   /** The leaf, then the other certificates of its file. Empty if the file is unreadable. */
   readonly chain: readonly InspectedCertificate[];
   readonly authorities: readonly InspectedCertificate[];
@@ -89,6 +91,7 @@ export async function inspectCredentials(
     return {
       problems: found.problems,
       warnings: found.warnings(nowMs),
+      leaf: found.own?.chain[0] ?? null,
       chain: (found.own?.chain ?? []).map(inspected),
       authorities: found.anchors.authorities.map(inspected),
       verdicts: verdictsOf(found, nowMs),
@@ -101,7 +104,7 @@ export async function inspectCredentials(
   } catch (error) {
     if (!(error instanceof CertificateError)) throw error;
     const nothing = { warnings: [], chain: [], authorities: [], verdicts: null, lists: [] };
-    return { problems: error.problems, ...nothing };
+    return { problems: error.problems, leaf: null, ...nothing };
   }
 }
 

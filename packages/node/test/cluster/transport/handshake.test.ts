@@ -306,6 +306,16 @@ describe("a peer is", () => {
     expect(verdictOf({ genesis: GENESIS, featureLevel: FEATURE_LEVEL_MAX }, raised)).toBe("member");
   });
 
+  it("refused as a new node with a loopback address only if it connects from another machine", () => {
+    const invited = inCluster({ members: [member("a", A)], welcome: ["b"] });
+    const remote = { ...invited, needsRoutableAddress: true };
+    for (const peerAddress of ["127.0.0.1:16379", "[::1]:16379", "localhost:16379"]) {
+      expect(verdictOf({ peerAddress }, invited)).toBe("asking");
+      expect(textOf({ peerAddress }, remote)).toMatch(/loopback address .* set node-address on b/);
+    }
+    expect(verdictOf({}, remote)).toBe("asking");
+  });
+
   it("told how to get in when it is neither a member nor welcome", () => {
     const alone = inCluster({ members: [member("a", A)] });
     expect(textOf({}, alone)).toMatch(/`ferrite member add b`, or set member-join auto/);

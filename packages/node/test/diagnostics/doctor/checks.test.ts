@@ -22,7 +22,7 @@ describe("reads", () => {
   it("of a cluster that has kept session come with the command that switches it", () => {
     const live = { defaultConsistency: "session" };
     const result = found(serviceChecks(running({}, live)), "read-consistency");
-    expect(result.command).toBe("redis-cli -p 6379 config set default-read-consistency lease");
+    expect(result.command).toBe("redis-cli config set default-read-consistency lease");
     for (const node of [running(), running({ "read-consistency": "session" }, live)]) {
       expect(serviceChecks(node).map(({ check }) => check)).not.toContain("read-consistency");
     }
@@ -47,7 +47,7 @@ describe("memory", () => {
   it("is an error when maxmemory lets the node grow until the kernel ends it", () => {
     expect(memoryCheck(running({ maxmemory: "4gb" }), container, heap)).toMatchObject({
       state: "error",
-      command: "redis-cli -p 6379 config set maxmemory 3056mb",
+      command: "redis-cli config set maxmemory 3056mb",
     });
     expect(memoryCheck(running({ maxmemory: "3712mb" }), container, heap).state).toBe("good");
   });
@@ -69,7 +69,7 @@ describe("memory", () => {
     expect(taking(3.7)).toMatchObject({
       state: "warning",
       symptom: expect.stringContaining("the node uses 3.7 GiB"),
-      command: "redis-cli -p 6379 config set maxmemory 1536mb",
+      command: "redis-cli config set maxmemory 1536mb",
     });
   });
 
@@ -99,6 +99,19 @@ it("settings that work against each other are named with the line that ends it",
     "clients reach this node on 10.0.0.5, but it announces 127.0.0.1:6379",
     "the port is open on 10.0.0.5, and clients from other machines are rejected (DENIED)",
   ]);
+});
+
+it("warns of a loopback peer address if the seeds are on other machines", () => {
+  const files = {
+    "peer-tls-cert-file": "/c",
+    "peer-tls-key-file": "/k",
+    "peer-tls-ca-cert-file": "/a",
+  };
+  const stateWith = (settings: Record<string, string>): string =>
+    settingChecks(stopped({ ...files, ...settings }))[0].state;
+  expect(stateWith({ seeds: "10.0.0.1:16379" })).toBe("warning");
+  expect(stateWith({ seeds: "10.0.0.1:16379", "node-address": "10.1.0.1" })).toBe("good");
+  expect(stateWith({ seeds: "127.0.0.1:16479" })).toBe("good");
 });
 
 it("a name that leads nowhere, a disk that hangs and a clock that was set are found together", async () => {

@@ -44,7 +44,7 @@ test("more than 90% of the quota is a warning, unless keys can be evicted", () =
   const coldBytes = 9 * GIBIBYTE + 1;
   expect(tieringChecks(tiered({ coldBytes }), LARGE)[0]).toMatchObject({
     state: "warning",
-    command: "redis-cli -p 6379 config set maxdisk 20480mb",
+    command: "redis-cli config set maxdisk 20480mb",
   });
   expect(tieringChecks(tiered({ coldBytes: coldBytes - 1 }), LARGE)[0].state).toBe("good");
   expect(tieringChecks(tiered({ coldBytes }, true), LARGE)[0].state).toBe("good");
@@ -63,7 +63,7 @@ test("the volume must hold 1.5 times the quota and twice maxmemory", () => {
   expect(withFree(14 * GIBIBYTE)).toMatchObject({ state: "good" });
   expect(withFree(14 * GIBIBYTE - 1)).toMatchObject({ state: "warning" });
   expect(withFree(2 * GIBIBYTE)).toMatchObject({
-    command: "redis-cli -p 6379 config set maxdisk 2048mb",
+    command: "redis-cli config set maxdisk 2048mb",
   });
   const notStarted = stopped({ ...SETTINGS, maxdisk: "150gb" });
   expect(tieringChecks(notStarted, LARGE)[1].state).toBe("warning");

@@ -130,7 +130,7 @@ describe("FERRITE.MEMBER", () => {
     membership.goal = 45;
     membership.alarmList = [{ kind: "state", nodeId: "x", text: "differs", sinceMs: 9 }];
     const reply = await client.ask("FERRITE.MEMBER", "LIST");
-    const head = `*10\r\n$13\r\nfeature_level\r\n:${FEATURE_LEVEL_MAX}\r\n$10\r\ngoal_index\r\n:45\r\n`;
+    const head = `*12\r\n$13\r\nfeature_level\r\n:${FEATURE_LEVEL_MAX}\r\n$10\r\ngoal_index\r\n:45\r\n`;
     expect(reply.slice(0, head.length)).toBe(head);
     expect(reply).toContain(CHANGE_REPLY);
     for (const fact of ["role\r\n$5\r\nvoter", "match_index\r\n:44", "tls_address\r\n$3\r\nh:3"]) {
@@ -162,7 +162,7 @@ describe("FERRITE.MEMBER", () => {
     const eve = await test.connect();
     await eve.ask("AUTH", "eve", "pw");
     expect(await eve.ask("FERRITE.MEMBER", "REMOVE", "n1")).toMatch(/^-NOPERM/);
-    expect(await eve.ask("FERRITE.MEMBER", "LIST")).toMatch(/^\*10/);
+    expect(await eve.ask("FERRITE.MEMBER", "LIST")).toMatch(/^\*12/);
     expect(test.replica.membership.asked).toEqual([]);
   });
 });

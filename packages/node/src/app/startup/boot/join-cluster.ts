@@ -57,6 +57,7 @@ export interface ClusterLinks {
   readonly shards: ShardLinks;
   readonly sentinelPortsOf: PeerNetwork["sentinelPortsOf"];
   readonly locationOf: PeerNetwork["locationOf"];
+  readonly linkProblemOf: PeerNetwork["linkProblemOf"];
   readonly setStandbys: PeerNetwork["setStandbys"];
   /** Sends this node's changed location to the others. */
   announce(): void;
@@ -154,6 +155,7 @@ export async function joinCluster(options: JoinClusterOptions): Promise<ClusterL
       shards: network.shards,
       sentinelPortsOf: (id) => network.sentinelPortsOf(id),
       locationOf: (name) => network.locationOf(name),
+      linkProblemOf: (name) => network.linkProblemOf(name),
       setStandbys: (ids) => network.setStandbys(ids),
       announce: () => network.announce(),
       listenHost: listen.host,

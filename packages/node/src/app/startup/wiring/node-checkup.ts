@@ -8,6 +8,7 @@ import { systemClock } from "../../../server/redis/clock.ts";
 import type { AtRestService } from "../../../security/encryption-at-rest/at-rest-service.ts";
 import type { AuditService } from "../../../security/audit/audit-service.ts";
 import type { Settings } from "../../../config/settings.ts";
+import type { ClusterLinks } from "../boot/join-cluster.ts";
 import type { LiveReplicaView } from "./live-replica-view.ts";
 import type { NodeCertificates } from "./node-certificates.ts";
 
@@ -17,6 +18,7 @@ export interface ExaminedNode {
   readonly atRest: AtRestService | null;
   readonly audit: AuditService;
   readonly certificates: NodeCertificates;
+  readonly links: Pick<ClusterLinks, "linkProblemOf">;
 }
 
 export function createCheckup(
@@ -33,6 +35,7 @@ export function createCheckup(
       audit,
       disk: view.disk(),
       certificates: certificates.health(),
+      clientCertificate: certificates.clients?.current().certificate ?? null,
       usedBytes: view.keyspace.usedBytes,
       hasEvictable: hasEvictable(view.settings.current.maxMemoryPolicy, view.keyspace),
       residentBytes: process.memoryUsage.rss(),
@@ -43,5 +46,6 @@ export function createCheckup(
       ...services(),
       nowMs: systemClock.nowMs(),
     }),
+    node.links.linkProblemOf,
   );
 }

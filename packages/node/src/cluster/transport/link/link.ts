@@ -8,6 +8,7 @@
  */
 import type { TLSSocket } from "node:tls";
 import { readTlsIntoStaticBuffer } from "../../../platform/os/tls-static-read.ts";
+import { originOfAddress } from "../../../security/authentication/client-origin.ts";
 import { PeerError } from "../errors.ts";
 import {
   FRAGMENT_BYTES,
@@ -53,6 +54,8 @@ export type LinkServices = OutboundServices;
 export class PeerLink implements FrameSink {
   readonly certificates: LinkCertificates;
   readonly remote: string;
+  /** Whether the other end has another address than this one, and no loopback address. */
+  readonly isFromOtherMachine: boolean;
   /** The TLS exporter value, which only the two ends of this connection know. */
   readonly binding: Buffer;
   /** Fulfilled when the connection is closed. */
@@ -89,6 +92,9 @@ export class PeerLink implements FrameSink {
     this.#socket = socket;
     this.certificates = options.certificates;
     this.remote = `${socket.remoteAddress ?? "?"}:${socket.remotePort ?? "?"}`;
+    this.isFromOtherMachine =
+      socket.remoteAddress !== socket.localAddress &&
+      originOfAddress(socket.remoteAddress) === "remote";
     this.binding = socket.exportKeyingMaterial(BINDING_BYTES, BINDING_LABEL, Buffer.alloc(0));
     this.#receivesPayload = options.receivesPayload;
     this.#services = services;

@@ -126,6 +126,10 @@ export class Admission {
       clusterId: formation.genesis?.clusterId ?? null,
       table,
       dialedName: dialed?.name ?? null,
+      needsRoutableAddress:
+        link.side === "accepted" &&
+        link.isFromOtherMachine &&
+        !options.peers.some(({ name }) => name === hello.name),
       identityProblem: (name) =>
         this.#owner.gate?.identityRefusal(link.certificates.peer, name)?.text ?? null,
       hasJoinToken: () => this.#hasJoinToken(link, hello),
@@ -214,6 +218,7 @@ export class Admission {
     this.#owner.services.counters.linksOpened++;
     peer.dialer.opened(link);
     peer.reportedRefused = false;
+    peer.dialProblem = null;
     this.#peers.answers(peer, hello.nodeId);
   }
 

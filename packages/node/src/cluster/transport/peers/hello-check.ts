@@ -1,5 +1,6 @@
 /** A pure function from a peer's hello and this node's state to an admission verdict. */
 import type { NodeId } from "@ferrite/raft";
+import { isLoopbackAddress } from "../../../config/derive-ports.ts";
 import { GROUP_ID } from "../codec/frame.ts";
 import { claimsMembership, type Hello } from "../codec/hello.ts";
 import type { DialTargets } from "../dialing/dial-targets.ts";
@@ -22,6 +23,8 @@ export interface HelloContext {
   >;
   /** The name that was dialed, or null on an accepted link. */
   readonly dialedName: string | null;
+  /** Whether the sender connects from another machine, and no address is configured for it, so that it is dialed as it announces. */
+  readonly needsRoutableAddress?: boolean;
   /** Why the peer's certificate is not that of the member with this name, or null. */
   identityProblem(name: string): string | null;
   /** Whether the sender has this cluster's join-token. */
@@ -173,6 +176,9 @@ function checkMember(hello: Hello, context: HelloContext, clusterId: string): He
   if (claimsMembership(hello)) {
     return table.isTrusted(hello.name) ? MEMBER : refused("unknownMember", unknownPeerText(hello));
   }
+  if (context.needsRoutableAddress === true && isLoopbackAddress(hello.peerAddress)) {
+    return refused("unknownMember", `"${hello.name}" cannot join: ${loopbackText(hello)}.`);
+  }
   const isWelcome = registered !== undefined || table.isWelcome(hello.name);
   if (isWelcome || context.hasJoinToken()) return ASKING;
   const about = hello.joinProof === null ? "" : ", and its join-token is not that of this node";
@@ -181,6 +187,13 @@ function checkMember(hello: Hello, context: HelloContext, clusterId: string): He
     `"${hello.name}" is not a member of cluster ${clusterId}${about}: add it with \`ferrite ` +
       `member add ${hello.name}\`, or set member-join auto, or give it the join-token of the ` +
       "members.",
+  );
+}
+
+export function loopbackText({ name, peerAddress }: Hello): string {
+  return (
+    `it announces the loopback address ${peerAddress}, which other machines cannot reach; ` +
+    `set node-address on ${name} and restart it`
   );
 }
 

@@ -19,6 +19,8 @@ export interface PeerState {
   reportedConnected: NodeId | null;
   /** Whether a refused connection has been reported to the replica since the last open link. */
   reportedRefused: boolean;
+  /** Why the latest dial since the last open link failed, or null. */
+  dialProblem: string | null;
 }
 
 /** All live links with a peer. */
@@ -111,7 +113,7 @@ export class PeerDirectory {
   #make({ name, addresses }: LinkTarget, gate: PeerGate): PeerState {
     const dialer = new PeerDialer({ name, addresses, gate }, this.#services, this.#handlers);
     const noLinks = { accepted: null, predecessor: null };
-    const nothingReported = { reportedConnected: null, reportedRefused: false };
+    const nothingReported = { reportedConnected: null, reportedRefused: false, dialProblem: null };
     const peer: PeerState = { name, id: null, dialer, ...noLinks, ...nothingReported };
     this.#byName.set(name, peer);
     return peer;

@@ -9,11 +9,13 @@ import type {
   LoadedCredentials,
 } from "../../../platform/tls/live-credentials.ts";
 import type { HostPort } from "../../../config/host-port.ts";
+import { isLoopbackAddress } from "../../../config/derive-ports.ts";
 import { PeerAcceptor } from "./acceptor.ts";
 import { Admission, isInquiry, type AdmissionEffects } from "./admission.ts";
 import type { ConnectionRefusal, PeerRefusal } from "../connection-refusal.ts";
 import type { DialFailure } from "../dialing/dial-attempt.ts";
 import { PeerError } from "../errors.ts";
+import { loopbackText } from "./hello-check.ts";
 import { LinkFacts } from "./link-facts.ts";
 import type { LinkHandlers, PeerLink } from "../link/link.ts";
 import type { LinkPayload } from "../codec/payload-codec.ts";
@@ -22,7 +24,7 @@ import { LogLimiter } from "../../../platform/logging/log-limiter.ts";
 import { linksOf, PeerDirectory, type PeerState } from "./peer-directory.ts";
 import type { PeerGate } from "../handshake/peer-gate.ts";
 import { PeerSearch } from "./peer-search.ts";
-import { RefusalHandler } from "./refusal-handler.ts";
+import { hostOf, RefusalHandler } from "./refusal-handler.ts";
 import type { Refusal } from "../codec/refusal.ts";
 import type { LinkOwner } from "./link-owner.ts";
 
@@ -163,6 +165,22 @@ export class PeerLinks {
     this.#reportUnknownPeers();
   }
 
+  /** Why a node that is running, because it connects to this one, has no working link. Null otherwise. */
+  problemOf(name: string): string | null {
+    const peer = this.#peers.named(name);
+    const link = peer?.accepted ?? null;
+    if (peer?.dialer.link?.isOpen === true) return null;
+    if (link === null || link.hello === null) {
+      const isAsking = this.#admission.asking.some(({ hello }) => hello?.name === name);
+      return isAsking ? null : this.refusals.recent.of(name, this.#owner.ports.clock.nowMs());
+    }
+    const problem =
+      link.isFromOtherMachine && isLoopbackAddress(link.hello.peerAddress)
+        ? loopbackText(link.hello)
+        : (peer?.dialProblem ?? null);
+    return problem === null ? null : `it connects from ${hostOf(link.remote)}, but ${problem}`;
+  }
+
   #all(): readonly PeerLink[] {
     return [...this.#peers.links(), ...this.#admission.asking];
   }
@@ -205,6 +223,7 @@ export class PeerLinks {
         this.#reportRefusal(link, peer, refusal);
       },
       standingChanged: (peer) => {
+        if (peer.accepted !== null) this.refusals.recent.forget(peer.name);
         this.#notify(peer);
       },
       vouched: () => {
@@ -315,6 +334,12 @@ export class PeerLinks {
     const peer = this.#peers.named(name);
     const fields = { peer: name, address: failure.address, error: failure.error.message };
     const { refusal, address: remote, certificate } = failure;
+    if (peer !== undefined) {
+      const reason = failure.refused ? "connection refused" : failure.error.message;
+      peer.dialProblem =
+        `${this.#owner.self.name} cannot connect to it at ${remote} (${reason}); check its ` +
+        "node-address or peer-announce, and the firewall";
+    }
     if (refusal !== null) {
       this.refusals.notify(refusal, { side: "dialed", remote, peer: name, certificate });
     }

@@ -4,6 +4,7 @@ import { PEER_REFUSAL_REASONS, shownCertificate } from "../connection-refusal.ts
 import type { PeerRefusal, PeerRefusalReason } from "../connection-refusal.ts";
 import { LogLimiter } from "../../../platform/logging/log-limiter.ts";
 import type { PeerPorts } from "../ports.ts";
+import { RecentRefusals } from "./recent-refusals.ts";
 
 export interface RefusedPeer {
   readonly side: PeerRefusal["side"];
@@ -15,6 +16,7 @@ export interface RefusedPeer {
 export class RefusalHandler {
   /** Counts every refusal, including those whose report was suppressed. */
   readonly counts: Readonly<Record<PeerRefusalReason, number>>;
+  readonly recent: RecentRefusals = new RecentRefusals();
   readonly #counts: Record<PeerRefusalReason, number>;
   readonly #ports: PeerPorts;
   readonly #limiter: LogLimiter;
@@ -33,6 +35,12 @@ export class RefusalHandler {
   notify(refusal: Pick<PeerRefusal, "reason" | "text">, who: RefusedPeer): void {
     const { reason, text } = refusal;
     this.#counts[reason]++;
+    const caller = who.side === "accepted" ? (who.peer ?? who.certificate) : null;
+    if (caller !== null) {
+      const what = who.peer === null ? "its certificate" : "it";
+      const cause = `it connects from ${hostOf(who.remote)}, but ${what} is refused: ${text}`;
+      this.recent.record(caller, cause, this.#ports.clock.nowMs());
+    }
     const key = `${reason} ${who.side} ${hostOf(who.remote)}`;
     const passed = this.#limiter.pass(key, this.#ports.clock.nowMs());
     if (passed === null) return;
@@ -46,7 +54,7 @@ export class RefusalHandler {
 }
 
 /** Drops the port, which differs for each connection. */
-function hostOf(remote: string): string {
+export function hostOf(remote: string): string {
   const colon = remote.lastIndexOf(":");
   return colon < 0 ? remote : remote.slice(0, colon);
 }

@@ -27,7 +27,12 @@ export type CheckupScope = "health" | "security";
 export interface CheckupView {
   /** May take seconds if a disk or DNS server is slow. Never rejects. */
   look(scope: CheckupScope): Promise<readonly CheckResult[]>;
+  /** Why a node that is running has no working link with this one, or null. */
+  linkProblemOf(name: string): string | null;
 }
 
 /** For a server that runs without a node. */
-export const CHECKUP_OFF: CheckupView = { look: () => Promise.resolve([]) };
+export const CHECKUP_OFF: CheckupView = {
+  look: () => Promise.resolve([]),
+  linkProblemOf: () => null,
+};

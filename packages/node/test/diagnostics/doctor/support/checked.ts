@@ -27,6 +27,7 @@ export function running(
     audit: { refusal: () => null },
     disk: { stalledMs: null, stalls: 0, damages: 0, missingUpTo: null },
     certificates: [],
+    clientCertificate: null,
     usedBytes: 0,
     hasEvictable: false,
     tiering: { ...TIERING_OFF, hitRate: 1 },

@@ -30,7 +30,15 @@ const memberList: EdgeCommand = edge("ferrite.member|list", "ferrite", {
     const members = membership.all();
     const alarms = membership.alarms();
     const goal = membership.goalIndex();
-    reply.map(5);
+    const names = new Set([
+      ...members.map(({ name }) => name),
+      ...[membership.change()?.newcomer ?? []].flat(),
+      ...(server.shards.slots.record?.map.shards.flatMap(({ invited }) => invited) ?? []),
+    ]);
+    const problems = [...names]
+      .map((name) => [name, server.checkup.linkProblemOf(name)] as const)
+      .filter(([, problem]) => problem !== null);
+    reply.map(6);
     reply.bulkText("feature_level");
     reply.integer(membership.featureLevel());
     reply.bulkText("goal_index");
@@ -51,6 +59,8 @@ const memberList: EdgeCommand = edge("ferrite.member|list", "ferrite", {
         ["since_ms", sinceMs],
       ]);
     }
+    reply.bulkText("link_problems");
+    replyFacts(reply, problems);
   },
 });
 

@@ -1,0 +1,80 @@
+import { expect, it } from "vitest";
+import type { ConnectionFlags } from "../../src/connection/connection-options.ts";
+import type { Finding } from "../../src/doctor/diagnosis.ts";
+import { withWorkingCommand, type ClusterFolder } from "../../src/doctor/suggested-commands.ts";
+import { FakeWorld } from "../fixtures/fake-world.ts";
+
+const LOGIN = { cacert: "ca.pem", user: "admin", loginPasswordFile: "my secret" };
+const FOLDER: ClusterFolder = {
+  machines: [{ name: "a", address: "10.0.0.1", hosts: [], region: "", shard: 0, isFounder: true }],
+  filledIn: ["host", ...Object.keys(LOGIN)],
+};
+
+interface Situation extends Partial<Finding> {
+  readonly given?: Partial<ConnectionFlags>;
+  readonly folder?: ClusterFolder;
+  readonly environment?: Record<string, string>;
+}
+
+function suggested(command: string, situation: Situation = {}): string | null {
+  const { given, folder = null, environment = {}, ...more } = situation;
+  const flags = { host: "10.0.0.1", timeout: 1, json: false, ...given };
+  const members = [
+    { name: "a", flags },
+    { name: "b", flags: { ...flags, host: "10.0.0.2" } },
+  ];
+  const world = Object.assign(new FakeWorld(), { environment });
+  const finding = { node: null, check: "", symptom: "", cause: null, command, ...more };
+  return withWorkingCommand({ state: "error", ...finding }, { world, folder, flags, members })
+    .command;
+}
+
+it("gives each ferrite command that connects the options of this run", () => {
+  const given = { port: 7000 };
+  expect(suggested("ferrite user set a '&*' && ferrite user passwd a   # note", { given })).toBe(
+    "ferrite user set a '&*' --host 10.0.0.1 --port 7000 && ferrite user passwd a --host 10.0.0.1 --port 7000   # note",
+  );
+  expect(suggested("ferrite status", { given: { host: "127.0.0.1" } })).toBe("ferrite status");
+  for (const local of ["ferrite certs crl", "ferrite start --port 1"])
+    expect(suggested(local, { given })).toBe(local);
+  expect(suggested("ferrite doctor --host OTHER", { given: LOGIN })).toBe(
+    "ferrite doctor --host OTHER --user admin --login-password-file 'my secret' --cacert ca.pem",
+  );
+});
+
+it("omits the options that the folder of ferrite init provides, but only for its machines", () => {
+  expect(suggested("ferrite status", { given: LOGIN, folder: FOLDER })).toBe(
+    "ferrite status --host a",
+  );
+  const given = { ...LOGIN, host: "10.0.0.9", port: 6380 };
+  expect(suggested("ferrite status", { given, folder: FOLDER })).toContain("--user admin");
+  const renewal = { folder: FOLDER, node: "a", check: "certificate-peers" };
+  expect(suggested("ferrite certs renew /etc/ferrite/peer-cert.pem", renewal)).toMatch(
+    /^ferrite certs renew a --out peer-certs && ferrite init {3}# then copy/,
+  );
+});
+
+it("sends redis-cli to the nodes that it is meant for", () => {
+  const to = (host: number, words: string): string =>
+    `redis-cli -h 10.0.0.${host} -p 6379 ${words}`;
+  expect(suggested("redis-cli ferrite.state check")).toBe(to(1, "ferrite.state check"));
+  expect(suggested("redis-cli -h box -p 1 info", { node: "b" })).toBe(to(2, "info"));
+  expect(suggested("redis-cli info", { on: ["a", "b"] })).toBe(
+    `${to(1, "info")} && ${to(2, "info")}`,
+  );
+  const clusterWide = "config set maxdisk 1gb";
+  expect(suggested(`redis-cli ${clusterWide}`, { node: "b" })).toBe(to(1, clusterWide));
+  expect(suggested("dmesg   # errors", { node: "b" })).toBe("dmesg   # on the node's host; errors");
+});
+
+it("names the source of the password, never the password", () => {
+  const command = "redis-cli -h 10.0.0.1 -p 6380 --tls --cacert ca.pem --user admin";
+  const info = (loginPasswordFile: string | undefined): string | null =>
+    suggested("redis-cli info", {
+      given: { cacert: "ca.pem", user: "admin", ...(loginPasswordFile && { loginPasswordFile }) },
+      environment: { FERRITE_PASSWORD: "made-up" },
+    });
+  expect(info("my secret")).toBe(`REDISCLI_AUTH=$(cat 'my secret') ${command} info`);
+  expect(info(undefined)).toBe(`REDISCLI_AUTH=$FERRITE_PASSWORD ${command} info`);
+  for (const pipe of ["-", "/dev/fd/63"]) expect(info(pipe)).toBe(`${command} --askpass info`);
+});
