@@ -4,6 +4,10 @@ import { constants } from "node:os";
 
 /** Two deliveries of one signal (terminal and npm both send it) count as one within this time. */
 const SIGNAL_ECHO_MS = 500;
+const FIRST_PARENT = process.ppid;
+const PARENT_CHECK_INTERVAL_MS = 500;
+/** The kernel closes the watchdog's input when this process exits, even by SIGKILL. */
+const WATCHDOG = 'read -r _; kill -s KILL -- "$1" 2>/dev/null';
 const HEARTBEAT_MS = 15_000;
 /** How much of a failed program's output is shown: the reason is at the end. */
 const OUTPUT_LINES_MAX = 25;
@@ -64,10 +68,10 @@ export function runQuietly(command, args, options) {
 
 /**
  * Runs a program in the foreground with our own input and output, hands SIGINT, SIGTERM and SIGHUP
- * on to it, and resolves with the exit code that we should end with.
+ * on to it, and resolves with the exit code that we should end with. If this process is killed, so is the program.
  * @param {string} command
  * @param {readonly string[]} args
- * @param {{ cwd: string, env?: NodeJS.ProcessEnv }} options
+ * @param {{ cwd: string, env?: NodeJS.ProcessEnv, stopsWithParent?: boolean }} options
  * @returns {Promise<number>}
  */
 export function runInForeground(command, args, options) {
@@ -77,6 +81,12 @@ export function runInForeground(command, args, options) {
       env: options.env ?? process.env,
       stdio: "inherit",
     });
+    // On Windows, Node.js itself kills its children when it exits.
+    if (child.pid !== undefined && process.platform !== "win32") {
+      const watchdog = startWatchdog(child.pid);
+      child.once("exit", () => watchdog.kill("SIGKILL"));
+    }
+    if (options.stopsWithParent === true) stopWithParent(child);
     const stopForwarding = forwardSignals(child);
     child.on("error", (error) => {
       stopForwarding();
@@ -87,6 +97,31 @@ export function runInForeground(command, args, options) {
       resolve(code ?? 128 + (signal === null ? 1 : constants.signals[signal]));
     });
   });
+}
+
+/**
+ * Starts a shell that kills the target when its input is closed. It has its own session, so that a terminal's signals miss it.
+ * @param {number} target a process ID, or the negated ID of a process group
+ */
+export function startWatchdog(target) {
+  return spawn("/bin/sh", ["-c", WATCHDOG, "watchdog", String(target)], {
+    detached: true,
+    stdio: ["pipe", "ignore", "ignore"],
+  }).on("error", (error) => {
+    progress(`the program will keep running if this process is killed: ${error.message}`);
+  });
+}
+
+/**
+ * Sends SIGTERM to the child once our own parent, such as npm, has been killed.
+ * @param {import("node:child_process").ChildProcess} child
+ */
+export function stopWithParent(child) {
+  const check = setInterval(() => {
+    if (process.ppid === FIRST_PARENT) return;
+    clearInterval(check);
+    child.kill("SIGTERM");
+  }, PARENT_CHECK_INTERVAL_MS).unref();
 }
 
 /**

@@ -14,6 +14,8 @@ export async function runFerrite(args) {
       // Relative paths in the arguments refer to the user's working directory.
       cwd: process.env["INIT_CWD"] ?? process.cwd(),
       env: toolchain.env,
+      // A shell, unlike npm, may exit and mean to leave its background jobs running.
+      stopsWithParent: ["start", "ferrite"].includes(process.env["npm_lifecycle_event"] ?? ""),
     });
   } catch (error) {
     if (!(error instanceof SetupError)) {

@@ -7,9 +7,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { constants } from "node:os";
 
-const PARENT_CHECK_INTERVAL_MS = 500;
-/** The kernel closes the watchdog's input when this process exits, even by SIGKILL. */
-const WATCHDOG = 'read -r _; kill -s KILL -- "-$1" 2>/dev/null';
+import { startWatchdog, stopWithParent } from "../setup/child.mjs";
 
 /**
  * Forwards SIGINT, SIGTERM and SIGHUP to the program, and stops it when our own parent (npm) has
@@ -26,19 +24,12 @@ export async function runInProcessGroup(command, args, options) {
     stdio: ["ignore", "inherit", "inherit"],
   });
   await once(child, "spawn");
-  const watchdog = spawn("/bin/sh", ["-c", WATCHDOG, "watchdog", String(child.pid)], {
-    detached: true,
-    stdio: ["pipe", "ignore", "ignore"],
-  });
+  const watchdog = startWatchdog(-Number(child.pid));
   for (const signal of /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"])) {
     process.on(signal, () => child.kill(signal));
   }
-  const parent = process.ppid;
-  const parentCheck = setInterval(() => {
-    if (process.ppid !== parent) child.kill("SIGTERM");
-  }, PARENT_CHECK_INTERVAL_MS);
+  stopWithParent(child);
   const [code, signal] = /** @type {[number | null, NodeJS.Signals]} */ (await once(child, "exit"));
-  clearInterval(parentCheck);
   watchdog.stdin.end();
   await once(watchdog, "exit");
   return code ?? 128 + constants.signals[signal];

@@ -7,6 +7,7 @@ import { devWords, freeClusterPorts, LaunchedFerrite } from "../promises/launch.
 import { until } from "../e2e/harness/cluster.ts";
 import { RespClient } from "../e2e/harness/resp-client.ts";
 import { repository } from "../repository/planted-tree.ts";
+import { expectEndsWithLauncher } from "./killed-launcher.ts";
 import { lendTools, writeExample } from "./manual-examples.ts";
 import { Outside } from "./outside.ts";
 
@@ -152,6 +153,16 @@ describe("the package", () => {
     });
     await ferrite.end("SIGTERM");
     await expect(RespClient.connect(ports.base)).rejects.toThrow("ECONNREFUSED");
+
+    const settings = ["--port", `${ports.base}`, "--http-port", `${ports.http[0]}`];
+    const single = await LaunchedFerrite.start({
+      program,
+      node,
+      folder,
+      words: ["start", ...settings],
+      httpPorts: ports.http.slice(0, 1),
+    });
+    await expectEndsWithLauncher(single, ports.base);
   });
 
   test("runs the manual's examples in both languages, and the compiler knows its types", async () => {

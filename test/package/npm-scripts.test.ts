@@ -1,0 +1,41 @@
+/** The repository's npm scripts on Node.js 20, where the nodes run on the toolchain's Node.js. */
+import { realpathSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, beforeAll, test } from "vitest";
+import { findProgram } from "../e2e/harness/program.ts";
+import { devWords, freeClusterPorts, LaunchedFerrite } from "../promises/launch.ts";
+import { repository } from "../repository/planted-tree.ts";
+import { expectEndsWithLauncher } from "./killed-launcher.ts";
+import { Outside } from "./outside.ts";
+
+const outside = new Outside();
+let node: string;
+
+beforeAll(async () => {
+  node = await outside.node("20.20.2");
+});
+afterAll(() => outside.remove());
+
+test("killing the script of `npm run ferrite` ends the node", async () => {
+  const { base, http } = await freeClusterPorts(1);
+  const launcher = await LaunchedFerrite.start({
+    program: join(repository, "scripts/ferrite.mjs"),
+    node,
+    folder: outside.folder("script"),
+    words: ["start", "--port", `${base}`, "--http-port", `${http[0]}`],
+    httpPorts: http,
+  });
+  await expectEndsWithLauncher(launcher, base);
+});
+
+test("killing npm ends the nodes of `npm start`", async () => {
+  const ports = await freeClusterPorts(3);
+  const npm = ["--prefix", repository, "--no-update-notifier", "start", "--"];
+  const launcher = await LaunchedFerrite.start({
+    program: realpathSync(findProgram("npm")!),
+    folder: outside.folder("npm"),
+    words: [...npm, ...devWords(ports).slice(1)],
+    httpPorts: ports.http,
+  });
+  await expectEndsWithLauncher(launcher, ports.base);
+});
