@@ -176,6 +176,7 @@ async function shrinkMembers(world: World, flags: ChangeFlags, count: number): P
   const names = surplus(
     members.map(({ name }) => name),
     count,
+    asked,
   ).toSorted((a, b) => Number(a === asked) - Number(b === asked));
   for (const name of names) {
     // The cluster accepts one change at a time.
@@ -185,8 +186,13 @@ async function shrinkMembers(world: World, flags: ChangeFlags, count: number): P
   if (names.length === 0 && !flags.json) world.print(`no member has the number ${count} or above`);
 }
 
-/** The names whose ordinal is `count` or higher, highest first. */
-export function surplus(names: readonly string[], count: number): readonly string[] {
+/** The names whose ordinal is `count` or higher, highest first. Pods of another StatefulSet than that of `asked`, such as a standby, stay. */
+export function surplus(
+  names: readonly string[],
+  count: number,
+  asked?: string,
+): readonly string[] {
+  const setOf = (name: string): string => name.replace(/-\d+$/, "");
   const numbered = names.map((name) => {
     const number = /-(\d+)$/.exec(name)?.[1];
     if (number !== undefined) return { name, number: Number(number) };
@@ -197,7 +203,7 @@ export function surplus(names: readonly string[], count: number): readonly strin
     );
   });
   return numbered
-    .filter(({ number }) => number >= count)
+    .filter(({ name, number }) => number >= count && setOf(name) === setOf(asked ?? name))
     .toSorted((a, b) => b.number - a.number)
     .map(({ name }) => name);
 }

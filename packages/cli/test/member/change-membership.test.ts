@@ -235,6 +235,12 @@ it("does not take an answer that it can not read for a change", async () => {
   expect(world.errors).toContain("the reply has a format that this version does not support");
 });
 
+it("shrinks only the StatefulSet of the node that was asked", () => {
+  const names = ["shop-0", "shop-1", "shop-west-0", "shop-west-1"];
+  expect(surplus(names, 1, "shop-0")).toEqual(["shop-1"]);
+  expect(surplus(names, 1, "shop-west-1")).toEqual(["shop-west-1"]);
+});
+
 it("does not guess which members a StatefulSet has where they are named otherwise", () => {
   expect(surplus(["shop-1", "shop-0"], 1)).toEqual(["shop-1"]);
   expect(() => surplus(["node1", "node2", "node3"], 2)).toThrow(
