@@ -29,12 +29,6 @@ type Ask = (plan: PromotionPlan | null) => Promise<Survey | string>;
 /** @throws CliError */
 export async function promoteStandby(world: World, flags: PromoteFlags): Promise<void> {
   const { config } = readSettings(world, flags);
-  if (config.region === "") {
-    throw new CliError(
-      "badArgument",
-      "these settings have no region; pass those of a standby node",
-    );
-  }
   const ask: Ask = (plan) =>
     requestPromotion(config.dataDir, { plan }).catch((error: Error) => {
       throw new CliError("dataDirectory", error.message, { cause: error });

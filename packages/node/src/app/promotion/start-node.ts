@@ -1,5 +1,6 @@
 /** Starts a node. A standby node that has been ordered to leave its cluster does that first. */
 import { NodeFileSystem } from "@ferrite/storage";
+import { shardIn } from "../../cluster/standby/promotion-messages.ts";
 import { loadOrder } from "../startup/identity/promotion-file.ts";
 import type { NodeHandle, StartNodeOptions } from "../startup/node-handle.ts";
 import { silentLogger, startNode as startInCluster } from "../startup/start-node.ts";
@@ -20,5 +21,7 @@ export async function startNode(options: StartNodeOptions): Promise<NodeHandle> 
     report();
     lostKeyList = await leaveCluster(order, config, logger).finally(() => clearInterval(timer));
   }
-  return startInCluster({ ...options, logger }, lostKeyList);
+  // The configuration lacks a region that was set with CONFIG SET, and the new cluster admits only nodes of its own region.
+  const { region } = order && shardIn(order.plan, config.nodeName) ? order.plan : config;
+  return startInCluster({ ...options, config: { ...config, region }, logger }, lostKeyList);
 }

@@ -347,7 +347,7 @@ function followSettings(
     access.applyConfig(changed, fields);
     audit.applySettings(changed);
     if (fields.has("peerAllowedSan") || fields.has("tlsCloseExpired")) links.reviewLinks();
-    if (fields.has("availabilityZone")) links.announce();
+    if (fields.has("region") || fields.has("availabilityZone")) links.announce();
     running.replica.access.maxStalenessMs = changed.aclMaxStalenessMs;
     running.replica.eviction.limits.own = changed.maxMemoryBytes;
     running.replica.eviction.samples = changed.maxMemorySamples;

@@ -154,7 +154,10 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
     logger,
     credentials: certificates.peers,
     policy: () => peerPolicy(settings.current()),
-    location: () => ({ region: config.region, zone: settings.current().availabilityZone }),
+    location: () => ({
+      region: settings.current().region,
+      zone: settings.current().availabilityZone,
+    }),
     joinToken: () => settings.current().joinToken,
     waiting: (problem) => {
       progress.ends();
@@ -241,7 +244,16 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
   parts.add("last audit record", () => audit.record(nodeStopped(ending.cause)));
   const { replica } = running;
   const promotion = runStandby(
-    { config, fileSystem, links, replica, view, ending, logger, lostKeyList: starting.lostKeyList },
+    {
+      settings,
+      fileSystem,
+      links,
+      replica,
+      view,
+      ending,
+      logger,
+      lostKeyList: starting.lostKeyList,
+    },
     parts,
   );
   const endMembership = runMembership({

@@ -40,7 +40,7 @@ export interface ShardPorts {
   readonly view: HintPorts["replica"];
   /** Without a plaintext port, `client-announce` is the TLS address, including any port mapping. */
   readonly hasPlaintextPort: boolean;
-  /** The `region` setting. */
+  /** The `region` setting, which can change. */
   readonly region: string;
   random(): number;
   /** Returns a function that cancels the timer. */

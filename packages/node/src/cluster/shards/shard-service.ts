@@ -83,7 +83,9 @@ export class ShardService implements ShardsView, SharedUsers {
       shards: this,
       replica: ports.view,
       hasPlaintextPort: ports.hasPlaintextPort,
-      region: ports.region,
+      get region() {
+        return ports.region;
+      },
       sharedRevisions: () => node.sharedRevisions(),
       onNewLeader: (shardId, name) => this.calls.prefer(shardId, name),
       nowMs: () => ports.monotonicMs(),

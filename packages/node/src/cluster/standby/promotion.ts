@@ -117,6 +117,11 @@ export class Promotion {
     this.#loss = order?.loss === undefined ? null : [order.loss, ...names].join(": ");
   }
 
+  /** Whether this node holds an order or a vote. The plan depends on its region, which therefore must not change. */
+  get isUnderWay(): boolean {
+    return this.#order !== null;
+  }
+
   /** The links for the shard service. They pass it every request but those of a promotion. */
   sharedLinks(): ShardLinks {
     const { links } = this.#ports;

@@ -59,6 +59,7 @@ export const NODE_SETTINGS: SettingTable<GeneralConfig> = {
     about:
       "The node's region. Learners in a region without voters are a standby: only nodes of their " +
       "own region announce them to clients. A node of such a region joins only by invitation.",
+    live: true,
   },
   availabilityZone: {
     name: "availability-zone",

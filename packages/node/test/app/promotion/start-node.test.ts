@@ -1,4 +1,6 @@
+import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
+import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { NodeFileSystem } from "@ferrite/storage";
@@ -8,7 +10,7 @@ import { startNode } from "../../../src/app/promotion/start-node.ts";
 import { storeOrder } from "../../../src/app/startup/identity/promotion-file.ts";
 import { parseConfig } from "../../../src/config/index.ts";
 
-it("a source reports its recovery as progress, so that a service manager waits for it", async () => {
+it("a source reports its recovery as progress, and keeps the plan's region while a node is missing", async () => {
   const directory = mkdtempSync(join(tmpdir(), "ferrite-promoted-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const given = {
@@ -25,7 +27,7 @@ it("a source reports its recovery as progress, so that a service manager waits f
   const { clusterId } = first.replica;
   await first.stop();
   const source = config.nodeName;
-  const nodes = [{ name: source, peerAddress: "127.0.0.1:1" }];
+  const nodes = [source, "missing"].map((name) => ({ name, peerAddress: "127.0.0.1:1" }));
   const plan = {
     id: "a",
     without: [],
@@ -38,6 +40,11 @@ it("a source reports its recovery as progress, so that a service manager waits f
   onTestFinished(() => second.stop());
   expect(second.replica.clusterId).not.toBe(clusterId);
   expect(steps[0]).toBe("promoting the standby");
+  expect(second.replica.members()[0].location?.region).toBe("west");
+  const socket = connect(Number(second.addresses.resp[0].split(":")[1]), "127.0.0.1");
+  onTestFinished(() => void socket.destroy());
+  socket.write("CONFIG SET region north\r\n");
+  expect(String(await once(socket, "data"))).toContain("takes part in a standby's promotion");
 });
 
 it("a rehearsal and a later promotion of the same region get different lineages", () => {

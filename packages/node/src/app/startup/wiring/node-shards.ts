@@ -49,7 +49,9 @@ export function createShards(
       logger,
       view,
       hasPlaintextPort: port !== null,
-      region: settings.current().region,
+      get region() {
+        return settings.current().region;
+      },
       random: Math.random,
       after: (delayMs, run) => {
         const timer = setTimeout(run, delayMs).unref();

@@ -10,7 +10,7 @@ import {
   type Survey,
 } from "../../../cluster/standby/promotion-messages.ts";
 import { Promotion } from "../../../cluster/standby/promotion.ts";
-import type { NodeConfig } from "../../../config/node-config.ts";
+import type { Settings } from "../../../config/settings.ts";
 import { everyInterval } from "../../../platform/os/shared-wakes.ts";
 import {
   checkRequestAge,
@@ -47,7 +47,7 @@ const datedSchema = z.object({ request: requestSchema, createdAtMs: z.number() }
 const replySchema = z.union([surveySchema, z.string()]);
 
 export interface StandbyParts {
-  readonly config: NodeConfig;
+  readonly settings: Settings;
   readonly fileSystem: FileSystem;
   readonly links: ClusterLinks;
   readonly replica: Replica;
@@ -58,15 +58,18 @@ export interface StandbyParts {
   readonly lostKeyList: string;
 }
 
-/** A node without a `region` only replies to the requests of others, and runs no timer. */
+/** Until a node has a `region`, it only replies to the requests of others and runs no timer, unless it has been promoted. */
 export function runStandby(node: StandbyParts, parts: Parts): Promotion {
-  const { config, fileSystem, links, replica, view, ending, logger } = node;
-  const { dataDir, region } = config;
+  const { settings, fileSystem, links, replica, view, ending, logger } = node;
+  const { dataDir, nodeName } = settings.current();
+  const promoted = loadFormer(fileSystem, dataDir);
   const promotion = new Promotion(
     {
       view,
       genesis: links.genesis,
-      region,
+      get region() {
+        return settings.current().region;
+      },
       peerAddress: links.self.peerAddress,
       links: links.shards,
       machine: () => replica.machine,
@@ -104,10 +107,12 @@ export function runStandby(node: StandbyParts, parts: Parts): Promotion {
         setTimeout(() => ending.stopFor(cause), RESTART_DELAY_MS);
       },
     },
-    loadOrder(fileSystem, dataDir, config.nodeName),
-    loadFormer(fileSystem, dataDir),
+    loadOrder(fileSystem, dataDir, nodeName),
+    promoted,
   );
-  if (region === "") return promotion;
+  settings.checkBefore(["region"], () =>
+    Promise.resolve(promotion.isUnderWay ? "the node takes part in a standby's promotion" : null),
+  );
   const requests = new RequestPoller(CHANNEL, {
     dataDirectory: dataDir,
     logger,
@@ -123,11 +128,20 @@ export function runStandby(node: StandbyParts, parts: Parts): Promotion {
     void requests.poll();
     promotion.tick().catch((err: Error) => logger.error({ err }, "the promotion cannot continue"));
   };
-  parts.add("promotion", everyInterval(POLL_MS, poll));
-  parts.add(
-    "standby lag",
-    everyInterval(LAG_SAMPLE_MS, () => links.setStandbys(view.sampleStandbyLag())),
-  );
+  const stops: (() => void)[] = [];
+  const startTimers = (): void => {
+    if (stops.length > 0 || (settings.current().region === "" && promoted === null)) return;
+    stops.push(
+      everyInterval(POLL_MS, poll),
+      everyInterval(LAG_SAMPLE_MS, () => links.setStandbys(view.sampleStandbyLag())),
+    );
+  };
+  startTimers();
+  const stopListening = settings.onChange(startTimers);
+  parts.add("standby", () => {
+    stopListening();
+    for (const stop of stops) stop();
+  });
   return promotion;
 }
 
