@@ -91,7 +91,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     // It needs SeaweedFS.
     "test/e2e/backup-s3",
     // These start or restart many processes.
-    "test/repository/{nomad-outage,kubernetes/controllers}",
+    "test/repository/{nomad-outage,kubernetes/{controllers,standby}}",
     "test/{e2e/safe-mode,promises/releases/crash-loop}",
     "packages/cli/test/dev/{run-cluster,drill-control}",
     "packages/node/test/cluster/gossip/gossip-service",
@@ -99,7 +99,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/e2e/edited-configuration",
     "test/e2e/{bench-leader,planned-stop,refusals,restarts,state-check,embedding/cluster}",
     "test/e2e/shards/{large-values,operating,local-clusters,backup,semantic-cache}",
-    "test/e2e/standby/{one-shard,promotions,shards}",
+    "test/e2e/standby/{live-region,one-shard,promotions,shards}",
     "test/e2e/tiering/{bullmq,collections,repair,semantic-cache,shards,spilling}",
     "test/e2e/peers/{discovery,joining-node,peer-rotation}",
     "test/security/at-rest/cold-values",

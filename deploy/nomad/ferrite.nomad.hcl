@@ -24,6 +24,29 @@ variable "founders" {
   default     = 3
 }
 
+variable "region" {
+  description = "The nodes' `region` setting, for a standby. It also fixes the peer ports. It does not select the Nomad region."
+  type        = string
+  default     = ""
+}
+
+variable "seeds" {
+  description = "For each shard, the comma-separated peer addresses of its nodes in other regions. A shard with seeds never forms a cluster."
+  type        = list(string)
+  default     = []
+}
+
+variable "node_prefix" {
+  description = "Start of the node names. Each region needs its own, such as ferrite-west. Do not change it later."
+  type        = string
+  default     = "ferrite"
+
+  validation {
+    condition     = var.node_prefix == "ferrite" || substr(var.node_prefix, 0, 8) == "ferrite-"
+    error_message = "The prefix must start with ferrite-, because Vault issues certificates only for such names."
+  }
+}
+
 variable "datacenters" {
   type    = list(string)
   default = ["*"]
@@ -104,6 +127,8 @@ variable "maxdisk" {
 locals {
   # The first shard has the names of an unsharded cluster, so raising `shards` keeps its allocations and volumes.
   suffixes = [for id in range(var.shards) : id == 0 ? "" : "-s${id}"]
+  # A list that lacks a shard is an error, because that shard would form a cluster of its own.
+  seeds = [for id in range(var.shards) : length(var.seeds) == 0 ? "" : var.seeds[id]]
 }
 
 job "ferrite" {
@@ -173,9 +198,9 @@ job "ferrite" {
         port "redis" {
           static = var.port == 0 ? 0 : var.port + shard.key
         }
-        # With fixed peer ports, shards find each other after a restart even while the Nomad servers are down.
+        # With fixed peer ports, shards and regions find each other after a restart even while the Nomad servers are down.
         port "peer" {
-          static = var.shards == 1 || var.port == 0 ? 0 : var.port + 10000 + shard.key
+          static = (var.shards == 1 && var.region == "") || var.port == 0 ? 0 : var.port + 10000 + shard.key
         }
         port "gossip" {}
         port "http" {}
@@ -271,7 +296,7 @@ job "ferrite" {
           uid         = 65534
           change_mode = "noop"
           data        = <<-EOF
-            {{ with pkiCert "ferrite-pki/issue/node" (env "NOMAD_ALLOC_INDEX" | printf "common_name=ferrite${shard.value}-%s") (env "NOMAD_IP_redis" | printf "ip_sans=%s") "ttl=${var.certificate_ttl}" }}
+            {{ with pkiCert "ferrite-pki/issue/node" (env "NOMAD_ALLOC_INDEX" | printf "common_name=${var.node_prefix}${shard.value}-%s") (env "NOMAD_IP_redis" | printf "ip_sans=%s") "ttl=${var.certificate_ttl}" }}
             {{ .Cert }}
             {{ .CA }}
             {{ .Key }}
@@ -317,7 +342,7 @@ job "ferrite" {
             change_mode = "noop"
             data        = <<-EOF
               {{ range $node := nomadService "ferrite-peer" }}{{ range .Tags }}
-              ferrite-{{ . }}={{ $node.Address }}:{{ $node.Port }}
+              ${var.node_prefix}-{{ . }}={{ $node.Address }}:{{ $node.Port }}
               {{ end }}{{ end }}
             EOF
           }
@@ -328,7 +353,7 @@ job "ferrite" {
         template {
           destination = "${NOMAD_TASK_DIR}/ferrite.conf"
           data        = <<-EOF
-            node-name ferrite${shard.value}-{{ env "NOMAD_ALLOC_INDEX" }}
+            node-name ${var.node_prefix}${shard.value}-{{ env "NOMAD_ALLOC_INDEX" }}${var.region == "" ? "" : "\nregion ${var.region}"}
             dir /data
             maxmemory ${var.maxmemory == "" ? format("%dmb", floor(var.memory / 2)) : var.maxmemory}
             ${var.maxdisk == "" ? "" : "maxdisk ${var.maxdisk}"}
@@ -354,7 +379,7 @@ job "ferrite" {
             peer-port {{ env "NOMAD_PORT_peer" }}
             gossip-port {{ env "NOMAD_PORT_gossip" }}
             seeds-file {{ env "NOMAD_TASK_DIR" }}/seeds
-            expected-members ${var.founders}
+            ${local.seeds[shard.key] == "" ? "expected-members ${var.founders}" : "seeds ${local.seeds[shard.key]}"}
             member-join auto${shard.key > 0 ? "\nshard-id ${shard.key}\nfirst-shard-file {{ env \"NOMAD_TASK_DIR\" }}/first-shard" : var.shards > 1 ? "\nshards ${var.shards}" : ""}
             cluster-token {{ env "NOMAD_NAMESPACE" }}/{{ env "NOMAD_JOB_NAME" }}
 

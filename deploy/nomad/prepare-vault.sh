@@ -17,6 +17,7 @@ VAULT_ADDR, VAULT_TOKEN   as for the program `vault`; the token must be allowed 
 NOMAD_JWKS_URL            where Vault finds Nomad's public keys. Default: $NOMAD_ADDR/.well-known/jwks.json
 NOMAD_JWKS_CA_FILE        CA certificate for that URL, if it uses a private CA
 NOMAD_NAMESPACE           the job's namespace. Default: default
+AUTH_PATH                 the jwt_auth_backend_path of the Nomad agents. Each Nomad region needs its own. Default: jwt-nomad
 MAX_TTL                   maximum validity of a certificate. Default: 720h
 TEXT
 }
@@ -31,10 +32,11 @@ esac
 
 jwks_url=${NOMAD_JWKS_URL:-${NOMAD_ADDR:-http://127.0.0.1:4646}/.well-known/jwks.json}
 namespace=${NOMAD_NAMESPACE:-default}
+auth_path=${AUTH_PATH:-jwt-nomad}
 max_ttl=${MAX_TTL:-720h}
 
 for name in "$@"; do
-  if [[ ! $name =~ ^[A-Za-z0-9][A-Za-z0-9._-]*$ || $name =~ ^ferrite-(s[0-9]+-)?[0-9]+$ ]]; then
+  if [[ ! $name =~ ^[A-Za-z0-9][A-Za-z0-9._-]*$ || $name =~ ^ferrite-(.+-)?[0-9]+$ ]]; then
     echo "prepare-vault.sh: \"$name\" can not be the name of a client: letters, digits, . _ and -, and no name of a node" >&2
     exit 1
   fi
@@ -119,17 +121,17 @@ POLICY
   say "set       ferrite-pki/roles/client-$name and policy ferrite-client-$name"
 done
 
-mount auth jwt jwt-nomad
+mount auth jwt "$auth_path"
 config=(jwks_url="$jwks_url" jwt_supported_algs=RS256,EdDSA default_role=ferrite-node)
 if [ -n "${NOMAD_JWKS_CA_FILE:-}" ]; then
   config+=(jwks_ca_pem=@"$NOMAD_JWKS_CA_FILE")
 fi
-vault write auth/jwt-nomad/config "${config[@]}" >/dev/null
-say "set       auth/jwt-nomad, with the keys at $jwks_url"
+vault write "auth/$auth_path/config" "${config[@]}" >/dev/null
+say "set       auth/$auth_path, with the keys at $jwks_url"
 
 # task_role ROLE JOB TASK POLICY: lets one task of one job log in.
 task_role() {
-  vault write "auth/jwt-nomad/role/$1" - >/dev/null <<ROLE
+  vault write "auth/$auth_path/role/$1" - >/dev/null <<ROLE
 {
   "role_type": "jwt",
   "bound_audiences": ["vault.io"],
@@ -142,7 +144,7 @@ task_role() {
   "token_explicit_max_ttl": 0
 }
 ROLE
-  say "set       auth/jwt-nomad/role/$1, for the task $3 of the job $2 in the namespace $namespace"
+  say "set       auth/$auth_path/role/$1, for the task $3 of the job $2 in the namespace $namespace"
 }
 
 task_role ferrite-node ferrite ferrite ferrite-node

@@ -145,6 +145,37 @@ describe.skipIf(nomad === null)("The job for Nomad", () => {
     await expect(groupsOf("shards=0")).rejects.toThrow("from 1 to 256");
   });
 
+  it("runs a standby whose shards join the other region and form no cluster", async () => {
+    const standby = ["shards=2", "region=west", "node_prefix=ferrite-west"];
+    const groups = await groupsOf(...standby, 'seeds=["10.9.0.1:16380,10.9.0.2:16380",""]');
+    const textOf = (id: number, file: string): string =>
+      groups[id].Tasks[0].Templates.find(({ DestPath }) => DestPath.endsWith(file))!.EmbeddedTmpl;
+    const configOf = (id: number): unknown => {
+      const file = { path: "ferrite.conf", content: filledIn(textOf(id, "/ferrite.conf"), TOLD) };
+      const host = { hostname: "n", workingDirectory: "/", isTerminal: false };
+      return parseConfig({ file }, host).config;
+    };
+    expect(configOf(0)).toMatchObject({
+      nodeName: "ferrite-west-1",
+      region: "west",
+      seeds: [{ host: "10.9.0.1" }, { host: "10.9.0.2" }],
+      expectedMembers: null,
+      clusterToken: "default/ferrite",
+    });
+    // An empty entry lets a new shard form its group.
+    expect(configOf(1)).toMatchObject({ nodeName: "ferrite-west-s1-1", expectedMembers: 3 });
+    expect(textOf(1, "/node.pem")).toContain("common_name=ferrite-west-s1-%s");
+    expect(textOf(1, "/first-shard")).toContain("ferrite-west-{{ . }}=");
+    await expect(groupsOf(...standby, 'seeds=["10.9.0.1:16380"]')).rejects.toThrow("Invalid index");
+    await expect(groupsOf("node_prefix=west")).rejects.toThrow("must start with ferrite-");
+  });
+
+  it("gives the nodes of a region a fixed peer port", async () => {
+    expect(await groupsOf("region=east")).toMatchObject([
+      { Networks: [{ ReservedPorts: [{ Value: 6380 }, { Value: 16_380 }] }] },
+    ]);
+  });
+
   it("restarts no node for a certificate, and has certificate and key from one answer", async () => {
     const { Templates } = await taskOf();
     const secrets = Templates.filter(({ DestPath }) => DestPath.includes("SECRETS"));
@@ -192,12 +223,15 @@ describe("The scripts for Vault and volumes", () => {
     expect(await runProgram(script, [])).toMatchObject({ exitCode: 1, output: asked.output });
   });
 
-  it.each(["ferrite-1", "ferrite-s1-0"])("refuse a client named like the node %s", async (name) => {
-    const environment = { VAULT_ADDR: "https://vault.example.org:8200" };
-    const { exitCode, errorOutput } = await runProgram(SCRIPTS[0], [name], { environment });
-    expect(exitCode).toBe(1);
-    expect(errorOutput).toContain(`"${name}" can not be the name of a client`);
-  });
+  it.each(["ferrite-1", "ferrite-s1-0", "ferrite-west-0"])(
+    "refuse a client named like the node %s",
+    async (name) => {
+      const environment = { VAULT_ADDR: "https://vault.example.org:8200" };
+      const { exitCode, errorOutput } = await runProgram(SCRIPTS[0], [name], { environment });
+      expect(exitCode).toBe(1);
+      expect(errorOutput).toContain(`"${name}" can not be the name of a client`);
+    },
+  );
 });
 
 /** A Vault that has all mounts and answers nothing else: `vault` as the script calls it. */

@@ -14,6 +14,14 @@ replicas: 3
 # Number of nodes that form a new cluster. Do not change it when `replicas` changes.
 foundingMembers: 3
 
+# The region of this release's nodes, for a standby. Nodes then announce their DNS names to clients.
+region: ""
+# The name of the first StatefulSet of an existing cluster, which may be this release's own. If set, the release never forms a cluster.
+join: ""
+# The cluster's releases in other regions, such as [{name: ferrite-west, domain: ferrite.svc.west.local, cidr: 10.1.0.0/16}]:
+# the name of the first StatefulSet, the DNS domain of its namespace, and the addresses of its pods.
+otherRegions: []
+
 auth:
   # Secret with `password` (of the default user) and `join-token`. If empty, one is generated and kept.
   existingSecret: ""

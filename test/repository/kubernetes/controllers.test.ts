@@ -227,6 +227,13 @@ describe.skipIf(canNotRun)("Kubernetes controllers", () => {
     expect(JSON.stringify(job)).toContain("rediss://default@ferrite-s1:6380");
   });
 
+  test("a release that has joined a cluster cannot be made to form one", async () => {
+    const release = new Release("joined");
+    await release.install(ROOT, "updateStrategy=OnDelete", "region=east", "join=ferrite");
+    await expect(release.upgrade("join=")).rejects.toThrow("keep join=ferrite");
+    await release.upgrade("image.tag=new");
+  });
+
   const oneMachine = { nodeSelector: { "kubernetes.io/hostname": "large" } };
   test.each([
     ["canary-without-affinity", "preferred", { affinity: {} }, ["large", "large", "large"]],

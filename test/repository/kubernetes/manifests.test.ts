@@ -7,7 +7,7 @@ import { parseConfig, type NodeConfig } from "@ferrite/node/config";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { PlantedTree } from "../planted-tree.ts";
 import { ApiServer } from "./api-server.ts";
-import { canNotRun, renderChart, renderFolder, type Manifest } from "./programs.ts";
+import { canNotRun, environmentOf, renderChart, renderFolder, type Manifest } from "./programs.ts";
 
 const NAMESPACE = "ferrite";
 /** What Helm writes on everything. */
@@ -30,6 +30,9 @@ const COMPLETE = [
   "sentinel.enabled=true",
   "monitoring.enabled=true",
 ];
+
+const OTHER_REGION =
+  "otherRegions[0].name=ferrite-west,otherRegions[0].domain=west.local,otherRegions[0].cidr=10.1.0.0/16";
 
 /** That the chart sets too. */
 const OWN_SETTINGS = ["settings.maxmemory=100mb", "settings.tls-auth-clients=yes"];
@@ -94,23 +97,11 @@ function containerOf(manifests: readonly Manifest[]): Container {
   return (podOf(manifests).spec["containers"] as [Container])[0];
 }
 
-/** The settings of a StatefulSet's first pod, with the variables filled in as the kubelet would. */
+/** The settings of a StatefulSet's first pod. */
 function configOf(set: Manifest): NodeConfig {
   const pod = `${set.metadata.name}-0`;
-  const known: Record<string, string> = {
-    POD_IP: "10.0.0.1",
-    POD_NAME: pod,
-    POD_NAMESPACE: NAMESPACE,
-    FERRITE_NODE_NAME: pod,
-  };
-  const variables = containerOf([set]).env.map(({ name, value }): [string, string] => [
-    name,
-    value?.replaceAll(/\$\((\w+)\)/g, (_, used: string) => known[used]) ??
-      known[name] ??
-      "a-value-from-the-secret-of-the-release",
-  ]);
   const host = { hostname: pod, workingDirectory: "/", isTerminal: false };
-  return parseConfig({ environment: Object.fromEntries(variables) }, host).config;
+  return parseConfig({ environment: environmentOf(set, pod, "10.0.0.1") }, host).config;
 }
 
 describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
@@ -338,6 +329,12 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
     ["shards=0", "shards"],
     ["shards=2,sentinel.enabled=true", "cannot be combined with shards"],
     ["settings.shard-id=1", "use the value shards"],
+    [`${OTHER_REGION},region=east`, "otherRegions needs join"],
+    [`${OTHER_REGION},otherRegions[0].name=ferrite,region=west,join=ferrite`, "must be unique"],
+    [`${OTHER_REGION},otherRegions[0].cidr=all,region=east,join=ferrite`, "cidr"],
+    ["join=ferrite", "join needs region"],
+    ["join=shop,region=west,auth.existingSecret=auth", "password and CA"],
+    ["join=shop,region=west,tls.existingSecret=tls", "password and CA"],
     ["maxdisk=plenty", "maxdisk"],
     ["maxdisk=5gb", "maxdisk 5gb needs a storage.size of at least 11Gi, but it is 10Gi"],
     ["maxdisk=5gb,storage.size=11G", "at least 11Gi"],
@@ -347,6 +344,26 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
     ["resources.limits.memory=plenty", "specify it in Gi or Mi"],
   ])("values that make no sense are refused by name: %s", (value, name) => {
     expect(() => renderChart(value)).toThrow(name);
+  });
+
+  test("another region is admitted, and the certificate covers the announced name", () => {
+    const byName = comparable(renderChart(OTHER_REGION, "region=east,join=ferrite"));
+    const from = expect.arrayContaining([{ ipBlock: { cidr: "10.1.0.0/16" } }]);
+    const domain = "ferrite-nodes.ferrite.svc.cluster.local";
+    expect(byName).toMatchObject({
+      "NetworkPolicy ferrite-peers": { spec: { ingress: [{ from }] } },
+      "NetworkPolicy ferrite-clients": { spec: { ingress: [{ from }] } },
+      "Certificate ferrite": { spec: { dnsNames: expect.arrayContaining([`*.${domain}`]) } },
+    });
+    expect(configOf(byName["StatefulSet ferrite"] as Manifest)).toMatchObject({
+      region: "east",
+      expectedMembers: null,
+      seeds: [{ host: "ferrite-nodes" }, { host: "ferrite-west-nodes.west.local" }],
+      clientAnnounce: `ferrite-0.${domain}:6379`,
+    });
+    expect(renderChart(...BASE, "region=null,join=null,otherRegions=null")).toEqual(
+      renderChart(...BASE),
+    );
   });
 
   describe("with shards", () => {
@@ -445,6 +462,10 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
       ["the chart with settings that it has too", () => renderChart(...OWN_SETTINGS)],
       ["the chart without resources", () => renderChart("resources=null")],
       ["the chart with shards", () => renderChart(...STANDARD, "shards=3")],
+      [
+        "the chart with another region",
+        () => renderChart(OTHER_REGION, "region=east,join=ferrite"),
+      ],
       ["the folder", () => renderFolder("overlays/complete")],
     ])("are taken: %s", async (_name, render) => {
       const known = render().filter(({ apiVersion }) => !ELSEWHERE.test(apiVersion));

@@ -33,9 +33,34 @@ function manifestsIn(text: string): readonly Manifest[] {
 
 /** @param values `name=value` each */
 export function renderChart(...values: readonly string[]): readonly Manifest[] {
+  return renderRelease("ferrite", ...values);
+}
+
+export function renderRelease(name: string, ...values: readonly string[]): readonly Manifest[] {
   const flags = values.flatMap((value) => ["--set", value]);
-  const release = ["ferrite", "deploy/helm/ferrite", "--namespace", "ferrite"];
+  const release = [name, "deploy/helm/ferrite", "--namespace", "ferrite"];
   return manifestsIn(print("helm", ["template", ...release, ...flags]));
+}
+
+/** The environment of a StatefulSet's pod, with the variables filled in as the kubelet would. */
+export function environmentOf(set: Manifest, pod: string, address: string): Record<string, string> {
+  const known: Record<string, string> = {
+    POD_IP: address,
+    POD_NAME: pod,
+    POD_NAMESPACE: "ferrite",
+    FERRITE_NODE_NAME: pod,
+  };
+  const { template } = set.spec as {
+    template: { spec: { containers: [{ env: { name: string; value?: string }[] }] } };
+  };
+  return Object.fromEntries(
+    template.spec.containers[0].env.map(({ name, value }) => [
+      name,
+      value?.replaceAll(/\$\((\w+)\)/g, (_, used: string) => known[used]) ??
+        known[name] ??
+        "a-value-from-the-secret-of-the-release",
+    ]),
+  );
 }
 
 /** @param folder below deploy/kubernetes */

@@ -4,9 +4,14 @@
 {{- $shard := include "ferrite.shardName" . }}
 - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
 - { name: FERRITE_NODE_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
-- { name: FERRITE_SEEDS, value: "{{ $shard }}-nodes:16379" }
+- { name: FERRITE_SEEDS, value: "{{ $shard }}-nodes:16379{{ range .Values.otherRegions }},{{ .name }}{{ include "ferrite.shardSuffix" $ }}-nodes.{{ .domain }}:16379{{ end }}" }
+{{- if not .Values.join }}
 - { name: FERRITE_EXPECTED_MEMBERS, value: {{ .Values.foundingMembers | quote }} }
-- { name: FERRITE_CLUSTER_TOKEN, value: {{ $name }} }
+{{- end }}
+- { name: FERRITE_CLUSTER_TOKEN, value: {{ .Values.join | default $name | quote }} }
+{{- with .Values.region }}
+- { name: FERRITE_REGION, value: {{ quote . }} }
+{{- end }}
 - name: FERRITE_JOIN_TOKEN
   valueFrom: { secretKeyRef: { name: {{ include "ferrite.authSecret" . }}, key: join-token } }
 - name: FERRITE_REQUIREPASS
@@ -26,7 +31,7 @@
 # Only the first shard has the count, so that raising it restarts no other shard.
 - { name: FERRITE_SHARDS, value: {{ include "ferrite.shards" . | quote }} }
 {{- end }}
-{{- if or (include "ferrite.isSharded" .) (.Values.sentinel).enabled }}
+{{- if or (include "ferrite.isSharded" .) (.Values.sentinel).enabled .Values.region }}
 - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
 - { name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
 # Unlike the pod's IP address, this name survives a restart and is in the certificate.

@@ -65,3 +65,19 @@ seccompProfile: { type: RuntimeDefault }
 {{- if hasKey ($.Values.settings | default dict) . }}{{ fail (printf "settings.%s is set by the chart: use the value shards" .) }}{{ end }}
 {{- end }}
 {{- end }}
+
+{{- /* Refuses values with which the nodes could form a second cluster, vote from another region, or replace its members. */ -}}
+{{- define "ferrite.checkRegions" -}}
+{{- $name := include "ferrite.name" . }}
+{{- $join := .Values.join | default "" }}
+{{- $joined := dig "metadata" "annotations" "ferrite/join" "" (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) }}
+{{- if and $joined (ne $joined $join) }}{{ fail (printf "this release belongs to the cluster %s: keep join=%s" $joined $joined) }}{{ end }}
+{{- if and .Values.otherRegions (not $join) }}{{ fail "otherRegions needs join, so that this release never forms a second cluster" }}{{ end }}
+{{- if and $join (not .Values.region) }}{{ fail "join needs region" }}{{ end }}
+{{- range .Values.otherRegions }}
+{{- if eq .name $name }}{{ fail (printf "another region's release is also named %s, but node names must be unique: choose another release name" $name) }}{{ end }}
+{{- end }}
+{{- if and $join (ne $join $name) (not (and .Values.auth.existingSecret (or .Values.tls.existingSecret .Values.tls.issuerRef))) }}
+{{- fail "join needs the cluster's password and CA: set auth.existingSecret, and tls.existingSecret or tls.issuerRef" }}
+{{- end }}
+{{- end }}

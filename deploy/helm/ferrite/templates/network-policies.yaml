@@ -20,6 +20,10 @@ spec:
         {{- with .Values.networkPolicy.clientNamespaces }}
         - namespaceSelector: { matchLabels: {{ toJson . }} }
         {{- end }}
+        {{- /* A standby sends its cluster clients to the voters, and the CLI asks every member. */}}
+        {{- range .Values.otherRegions }}
+        - ipBlock: { cidr: {{ .cidr }} }
+        {{- end }}
       ports:
         - port: redis
         - port: rediss
@@ -44,6 +48,9 @@ spec:
   ingress:
     - from:
         - podSelector: {{- include "ferrite.shardsUpTo" . | nindent 12 }}
+        {{- range .Values.otherRegions }}
+        - ipBlock: { cidr: {{ .cidr }} }
+        {{- end }}
       ports: [{ port: peer }, { port: gossip }, { port: pings, protocol: UDP }]
 {{- /* An empty selector would match all namespaces. */}}
 {{- if .Values.networkPolicy.metricsNamespaces }}

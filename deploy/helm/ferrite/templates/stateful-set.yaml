@@ -1,4 +1,5 @@
 {{- include "ferrite.checkShards" . }}
+{{- include "ferrite.checkRegions" . }}
 {{- range $id := until (include "ferrite.shards" . | int) }}
 {{- with dict "Values" $.Values "Release" $.Release "Chart" $.Chart "Shard" $id }}
 {{- if $id }}
@@ -13,8 +14,12 @@ metadata:
   name: {{ $name }}
   labels: {{- include "ferrite.labels" . | nindent 4 }}
   {{- include "ferrite.keepShard" . }}
-  {{- if and (include "ferrite.isSharded" .) (not $id) }}
-  annotations: { ferrite/shards: {{ include "ferrite.shards" . | quote }} }
+  {{- if and (or (include "ferrite.isSharded" .) .Values.join) (not $id) }}
+  annotations:
+    ferrite/shards: {{ include "ferrite.shards" . | quote }}
+    {{- with .Values.join }}
+    ferrite/join: {{ quote . }}
+    {{- end }}
   {{- end }}
 spec:
   serviceName: {{ $name }}-nodes
