@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { ensureDevelopmentCertificates } from "@ferrite/cli";
 import { expect, onTestFailed, onTestFinished, test } from "vitest";
 import { CHILD_ENVIRONMENT } from "../../child-environment.ts";
-import { FERRITE, until } from "../../e2e/harness/cluster.ts";
+import { ENDS_WITH_PARENT, FERRITE, until } from "../../e2e/harness/cluster.ts";
 import { freePorts } from "../../e2e/harness/free-ports.ts";
 import { runProgram } from "../../e2e/harness/program.ts";
 import { RespClient } from "../../e2e/harness/resp-client.ts";
@@ -70,13 +70,14 @@ test.skipIf(canNotRun)(
             FERRITE_GOSSIP_PORT: "no",
             FERRITE_PASSWORD_HASH_ITERATIONS: "1000",
           };
-          const child = spawn(process.execPath, [FERRITE, "start"], {
+          const child = spawn(process.execPath, [...ENDS_WITH_PARENT, FERRITE, "start"], {
             cwd: directory,
+            stdio: ["ignore", "pipe", "pipe", "ipc"],
             env: { ...CHILD_ENVIRONMENT, ...env },
           });
           const pod = { env, child, log: "" };
           for (const stream of [child.stdout, child.stderr])
-            stream.on("data", (bytes: Buffer) => (pod.log += bytes.toString()));
+            stream!.on("data", (bytes: Buffer) => (pod.log += bytes.toString()));
           pods.set(name, pod);
         }
       }
