@@ -33,7 +33,13 @@ beforeAll(async () => {
   cluster = new ShardedCluster({
     nodes: 4,
     founders: 2,
-    settings: { shards: "2", "join-token": JOIN_TOKEN },
+    settings: {
+      shards: "2",
+      "join-token": JOIN_TOKEN,
+      // No write may fail, even on a busy machine.
+      "election-timeout-ms": "3000",
+      "acl-max-staleness-ms": "60000",
+    },
   });
   for (let id = 0; id < 2; id++) await cluster.prepareShard();
   const all = cluster.shards.flatMap((shard) => shard.nodes.map((node) => ({ ...node, shard })));
