@@ -2,6 +2,7 @@
 import { realpathSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, test } from "vitest";
+import { prepare } from "../../scripts/setup/prepare.mjs";
 import { findProgram } from "../e2e/harness/program.ts";
 import { devWords, freeClusterPorts, LaunchedFerrite } from "../promises/launch.ts";
 import { repository } from "../repository/planted-tree.ts";
@@ -12,6 +13,8 @@ const outside = new Outside();
 let node: string;
 
 beforeAll(async () => {
+  // Otherwise the scripts could install the packages again, into a store in the test's temporary home directory.
+  await prepare();
   node = await outside.node("20.20.2");
 });
 afterAll(() => outside.remove());

@@ -8,7 +8,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ensureDevelopmentCertificates } from "@ferrite/cli";
-import { expect, onTestFailed, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { CHILD_ENVIRONMENT } from "../../child-environment.ts";
 import { ENDS_WITH_PARENT, FERRITE, until } from "../../e2e/harness/cluster.ts";
 import { freePorts } from "../../e2e/harness/free-ports.ts";
@@ -89,9 +89,6 @@ test.skipIf(canNotRun)(
         if (child.kill("SIGKILL")) await once(child, "exit");
       }
     };
-    onTestFailed(() => {
-      for (const [name, { log }] of pods) console.error(name, log.slice(-1500));
-    });
     onTestFinished(async () => {
       await kill(pods.keys());
       rmSync(directory, { recursive: true });
@@ -102,7 +99,13 @@ test.skipIf(canNotRun)(
         () => 0,
       );
     const ready = async (names: readonly string[]): Promise<void> => {
-      for (const pod of names) await expect.poll(() => probe(pod, "readyz"), WAIT).toBe(200);
+      for (const pod of names) {
+        await until(`${pod} is ready`, async () => (await probe(pod, "readyz")) === 200).catch(
+          (cause: Error) => {
+            throw new Error(pods.get(pod)!.log.slice(-2000), { cause });
+          },
+        );
+      }
     };
     /** As `kubectl exec` would run it. */
     const exec = async (pod: string, ...words: readonly string[]): Promise<string> => {
