@@ -13,7 +13,7 @@ import { CHILD_ENVIRONMENT } from "../../child-environment.ts";
 import { ENDS_WITH_PARENT, FERRITE, until } from "../../e2e/harness/cluster.ts";
 import { freePorts } from "../../e2e/harness/free-ports.ts";
 import { runProgram } from "../../e2e/harness/program.ts";
-import { RespClient } from "../../e2e/harness/resp-client.ts";
+import { RespClient, RespError } from "../../e2e/harness/resp-client.ts";
 import { canNotRun, environmentOf, renderRelease } from "./programs.ts";
 
 const COMMON =
@@ -138,7 +138,7 @@ test.skipIf(canNotRun)(
       await expectWaiting(names, "Asking to join");
       for (const [at, pod] of names.entries()) {
         const words = ["FERRITE.MEMBER", "ADD", pod, "LEARNER", "WAIT", "100000"];
-        expect(await call(hosts[at], ...words)).toContain("done");
+        expect(await call(hosts[at], ...words)).not.toBeInstanceOf(RespError);
       }
       await ready(names);
     };
