@@ -91,7 +91,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     // It needs SeaweedFS.
     "test/e2e/backup-s3",
     // These start or restart many processes.
-    "test/repository/{nomad-outage,kubernetes/controllers}",
+    "test/repository/{nomad-outage,kubernetes/{controllers,standby}}",
     "test/{e2e/safe-mode,promises/releases/crash-loop}",
     "packages/cli/test/dev/{run-cluster,drill-control}",
     "packages/node/test/cluster/gossip/gossip-service",

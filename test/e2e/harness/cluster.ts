@@ -19,7 +19,7 @@ const SPILLS_ALL = process.env["SPILL_ALL"] === "1";
 /** The program, as `npm start` runs it. */
 export const FERRITE: string = await ferriteProgram();
 /** Makes a node exit when the test process dies. Otherwise it would outlive a killed test run. */
-const ENDS_WITH_PARENT = [
+export const ENDS_WITH_PARENT: readonly string[] = [
   "--import",
   "data:text/javascript,process.on('disconnect',()=>process.kill(process.pid,'SIGKILL'))",
 ];

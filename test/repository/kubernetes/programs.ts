@@ -33,8 +33,12 @@ function manifestsIn(text: string): readonly Manifest[] {
 
 /** @param values `name=value` each */
 export function renderChart(...values: readonly string[]): readonly Manifest[] {
+  return renderRelease("ferrite", ...values);
+}
+
+export function renderRelease(name: string, ...values: readonly string[]): readonly Manifest[] {
   const flags = values.flatMap((value) => ["--set", value]);
-  const release = ["ferrite", "deploy/helm/ferrite", "--namespace", "ferrite"];
+  const release = [name, "deploy/helm/ferrite", "--namespace", "ferrite"];
   return manifestsIn(print("helm", ["template", ...release, ...flags]));
 }
 
