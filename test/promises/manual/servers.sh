@@ -1,5 +1,5 @@
 #!/bin/bash
-# Servers for the manual, inside the machine of machine.sh. Each has its own network namespace, /etc, /root and /var/lib.
+# Servers for the manual, inside the machine of machine.sh. Each has its own network namespace, /etc, /var/lib and home of root.
 # This script is installed as ssh, scp and systemctl, and does as much of their work as the manual needs.
 #
 #   servers.sh create ADDRESS...    creates the servers and installs those commands
@@ -33,8 +33,8 @@ remote() {
   shift
   exec nsenter "--net=/run/netns/$address" unshare --mount sh -ec "
     for folder in etc root var/lib; do mount --bind /servers/$address/\$folder /\$folder; done
-    cd /root
-    exec env -i HOME=/root PATH=/usr/local/bin:/usr/sbin:/usr/bin sh -c \"\$0\"" "$*"
+    cd ~root
+    exec env -i HOME=\$PWD PATH=/usr/local/bin:/usr/sbin:/usr/bin sh -c \"\$0\"" "$*"
 }
 
 copy() {
