@@ -201,7 +201,7 @@ it("The status lists the shards", async () => {
 });
 
 it.skipIf(!existsSync(CHROMIUM) && process.env["CI"] !== "true")(
-  "The console shows the shards and explains a redirection",
+  "The console shows the shards and follows a redirection",
   async () => {
     await cluster.call("ACL", "SETUSER", "ops", "on", ">a-long-password", "~*", "+@all");
     const owner = await cluster.ownerOf("greeting");
