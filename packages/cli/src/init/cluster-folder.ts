@@ -128,7 +128,7 @@ export async function initialize(
 
 /** The target becomes a word of a unit and of a shell script. */
 function backupTarget(text: string): string {
-  if (/^(?:\/|s3:\/\/)\w[\w./@+=-]*$/.test(text)) return text.replace(/\/+$/, "");
+  if (/^(?:\/|s3:\/\/)\w[\w./@+=-]*$/.test(text)) return text.replace(/\/$/, "");
   throw new CliError(
     "badArgument",
     "--backups needs an absolute path or s3://bucket/prefix/, with only letters, digits and ./@+=_-",
