@@ -40,14 +40,14 @@ function find(seeds: readonly string[], more: Partial<SeedSettings> = {}): SeedF
 }
 
 describe("Seeds in the settings", () => {
-  it("are addresses as they are, and names with all of their addresses", async () => {
+  it("resolve to the address itself, or to all addresses of a host name", async () => {
     dns.addresses.set("ferrite.test", ["127.0.0.2", "127.0.0.3", "::1"]);
-    const places = await find(["127.0.0.9:1", "ferrite.test:7000"]).look();
-    expect(places).toEqual(["127.0.0.9:1", "127.0.0.2:7000", "127.0.0.3:7000", "[::1]:7000"]);
+    const addresses = await find(["127.0.0.9:1", "ferrite.test:7000"]).look();
+    expect(addresses).toEqual(["127.0.0.9:1", "127.0.0.2:7000", "127.0.0.3:7000", "[::1]:7000"]);
     expect(finder.problem).toBeNull();
   });
 
-  it("are names of SRV records, which say the ports, the preferred first", async () => {
+  it("resolve through SRV records, with their ports and in priority order", async () => {
     dns.services.set("_peer._tcp.ferrite.test", [
       { host: "b.ferrite.test", port: 2, priority: 9 },
       { host: "a.ferrite.test", port: 1 },
@@ -55,11 +55,11 @@ describe("Seeds in the settings", () => {
     ]);
     dns.addresses.set("a.ferrite.test", ["127.0.0.2"]);
     dns.addresses.set("b.ferrite.test", ["127.0.0.3"]);
-    const places = await find(["_peer._tcp.ferrite.test"]).look();
-    expect(places).toEqual(["127.0.0.2:1", "127.0.0.3:2"]);
+    const addresses = await find(["_peer._tcp.ferrite.test"]).look();
+    expect(addresses).toEqual(["127.0.0.2:1", "127.0.0.3:2"]);
   });
 
-  it("are looked up anew each time; one that fails is told once, holds up no other, and is tried again", async () => {
+  it("are resolved again on every lookup; a failing seed is logged once, retried, and does not block the others", async () => {
     dns.addresses.set("there.test", ["127.0.0.2"]);
     const look = find(["there.test:1", "_peer._tcp.gone.test"]);
     for (let count = 0; count < 2; count++) {
@@ -79,14 +79,14 @@ describe("Seeds in the settings", () => {
     expect(reported[1]).toMatch(/all seeds resolve again/);
   });
 
-  it("are given up when no server answers, without holding up those that do", async () => {
+  it("time out if the DNS server does not respond, and the other seeds are still returned", async () => {
     dns.silent.add("silent.test");
     const look = find(["silent.test:1", "127.0.0.2:1"]);
     expect(await look.look()).toEqual(["127.0.0.2:1"]);
     expect(finder.problem).toMatch(/silent\.test:1 cannot be looked up: .*(ETIMEOUT|no response)/);
   });
 
-  it("are given up in time, whatever a resolver does, and others count", async () => {
+  it("time out even if the resolver hangs, and the other seeds are still returned", async () => {
     const resolver = {
       addresses: async (name: string) =>
         name === "never.test" ? await new Promise<never>(() => undefined) : [name],
@@ -101,13 +101,13 @@ describe("Seeds in the settings", () => {
     expect(finder.problem).toContain("never.test:1 cannot be looked up: no response within 20 ms");
   });
 
-  it("give a bounded number of places, and say that there were more", async () => {
+  it("yield a bounded number of addresses, and the excess is reported", async () => {
     const host = (number: number): string => `127.0.${number >> 8}.${number & 255}`;
     const seeds = Array.from({ length: PLACES_MAX + 1 }, (_, i) => `${host(i)}:1`);
     expect(await find(seeds).look()).toHaveLength(PLACES_MAX);
     expect(finder.problem).toContain(`more than ${PLACES_MAX} addresses`);
     finder.close();
-    // Of a name with more records than are followed the rest is not even asked for.
+    // SRV records beyond the limit are not resolved.
     const records = Array.from({ length: SERVICE_RECORDS_MAX + 1 }, (_, i) => host(i));
     const resolver = {
       addresses: (name: string) => Promise.resolve([name]),
@@ -120,7 +120,7 @@ describe("Seeds in the settings", () => {
   });
 });
 
-it("A question that is being asked is not asked again, and anew once it is answered", async () => {
+it("concurrent identical lookups share one query, and a later lookup starts a new one", async () => {
   const asked: PromiseWithResolvers<string>[] = [];
   const ask = once(() => {
     const answer = Promise.withResolvers<string>();
@@ -155,7 +155,7 @@ describe("Seeds in a file", () => {
       });
     });
 
-  it("count as soon as it is there, and whenever it is saved: in place, by a rename, by a link", async () => {
+  it("are loaded when the file appears, and whenever it is overwritten, renamed over or replaced by a symlink", async () => {
     find([], { seedsFile });
     expect(await finder.look()).toEqual([]);
     expect(finder.problem).toContain(`seeds-file ${seedsFile}`);
@@ -171,7 +171,7 @@ describe("Seeds in a file", () => {
         symlinkSync("..data", join(directory, "link"));
         renameSync(join(directory, "link"), seedsFile);
       },
-      // Behind the link, which is followed.
+      // Changes the symlink's target.
       (text) => writeFileSync(join(directory, "..data"), text),
     ];
     for (const [index, save] of saves.entries()) {
@@ -183,7 +183,7 @@ describe("Seeds in a file", () => {
     }
   });
 
-  it("count where a line between them is wrong, which is told by its number", async () => {
+  it("are used despite an invalid line, which is reported with its line number", async () => {
     writeFileSync(seedsFile, "127.0.0.1:1\nnode1=127.0.0.2:1\n127.0.0.3:1\n");
     expect(await find([], { seedsFile }).look()).toEqual(["127.0.0.1:1", "127.0.0.3:1"]);
     expect(finder.problem).toContain('"node1=127.0.0.2:1" in line 2');
@@ -195,7 +195,7 @@ describe("Seeds in a file", () => {
       "as UTF-16, as Notepad and PowerShell write it",
       Buffer.from("\uFEFF127.0.0.1:1\r\n", "utf16le"),
     ],
-    ["with blanks, tabs and empty lines", Buffer.from("\n\n \t127.0.0.1:1\u00a0 \n\n# none\n#\n")],
+    ["with spaces, tabs and empty lines", Buffer.from("\n\n \t127.0.0.1:1\u00a0 \n\n# none\n#\n")],
   ])("are read from a file %s", async (_how, bytes) => {
     writeFileSync(seedsFile, bytes);
     expect(await find([], { seedsFile }).look()).toEqual(["127.0.0.1:1"]);
@@ -205,7 +205,7 @@ describe("Seeds in a file", () => {
   it.each([
     ["a directory", () => mkdirSync(seedsFile), /directory/i],
     [
-      "bytes that are no text",
+      "a binary file",
       () => writeFileSync(seedsFile, Buffer.of(0x31, 0xff, 0x80)),
       /line 1|UTF-8/,
     ],
@@ -214,14 +214,14 @@ describe("Seeds in a file", () => {
       () => writeFileSync(seedsFile, '"127.0.0.1:1"\n'),
       /in line 1 is neither host:port/,
     ],
-  ])("are not taken from %s, and the reason is said", async (_what, save, reason) => {
+  ])("are not loaded from %s, and the reason is reported", async (_what, save, reason) => {
     save();
     expect(await find([], { seedsFile }).look()).toEqual([]);
     expect(finder.problem).toMatch(reason);
     expect(finder.problem).toContain(seedsFile);
   });
 
-  it("are bounded, as the file is", async () => {
+  it("are limited in number and in file size", async () => {
     const lines = Array.from({ length: FILE_SEEDS_MAX + 1 }, (_, i) => `127.0.0.${i}:1\n`);
     writeFileSync(seedsFile, lines.join(""));
     expect(await find([], { seedsFile }).look()).toHaveLength(FILE_SEEDS_MAX);

@@ -1,15 +1,15 @@
-/** Where datagrams for a member go, when it has said a name. */
+/** Resolving the address that a member has announced for datagrams. */
 import { beforeEach, expect, it } from "vitest";
 import { AddressCache } from "../../../src/cluster/failure-detector/address-cache.ts";
 import { LOOKUP_INTERVAL_MS } from "../../../src/cluster/failure-detector/limits.ts";
 
 let addresses: Record<string, string>;
 let lookups: number;
-let book: AddressCache;
+let cache: AddressCache;
 beforeEach(() => {
   addresses = { "node1.example": "10.0.0.1" };
   lookups = 0;
-  book = new AddressCache((host) => {
+  cache = new AddressCache((host) => {
     lookups++;
     const address = addresses[host];
     return address === undefined
@@ -18,19 +18,19 @@ beforeEach(() => {
   });
 });
 
-async function find(said: string, nowMs: number, isSilent = false): Promise<string | null> {
-  book.find("a", said, isSilent, nowMs);
+async function find(announced: string, nowMs: number, isSilent = false): Promise<string | null> {
+  cache.find("a", announced, isSilent, nowMs);
   await Promise.resolve();
-  const place = book.find("a", said, isSilent, nowMs);
-  return place === null ? null : `${place.host}:${place.port}`;
+  const target = cache.find("a", announced, isSilent, nowMs);
+  return target === null ? null : `${target.host}:${target.port}`;
 }
 
-it("An address needs no looking up", async () => {
+it("An IP address needs no DNS lookup", async () => {
   expect(await find("10.0.0.9:7946", 0)).toBe("10.0.0.9:7946");
   expect(lookups).toBe(0);
 });
 
-it("A name is looked up once, and anew when nobody answers there", async () => {
+it("A host name is resolved once, and again when the member stops responding", async () => {
   expect(await find("node1.example:7946", 0)).toBe("10.0.0.1:7946");
   addresses["node1.example"] = "10.0.0.2";
   expect(await find("node1.example:7946", 60_000)).toBe("10.0.0.1:7946");
@@ -38,7 +38,7 @@ it("A name is looked up once, and anew when nobody answers there", async () => {
   expect(await find("node1.example:7946", 60_000, true)).toBe("10.0.0.2:7946");
 });
 
-it("A name that nobody knows is asked for at an interval", async () => {
+it("A host name that does not resolve is retried at an interval", async () => {
   expect(await find("node9.example:7946", 0)).toBeNull();
   expect(await find("node9.example:7946", LOOKUP_INTERVAL_MS - 1)).toBeNull();
   expect(lookups).toBe(1);
@@ -46,7 +46,7 @@ it("A name that nobody knows is asked for at an interval", async () => {
   expect(await find("node9.example:7946", LOOKUP_INTERVAL_MS)).toBe("10.0.0.9:7946");
 });
 
-it("What is no address goes nowhere", async () => {
+it("An address without a valid port resolves to null", async () => {
   expect(await find("node1.example", 0)).toBeNull();
   expect(await find("node1.example:0", 0)).toBeNull();
 });

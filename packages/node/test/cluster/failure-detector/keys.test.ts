@@ -1,4 +1,4 @@
-/** The key that all members seal datagrams under: who makes it, who gets it, and how long it opens anything. */
+/** The shared key that seals datagrams: its creation, distribution and expiry. */
 import { randomBytes } from "node:crypto";
 import { beforeEach, describe, expect, it } from "vitest";
 import type { ProbeKey } from "../../../src/engine/membership/probe-links.ts";
@@ -16,10 +16,10 @@ const key = (term: number, serial = 1): ProbeKey => ({ term, serial, secret: ran
 
 describe("the leader", () => {
   let sent: { to: string; key: ProbeKey }[];
-  /** By member, what this node has heard of it on a link. */
+  /** The session that each member has announced on its link. */
   let sessions: Map<string, string>;
   let ring: KeyRing;
-  let office: KeyRotation;
+  let rotation: KeyRotation;
 
   beforeEach(() => {
     sent = [];
@@ -28,7 +28,7 @@ describe("the leader", () => {
       ["b", "1"],
     ]);
     ring = new KeyRing();
-    office = new KeyRotation(ring, {
+    rotation = new KeyRotation(ring, {
       randomBytes,
       links: {
         sendProbeKey: (to, handed) => sent.push({ to, key: handed }) > 0,
@@ -45,48 +45,48 @@ describe("the leader", () => {
       return `${to} ${term}.${serial}`;
     });
 
-  it("makes a key for its term and hands it to every member once", () => {
-    office.lead(4, ["a", "b"], 0);
-    office.lead(4, ["a", "b"], 200);
+  it("creates a key for its term and sends it to every member once", () => {
+    rotation.lead(4, ["a", "b"], 0);
+    rotation.lead(4, ["a", "b"], 200);
     expect(reported()).toEqual(["a 4.1", "b 4.1"]);
     expect(ring.newest).toMatchObject({ term: 4, serial: 1 });
   });
 
-  it("sends nothing to a member that does not know what it is", () => {
+  it("sends no key to a member that has announced no probe contact", () => {
     sessions.delete("b");
-    office.lead(4, ["a", "b"], 0);
+    rotation.lead(4, ["a", "b"], 0);
     expect(reported()).toEqual(["a 4.1"]);
   });
 
-  it("hands it out again to a member that was started anew, and after a while to all", () => {
-    office.lead(4, ["a", "b"], 0);
+  it("resends the key to a restarted member, and periodically to the others", () => {
+    rotation.lead(4, ["a", "b"], 0);
     reported();
     sessions.set("b", "2");
-    office.lead(4, ["a", "b"], 200);
+    rotation.lead(4, ["a", "b"], 200);
     expect(reported()).toEqual(["b 4.1"]);
-    office.lead(4, ["a", "b"], KEY_REPEAT_MS);
+    rotation.lead(4, ["a", "b"], KEY_REPEAT_MS);
     expect(reported()).toEqual(["a 4.1"]);
   });
 
-  it("makes a new one at an interval, and as soon as somebody has left the cluster", () => {
-    office.lead(4, ["a", "b"], 0);
+  it("rotates the key at an interval, and as soon as a member has left the cluster", () => {
+    rotation.lead(4, ["a", "b"], 0);
     const first = sent[0].key.secret;
-    office.lead(4, ["a", "b"], KEY_INTERVAL_MS);
-    office.lead(4, ["a"], KEY_INTERVAL_MS + 200);
+    rotation.lead(4, ["a", "b"], KEY_INTERVAL_MS);
+    rotation.lead(4, ["a"], KEY_INTERVAL_MS + 200);
     expect(sent.at(-1)!.key.secret.equals(first)).toBe(false);
     expect(reported()).toEqual(["a 4.1", "b 4.1", "a 4.2", "b 4.2", "a 4.3"]);
   });
 
-  it("begins anew in its next term", () => {
-    office.lead(4, ["a"], 0);
-    office.leave();
-    office.lead(6, ["a"], 200);
+  it("restarts the serial numbers in its next term", () => {
+    rotation.lead(4, ["a"], 0);
+    rotation.leave();
+    rotation.lead(6, ["a"], 200);
     expect(reported()).toEqual(["a 4.1", "a 6.1"]);
   });
 });
 
 describe("a member", () => {
-  it("takes a key from the leader of that term alone", () => {
+  it("accepts a key only from the leader of the key's term", () => {
     const ring = new KeyRing();
     ring.offer("liar", key(3));
     ring.offer("leader", key(2));
@@ -105,7 +105,7 @@ describe("a member", () => {
     expect(ring.add(key(2, 9), 0)).toBe(false);
   });
 
-  it("seals with a new key once the others have had the time to get it", () => {
+  it("seals with a new key only after the others have had time to receive it", () => {
     const ring = new KeyRing();
     ring.add(key(1), 0);
     ring.add(key(2), 10_000);
@@ -113,7 +113,7 @@ describe("a member", () => {
     expect(ring.sealing(10_000 + KEY_SETTLE_MS)).toMatchObject({ term: 2 });
   });
 
-  it("opens what is sealed under the last keys for a while, and keeps few", () => {
+  it("accepts a replaced key for a limited time, and keeps at most KEYS_MAX keys", () => {
     const ring = new KeyRing();
     ring.add(key(1), 0);
     const { id } = ring.newest!;

@@ -1,4 +1,4 @@
-/** Nodes that ping each other on real sockets; what their links would say is said by the test. */
+/** Nodes that ping each other over real sockets. The peer links are faked. */
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { createSocket, type Socket } from "node:dgram";
@@ -24,10 +24,10 @@ import { DATAGRAM_BYTES, Sealer } from "../../../src/cluster/failure-detector/se
 
 const TIMEOUT_MS = 60_000;
 const HOST = "127.0.0.1";
-/** So often a follower is awake for heartbeats. */
+/** How often a follower wakes up for heartbeats. */
 const TICKS_MS = 50;
 
-/** The first of `members` leads. */
+/** The first of `members` is the leader. */
 class Node {
   readonly warnings: string[] = [];
   readonly givenUp: string[] = [];
@@ -66,7 +66,7 @@ class Node {
         links: {
           announceProbes: (contact) => (this.contact = contact),
           probeContactOf: (of) => nodeOf(of)?.contact ?? null,
-          // They are open, and nothing comes.
+          // The links are open but receive nothing.
           heardBytes: () => 1,
           excuseStall: (of) => this.excused.push(of),
           sendProbeKey: (to, key) => {
@@ -141,7 +141,7 @@ const until = (condition: () => void | Promise<void>): Promise<void> => {
   return vi.waitFor(condition, { timeout: TIMEOUT_MS, interval: 20 });
 };
 
-/** Until everybody has had an answer of everybody. */
+/** Waits until every node has had a response from every other node. */
 async function settled(nodes: readonly Node[]): Promise<void> {
   await until(() => {
     const times = nodes.flatMap(({ service }) =>
@@ -188,20 +188,20 @@ it("A thread sends sealed busy notices during a long turn, despite a stalled dis
   expect(leader.service.counters.dropped).toMatchObject({ replayed: 0, forged: 0 });
 });
 
-it("Nodes that have the leader's key answer each other, and give up a leader that does not", async () => {
+it("Nodes with the leader's key respond to each other, and suspect a leader that stops responding", async () => {
   const nodes = startNodes(["n1", "n2", "n3"]);
   await settled(nodes);
   const [leader, ...others] = nodes;
   stop(leader);
   await until(() => {
     for (const { givenUp, service } of others) {
-      // More than once where the machine stood still before.
+      // The leader may be listed more than once if the test machine stalled earlier.
       expect(new Set(givenUp)).toEqual(new Set([leader.id]));
       expect(service.of(leader.id).health).toBe("failed");
       expect(service.of(leader.id).pingSentMs).toBeGreaterThan(0);
     }
   });
-  // On a busy machine it may have been suspected for a moment, too.
+  // On a busy machine the live follower may have been suspected briefly too.
   await until(async () => {
     expect(others[0].service.of(others[1].id).health).toBe("alive");
     const metrics = await metricsOf(others[0]);
@@ -212,7 +212,7 @@ it("Nodes that have the leader's key answer each other, and give up a leader tha
   });
 });
 
-it("A port that is flooded is closed for the rest of the second, and open again after it", async () => {
+it("A flooded port is closed for the rest of the second and then reopened", async () => {
   const nodes = startNodes(["n1", "n2"]);
   await settled(nodes);
   const [target, other] = nodes;
@@ -229,8 +229,8 @@ it("A port that is flooded is closed for the rest of the second, and open again 
   await until(() => expect(other.service.of(target.id).pingSentMs).toBeNull());
 });
 
-it("A member that floods is heard so often in a second, and no more", async () => {
-  // The second one does not run: what is said in its name is said here.
+it("Datagrams from a member beyond its rate limit are dropped", async () => {
+  // The second node is not started; the test sends datagrams in its name.
   const [node, flooder] = startNodes(["n1", "n2"], 0, 1);
   const ring = new KeyRing();
   const session = "0f".repeat(16);
@@ -248,7 +248,7 @@ it("A member that floods is heard so often in a second, and no more", async () =
   });
 });
 
-it("A port that is taken costs one warning, and is opened once it is free", async () => {
+it("A port that is in use causes one warning, and is opened once it is free", async () => {
   const holder = createSocket("udp4");
   await new Promise<void>((resolve) => holder.bind(0, HOST, resolve));
   const [node] = startNodes(["n1"], holder.address().port);

@@ -1,8 +1,8 @@
-/** Who answers and who does not, as the members find by pinging each other. */
+/** Failure detection by members that ping each other. */
 import { describe, expect, it } from "vitest";
 import { ProbedCluster, QUIET_MS, type ProbedNode } from "./probed-cluster.ts";
 
-/** Long enough for everybody to have answered everybody. */
+/** Long enough for every member to have responded to every other. */
 const SETTLED_MS = 5000;
 const SEEDS = Array.from({ length: 10 }, (_, seed) => seed + 1);
 
@@ -12,12 +12,12 @@ function settled(size: number, seed?: number): ProbedCluster {
   return cluster;
 }
 
-/** What the others take the member for. */
+/** The distinct health states that `others` assign to the member. */
 function seenBy(cluster: ProbedCluster, others: readonly ProbedNode[], of: ProbedNode): unknown[] {
   return [...new Set(others.map((node) => cluster.healthSeenBy(node, of)))];
 }
 
-/** Lets the leader fall silent on its links, and time pass. */
+/** Advances time while the leader sends nothing on its links. */
 function silence(cluster: ProbedCluster, leader: ProbedNode, forMs: number): void {
   cluster.lead(leader);
   for (let silenceMs = 0; silenceMs < forMs; silenceMs += 10) {
@@ -28,8 +28,8 @@ function silence(cluster: ProbedCluster, leader: ProbedNode, forMs: number): voi
   }
 }
 
-describe("a member that stands still", () => {
-  it.each([3, 5])("is suspected by all others of %i within a second, and forgiven", (size) => {
+describe("a paused member", () => {
+  it.each([3, 5])("is suspected by all others of %i within a second, and is alive again after it resumes", (size) => {
     for (const seed of SEEDS) {
       const cluster = settled(size, seed);
       const [victim, ...others] = cluster.nodes;
@@ -47,7 +47,7 @@ describe("a member that stands still", () => {
     }
   });
 
-  it("counts as failed once others say the same", () => {
+  it("is marked as failed once others confirm the suspicion", () => {
     const cluster = settled(3);
     const [victim, ...others] = cluster.nodes;
     cluster.stop(victim);
@@ -55,7 +55,7 @@ describe("a member that stands still", () => {
     expect(seenBy(cluster, others, victim)).toEqual(["failed"]);
   });
 
-  it("counts as failed also when the others could not talk of it at first", () => {
+  it("is marked as failed even if the others' datagrams were lost at first", () => {
     for (const seed of SEEDS) {
       const cluster = settled(3, seed);
       const [victim, ...others] = cluster.nodes;
@@ -82,7 +82,7 @@ describe("a member that was killed", () => {
   });
 });
 
-describe("nobody is suspected", () => {
+describe("no member is suspected", () => {
   it("while one datagram in ten is lost", () => {
     for (const seed of SEEDS) {
       const cluster = settled(5, seed);
@@ -98,7 +98,7 @@ describe("nobody is suspected", () => {
     }
   });
 
-  it("who is reached by others, when the way from here is cut", () => {
+  it("if the direct path to it is blocked but others reach it", () => {
     const cluster = settled(3);
     const [here, there] = cluster.nodes;
     cluster.cut.add(`${here.id} ${there.id}`);
@@ -107,7 +107,7 @@ describe("nobody is suspected", () => {
     expect(cluster.healthSeenBy(here, there)).toBe("alive");
   });
 
-  it("by a node that gets no datagrams, as the links speak", () => {
+  it("by a node that receives no datagrams but still receives data on its links", () => {
     const cluster = settled(3);
     const [deaf, ...others] = cluster.nodes;
     for (const { id } of others) cluster.cut.add(`${id} ${deaf.id}`);
@@ -118,7 +118,7 @@ describe("nobody is suspected", () => {
     expect(others.map((node) => cluster.healthSeenBy(deaf, node))).toEqual(["alive", "alive"]);
   });
 
-  it("by a node that stood still itself", () => {
+  it("by a node that was paused itself", () => {
     const cluster = settled(5);
     const [stopped, ...others] = cluster.nodes;
     cluster.stop(stopped);
@@ -134,7 +134,7 @@ describe("nobody is suspected", () => {
 });
 
 describe("a leader", () => {
-  it("that stands still is given up by all others before an election timeout of 500 ms", () => {
+  it("that is paused is suspected by all others before an election timeout of 500 ms", () => {
     for (const seed of SEEDS) {
       const cluster = settled(3, seed);
       const [leader, ...others] = cluster.nodes;
@@ -148,7 +148,7 @@ describe("a leader", () => {
     }
   });
 
-  it("that hangs again and again is given up as soon as the first time", () => {
+  it("that pauses repeatedly is suspected as quickly as the first time", () => {
     const cluster = settled(3);
     const [leader, follower] = cluster.nodes;
     const tookMs = Array.from({ length: 8 }, () => {
@@ -162,7 +162,7 @@ describe("a leader", () => {
     expect(Math.max(...tookMs)).toBeLessThan(350);
   });
 
-  it("is followed on while its link speaks, whatever becomes of datagrams", () => {
+  it("is not suspected while its link carries data, even if its datagrams are lost", () => {
     const cluster = settled(3);
     const [leader, ...others] = cluster.nodes;
     for (const { id } of others) cluster.cut.add(`${leader.id} ${id}`);
@@ -173,7 +173,7 @@ describe("a leader", () => {
     expect(others.flatMap(({ leaderSuspectedMs }) => leaderSuspectedMs)).toEqual([]);
   });
 
-  it("is followed on by one that it does not reach, as long as it reaches another", () => {
+  it("is not suspected by a follower that it cannot reach, as long as it reaches another", () => {
     const cluster = settled(3);
     const [leader, here] = cluster.nodes;
     cluster.cut.add(`${leader.id} ${here.id}`);
@@ -182,15 +182,15 @@ describe("a leader", () => {
   });
 });
 
-describe("the cost", () => {
-  it.each([3, 16, 64])("of a quiet second does not grow with the cluster: %i members", (size) => {
+describe("the message count", () => {
+  it.each([3, 16, 64])("per idle node and second does not grow with the cluster: %i members", (size) => {
     const cluster = new ProbedCluster(size);
-    // Until everybody knows everybody well.
+    // Waits until every member has enough response times of every other.
     cluster.run(SETTLED_MS + size * 500);
     const sent = (): number => cluster.nodes.reduce((sum, node) => sum + node.sent, 0);
     const before = sent();
     cluster.run(2000);
-    // Five pings and about as many answers.
+    // Five pings and about as many responses.
     expect((sent() - before) / size / 2).toBeLessThanOrEqual(12);
   });
 });

@@ -1,4 +1,4 @@
-/** When an answer is late: by what is usual for the member, not by a fixed time. */
+/** A response is late relative to the member's usual response times, not after a fixed timeout. */
 import { describe, expect, it } from "vitest";
 import {
   PHI_MAX,
@@ -13,34 +13,34 @@ function after(...responsesMs: readonly number[]): ResponseTimes {
   return times;
 }
 
-/** When phi says so. */
+/** The elapsed time at which phi reaches PHI_MAX. */
 function lateAfterMs(times: ResponseTimes): number {
   for (let elapsedMs = 0; ; elapsedMs++) if (times.phi(elapsedMs) >= PHI_MAX) return elapsedMs;
 }
 
 const quick = Array.from({ length: RESPONSES_KEPT }, () => 1);
 
-describe("an answer", () => {
-  it("is late soon where answers are quick and even, and not at once", () => {
+describe("the response timeout", () => {
+  it("is between 50 and 100 ms if responses are fast and steady", () => {
     expect(lateAfterMs(after(...quick))).toBeGreaterThan(50);
     expect(lateAfterMs(after(...quick))).toBeLessThan(100);
   });
 
-  it("has more time where answers come unevenly", () => {
+  it("is longer if response times vary", () => {
     const uneven = after(...quick.map((_, at) => (at % 2 === 0 ? 1 : 81)));
     expect(lateAfterMs(uneven)).toBeGreaterThan(200);
   });
 
-  it("has more time as long as few have come", () => {
+  it("is longer while there are few samples", () => {
     expect(lateAfterMs(after(1))).toBeGreaterThan(2 * lateAfterMs(after(...quick)));
   });
 
-  it("is measured by the last ones alone", () => {
+  it("depends only on the most recent samples", () => {
     const slowOnce = after(...quick.map(() => 200), ...quick);
     expect(lateAfterMs(slowOnce)).toBe(lateAfterMs(after(...quick)));
   });
 
-  it("that came after an outage says nothing of the next", () => {
+  it("ignores a response that was delayed by an outage", () => {
     expect(lateAfterMs(after(...quick, RESPONSE_MS_MAX + 1))).toBe(lateAfterMs(after(...quick)));
   });
 });

@@ -1,4 +1,4 @@
-/** What is taken for a member's word, and what is not. */
+/** Authentication of probe datagrams. */
 import { randomBytes } from "node:crypto";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
@@ -17,7 +17,7 @@ const SESSION = "0f".repeat(16);
 const PING: ProbeMessage = { kind: "ping", nonce: 7, target: B };
 const NOW_MS = 10_000;
 
-/** A sends to B. Both have the key; what A's session is B has heard on its link. */
+/** A sends to B. Both have the key, and B knows A's session from their link. */
 function pair(): {
   seal: (message?: ProbeMessage, to?: string) => Buffer;
   open: (datagram: Buffer, nowMs?: number) => ReturnType<Opener["open"]>;
@@ -40,12 +40,12 @@ function pair(): {
 }
 
 describe("a datagram", () => {
-  it("opens at the member it was meant for, and says who sent it", () => {
+  it("is opened by its recipient and identifies its sender", () => {
     const { seal, open } = pair();
     expect(open(seal())).toEqual({ from: A, message: PING });
   });
 
-  it("has one length, whatever it says", () => {
+  it("has the same length for every kind of message", () => {
     const { seal } = pair();
     const lengths = (["ping", "pong", "ask", "reached", "unreached"] as const).map((kind) => {
       return seal({ ...PING, kind }).length;
@@ -53,7 +53,7 @@ describe("a datagram", () => {
     expect(new Set(lengths)).toEqual(new Set([DATAGRAM_BYTES]));
   });
 
-  it("is not taken with any bit changed", async () => {
+  it("is dropped if any bit is flipped", async () => {
     const { seal, open } = pair();
     await fc.assert(
       fc.property(fc.nat(DATAGRAM_BYTES * 8 - 1), (bit) => {
@@ -73,7 +73,7 @@ describe("a datagram", () => {
     );
   });
 
-  it("is not taken twice, nor when it comes later than the window remembers", () => {
+  it("is dropped if it is replayed or older than the replay window", () => {
     const { seal, open } = pair();
     const datagrams = Array.from({ length: REPLAY_WINDOW + 1 }, () => seal());
     const [first, second, ...others] = datagrams;
@@ -83,7 +83,7 @@ describe("a datagram", () => {
     expect(open(first)).toEqual({ dropped: "replayed" });
   });
 
-  it("that was made up does not move the window", () => {
+  it("that is forged does not advance the replay window", () => {
     const { seal, open } = pair();
     const genuine = seal();
     const ahead = Buffer.from(genuine);
@@ -92,19 +92,19 @@ describe("a datagram", () => {
     expect(open(genuine)).toHaveProperty("from");
   });
 
-  it("for another member opens nowhere else", () => {
+  it("is dropped if it is addressed to another member", () => {
     const { seal, open } = pair();
     expect(open(seal(PING, C))).toEqual({ dropped: "forged" });
   });
 
-  it("of who is no member is not looked at", () => {
+  it("is dropped if its sender is not a member", () => {
     const { seal, open, contacts } = pair();
     const datagram = seal();
     contacts.clear();
     expect(open(datagram)).toEqual({ dropped: "unknownSender" });
   });
 
-  it("of an earlier life of the sender does not open as this one's", () => {
+  it("is dropped if it is from an earlier session of the sender", () => {
     const { seal, open, contacts, restarted, ring } = pair();
     const old = seal();
     contacts.set(A, { address: "127.0.0.1:1", session: "1e".repeat(16) });

@@ -1,6 +1,6 @@
 /**
- * From the moment at which a leader hangs, its links open, to the first question of a follower who wants to lead: replicas that
- * rest, and their pings, under virtual time.
+ * The time from when a leader hangs with its links open until a follower's first pre-vote. Uses replicas and their probers on virtual
+ * time.
  */
 import { expect, it } from "vitest";
 import { CheckSchedule } from "../../../src/cluster/failure-detector/check-schedule.ts";
@@ -8,16 +8,16 @@ import { Prober } from "../../../src/cluster/failure-detector/prober.ts";
 import { TestCluster, type TestNode } from "../replica/cluster.ts";
 
 const DATAGRAM_MS = 0.5;
-/** Until everybody has answered often enough to be late. */
-const ACQUAINTED_MS = 5000;
-/** At any moment between two heartbeats, and between two looks at an idle follower. */
+/** Long enough to collect the response times that failure detection needs. */
+const WARM_UP_MS = 5000;
+/** Offsets that cover the interval between two heartbeats, and between two checks of an idle follower. */
 const MOMENTS_MS = Array.from({ length: 25 }, (_, at) => at * 11);
 const DEFAULT_USER = 1;
 
 class PingedCluster extends TestCluster {
   readonly #bytes = new Map<string, number>();
   readonly #probers = new Map<string, { readonly prober: Prober; readonly looks: CheckSchedule }>();
-  /** The node that stands still. */
+  /** The paused node. */
   hung: TestNode | null = null;
 
   constructor() {
@@ -72,17 +72,17 @@ class PingedCluster extends TestCluster {
   }
 }
 
-/** A cluster at each of the moments, whose leader is about to hang. */
+/** One cluster for each offset, just before its leader hangs. */
 function clustersAt(momentsMs: readonly number[]): readonly PingedCluster[] {
   return momentsMs.map((momentMs) => {
     const cluster = new PingedCluster();
     cluster.settle();
-    cluster.run(ACQUAINTED_MS + momentMs);
+    cluster.run(WARM_UP_MS + momentMs);
     return cluster;
   });
 }
 
-/** How long it takes at the worst moment. */
+/** The longest time until a pre-vote, over all offsets. */
 function untilPreVoteMs(whenHung: (follower: TestNode) => void): number {
   const tookMs = clustersAt(MOMENTS_MS).map((cluster) => {
     const followers = cluster.followers();
@@ -97,37 +97,37 @@ function untilPreVoteMs(whenHung: (follower: TestNode) => void): number {
   return Math.max(...tookMs);
 }
 
-/** A client that writes again as soon as it was answered. Returns when that was last. */
-function writeOnAndOn(cluster: TestCluster, node: TestNode): () => number {
+/** A client that writes again as soon as it gets a reply. Returns a getter for the time of the last reply. */
+function writeContinuously(cluster: TestCluster, node: TestNode): () => number {
   let write = node.write(DEFAULT_USER, "SET", "a", "b");
-  let answeredMs = cluster.nowMs;
+  let repliedMs = cluster.nowMs;
   const look = (): void => {
     if (write.outcome !== null) {
-      answeredMs = write.endedAtMs;
+      repliedMs = write.endedAtMs;
       write = node.write(DEFAULT_USER, "SET", "a", "b");
     }
     cluster.after(1, look);
   };
   look();
-  return () => answeredMs;
+  return () => repliedMs;
 }
 
-it("An idle cluster looks for a new leader before the shortest election timeout", () => {
+it("An idle cluster starts a pre-vote before the shortest election timeout", () => {
   expect(untilPreVoteMs(() => undefined)).toBeLessThan(450);
 });
 
-it("A cluster at rest looks for a new leader soon when a client begins to wait for it", () => {
+it("An idle cluster starts a pre-vote sooner when a client's write is waiting", () => {
   const write = (follower: TestNode): void => void follower.write(DEFAULT_USER, "SET", "a", "b");
   expect(untilPreVoteMs(write)).toBeLessThan(230);
 });
 
-it("Clients that write without pause wait a quarter of a second for the next leader", () => {
+it("Clients that write continuously wait less than 250 ms for the next leader", () => {
   const tookMs = clustersAt([0, 13, 26, 39, 52]).map((cluster) => {
-    const answeredMs = cluster.followers().map((node) => writeOnAndOn(cluster, node));
+    const repliedMs = cluster.followers().map((node) => writeContinuously(cluster, node));
     cluster.run(1000);
     const sinceMs = cluster.nowMs;
     cluster.hung = cluster.leader();
-    cluster.runUntil("answers", () => answeredMs.every((last) => last() > sinceMs + 50));
+    cluster.runUntil("answers", () => repliedMs.every((last) => last() > sinceMs + 50));
     return cluster.nowMs - sinceMs;
   });
   expect(Math.max(...tookMs)).toBeLessThan(250);

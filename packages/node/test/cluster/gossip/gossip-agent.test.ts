@@ -1,4 +1,4 @@
-/** Whom a member believes. The network has checked who signed a message; here is what may be in it. */
+/** Validation of the contents of gossip messages. The network has already verified their signatures. */
 import { describe, expect, it } from "vitest";
 import { GossipAgent, type DropReason } from "../../../src/cluster/gossip/gossip-agent.ts";
 import { AUTHOR_MESSAGES, PAYLOAD_BYTES_MAX } from "../../../src/cluster/gossip/limits.ts";
@@ -16,14 +16,14 @@ const SELF = "00000000-0000-4000-8000-000000000001";
 const HONEST = { id: "00000000-0000-4000-8000-000000000002", name: "n2", key: "22".repeat(32) };
 const LIAR = { id: "00000000-0000-4000-8000-000000000003", name: "n3", key: "33".repeat(32) };
 
-const NEWS: Readonly<Record<GossipTopic, GossipUpdate>> = {
+const UPDATES: Readonly<Record<GossipTopic, GossipUpdate>> = {
   facts: { topic: "facts", facts: factsOf(LIAR.name) },
   suspicions: { topic: "suspicions", suspicions: [{ id: HONEST.id, incarnation: 1 }] },
   announcements: { topic: "announcements", announcement: "leaving" },
 };
 
-/** One member that hears what a test puts into its ear. */
-class Ear {
+/** A gossip agent to which the test delivers messages directly. */
+class Receiver {
   readonly clock = new VirtualClock();
   readonly groups: GossipGroup[] = [];
   readonly agent: GossipAgent;
@@ -76,94 +76,94 @@ class Ear {
     return this.observe(author, update.topic, encodeGossipUpdate({ stamp, update }));
   }
 
-  /** Why messages were dropped, without what never was. */
+  /** The non-zero counts of dropped messages, by reason. */
   dropped(): Partial<Record<DropReason, number>> {
     return Object.fromEntries(Object.entries(this.agent.dropped).filter(([, count]) => count > 0));
   }
 }
 
-describe.each(GOSSIP_TOPICS)("a member that lies in its %s", (topic) => {
-  const update = NEWS[topic];
+describe.each(GOSSIP_TOPICS)("a misbehaving member on the topic %s", (topic) => {
+  const update = UPDATES[topic];
 
-  it("is not believed what is made up, and it goes no further", () => {
-    const ear = new Ear();
-    const before = ear.agent.heard();
+  it("has its malformed messages dropped and not forwarded", () => {
+    const receiver = new Receiver();
+    const before = receiver.agent.heard();
     const good = encodeGossipUpdate({ stamp: { incarnation: 5, sequence: 5 }, update });
-    const lies = [new Uint8Array(), Buffer.from("hello"), good.subarray(0, -1), good.subarray(1)];
-    for (const lie of lies) expect(ear.observe(LIAR.key, topic, lie)).toBe(false);
-    expect(ear.agent.heard()).toEqual(before);
-    expect(ear.dropped()).toEqual({ malformed: lies.length });
+    const malformed = [new Uint8Array(), Buffer.from("hello"), good.subarray(0, -1), good.subarray(1)];
+    for (const lie of malformed) expect(receiver.observe(LIAR.key, topic, lie)).toBe(false);
+    expect(receiver.agent.heard()).toEqual(before);
+    expect(receiver.dropped()).toEqual({ malformed: malformed.length });
   });
 
-  it("is not believed what is old or was said before", () => {
-    const ear = new Ear();
-    expect(ear.say(LIAR.key, update, { incarnation: 5, sequence: 5 })).toBe(true);
-    const before = ear.agent.heard();
-    expect(ear.say(LIAR.key, update, { incarnation: 5, sequence: 5 })).toBe(false);
-    expect(ear.say(LIAR.key, update, { incarnation: 5, sequence: 4 })).toBe(false);
-    expect(ear.say(LIAR.key, update, { incarnation: 4, sequence: 99 })).toBe(false);
-    expect(ear.agent.heard()).toEqual(before);
-    expect(ear.dropped()).toEqual({ outdated: 3 });
+  it("has its outdated and repeated messages dropped", () => {
+    const receiver = new Receiver();
+    expect(receiver.say(LIAR.key, update, { incarnation: 5, sequence: 5 })).toBe(true);
+    const before = receiver.agent.heard();
+    expect(receiver.say(LIAR.key, update, { incarnation: 5, sequence: 5 })).toBe(false);
+    expect(receiver.say(LIAR.key, update, { incarnation: 5, sequence: 4 })).toBe(false);
+    expect(receiver.say(LIAR.key, update, { incarnation: 4, sequence: 99 })).toBe(false);
+    expect(receiver.agent.heard()).toEqual(before);
+    expect(receiver.dropped()).toEqual({ outdated: 3 });
   });
 
-  it("is not read when it says too much at once", () => {
-    const ear = new Ear();
-    const before = ear.agent.heard();
+  it("has its oversized messages dropped", () => {
+    const receiver = new Receiver();
+    const before = receiver.agent.heard();
     const good = encodeGossipUpdate({ stamp: { incarnation: 5, sequence: 5 }, update });
     const long = Buffer.concat([good, Buffer.alloc(PAYLOAD_BYTES_MAX + 1 - good.length)]);
-    expect(ear.observe(LIAR.key, topic, long)).toBe(false);
-    expect(ear.agent.heard()).toEqual(before);
-    expect(ear.dropped()).toEqual({ tooLarge: 1 });
+    expect(receiver.observe(LIAR.key, topic, long)).toBe(false);
+    expect(receiver.agent.heard()).toEqual(before);
+    expect(receiver.dropped()).toEqual({ tooLarge: 1 });
   });
 
-  it("is not heard when it speaks too often, and others still are", () => {
-    const ear = new Ear();
+  it("is rate limited without affecting other members", () => {
+    const receiver = new Receiver();
     const flood = 10_000;
     let taken = 0;
     for (let sequence = 1; sequence <= flood; sequence++) {
-      taken += Number(ear.say(LIAR.key, update, { incarnation: 5, sequence }));
+      taken += Number(receiver.say(LIAR.key, update, { incarnation: 5, sequence }));
     }
     expect(taken).toBe(AUTHOR_MESSAGES.burst);
-    expect(ear.dropped()).toEqual({ tooMany: flood - taken });
-    // Another key does not help it, and time does.
+    expect(receiver.dropped()).toEqual({ tooMany: flood - taken });
+    // A new key does not reset the limit, but waiting does.
     const renamed = { ...LIAR, key: "44".repeat(32) };
-    ear.follow(HONEST, renamed);
-    expect(ear.say(renamed.key, update)).toBe(false);
-    ear.clock.run(1000);
-    expect(ear.say(renamed.key, update)).toBe(true);
+    receiver.follow(HONEST, renamed);
+    expect(receiver.say(renamed.key, update)).toBe(false);
+    receiver.clock.run(1000);
+    expect(receiver.say(renamed.key, update)).toBe(true);
     const facts = factsOf(HONEST.name, 2_000_000);
-    expect(ear.say(HONEST.key, { topic: "facts", facts }, { incarnation: 5, sequence: 6 })).toBe(
+    expect(receiver.say(HONEST.key, { topic: "facts", facts }, { incarnation: 5, sequence: 6 })).toBe(
       true,
     );
-    expect(ear.agent.heard()).toHaveLength(2);
+    expect(receiver.agent.heard()).toHaveLength(2);
   });
 
-  it("changes no row but its own", () => {
-    const ear = new Ear();
-    const [honest] = ear.agent.heard();
-    expect(ear.say(LIAR.key, update)).toBe(true);
-    expect(ear.agent.heard().find(({ id }) => id === HONEST.id)).toEqual(honest);
+  it("cannot change another member's row", () => {
+    const receiver = new Receiver();
+    const [honest] = receiver.agent.heard();
+    expect(receiver.say(LIAR.key, update)).toBe(true);
+    expect(receiver.agent.heard().find(({ id }) => id === HONEST.id)).toEqual(honest);
   });
 
-  it("is nobody once it was removed, and says nothing of itself without a key that was introduced", () => {
-    const ear = new Ear();
-    ear.follow(HONEST);
-    expect(ear.say(LIAR.key, update)).toBe(false);
-    expect(ear.agent.heard().map(({ id }) => id)).toEqual([HONEST.id]);
-    expect(ear.groups.at(-1)?.speakers).toEqual(new Set([HONEST.key]));
-    expect(ear.dropped()).toEqual({});
+  it("is ignored once it has been removed and its key is no longer known", () => {
+    const receiver = new Receiver();
+    receiver.follow(HONEST);
+    expect(receiver.say(LIAR.key, update)).toBe(false);
+    expect(receiver.agent.heard().map(({ id }) => id)).toEqual([HONEST.id]);
+    expect(receiver.groups.at(-1)?.speakers).toEqual(new Set([HONEST.key]));
+    expect(receiver.dropped()).toEqual({});
   });
 });
 
-it("a member that says that it is another one is not believed", () => {
-  const ear = new Ear();
-  const before = ear.agent.heard();
-  expect(ear.say(LIAR.key, { topic: "facts", facts: factsOf(HONEST.name) })).toBe(false);
-  expect(ear.agent.heard()).toEqual(before);
-  expect(ear.dropped()).toEqual({ untrue: 1 });
+it("facts that carry another member's name are dropped", () => {
+  const receiver = new Receiver();
+  const before = receiver.agent.heard();
+  expect(receiver.say(LIAR.key, { topic: "facts", facts: factsOf(HONEST.name) })).toBe(false);
+  expect(receiver.agent.heard()).toEqual(before);
+  expect(receiver.dropped()).toEqual({ untrue: 1 });
 });
 
-it("a member that was started anew is believed, whatever its old self has said", () => {
+it("a member that restarts with a new key loses its earlier state, such as having left", () => {
   const cluster = new SimulatedCluster(3);
   const [first, second] = cluster.members;
   cluster.clock.run(5000);

@@ -1,4 +1,4 @@
-/** Gossip as a node runs it: in threads of their own, over loopback. */
+/** Gossip as a node runs it: in a worker thread per member, over loopback. */
 import { createServer } from "node:net";
 import type { AddressInfo } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
@@ -15,10 +15,10 @@ import type { NodeIdentity } from "../../../src/engine/membership/member.ts";
 import { factsOf } from "./support/simulated-cluster.ts";
 
 const TIMEOUT_MS = 40_000;
-/** For who waits for the warning; in other tests a busy machine must not be taken for a firewall. */
+/** Only for the test that waits for the warning. The others use a long timeout, so that a busy machine is not mistaken for a firewall. */
 const UNHEARD_MS = 4000;
 
-/** What the links between nodes do: each hears what the others say of themselves. */
+/** Fakes the peer links, which deliver each member's introduction to the others. */
 class Links {
   readonly members: NodeIdentity[] = [];
   readonly said = new Map<string, GossipIntroduction | null>();
@@ -101,8 +101,8 @@ async function until(condition: () => boolean): Promise<void> {
   expect(condition()).toBe(true);
 }
 
-describe("the gossip of a node", () => {
-  it("tells what members say of themselves, whom they miss, and that they stop", async () => {
+describe("the gossip service", () => {
+  it("reports the members' facts, their suspicions and their departure", async () => {
     const links = new Links();
     const [one, two, silent] = [new Member(links), new Member(links), new Member(links)];
     for (const { service } of [one, two]) service.begin();
@@ -121,7 +121,7 @@ describe("the gossip of a node", () => {
     expect([one.warnings, two.warnings]).toEqual([[], []]);
   });
 
-  it("does not take a member for another that says that the other's key is its own", async () => {
+  it("does not attribute messages to a member that claims another member's key", async () => {
     const links = new Links();
     const [one, two, liar] = [new Member(links), new Member(links), new Member(links)];
     for (const { service } of [one, two]) service.begin();
@@ -132,7 +132,7 @@ describe("the gossip of a node", () => {
     expect(one.row(liar).state).toBe("unknown");
   });
 
-  it("is missed with one warning where nobody can be reached, until somebody can", async () => {
+  it("warns once if no member is reachable, and recovers when one is", async () => {
     const links = new Links();
     const [one, other] = [new Member(links, [0], UNHEARD_MS), new Member(links)];
     other.service.begin();
@@ -140,7 +140,7 @@ describe("the gossip of a node", () => {
     const { id } = other.identity;
     const real = links.said.get(id);
     if (real === undefined || real === null) throw new Error("it has an address");
-    // A firewall lets nothing through; the links between the nodes are up.
+    // Simulates a firewall that blocks gossip while the peer links are up.
     links.said.set(id, { ...real, address: "127.0.0.1:1" });
     links.said.set(one.identity.id, null);
     one.service.begin();
@@ -150,11 +150,11 @@ describe("the gossip of a node", () => {
     links.said.set(id, real);
     links.notify();
     await until(() => one.service.problem === null);
-    // What a neighbour says of itself comes behind its connection.
+    // A neighbour's facts arrive some time after it connects.
     await until(() => one.row(other).state === "alive");
   });
 
-  it("is missed with one warning where its port is taken", async () => {
+  it("warns once if its port is in use", async () => {
     const holder = createServer().listen(0, "127.0.0.1");
     await new Promise((resolve) => holder.once("listening", resolve));
     onTestFinished(() => void holder.close());

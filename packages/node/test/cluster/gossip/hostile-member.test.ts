@@ -1,4 +1,4 @@
-/** Members that let themselves be connected with, and then keep to no rule: over real libp2p. */
+/** Members that connect normally and then violate the protocol, over real libp2p. */
 import { randomBytes } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
 import { RPC } from "@chainsafe/libp2p-gossipsub/message";
@@ -29,7 +29,10 @@ afterEach(async () => {
   await Promise.all([victim.network.close(), friend.network.close(), hostile.close()]);
 });
 
-/** The hostile member may speak. Of neighbours it is asked that they hear, within seconds: which would cut short what else is tested. */
+/**
+ * Admits the hostile member, but not as a neighbour: a neighbour that does not subscribe is disconnected within seconds, which would
+ * cut the tests short.
+ */
 function follow(one: Listener, other: Listener, ...neighbours: Neighbour[]): void {
   const { key } = other.network;
   one.network.follow({
@@ -61,7 +64,7 @@ async function send(frames: Iterable<Uint8Array>): Promise<void> {
   await hostile.write(await hostile.connect(port, victim.network.key), frames);
 }
 
-/** The victim hears its friend, and nobody else. */
+/** Expects that the victim receives messages from its friend only. */
 async function expectOnlyFriend(): Promise<void> {
   friend.say("well");
   await until(() => victim.texts.includes("well"));
@@ -72,7 +75,7 @@ function* repeat(frame: Uint8Array, times: number): Generator<Uint8Array> {
   for (let at = 0; at < times; at++) yield frame;
 }
 
-/** As on the wire, with a signature that is none. */
+/** A wire message with an invalid signature. */
 function forged(author: string): RPC.Message {
   return {
     from: peerOf(author).toMultihash().bytes,
@@ -83,7 +86,7 @@ function forged(author: string): RPC.Message {
   };
 }
 
-it("one that is connected and hears nothing is hung up on", async () => {
+it("a neighbour that connects but does not subscribe is disconnected", async () => {
   takeAsNeighbour();
   const connection = await hostile.connect(
     Number(victim.address.split(":")[1]),
@@ -94,7 +97,7 @@ it("one that is connected and hears nothing is hung up on", async () => {
   await expectOnlyFriend();
 });
 
-it("what it says in another's name, without a signature or on a topic of its own is not heard", async () => {
+it("messages with a forged author, no signature or an unknown topic are dropped", async () => {
   const { signature: _, ...unsigned } = forged(hostile.key);
   const messages = [
     forged(friend.network.key),
@@ -109,7 +112,7 @@ it("what it says in another's name, without a signature or on a topic of its own
   await expectOnlyFriend();
 });
 
-it("peer records that it offers never reach the peer store", async () => {
+it("peer records from a hostile member never reach the peer store", async () => {
   const consume = vi.spyOn(hostile.peerStorePrototype, "consumePeerRecord");
   onTestFinished(() => consume.mockRestore());
   const absent = await HostileMember.open();
@@ -135,7 +138,7 @@ it.each([
   ["messages", { messages: [{ topic: FACTS, data: Buffer.alloc(900) }] }],
   ["subscriptions", { subscriptions: [{ subscribe: true, topic: "t".repeat(1000) }] }],
   [
-    "ids that it says it has",
+    "IHAVE message IDs",
     {
       control: {
         ihave: [{ topicID: FACTS, messageIDs: Array.from({ length: 200 }, () => randomBytes(16)) }],
@@ -146,10 +149,10 @@ it.each([
       },
     },
   ],
-] satisfies [string, Partial<RPC>][])("a flood of %s ends its connection", async (_, rpc) => {
+] satisfies [string, Partial<RPC>][])("a flood of %s closes the sender's connection", async (_, rpc) => {
   await send(repeat(RPC.encode(rpc), 20_000));
   await until(() => victim.network.counters.floodsEnded > 0);
-  // It may not come back soon.
+  // The sender is banned for a while.
   const { floodsEnded, bytesReceived } = victim.network.counters;
   await send(repeat(RPC.encode(rpc), 1000)).catch(() => undefined);
   expect(victim.network.counters.floodsEnded).toBe(floodsEnded);
@@ -157,8 +160,8 @@ it.each([
   await expectOnlyFriend();
 });
 
-it("a frame that is longer than any may be, or is none, is not kept", async () => {
-  // Its writes end when it is hung up on.
+it("an oversized or malformed frame is not buffered", async () => {
+  // The hostile member's writes end when it is disconnected.
   takeAsNeighbour();
   await send([randomBytes(1000)]);
   let written = 0;
@@ -167,7 +170,7 @@ it("a frame that is longer than any may be, or is none, is not kept", async () =
       for (; written < 100; written++) yield randomBytes(1024 * 1024);
     })(),
   );
-  // What nobody reads waits on the side of who wrote it.
+  // Unread data stays with the sender, because of backpressure.
   expect(written).toBeLessThan(5);
   await expectOnlyFriend();
 });

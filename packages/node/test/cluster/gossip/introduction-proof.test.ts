@@ -11,7 +11,7 @@ function introduced(member: typeof HONEST, publicKey: KeyObject, proof: string):
   return { ...member, introduction: { key, proof, address: "127.0.0.1:7946" } };
 }
 
-it("a member has no key when it says that another's is its own", () => {
+it("an introduction that claims another member's key is rejected", () => {
   const { publicKey, privateKey } = generateKeyPairSync("ed25519");
   const proof = sign(null, provenText(HONEST.id), privateKey).toString("hex");
   const honest = introduced(HONEST, publicKey, proof);
@@ -20,7 +20,7 @@ it("a member has no key when it says that another's is its own", () => {
   const proofs = new IntroductionProofs();
   const expected = [honest, { ...liar, introduction: null }, silent];
   expect(proofs.check([honest, liar, silent])).toEqual(expected);
-  // What was checked once is known, and what was refused is refused again.
+  // A second check, which uses the cache, gives the same result.
   expect(proofs.check([honest, liar, silent])).toEqual(expected);
   expect(proofs.check([introduced(HONEST, publicKey, "00".repeat(64))])).toEqual([
     { ...HONEST, introduction: null },

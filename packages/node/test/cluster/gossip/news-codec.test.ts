@@ -18,13 +18,13 @@ function pack(...fields: readonly unknown[]): Uint8Array {
   return packr.pack([STAMP.incarnation, STAMP.sequence, ...fields]);
 }
 
-/** As the codec writes them, with changes by place. */
+/** The fields of facts in the codec's order. `changes` overrides them by index. */
 function factFields(changes: Readonly<Record<number, unknown>> = {}): readonly unknown[] {
   const fields = ["n1", "0.1.0", 2, "leader", 5, [1, 2, 3], 30, ["h:1", null, "h:2", null]];
   return fields.map((field, at) => (at in changes ? changes[at] : field));
 }
 
-describe("news as bytes", () => {
+describe("encoded gossip updates", () => {
   it.each<GossipUpdate>([
     { topic: "facts", facts: factsOf("n1") },
     {
@@ -34,14 +34,14 @@ describe("news as bytes", () => {
     { topic: "suspicions", suspicions: [] },
     { topic: "suspicions", suspicions: [{ id: MEMBER, incarnation: 3 }] },
     { topic: "announcements", announcement: "leaving" },
-  ])("come back as they were: $topic", (update) => {
+  ])("survive a round trip: $topic", (update) => {
     expect(decodeGossipUpdate(update.topic, encodeGossipUpdate({ stamp: STAMP, update }))).toEqual({
       stamp: STAMP,
       update,
     });
   });
 
-  it("are never longer than a message may be", () => {
+  it("are trimmed to the maximum payload size", () => {
     const host = `${"a".repeat(250)}:6379`;
     const addresses = { client: host, clientTls: host, peer: host, http: host };
     const facts = { ...factsOf("n1"), addresses };
@@ -69,23 +69,23 @@ describe("news as bytes", () => {
 
   it.each([
     ["no name", { 0: null }],
-    ["a name that would move the cursor", { 0: "n1\u001b[2J" }],
+    ["a name with a terminal escape sequence", { 0: "n1\u001b[2J" }],
     ["a name that is too long", { 0: "n".repeat(254) }],
     ["a version that is a number", { 1: 1 }],
     ["a level below 0", { 2: -1 }],
-    ["a role that there is not", { 3: "king" }],
-    ["an index that is no whole number", { 4: 1.5 }],
+    ["an unknown role", { 3: "king" }],
+    ["a fractional index", { 4: 1.5 }],
     ["an index that is not a number", { 4: Number.NaN }],
-    ["a load without its parts", { 5: [1] }],
-    ["a certificate that lasts for ever", { 6: Number.MAX_SAFE_INTEGER }],
+    ["an incomplete load", { 5: [1] }],
+    ["a certificate lifetime out of range", { 6: Number.MAX_SAFE_INTEGER }],
     ["addresses without a port", { 7: ["h", null, "h:2", null] }],
     ["no address for clients", { 7: [null, null, "h:2", null] }],
-  ])("are nothing with %s", (_, changes) => {
+  ])("are rejected with %s", (_, changes) => {
     expect(decodeGossipUpdate("facts", pack(...factFields()))).not.toBeNull();
     expect(decodeGossipUpdate("facts", pack(...factFields(changes)))).toBeNull();
   });
 
-  it("are nothing when they suspect what is no member's id, or more than a message can hold", () => {
+  it("are rejected if a suspicion is malformed or there are too many", () => {
     const id = Buffer.alloc(16);
     const suspects = (list: unknown): unknown => decodeGossipUpdate("suspicions", pack(list));
     expect(suspects([[id, 1]])).not.toBeNull();
@@ -96,7 +96,7 @@ describe("news as bytes", () => {
     expect(suspects(Array.from({ length: SUSPECTED_MAX + 1 }, () => [id, 1]))).toBeNull();
   });
 
-  it("are nothing on another topic, and whatever bytes come, nothing is thrown", async () => {
+  it("are rejected on the wrong topic, and arbitrary bytes never make the decoder throw", async () => {
     expect(decodeGossipUpdate("suspicions", pack("leaving"))).toBeNull();
     expect(decodeGossipUpdate("announcements", pack("staying"))).toBeNull();
     const deep = new Uint8Array(PAYLOAD_BYTES_MAX).fill(0x91);
@@ -114,7 +114,7 @@ describe("news as bytes", () => {
   });
 });
 
-it("news is newer by the start of its author, and then by its number", () => {
+it("updates are ordered by the author's incarnation, then by sequence number", () => {
   const stamp = (incarnation: number, sequence: number) => ({ incarnation, sequence });
   expect(isNewer(stamp(2, 1), stamp(1, 100))).toBe(true);
   expect(isNewer(stamp(1, 100), stamp(2, 1))).toBe(false);

@@ -1,16 +1,16 @@
-/** The time of the log, by which linearizable reads know what has expired for good. */
+/** The log's time, from which linearizable reads know that a key has definitely expired. */
 import { expect, it } from "vitest";
 import { TestCluster, type TestNode } from "./cluster.ts";
 
 function confirmTime(cluster: TestCluster, node: TestNode): string | null {
-  const answers: (string | null)[] = [];
-  node.replica.confirmTime((errorText) => answers.push(errorText));
-  expect(answers).toEqual([]);
-  cluster.runUntil("an answer", () => answers.length > 0);
-  return answers[0];
+  const results: (string | null)[] = [];
+  node.replica.confirmTime((errorText) => results.push(errorText));
+  expect(results).toEqual([]);
+  cluster.runUntil("an answer", () => results.length > 0);
+  return results[0];
 }
 
-it("is brought up to now through any node", () => {
+it("any node can advance the log's time to the present", () => {
   const cluster = new TestCluster(3);
   cluster.settle();
   for (const node of [cluster.leader(), ...cluster.followers()]) {
@@ -22,12 +22,12 @@ it("is brought up to now through any node", () => {
   }
 });
 
-it("is not confirmed to a node that is cut off, which speaks of no write", () => {
+it("a partitioned node cannot confirm the time, and its error refers to a read", () => {
   const cluster = new TestCluster(3);
   cluster.settle();
   const [alone] = cluster.followers();
   cluster.isolate(alone);
-  // The first is given up after a while, the second is not taken.
+  // The first attempt times out, and the second is refused.
   for (let time = 0; time < 2; time++) {
     expect(confirmTime(cluster, alone)).toMatch(/^CLUSTERDOWN a key of this read has just expired/);
   }

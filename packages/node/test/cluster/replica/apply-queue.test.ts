@@ -50,11 +50,11 @@ beforeEach(() => {
   queue.push(entries(6));
 });
 
-describe("what is committed and not applied yet", () => {
-  it("is applied as far as the time of a round goes, and then from there on (limit: APPLY_MS_MAX)", () => {
+describe("the apply queue", () => {
+  it("applies until the round's time is used up, and resumes there (limit: APPLY_MS_MAX)", () => {
     queue.apply(MACHINE, LISTENER, budget(1000, 2.05));
     expect(applied).toEqual([1, 2]);
-    // The clock is looked at behind some commands only.
+    // The clock is checked only every few commands.
     expect(ran).toBeGreaterThan(20);
     expect(ran).toBeLessThan(25);
     queue.apply(MACHINE, LISTENER, budget(1000, 3));
@@ -64,17 +64,17 @@ describe("what is committed and not applied yet", () => {
     expect(queue.isEmpty).toBe(true);
   });
 
-  it("is applied up to so many commands (limit: applyRecordsPerRound)", () => {
+  it("applies a bounded number of commands per round (limit: applyRecordsPerRound)", () => {
     queue.apply(MACHINE, LISTENER, budget(25, Infinity));
     expect([applied, ran]).toEqual([[1, 2], 25]);
   });
 
-  it("comes up one command at least, however little time there is", () => {
+  it("applies at least one command, however small the budget", () => {
     queue.apply(MACHINE, LISTENER, budget(1, 0));
     expect([applied, ran]).toEqual([[], 1]);
   });
 
-  it("is finished to the end of an entry when somebody needs that", () => {
+  it("finishes a partly applied entry on request", () => {
     queue.apply(MACHINE, LISTENER, budget(12, Infinity));
     queue.finish(MACHINE, LISTENER);
     expect([applied, ran]).toEqual([[1, 2], 20]);

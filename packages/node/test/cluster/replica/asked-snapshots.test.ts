@@ -18,25 +18,25 @@ function write(key: string): void {
 }
 
 function ask(): SnapshotCallback[] {
-  const answers: SnapshotCallback[] = [];
-  node.replica.snapshots.ask((answer) => answers.push(answer));
-  return answers;
+  const results: SnapshotCallback[] = [];
+  node.replica.snapshots.ask((result) => results.push(result));
+  return results;
 }
 
-it("a snapshot that was asked for is durable when it is told of, and is not taken twice", () => {
+it("a requested snapshot is durable when it is reported, and is reused if nothing has changed", () => {
   write("a");
   const index = node.appliedIndex;
-  const answers = ask();
-  expect(answers).toEqual([]);
-  cluster.runUntil("an answer", () => answers.length === 1);
-  const [answer] = answers;
-  expect(answer).toMatchObject({ ok: true, snapshot: { keys: 1, meta: { index } } });
+  const results = ask();
+  expect(results).toEqual([]);
+  cluster.runUntil("an answer", () => results.length === 1);
+  const [result] = results;
+  expect(result).toMatchObject({ ok: true, snapshot: { keys: 1, meta: { index } } });
   expect(node.disk.snapshot?.meta.index).toBe(index);
   expect(node.disk.entries.every((entry) => entry.index > index)).toBe(true);
-  expect(ask()).toEqual([answer]);
+  expect(ask()).toEqual([result]);
 });
 
-it("who asks while one is taken gets the next: what was written before is in it", () => {
+it("a request during a snapshot gets the next one, which includes all earlier writes", () => {
   write("a");
   const early = ask();
   write("b");
@@ -47,9 +47,9 @@ it("who asks while one is taken gets the next: what was written before is in it"
   expect(late[0].ok && late[0].snapshot.meta.index).toBeGreaterThanOrEqual(index);
 });
 
-it("who waits when the node stops is told so", () => {
+it("a pending request fails when the node stops", () => {
   write("a");
-  const answers = ask();
+  const results = ask();
   node.replica.stop();
-  expect(answers).toEqual([{ ok: false, errorText: "the node is being stopped" }]);
+  expect(results).toEqual([{ ok: false, errorText: "the node is being stopped" }]);
 });

@@ -1,13 +1,13 @@
-/** Followers that lack more than the leader has in memory. */
+/** Followers that lag further behind than the leader's in-memory log reaches. */
 import { describe, expect, it } from "vitest";
 import { BACKLOG_SNAPSHOTS_MAX } from "../../../src/cluster/replica/backlog/log-retention.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
 
 const LIMITS = { snapshotLogBytes: 40_000, logCacheBytesMax: 4000, inflightMessagesMax: 4 };
-/** Between two snapshots. */
+/** The number of writes between two snapshots. */
 const WRITES = 40;
 
-function scene() {
+function setUp() {
   const cluster = new TestCluster(3, LIMITS);
   cluster.settle();
   const leader = cluster.leader();
@@ -28,7 +28,7 @@ function scene() {
     leader.replica.snapshots.takeNow();
     cluster.run(500);
   };
-  /** Returns the bytes of snapshots that it took. */
+  /** Returns the snapshot bytes that were sent. */
   const catchUp = (): number => {
     cluster.heal();
     cluster.runUntil("catching up", () => lagging.appliedIndex >= leader.replica.core.lastIndex());
@@ -43,8 +43,8 @@ function logBytes({ disk }: TestNode): number {
 }
 
 describe("a leader's log on disk", () => {
-  it("brings a follower back without a snapshot, and goes when that is done", () => {
-    const { cluster, leader, write, leave, save, catchUp } = scene();
+  it("lets a follower catch up without a snapshot, and is truncated afterwards", () => {
+    const { cluster, leader, write, leave, save, catchUp } = setUp();
     leave();
     write(30);
     save();
@@ -54,8 +54,8 @@ describe("a leader's log on disk", () => {
     expect(logBytes(leader)).toBeLessThan(1000);
   });
 
-  it("holds for a silent follower what lies between two snapshots, and nothing on a full disk", () => {
-    const { cluster, leader, write, leave, save } = scene();
+  it("keeps one snapshot interval for an unreachable follower, and nothing when the disk is full", () => {
+    const { cluster, leader, write, leave, save } = setUp();
     leave();
     write(3 * WRITES);
     save();
@@ -65,8 +65,8 @@ describe("a leader's log on disk", () => {
     expect(logBytes(leader)).toBeLessThan(1000);
   });
 
-  it("holds for one that answers BACKLOG_SNAPSHOTS_MAX times as much", () => {
-    const { leader, lagging, write, save, catchUp } = scene();
+  it("keeps BACKLOG_SNAPSHOTS_MAX intervals for a follower that still responds", () => {
+    const { leader, lagging, write, save, catchUp } = setUp();
     lagging.disk.hang();
     write((BACKLOG_SNAPSHOTS_MAX + 2) * WRITES);
     save();
@@ -75,8 +75,8 @@ describe("a leader's log on disk", () => {
     expect(catchUp()).toBeGreaterThan(0);
   });
 
-  it("follows a snapshot during whose installation twenty caches were written", () => {
-    const { cluster, leader, lagging, other, write, leave, catchUp } = scene();
+  it("supplies the entries after a snapshot if twenty times the log cache was written during its installation", () => {
+    const { cluster, leader, lagging, other, write, leave, catchUp } = setUp();
     leave();
     write(3 * WRITES);
     const offered = new Set<number>();
@@ -97,9 +97,9 @@ describe("a leader's log on disk", () => {
   });
 });
 
-describe("a follower that does not get to apply", () => {
-  it("takes no more of a backlog than its cache and a window hold", () => {
-    const { cluster, lagging, write, leave, catchUp } = scene();
+describe("a follower whose apply is paused", () => {
+  it("accepts no more of a backlog than its cache and one in-flight window hold", () => {
+    const { cluster, lagging, write, leave, catchUp } = setUp();
     leave();
     write(30);
     lagging.isSendingBehind = () => true;
@@ -112,8 +112,8 @@ describe("a follower that does not get to apply", () => {
     expect(catchUp()).toBe(0);
   });
 
-  it("still makes a majority for new entries", () => {
-    const { leader, other, write, leave } = scene();
+  it("still counts towards the quorum for new entries", () => {
+    const { leader, other, write, leave } = setUp();
     leave();
     other.isSendingBehind = () => true;
     write(20);

@@ -65,22 +65,22 @@ function readerOf(name: string): { hasGone(): boolean } {
 }
 
 function begin(name: string, isFresh = true, withSegments = false): SnapshotMeta | string {
-  let answer: SnapshotMeta | string = "no answer";
+  let reply: SnapshotMeta | string = "no answer";
   backups.begin(name, { isFresh, withSegments, reader: readerOf(name) }, (given) => {
-    answer = given;
+    reply = given;
   });
-  return answer;
+  return reply;
 }
 
 function read(name: string, offsetBytes = 0): string {
-  let answer = "no answer";
+  let reply = "no answer";
   backups.read(name, { offsetBytes, lengthBytes: 3 }, (given) => {
-    answer = Buffer.from(given as string).toString();
+    reply = Buffer.from(given as string).toString();
   });
-  return answer;
+  return reply;
 }
 
-it("holds a snapshot until it was read", () => {
+it("holds a snapshot until the backup ends", () => {
   expect(begin("a")).toBe(META);
   expect(read("a")).toBe("abc");
   expect(heldCount).toBe(1);
@@ -105,7 +105,7 @@ it("refuses a client that would leave the segments out, and holds nothing for it
   expect([heldCount, coldHolds]).toEqual([0, 0]);
 });
 
-it("lets one go that nobody reads, and keeps one that is read slowly", () => {
+it("releases an idle backup, and keeps one that is read slowly", () => {
   begin("left");
   begin("slow");
   nowMs = BACKUP_IDLE_MS;
@@ -118,14 +118,14 @@ it("lets one go that nobody reads, and keeps one that is read slowly", () => {
   expect(read("slow")).toBe("abc");
 });
 
-it("holds no more than there may be", () => {
+it("holds at most BACKUPS_MAX backups", () => {
   for (let count = 0; count < BACKUPS_MAX; count++) expect(begin(`b${count}`)).toBe(META);
   expect(begin("another")).toMatch(/^ERR 4 backups are being read/);
   backups.end("b0");
   expect(begin("another")).toBe(META);
 });
 
-it("gives the place of one whose reader has gone to the next, that first which is not read on", () => {
+it("reuses the slot of a backup whose client has disconnected, the least recently read first", () => {
   for (const name of ["there", "gone, and read on", "gone", "there too"]) begin(name);
   nowMs = 1;
   read("gone, and read on");
@@ -139,7 +139,7 @@ it("gives the place of one whose reader has gone to the next, that first which i
   expect(begin("another")).toMatch(/^ERR 4 backups are being read/);
 });
 
-it("does the same with those who follow the log", () => {
+it("reuses the slot of a disconnected client that followed the log", () => {
   backups.follow("gone", readerOf("gone"));
   for (let count = 0; count < FOLLOWERS_MAX; count++) {
     expect(backups.follow(`f${count}`, readerOf(""))).toBe(null);
@@ -147,21 +147,21 @@ it("does the same with those who follow the log", () => {
   expect(backups.follow("another", readerOf(""))).toMatch(/^ERR 16 clients already follow/);
 });
 
-it("without a majority there is only a stale one", () => {
+it("allows only a stale backup without a quorum", () => {
   confirmation = "CLUSTERDOWN no leader";
   expect(begin("a")).toBe(confirmation);
   expect(heldCount).toBe(0);
   expect(begin("a", false)).toBe(META);
 });
 
-it("has places for others when those who followed say that they have ended", () => {
+it("frees the slot of a client that stops following the log", () => {
   for (let count = 0; count < 2 * FOLLOWERS_MAX; count++) {
     expect(backups.follow(`f${count}`, readerOf(""))).toBe(null);
     backups.end(`f${count}`);
   }
 });
 
-it("gives the log to who has asked to follow it, until it stops reading", () => {
+it("serves the log to a registered client until it goes idle", () => {
   expect(backups.log("f", 7)).toMatch(/^ERR there is no such backup/);
   expect(backups.follow("f", readerOf("f"))).toBe(null);
   expect(backups.log("f", 7)).toEqual(new Uint8Array(0));

@@ -1,18 +1,18 @@
-/** An entry can be applied in several rounds: whoever needs the state of an index gets a whole one. */
+/** An entry can be applied over several rounds, but snapshots and shutdown must see it completely applied. */
 import { describe, expect, it } from "vitest";
 import type { SnapshotCallback } from "../../../src/cluster/replica/snapshots/snapshot-requests.ts";
 import { TestCluster, type Pending, type TestNode } from "./cluster.ts";
 
 const COUNTERS = 10;
-const ALL_ANSWERED: readonly string[] = Array(COUNTERS).fill(":1\r\n");
+const ALL_REPLIES: readonly string[] = Array(COUNTERS).fill(":1\r\n");
 
-/** Writes of several clients that come to the log as one entry. */
+/** Writes from several clients that share one log entry. */
 function writeAll(node: TestNode): readonly Pending<string>[] {
   return Array.from({ length: COUNTERS }, (_, at) => node.write(0, "INCR", `counter:${at}`));
 }
 
-/** What its client does as soon as it is answered, in apply. */
-function onAnswer(write: Pending<string>, run: () => void): void {
+/** Runs `run` inside apply, as soon as the write gets its reply. */
+function onReply(write: Pending<string>, run: () => void): void {
   let answer: string | null = null;
   Object.defineProperty(write, "outcome", {
     get: () => answer,
@@ -23,7 +23,7 @@ function onAnswer(write: Pending<string>, run: () => void): void {
   });
 }
 
-/** Starts the node anew from its disk, and returns what the counters say there. */
+/** Restarts the node from its disk and returns the counters' values. */
 function countersAfterRestart(cluster: TestCluster, node: TestNode): readonly string[] {
   node.kill();
   node.start();
@@ -40,7 +40,7 @@ function countersAfterRestart(cluster: TestCluster, node: TestNode): readonly st
 
 describe.each([
   ["at once", 1_000_000],
-  ["one command a round", 1],
+  ["one command per round", 1],
 ])("an entry that is applied %s", (_, applyRecordsPerRound) => {
   function start(): TestCluster {
     const cluster = new TestCluster(1, { applyRecordsPerRound });
@@ -48,23 +48,23 @@ describe.each([
     return cluster;
   }
 
-  it("is in a snapshot as a whole, also when one of its clients asks for that as soon as it is answered", () => {
+  it("is complete in a snapshot, even if one of its clients requests the snapshot on getting its reply", () => {
     for (let asker = 0; asker < COUNTERS; asker++) {
       const cluster = start();
       const [node] = cluster.nodes;
       let answer: SnapshotCallback | null = null;
       const writes = writeAll(node);
-      onAnswer(writes[asker], () => node.replica.snapshots.ask((given) => (answer = given)));
+      onReply(writes[asker], () => node.replica.snapshots.ask((given) => (answer = given)));
       cluster.runUntil("the snapshot", () => answer !== null);
       expect(answer).toMatchObject({ ok: true, snapshot: { keys: COUNTERS } });
-      expect(writes.map(({ outcome }) => outcome)).toEqual(ALL_ANSWERED);
+      expect(writes.map(({ outcome }) => outcome)).toEqual(ALL_REPLIES);
       expect(countersAfterRestart(cluster, node), `asked by ${asker}`).toEqual(
         Array(COUNTERS).fill("1"),
       );
     }
   });
 
-  it("answers nobody while a client's command asks for a snapshot, whose arguments others would write over", () => {
+  it("sends no replies during a snapshot request, because they could overwrite the requesting command's arguments", () => {
     for (const way of ["ask", "takeNow"] as const) {
       const cluster = start();
       const [node] = cluster.nodes;
@@ -76,20 +76,20 @@ describe.each([
       const { appliedIndex } = node;
       cluster.runUntil("the snapshot", () => node.replica.snapshots.takenCount > 0);
       expect(node.replica.snapshots.latestIndex).toBeGreaterThanOrEqual(appliedIndex);
-      expect(writes.map(({ outcome }) => outcome)).toEqual(ALL_ANSWERED);
+      expect(writes.map(({ outcome }) => outcome)).toEqual(ALL_REPLIES);
       expect(countersAfterRestart(cluster, node)).toEqual(Array(COUNTERS).fill("1"));
     }
   });
 
-  it("is finished when the node stops, between its commands or because of one", () => {
+  it("is finished when the node stops between its commands or inside a reply callback", () => {
     for (const isWithin of [false, true]) {
       const cluster = start();
       const [node] = cluster.nodes;
       const writes = writeAll(node);
-      if (isWithin) onAnswer(writes[2], () => node.replica.stop());
+      if (isWithin) onReply(writes[2], () => node.replica.stop());
       cluster.runUntil("the first answers", () => writes[2].outcome !== null);
       if (!isWithin) node.replica.stop();
-      expect(writes.map(({ outcome }) => outcome)).toEqual(ALL_ANSWERED);
+      expect(writes.map(({ outcome }) => outcome)).toEqual(ALL_REPLIES);
       cluster.run(1000);
       expect(countersAfterRestart(cluster, node)).toEqual(Array(COUNTERS).fill("1"));
     }
@@ -111,9 +111,9 @@ describe("between two commands of an entry", () => {
     return { cluster, node, writes };
   }
 
-  it("a node stops also when a client of the rest throws, and says so", () => {
+  it("a node stops, and reports the error, even if a remaining reply callback throws", () => {
     const { cluster, node, writes } = startWithin();
-    onAnswer(writes[5], () => {
+    onReply(writes[5], () => {
       throw new Error("a defect");
     });
     node.replica.stop();
@@ -122,7 +122,7 @@ describe("between two commands of an entry", () => {
   });
 });
 
-it("a received snapshot that has not taken the place of the state yet is followed by none of that state", () => {
+it("no snapshot of the old state is taken while a received snapshot waits to be installed", () => {
   const cluster = new TestCluster(3, { snapshotLogBytes: 2000, logCacheBytesMax: 1000 });
   cluster.settle();
   const [follower] = cluster.followers();

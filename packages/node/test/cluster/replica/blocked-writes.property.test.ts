@@ -1,4 +1,4 @@
-/** Clients of one node wait, leave and are sent away in any order, while its links and its disk fail. */
+/** Clients of one node block, disconnect and are withdrawn in random order, while its links and its disk fail. */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
@@ -11,7 +11,7 @@ const TIMEOUT_MS = 500;
 
 interface Worker {
   readonly client: WaitingClient;
-  /** Where its job is moved to. */
+  /** The destination list of its job. */
   readonly list: string;
   end: "left" | "sent away" | null;
 }
@@ -21,7 +21,7 @@ class World {
   readonly node: TestNode;
   readonly other: TestNode;
   readonly workers: Worker[] = [];
-  /** How often each CLIENT UNBLOCK was answered. */
+  /** The number of replies to each CLIENT UNBLOCK. */
   readonly unblocks: number[] = [];
   #jobs = 0;
 
@@ -100,7 +100,7 @@ const steps = fc.array(
   { maxLength: 30, size: "max" },
 );
 
-it("each is answered once and truly, no job is doubled, and nothing stays behind", async () => {
+it("every request gets one correct reply, no job is duplicated, and no wait is leaked", async () => {
   await fc.assert(
     fc.property(fc.boolean(), steps, (isAtLeader, all) => {
       const world = new World(isAtLeader);
@@ -118,10 +118,10 @@ it("each is answered once and truly, no job is doubled, and nothing stays behind
       expect(world.unblocks.filter((answers) => answers !== 1)).toEqual([]);
       for (const { client, list, end } of world.workers) {
         const reported = jobsIn(client.answer);
-        const untold = world.takeJobs(list).filter((job) => !reported.includes(job));
+        const unreported = world.takeJobs(list).filter((job) => !reported.includes(job));
         const isCertain = end === null && client.answer?.startsWith("-UNKNOWNOUTCOME") !== true;
-        expect(isCertain ? untold : [], `behind ${client.answer}`).toEqual([]);
-        jobs.push(...reported, ...untold);
+        expect(isCertain ? unreported : [], `behind ${client.answer}`).toEqual([]);
+        jobs.push(...reported, ...unreported);
       }
       expect(new Set(jobs).size).toBe(jobs.length);
     }),

@@ -19,8 +19,8 @@ function push(cluster: TestCluster, node: TestNode, ...elements: readonly string
   expect(pushed.outcome).toMatch(/^:\d+\r\n$/);
 }
 
-/** In line on every node that is up. */
-function inLine(cluster: TestCluster, count: number): void {
+/** Waits until every running node has `count` blocked clients. */
+function untilBlocked(cluster: TestCluster, count: number): void {
   cluster.runUntil(`${count} in line`, () =>
     cluster.nodes
       .filter(({ isUp }) => isUp)
@@ -41,8 +41,8 @@ function elementsOn({ replica }: TestNode): string[] {
   return elements;
 }
 
-/** Nobody has failed, and all nodes hold the same state. */
-function agree(cluster: TestCluster): void {
+/** Expects that no node has failed and all have the same state. */
+function expectSameState(cluster: TestCluster): void {
   cluster.settle();
   const up = cluster.nodes.filter(({ isUp }) => isUp);
   expect(new Set(up.map(({ replica }) => replica.machine.stateHash())).size).toBe(1);
@@ -52,36 +52,36 @@ function agree(cluster: TestCluster): void {
 const blpop = (cluster: TestCluster, node: TestNode, timeoutMs?: number): WaitingClient =>
   waitAt(cluster, node, ["BLPOP", "q", "0"], timeoutMs);
 
-it("clients that wait for 20,000 keys are served in their order, each by the key that has something", () => {
+it("clients blocked on 20,000 keys are served in order, from the key that has elements", () => {
   const cluster = readyCluster();
   const others = Array.from({ length: 20_000 }, (_, at) => `other ${at}`);
   const [one, two] = cluster.followers();
   const first = waitAt(cluster, one, ["BLPOP", ...others, "q", "q", "0"]);
-  inLine(cluster, 1);
+  untilBlocked(cluster, 1);
   const second = waitAt(cluster, two, ["BRPOP", "q", ...others, "0"]);
-  inLine(cluster, 2);
+  untilBlocked(cluster, 2);
   push(cluster, one, "a", "b", "c");
-  inLine(cluster, 0);
+  untilBlocked(cluster, 0);
   expect([first.answer, second.answer]).toEqual([pair("q", "a"), pair("q", "c")]);
-  agree(cluster);
+  expectSameState(cluster);
 });
 
-describe("clients of a node that stops", () => {
-  it("are told that they were not served when that is certain", () => {
+describe("blocked clients of a node that stops", () => {
+  it("get CLUSTERDOWN if they certainly were not served", () => {
     const cluster = readyCluster();
     const waiting = blpop(cluster, cluster.followers()[0]);
-    inLine(cluster, 1);
+    untilBlocked(cluster, 1);
     cluster.followers()[0].replica.stop();
     expect(waiting.answer).toBe(
       "-CLUSTERDOWN this node is stopping; the client was not served\r\n",
     );
   });
 
-  it("are not told so when something of this node is on its way for which they are there", () => {
+  it("get UNKNOWNOUTCOME if a pending write of this node may serve them", () => {
     const cluster = readyCluster();
     const [node] = cluster.followers();
     const waiting = blpop(cluster, node);
-    inLine(cluster, 1);
+    untilBlocked(cluster, 1);
     node.write(DEFAULT_USER_ID, "RPUSH", "q", "a");
     const leader = cluster.leader();
     cluster.runUntil("the others have served", () => {
@@ -95,51 +95,51 @@ describe("clients of a node that stops", () => {
 });
 
 describe("a client that is withdrawn", () => {
-  it("has the element that was moved for it, or is let go and nothing is moved", () => {
+  it("either gets the element that was moved for it, or is released with nothing moved", () => {
     const outcomes = new Set<string>();
     for (let afterMs = 0; afterMs < 6; afterMs += 0.5) {
       const cluster = readyCluster();
       const [node, other] = cluster.followers();
       const client = waitAt(cluster, node, ["BRPOPLPUSH", "q", "taken", "0"]);
-      inLine(cluster, 1);
+      untilBlocked(cluster, 1);
       other.write(DEFAULT_USER_ID, "RPUSH", "q", "a");
       cluster.run(afterMs);
       if (client.answer !== null) continue;
-      let letGo = 0;
-      client.request.withdraw(() => letGo++);
+      let released = 0;
+      client.request.withdraw(() => released++);
       cluster.run(100);
-      outcomes.add(JSON.stringify([client.answer, letGo, elementsOn(other)]));
-      inLine(cluster, 0);
-      agree(cluster);
+      outcomes.add(JSON.stringify([client.answer, released, elementsOn(other)]));
+      untilBlocked(cluster, 0);
+      expectSameState(cluster);
     }
     expect([...outcomes]).toEqual(['[null,1,["a"]]', '["$1\\r\\na\\r\\n",0,[]]']);
   });
 
-  it("is let go without an error by a node that can not write, and taken out of line later", () => {
+  it("is released without an error by a node that cannot write, and removed from the wait queue later", () => {
     const cluster = readyCluster();
     const [node] = cluster.followers();
     const client = blpop(cluster, node);
-    inLine(cluster, 1);
+    untilBlocked(cluster, 1);
     node.replica.service.shortage = "room";
-    let letGo = 0;
-    client.request.withdraw(() => letGo++);
-    expect(letGo).toBe(1);
+    let released = 0;
+    client.request.withdraw(() => released++);
+    expect(released).toBe(1);
     cluster.run(1000);
     node.replica.service.shortage = null;
-    inLine(cluster, 0);
-    expect([client.answer, letGo]).toEqual([null, 1]);
-    agree(cluster);
+    untilBlocked(cluster, 0);
+    expect([client.answer, released]).toEqual([null, 1]);
+    expectSameState(cluster);
   });
 });
 
-describe("clients of all nodes that wait for a list", () => {
-  it("stand in one line, and get what comes in its order", () => {
+describe("clients of all nodes that block on a list", () => {
+  it("share one wait queue and are served in its order", () => {
     const cluster = readyCluster();
     const waiting: WaitingClient[] = [];
     for (let round = 0; round < 3; round++) {
       for (const node of cluster.nodes) {
         waiting.push(blpop(cluster, node));
-        inLine(cluster, waiting.length);
+        untilBlocked(cluster, waiting.length);
       }
     }
     push(cluster, cluster.nodes[1], ..."abcdefghijk".split(""));
@@ -147,30 +147,30 @@ describe("clients of all nodes that wait for a list", () => {
     expect(waiting.map(({ answer }) => answer)).toEqual(
       "abcdefghi".split("").map((e) => pair("q", e)),
     );
-    inLine(cluster, 0);
+    untilBlocked(cluster, 0);
     expect(elementsOn(cluster.nodes[2])).toEqual(["j", "k"]);
-    agree(cluster);
+    expectSameState(cluster);
   });
 
-  it("are served in one round when their own node has brought the element", () => {
+  it("are served by the same log entry if the push comes from their own node", () => {
     const cluster = readyCluster();
     const [, node] = cluster.followers();
     const client = blpop(cluster, node);
-    inLine(cluster, 1);
+    untilBlocked(cluster, 1);
     const before = cluster.leader().appliedIndex;
     push(cluster, node, "a");
     expect(client.answer).toBe(pair("q", "a"));
     expect(cluster.leader().appliedIndex).toBe(before + 1);
-    agree(cluster);
+    expectSameState(cluster);
   });
 
-  it("are told nothing when their time is up, and what comes then is for the next", () => {
+  it("get a null reply on timeout, and a later element goes to the next client", () => {
     const cluster = readyCluster();
     const [first, second] = cluster.followers();
     const late = blpop(cluster, first, 300);
-    inLine(cluster, 1);
+    untilBlocked(cluster, 1);
     const next = blpop(cluster, second);
-    inLine(cluster, 2);
+    untilBlocked(cluster, 2);
     const sinceMs = cluster.nowMs;
     cluster.runUntil("a timeout", () => late.answer !== null);
     expect(late.answer).toBe(NOTHING);
@@ -178,14 +178,14 @@ describe("clients of all nodes that wait for a list", () => {
     push(cluster, first, "a");
     cluster.runUntil("an answer", () => next.answer !== null);
     expect(next.answer).toBe(pair("q", "a"));
-    agree(cluster);
+    expectSameState(cluster);
   });
 
-  it("are let go by CLIENT UNBLOCK, which says whether it came in time", () => {
+  it("are released by CLIENT UNBLOCK, which reports whether they were still blocked", () => {
     const cluster = readyCluster();
     const [node] = cluster.followers();
     const clients = [blpop(cluster, node), blpop(cluster, node), blpop(cluster, node)];
-    inLine(cluster, 3);
+    untilBlocked(cluster, 3);
     const outcomes: boolean[] = [];
     clients[0].request.unblock("timeout", (hasEnded) => outcomes.push(hasEnded));
     clients[1].request.unblock("error", (hasEnded) => outcomes.push(hasEnded));
@@ -199,22 +199,22 @@ describe("clients of all nodes that wait for a list", () => {
       "-UNBLOCKED client unblocked via CLIENT UNBLOCK\r\n",
       pair("q", "a"),
     ]);
-    agree(cluster);
+    expectSameState(cluster);
   });
 
-  it("lose nothing with a node that dies at any moment, and get each element once", () => {
+  it("get each element at most once when a node is killed, and only an element that it has claimed can be lost", () => {
     for (let killedAfterMs = 0; killedAfterMs < 12; killedAfterMs += 1) {
       const cluster = readyCluster();
       const leader = cluster.leader();
       const [dying, other] = cluster.followers();
       const lost = blpop(cluster, dying);
-      inLine(cluster, 1);
+      untilBlocked(cluster, 1);
       const next = blpop(cluster, other);
-      inLine(cluster, 2);
+      untilBlocked(cluster, 2);
       const before = dying.replica.core.lastIndex();
       const pushed = leader.write(DEFAULT_USER_ID, "RPUSH", "q", "a");
       cluster.run(killedAfterMs + 0.5);
-      const hadHeard = dying.replica.core.lastIndex() > before;
+      const hadReceived = dying.replica.core.lastIndex() > before;
       dying.kill();
       cluster.runUntil("a push", () => pushed.outcome !== null);
       push(cluster, leader, "b");
@@ -223,29 +223,29 @@ describe("clients of all nodes that wait for a list", () => {
       const given = [next.answer, lost.answer].filter((answer) => answer !== null);
       const all = [...given, ...elementsOn(leader).map((element) => pair("q", element))];
       expect(new Set(all).size).toBe(all.length);
-      // What its node has claimed for it goes the way of any LPOP whose node dies.
-      if (!hadHeard) expect(all.toSorted()).toEqual([pair("q", "a"), pair("q", "b")]);
+      // An element that the killed node has claimed can be lost, as with any LPOP whose node dies.
+      if (!hadReceived) expect(all.toSorted()).toEqual([pair("q", "a"), pair("q", "b")]);
       expect(all.length).toBeGreaterThan(0);
-      agree(cluster);
+      expectSameState(cluster);
     }
   });
 
-  it("are taken out of line with their node, and put in again when it comes back", () => {
+  it("leave the wait queue when their node is partitioned, and rejoin it when the node returns", () => {
     const cluster = readyCluster();
     const [away, other] = cluster.followers();
     const client = blpop(cluster, away);
-    inLine(cluster, 1);
+    untilBlocked(cluster, 1);
     cluster.isolate(away);
     push(cluster, other, "a");
     const next = blpop(cluster, other);
     cluster.runUntil("an answer", () => next.answer !== null);
     expect(next.answer).toBe(pair("q", "a"));
     cluster.heal();
-    inLine(cluster, 1);
+    untilBlocked(cluster, 1);
     push(cluster, other, "b");
     cluster.runUntil("the other answer", () => client.answer !== null);
     expect(client.answer).toBe(pair("q", "b"));
-    agree(cluster);
+    expectSameState(cluster);
   });
 
   it("are served after the leader has died", () => {
@@ -253,28 +253,28 @@ describe("clients of all nodes that wait for a list", () => {
     const leader = cluster.leader();
     const [first, second] = cluster.followers();
     const clients = [blpop(cluster, first), blpop(cluster, second)];
-    inLine(cluster, 2);
+    untilBlocked(cluster, 2);
     leader.kill();
     cluster.leader();
     push(cluster, first, "a", "b");
     cluster.runUntil("both answers", () => clients.every(({ answer }) => answer !== null));
     const answers = new Set(clients.map(({ answer }) => answer));
     expect(answers).toEqual(new Set([pair("q", "a"), pair("q", "b")]));
-    agree(cluster);
+    expectSameState(cluster);
   });
 
-  it("leave nothing behind when their node begins anew", () => {
+  it("are removed from the wait queue when their node restarts", () => {
     const cluster = readyCluster();
     const [node, other] = cluster.followers();
     blpop(cluster, node);
-    inLine(cluster, 1);
+    untilBlocked(cluster, 1);
     node.kill();
     node.start();
-    inLine(cluster, 0);
+    untilBlocked(cluster, 0);
     push(cluster, other, "a");
     cluster.settle();
     expect(elementsOn(node)).toEqual(["a"]);
-    agree(cluster);
+    expectSameState(cluster);
   });
 
   it("keep their order when the claim of the first is late (limit: CLAIM_STANDS_MS)", () => {
@@ -282,9 +282,9 @@ describe("clients of all nodes that wait for a list", () => {
     const leader = cluster.leader();
     const [slow, quick] = cluster.followers();
     const first = blpop(cluster, slow);
-    inLine(cluster, 1);
+    untilBlocked(cluster, 1);
     const second = blpop(cluster, quick);
-    inLine(cluster, 2);
+    untilBlocked(cluster, 2);
     cluster.drops = (from, _to, payload) => from === slow.id && payload.kind === "forward";
     const sinceMs = cluster.nowMs;
     push(cluster, leader, "a", "b");
@@ -294,15 +294,15 @@ describe("clients of all nodes that wait for a list", () => {
     cluster.runUntil("both answers", () => first.answer !== null && second.answer !== null);
     expect([first.answer, second.answer]).toEqual([pair("q", "a"), pair("q", "b")]);
     expect(first.answeredAtMs - sinceMs).toBeGreaterThan(CLAIM_STANDS_MS);
-    agree(cluster);
+    expectSameState(cluster);
   });
 
-  it("get nothing once they have left, wherever that was on its way", () => {
+  it("consume no element after disconnecting, at any stage of its delivery", () => {
     for (let leftAfterMs = 0; leftAfterMs < 12; leftAfterMs += 1) {
       const cluster = readyCluster();
       const [node, other] = cluster.followers();
       const leaving = blpop(cluster, node);
-      inLine(cluster, 1);
+      untilBlocked(cluster, 1);
       const from = leftAfterMs % 2 === 0 ? node : other;
       const pushed = from.write(DEFAULT_USER_ID, "RPUSH", "q", "a", "b");
       cluster.run(leftAfterMs / 2);
@@ -311,19 +311,19 @@ describe("clients of all nodes that wait for a list", () => {
       expect(node.replica.mayOweElements).toBe(!wasServed);
       cluster.runUntil("nothing owed", () => !node.replica.mayOweElements);
       cluster.runUntil("a push", () => pushed.outcome !== null);
-      inLine(cluster, 0);
+      untilBlocked(cluster, 0);
       cluster.run(100);
       expect(elementsOn(other)).toEqual(wasServed ? ["b"] : ["a", "b"]);
       expect(leaving.answer).toBe(wasServed ? pair("q", "a") : null);
-      agree(cluster);
+      expectSameState(cluster);
     }
   });
 
-  it("give back what came after they had left once their node can write again", () => {
+  it("return an element that was popped after they disconnected, once their node can write again", () => {
     const cluster = readyCluster();
     const [node, other] = cluster.followers();
     const leaving = blpop(cluster, node);
-    inLine(cluster, 1);
+    untilBlocked(cluster, 1);
     push(cluster, other, "a");
     const { waiting } = cluster.leader().replica.machine;
     cluster.runUntil("the claim", () => waiting.clients.count === 0);
@@ -336,6 +336,6 @@ describe("clients of all nodes that wait for a list", () => {
     cluster.run(1000);
     expect(elementsOn(other)).toEqual(["a"]);
     expect(node.replica.mayOweElements).toBe(false);
-    agree(cluster);
+    expectSameState(cluster);
   });
 });

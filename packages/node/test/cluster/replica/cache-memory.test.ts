@@ -11,9 +11,9 @@ const CACHE_CHUNKS = 3;
 const KEPT = CACHE_CHUNKS + EXTRA_CHUNKS;
 
 it.each([
-  ["all that a full cache had", KEPT, KEPT],
-  ["no more of what a stretched one had", KEPT + 5, KEPT],
-])("gives again %s, and none twice", (_, count, again) => {
+  ["all chunks of a full cache", KEPT, KEPT],
+  ["only that many chunks of an overfull cache", KEPT + 5, KEPT],
+])("reuses %s, and hands out no chunk twice", (_, count, again) => {
   const memory = new CacheMemory(CACHE_CHUNKS * CHUNK_BYTES, undefined);
   const take = (): Buffer[] => Array.from({ length: count }, () => memory.take());
   const first = take();
@@ -23,7 +23,7 @@ it.each([
   expect(second.filter((chunk) => first.includes(chunk)).length).toBe(again);
 });
 
-it("lets go of its chunks only when the log uses none", () => {
+it("releases its chunks only when the log uses none", () => {
   const memory = new CacheMemory(CACHE_CHUNKS * CHUNK_BYTES, undefined);
   const [first, second] = [memory.take(), memory.take()];
   memory.giveBack(first);

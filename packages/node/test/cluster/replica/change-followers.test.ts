@@ -32,8 +32,8 @@ function follow(changeId: number, until: "accepted" | "over", deadlineMs = 1000)
   return followers.add({ changeId, until, deadlineMs, done });
 }
 
-describe("who follows a change", () => {
-  it("is told once when it is accepted, or when it is over", () => {
+describe("a listener for a membership change", () => {
+  it("is notified once, when the change is accepted or when it finishes", () => {
     followers.saw(change(1, "asked"));
     follow(1, "accepted");
     follow(1, "over");
@@ -46,14 +46,14 @@ describe("who follows a change", () => {
     expect(reported).toEqual(["1 waiting", "1 done"]);
   });
 
-  it("is told at once of one that is over already, and of a refusal also when it waits for the end of it", () => {
+  it("is notified at once if the change was already refused, whichever phase it waits for", () => {
     followers.saw(change(1, "refused"));
     follow(1, "accepted");
     follow(1, "over");
     expect(reported).toEqual(["1 refused", "1 refused"]);
   });
 
-  it("is told at its deadline how far it has come", () => {
+  it("gets the current phase at its deadline", () => {
     followers.saw(change(1, "waiting"));
     follow(1, "over", 500);
     followers.tick(499);
@@ -63,7 +63,7 @@ describe("who follows a change", () => {
     expect(reported).toEqual(["1 waiting"]);
   });
 
-  it("is told of one that a snapshot jumped over, as far as it was seen", () => {
+  it("gets the last known phase of a change that a snapshot skipped", () => {
     followers.saw(change(1, "catchingUp"));
     follow(1, "over");
     followers.saw(change(3, "asked"));
@@ -73,7 +73,7 @@ describe("who follows a change", () => {
     expect(reported).toEqual(["1 catchingUp", null]);
   });
 
-  it("is told what is known when the node stops, unless it gave up before", () => {
+  it("gets the current phase when the node stops, unless it was cancelled", () => {
     followers.saw(change(1, "waiting"));
     follow(1, "over")();
     follow(1, "over");

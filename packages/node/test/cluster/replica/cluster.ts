@@ -312,7 +312,7 @@ export class TestCluster {
     const up = (): TestNode[] => this.nodes.filter((node) => node.isUp);
     this.leader();
     this.runUntil(
-      "peace",
+      "a settled cluster",
       () =>
         up().every((node) => node.replica.access.credentialsRefusal() === null) &&
         new Set(up().map((node) => node.appliedIndex)).size === 1,

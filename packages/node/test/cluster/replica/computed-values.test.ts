@@ -1,4 +1,4 @@
-/** FETCH_OR_COMPUTE in a cluster: one client computes, whichever nodes they ask. */
+/** FETCH_OR_COMPUTE in a cluster: only one client computes, whichever nodes the clients use. */
 import { expect, test } from "vitest";
 import { COMPUTE_MS } from "../../../src/engine/commands/computations.ts";
 import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
@@ -8,7 +8,7 @@ import { waitAt, type WaitingClient } from "./waiting-client.ts";
 const DEFAULT_USER_ID = 0;
 const COMPUTE = "*2\r\n$7\r\ncompute\r\n$4\r\nhint\r\n";
 
-/** A client at each node, of which the first was told to compute. */
+/** One client on each node. The first has been chosen to compute. */
 function fetching(): { cluster: TestCluster; clients: WaitingClient[] } {
   const cluster = new TestCluster(3, { timeoutMs: 2000 });
   cluster.settleAtLevel(FEATURE_LEVEL_MAX);
@@ -19,15 +19,15 @@ function fetching(): { cluster: TestCluster; clients: WaitingClient[] } {
     );
     return client;
   });
-  cluster.runUntil("somebody to compute", () => clients[0].answer !== null);
+  cluster.runUntil("a client to compute", () => clients[0].answer !== null);
   expect(clients.map(({ answer }) => answer)).toEqual([COMPUTE, null, null]);
   return { cluster, clients };
 }
 
-function say(cluster: TestCluster, ...words: readonly string[]): void {
-  const said = cluster.nodes[0].write(DEFAULT_USER_ID, ...words);
-  cluster.runUntil("an answer", () => said.outcome !== null);
-  expect(said.outcome).toBe("+OK\r\n");
+function write(cluster: TestCluster, ...words: readonly string[]): void {
+  const written = cluster.nodes[0].write(DEFAULT_USER_ID, ...words);
+  cluster.runUntil("an answer", () => written.outcome !== null);
+  expect(written.outcome).toBe("+OK\r\n");
 }
 
 function end(cluster: TestCluster): void {
@@ -38,18 +38,18 @@ function end(cluster: TestCluster): void {
   for (const node of cluster.nodes) node.replica.stop();
 }
 
-test("all others get what it has found", () => {
+test("the waiting clients get the computed value", () => {
   const { cluster, clients } = fetching();
-  say(cluster, "FETCH_OR_COMPUTE_RESULT", "k", "value", "5000");
+  write(cluster, "FETCH_OR_COMPUTE_RESULT", "k", "value", "5000");
   cluster.runUntil("all answers", () => clients.every(({ answer }) => answer !== null));
   const hit = "*2\r\n$3\r\nhit\r\n$5\r\nvalue\r\n";
   expect(clients.map(({ answer }) => answer)).toEqual([COMPUTE, hit, hit]);
   end(cluster);
 });
 
-test("all others hear why there is nothing, and the next who asks tries again", () => {
+test("the waiting clients get the computation's error, and the next request computes again", () => {
   const { cluster, clients } = fetching();
-  say(cluster, "FETCH_OR_COMPUTE_ERROR", "k", "no\r\nluck");
+  write(cluster, "FETCH_OR_COMPUTE_ERROR", "k", "no\r\nluck");
   cluster.runUntil("all answers", () => clients.every(({ answer }) => answer !== null));
   const failed = "-ERR compute failed: no luck\r\n";
   expect(clients.map(({ answer }) => answer)).toEqual([COMPUTE, failed, failed]);
@@ -59,7 +59,7 @@ test("all others hear why there is nothing, and the next who asks tries again", 
   end(cluster);
 });
 
-test("whoever computes for too long loses it: the first in line is told nothing, the next one computes", () => {
+test("when the computation times out, the first waiting client gets a null reply and the next one computes", () => {
   const { cluster, clients } = fetching();
   cluster.runUntil("all answers", () => clients.every(({ answer }) => answer !== null), 40_000);
   expect(clients.slice(1).map(({ answer }) => answer)).toEqual(["*-1\r\n", COMPUTE]);

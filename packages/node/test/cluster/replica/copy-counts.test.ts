@@ -3,7 +3,7 @@ import type { RaftCoreApi, RaftStatus } from "@ferrite/raft";
 import { CopyCounts } from "../../../src/cluster/replica/copy-counts.ts";
 import type { PeerPayload } from "../../../src/cluster/replica/transport.ts";
 
-/** A follower of three, whose leader is "l"; only what CopyCounts looks at is there. */
+/** A follower in a cluster of three with the leader "l". Only the parts that CopyCounts uses are faked. */
 function follower(): {
   readonly counts: CopyCounts;
   readonly sent: PeerPayload[];
@@ -34,8 +34,8 @@ function follower(): {
 }
 
 describe("WAIT on a leader", () => {
-  it("has followers sent what waits for more entries only when copies are missing", () => {
-    let hurried = 0;
+  it("sends deferred entries to followers at once only if too few replicas have the write", () => {
+    let expedited = 0;
     const progress = new Map([
       ["a", { matchIndex: 7 }],
       ["b", { matchIndex: 5 }],
@@ -50,25 +50,25 @@ describe("WAIT on a leader", () => {
         core: core as RaftCoreApi,
         monotonicMs: () => 0,
         send: () => undefined,
-        expedite: () => void hurried++,
+        expedite: () => void expedited++,
       },
       1,
     );
-    const answers: number[] = [];
-    counts.wait({ index: 7, wanted: 1, timeoutMs: 0 }, (count) => answers.push(count));
-    expect([answers, hurried]).toEqual([[1], 0]);
-    counts.wait({ index: 7, wanted: 2, timeoutMs: 0 }, (count) => answers.push(count));
-    expect([answers, hurried]).toEqual([[1], 1]);
+    const replies: number[] = [];
+    counts.wait({ index: 7, wanted: 1, timeoutMs: 0 }, (count) => replies.push(count));
+    expect([replies, expedited]).toEqual([[1], 0]);
+    counts.wait({ index: 7, wanted: 2, timeoutMs: 0 }, (count) => replies.push(count));
+    expect([replies, expedited]).toEqual([[1], 1]);
     counts.answer("a", { kind: "copiesQuery", requestId: 1, index: 7, wanted: 2, timeoutMs: 9 });
-    expect(hurried).toBe(2);
+    expect(expedited).toBe(2);
   });
 });
 
 describe("WAIT on a follower", () => {
-  it("asks the leader in time for the answer to be back, and answers with the most it heard when the time is up", () => {
+  it("queries the leader with half the timeout, and replies with the highest known count on timeout", () => {
     const { counts, sent, time } = follower();
-    const answers: number[] = [];
-    counts.wait({ index: 7, wanted: 5, timeoutMs: 200 }, (count) => answers.push(count));
+    const replies: number[] = [];
+    counts.wait({ index: 7, wanted: 5, timeoutMs: 200 }, (count) => replies.push(count));
     expect(sent).toEqual([
       { kind: "copiesQuery", requestId: 1, index: 7, wanted: 5, timeoutMs: 100 },
     ]);
@@ -77,26 +77,26 @@ describe("WAIT on a follower", () => {
     expect(sent).toHaveLength(2);
     time.nowMs = 200;
     counts.check();
-    expect(answers).toEqual([2]);
+    expect(replies).toEqual([2]);
   });
 
-  it("answers at once when the leader says that there are enough", () => {
+  it("replies at once when the leader reports enough replicas", () => {
     const { counts } = follower();
-    const answers: number[] = [];
-    counts.wait({ index: 7, wanted: 2, timeoutMs: 0 }, (count) => answers.push(count));
+    const replies: number[] = [];
+    counts.wait({ index: 7, wanted: 2, timeoutMs: 0 }, (count) => replies.push(count));
     counts.answered({ kind: "copiesAnswer", requestId: 1, count: 2 });
-    expect(answers).toEqual([2]);
+    expect(replies).toEqual([2]);
   });
 
-  it("needs no leader for what a majority is known to have", () => {
+  it("replies without the leader if the commit index proves enough replicas", () => {
     const { counts } = follower();
-    const answers: number[] = [];
-    counts.wait({ index: 7, wanted: 1, timeoutMs: 0 }, (count) => answers.push(count));
+    const replies: number[] = [];
+    counts.wait({ index: 7, wanted: 1, timeoutMs: 0 }, (count) => replies.push(count));
     counts.check();
-    expect(answers).toEqual([1]);
+    expect(replies).toEqual([1]);
   });
 
-  it("asks the next leader when the one that was asked is gone", () => {
+  it("queries the new leader after a leader change", () => {
     const { counts, sent } = follower();
     counts.wait({ index: 9, wanted: 2, timeoutMs: 0 }, () => undefined);
     counts.leaderChanged();

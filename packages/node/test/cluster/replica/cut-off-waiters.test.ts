@@ -1,4 +1,4 @@
-/** Clients that wait for keys at a node that can not write, or hears nothing for longer than a write may take. */
+/** Blocked clients of a node that cannot write, or that receives nothing for longer than the write timeout. */
 import { beforeEach, expect, it } from "vitest";
 import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
@@ -23,29 +23,29 @@ beforeEach(() => {
   cluster.drops = (_from, to) => to === node.id;
 });
 
-function hearAgainLater(): void {
+function healLater(): void {
   cluster.run(2 * TIMEOUT_MS);
   cluster.drops = () => false;
   cluster.run(2 * TIMEOUT_MS);
 }
 
-it("a client that has left is forgotten, though the node did not hear in time that it is out of line", () => {
+it("a disconnected client is cleaned up even if its removal from the wait queue timed out", () => {
   worker.request.leave();
-  hearAgainLater();
+  healLater();
   expect(node.replica.mayOweElements).toBe(false);
 });
 
-it("CLIENT UNBLOCK is answered once, and what was popped meanwhile goes back", () => {
-  const answers: boolean[] = [];
+it("CLIENT UNBLOCK gets one reply, and an element that was popped meanwhile is pushed back", () => {
+  const replies: boolean[] = [];
   node.write(DEFAULT_USER_ID, "RPUSH", "q", "job");
-  worker.request.unblock("timeout", (hasEnded) => answers.push(hasEnded));
-  hearAgainLater();
+  worker.request.unblock("timeout", (hasEnded) => replies.push(hasEnded));
+  healLater();
   const popped = node.write(DEFAULT_USER_ID, "LPOP", "q");
   cluster.run(100);
-  expect([answers, popped.outcome]).toEqual([[false], "$3\r\njob\r\n"]);
+  expect([replies, popped.outcome]).toEqual([[false], "$3\r\njob\r\n"]);
 });
 
-it("whose time is up hears that nothing was applied only if what it may be given goes back", () => {
+it("on timeout a pop, which can be undone, gets NOSPACE, and a move gets UNKNOWNOUTCOME", () => {
   cluster.drops = () => false;
   const [pops, moves] = [
     ["BLPOP", "jobs", "0"],
@@ -64,7 +64,7 @@ it("whose time is up hears that nothing was applied only if what it may be given
   expect(popped.map(({ outcome }) => outcome)).toEqual(["$5\r\nfirst\r\n", "$4\r\nlast\r\n"]);
 });
 
-it("a snapshot without the client does not say that it was served", () => {
+it("a blocked client that is missing from an installed snapshot gets UNKNOWNOUTCOME", () => {
   cluster.isolate(node);
   cluster.run(2 * TIMEOUT_MS);
   for (let at = 0; at < 200; at++) {
@@ -72,6 +72,6 @@ it("a snapshot without the client does not say that it was served", () => {
     cluster.run(10);
   }
   cluster.heal();
-  hearAgainLater();
+  healLater();
   expect(worker.answer).toMatch(/^-UNKNOWNOUTCOME the client may have been served/);
 });

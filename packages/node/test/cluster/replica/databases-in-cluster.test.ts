@@ -1,4 +1,4 @@
-/** Keys of several databases on three replicas: the same names, and nothing in common. */
+/** Keys with the same names in several databases are independent, on three replicas. */
 import { describe, expect, it } from "vitest";
 import { FEATURE_LEVEL_MAX, LEVEL_0_2 } from "../../../src/engine/feature-level.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
@@ -18,7 +18,7 @@ function sizes({ replica }: TestNode): number[] {
   return [0, 1, 2, 15].map((database) => replica.keyspace.sizeOf(database));
 }
 
-function agree(cluster: TestCluster): void {
+function expectSameState(cluster: TestCluster): void {
   cluster.settle();
   const machines = cluster.nodes.map(({ replica }) => replica.machine);
   expect(new Set(machines.map((machine) => machine.stateHash())).size).toBe(1);
@@ -52,10 +52,10 @@ describe("keys in several databases", () => {
     cluster.run(1000);
     expect([sizes(node), keyspace.hasWaste]).toEqual([[1, 1, 0, 0], false]);
     expect(keyspace.blockBytes).toBeLessThan(heldBytes / 100);
-    agree(cluster);
+    expectSameState(cluster);
   });
 
-  it("expire where they are, with their fields, and are flushed alone", () => {
+  it("and hash fields expire per database, and MOVE and FLUSHDB affect only their databases", () => {
     const cluster = readyCluster();
     const [node] = cluster.followers();
     const writes = [0, 1, 15].flatMap((database) => [
@@ -76,10 +76,10 @@ describe("keys in several databases", () => {
     expect([moved.outcome, refused.outcome]).toEqual([":1\r\n", ":0\r\n"]);
     cluster.settle();
     for (const each of cluster.nodes) expect(sizes(each)).toEqual([2, 2, 1, 0]);
-    agree(cluster);
+    expectSameState(cluster);
   });
 
-  it("are exchanged with their expiries, also for a node that gets a snapshot before or afterwards", () => {
+  it("are swapped with their expiries by SWAPDB, also on a node that gets a snapshot before or after it", () => {
     const cluster = readyCluster({ snapshotLogBytes: 4096 });
     const [node, away] = cluster.followers();
     const expired: boolean[][] = [];
@@ -110,10 +110,10 @@ describe("keys in several databases", () => {
       [true, false, false],
     ]);
     expect(sizes(node)).toEqual([7, 4, 0, 7]);
-    agree(cluster);
+    expectSameState(cluster);
   });
 
-  it("are all there on a node that comes back and gets a snapshot", () => {
+  it("all reach a restarted node through a snapshot", () => {
     const cluster = readyCluster({ snapshotLogBytes: 4096 });
     const [node, away] = cluster.followers();
     away.kill();
@@ -127,10 +127,10 @@ describe("keys in several databases", () => {
       );
     });
     expect(sizes(away)).toEqual([5, 5, 5, 0]);
-    agree(cluster);
+    expectSameState(cluster);
   });
 
-  it("are waited for in their own, and given back there when the client has left", () => {
+  it("wake only clients blocked in the same database, and a disconnected client's element returns to it", () => {
     const cluster = readyCluster();
     const [one, other] = cluster.followers();
     const waiting = waitAt(cluster, one, ["BLPOP", "q", "0"], Infinity, 1);
@@ -149,6 +149,6 @@ describe("keys in several databases", () => {
     const left = [other.writeIn(1, "LPOP", "q"), other.writeIn(0, "LPOP", "q")];
     done(cluster, ...left);
     expect(left.map(({ outcome }) => outcome)).toEqual(["$1\r\nb\r\n", "$4\r\nof 0\r\n"]);
-    agree(cluster);
+    expectSameState(cluster);
   });
 });

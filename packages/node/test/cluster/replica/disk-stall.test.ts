@@ -27,10 +27,10 @@ function ticks(
   });
 }
 
-describe("the watch over the disk (R50)", () => {
+describe("disk stall detection (R50)", () => {
   const write = { hardState: null, entries: [] };
 
-  it("tells a stall when the oldest write has waited longer than the timeout, and its end", () => {
+  it("reports a stall when the oldest write exceeds the timeout, and reports the recovery", () => {
     const parts = watched();
     parts.disk.hang();
     let done = 0;
@@ -46,7 +46,7 @@ describe("the watch over the disk (R50)", () => {
     expect(parts.watch.answers).toEqual({ stalledMs: null, stalls: 1 });
   });
 
-  it("leaves a large write, and what comes behind it, the time that a slow disk takes for its bytes", () => {
+  it("extends the timeout by the size of a large write, also for the writes behind it", () => {
     const parts = watched();
     const data = new Uint8Array(4_000_000);
     const large = {
@@ -65,7 +65,7 @@ describe("the watch over the disk (R50)", () => {
     expect(ticks(parts, 11, 10).at(-1)).toBe("begun");
   });
 
-  it("counts a beginning of the log as a write", () => {
+  it("counts a log reset as a write", () => {
     const parts = watched();
     parts.disk.hang();
     parts.watch.reset({ index: 5, term: 1 }, () => undefined);
@@ -73,7 +73,7 @@ describe("the watch over the disk (R50)", () => {
     expect(ticks(parts, 11, 10).at(-1)).toBe("begun");
   });
 
-  it("takes no pause of the process for a stall: a tick counts for a part of the timeout at most", () => {
+  it("does not mistake a process pause for a stall, because each tick counts for at most tickMsMax", () => {
     const parts = watched();
     parts.disk.hang();
     parts.watch.submit(write, () => undefined);
@@ -81,7 +81,7 @@ describe("the watch over the disk (R50)", () => {
     expect(ticks(parts, 1, 10)).toEqual(["begun"]);
   });
 
-  it("does not take a full disk for one that hangs, and counts anew when there is room", () => {
+  it("does not mistake a full disk for a stall, and restarts the timeout when space is free", () => {
     const parts = watched();
     parts.disk.hang();
     parts.watch.submit(write, () => undefined);
@@ -103,7 +103,7 @@ describe("a leader whose disk hangs (R50)", () => {
     const leader = cluster.leader();
     leader.disk.hang();
     leader.write(0, "SET", "asked", "while it hangs");
-    cluster.runUntil("the stall is told", () => leader.stalls.length > 0, 2 * ELECTION_TIMEOUT_MS);
+    cluster.runUntil("the stall is reported", () => leader.stalls.length > 0, 2 * ELECTION_TIMEOUT_MS);
     return leader;
   }
 
@@ -127,7 +127,7 @@ describe("a leader whose disk hangs (R50)", () => {
     expect(old.replica.role()).not.toBe("leader");
   });
 
-  it("does not ask for votes and depose the new leader while its disk hangs; then it follows", () => {
+  it("does not start elections while its disk hangs, and is a follower after recovery", () => {
     const cluster = new TestCluster(3);
     const old = hangLeader(cluster);
     cluster.runUntil("another leads", () => otherLeader(cluster, old) !== undefined);
@@ -143,7 +143,7 @@ describe("a leader whose disk hangs (R50)", () => {
     cluster.settle();
   });
 
-  it("refuses to take over when it is asked to", () => {
+  it("refuses a leadership transfer back to it", () => {
     const cluster = new TestCluster(3);
     const old = hangLeader(cluster);
     cluster.runUntil("another leads", () => otherLeader(cluster, old) !== undefined);
@@ -160,20 +160,20 @@ describe("a leader whose disk hangs (R50)", () => {
     expect(leader.replica.role()).toBe("leader");
   });
 
-  it("steps down even when the one that is to take over does not", () => {
+  it("steps down even if the leadership transfer fails", () => {
     const cluster = new TestCluster(3);
     cluster.drops = (_from, _to, payload) =>
       payload.kind === "raft" && payload.message.kind === "timeoutNow";
     const old = hangLeader(cluster);
     cluster.runUntil(
-      "it leads no more",
+      "it steps down",
       () => old.replica.role() !== "leader",
       2 * ELECTION_TIMEOUT_MS,
     );
     cluster.runUntil("another leads", () => otherLeader(cluster, old) !== undefined, 4000);
   });
 
-  it("keeps the office while the disks of all hang, and goes on at once when they answer", () => {
+  it("stays leader while all disks hang, and resumes at once when they recover", () => {
     const cluster = new TestCluster(3);
     cluster.settle();
     const leader = cluster.leader();
@@ -194,7 +194,7 @@ describe("a leader whose disk hangs (R50)", () => {
     expect(terms(cluster)).toEqual(before);
   });
 
-  it("steps down when the disk of a follower answers before its own does", () => {
+  it("steps down when the followers' disks recover before its own", () => {
     const cluster = new TestCluster(3);
     cluster.settle();
     const leader = cluster.leader();
@@ -206,7 +206,7 @@ describe("a leader whose disk hangs (R50)", () => {
     cluster.runUntil("another leads", () => otherLeader(cluster, leader) !== undefined, 4000);
   });
 
-  it("keeps the office when there is nobody else, and answers when the disk does", () => {
+  it("stays leader in a single-node cluster, and replies when the disk recovers", () => {
     const cluster = new TestCluster(1);
     cluster.settle();
     const [node] = cluster.nodes;

@@ -16,14 +16,14 @@ const INCARNATION = 100;
 
 let term: number;
 let leader: string | null;
-/** Sequences of what was proposed on this node, with the term. */
+/** The sequence number and term of each batch proposed on this node. */
 let proposed: string[];
 let forwarded: Uint8Array[];
 let bytesProposed: Uint8Array[];
 let proposals: Proposals;
 let writer: EntryWriter;
 
-/** Nothing is applied in these tests, and there is room for all. */
+/** These tests apply nothing, and the keyspace has no limit. */
 const EMPTY_MACHINE = {
   keyspace: { blockBytes: 0, blockBytesMax: Infinity },
   appliedIndex: 0,
@@ -91,7 +91,7 @@ function sendAgain(): void {
 }
 
 describe("a leader's own batches", () => {
-  it("come into its log once a term, however long their outcome takes", () => {
+  it("are appended once per term, however often they are resent", () => {
     write();
     write();
     sendAgain();
@@ -99,7 +99,7 @@ describe("a leader's own batches", () => {
     expect(proposed).toEqual(["1 in 3", "2 in 3"]);
   });
 
-  it("come into it again in another term, as copies", () => {
+  it("are appended again in a new term, as copies", () => {
     write();
     term = 5;
     sendAgain();
@@ -108,17 +108,17 @@ describe("a leader's own batches", () => {
     expect(Buffer.from(bytesProposed[0]).equals(bytesProposed[1])).toBe(true);
   });
 
-  it("come into it again when one of them was put before its predecessor (R12)", () => {
+  it("are appended again if one was appended before its predecessor (R12)", () => {
     leader = OTHER;
     write();
     expect(forwarded).toHaveLength(1);
-    // It leads from now on, and the next goes into its log before it sends all again.
+    // The node becomes leader, and appends the next batch before it resends the first.
     leader = SELF;
     write();
     expect(proposed).toEqual(["2 in 3"]);
     sendAgain();
     expect(proposed).toEqual(["2 in 3", "1 in 3"]);
-    // Apply passes over the second batch.
+    // Apply skips the second batch.
     proposals.misplaced();
     proposals.pump(writer.sendOwn, 0);
     expect(proposed.slice(2)).toEqual(["1 in 3", "2 in 3"]);

@@ -1,4 +1,4 @@
-/** Three replicas on virtual time whose memory is short: they hold the same keys all the time, and those that are used. */
+/** Three replicas on virtual time at their memory limit: all evict the same keys, and keep those in use. */
 import { afterEach, expect, it } from "vitest";
 import type { EvictionPolicy } from "../../../src/engine/commands/setting-declarations.ts";
 import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
@@ -6,8 +6,8 @@ import { TestCluster, type Pending, type TestNode } from "./cluster.ts";
 
 const LIMIT_BYTES = 512 * 1024;
 const VALUE = "v".repeat(400);
-/** Written together, as clients do. */
-const PORTION = 40;
+/** The number of writes in one pipeline. */
+const PIPELINE_LENGTH = 40;
 
 let cluster: TestCluster;
 
@@ -38,17 +38,17 @@ function started(policy: EvictionPolicy, limits: readonly number[] = []): void {
   expect(agreed.errorText).toBeNull();
 }
 
-function answered(writes: readonly Pending<string>[]): void {
+function expectAcknowledged(writes: readonly Pending<string>[]): void {
   cluster.runUntil("answers", () => writes.every(({ outcome }) => outcome !== null));
   for (const { outcome } of writes) expect(outcome).toMatch(/^(?:\+OK|:1)\r\n$/);
 }
 
-/** Through all nodes in turn. */
+/** Writes through all nodes in turn. */
 function fill(from: number, to: number, ...options: readonly string[]): void {
-  for (let at = from; at < to; at += PORTION) {
-    const node = cluster.nodes[(at / PORTION) % 3];
-    answered(
-      Array.from({ length: PORTION }, (_, more) =>
+  for (let at = from; at < to; at += PIPELINE_LENGTH) {
+    const node = cluster.nodes[(at / PIPELINE_LENGTH) % 3];
+    expectAcknowledged(
+      Array.from({ length: PIPELINE_LENGTH }, (_, more) =>
         node.write(0, "SET", `key:${at + more}`, VALUE, ...options),
       ),
     );
@@ -61,8 +61,8 @@ function has(node: TestNode, key: string): boolean {
   return keyspace.find(bytes, 0, bytes.length, node.replica.logicalNowMs()) !== 0;
 }
 
-/** All are alike, and within the limit. */
-function agree(limitBytes = LIMIT_BYTES): void {
+/** Expects that all nodes have the same state and are within the limit. */
+function expectSameState(limitBytes = LIMIT_BYTES): void {
   cluster.run(500);
   cluster.runUntil("agreement", () => {
     return new Set(cluster.nodes.map(({ appliedIndex }) => appliedIndex)).size === 1;
@@ -73,11 +73,11 @@ function agree(limitBytes = LIMIT_BYTES): void {
 }
 
 it.each(["allkeys-lru", "allkeys-lfu", "allkeys-random"] as const)(
-  "%s: writes go on, and all nodes evict the same",
+  "%s: writes keep succeeding, and all nodes evict the same keys",
   (policy) => {
     started(policy);
     fill(0, 2400);
-    agree();
+    expectSameState();
     const { size } = leader().replica.keyspace;
     expect(size).toBeGreaterThan(500);
     expect(size).toBeLessThan(1500);
@@ -86,15 +86,15 @@ it.each(["allkeys-lru", "allkeys-lfu", "allkeys-random"] as const)(
 
 it("evicts keys of every database", () => {
   started("allkeys-lru");
-  for (let at = 0; at < 2400; at += PORTION) {
-    const node = cluster.nodes[(at / PORTION) % 3];
-    answered(
-      Array.from({ length: PORTION }, (_, more) =>
+  for (let at = 0; at < 2400; at += PIPELINE_LENGTH) {
+    const node = cluster.nodes[(at / PIPELINE_LENGTH) % 3];
+    expectAcknowledged(
+      Array.from({ length: PIPELINE_LENGTH }, (_, more) =>
         node.writeIn(more % 3, "SET", `key:${at + more}`, VALUE),
       ),
     );
   }
-  agree();
+  expectSameState();
   const { keyspace } = leader().replica;
   for (const database of [0, 1, 2]) {
     expect(keyspace.sizeOf(database)).toBeGreaterThan(100);
@@ -103,7 +103,7 @@ it("evicts keys of every database", () => {
 });
 
 it.each(["allkeys-lru", "allkeys-lfu"] as const)(
-  "%s: what is read stays, on whichever node it is read",
+  "%s: keys that are read are kept, whichever node serves the reads",
   (policy) => {
     started(policy);
     fill(0, 600);
@@ -111,7 +111,7 @@ it.each(["allkeys-lru", "allkeys-lfu"] as const)(
     const used = Array.from({ length: 30 }, (_, at) => `key:${at * 20}`);
     for (let round = 0; round < 20; round++) {
       cluster.run(1000);
-      // Nobody but a follower knows of it.
+      // Only a follower sees these reads.
       const { keyspace } = followers[round % 2].replica;
       for (const key of used) {
         const bytes = Buffer.from(key);
@@ -120,7 +120,7 @@ it.each(["allkeys-lru", "allkeys-lfu"] as const)(
       }
       fill(10_000 + round * 120, 10_120 + round * 120);
     }
-    agree();
+    expectSameState();
     expect(used.filter((key) => has(leader(), key)).length).toBeGreaterThan(used.length * 0.9);
     const others = Array.from({ length: 600 }, (_, at) => `key:${at}`);
     expect(others.filter((key) => has(leader(), key)).length).toBeLessThan(300);
@@ -128,27 +128,27 @@ it.each(["allkeys-lru", "allkeys-lfu"] as const)(
 );
 
 it.each(["volatile-lru", "volatile-lfu", "volatile-random"] as const)(
-  "%s: keys without an expiry stay, and when there are no others nothing is held back",
+  "%s: keys without an expiry are kept, and writes are not held back when nothing is left to evict",
   (policy) => {
     started(policy);
     fill(0, 400);
     fill(10_000, 11_600, "EX", "1000");
-    agree();
+    expectSameState();
     for (let at = 0; at < 400; at++) expect(has(leader(), `key:${at}`)).toBe(true);
     fill(1000, 2000);
     expect(leader().replica.keyspace.volatileSize).toBe(0);
-    // The edge refuses by now (server/redis/dispatch/command-runner.ts): what got this far is written.
+    // A real server would refuse these writes (server/redis/dispatch/command-runner.ts). The replica applies those that reach it.
     fill(2000, 2080);
-    agree(Infinity);
+    expectSameState(Infinity);
   },
 );
 
-it("volatile-ttl: what expires first goes first", () => {
+it("volatile-ttl: keys that expire first are evicted first", () => {
   started("volatile-ttl");
   fill(0, 400, "EX", "5000");
   fill(1000, 1400, "EX", "500");
   fill(2000, 2520, "EX", "5000");
-  agree();
+  expectSameState();
   const left = (from: number): number =>
     Array.from({ length: 400 }, (_, at) => `key:${from + at}`).filter((key) => has(leader(), key))
       .length;
@@ -156,10 +156,10 @@ it("volatile-ttl: what expires first goes first", () => {
   expect(left(0)).toBeGreaterThan(370);
 });
 
-it("goes by the lowest limit of the members", () => {
+it("uses the lowest memory limit of all members", () => {
   started("allkeys-lru", [LIMIT_BYTES, LIMIT_BYTES / 2, LIMIT_BYTES]);
   fill(0, 1200);
-  agree(LIMIT_BYTES / 2);
+  expectSameState(LIMIT_BYTES / 2);
 });
 
 /** Gives every node an index that is as large as its data was at most `lagMs` ago. */
@@ -175,26 +175,26 @@ function addIndexes(lagMs: number): void {
   }
 }
 
-it("makes room for a new search index, and no more although the index shrinks late", () => {
+it("evicts just enough for a new search index, although the index shrinks with a delay", () => {
   started("allkeys-lru");
   fill(0, 1200);
   addIndexes(300);
   cluster.run(5000);
-  agree(LIMIT_BYTES / 2);
+  expectSameState(LIMIT_BYTES / 2);
   expect(leader().replica.keyspace.dataBytes).toBeGreaterThan(LIMIT_BYTES * 0.45);
 });
 
-it("goes by the limit of a follower that only its search indexes bring near to it", () => {
+it("respects the limit of a follower that reaches it only because of its search indexes", () => {
   started("allkeys-lru", [0, 0, 0]);
   cluster.nodes.find((node) => node !== leader())!.replica.eviction.limits.own = LIMIT_BYTES;
   fill(0, 720);
   expect(leader().replica.keyspace.size).toBe(720);
   addIndexes(10);
   cluster.run(5000);
-  agree(LIMIT_BYTES / 2);
+  expectSameState(LIMIT_BYTES / 2);
 });
 
-it("evicts nothing after the cluster has agreed not to, whatever was on its way", () => {
+it("evicts nothing after the switch to noeviction, even with evictions in flight", () => {
   started("allkeys-lru");
   fill(0, 600);
   const { replica } = leader();
@@ -205,10 +205,10 @@ it("evicts nothing after the cluster has agreed not to, whatever was on its way"
   const { size } = replica.keyspace;
   cluster.run(1000);
   expect(replica.keyspace.size).toBe(size);
-  agree(Infinity);
+  expectSameState(Infinity);
 });
 
-it("frees large collections, and no more keys than that takes", () => {
+it("evicts large collections, and no more keys than necessary", () => {
   started("allkeys-lru");
   for (let set = 0; set < 35; set++) {
     const members = Array.from({ length: 1000 }, (_, at) => `member:${at}:${set}`);
@@ -217,7 +217,7 @@ it("frees large collections, and no more keys than that takes", () => {
     expect(write.outcome).toBe(":1000\r\n");
     cluster.run(1000);
   }
-  agree();
+  expectSameState();
   const { keyspace } = leader().replica;
   expect(keyspace.hasWaste).toBe(false);
   expect(keyspace.size).toBeLessThan(35);
@@ -225,7 +225,7 @@ it("frees large collections, and no more keys than that takes", () => {
   expect(has(leader(), "set:34")).toBe(true);
 });
 
-it("gives the clients of every node their turn when writes are faster than evictions", () => {
+it("serves the clients of all nodes fairly when writes outpace evictions", () => {
   started("allkeys-lru");
   const batches = cluster.nodes.map(() => 0);
   let slowestMs = 0;

@@ -6,9 +6,9 @@ const CYCLES = 20;
 const LIFE_MS = 5000;
 
 it.each([1, 3])(
-  "%i nodes that nobody asks remove many expired keys at the pace of busy ones",
+  "%i idle nodes remove many expired keys as fast as busy ones",
   (size) => {
-    // A tick comes before the next look is due, as real timers do that are a little early.
+    // A tick fires before the next scan is due, like a real timer that is slightly early.
     const cluster = new TestCluster(size, { tickMs: 5 });
     cluster.settle();
     const leader = cluster.leader();
@@ -17,14 +17,14 @@ it.each([1, 3])(
     const written = leader.write(0, "EVAL", script, "0");
     cluster.runUntil("the keys", () => written.outcome !== null);
     expect(leader.replica.keyspace.size).toBe(count);
-    // The first look may be a tenth of a second away; the others follow within 10 or 20 ms, and not within 100.
+    // The first scan may take 100 ms to start. The others follow every 10 or 20 ms, not every 100.
     cluster.run(LIFE_MS + 100 + CYCLES * 20);
     for (const { replica } of cluster.nodes) expect(replica.keyspace.size).toBe(0);
     for (const { replica } of cluster.nodes) replica.stop();
   },
 );
 
-it("keys that are written faster than one entry a cycle removes them do not pile up", () => {
+it("expired keys do not pile up when they are written faster than one entry per cycle can remove them", () => {
   const cluster = new TestCluster(1, { tickMs: 10 });
   cluster.settle();
   const leader = cluster.leader();

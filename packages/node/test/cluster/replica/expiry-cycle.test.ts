@@ -15,8 +15,8 @@ function range(text: string): { buffer: Buffer; start: number; end: number } {
   return { buffer: Buffer.from(text), start: 0, end: text.length };
 }
 
-/** The keys that entries name; those of other databases than 0 behind their number. */
-function named(entries: readonly Buffer[]): string[] {
+/** The keys in the entries, prefixed with their database number unless it is 0. */
+function keysIn(entries: readonly Buffer[]): string[] {
   const reader = new BatchReader();
   const keys: string[] = [];
   for (const entry of entries) {
@@ -30,7 +30,7 @@ function named(entries: readonly Buffer[]): string[] {
   return keys;
 }
 
-describe("the leader's look for what has expired", () => {
+describe("the leader's expiry scan", () => {
   let keyspace: Keyspace;
   let cycle: ExpiryCycle;
   beforeEach(() => {
@@ -54,16 +54,16 @@ describe("the leader's look for what has expired", () => {
     keyspace.hashes.sweep(keyspace.find(buffer, start, end, nowMs), nowMs);
   }
 
-  it("names hashes whose fields have expired, and no others", () => {
+  it("lists only hashes with expired fields", () => {
     expect(hasWork(keyspace)).toBe(false);
     addHash("due", 2, NOW_MS + 10);
     addHash("later", 2, NOW_MS + 11);
     expect(hasWork(keyspace)).toBe(true);
-    expect(named(cycle.tick(keyspace, NOW_MS + 10, 0))).toEqual([]);
-    expect(named(cycle.tick(keyspace, NOW_MS + 11, 100))).toEqual(["due"]);
+    expect(keysIn(cycle.tick(keyspace, NOW_MS + 10, 0))).toEqual([]);
+    expect(keysIn(cycle.tick(keyspace, NOW_MS + 11, 100))).toEqual(["due"]);
   });
 
-  it("names more keys the more were changed since it looked, up to a limit, in entries of the usual size", () => {
+  it("lists more keys after more changes, up to a limit, in entries of the usual size", () => {
     const most = EXPIRY_SHARES_MAX * EXPIRY_KEYS_PER_CYCLE;
     for (let n = 0; n < 2 * most; n++) {
       keyspace.setString(range(`k${n}`), range("v"), { expireAtMs: NOW_MS, nowMs: NOW_MS });
@@ -71,8 +71,8 @@ describe("the leader's look for what has expired", () => {
     const looks = [0, 1000, 1000, 1_000_000].map((changes, look) =>
       cycle.tick(keyspace, NOW_MS + 1, 10 * look, { changes, unapplied: BACKLOG_SHARES_MAX }),
     );
-    expect(looks.map((entries) => new Set(named(entries)).size)).toEqual([512, 2048, 512, most]);
-    for (const entry of looks.flat()) expect(named([entry])).toHaveLength(EXPIRY_KEYS_PER_CYCLE);
+    expect(looks.map((entries) => new Set(keysIn(entries)).size)).toEqual([512, 2048, 512, most]);
+    for (const entry of looks.flat()) expect(keysIn([entry])).toHaveLength(EXPIRY_KEYS_PER_CYCLE);
   });
 
   it("doubles its work while it finds many keys, as far as apply keeps up", () => {
@@ -85,40 +85,40 @@ describe("the leader's look for what has expired", () => {
     expect(entries).toEqual([1, 2, 4, 8, 16, 16, 6, 1, 2]);
   });
 
-  it("names more hashes with expired fields the more keys were changed", () => {
+  it("lists more hashes with expired fields after more changes", () => {
     for (let n = 0; n < 20; n++) addHash(`h${n}`, SWEPT_FIELDS_MAX / 2, NOW_MS);
     const hashesOfEntries = (changes: number, atMs: number): readonly number[] =>
-      cycle.tick(keyspace, NOW_MS + 1, atMs, { changes }).map((entry) => named([entry]).length);
+      cycle.tick(keyspace, NOW_MS + 1, atMs, { changes }).map((entry) => keysIn([entry]).length);
     expect(hashesOfEntries(0, 0)).toEqual([2]);
     expect(hashesOfEntries(1000, 10)).toEqual([2, 2, 2, 2]);
   });
 
-  it("names keys and hashes of every database as what they are", () => {
+  it("lists keys and hashes with their database", () => {
     for (const database of [0, 1, 15]) {
       keyspace.database = database;
       addHash("h", 1, NOW_MS);
       keyspace.setString(range("s"), range("v"), { expireAtMs: NOW_MS, nowMs: NOW_MS });
     }
     keyspace.database = 0;
-    const keys = named(cycle.tick(keyspace, NOW_MS + 1, 0));
+    const keys = keysIn(cycle.tick(keyspace, NOW_MS + 1, 0));
     expect(keys.toSorted()).toEqual(["15:h", "15:s", "1:h", "1:s", "h", "s"]);
     keyspace.database = 1;
     sweep("h", NOW_MS + 1);
     keyspace.database = 0;
     keyspace.checkInvariants();
-    expect(named(cycle.tick(keyspace, NOW_MS + 1, 100)).filter((key) => key.includes("h"))).toEqual(
+    expect(keysIn(cycle.tick(keyspace, NOW_MS + 1, 100)).filter((key) => key.includes("h"))).toEqual(
       ["h", "15:h"],
     );
   });
 
-  it("comes again soon for a hash of which more have expired than one entry removes", () => {
+  it("soon rescans a hash with more expired fields than one entry removes", () => {
     addHash("h", SWEPT_FIELDS_MAX + 1, NOW_MS);
-    expect(named(cycle.tick(keyspace, NOW_MS + 1, 0))).toEqual(["h"]);
+    expect(keysIn(cycle.tick(keyspace, NOW_MS + 1, 0))).toEqual(["h"]);
     sweep("h", NOW_MS + 1);
-    expect(named(cycle.tick(keyspace, NOW_MS + 1, 9))).toEqual([]);
-    expect(named(cycle.tick(keyspace, NOW_MS + 1, 10))).toEqual(["h"]);
+    expect(keysIn(cycle.tick(keyspace, NOW_MS + 1, 9))).toEqual([]);
+    expect(keysIn(cycle.tick(keyspace, NOW_MS + 1, 10))).toEqual(["h"]);
     sweep("h", NOW_MS + 1);
     expect(hasWork(keyspace)).toBe(false);
-    expect(named(cycle.tick(keyspace, NOW_MS + 1, 200))).toEqual([]);
+    expect(keysIn(cycle.tick(keyspace, NOW_MS + 1, 200))).toEqual([]);
   });
 });

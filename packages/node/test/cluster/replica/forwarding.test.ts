@@ -11,7 +11,7 @@ const PEER = "00112233-4455-4677-8899-aabbccddeeff";
 const PEER_KEY = uuidBytes(PEER).toString("latin1");
 
 let appended: string[];
-let hurried: string[];
+let expedited: string[];
 let applied: number;
 let leads: boolean;
 let hasSpace: boolean;
@@ -24,7 +24,7 @@ function batch(sequence: number, incarnation = 100): Buffer {
   return builder.seal({ nodeBytes: uuidBytes(PEER), incarnation, sequence, aclRevision: 0 });
 }
 
-/** What becomes of a batch that arrives: the refusal's reason, "appended" or "known". */
+/** The outcome for a received batch: the reason for its refusal, "appended" or "known". */
 function receive(sequence: number, incarnation?: number): string {
   const before = appended.length;
   const refusal = forwarded.receive(PEER, PEER_KEY, batch(sequence, incarnation));
@@ -34,7 +34,7 @@ function receive(sequence: number, incarnation?: number): string {
 
 beforeEach(() => {
   appended = [];
-  hurried = [];
+  expedited = [];
   applied = 0;
   leads = true;
   hasSpace = true;
@@ -52,41 +52,41 @@ beforeEach(() => {
     },
     timeMs: () => 1,
     seed: () => 2,
-    expedite: (node) => hurried.push(node),
+    expedite: (node) => expedited.push(node),
   });
 });
 
-describe("news of the commit index", () => {
-  it("goes at once to a node whose clients wait, until it has heard of all they wait for", () => {
+describe("the commit index", () => {
+  it("is sent at once to a node with waiting clients, until all its batches are committed", () => {
     receive(1);
     receive(2);
-    hurried = [];
+    expedited = [];
     for (const commitIndex of [1, 2, 3]) forwarded.sendCommitToWaiting(commitIndex);
-    expect(hurried).toEqual([PEER, PEER]);
+    expect(expedited).toEqual([PEER, PEER]);
   });
 });
 
-describe("a leader that is sent other nodes' batches", () => {
-  it("appends a stream in its order, wherever it begins", () => {
+describe("a leader that receives forwarded batches", () => {
+  it("appends a node's batches in order, starting at any sequence number", () => {
     expect([receive(7), receive(8), receive(9)]).toEqual(["appended", "appended", "appended"]);
     expect(appended).toEqual(["100.7", "100.8", "100.9"]);
   });
 
-  it("has the node whose clients wait sent what it appended at once", () => {
+  it("sends an appended batch at once to the node that forwarded it", () => {
     receive(7);
-    expect(hurried).toEqual([PEER]);
+    expect(expedited).toEqual([PEER]);
     receive(7);
     receive(9);
-    expect(hurried).toEqual([PEER]);
+    expect(expedited).toEqual([PEER]);
   });
 
-  it("refuses what came without its predecessor, and takes it behind that", () => {
+  it("refuses a batch without its predecessor, and accepts it after the predecessor", () => {
     receive(7);
     expect(receive(9)).toBe("gap");
     expect([receive(8), receive(9)]).toEqual(["appended", "appended"]);
   });
 
-  it("appends nothing twice that is sent again", () => {
+  it("does not append a resent batch twice", () => {
     for (const sequence of [7, 8, 9]) receive(sequence);
     expect([receive(7), receive(8), receive(9), receive(10)]).toEqual([
       "known",
@@ -96,39 +96,39 @@ describe("a leader that is sent other nodes' batches", () => {
     ]);
   });
 
-  it("goes on behind the newest although an older batch was sent again and the rest of it got lost", () => {
+  it("continues after the newest batch even if only an older one was resent", () => {
     for (const sequence of [7, 8, 9]) receive(sequence);
     receive(7);
     expect(receive(10)).toBe("appended");
   });
 
-  it("goes on behind what another leader got applied of the stream", () => {
+  it("continues after the batches that were applied under another leader", () => {
     receive(7);
     applied = 9;
     expect(receive(8)).toBe("known");
     expect(receive(10)).toBe("appended");
   });
 
-  it("takes the stream again from before its beginning, when apply saw a gap there", () => {
+  it("restarts at an earlier sequence number when the node resends from there after a gap", () => {
     receive(7);
     receive(8);
     expect([receive(6), receive(7), receive(8)]).toEqual(["appended", "appended", "appended"]);
   });
 
-  it("begins anew with a new incarnation of the node", () => {
+  it("restarts the sequence for a new incarnation of the node", () => {
     receive(7);
     receive(8);
     applied = 8;
     expect([receive(1, 101), receive(2, 101)]).toEqual(["appended", "appended"]);
   });
 
-  it("forgets what it appended when the leader changes: it may be gone", () => {
+  it("forgets its appended batches on a leader change, because they may be lost", () => {
     receive(7);
     forwarded.forget();
     expect(receive(7)).toBe("appended");
   });
 
-  it("says why it takes nothing: it does not lead, has no room, or enough to do", () => {
+  it("gives the reason for a refusal: not the leader, no space, or busy", () => {
     leads = false;
     expect(receive(1)).toBe("notLeader");
     leads = true;
@@ -139,7 +139,7 @@ describe("a leader that is sent other nodes' batches", () => {
     expect(receive(1)).toBe("busy");
   });
 
-  it("drops what is no batch, or not the sender's", () => {
+  it("drops a malformed batch, or one that is not from its sender", () => {
     expect(forwarded.receive(PEER, PEER_KEY, Buffer.from("nonsense"))).toBeNull();
     expect(forwarded.receive(PEER, "somebody else....", batch(1))).toBeNull();
     expect(appended).toEqual([]);

@@ -9,22 +9,22 @@ let nowMs: number;
 let busyMs: number;
 let isAlone: boolean;
 let knowsLeader: boolean;
-let questions: ((errorText: string | null) => void)[];
+let requests: ((errorText: string | null) => void)[];
 let freshness: Freshness;
 let endTurn: () => void;
 let clockReads: number;
 
-/** As the first command of a turn of the event loop gets it. */
+/** The refusal that the first command of an event loop turn would get. */
 function refusal(): string | null {
   endTurn();
   return freshness.refusal();
 }
 
-/** Ticks until `atMs`; the oldest question is answered meanwhile by `answer`. */
+/** Ticks until `atMs`. If `answer` is given, it completes the oldest confirmation request on each tick. */
 function runTo(atMs: number, answer?: string | null): void {
   for (; nowMs < atMs; nowMs += 10) {
     freshness.tick();
-    if (answer !== undefined) questions.shift()?.(answer);
+    if (answer !== undefined) requests.shift()?.(answer);
   }
 }
 
@@ -33,7 +33,7 @@ beforeEach(() => {
   busyMs = 0;
   isAlone = false;
   knowsLeader = false;
-  questions = [];
+  requests = [];
   clockReads = 0;
   endTurn = () => undefined;
   freshness = new Freshness(
@@ -45,7 +45,7 @@ beforeEach(() => {
       defer: (run) => {
         endTurn = run;
       },
-      confirm: (done) => void questions.push(done),
+      confirm: (done) => void requests.push(done),
       busyMs: () => busyMs,
       isAlone: () => isAlone,
       knowsLeader: () => knowsLeader,
@@ -88,14 +88,14 @@ describe("the freshness of the users", () => {
     freshness.tick();
     expect(refusal()).toMatch(/^CLUSTERDOWN .* since it was started/);
     expect(freshness.stalenessMs).toBe(Infinity);
-    questions[0](null);
+    requests[0](null);
     expect(refusal()).toBeNull();
   });
 
-  it("ends the bound after the question was asked, not after it was answered (S09)", () => {
+  it("expires one bound after the confirmation was requested, not received (S09)", () => {
     freshness.tick();
     nowMs += 4000;
-    questions[0](null);
+    requests[0](null);
     nowMs += 5999;
     expect(refusal()).toBeNull();
     nowMs += 1;
@@ -105,9 +105,9 @@ describe("the freshness of the users", () => {
     );
   });
 
-  it("says what is missing where a leader is heard, and the same number as it is asked for", () => {
+  it("has a different error if the leader is reachable, with the same number as stalenessMs", () => {
     freshness.tick();
-    questions[0](null);
+    requests[0](null);
     nowMs += 12_345;
     knowsLeader = true;
     expect(refusal()).toBe(
@@ -117,33 +117,33 @@ describe("the freshness of the users", () => {
     expect(freshness.stalenessMs).toBe(12_345);
   });
 
-  it("lasts while the questions are answered, and comes back when they are again", () => {
+  it("lasts while confirmations succeed, and returns when they resume", () => {
     runTo(1_100_000, null);
     expect(refusal()).toBeNull();
-    questions = [];
+    requests = [];
     runTo(1_120_000, "CLUSTERDOWN no leader");
     expect(refusal()).toMatch(/^CLUSTERDOWN/);
     runTo(1_120_020, null);
     expect(refusal()).toBeNull();
   });
 
-  it("has one question open at a time, and asks no more often than once a second", () => {
+  it("has one confirmation in flight at a time, and requests at most one per second", () => {
     runTo(1_010_000);
-    expect(questions).toHaveLength(1);
+    expect(requests).toHaveLength(1);
     let asked = 0;
     for (; nowMs < 1_020_000; nowMs += 10) {
       freshness.tick();
-      const question = questions.shift();
-      if (question !== undefined) asked++;
-      question?.(null);
+      const request = requests.shift();
+      if (request !== undefined) asked++;
+      request?.(null);
     }
-    // The first answer is to a question of long ago.
+    // One more than ten, because the first response is to an old request.
     expect(asked).toBe(11);
   });
 
-  it("asks eight times within a short bound, and takes another bound at once", () => {
+  it("is confirmed eight times within a short bound, and a new bound takes effect at once", () => {
     freshness.tick();
-    questions.shift()!(null);
+    requests.shift()!(null);
     freshness.maxStalenessMs = 800;
     nowMs += 799;
     expect(refusal()).toBeNull();
@@ -151,64 +151,64 @@ describe("the freshness of the users", () => {
     expect(refusal()).toMatch(/for 800 ms/);
     expect(freshness.maxStalenessMs).toBe(800);
     freshness.tick();
-    questions.shift()!(null);
+    requests.shift()!(null);
     nowMs += 99;
     freshness.tick();
-    expect(questions).toHaveLength(0);
+    expect(requests).toHaveLength(0);
     nowMs += 1;
     freshness.tick();
-    expect(questions).toHaveLength(1);
+    expect(requests).toHaveLength(1);
   });
 
-  it("does not wait for a timer to see that it ended: a process may stand still", () => {
+  it("expires without a tick, because the process may have been paused", () => {
     freshness.tick();
-    questions[0](null);
+    requests[0](null);
     nowMs += 3_600_000;
     expect(refusal()).toMatch(/^CLUSTERDOWN/);
   });
 
-  it("can be given up, and then comes back only with a question that was asked after that", () => {
+  it("can be discarded, and is then restored only by a later request", () => {
     freshness.tick();
-    questions.shift()!(null);
+    requests.shift()!(null);
     nowMs += 2000;
     freshness.tick();
     freshness.forget();
-    questions.shift()!(null);
+    requests.shift()!(null);
     expect(refusal()).toMatch(/^CLUSTERDOWN/);
     freshness.tick();
-    questions.shift()!(null);
+    requests.shift()!(null);
     expect(refusal()).toBeNull();
   });
 
-  it("has to be confirmed anew within a second when the wall clock has jumped, by a question from after that", () => {
+  it("expires a second after a wall clock jump, unless a later request confirms it", () => {
     freshness.tick();
-    questions.shift()!(null);
+    requests.shift()!(null);
     nowMs += 1200;
     freshness.tick();
     freshness.renew();
-    // The answer to a question of before.
-    questions.shift()!(null);
+    // Completes a request from before the jump.
+    requests.shift()!(null);
     nowMs += RENEWAL_MS_MAX - 1;
     expect(refusal()).toBeNull();
     nowMs += 1;
     expect(refusal()).toMatch(/^CLUSTERDOWN/);
     freshness.tick();
-    questions.shift()!(null);
+    requests.shift()!(null);
     expect(refusal()).toBeNull();
   });
 
-  it("is not made younger by a jump of the wall clock", () => {
+  it("is not extended by a wall clock jump", () => {
     freshness.tick();
-    questions.shift()!(null);
+    requests.shift()!(null);
     nowMs += 9900;
     freshness.renew();
     nowMs += 100;
     expect(refusal()).toMatch(/^CLUSTERDOWN/);
   });
 
-  it("is looked up on the clock once a turn, and once in so many asks", () => {
+  it("reads the clock once per turn, and once every ASKS_PER_CLOCK_READ checks", () => {
     freshness.tick();
-    questions.shift()!(null);
+    requests.shift()!(null);
     clockReads = 0;
     for (let ask = 0; ask < ASKS_PER_CLOCK_READ; ask++) freshness.refusal();
     expect(clockReads).toBe(1);
@@ -217,7 +217,7 @@ describe("the freshness of the users", () => {
     expect(clockReads).toBe(2);
   });
 
-  it("never ends for the only member of a cluster", () => {
+  it("never expires in a single-node cluster", () => {
     isAlone = true;
     freshness.tick();
     nowMs += 3_600_000;

@@ -3,8 +3,8 @@ import { TestCluster } from "./cluster.ts";
 
 const DEFAULT_USER_ID = 0;
 
-describe("a disk without room", () => {
-  it("is the reason that a write is given which came just before it was full, and was never taken", () => {
+describe("a full disk", () => {
+  it("fails a write with NOSPACE that was submitted just before and never appended", () => {
     const cluster = new TestCluster(1, { timeoutMs: 2000 });
     const node = cluster.leader();
     cluster.settle();

@@ -3,7 +3,7 @@ import { TestCluster, type Pending } from "./cluster.ts";
 
 const DEFAULT_USER_ID = 0;
 
-it("writes through all nodes stop where the keyspace is full, and no node stops or differs (limit: blockBytesMax)", () => {
+it("writes through all nodes get OOM when the keyspace is full, and no node stops or diverges (limit: blockBytesMax)", () => {
   const cluster = new TestCluster(3, { timeoutMs: 500 }, 16);
   cluster.settle();
   cluster.runUntil("a level", () =>
@@ -13,7 +13,7 @@ it("writes through all nodes stop where the keyspace is full, and no node stops 
   cluster.runUntil("the source", () => first.outcome !== null);
   expect(first.outcome).toBe(":16000\r\n");
 
-  // What a client sees as 40 bytes takes 16 KiB: five times the memory there is, and nobody asks the edge.
+  // Each 40-byte request takes 16 KiB, five times the available memory in total. These writes skip the server's own memory check.
   const copies: Pending<string>[] = [];
   for (let round = 0; round < 60; round++) {
     for (const [at, node] of cluster.nodes.entries()) {

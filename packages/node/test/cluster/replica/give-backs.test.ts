@@ -1,4 +1,4 @@
-/** What is popped for clients that have left. */
+/** Elements that were popped for disconnected clients are pushed back. */
 import { beforeEach, expect, it } from "vitest";
 import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
 import { GIVE_BACK_GATHER_MS } from "../../../src/cluster/replica/blocking/give-backs.ts";
@@ -29,12 +29,12 @@ const abandon = (request: string): void =>
 const allBack = (): void => cluster.runUntil("nothing owed", () => !node.replica.mayOweElements);
 const listOf = (words: readonly string[]): string => encodeRequest(words).toString();
 
-/** Several portions of small ones, and one that is larger than a portion. */
+/** Small elements that fill several portions, and one element that is larger than a portion. */
 const LARGE = Array.from({ length: 40 }, (_, at) =>
   String(at).padEnd(at === 17 ? PORTION_BYTES_MAX + 1 : PORTION_BYTES_MAX / 10, "."),
 );
 
-it("a member keeps the score that was written since its pop", () => {
+it("a returned member keeps a score that was written after the pop", () => {
   write("ZADD", "q", "1", "moved", "2", "other");
   abandon("BZMPOP 0 1 q MIN COUNT 2");
   write("ZADD", "q", "9", "moved");
@@ -42,7 +42,7 @@ it("a member keeps the score that was written since its pop", () => {
   expect(write("ZPOPMIN", "q", "2")).toBe(listOf(["other", "2", "moved", "9"]));
 });
 
-it.each([0, 0.5, 1.5])("a list has its order again when clients leave %d ms apart", (apartMs) => {
+it.each([0, 0.5, 1.5])("a list regains its order when clients disconnect %d ms apart", (apartMs) => {
   const jobs = ["a", "b", "c", "d", "e", "f", "g", "h"];
   write("RPUSH", "q", ...jobs);
   for (const pop of ["BLPOP", "BLPOP", "BRPOP", "BLPOP", "BRPOP", "BLPOP"]) {
@@ -53,7 +53,7 @@ it.each([0, 0.5, 1.5])("a list has its order again when clients leave %d ms apar
   expect(write("LPOP", "q", "100")).toBe(listOf(jobs));
 });
 
-it("a list has its order again when its clients had stood in line", () => {
+it("a list regains its order when blocked clients disconnect", () => {
   const workers = [1, 2, 3].map(() => waitAt(cluster, node, ["BLPOP", "q", "0"]));
   cluster.run(100);
   node.write(DEFAULT_USER_ID, "RPUSH", "q", "a", "b", "c", "d");
@@ -62,7 +62,7 @@ it("a list has its order again when its clients had stood in line", () => {
   expect(write("LPOP", "q", "100")).toBe(listOf(["a", "b", "c", "d"]));
 });
 
-it("clients that keep leaving hold nothing up for long (limit: GIVE_BACK_GATHER_MS)", () => {
+it("a stream of disconnects delays returned elements only briefly (limit: GIVE_BACK_GATHER_MS)", () => {
   write("RPUSH", "q", "a");
   abandon("BLPOP q 0");
   const next = waitAt(cluster, node, ["BLPOP", "q", "0"]);
@@ -74,7 +74,7 @@ it("clients that keep leaving hold nothing up for long (limit: GIVE_BACK_GATHER_
 });
 
 it.each(["LEFT", "RIGHT"])(
-  "more than a write holds goes back to the %s, also over a full disk (limit: PORTION_BYTES_MAX)",
+  "more elements than fit in one write are returned to the %s, even after a full disk (limit: PORTION_BYTES_MAX)",
   (end) => {
     for (const element of LARGE) write("RPUSH", "q", element);
     abandon(`BLMPOP 0 1 q ${end} COUNT 39`);
@@ -90,7 +90,7 @@ it.each(["LEFT", "RIGHT"])(
   },
 );
 
-it("more members than a write holds go back, each with its score", () => {
+it("more members than fit in one write are returned with their scores", () => {
   for (const [at, member] of LARGE.entries()) write("ZADD", "q", String(at), member);
   abandon("BZMPOP 0 1 q MAX COUNT 40");
   allBack();
@@ -98,7 +98,7 @@ it("more members than a write holds go back, each with its score", () => {
   expect(scores).toEqual(LARGE.map((_, at) => `$${String(at).length}\r\n${at}\r\n`));
 });
 
-it("what can not go back is told of, and the rest goes back", () => {
+it("an element that cannot be returned is reported, and the others are returned", () => {
   write("RPUSH", "q", "a");
   write("RPUSH", "q", ".".repeat(COMMAND_BYTES_MAX - 40));
   write("RPUSH", "q", "b");

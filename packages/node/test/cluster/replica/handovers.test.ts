@@ -1,4 +1,4 @@
-/** Wishes about who leads, asked anywhere (R51): writes are held while leadership moves, never failed. */
+/** Leadership operations requested at any node (R51). Writes are held during a transfer, never failed. */
 import { describe, expect, it } from "vitest";
 import { QUESTIONS_MAX } from "../../../src/cluster/replica/transfer-requests.ts";
 import type {
@@ -41,7 +41,7 @@ function settled(size = 3): { cluster: TestCluster; leader: TestNode; followers:
 }
 
 describe("a transfer of leadership", () => {
-  it.each(["the leader", "the target", "another follower"])("can be asked for at %s", (where) => {
+  it.each(["the leader", "the target", "another follower"])("can be requested at %s", (where) => {
     const { cluster, leader, followers } = settled();
     const [target, other] = followers;
     const asked = { "the leader": leader, "the target": target }[where] ?? other;
@@ -71,11 +71,11 @@ describe("a transfer of leadership", () => {
     );
     expect(new Set(writes.map(({ outcome }) => outcome))).toEqual(new Set(["+OK\r\n"]));
     expect(cluster.leader()).not.toBe(leader);
-    // The gap: how long the slowest of them was held.
+    // Bounds how long the last write was held.
     expect(Math.max(...writes.map(({ endedAtMs }) => endedAtMs)) - started).toBeLessThan(600);
   });
 
-  it("goes to the voter that is furthest when none is named", () => {
+  it("goes to the most up-to-date voter if no target is given", () => {
     const { cluster, leader, followers } = settled();
     const [behind, ahead] = followers;
     cluster.cut(leader, behind);
@@ -88,7 +88,7 @@ describe("a transfer of leadership", () => {
     expect(cluster.leader()).toBe(ahead);
   });
 
-  it("is refused when nobody, or not this one, can take over", () => {
+  it("is refused if the target is down or unknown, or there is no other node", () => {
     const { cluster, followers } = settled();
     followers[1].kill();
     cluster.run(1000);
@@ -102,7 +102,7 @@ describe("a transfer of leadership", () => {
     expect(outcomeOf(alone, ask(alone, alone.leader(), TRANSFER))).toBe("nobody");
   });
 
-  it("is tried again while it does not succeed, given up in time, and costs no write", () => {
+  it("is retried until its timeout, without failing any write", () => {
     const { cluster, leader, followers } = settled();
     let reported = 0;
     cluster.drops = (_from, _to, payload) => {
@@ -145,7 +145,7 @@ describe("a transfer of leadership", () => {
     expect(cluster.leader()).toBe(leader);
   });
 
-  it("is asked for again when the answer is lost, and carried out once", () => {
+  it("completes even if the leader's response is lost", () => {
     const { cluster, leader, followers } = settled();
     let answers = 0;
     cluster.drops = (_from, _to, payload) => payload.kind === "leadershipAnswer" && ++answers === 1;
@@ -154,7 +154,7 @@ describe("a transfer of leadership", () => {
     expect(cluster.leader()).not.toBe(leader);
   });
 
-  it("waits for a leader, and says so when there is none in time", () => {
+  it("times out if there is no leader", () => {
     const { cluster, leader, followers } = settled();
     leader.kill();
     followers[0].kill();
@@ -163,7 +163,7 @@ describe("a transfer of leadership", () => {
     expect(outcomeOf(cluster, pending)).toBe("timeout");
   });
 
-  it("is answered when the node ends, and refused beyond so many questions at a time", () => {
+  it("times out beyond QUESTIONS_MAX pending requests, and when the node stops", () => {
     const { cluster, leader, followers } = settled();
     leader.kill();
     followers[0].kill();

@@ -9,7 +9,7 @@ import { TestCluster, type TestNode } from "./cluster.ts";
 
 const VALUE_BYTES = 512 * 1024;
 
-function scene(logCacheBytesMax = RELEASED_CACHE_BYTES_MAX) {
+function setUp(logCacheBytesMax = RELEASED_CACHE_BYTES_MAX) {
   const cluster = new TestCluster(3, { logCacheBytesMax, snapshotLogBytes: 2 ** 30 });
   cluster.settle();
   const leader = cluster.leader();
@@ -27,7 +27,7 @@ function scene(logCacheBytesMax = RELEASED_CACHE_BYTES_MAX) {
 const isCached = ({ replica }: TestNode): boolean => replica.core.logBytes() >= VALUE_BYTES;
 
 it("releases the cache on every idle node, and fills it again", () => {
-  const { cluster, leader, followers, write, idle } = scene();
+  const { cluster, leader, followers, write, idle } = setUp();
   const nodes = [leader, ...followers];
   for (let round = 0; round < 2; round++) {
     write(RELEASED_BYTES_MIN);
@@ -43,14 +43,14 @@ it.each([
   ["a small cache", RELEASED_BYTES_MIN / 2, RELEASED_CACHE_BYTES_MAX],
   ["a cache whose limit was raised", RELEASED_BYTES_MIN, RELEASED_CACHE_BYTES_MAX + 1],
 ])("keeps %s", (_, bytes, limit) => {
-  const { leader, write, idle } = scene(limit);
+  const { leader, write, idle } = setUp(limit);
   write(bytes);
   idle();
   expect(isCached(leader)).toBe(true);
 });
 
 it("keeps the leader's cache until a partitioned follower has caught up", () => {
-  const { cluster, leader, followers, write, idle } = scene();
+  const { cluster, leader, followers, write, idle } = setUp();
   cluster.isolate(followers[0]);
   write(RELEASED_BYTES_MIN);
   idle();
@@ -62,7 +62,7 @@ it("keeps the leader's cache until a partitioned follower has caught up", () => 
 });
 
 it("keeps the cache of a node whose log an archiver has read", () => {
-  const { leader, followers, write, idle } = scene();
+  const { leader, followers, write, idle } = setUp();
   const { backups } = followers[0].replica.snapshots;
   backups.follow("archiver", { hasGone: () => false });
   backups.log("archiver", followers[0].appliedIndex);

@@ -1,4 +1,4 @@
-/** Lease reads and bounded reads over whole replicas: when a node answers by itself, and when it no longer does. */
+/** Lease reads and bounded reads on complete replicas: when a node may serve them locally. */
 import { encodeConfiguration, EntryKind } from "@ferrite/raft";
 import { describe, expect, it, vi } from "vitest";
 import { LEASE_IDLE_MS_MAX } from "../../../src/cluster/replica/reads/follower-lease.ts";
@@ -19,7 +19,7 @@ function settled(leaseReads = true): {
   return { cluster, leader: cluster.leader(), followers: cluster.followers() };
 }
 
-/** As a client that reads by lease all the time. */
+/** Simulates a client that makes a lease read every millisecond. */
 function readAllTheTime(cluster: TestCluster, node: TestNode): { atOnce: number; refused: number } {
   const counts = { atOnce: 0, refused: 0 };
   const read = (): void => {
@@ -218,7 +218,7 @@ describe("with lease-reads auto", () => {
     expect(usesLeases()).toEqual([true, true, true]);
   });
 
-  it("a failover waits for the promises, which are shorter than the election timeout", () => {
+  it("a failover waits for the lease promises, which are shorter than the election timeout", () => {
     const { cluster, leader, holder } = withHolder({ leaseReads: "auto" });
     cluster.run(1000);
     leader.kill();
@@ -245,8 +245,8 @@ describe("with lease-reads auto", () => {
   });
 });
 
-describe("reads by lease", () => {
-  it("are answered at once by a leader, once it has been asked for some", () => {
+describe("lease reads", () => {
+  it("are served locally by the leader after the first few", () => {
     const { cluster, leader, followers } = settled();
     const counts = readAllTheTime(cluster, leader);
     cluster.run(200);
@@ -257,7 +257,7 @@ describe("reads by lease", () => {
     expect(followers.map((node) => node.replica.mayReadNow("lease", 0))).toEqual([false, false]);
   });
 
-  it("end before anybody else is elected, when the leader is cut off", () => {
+  it("stop on a partitioned leader before another one is elected", () => {
     const { cluster, leader } = settled();
     readAllTheTime(cluster, leader);
     cluster.run(500);
@@ -275,7 +275,7 @@ describe("reads by lease", () => {
     expect(leader.replica.core.leaseTicksLeft()).toBe(0);
   });
 
-  it("are not while leadership is handed over", () => {
+  it("stop during a leadership transfer", () => {
     const { cluster, leader } = settled();
     readAllTheTime(cluster, leader);
     cluster.run(500);
@@ -283,7 +283,7 @@ describe("reads by lease", () => {
     expect(leader.replica.mayReadNow("lease", 0)).toBe(false);
   });
 
-  it("are confirmed like any others without lease-reads", () => {
+  it("need a quorum confirmation if lease-reads is off", () => {
     const { cluster, leader } = settled(false);
     const counts = readAllTheTime(cluster, leader);
     cluster.run(1000);
@@ -296,7 +296,7 @@ describe("reads by lease", () => {
 });
 
 describe("bounded reads", () => {
-  it("are answered at once by a follower while a confirmed index is recent enough", () => {
+  it("are served locally by a follower while its last confirmation is within the bound", () => {
     const { cluster, followers } = settled(false);
     const [follower] = followers;
     cluster.runUntil("a confirmation", () => follower.replica.mayReadNow("bounded", 50));
@@ -305,18 +305,18 @@ describe("bounded reads", () => {
     expect(follower.replica.mayReadNow("bounded", 2000)).toBe(true);
   });
 
-  it("are not answered by a follower whose answers are lost, however often it hears the leader", () => {
+  it("are not served by a follower whose messages are lost, although it receives heartbeats", () => {
     const { cluster, leader, followers } = settled(false);
-    const [deaf] = followers;
-    cluster.cut(deaf, leader);
-    const heard = (): number => deaf.replica.service.leaderSilenceMs();
+    const [mute] = followers;
+    cluster.cut(mute, leader);
+    const heard = (): number => mute.replica.service.leaderSilenceMs();
     leader.write(0, "SET", "a", "1");
     cluster.run(3000);
-    // Its heartbeats still come: they name a commit index that is cut to what it is known to have.
+    // Heartbeats still arrive, but their commit index is capped at the follower's match index.
     expect(heard()).toBeLessThan(200);
-    expect(deaf.replica.mayReadNow("bounded", 2000)).toBe(false);
+    expect(mute.replica.mayReadNow("bounded", 2000)).toBe(false);
     let answer: string | null | undefined;
-    deaf.replica.confirmRead((errorText) => (answer = errorText));
+    mute.replica.confirmRead((errorText) => (answer = errorText));
     cluster.runUntil("an error", () => answer !== undefined);
     expect(answer).toMatch(/^CLUSTERDOWN no leader confirmed the read/);
   });

@@ -1,4 +1,4 @@
-/** When a leader may believe its lease: ticks are no time, and clocks may lie (R29). */
+/** When a leader may trust its lease, given late ticks and unreliable clocks (R29). */
 import { leaseLengthTicks } from "@ferrite/raft";
 import { describe, expect, it } from "vitest";
 import { LeaseReads } from "../../../src/cluster/replica/reads/lease-reads.ts";
@@ -13,7 +13,7 @@ interface Bench {
   readonly clock: { wallMs: number; monotonicMs: number };
   readonly jumps: number[];
   applied: number;
-  /** The process stands still so long before its next look at the wall clock. */
+  /** The process pauses this long before it next reads the wall clock. */
   pausesMs: number;
   /** Lets time pass, and ticks as the driver does. */
   tick(count?: number): void;
@@ -75,14 +75,14 @@ describe("lease reads", () => {
     expect(test.reads.holds()).toBe(false);
   });
 
-  it("ask for a lease when there is none", () => {
+  it("request a lease when there is none", () => {
     const test = bench();
     test.core.left = 0;
     expect(test.reads.holds()).toBe(false);
     expect(test.core.wanted).toBe(1);
   });
 
-  it("are nobody's but a leader's, and nobody's without lease-reads", () => {
+  it("need leadership, lease-reads and a long enough election timeout", () => {
     const test = bench();
     test.core.role = "follower";
     expect(test.reads.holds()).toBe(false);
@@ -90,7 +90,7 @@ describe("lease reads", () => {
     expect(bench({ electionTimeoutMs: 30 }).reads.holds()).toBe(false);
   });
 
-  it("are not served by a process that stood still, however fresh its lease looks in ticks", () => {
+  it("are not served after a process pause, even if the lease is fresh in ticks", () => {
     const test = bench();
     test.pass(LENGTH * TICK_MS - 1);
     expect(test.reads.holds()).toBe(true);
@@ -98,7 +98,7 @@ describe("lease reads", () => {
     expect(test.reads.holds()).toBe(false);
   });
 
-  it("count from the tick at which the lease was asked for", () => {
+  it("measure the lease from the tick at which it was requested", () => {
     const test = bench();
     test.core.left = LENGTH - 20;
     test.pass(LENGTH * TICK_MS - 20 * TICK_MS - 1);
@@ -107,17 +107,17 @@ describe("lease reads", () => {
     expect(test.reads.holds()).toBe(false);
   });
 
-  it("notice ticks that came late all the same: the time of each is known", () => {
+  it("account for late ticks by each tick's recorded time", () => {
     const test = bench();
     test.pass(300);
     test.tick(10);
     test.core.left = LENGTH - 11;
-    // By ticks it is 11 of 22 old; by the clock 410 ms of 220.
+    // The lease's age is 11 of 22 ticks, but 410 of 220 ms by the clock.
     expect(test.reads.holds()).toBe(false);
   });
 
   it.each([31, -31])(
-    "are not served after the wall clock jumped by %i ms: a suspension looks so",
+    "are not served after the wall clock jumped by %i ms, which may be a system suspend",
     (ms) => {
       const test = bench();
       test.clock.wallMs += ms;
@@ -125,13 +125,13 @@ describe("lease reads", () => {
       test.tick();
       expect(test.jumps).toHaveLength(1);
       expect(test.jumps[0]).toBeCloseTo(ms);
-      // A lease that was asked for after the jump is as good as any.
+      // A lease that was requested after the jump is valid.
       test.core.left = LENGTH;
       expect(test.reads.holds()).toBe(true);
     },
   );
 
-  it("bear a small step of the wall clock", () => {
+  it("tolerate a small step of the wall clock", () => {
     const test = bench();
     test.clock.wallMs += 29;
     expect(test.reads.holds()).toBe(true);
@@ -139,21 +139,21 @@ describe("lease reads", () => {
     expect(test.jumps).toEqual([]);
   });
 
-  it("take a pause between the looks at the two clocks for no jump", () => {
+  it("do not mistake a pause between reading the two clocks for a jump", () => {
     const test = bench();
     test.pausesMs = 2000;
     test.tick(3);
     expect(test.jumps).toEqual([]);
   });
 
-  it("tell of a jump also where the election timeout is too short for any lease", () => {
+  it("report a clock jump even if the election timeout is too short for leases", () => {
     const test = bench({ electionTimeoutMs: 20 });
     test.clock.wallMs += 2000;
     test.tick(3);
     expect(test.jumps).toEqual([2000]);
   });
 
-  it("need a tick of this process that the lease can be traced to", () => {
+  it("are not served from a lease that predates this process's first tick", () => {
     const test = bench();
     const young = new LeaseReads(
       {
@@ -176,8 +176,8 @@ describe("lease reads", () => {
   });
 });
 
-describe("reads at once", () => {
-  it("of level bounded need a confirmation that is no older than the bound, or a lease", () => {
+describe("bounded reads", () => {
+  it("need a confirmation within the bound, or a lease", () => {
     const test = bench();
     test.core.left = 0;
     const now = test.clock.monotonicMs;

@@ -16,7 +16,7 @@ describe("the cluster's clock as one node sees it", () => {
     expect(time.clock.nowMs()).toBe(1_000_007);
   });
 
-  it("follows the leader's time and lets it run on, whatever the own wall clock says", () => {
+  it("advances from the leader's time, regardless of the local wall clock", () => {
     const time = machine();
     time.clock.heard(5_000_000);
     time.wallMs -= 900_000;
@@ -24,7 +24,7 @@ describe("the cluster's clock as one node sees it", () => {
     expect(time.clock.nowMs()).toBe(5_000_030);
   });
 
-  it("never runs back: not when a clock is set back, not behind what was applied, not at a change of leader", () => {
+  it("never goes back, after a wall clock change, an applied entry or a leader change", () => {
     const time = machine();
     time.clock.lead(true);
     expect(time.clock.nowMs()).toBe(1_000_000);
@@ -37,7 +37,7 @@ describe("the cluster's clock as one node sees it", () => {
     expect(time.clock.nowMs()).toBe(1_000_400);
   });
 
-  it("runs on from where it was when a leader steps down", () => {
+  it("continues from its current time when a leader steps down", () => {
     const time = machine();
     time.clock.lead(true);
     time.clock.nowMs();
@@ -47,7 +47,7 @@ describe("the cluster's clock as one node sees it", () => {
     expect(time.clock.nowMs()).toBe(1_000_010);
   });
 
-  it("runs a tenth slower on a leader whose clock is behind, until that has caught up", () => {
+  it("runs 10% slower on a leader whose wall clock is behind, until that clock catches up", () => {
     const time = machine();
     time.clock.applied(1_001_000);
     time.clock.lead(true);
@@ -59,14 +59,14 @@ describe("the cluster's clock as one node sees it", () => {
     expect([0, 1000, 9000, 1000].map(after)).toEqual([1_001_000, 1_001_900, 1_010_000, 1_011_000]);
   });
 
-  it("is not held to what the own clock showed before a leader was heard", () => {
+  it("drops the local time when it first receives a leader's time", () => {
     const time = machine();
     expect(time.clock.nowMs()).toBe(1_000_000);
     time.clock.heard(5000);
     expect(time.clock.nowMs()).toBe(5000);
   });
 
-  it("goes back to a leader that stays far behind, but not for frames that are late", () => {
+  it("goes back to the time of a leader that stays far behind, but not because of delayed frames", () => {
     const time = machine();
     time.clock.applied(1000);
     time.clock.heard(900_000);
@@ -85,7 +85,7 @@ describe("the cluster's clock as one node sees it", () => {
     expect(time.clock.nowMs()).toBe(1000);
   });
 
-  it("ignores a time that is none", () => {
+  it("ignores a time that is NaN", () => {
     const time = machine();
     time.clock.heard(Number.NaN);
     expect(time.clock.nowMs()).toBe(1_000_000);

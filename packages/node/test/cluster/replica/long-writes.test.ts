@@ -1,9 +1,9 @@
-/** Whether the others know of a commit by the time that the leader is held up by applying it. */
+/** Followers must learn of a slow write's commit before the leader blocks on applying it. */
 import { expect, it } from "vitest";
 import { TestCluster } from "./cluster.ts";
 
 /** How many followers have been sent the commit of a write before the leader applies it. */
-function toldBefore(cluster: TestCluster, mayTakeLong: boolean): number {
+function notifiedBeforeApply(cluster: TestCluster, mayTakeLong: boolean): number {
   const leader = cluster.leader();
   const index = leader.appliedIndex + 1;
   const reported = new Set<string>();
@@ -22,13 +22,13 @@ function toldBefore(cluster: TestCluster, mayTakeLong: boolean): number {
 }
 
 it.each([3, 5])(
-  "a majority of %i applies what may take long together, and nothing else",
+  "a majority of %i learns of a commit before the leader applies it, but only for a slow write",
   (size) => {
     const cluster = new TestCluster(size);
     cluster.settle();
     cluster.run(1000);
-    expect(toldBefore(cluster, false)).toBe(0);
-    expect(1 + toldBefore(cluster, true)).toBeGreaterThan(size / 2);
-    expect(toldBefore(cluster, false)).toBe(0);
+    expect(notifiedBeforeApply(cluster, false)).toBe(0);
+    expect(1 + notifiedBeforeApply(cluster, true)).toBeGreaterThan(size / 2);
+    expect(notifiedBeforeApply(cluster, false)).toBe(0);
   },
 );

@@ -1,4 +1,4 @@
-/** Apply and the clients of its node keep pace with each other, and the log goes on meanwhile. */
+/** Apply waits while a node serves many blocked readers, and replication continues meanwhile. */
 import { expect, it } from "vitest";
 import { xread } from "../../../src/engine/commands/stream/xread.ts";
 import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
@@ -20,7 +20,7 @@ function readyCluster(): TestCluster {
   return cluster;
 }
 
-function readNext({ replica }: TestNode, answers: string[], timeoutMs: number): void {
+function readNext({ replica }: TestNode, replies: string[], timeoutMs: number): void {
   const request = encodeRequest(["XREAD", "BLOCK", "0", "STREAMS", "s", "$"]);
   const argv = new Argv();
   readCommandRecord(request, 0, request.length, argv);
@@ -30,69 +30,69 @@ function readNext({ replica }: TestNode, answers: string[], timeoutMs: number): 
     noTouch: false,
     replyForWrite: () => reply,
     readRefusal: () => null,
-    readAnswered: () => void answers.push(reply.takePending().toString()),
-    writeFailed: (text: string) => void answers.push(text),
+    readAnswered: () => void replies.push(reply.takePending().toString()),
+    writeFailed: (text: string) => void replies.push(text),
     writeApplied: () => undefined,
   };
   replica.runBlocking(xread, argv, client, timeoutMs);
 }
 
-it("very many readers get an entry in several rounds: before the next write, and though their time runs out meanwhile", () => {
+it("many blocked readers are served over several rounds, before the next write, even if their timeout passes meanwhile", () => {
   const cluster = readyCluster();
   const leader = cluster.leader();
-  const answers: string[] = [];
-  for (let count = 0; count < READERS; count++) readNext(leader, answers, 200);
-  leader.isSendingBehind = () => answers.length > 0;
+  const replies: string[] = [];
+  for (let count = 0; count < READERS; count++) readNext(leader, replies, 200);
+  leader.isSendingBehind = () => replies.length > 0;
   leader.write(0, "XADD", "s", "1-1", "field", "first");
   leader.write(0, "DEL", "s");
-  cluster.runUntil("the first answers", () => answers.length > 0);
+  cluster.runUntil("the first answers", () => replies.length > 0);
   const late: string[] = [];
   readNext(leader, late, Infinity);
 
   const term = leader.replica.core.term();
   const elsewhere = cluster.followers()[0].write(0, "XADD", "s", "2-1", "field", "second");
   cluster.run(3 * cluster.limits.electionTimeoutMs);
-  expect(answers).toHaveLength(SERVED_AT_ONCE_MIN);
+  expect(replies).toHaveLength(SERVED_AT_ONCE_MIN);
   expect(elsewhere.outcome).toBe("$3\r\n2-1\r\n");
   expect(leader.replica.core.term()).toBe(term);
 
   leader.isSendingBehind = () => false;
   cluster.settle();
-  expect(answers).toHaveLength(READERS);
-  expect([...new Set(answers)]).toEqual([expect.stringMatching(/first\r\n$/)]);
+  expect(replies).toHaveLength(READERS);
+  expect([...new Set(replies)]).toEqual([expect.stringMatching(/first\r\n$/)]);
   expect(late).toEqual([expect.stringMatching(/second\r\n$/)]);
 });
 
-it("very many consumers hear in several rounds that their stream has expired", () => {
+it("many blocked consumers get NOGROUP over several rounds when their stream expires", () => {
   const cluster = readyCluster();
   const leader = cluster.leader();
   leader.write(0, "XGROUP", "CREATE", "s", "g", "$", "MKSTREAM");
   const words = ["XREADGROUP", "GROUP", "g", "c", "BLOCK", "0", "STREAMS", "s", ">"];
   const consumers = Array.from({ length: READERS }, () => waitAt(cluster, leader, words));
-  const answers = (): string[] => consumers.flatMap(({ answer }) => answer ?? []);
-  leader.isSendingBehind = () => answers().length > 0;
+  const replies = (): string[] => consumers.flatMap(({ answer }) => answer ?? []);
+  leader.isSendingBehind = () => replies().length > 0;
   leader.write(0, "PEXPIRE", "s", "50");
-  cluster.runUntil("the first answers", () => answers().length > 0);
-  expect(answers()).toHaveLength(SERVED_AT_ONCE_MIN);
+  cluster.runUntil("the first answers", () => replies().length > 0);
+  expect(replies()).toHaveLength(SERVED_AT_ONCE_MIN);
   leader.isSendingBehind = () => false;
-  cluster.runUntil("all answers", () => answers().length === READERS);
+  cluster.runUntil("all answers", () => replies().length === READERS);
   cluster.settle();
-  expect(answers().filter((answer) => answer.startsWith("-NOGROUP"))).toHaveLength(READERS);
+  expect(replies().filter((answer) => answer.startsWith("-NOGROUP"))).toHaveLength(READERS);
   expect(new Set(cluster.nodes.map(({ replica }) => replica.machine.stateHash())).size).toBe(1);
 });
 
-it("a reader's time runs out, though every tick finds others being served", () => {
+it("a reader times out even if other readers are being served at every tick", () => {
   const cluster = readyCluster();
   const leader = cluster.leader();
-  const answers: string[] = [];
+  const replies: string[] = [];
   for (let count = 0; count < READERS; count++) readNext(leader, [], Infinity);
-  readNext(leader, answers, 100);
-  // Each has all of them looked at, and nothing for any. One entry has them all.
+  readNext(leader, replies, 100);
+  // Each write makes the node check all readers, and serves none. The writes share one entry.
   const writes = Array.from({ length: 50 }, () => leader.write(0, "INCR", "s"));
   let hasTicked = false;
   leader.onTick = () => void (hasTicked = true);
   let rounds = 0;
-  // Three rounds a write: ticks come behind the first of them only.
+  // Each write takes three rounds, and ticks occur only after the first.
   leader.isSendingBehind = () => {
     if (writes[0].outcome === null) return false;
     if (rounds % 3 === 0 && !hasTicked) return true;
@@ -100,7 +100,7 @@ it("a reader's time runs out, though every tick finds others being served", () =
     rounds++;
     return false;
   };
-  cluster.runUntil("the timeout", () => answers.length > 0);
-  expect(answers).toEqual(["*-1\r\n"]);
+  cluster.runUntil("the timeout", () => replies.length > 0);
+  expect(replies).toEqual(["*-1\r\n"]);
   expect(writes.at(-1)?.outcome).toBeNull();
 });

@@ -41,7 +41,7 @@ function make(limits: Partial<ProposalLimits> = {}): Proposals {
   return new Proposals({
     nodeBytes: NODE,
     incarnation: 100,
-    // A batch a round, unless a test is about gathering.
+    // One batch per round, unless a test is about gathering.
     limits: { ...DEFAULT_REPLICA_LIMITS, gatherMsMax: 0, ...limits },
   });
 }
@@ -76,7 +76,7 @@ beforeEach(() => {
 });
 
 describe("a node's stream of writes", () => {
-  it("puts what came since the last round into one batch", () => {
+  it("puts all writes since the last round into one batch", () => {
     submit();
     submit();
     proposals.pump(accept, 0);
@@ -84,7 +84,7 @@ describe("a node's stream of writes", () => {
     expect(sent[0].clients).toHaveLength(2);
   });
 
-  it("puts writes that were checked under different users into different batches (S03)", () => {
+  it("puts writes that were checked under different ACL revisions into different batches (S03)", () => {
     const bytes = Buffer.from("*1\r\n$4\r\nPING\r\n");
     for (const [userId, aclRevision] of [
       [0, 3],
@@ -112,7 +112,7 @@ describe("a node's stream of writes", () => {
     ]);
   });
 
-  it("numbers batches in order and keeps a limited number of them on their way", () => {
+  it("numbers batches in order and limits how many are in flight", () => {
     proposals = make({ inflightBatchesMax: 2 });
     for (let round = 0; round < 3; round++) {
       submit();
@@ -124,7 +124,7 @@ describe("a node's stream of writes", () => {
     expect(numbered(sent)).toEqual(["100.1", "100.2", "100.3"]);
   });
 
-  it("gathers, while batches are on their way, until there are as many writes as in them", () => {
+  it("gathers writes until there are as many as are in flight", () => {
     proposals = make({ gatherMsMax: 10 });
     for (let write = 0; write < 3; write++) submit();
     proposals.pump(accept, 0);
@@ -143,7 +143,7 @@ describe("a node's stream of writes", () => {
     expect(sent.map((batch) => batch.clients.length)).toEqual([3, 3, 6]);
   });
 
-  it("gathers no longer when what was on its way has been applied, and says that there is something to send", () => {
+  it("stops gathering when the batches in flight have been applied, and reports that it can send", () => {
     proposals = make({ gatherMsMax: 10 });
     expect(proposals.hasGathered(0)).toBe(false);
     submit();
@@ -160,7 +160,7 @@ describe("a node's stream of writes", () => {
     expect(proposals.hasGathered(1)).toBe(false);
   });
 
-  it("gathers until gatherMsMax after the last batch, and not at all when that is over", () => {
+  it("gathers for at most gatherMsMax after the last batch", () => {
     proposals = make({ gatherMsMax: 10 });
     submit();
     submit();
@@ -174,7 +174,7 @@ describe("a node's stream of writes", () => {
     expect(sent.map((batch) => batch.clients.length)).toEqual([2, 1, 1]);
   });
 
-  it("lets no write wait for an answer to others that takes a tenth of a second", () => {
+  it("sends writes within gatherMsMax while earlier ones take 100 ms", () => {
     proposals = make(DEFAULT_REPLICA_LIMITS);
     for (let nowMs = 0; nowMs <= 100; nowMs++) {
       submit(undefined, nowMs);
@@ -184,7 +184,7 @@ describe("a node's stream of writes", () => {
     }
   });
 
-  it("sends no more than four batches once they have inflightBatchBytesMax", () => {
+  it("sends at most four batches once they reach inflightBatchBytesMax", () => {
     const sentOf = (inflightBatchBytesMax: number): number => {
       proposals = make({ inflightBatchBytesMax });
       sent = [];
@@ -217,7 +217,7 @@ describe("a node's stream of writes", () => {
     expect(sent.map((batch) => batch.clients.length)).toEqual([2, 1]);
   });
 
-  it("has nothing to send, however much has gathered, while a leader is not to be asked or takes nothing", () => {
+  it("reports nothing to send while the leader is unavailable, the window is full or it is backing off", () => {
     proposals = make({ gatherMsMax: 10 });
     submit();
     proposals.pump(() => false, 0);
@@ -232,7 +232,7 @@ describe("a node's stream of writes", () => {
     expect(proposals.hasGathered(199)).toBe(false);
   });
 
-  it("sends everything open again, under the same numbers, when the leader changes (R12)", () => {
+  it("resends all open batches with the same numbers when the leader changes (R12)", () => {
     submit();
     proposals.pump(accept, 0);
     submit();
@@ -242,7 +242,7 @@ describe("a node's stream of writes", () => {
     expect(numbered(sent)).toEqual(["100.1", "100.2", "100.1", "100.2"]);
   });
 
-  it("sends again what has had no outcome for some time", () => {
+  it("resends a batch that has no outcome after resendAfterMs", () => {
     proposals = make({ resendAfterMs: 50 });
     submit();
     proposals.pump(accept, 0);
@@ -254,7 +254,7 @@ describe("a node's stream of writes", () => {
     expect(sent).toHaveLength(2);
   });
 
-  it("waits longer for the outcome of what is large: a copy would be no faster", () => {
+  it("waits longer before it resends a large batch", () => {
     proposals = make({ resendAfterMs: 50 });
     submit("x".repeat(16 * 1024 * 1024));
     proposals.pump(accept, 0);
@@ -277,7 +277,7 @@ describe("a node's stream of writes", () => {
     expect(proposals.take(100, 1)).toBeNull();
   });
 
-  it("R06: answers CLUSTERDOWN for what nobody was ever sent, and uses its number again", () => {
+  it("R06: replies CLUSTERDOWN for a batch that was never sent, and reuses its number", () => {
     submit("*1\r\n$4\r\nPING\r\n", 0);
     proposals.pump(() => false, 0);
     proposals.tick(DEFAULT_REPLICA_LIMITS.timeoutMs);
@@ -287,7 +287,7 @@ describe("a node's stream of writes", () => {
     expect(numbered(sent)).toEqual(["100.1"]);
   });
 
-  it("R06: answers UNKNOWNOUTCOME for what was sent, never sends it again, and goes on in a new incarnation", () => {
+  it("R06: replies UNKNOWNOUTCOME for a sent batch that times out, never resends it, and starts a new incarnation", () => {
     submit("*1\r\n$4\r\nPING\r\n", 0);
     proposals.pump(accept, 0);
     submit("*1\r\n$4\r\nPING\r\n", 9_000);
@@ -300,7 +300,7 @@ describe("a node's stream of writes", () => {
     expect(numbered(sent)).toEqual(["101.1"]);
   });
 
-  it("knows that a batch is nowhere when its only attempt was refused", () => {
+  it("replies CLUSTERDOWN for a batch whose only attempt was refused", () => {
     submit("*1\r\n$4\r\nPING\r\n", 0);
     proposals.pump(accept, 0);
     refuse(1, 0);
@@ -308,7 +308,7 @@ describe("a node's stream of writes", () => {
     expect(client.failures).toEqual(["CLUSTERDOWN"]);
   });
 
-  it("does not take one refusal of several attempts for proof", () => {
+  it("replies UNKNOWNOUTCOME if only one of several attempts was refused", () => {
     submit("*1\r\n$4\r\nPING\r\n", 0);
     proposals.pump(accept, 0);
     proposals.sendAllAgain();
@@ -318,7 +318,7 @@ describe("a node's stream of writes", () => {
     expect(client.failures).toEqual(["UNKNOWNOUTCOME"]);
   });
 
-  it("waits after a refusal before it asks again", () => {
+  it("backs off after a refusal", () => {
     submit();
     proposals.pump(accept, 0);
     refuse(1, 20);
@@ -328,7 +328,7 @@ describe("a node's stream of writes", () => {
     expect(sent).toHaveLength(2);
   });
 
-  it("goes back to the oldest open batch when the leader misses one before the refused", () => {
+  it("resends from the oldest open batch when the leader reports a gap", () => {
     for (let batch = 0; batch < 3; batch++) {
       submit();
       proposals.pump(accept, 0);
@@ -347,7 +347,7 @@ describe("a node's stream of writes", () => {
     for (const batch of sent) expect(batch.bytes.length).toBeLessThanOrEqual(200 + 100);
   });
 
-  it("refuses a command beyond its limit and writes beyond the queue's, and says that they were not applied", () => {
+  it("refuses an oversized command, and refuses writes to a full queue as not applied", () => {
     proposals = make({ commandBytesMax: 100, queueBytesMax: 300 });
     expect(submit("x".repeat(101))).toContain("100");
     let error: string | null = null;
@@ -355,7 +355,7 @@ describe("a node's stream of writes", () => {
     expect(error).toMatch(/^CLUSTERDOWN .*proposal-queue-bytes.*not applied/);
   });
 
-  it("gives a pipeline what is free of half of the queue, and a little when nothing is", () => {
+  it("gives a pipeline the free part of half the queue, and at least SHARE_BYTES_MIN", () => {
     proposals = make({ queueBytesMax: 1_000_000 });
     submit("x".repeat(300_000));
     expect(proposals.shareBytes).toBeCloseTo(200_000, -3);
@@ -363,7 +363,7 @@ describe("a node's stream of writes", () => {
     expect(proposals.shareBytes).toBe(SHARE_BYTES_MIN);
   });
 
-  it("takes one write that is as large as the whole queue", () => {
+  it("accepts one write that is as large as the whole queue", () => {
     proposals = make({ queueBytesMax: 300 });
     submit();
     expect(submit("x".repeat(300))).toBeNull();
@@ -373,7 +373,7 @@ describe("a node's stream of writes", () => {
     expect(submit()).toBeNull();
   });
 
-  it("answers everything when the node stops, in the order it came", () => {
+  it("fails all writes in order when the node stops", () => {
     submit();
     proposals.pump(accept, 0);
     submit();
@@ -383,7 +383,7 @@ describe("a node's stream of writes", () => {
     expect(proposals.queuedBytes).toBeLessThan(100);
   });
 
-  it("answers what ran inside a snapshot, which never comes up in apply, and goes on behind it", () => {
+  it("replies UNKNOWNOUTCOME for batches that a snapshot contains, and continues after them", () => {
     for (let batch = 0; batch < 3; batch++) {
       submit();
       proposals.pump(accept, 0);
@@ -396,7 +396,7 @@ describe("a node's stream of writes", () => {
     expect(numbered(sent).at(-1)).toBe("100.4");
   });
 
-  it("numbers on behind a snapshot although it had nothing open", () => {
+  it("continues its numbering after a snapshot, even with no open batch", () => {
     submit("*1\r\n$4\r\nPING\r\n", 0);
     proposals.pump(accept, 0);
     proposals.jumpTo(1);
@@ -417,7 +417,7 @@ describe("a node's stream of writes", () => {
     expect(proposals.take(100, 1)).toEqual([client]);
   });
 
-  /** The first batch was refused by the leader, the second is on its way behind it. */
+  /** The leader has refused the first batch, and the second is in flight. */
   function refusedBeforeSent(): void {
     submit("*1\r\n$4\r\nPING\r\n", 0);
     proposals.pump(accept, 0);
@@ -426,7 +426,7 @@ describe("a node's stream of writes", () => {
     refuse(1, 60_000);
   }
 
-  it("never gives two batches one number: behind one that is given up, the rest begins a new incarnation", () => {
+  it("renumbers the batches after an abandoned one in a new incarnation, so that no number is used twice", () => {
     refusedBeforeSent();
     submit("*1\r\n$4\r\nPING\r\n", 6_000);
     proposals.pump(accept, 6_000);
@@ -442,7 +442,7 @@ describe("a node's stream of writes", () => {
     expect(handedOut).toEqual(before);
   });
 
-  it("R06: knows that a batch behind one that is nowhere can not be applied", () => {
+  it("R06: replies CLUSTERDOWN for the batches after a refused one, which cannot be applied", () => {
     submit("*1\r\n$4\r\nPING\r\n", 0);
     proposals.pump(accept, 0);
     submit("*1\r\n$4\r\nPING\r\n", 0);
@@ -454,7 +454,7 @@ describe("a node's stream of writes", () => {
     expect(client.failures).toEqual(["UNKNOWNOUTCOME", "CLUSTERDOWN", "CLUSTERDOWN"]);
   });
 
-  it("answers everything when the node stops, also what was sent behind a refused batch", () => {
+  it("fails all writes when the node stops, including those sent after a refused batch", () => {
     refusedBeforeSent();
     proposals.failAll();
     expect(client.failures).toEqual(["CLUSTERDOWN", "CLUSTERDOWN"]);

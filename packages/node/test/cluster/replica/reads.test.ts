@@ -4,51 +4,51 @@ import { LinearizableReads } from "../../../src/cluster/replica/reads/reads.ts";
 
 function harness(): {
   reads: LinearizableReads;
-  asked: number[];
-  answers: (string | null)[];
+  requested: number[];
+  results: (string | null)[];
   ask: (nowMs?: number) => void;
   pump: (nowMs?: number) => void;
 } {
   const reads = new LinearizableReads({ timeoutMs: 1000, askAgainAfterMs: 100, firstRequestId: 1 });
-  const asked: number[] = [];
-  const answers: (string | null)[] = [];
+  const requested: number[] = [];
+  const results: (string | null)[] = [];
   return {
     reads,
-    asked,
-    answers,
-    ask: (nowMs = 0) => reads.add((error) => answers.push(error), nowMs),
-    pump: (nowMs = 0) => reads.pump((requestId) => asked.push(requestId), nowMs),
+    requested,
+    results,
+    ask: (nowMs = 0) => reads.add((error) => results.push(error), nowMs),
+    pump: (nowMs = 0) => reads.pump((requestId) => requested.push(requestId), nowMs),
   };
 }
 
 describe("linearizable reads", () => {
-  it("share one read index for all that came since the last round", () => {
-    const { ask, pump, asked, reads, answers } = harness();
+  it("share one read index per round", () => {
+    const { ask, pump, requested, reads, results } = harness();
     ask();
     ask();
     pump();
     pump();
-    expect(asked).toEqual([1]);
+    expect(requested).toEqual([1]);
     reads.confirmed({ requestId: 1, index: 5 });
     reads.serve(5);
-    expect(answers).toEqual([null, null]);
+    expect(results).toEqual([null, null]);
   });
 
-  it("take no confirmation that an earlier process of this node asked for", () => {
-    const answers: (string | null)[] = [];
+  it("ignore a confirmation that an earlier process of this node requested", () => {
+    const results: (string | null)[] = [];
     const reads = new LinearizableReads({
       timeoutMs: 1000,
       askAgainAfterMs: 100,
       firstRequestId: 700,
     });
-    reads.add((error) => answers.push(error), 0);
+    reads.add((error) => results.push(error), 0);
     reads.pump((requestId) => expect(requestId).toBe(700), 0);
     reads.confirmed({ requestId: 1, index: 5 });
     reads.serve(5);
-    expect(answers).toEqual([]);
+    expect(results).toEqual([]);
   });
 
-  it("say how fresh the state is, and after a jump of the clock only if they were asked for behind it", () => {
+  it("record the state's freshness, but not from a request made before a clock jump", () => {
     const { ask, pump, reads } = harness();
     const confirm = (requestId: number): void => {
       reads.confirmed({ requestId, index: 5 });
@@ -70,59 +70,59 @@ describe("linearizable reads", () => {
   });
 
   it("R21: are served only when the state machine has reached their index", () => {
-    const { ask, pump, reads, answers } = harness();
+    const { ask, pump, reads, results } = harness();
     ask();
     pump();
     reads.confirmed({ requestId: 1, index: 5 });
     reads.serve(4);
-    expect(answers).toEqual([]);
+    expect(results).toEqual([]);
     reads.serve(5);
-    expect(answers).toEqual([null]);
+    expect(results).toEqual([null]);
   });
 
-  it("R29: are not served by a confirmation that is not theirs", () => {
-    const { ask, pump, reads, answers } = harness();
+  it("R29: are not served by another request's confirmation", () => {
+    const { ask, pump, reads, results } = harness();
     ask();
     pump();
     reads.confirmed({ requestId: 99, index: 1 });
     reads.serve(1000);
-    expect(answers).toEqual([]);
+    expect(results).toEqual([]);
   });
 
-  it("R54: ask again when the leader is lost, without an error for the client", () => {
-    const { ask, pump, reads, answers, asked } = harness();
+  it("R54: are retried without a client error when the leader is lost", () => {
+    const { ask, pump, reads, results, requested } = harness();
     ask();
     pump();
     reads.failed(1);
     pump();
-    expect(asked).toEqual([1, 2]);
+    expect(requested).toEqual([1, 2]);
     reads.confirmed({ requestId: 2, index: 1 });
     reads.serve(1);
-    expect(answers).toEqual([null]);
+    expect(results).toEqual([null]);
   });
 
-  it("ask again when the answer does not come", () => {
-    const { ask, pump, reads, asked } = harness();
+  it("are retried when no response arrives", () => {
+    const { ask, pump, reads, requested } = harness();
     ask();
     pump();
     reads.tick(100);
     pump(100);
-    expect(asked).toEqual([1, 2]);
+    expect(requested).toEqual([1, 2]);
   });
 
-  it("end with a clear error when no leader confirms them in time, counted from when they came", () => {
-    const { ask, pump, reads, answers } = harness();
+  it("fail with CLUSTERDOWN if not confirmed within the timeout from their arrival", () => {
+    const { ask, pump, reads, results } = harness();
     ask(0);
     pump(0);
     reads.tick(500);
     pump(500);
     reads.tick(1000);
-    expect(answers).toEqual([expect.stringMatching(/^CLUSTERDOWN .*1000 ms/)]);
+    expect(results).toEqual([expect.stringMatching(/^CLUSTERDOWN .*1000 ms/)]);
   });
 });
 
-describe("waiting for copies (WAIT)", () => {
-  it("answers at once when there are enough", () => {
+describe("waiting for replicas (WAIT)", () => {
+  it("replies at once when enough replicas have the write", () => {
     const waiters = new CopiesWaiters();
     const counts: number[] = [];
     waiters.add({ index: 7, wanted: 1, deadlineMs: Infinity, done: (count) => counts.push(count) });
@@ -131,7 +131,7 @@ describe("waiting for copies (WAIT)", () => {
     expect(waiters.isEmpty).toBe(true);
   });
 
-  it("answers with what there is when the time is up, and not before", () => {
+  it("replies with the current count at the timeout, and not before", () => {
     const waiters = new CopiesWaiters();
     const counts: number[] = [];
     waiters.add({ index: 7, wanted: 2, deadlineMs: 100, done: (count) => counts.push(count) });
@@ -141,7 +141,7 @@ describe("waiting for copies (WAIT)", () => {
     expect(counts).toEqual([1]);
   });
 
-  it("does not answer who gave up", () => {
+  it("does not reply to a cancelled wait", () => {
     const waiters = new CopiesWaiters();
     const giveUp = waiters.add({
       index: 7,

@@ -1,4 +1,4 @@
-/** What leaves a node when, on a disk that has room and on one that has none. */
+/** When a node sends messages that depend on a disk write, with and without free disk space. */
 import type { Message, Ready } from "@ferrite/raft";
 import { expect, it } from "vitest";
 import { ReadyWrites, type FillingLog } from "../../../src/cluster/replica/writes/ready-writes.ts";
@@ -27,7 +27,7 @@ function ready(parts: Partial<Ready>): Ready {
   return { hardState: null, entries: [], messagesAfterPersist: [], ...parts } as unknown as Ready;
 }
 
-/** A log that makes nothing durable but votes, and those only when it is asked to. */
+/** Runs against a log that persists only votes, and only through `keepVote`. */
 function run(isFull: boolean): { readonly sent: string[]; readonly kept: unknown[] } {
   const sent: string[] = [];
   const kept: unknown[] = [];
@@ -53,12 +53,12 @@ function run(isFull: boolean): { readonly sent: string[]; readonly kept: unknown
   writes.persist(ready({ entries: [ENTRY], messagesAfterPersist: [ACKNOWLEDGEMENT] }));
   const hardState = { term: 2, vote: "b", commit: 0 };
   writes.persist(ready({ hardState, messagesAfterPersist: [ACKNOWLEDGEMENT, VOTE] }));
-  // Asked again in the same term, it answers again.
+  // The node responds again to a repeated vote request in the same term.
   writes.persist(ready({ messagesAfterPersist: [VOTE] }));
   return { sent, kept };
 }
 
-it("a vote waits for the entries before it, but not on a full disk, where an acknowledgement still does", () => {
+it("a vote response waits for earlier entries unless the disk is full; an append response always waits", () => {
   expect(run(false)).toEqual({ sent: [], kept: [] });
   const vote = { term: 2, vote: "b" };
   expect(run(true)).toEqual({ sent: ["voteResponse", "voteResponse"], kept: [vote, vote] });

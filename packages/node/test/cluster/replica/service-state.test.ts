@@ -26,8 +26,8 @@ function follower(serveStaleData = true): {
   return { service, ticks, pause: (ms) => (time.nowMs += ms), office };
 }
 
-describe("a node that hears no leader", () => {
-  it("refuses writes at once when that lasts longer than a write may wait, until it hears one", () => {
+describe("a node without contact with a leader", () => {
+  it("refuses writes at once after the write timeout, until a leader makes contact", () => {
     const { service, ticks } = follower();
     ticks(TIMEOUT_MS / TICK_MS);
     expect(service.writeRefusal()).toBeNull();
@@ -39,7 +39,7 @@ describe("a node that hears no leader", () => {
     expect(service.writeRefusal()).toBeNull();
   });
 
-  it("does not count the time in which it stood still itself: what the leader said is not read yet", () => {
+  it("does not count its own pause, during which the leader's messages went unread", () => {
     const { service, ticks, pause } = follower();
     ticks(10);
     pause(60_000);
@@ -50,7 +50,7 @@ describe("a node that hears no leader", () => {
     expect(service.writeRefusal()).toMatch(/^CLUSTERDOWN/);
   });
 
-  it("counts it for the age of what it answers to reads", () => {
+  it("counts its own pause towards the staleness of reads", () => {
     const { service, pause } = follower(false);
     expect(service.readRefusal()).toBeNull();
     pause(TIMEOUT_MS + 1);
@@ -58,14 +58,14 @@ describe("a node that hears no leader", () => {
     expect(service.leaderSilenceMs()).toBe(TIMEOUT_MS + 1);
   });
 
-  it("refuses nothing when it leads itself", () => {
+  it("refuses nothing while it is the leader", () => {
     const { service, ticks, office } = follower(false);
     office.leads = true;
     ticks((2 * TIMEOUT_MS) / TICK_MS);
     expect([service.writeRefusal(), service.readRefusal()]).toEqual([null, null]);
   });
 
-  it("begins to wait when it no longer leads, however long it did", () => {
+  it("starts counting when it steps down, however long it was the leader", () => {
     const { service, ticks, office } = follower(false);
     office.leads = true;
     ticks((2 * TIMEOUT_MS) / TICK_MS);

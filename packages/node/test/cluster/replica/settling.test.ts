@@ -65,20 +65,20 @@ beforeEach(() => {
   });
 });
 
-/** A question arrives, and the round that follows it. */
+/** Delivers a query and runs a round. */
 function add(from: string, query: { readonly requestId: number; readonly index: number }): void {
   settlements.add(from, query);
   settlements.work();
 }
 
-/** A member's word arrives, and the round that follows it. */
+/** Delivers a member's applied index and runs a round. */
 function applied(from: string, index: number): void {
   settlements.applied(from, index);
   settlements.work();
 }
 
-describe("the leader's answer whether a change is settled", () => {
-  it("comes when every member has said that it applied it, and asks nobody else to confirm that (S09)", () => {
+describe("the leader's confirmation that all members have applied a change", () => {
+  it("is sent once every member has reported it, without a leadership check (S09)", () => {
     add("a", { requestId: 1, index: 7 });
     expect([asked(), pushes]).toEqual([["b 7", "c 7"], 1]);
     applied("b", 7);
@@ -88,7 +88,7 @@ describe("the leader's answer whether a change is settled", () => {
     expect(confirmations).toHaveLength(0);
   });
 
-  it("does not ask the node that asks: it has applied the change itself", () => {
+  it("skips the requesting node, which has applied the change itself", () => {
     add("b", { requestId: 1, index: 7 });
     expect(asked()).toEqual(["c 7"]);
     applied("c", 7);
@@ -105,7 +105,7 @@ describe("the leader's answer whether a change is settled", () => {
     expect(answered).toEqual(["b 1"]);
   });
 
-  it("does not wait for a member it does not hear of, once a majority has confirmed that it leads", () => {
+  it("does not wait for an inactive member once a quorum has confirmed the leadership", () => {
     active.set("c", false);
     add("a", { requestId: 1, index: 7 });
     expect(confirmations).toHaveLength(0);
@@ -115,7 +115,7 @@ describe("the leader's answer whether a change is settled", () => {
     expect(answered).toEqual(["a 1"]);
   });
 
-  it("is not given by a leader that nobody confirms, however little it hears", () => {
+  it("is not sent by a leader that no quorum confirms, even if all members are inactive", () => {
     active = new Map([
       ["b", false],
       ["c", false],
@@ -129,7 +129,7 @@ describe("the leader's answer whether a change is settled", () => {
     expect(answered).toEqual([]);
   });
 
-  it("waits again for a member that is heard of while the majority confirms", () => {
+  it("waits again for a member that becomes active during the leadership check", () => {
     active.set("c", false);
     add("a", { requestId: 1, index: 7 });
     applied("b", 7);
@@ -140,7 +140,7 @@ describe("the leader's answer whether a change is settled", () => {
     expect(answered).toEqual(["a 1"]);
   });
 
-  it("asks again when the question or its answer may be lost, one question a member at a time", () => {
+  it("repeats a query that may be lost, with one query per member at a time", () => {
     add("a", { requestId: 1, index: 7 });
     add("a", { requestId: 2, index: 9 });
     settlements.work();
@@ -152,7 +152,7 @@ describe("the leader's answer whether a change is settled", () => {
     expect(asked().slice(4)).toEqual(["b 9"]);
   });
 
-  it("is forgotten with the office, and not begun without it", () => {
+  it("is dropped on a leader change, and not started by a follower", () => {
     add("a", { requestId: 1, index: 7 });
     settlements.leaderChanged();
     applied("b", 7);
@@ -162,7 +162,7 @@ describe("the leader's answer whether a change is settled", () => {
     expect(answered).toEqual([]);
   });
 
-  it("keeps a limited number of questions, for a limited time", () => {
+  it("keeps a limited number of queries, for a limited time", () => {
     for (let requestId = 0; requestId <= SETTLEMENTS_MAX; requestId++) {
       settlements.add("b", { requestId, index: 7 });
     }
@@ -176,8 +176,8 @@ describe("the leader's answer whether a change is settled", () => {
   });
 });
 
-describe("a member that is asked how far it has applied", () => {
-  it("says so as soon as it is that far, to each that asks, once", () => {
+describe("a member that is queried for an applied index", () => {
+  it("responds once to each requester, as soon as it has applied that index", () => {
     const reported: string[] = [];
     const reports = new AppliedReports((to, index) => void reported.push(`${to} ${index}`));
     reports.asked("a", 7);
@@ -192,9 +192,9 @@ describe("a member that is asked how far it has applied", () => {
   });
 });
 
-describe("who waits for a change to be settled", () => {
+describe("a node that waits for all members to apply a change", () => {
   let leader: string | null;
-  let questions: string[];
+  let queries: string[];
   let ends: string[];
   let waiters: SettleWaiters;
 
@@ -209,51 +209,51 @@ describe("who waits for a change to be settled", () => {
 
   beforeEach(() => {
     leader = "b";
-    questions = [];
+    queries = [];
     ends = [];
     waiters = new SettleWaiters(
       {
         monotonicMs: () => nowMs,
         leader: () => leader,
-        ask: (to, { requestId, index }) => void questions.push(`${to} ${requestId} ${index}`),
+        ask: (to, { requestId, index }) => void queries.push(`${to} ${requestId} ${index}`),
       },
       50,
     );
   });
 
-  it("asks the leader, and again until it answers, another one at once", () => {
+  it("queries the leader until it responds, and a new leader at once", () => {
     add(7);
     nowMs = 199;
     waiters.tick();
-    expect(questions).toEqual(["b 50 7"]);
+    expect(queries).toEqual(["b 50 7"]);
     nowMs = 200;
     waiters.tick();
     leader = "c";
     waiters.leaderChanged();
-    expect(questions).toEqual(["b 50 7", "b 50 7", "c 50 7"]);
+    expect(queries).toEqual(["b 50 7", "b 50 7", "c 50 7"]);
     waiters.answered(50);
     waiters.answered(50);
     waiters.answered(99);
     expect(ends).toEqual(["done 7"]);
   });
 
-  it("asks as soon as there is a leader", () => {
+  it("sends its query as soon as there is a leader", () => {
     leader = null;
     add(7);
-    expect(questions).toEqual([]);
+    expect(queries).toEqual([]);
     leader = "c";
     waiters.tick();
-    expect(questions).toEqual(["c 50 7"]);
+    expect(queries).toEqual(["c 50 7"]);
   });
 
-  it("ends at the deadline: whoever has not applied it by then honours no credentials", () => {
+  it("stops waiting at the deadline, when members that lack the change reject all credentials", () => {
     add(7, 300);
     nowMs = 300;
     waiters.tick();
     expect(ends).toEqual(["done 7"]);
   });
 
-  it("is told when the node stops first", () => {
+  it("is notified if the node stops first", () => {
     add(7);
     waiters.stop();
     waiters.tick();

@@ -27,7 +27,7 @@ describe("the bytes of a snapshot's slices", () => {
     expect(buffers.size).toBe(2);
   });
 
-  it("use the buffer again that a large value has outgrown", () => {
+  it("reuse the buffer that a large value has outgrown", () => {
     const slice = new SliceBytes(8);
     const usual = taken(slice, "a");
     slice.giveBack(usual);
@@ -37,7 +37,7 @@ describe("the bytes of a snapshot's slices", () => {
     expect(String(large)).toBe(`abc${"x".repeat(100)}`);
   });
 
-  it("keep no buffer that a large value has grown", () => {
+  it("do not keep a buffer that was enlarged for a large value", () => {
     const slice = new SliceBytes(8);
     const large = taken(slice, "abc", "x".repeat(100));
     expect(String(large)).toBe(`abc${"x".repeat(100)}`);

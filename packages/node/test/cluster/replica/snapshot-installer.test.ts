@@ -23,7 +23,7 @@ function newMachine(): StateMachine {
   });
 }
 
-/** Holds one snapshot in memory; every step waits until the test lets it go on. */
+/** Holds one snapshot in memory. Each operation completes only when the test runs it. */
 class StepwiseStore implements SnapshotStore {
   readonly steps: (() => void)[] = [];
   failNextWrite = false;
@@ -108,8 +108,8 @@ function chunk(index: number, range = { from: 0, to: BODY.length }): SnapshotChu
   };
 }
 
-/** Lets `count` steps of the store happen, or all. */
-function letHappen(count = Infinity): void {
+/** Runs `count` pending steps of the store, or all of them. */
+function runSteps(count = Infinity): void {
   for (let step = 0; step < count; step++) {
     const next = store.steps.shift();
     if (next === undefined) return;
@@ -130,49 +130,49 @@ beforeEach(() => {
   });
 });
 
-describe("a snapshot that is received", () => {
-  it("becomes a state machine at its index once it is whole and durable", () => {
+describe("a received snapshot", () => {
+  it("becomes a state machine at its index once it is complete and durable", () => {
     installer.chunk(chunk(7, { from: 0, to: 5 }));
     installer.chunk(chunk(7, { from: 5, to: BODY.length }));
-    letHappen();
+    runSteps();
     expect(reported).toEqual(["stored 7 to 5", "restored 7 at 7"]);
   });
 
-  it("takes nothing's place any more when the node stops while it is restored", () => {
+  it("is not installed if the node stops during the restore", () => {
     installer.chunk(chunk(7));
-    letHappen(2);
+    runSteps(2);
     installer.cancel();
-    letHappen();
+    runSteps();
     expect(reported).toEqual([]);
   });
 
-  it("says so when it can not be written, and is received again from its beginning", () => {
+  it("reports a write failure, and is received again from the start", () => {
     store.failNextWrite = true;
     installer.chunk(chunk(7, { from: 0, to: 5 }));
-    letHappen();
+    runSteps();
     installer.chunk(chunk(7, { from: 5, to: BODY.length }));
     installer.chunk(chunk(7));
-    letHappen();
+    runSteps();
     expect(reported).toEqual(["failed 7: no room", "stored 7 to 0", "restored 7 at 7"]);
   });
 
-  it("is given up half received once the log has brought the node as far: it would keep snapshots from being taken", () => {
+  it("is abandoned halfway once the log reaches its index, so that it does not block local snapshots", () => {
     installer.chunk(chunk(7, { from: 0, to: 5 }));
     installer.caughtUp(6);
     expect(installer.isReceiving).toBe(true);
     installer.caughtUp(7);
     expect(installer.isReceiving).toBe(false);
-    letHappen();
+    runSteps();
     installer.chunk(chunk(9));
-    letHappen();
+    runSteps();
     expect(reported).toEqual(["restored 9 at 9"]);
   });
 
-  it("is not given up any more once its last part is there: the core waits for it", () => {
+  it("is not abandoned after its last chunk, because the Raft core waits for it", () => {
     installer.chunk(chunk(7));
     installer.caughtUp(9);
     expect(installer.isReceiving).toBe(true);
-    letHappen();
+    runSteps();
     expect(reported).toEqual(["restored 7 at 7"]);
   });
 });

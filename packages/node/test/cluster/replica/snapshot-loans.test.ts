@@ -1,4 +1,4 @@
-/** Snapshots that followers lend, so that the leader need not send its own. */
+/** Snapshots that followers serve, so that the leader need not send its own. */
 import type { SnapshotMeta } from "@ferrite/raft";
 import { beforeEach, describe, expect, it } from "vitest";
 import {
@@ -15,7 +15,7 @@ import type { DelegatedChunk, PeerPayload } from "../../../src/cluster/replica/t
 import { TestCluster, type TestNode } from "./cluster.ts";
 
 const LIMITS = {
-  /** None is taken but for the scene. */
+  /** High enough that only the test triggers snapshots. */
   snapshotLogBytes: 1_000_000,
   logCacheBytesMax: 8000,
   snapshotChunkBytes: 2000,
@@ -26,11 +26,11 @@ interface Scene {
   readonly leader: TestNode;
   readonly lagging: TestNode;
   readonly other: TestNode;
-  /** Kinds of payloads that were sent, with how often. */
+  /** The number of payloads sent, by kind. */
   readonly sent: Map<string, number>;
 }
 
-/** One of three nodes is so far behind that it needs a snapshot, which these have. It is cut off still. */
+/** One of three nodes is still partitioned, and so far behind that it needs a snapshot. `takers` have taken one. */
 function lagBehind(takers: "both" | "the leader" | "nobody" = "both"): Scene {
   const cluster = new TestCluster(3, LIMITS);
   cluster.settle();
@@ -59,7 +59,7 @@ function kindOf(payload: PeerPayload): string {
   return payload.kind === "raft" ? payload.message.kind : payload.kind;
 }
 
-/** Drops what the test names, and counts the rest. */
+/** Drops the selected payloads, and still counts all. */
 function dropping({ cluster }: Scene, drops: TestCluster["drops"]): void {
   const count = cluster.drops;
   cluster.drops = (from, to, payload) => {
@@ -68,7 +68,7 @@ function dropping({ cluster }: Scene, drops: TestCluster["drops"]): void {
   };
 }
 
-/** The one that lags has all that the leader has, and the same. */
+/** Waits until the lagging follower has caught up, and expects the leader's state. */
 function caughtUp({ cluster, leader, lagging }: Scene): void {
   cluster.runUntil(
     "catching up",
@@ -88,7 +88,7 @@ describe("a follower that lags behind", () => {
     expect(scene.other.replica.snapshots.sentBytes).toBe(scene.other.disk.snapshot?.bytes.length);
   });
 
-  it("gets one that the other follower takes for it when nobody has one that is new enough", () => {
+  it("gets a new snapshot from the other follower if no node has a recent one", () => {
     const scene = lagBehind("nobody");
     const { latestIndex } = scene.leader.replica.snapshots;
     expect(latestIndex).toBeLessThan(scene.leader.replica.core.status().firstIndex - 1);
@@ -99,7 +99,7 @@ describe("a follower that lags behind", () => {
     expect(scene.sent.get("snapshotOffer")).toBeGreaterThan(1);
   });
 
-  it("gets the leader's when the other follower would have to take one and the leader has one", () => {
+  it("gets the leader's snapshot if only the leader has a recent one", () => {
     const scene = lagBehind("the leader");
     const { latestIndex } = scene.other.replica.snapshots;
     scene.cluster.heal();
@@ -108,7 +108,7 @@ describe("a follower that lags behind", () => {
     expect(scene.other.replica.snapshots.latestIndex).toBe(latestIndex);
   });
 
-  it("gets the leader's when the other one comes to no end with the one that it takes", () => {
+  it("gets the leader's snapshot if the other follower never finishes its own", () => {
     const scene = lagBehind("nobody");
     scene.other.disk.keepsSnapshots = false;
     scene.cluster.heal();
@@ -116,7 +116,7 @@ describe("a follower that lags behind", () => {
     expect(scene.leader.replica.snapshots.sentBytes).toBeGreaterThan(0);
   });
 
-  it("gets the leader's when the other follower has no link to it", () => {
+  it("gets the leader's snapshot if the other follower has no link to it", () => {
     const scene = lagBehind();
     scene.cluster.heal();
     scene.cluster.cut(scene.other, scene.lagging);
@@ -125,7 +125,7 @@ describe("a follower that lags behind", () => {
     expect(scene.leader.replica.snapshots.sentBytes).toBeGreaterThan(0);
   });
 
-  it("gets the leader's when the other follower does not answer", () => {
+  it("gets the leader's snapshot if the other follower does not respond", () => {
     const scene = lagBehind();
     dropping(scene, (_from, _to, { kind }) => kind === "snapshotOffer");
     scene.cluster.heal();
@@ -134,7 +134,7 @@ describe("a follower that lags behind", () => {
     expect(scene.leader.replica.snapshots.sentBytes).toBeGreaterThan(0);
   });
 
-  it("gets the leader's from its beginning when the other one dies in the middle", () => {
+  it("gets the leader's snapshot from the start if the other follower dies during the transfer", () => {
     const scene = lagBehind();
     dropping(scene, (_from, _to, { kind }) => {
       if (kind === "chunkBytes" && scene.sent.get("chunkBytes") === 3) {
@@ -149,7 +149,7 @@ describe("a follower that lags behind", () => {
     expect(scene.cluster.nowMs - startedAtMs).toBeLessThan(3000);
   });
 
-  it("goes on with the same file when parts of it are lost on their way", () => {
+  it("continues with the same file when chunks are lost", () => {
     const scene = lagBehind();
     let seen = 0;
     dropping(
@@ -163,13 +163,13 @@ describe("a follower that lags behind", () => {
     expect(scene.leader.replica.snapshots.sentBytes).toBe(0);
   });
 
-  it("gets the leader's when the file is gone where it was offered", () => {
+  it("gets the leader's snapshot if the offered file is gone", () => {
     const scene = lagBehind();
     dropping(scene, (_from, _to, { kind }) => {
       if (kind === "snapshotOffer") scene.other.disk.snapshot = null;
       return false;
     });
-    // What could not be read is told, as it is the newest one there.
+    // The failed read is reported, because the file is that node's newest snapshot.
     const failures: string[] = [];
     scene.cluster.failures.push = (...reported) => failures.push(...reported);
     scene.cluster.heal();
@@ -178,7 +178,7 @@ describe("a follower that lags behind", () => {
     expect(scene.leader.replica.snapshots.sentBytes).toBeGreaterThan(0);
   });
 
-  it("gets the leader's when the parts do not reach it", () => {
+  it("gets the leader's snapshot if the other follower's chunks never arrive", () => {
     const scene = lagBehind();
     dropping(scene, (_from, _to, { kind }) => kind === "chunkBytes");
     scene.cluster.heal();
@@ -186,7 +186,7 @@ describe("a follower that lags behind", () => {
     expect(scene.leader.replica.snapshots.sentBytes).toBeGreaterThan(0);
   });
 
-  it("goes on where it was when it was away for a while, with the same source", () => {
+  it("resumes the transfer from the same source after a partition", () => {
     const scene = lagBehind();
     const { cluster, lagging, sent } = scene;
     dropping(scene, (_from, _to, { kind }) => kind === "chunkBytes" && sent.get(kind)! > 3);
@@ -206,7 +206,7 @@ describe("a follower that lags behind", () => {
     expect(scene.leader.replica.snapshots.sentBytes).toBe(0);
   });
 
-  it("gets a snapshot through a change of leaders in the middle", () => {
+  it("gets a snapshot despite a leader change during the transfer", () => {
     const scene = lagBehind();
     dropping(scene, (_from, _to, { kind }) => {
       if (kind === "chunkBytes" && scene.sent.get("chunkBytes") === 3) {
@@ -229,19 +229,19 @@ const META: SnapshotMeta = {
   sizeBytes: READ_BYTES_MAX * 2,
 };
 
-describe("who lends a snapshot", () => {
+describe("the snapshot server", () => {
   let newest = META;
   beforeEach(() => {
     newest = META;
   });
 
-  function lender(): {
-    readonly lender: SnapshotServer;
-    readonly answers: PeerPayload[];
+  function snapshotServer(): {
+    readonly server: SnapshotServer;
+    readonly responses: PeerPayload[];
     readonly reads: ((error: Error | null, bytes: Uint8Array) => void)[];
     readonly read: (fields?: Partial<Extract<PeerPayload, { kind: "chunkRead" }>>) => void;
   } {
-    const answers: PeerPayload[] = [];
+    const responses: PeerPayload[] = [];
     const reads: ((error: Error | null, bytes: Uint8Array) => void)[] = [];
     const made = new SnapshotServer({
       incarnation: 5,
@@ -250,12 +250,12 @@ describe("who lends a snapshot", () => {
       take: (asker, minimumIndex) => (asker === "a" ? minimumIndex + 1 : null),
       connected: () => true,
       readFailed: () => undefined,
-      send: (_to, payload) => answers.push(payload) > 0,
+      send: (_to, payload) => responses.push(payload) > 0,
     });
     const range = { incarnation: 5, index: 9, offsetBytes: 0, lengthBytes: 3 };
-    const read: ReturnType<typeof lender>["read"] = (fields) =>
+    const read: ReturnType<typeof snapshotServer>["read"] = (fields) =>
       made.read("c", { kind: "chunkRead", requestId: 1, ...range, ...fields });
-    return { lender: made, answers, reads, read };
+    return { server: made, responses, reads, read };
   }
 
   const ask = {
@@ -267,13 +267,13 @@ describe("who lends a snapshot", () => {
   } as const;
   const nothing = { kind: "chunkBytes", requestId: 1, data: new Uint8Array(0) };
 
-  it("offers the newest one if it is new enough, and takes one for the leader if it is not", () => {
-    const { lender: made, answers } = lender();
+  it("offers its newest snapshot if that is recent enough, and otherwise takes one for the leader", () => {
+    const { server: made, responses } = snapshotServer();
     made.asked("a", { ...ask, minimumIndex: 10 });
     made.asked("a", { ...ask, minimumIndex: 10, mayTake: true });
     made.asked("b", { ...ask, minimumIndex: 10, mayTake: true });
     made.asked("a", { ...ask, mayTake: true });
-    expect(answers.map((answer) => answer.kind === "snapshotOffer" && answer.offer)).toEqual([
+    expect(responses.map((response) => response.kind === "snapshotOffer" && response.offer)).toEqual([
       { state: "none" },
       { state: "beingTaken", index: 11 },
       { state: "none" },
@@ -281,37 +281,37 @@ describe("who lends a snapshot", () => {
     ]);
   });
 
-  it("reads nothing that it has not offered in this life", () => {
-    const { lender: made, answers, reads, read } = lender();
+  it("serves only snapshots that it has offered in this incarnation", () => {
+    const { server: made, responses, reads, read } = snapshotServer();
     read();
     made.asked("a", ask);
     read({ incarnation: 4 });
     read({ index: 8 });
     expect(reads).toEqual([]);
-    expect(answers.filter(({ kind }) => kind === "chunkBytes")).toEqual([
+    expect(responses.filter(({ kind }) => kind === "chunkBytes")).toEqual([
       nothing,
       nothing,
       nothing,
     ]);
     read();
     reads[0](null, new Uint8Array([1, 2, 3]));
-    expect(answers.at(-1)).toEqual({ ...nothing, data: new Uint8Array([1, 2, 3]) });
+    expect(responses.at(-1)).toEqual({ ...nothing, data: new Uint8Array([1, 2, 3]) });
     expect(made.servedBytes).toBe(3);
   });
 
-  it("reads nothing beyond the end of what it offered", () => {
-    const { lender: made, answers, reads, read } = lender();
+  it("reads nothing beyond the end of the offered snapshot", () => {
+    const { server: made, responses, reads, read } = snapshotServer();
     made.asked("a", ask);
     read({ offsetBytes: META.sizeBytes - 2 });
     read({ offsetBytes: Number.MAX_SAFE_INTEGER });
     expect(reads).toEqual([]);
-    expect(answers.filter(({ kind }) => kind === "chunkBytes")).toEqual([nothing, nothing]);
+    expect(responses.filter(({ kind }) => kind === "chunkBytes")).toEqual([nothing, nothing]);
     read({ offsetBytes: META.sizeBytes - 3 });
     expect(reads).toHaveLength(1);
   });
 
   it("remembers only its newest offers", () => {
-    const { lender: made, reads, read } = lender();
+    const { server: made, reads, read } = snapshotServer();
     for (let index = 9; index <= 9 + OFFERS_MAX; index++) {
       newest = { ...META, index };
       made.asked("a", ask);
@@ -323,26 +323,26 @@ describe("who lends a snapshot", () => {
     expect(reads).toHaveLength(2);
   });
 
-  it("reads no more than its limits allow at once", () => {
-    const { lender: made, answers, reads, read } = lender();
+  it("limits the size and the number of concurrent reads", () => {
+    const { server: made, responses, reads, read } = snapshotServer();
     made.asked("a", ask);
     read({ lengthBytes: READ_BYTES_MAX + 1 });
-    expect(answers.at(-1)).toEqual(nothing);
+    expect(responses.at(-1)).toEqual(nothing);
     for (let count = 0; count < READS_MAX; count++) read({ lengthBytes: READ_BYTES_MAX });
     expect(reads).toHaveLength(READS_MAX);
-    expect(answers).toHaveLength(2);
+    expect(responses).toHaveLength(2);
     read();
     expect(reads).toHaveLength(READS_MAX);
-    expect(answers).toHaveLength(3);
+    expect(responses).toHaveLength(3);
     reads[0](new Error("gone"), new Uint8Array(0));
     read();
     expect(reads).toHaveLength(READS_MAX + 1);
   });
 });
 
-describe("who receives a lent snapshot", () => {
-  function borrower(): {
-    readonly borrower: SnapshotFetcher;
+describe("the snapshot fetcher", () => {
+  function snapshotFetcher(): {
+    readonly fetcher: SnapshotFetcher;
     readonly asked: Extract<PeerPayload, { kind: "chunkRead" }>[];
     readonly received: Uint8Array[];
     readonly clock: { nowMs: number };
@@ -362,7 +362,7 @@ describe("who receives a lent snapshot", () => {
       },
       1000,
     );
-    return { borrower: made, asked, received, clock };
+    return { fetcher: made, asked, received, clock };
   }
 
   function notice(offsetBytes: number): DelegatedChunk {
@@ -380,8 +380,8 @@ describe("who receives a lent snapshot", () => {
     };
   }
 
-  it("takes bytes only from the source that the leader named, once, and of the length that it named", () => {
-    const { borrower: made, asked, received } = borrower();
+  it("accepts a chunk once, and only from the source and with the length that the leader announced", () => {
+    const { fetcher: made, asked, received } = snapshotFetcher();
     made.announced(notice(0));
     const [{ requestId }] = asked;
     const bytes = { kind: "chunkBytes", requestId, data: new Uint8Array([1, 2]) } as const;
@@ -396,8 +396,8 @@ describe("who receives a lent snapshot", () => {
     expect(received).toHaveLength(1);
   });
 
-  it("asks once for what is announced again soon, and again when the link broke or time has passed", () => {
-    const { borrower: made, asked, clock } = borrower();
+  it("requests a re-announced chunk again only after a disconnect or a timeout", () => {
+    const { fetcher: made, asked, clock } = snapshotFetcher();
     made.announced(notice(0));
     made.announced(notice(0));
     expect(asked).toHaveLength(1);
@@ -413,7 +413,7 @@ describe("who receives a lent snapshot", () => {
   });
 
   it("remembers no more announced chunks than its limit, and forgets the oldest", () => {
-    const { borrower: made, asked, received } = borrower();
+    const { fetcher: made, asked, received } = snapshotFetcher();
     for (let place = 0; place <= WANTED_MAX; place++) made.announced(notice(2 * place));
     const data = new Uint8Array(2);
     for (const { requestId } of asked) made.answered("b", { kind: "chunkBytes", requestId, data });

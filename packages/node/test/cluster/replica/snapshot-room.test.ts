@@ -1,4 +1,4 @@
-/** A follower whose keys and those of a received snapshot would together pass maxmemory. */
+/** A follower whose keys and those of a received snapshot would together exceed maxmemory. */
 import { describe, expect, it } from "vitest";
 import type { SnapshotCallback } from "../../../src/cluster/replica/snapshots/snapshot-requests.ts";
 import { Argv } from "../../../src/engine/resp/argv.ts";
@@ -24,7 +24,7 @@ function write({ cluster, leader }: Scene, keys: number): void {
   cluster.run(500);
 }
 
-/** The follower needs a snapshot, and is about to be sent one. Its limit is so many times what it holds. */
+/** The follower is about to be sent a snapshot. Its memory limit is `limitFactor` times the size of its data. */
 function behind(limitFactor: number): Scene {
   const cluster = new TestCluster(3, { logCacheBytesMax: 8000, snapshotChunkBytes: 2000 });
   cluster.settle();
@@ -38,14 +38,14 @@ function behind(limitFactor: number): Scene {
   return scene;
 }
 
-/** The snapshot is on its disk, and not read yet. */
+/** The snapshot is on the follower's disk but not loaded yet. */
 function received(limitFactor: number): Scene {
   const scene = behind(limitFactor);
   scene.cluster.runUntil("a snapshot", () => scene.follower.disk.snapshot !== null);
   return scene;
 }
 
-/** As a read that the edge has let in. */
+/** Runs a read that has already passed the server's checks. */
 function countKeys({ replica }: TestNode): string {
   const reply = new RespReply();
   replica.runRead(
@@ -63,17 +63,17 @@ function expectServing({ cluster, leader, follower }: Scene): void {
   expect(follower.replica.machine.stateHash()).toBe(leader.replica.machine.stateHash());
 }
 
-describe("while a received snapshot is read", () => {
+describe("while a received snapshot is loaded", () => {
   it.each([
     ["there is no limit", 0],
     ["both fit", 2.5],
-  ])("the old keys serve if %s", (_, limitFactor) => {
+  ])("the old keys are served if %s", (_, limitFactor) => {
     const scene = received(limitFactor);
     expect(countKeys(scene.follower)).toBe(`:${OLD_KEYS}`);
     expectServing(scene);
   });
 
-  it("they are gone if both do not fit, and nobody is told that there are none", () => {
+  it("the old keys are discarded if both do not fit, and clients get LOADING", () => {
     const scene = received(2.1);
     const { replica } = scene.follower;
     expect(replica.keyspace.size).toBe(0);
@@ -83,17 +83,17 @@ describe("while a received snapshot is read", () => {
     expectServing(scene);
   });
 
-  it("no snapshot is taken without keys: who asks for one gets the received", () => {
+  it("a snapshot request gets the received snapshot, not one of the emptied keyspace", () => {
     const scene = received(1.5);
     const { snapshots } = scene.follower.replica;
-    const answers: SnapshotCallback[] = [];
-    snapshots.ask((answer) => answers.push(answer));
+    const results: SnapshotCallback[] = [];
+    snapshots.ask((result) => results.push(result));
     expect(snapshots.isTaking).toBe(false);
     expectServing(scene);
-    expect(answers).toMatchObject([{ ok: true, snapshot: { keys: NEW_KEYS } }]);
+    expect(results).toMatchObject([{ ok: true, snapshot: { keys: NEW_KEYS } }]);
   });
 
-  it("a node without keys stops if it can not read it, and starts from its disk", () => {
+  it("a node that has discarded its keys stops if loading fails, and restarts from its disk", () => {
     const scene = behind(1.5);
     const { cluster, follower } = scene;
     follower.disk.readsSnapshots = false;
@@ -111,7 +111,7 @@ describe("while a received snapshot is read", () => {
 });
 
 it.each([0, 1.5])(
-  "an own snapshot that a received one overtakes is not shown as running (%d)",
+  "a local snapshot that a received one supersedes is not reported as running (%d)",
   (limitFactor) => {
     const scene = behind(limitFactor);
     const { disk, replica } = scene.follower;

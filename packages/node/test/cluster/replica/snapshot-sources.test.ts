@@ -1,4 +1,4 @@
-/** Which of the snapshots that followers offer a leader takes up. */
+/** Which of the followers' snapshot offers a leader accepts. */
 import type { RaftCoreApi } from "@ferrite/raft";
 import { describe, expect, it } from "vitest";
 import {
@@ -10,7 +10,7 @@ import type { PeerPayload, SnapshotOffer } from "../../../src/cluster/replica/tr
 const COMMIT = 532;
 const MINIMUM = 430;
 
-/** `b` is asked for a snapshot for `c` and answers so; `found` is undefined while nothing is decided. */
+/** `b` is asked for a snapshot for `c` and responds with `offer`. `found` is undefined until the leader has decided. */
 function asked(offer: SnapshotOffer, clock = { nowMs: 0 }) {
   const sent: PeerPayload[] = [];
   const follower = { state: "replicate", active: true, matchIndex: COMMIT };
@@ -51,7 +51,7 @@ function ready(index: number, sizeBytes = 10): SnapshotOffer {
 }
 
 describe("a leader", () => {
-  it("takes up a snapshot between what is needed and what it knows to be committed", () => {
+  it("accepts a snapshot between the minimum index and its commit index", () => {
     expect(offered(ready(MINIMUM))).toMatchObject({ meta: { index: MINIMUM } });
     expect(offered(ready(COMMIT))).toMatchObject({ source: { node: "b", incarnation: 7 } });
     expect(offered(ready(MINIMUM - 1))).toBeNull();
@@ -60,7 +60,7 @@ describe("a leader", () => {
 
   it.each([
     ["eight election timeouts for a chunk in the middle", 500, 900],
-    ["and behind the last one as long as it may take to read the whole", 1e9, 50_900],
+    ["after the last chunk for as long as loading the snapshot may take", 1e9, 50_900],
   ])("waits %s", (_what, endBytes, givenUpAtMs) => {
     const clock = { nowMs: 0 };
     const { sources, found } = asked(ready(COMMIT, 1e9), clock);
@@ -71,7 +71,7 @@ describe("a leader", () => {
     expect(clock.nowMs).toBe(givenUpAtMs);
   });
 
-  it("takes up none that is ahead of that: if its source died, nobody could ever offer one as new", () => {
+  it("rejects a snapshot beyond its commit index, which no other node could replace if its source died", () => {
     expect(offered(ready(COMMIT + 1))).toBeNull();
     expect(offered({ state: "beingTaken", index: COMMIT + 1 })).toBeNull();
   });

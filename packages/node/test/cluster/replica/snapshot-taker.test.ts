@@ -31,7 +31,7 @@ function filledMachine(keyCount = KEY_COUNT): StateMachine {
   return machine;
 }
 
-/** A disk that reads what it was given only when `behind` later writes wait. */
+/** Takes a snapshot on a disk that performs a write only when `behind` later writes are pending. */
 function snapshotOf(behind: number): { readonly bytes: Buffer; readonly bufferCount: number } {
   const waiting: (() => void)[] = [];
   const parts: Buffer[] = [];
@@ -66,15 +66,15 @@ function snapshotOf(behind: number): { readonly bytes: Buffer; readonly bufferCo
 }
 
 describe("a snapshot of many slices", () => {
-  it("is the same on a disk that lags as on one that keeps up, and takes few buffers on both", () => {
+  it("is identical on a slow and a fast disk, and uses few buffers on both", () => {
     const [prompt, lagging] = [snapshotOf(0), snapshotOf(3)];
     expect(prompt.bytes.length).toBeGreaterThan(10 * SLICE_BYTES);
     expect(lagging.bytes.equals(prompt.bytes)).toBe(true);
-    // The header has one of its own.
+    // The header has its own buffer.
     expect([prompt.bufferCount, lagging.bufferCount]).toEqual([1 + 2, 1 + 2 + 3]);
   });
 
-  it("waits for a disk that is far behind, and says once when it can go on", () => {
+  it("pauses for a disk that is far behind, and signals once when it can resume", () => {
     const waiting: (() => void)[] = [];
     const write: SnapshotSink["write"] = (_, onWritten) => waiting.push(() => onWritten(null));
     const store = { create: () => ({ write }) } as unknown as SnapshotStore;

@@ -1,4 +1,4 @@
-/** Members of a cluster take their snapshots one after the other, and none later than allowed. */
+/** Members stagger their snapshots, and none exceeds the log threshold. */
 import { describe, expect, it } from "vitest";
 import {
   isSnapshotDue,
@@ -10,7 +10,7 @@ const THRESHOLD_BYTES = 64 * 1024;
 interface Member {
   latestIndex: number;
   loggedBytes: number;
-  /** Where in the log, in bytes, it took its snapshots. */
+  /** The log positions of its snapshots, in bytes. */
   takenAt: number[];
 }
 
@@ -29,7 +29,7 @@ class Cluster {
     }));
   }
 
-  /** So much log that one member takes `snapshots` of them. */
+  /** Writes `snapshots` times the log threshold. */
   write(snapshots: number, entryBytes: number): void {
     const end = this.#logBytes + snapshots * THRESHOLD_BYTES;
     while (this.#logBytes < end) {
@@ -39,7 +39,7 @@ class Cluster {
     }
   }
 
-  /** The shortest way in the log between snapshots of two members. */
+  /** The smallest distance between two snapshots, in log bytes. */
   closest(): number {
     const taken = this.members.flatMap(({ takenAt }) => takenAt).toSorted((a, b) => a - b);
     return Math.min(...taken.slice(1).map((bytes, at) => bytes - (taken[at] ?? 0)));
@@ -61,7 +61,7 @@ describe("Snapshots of the members", () => {
   it.each([
     ["a new cluster of three", 3, 0],
     ["a new cluster of five", 5, 0],
-    ["members that took the last one at once", 3, 1000],
+    ["members that took their last snapshot at the same index", 3, 1000],
   ])("are spread evenly in %s", (_name, count, latestIndex) => {
     for (const entryBytes of [100, 1000, 3000]) {
       const cluster = new Cluster(count, latestIndex);
@@ -71,22 +71,22 @@ describe("Snapshots of the members", () => {
     }
   });
 
-  it("are spread again when one member has received that of another", () => {
+  it("are spread again after one member has installed another's snapshot", () => {
     const cluster = new Cluster(3);
     cluster.write(3, 100);
-    const [, lender, receiver] = cluster.members;
-    Object.assign(receiver, { ...lender, takenAt: [] });
+    const [, source, receiver] = cluster.members;
+    Object.assign(receiver, { ...source, takenAt: [] });
     cluster.write(10, 100);
     expect(cluster.closest()).toBeGreaterThan(THRESHOLD_BYTES / 6);
   });
 
-  it("of a node that is alone come when the log has grown by what is allowed, and not before", () => {
+  it("of a single node are due exactly at the log threshold", () => {
     const log = { latestIndex: 7, appliedIndex: 9, thresholdBytes: 100 };
     expect(isSnapshotDue({ place: 0, members: 1 }, { ...log, loggedBytes: 99 })).toBe(false);
     expect(isSnapshotDue({ place: 0, members: 1 }, { ...log, loggedBytes: 100 })).toBe(true);
   });
 
-  it("have turns by the order of ids, learners included", () => {
+  it("take turns in the order of node IDs, learners included", () => {
     const configuration = {
       voters: ["c", "a"],
       votersOutgoing: [],

@@ -8,7 +8,7 @@ import {
 } from "../../../src/cluster/replica/checks/state-checks.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
 
-/** Writes through a node, acknowledged. */
+/** Writes through a node and waits for the acknowledgement. */
 function write(cluster: TestCluster, node: TestNode, ...words: readonly string[]): void {
   const pending = node.write(0, ...words);
   cluster.runUntil(`the answer to ${words.join(" ")}`, () => pending.outcome !== null);
@@ -27,7 +27,7 @@ function filled(
   return cluster;
 }
 
-/** One bit of one value, as a cosmic ray or a defect would change it. */
+/** Flips one bit of a value, as a hardware fault or a bug would. */
 function flip(node: TestNode, key: string): void {
   const { keyspace } = node.replica.machine;
   const bytes = Buffer.from(key);
@@ -44,7 +44,7 @@ function check(cluster: TestCluster, node: TestNode): StateVerdict {
 }
 
 describe("a check of the members' states (R32)", () => {
-  it("finds equal states equal, asked for at any node, while writes go on", () => {
+  it("reports equal states when requested at any node, during writes", () => {
     const cluster = filled(3);
     for (const node of cluster.nodes) {
       const writes = cluster.nodes.map((each) => each.write(0, "SET", "k7", each.id));
@@ -60,14 +60,14 @@ describe("a check of the members' states (R32)", () => {
     ]);
   });
 
-  it("is begun by the leader by itself", () => {
+  it("is started periodically by the leader", () => {
     const cluster = filled(3, { stateCheckIntervalMs: 30_000 });
     cluster.run(35_000);
     for (const node of cluster.nodes) expect(node.replica.checks.verdict?.outcome).toBe("equal");
   });
 
   it.each(["a follower", "the leader"])(
-    "stops %s when one bit of its memory is another one, and no other node",
+    "stops only %s if one bit of its memory differs",
     (who) => {
       const cluster = filled(3);
       const leader = cluster.leader();
@@ -92,7 +92,7 @@ describe("a check of the members' states (R32)", () => {
         expect(states.filter(({ state }) => state === "equal")).toHaveLength(2);
         write(cluster, node, "SET", "still", "served");
       }
-      cluster.runUntil("the alarm is agreed on", () =>
+      cluster.runUntil("the alarm is committed", () =>
         right.every((node) =>
           node.replica.machine.members.alarms().some(({ nodeId, kind }) => {
             return nodeId === wrong.id && kind === "state";
@@ -102,7 +102,7 @@ describe("a check of the members' states (R32)", () => {
     },
   );
 
-  it("does not take silence for agreement, and says who was silent", () => {
+  it("is incomplete if a member does not report, and names that member", () => {
     const cluster = filled(3);
     const silent = cluster.followers()[0];
     silent.kill();
@@ -115,7 +115,7 @@ describe("a check of the members' states (R32)", () => {
     });
   });
 
-  it("does not judge a node that was started again by what it reported before", () => {
+  it("ignores a restarted node's report from before the restart", () => {
     const cluster = filled(3);
     const wrong = cluster.followers()[0];
     flip(wrong, "k42");
@@ -124,7 +124,7 @@ describe("a check of the members' states (R32)", () => {
     cluster.failures.length = 0;
     wrong.kill();
     cluster.run(2000);
-    // Its memory is made anew from its disk, by the same entries: the check and its old report among them.
+    // The node rebuilds its state by replaying the log, including the check and its old report.
     wrong.start();
     cluster.settle();
     expect(wrong.replica.service.isStopped).toBe(false);
@@ -135,7 +135,7 @@ describe("a check of the members' states (R32)", () => {
     });
   });
 
-  it("does not disturb a snapshot that is being taken: its node is then no equal one", () => {
+  it("does not disturb a running snapshot, and is then incomplete", () => {
     const cluster = filled(3);
     const { keyspace } = cluster.followers()[0].replica.machine;
     const snapshot = keyspace.beginSnapshot();
@@ -144,7 +144,7 @@ describe("a check of the members' states (R32)", () => {
     expect(check(cluster, cluster.leader()).outcome).toBe("equal");
   });
 
-  it("gives way to a snapshot that begins, hashes in slices, and says that it was busy", () => {
+  it("hashes in slices, and reports busy when it yields to a new snapshot", () => {
     const cluster = filled(3);
     const { machine } = cluster.leader().replica;
     const written: string[] = [];
@@ -152,7 +152,7 @@ describe("a check of the members' states (R32)", () => {
     const checks = new StateChecks(
       {
         nodeId: cluster.nodes[0].id,
-        // Every look at the clock takes longer than a slice may.
+        // Each clock read advances time by more than a slice may take.
         monotonicMs: () => (nowMs += 2),
         random: () => 0.5,
         machine: () => machine,
@@ -183,7 +183,7 @@ describe("a check of the members' states (R32)", () => {
     expect(written.at(-1)).toMatch(/two[^]*[0-9a-f]{32}/);
   });
 
-  it("is refused with the reason where nothing can be written", () => {
+  it("fails with CLUSTERDOWN on a partitioned node", () => {
     const cluster = filled(3);
     const [alone] = cluster.followers();
     cluster.isolate(alone);
@@ -194,21 +194,21 @@ describe("a check of the members' states (R32)", () => {
     expect(outcome).toContain("CLUSTERDOWN");
   });
 
-  it("finds a cluster of one equal to itself", () => {
+  it("reports equal in a single-node cluster", () => {
     const cluster = filled(1);
     expect(check(cluster, cluster.nodes[0]).outcome).toBe("equal");
   });
 });
 
 describe("a write that throws", () => {
-  /** The next SET that the node applies meets a defect. */
+  /** Makes the next SET on the node throw. */
   function plantDefect(node: TestNode): void {
     vi.spyOn(node.replica.machine.keyspace, "setStringFast").mockImplementationOnce(() => {
       return Buffer.alloc(1).readUInt8(1);
     });
   }
 
-  it("on one node has that node stopped, long before the next check is due", () => {
+  it("on one node stops that node, long before the next periodic check", () => {
     const cluster = filled(3, { stateCheckIntervalMs: 600_000 });
     const [wrong] = cluster.followers();
     plantDefect(wrong);
@@ -221,7 +221,7 @@ describe("a write that throws", () => {
     expect(members.filter(({ state }) => state === "different")).toMatchObject([{ id: wrong.id }]);
   });
 
-  it("on all nodes stops none; they compare once a minute at most, and no more when they are equal", () => {
+  it("on all nodes stops none, and triggers at most one check a minute until the states are found equal", () => {
     const cluster = filled(3, { stateCheckIntervalMs: 600_000 });
     const { checks } = cluster.leader().replica;
     const reported = vi.spyOn(cluster.failures, "push").mockReturnValue(0);

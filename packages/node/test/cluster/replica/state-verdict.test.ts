@@ -19,7 +19,7 @@ describe("the verdict about the members' states (R32)", () => {
     ["all the same", { a: "1", b: "1", c: "1" }, "equal a:equal b:equal c:equal"],
     ["one of three differs", { a: "1", b: "2", c: "1" }, "different a:equal b:different c:equal"],
     [
-      "an answer is missing: never equal",
+      "a report is missing: never equal",
       { a: "1", b: "1" },
       "incomplete a:equal b:equal c:unknown",
     ],
@@ -28,21 +28,21 @@ describe("the verdict about the members' states (R32)", () => {
       { a: "1", b: "1", c: BUSY },
       "incomplete a:equal b:equal c:unknown",
     ],
-    ["one answer is no majority", { a: "1" }, "incomplete a:unknown b:unknown c:unknown"],
+    ["one report is not a majority", { a: "1" }, "incomplete a:unknown b:unknown c:unknown"],
     ["two that differ, one missing", { a: "1", b: "2" }, "undecided a:unknown b:unknown c:unknown"],
     ["all differ", { a: "1", b: "2", c: "3" }, "undecided a:unknown b:unknown c:unknown"],
-    ["nobody could", { a: BUSY, b: BUSY, c: BUSY }, "incomplete a:unknown b:unknown c:unknown"],
-    ["no answer at all", {}, "incomplete a:unknown b:unknown c:unknown"],
+    ["all members are busy", { a: BUSY, b: BUSY, c: BUSY }, "incomplete a:unknown b:unknown c:unknown"],
+    ["no reports", {}, "incomplete a:unknown b:unknown c:unknown"],
   ])("%s", (_, reports, expected) => {
     expect(evaluate(reports, three)).toBe(expected);
   });
 
-  it("does not take the side of one of two", () => {
+  it("is undecided if the only two voters differ", () => {
     expect(evaluate({ a: "1", b: "2" }, ["a", "b"])).toBe("undecided a:unknown b:unknown");
     expect(evaluate({ a: "1", b: "1" }, ["a", "b"])).toBe("equal a:equal b:equal");
   });
 
-  it("compares learners and does not count them", () => {
+  it("compares learners but does not count them towards the majority", () => {
     expect(evaluate({ a: "1", b: "2", c: "2" }, ["a"], ["b", "c"])).toBe(
       "different a:equal b:different c:different",
     );

@@ -1,8 +1,8 @@
-/** What comes of it when pings find that the leader does not answer: an earlier election where that is so, else nothing. */
+/** Suspecting the leader causes an early election if the leader is really gone, and nothing otherwise. */
 import { expect, it } from "vitest";
 import { TestCluster, type TestNode } from "./cluster.ts";
 
-/** Virtual time until somebody else leads; `notice` is what each follower is told. */
+/** The virtual time until another node leads. `notice` is called for each follower. */
 function replacedAfterMs(notice: (follower: TestNode, leaderId: string) => void): number {
   const cluster = new TestCluster(3);
   cluster.settle();
@@ -30,7 +30,7 @@ it("A leader that is gone is replaced long before the election timeout", () => {
   expect(bySuspicionMs).toBeLessThan(byTimeoutMs / 3);
 });
 
-it("A leader that the others hear stays, however often one of them is wrong about it", () => {
+it("A leader that other nodes still reach stays, however often one follower suspects it", () => {
   const cluster = new TestCluster(3);
   cluster.settle();
   const leader = cluster.leader();

@@ -1,4 +1,4 @@
-/** How a replica hears that time passes: never of more than has passed, and before anything else. */
+/** Ticks reach a replica before any other event, and never cover more time than has passed. */
 import { describe, expect, it } from "vitest";
 import { Ticker } from "../../../src/cluster/replica/ticker.ts";
 
@@ -6,29 +6,29 @@ const TICK_MS = 10;
 
 interface Bench {
   readonly ticker: Ticker;
-  /** What the replica was told, in order: ticks, and what came between them. */
+  /** The tick counts and messages that the replica received, in order. */
   readonly reported: (number | string)[];
-  /** How late the timer was, each time. */
+  /** How late the timer was each time. */
   readonly lateMs: number[];
   readonly missed: number[];
-  /** The first tick from now at which something is due. */
+  /** The number of ticks until work is due. */
   dueTicks: number;
-  /** The process stands still so long while it is told how late the timer is, the next time. */
+  /** The process pauses this long inside the next `fired` callback. */
   freezesInRingMs: number;
-  /** Lets time pass; a timer that is due then rings, and a round follows every tick. */
+  /** Advances time. Due timers fire, and a round follows every tick. */
   pass(ms: number): void;
-  /** The process stands still, and its timers with it. */
+  /** Pauses the process, including its timers. */
   freeze(ms: number): void;
   observe(): void;
   timers(): number;
-  /** How often all parts of the replica were told, and not the core alone. */
+  /** The number of full ticks, as opposed to those that reach only the Raft core. */
   rounds(): number;
 }
 
 function bench(dueTicks = Infinity): Bench {
   let nowMs = 3;
   let timer: { readonly atMs: number; readonly run: () => void } | null = null;
-  let rings = 0;
+  let firings = 0;
   let ticks = 0;
   const lateMs: number[] = [];
   const ticker = new Ticker({
@@ -52,11 +52,11 @@ function bench(dueTicks = Infinity): Bench {
     if (isRoundDue) ticker.run(() => (isRoundDue = false));
   };
   const nextMs = (): number => timer?.atMs ?? Infinity;
-  const ring = (): void => {
+  const fire = (): void => {
     const due = timer;
     if (due === null) return;
     timer = null;
-    rings++;
+    firings++;
     due.run();
     round();
   };
@@ -72,7 +72,7 @@ function bench(dueTicks = Infinity): Bench {
       const endMs = nowMs + ms;
       while (nextMs() <= endMs) {
         nowMs = Math.max(nowMs, nextMs());
-        ring();
+        fire();
       }
       nowMs = Math.max(nowMs, endMs);
     },
@@ -92,7 +92,7 @@ function bench(dueTicks = Infinity): Bench {
         .onPayload("b", { kind: "settleAnswer", requestId: 1 }, 0);
       round();
     },
-    timers: () => rings,
+    timers: () => firings,
     rounds: () => ticks,
   };
   ticker.start({
@@ -110,13 +110,13 @@ function bench(dueTicks = Infinity): Bench {
 }
 
 describe("the ticks of a replica", () => {
-  it("come one by one while something is due with the next", () => {
+  it("arrive one by one while work is due at every tick", () => {
     const test = bench(1);
     test.pass(50);
     expect(test.reported).toEqual([1, 1, 1, 1, 1, 1]);
   });
 
-  it("tell how late they are, also when a message is heard first", () => {
+  it("report how late they are, even if a message arrives first", () => {
     const test = bench(5);
     test.pass(70);
     test.freeze(400);
@@ -125,7 +125,7 @@ describe("the ticks of a replica", () => {
     expect(test.lateMs).toEqual([0, 370]);
   });
 
-  it.each([false, true])("are missed in a long turn; a message comes first: %s", (hears) => {
+  it.each([false, true])("are reported as missed after a long turn; a message arrives first: %s", (hears) => {
     const test = bench(5);
     test.pass(50);
     expect(test.missed).toEqual([]);
@@ -135,7 +135,7 @@ describe("the ticks of a replica", () => {
     expect(test.missed).toEqual([hears ? 36 : 35]);
   });
 
-  it("tell of a pause that begins while the timer rings", () => {
+  it("report a pause that begins inside the timer callback", () => {
     const test = bench(5);
     test.freezesInRingMs = 2000;
     test.pass(50);
@@ -143,7 +143,7 @@ describe("the ticks of a replica", () => {
     expect(test.lateMs.slice(0, 2)).toEqual([0, 1950]);
   });
 
-  it("come together when something is due, and at the latest after 250 ms", () => {
+  it("are batched until work is due, for at most 250 ms", () => {
     const test = bench(5);
     test.pass(100);
     expect(test.reported).toEqual([1, 5, 5]);
@@ -153,7 +153,7 @@ describe("the ticks of a replica", () => {
     expect(test.timers()).toBe(5);
   });
 
-  it("are told before what wakes the replica, and only those that have passed", () => {
+  it("that have elapsed are delivered before an event that wakes the replica", () => {
     const test = bench();
     test.pass(47);
     test.observe();
@@ -162,7 +162,7 @@ describe("the ticks of a replica", () => {
     expect(test.reported).toEqual([1, 4, "heard", "heard", 21]);
   });
 
-  it("are told to all parts every 250 ms, however often others wake the replica", () => {
+  it("reach the whole replica every 250 ms, however often events wake it", () => {
     const test = bench();
     for (let count = 0; count < 100; count++) {
       test.pass(20);
@@ -172,7 +172,7 @@ describe("the ticks of a replica", () => {
     expect(test.timers()).toBe(8);
   });
 
-  it("come sooner when what has come is due sooner", () => {
+  it("arrive sooner if an event makes work due sooner", () => {
     const test = bench();
     test.pass(32);
     test.dueTicks = 1;
@@ -181,7 +181,7 @@ describe("the ticks of a replica", () => {
     expect(test.reported).toEqual([1, 3, "heard", 1, 1]);
   });
 
-  it("leave the last of a rest to the timer: after a pause of the process others are heard first", () => {
+  it("leave the due tick to the timer, so that messages are handled first after a process pause", () => {
     const test = bench(5);
     test.freeze(60_000);
     test.observe();
@@ -190,7 +190,7 @@ describe("the ticks of a replica", () => {
     expect(test.reported).toEqual([1, 4, "heard", 1]);
   });
 
-  it("end when it is stopped", () => {
+  it("end when the ticker is stopped", () => {
     const test = bench(1);
     test.ticker.stop();
     test.pass(100);

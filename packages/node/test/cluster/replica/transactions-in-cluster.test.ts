@@ -1,4 +1,4 @@
-/** Transactions and watched keys over whole replicas on virtual time: whatever comes between, no update is lost. */
+/** Transactions and WATCH on complete replicas on virtual time: no interleaving loses an update. */
 import { afterEach, expect, it } from "vitest";
 import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
 import type { ReplicaLimits } from "../../../src/cluster/replica/options.ts";
@@ -26,73 +26,73 @@ function started(limits: Partial<ReplicaLimits> = {}): { leader: TestNode; other
   return { leader: cluster.leader(), others: cluster.followers() };
 }
 
-function answerOf(pending: Pending<string>): string {
+function replyOf(pending: Pending<string>): string {
   cluster.runUntil("an answer", () => pending.outcome !== null);
   return pending.outcome!;
 }
 
-/** All nodes have applied what was written so far. */
+/** Waits until all nodes have applied all writes so far. */
 function spread(): void {
   cluster.settle();
 }
 
-it("a write through another node is noticed, whether it has come here or not", () => {
+it("a write through another node aborts EXEC, whether or not it has been applied here yet", () => {
   const { others } = started();
   const [here, there] = others;
-  answerOf(there.write(0, "SET", "stock", "5"));
+  replyOf(there.write(0, "SET", "stock", "5"));
   spread();
   const first = new WatchingClient(here);
   first.watch("stock");
-  // Both are on their way at once, and the other write was first.
+  // The write and the transaction are both in flight, and the write is first in the log.
   const write = there.write(0, "SET", "stock", "5");
   cluster.runUntil("it is in the log", () => here.replica.core.lastIndex() > here.appliedIndex);
   expect(first.hasWatchedKeyChanged).toBe(false);
-  expect(answerOf(first.execute("DECR stock"))).toBe(NIL);
+  expect(replyOf(first.execute("DECR stock"))).toBe(NIL);
   expect(write.outcome).toBe("+OK\r\n");
 
   const second = new WatchingClient(here);
   second.watch("stock");
-  answerOf(there.write(0, "DECR", "stock"));
+  replyOf(there.write(0, "DECR", "stock"));
   spread();
   expect(second.hasWatchedKeyChanged).toBe(true);
-  expect(answerOf(second.execute("DECR stock"))).toBe(NIL);
+  expect(replyOf(second.execute("DECR stock"))).toBe(NIL);
   second.watch("stock");
-  answerOf(there.write(0, "SET", "something else", "1"));
-  expect(answerOf(second.execute("DECR stock"))).toBe("*1\r\n:3\r\n");
+  replyOf(there.write(0, "SET", "something else", "1"));
+  expect(replyOf(second.execute("DECR stock"))).toBe("*1\r\n:3\r\n");
 });
 
-it("only one of those that watch the same key on different nodes goes on", () => {
+it("only one of the transactions that watch the same key on different nodes succeeds", () => {
   const { leader, others } = started();
-  answerOf(leader.write(0, "SET", "stock", "10"));
+  replyOf(leader.write(0, "SET", "stock", "10"));
   spread();
   for (let round = 0; round < 10; round++) {
     const clients = [leader, ...others].map((node) => new WatchingClient(node));
     for (const client of clients) client.watch("stock");
-    const answers = clients.map((client) => client.execute("DECR stock")).map(answerOf);
-    expect(answers.filter((answer) => answer !== NIL)).toEqual([`*1\r\n:${9 - round}\r\n`]);
+    const replies = clients.map((client) => client.execute("DECR stock")).map(replyOf);
+    expect(replies.filter((reply) => reply !== NIL)).toEqual([`*1\r\n:${9 - round}\r\n`]);
     spread();
   }
 });
 
-it("a key whose time is up on the way is noticed", () => {
+it("the expiry of a watched key aborts EXEC", () => {
   const { others } = started();
   const [here, there] = others;
-  answerOf(there.write(0, "SET", "lease", "1", "PX", "100"));
+  replyOf(there.write(0, "SET", "lease", "1", "PX", "100"));
   spread();
   const client = new WatchingClient(here);
   client.watch("lease");
-  expect(answerOf(client.execute("SET mine 1"))).toBe("*1\r\n+OK\r\n");
+  expect(replyOf(client.execute("SET mine 1"))).toBe("*1\r\n+OK\r\n");
   client.watch("lease");
   cluster.run(200);
-  expect(answerOf(client.execute("SET mine 2"))).toBe(NIL);
-  // That it is removed after its time does not concern who found it gone.
+  expect(replyOf(client.execute("SET mine 2"))).toBe(NIL);
+  // Removing a key that had already expired at WATCH does not abort EXEC.
   client.watch("lease");
   cluster.run(5000);
   expect(client.hasWatchedKeyChanged).toBe(false);
-  expect(answerOf(client.execute("SET mine 3"))).toBe("*1\r\n+OK\r\n");
+  expect(replyOf(client.execute("SET mine 3"))).toBe("*1\r\n+OK\r\n");
 });
 
-it("a key that had to make room is noticed", () => {
+it("the eviction of a watched key aborts EXEC", () => {
   const { leader, others } = started({ maxMemoryBytes: 256 * 1024 });
   const agreed: { errorText: string | null | undefined } = { errorText: undefined };
   leader.replica.settings.propose([["maxMemoryPolicy", "allkeys-random"]], 0, (errorText) => {
@@ -100,7 +100,7 @@ it("a key that had to make room is noticed", () => {
   });
   cluster.runUntil("a policy", () => agreed.errorText !== undefined);
   const keys = Array.from({ length: 50 }, (_, at) => `watched:${at}`);
-  for (const key of keys) answerOf(others[0].write(0, "SET", key, "v".repeat(400)));
+  for (const key of keys) replyOf(others[0].write(0, "SET", key, "v".repeat(400)));
   spread();
   const clients = keys.map((key) => {
     const client = new WatchingClient(others[0]);
@@ -108,7 +108,7 @@ it("a key that had to make room is noticed", () => {
     return client;
   });
   for (let at = 0; at < 1000; at++) {
-    answerOf(others[1].write(0, "SET", `filling:${at}`, "v".repeat(400)));
+    replyOf(others[1].write(0, "SET", `filling:${at}`, "v".repeat(400)));
   }
   spread();
   const { keyspace } = others[0].replica;
@@ -116,43 +116,43 @@ it("a key that had to make room is noticed", () => {
     keyspace.find(Buffer.from(key), 0, key.length, others[0].replica.logicalNowMs()) !== 0;
   const gone = keys.map((key) => !isThere(key));
   expect(gone).toContain(true);
-  const answers = clients.map((client) => client.execute("PERSIST nothing"));
-  expect(answers.map((answer) => answerOf(answer) === NIL)).toEqual(gone);
+  const replies = clients.map((client) => client.execute("PERSIST nothing"));
+  expect(replies.map((reply) => replyOf(reply) === NIL)).toEqual(gone);
 });
 
-it("a transaction that has to go to the next leader is judged where it comes in", () => {
+it("a transaction that is resent to a new leader is checked at its new log position", () => {
   for (const hasWatchedKeyChanged of [false, true]) {
     const { leader, others } = started();
     const [here, there] = others;
-    answerOf(there.write(0, "SET", "stock", "5"));
+    replyOf(there.write(0, "SET", "stock", "5"));
     spread();
     const client = new WatchingClient(here);
     client.watch("stock");
-    // The leader has it and nobody else does: it is lost with it.
+    // No follower gets the transaction from this leader, so it is lost with the leader.
     cluster.isolate(leader);
     const taken = client.execute("DECR stock");
     leader.kill();
     if (hasWatchedKeyChanged) {
       cluster.drops = (from, _to, payload) => from === here.id && payload.kind === "forward";
       cluster.runUntil("another leader", () => there.replica.role() === "leader", 30_000);
-      answerOf(there.write(0, "INCR", "stock"));
+      replyOf(there.write(0, "INCR", "stock"));
       cluster.drops = () => false;
     }
-    expect(answerOf(taken)).toBe(hasWatchedKeyChanged ? NIL : "*1\r\n:4\r\n");
+    expect(replyOf(taken)).toBe(hasWatchedKeyChanged ? NIL : "*1\r\n:4\r\n");
     cluster.heal();
     leader.start();
   }
 });
 
-it("who gets the state by a snapshot judges as the others do, and has its clients try again", () => {
+it("installing a snapshot aborts the node's open watches, and later transactions are checked as on other nodes", () => {
   const { leader, others } = started({ snapshotLogBytes: 20_000, logCacheBytesMax: 10_000 });
   const [late, there] = others;
-  for (let at = 0; at < 20; at++) answerOf(there.write(0, "SET", `k${at}`, "1"));
+  for (let at = 0; at < 20; at++) replyOf(there.write(0, "SET", `k${at}`, "1"));
   spread();
   const client = new WatchingClient(late);
   client.watch("k1");
   cluster.isolate(late);
-  for (let at = 0; at < 200; at++) answerOf(there.write(0, "SET", "filling", "x".repeat(500)));
+  for (let at = 0; at < 200; at++) replyOf(there.write(0, "SET", "filling", "x".repeat(500)));
   const before = late.replica.machine;
   cluster.heal();
   cluster.runUntil("it has caught up", () => late.appliedIndex === leader.appliedIndex);
@@ -162,6 +162,6 @@ it("who gets the state by a snapshot judges as the others do, and has its client
   again.watch("k1");
   const other = new WatchingClient(there);
   other.watch("k2", "k1");
-  expect(answerOf(again.execute("INCR k1", "INCR k2"))).toBe("*2\r\n:2\r\n:2\r\n");
-  expect(answerOf(other.execute("INCR k1"))).toBe(NIL);
+  expect(replyOf(again.execute("INCR k1", "INCR k2"))).toBe("*2\r\n:2\r\n:2\r\n");
+  expect(replyOf(other.execute("INCR k1"))).toBe(NIL);
 });

@@ -23,7 +23,7 @@ function ended<T>(pending: Pending<T>): T {
   return pending.outcome!;
 }
 
-/** Makes bob, everywhere; his id. */
+/** Creates the user bob on all nodes and returns its ID. */
 function makeBob(): number {
   expect(ended(cluster.nodes[0].propose(BOB))).toMatchObject({ ok: true, count: 1 });
   return cluster.nodes[0].replica.access.users().get("bob")!.id;
@@ -44,7 +44,7 @@ function refusals(): (string | undefined)[] {
 }
 
 describe("a change of the users in a cluster", () => {
-  it.each([0, 1, 2])("made on node %i is applied by all when it is answered (S09)", (at) => {
+  it.each([0, 1, 2])("made on node %i is applied by all nodes before it is acknowledged (S09)", (at) => {
     for (let round = 0; round < 5; round++) {
       expect(ended(cluster.nodes[at].propose(BOB))).toMatchObject({ ok: true });
       expect(cluster.nodes.map((node) => node.userNames())).toEqual(
@@ -57,7 +57,7 @@ describe("a change of the users in a cluster", () => {
     }
   });
 
-  it("replaces a stored password once, whichever nodes saw it, and never one that was changed or deleted", () => {
+  it("replaces a stored password once, whichever nodes propose it, and never one that was changed or deleted", () => {
     const stored = (iterations: number, salt: string): string =>
       `pbkdf2-sha256$${iterations}$${salt.repeat(16)}$${"ab".repeat(32)}`;
     const [old, better, other, changed] = [
@@ -89,10 +89,10 @@ describe("a change of the users in a cluster", () => {
     expect(passwords()).toEqual([undefined, undefined, undefined]);
   });
 
-  it("is answered only when the slowest member in contact has applied it (S09)", () => {
+  it("is acknowledged only when the slowest reachable member has applied it (S09)", () => {
     const leader = cluster.leader();
     const [origin, slow] = cluster.followers();
-    // It acknowledges what it is sent and does not hear of commits: a member whose apply is far behind.
+    // Simulates a member whose apply lags: it acknowledges entries but does not learn of commits.
     const before = slow.appliedIndex;
     cluster.rewrite = (to, payload) => {
       if (to !== slow.id || payload.kind !== "raft") return payload;
@@ -109,11 +109,11 @@ describe("a change of the users in a cluster", () => {
     expect(slow.userNames()).toEqual(["bob", "default"]);
   });
 
-  it("is not held up by a member that is far behind and honours nothing, which then honours nothing old (S09)", () => {
+  it("does not wait for a lagging member that rejects all credentials, which applies it before accepting any (S09)", () => {
     const leader = cluster.leader();
     const [origin, slow] = cluster.followers();
     makeBob();
-    // It is in contact, and is sent no entries: as if it were receiving a snapshot.
+    // The member is reachable but gets no entries, as if it were receiving a snapshot.
     cluster.drops = (_from, to, payload) =>
       to === slow.id && payload.kind === "raft" && payload.message.kind === "append";
     ended(origin.write(0, "SET", "k", "v"));
@@ -125,11 +125,11 @@ describe("a change of the users in a cluster", () => {
     expect(pending.endedAtMs - startedAtMs).toBeLessThan(100);
     expect(slow.userNames()).toContain("bob");
     cluster.drops = () => false;
-    cluster.runUntil("honoured", () => slow.replica.access.credentialsRefusal() === null);
+    cluster.runUntil("credentials accepted", () => slow.replica.access.credentialsRefusal() === null);
     expect(slow.userNames()).toEqual(["default"]);
   });
 
-  it("is answered with the words of the rule that is wrong, at once, and changes nothing", () => {
+  it("fails at once with an error that names the invalid rule, and changes nothing", () => {
     expect(ended(cluster.nodes[1].propose({ ...BOB, rules: ["nonsense"] }))).toEqual({
       ok: false,
       errorText: "ERR Error in ACL SETUSER modifier 'nonsense': Syntax error",
@@ -137,7 +137,7 @@ describe("a change of the users in a cluster", () => {
     expect(cluster.nodes.map((node) => node.replica.access.users().revision)).toEqual([0, 0, 0]);
   });
 
-  it("is answered while a member is down, and waits no longer for it than it is thought alive", () => {
+  it("is acknowledged promptly while a member is down", () => {
     const [origin, gone] = cluster.followers();
     gone.kill();
     cluster.run(1000);
@@ -147,7 +147,7 @@ describe("a change of the users in a cluster", () => {
     expect(pending.endedAtMs - startedAtMs).toBeLessThan(300);
   });
 
-  it("is applied once although everything is sent twice and answers are lost", () => {
+  it("is applied once although everything is sent twice and responses are lost", () => {
     const [origin] = cluster.followers();
     let lost = 0;
     cluster.drops = (_from, _to, payload) =>
@@ -167,7 +167,7 @@ describe("a change of the users in a cluster", () => {
     expect(lost).toBeGreaterThan(2);
   });
 
-  it("survives the leader's death between being applied and being settled", () => {
+  it("is acknowledged if the leader dies before all members have confirmed it", () => {
     const [origin, other] = cluster.followers();
     const leader = cluster.leader();
     cluster.drops = (_from, _to, payload) => payload.kind === "appliedAnswer";
@@ -183,7 +183,7 @@ describe("a change of the users in a cluster", () => {
     expect(pending.endedAtMs - killedAtMs).toBeLessThan(BOUND_MS);
   });
 
-  it("is settled by the bound when nobody can say that it is (S09)", () => {
+  it("is acknowledged after the staleness bound if no member's confirmation arrives (S09)", () => {
     const [origin, other] = cluster.followers();
     cluster.drops = (_from, _to, payload) => payload.kind === "appliedAnswer";
     const startedAtMs = cluster.nowMs;
@@ -194,7 +194,7 @@ describe("a change of the users in a cluster", () => {
     expect(other.userNames()).toEqual(["bob", "default"]);
   });
 
-  it("is answered as unknown when the node stops before it is settled", () => {
+  it("gets UNKNOWNOUTCOME if the node stops before all members have confirmed it", () => {
     const [origin] = cluster.followers();
     cluster.drops = (_from, _to, payload) => payload.kind === "appliedAnswer";
     const pending = origin.propose(BOB);
@@ -225,7 +225,7 @@ describe("a change of the users in a cluster", () => {
     expect(cluster.nodes.map((node) => node.replica.access.users().revision)).toEqual([1, 1, 1]);
   });
 
-  it("removes a user whose time is up, on all nodes, without being asked", () => {
+  it("removes an expired user on all nodes automatically", () => {
     const atSeconds = 1_700_000_000 + Math.floor(cluster.nowMs / 1000) + 3;
     const leftMs = atSeconds * 1000 - 1_700_000_000_000 - cluster.nowMs;
     const rules = ["on", `expire-at=${atSeconds}`];
@@ -238,7 +238,7 @@ describe("a change of the users in a cluster", () => {
 });
 
 describe("writes that are in flight", () => {
-  it("are not applied behind the deletion of their user, from whatever node they come (S03, S09)", () => {
+  it("are not applied after their user's deletion, whichever node they come from (S03, S09)", () => {
     const bob = makeBob();
     const writers = cluster.followers();
     const atDeletion: number[] = [];
@@ -249,7 +249,7 @@ describe("writes that are in flight", () => {
     let deletion: Pending<unknown> | null = null;
     for (let round = 0; round < 60; round++) {
       for (const node of writers) {
-        // As the edge: a user that this node knows to be gone is refused there.
+        // Like the server, submit no write for a user that this node knows to be deleted.
         const users = node.replica.access.users();
         if (users.byId(bob) !== undefined) writes.push(node.write(bob, "INCR", "n"));
       }
@@ -271,7 +271,7 @@ describe("writes that are in flight", () => {
     const bob = makeBob();
     const [writer] = cluster.followers();
     const leader = cluster.leader();
-    // The write is held up on its way while the user is replaced.
+    // The write is delayed while the user is replaced.
     cluster.drops = (from, _to, payload) => from === writer.id && payload.kind === "forward";
     const late = writer.write(bob, "INCR", "n");
     cluster.run(10);
@@ -285,7 +285,7 @@ describe("writes that are in flight", () => {
     expect(ended(writer.write(next, "INCR", "n"))).toBe(":1\r\n");
   });
 
-  it("can not be what only nodes may write", () => {
+  it("cannot be internal records, which only nodes may write", () => {
     const { replica } = cluster.nodes[0];
     const bytes = Buffer.from("\0*3\r\n$7\r\nacl.set\r\n$3\r\neve\r\n$2\r\non\r\n");
     const client = {
@@ -298,7 +298,7 @@ describe("writes that are in flight", () => {
 });
 
 describe("credentials", () => {
-  it("are refused while a node starts, in Redis' words", () => {
+  it("are refused with Redis' LOADING error while a node starts", () => {
     const [node] = cluster.followers();
     node.kill();
     node.start();
@@ -309,7 +309,7 @@ describe("credentials", () => {
   });
 
   it.each(["leader", "follower"] as const)(
-    "are refused by a %s that is cut off, within the bound after a change it has missed, and honoured again when it is back (S09)",
+    "are refused by a partitioned %s within the bound after a missed change, and accepted when it returns (S09)",
     (role) => {
       makeBob();
       const alone = role === "leader" ? cluster.leader() : cluster.followers()[0];
@@ -330,32 +330,32 @@ describe("credentials", () => {
       cluster.run(5000);
       expect(refusals().filter((refusal) => refusal === "CLUSTERDOWN")).toHaveLength(1);
       cluster.heal();
-      cluster.runUntil("honoured", () => alone.replica.access.credentialsRefusal() === null);
-      // Never before it has caught up.
+      cluster.runUntil("credentials accepted", () => alone.replica.access.credentialsRefusal() === null);
+      // The node has caught up before it accepts credentials.
       expect(alone.userNames()).toEqual(["default"]);
     },
   );
 
-  it("are refused by a member whose answers are lost, although it hears the leader (S09)", () => {
+  it("are refused by a member whose responses are lost, although it receives heartbeats (S09)", () => {
     makeBob();
     const leader = cluster.leader();
-    const [deaf, other] = cluster.followers();
-    cluster.cut(deaf, leader);
-    cluster.cut(deaf, other);
+    const [mute, other] = cluster.followers();
+    cluster.cut(mute, leader);
+    cluster.cut(mute, other);
     cluster.run(500);
-    // It is sent no entries any more, only signs of life.
+    // The member gets only heartbeats from now on.
     cluster.drops = (_from, to, payload) =>
-      to === deaf.id && payload.kind === "raft" && payload.message.kind === "append";
+      to === mute.id && payload.kind === "raft" && payload.message.kind === "append";
     expect(ended(other.propose(NO_BOB))).toMatchObject({ ok: true });
     const deletedAtMs = cluster.nowMs;
-    cluster.runUntil("refused", () => deaf.replica.access.credentialsRefusal() !== null);
+    cluster.runUntil("refused", () => mute.replica.access.credentialsRefusal() !== null);
     expect(cluster.nowMs - deletedAtMs).toBeLessThanOrEqual(BOUND_MS);
-    expect(deaf.userNames()).toContain("bob");
+    expect(mute.userNames()).toContain("bob");
     cluster.run(10_000);
-    expect(deaf.replica.access.credentialsRefusal()).toMatch(/^CLUSTERDOWN/);
+    expect(mute.replica.access.credentialsRefusal()).toMatch(/^CLUSTERDOWN/);
   });
 
-  it("are honoured by a member whose disk takes nothing until others have written more than is on its way to it", () => {
+  it("are accepted by a member with a hung disk until its replication window is exhausted", () => {
     const [full] = cluster.followers();
     const leader = cluster.leader();
     const credentials = (): string | null => full.replica.access.credentialsRefusal();
@@ -373,7 +373,7 @@ describe("credentials", () => {
     );
   });
 
-  it("are honoured through elections that take less than the bound", () => {
+  it("are accepted during elections that take less than the bound", () => {
     const leader = cluster.leader();
     leader.kill();
     const up = cluster.nodes.filter((node) => node.isUp);
@@ -383,7 +383,7 @@ describe("credentials", () => {
     }
   });
 
-  it("have a bound that can be set while the node runs", () => {
+  it("have a staleness bound that can be changed at runtime", () => {
     const [alone] = cluster.followers();
     cluster.isolate(alone);
     alone.replica.access.maxStalenessMs = 400;
@@ -391,7 +391,7 @@ describe("credentials", () => {
     expect(alone.replica.access.credentialsRefusal()).toMatch(/acl-max-staleness-ms/);
   });
 
-  it("are always honoured by the only member of a cluster", () => {
+  it("are always accepted in a single-node cluster", () => {
     const single = new TestCluster(1, { aclMaxStalenessMs: 100 });
     single.settle();
     single.nowMs += 60_000;
@@ -402,17 +402,17 @@ describe("credentials", () => {
   });
 });
 
-describe("a node that comes back", () => {
-  it("has the users before it honours any credentials, from its log", () => {
+describe("a node that rejoins", () => {
+  it("gets the users from the log before it accepts credentials", () => {
     const [node] = cluster.followers();
     node.kill();
     makeBob();
     node.start();
-    cluster.runUntil("honoured", () => node.replica.access.credentialsRefusal() === null);
+    cluster.runUntil("credentials accepted", () => node.replica.access.credentialsRefusal() === null);
     expect(node.userNames()).toEqual(["bob", "default"]);
   });
 
-  it("gets the users with the leader's snapshot, and tells who listens (S09)", () => {
+  it("gets the users from the leader's snapshot, and notifies its listeners (S09)", () => {
     cluster = new TestCluster(3, {
       aclMaxStalenessMs: BOUND_MS,
       electionTimeoutMs: 200,
@@ -442,8 +442,8 @@ describe("a node that comes back", () => {
   }
 });
 
-describe("the anchors of audit trails in a cluster", () => {
-  it("are known to all nodes, each under the node that brought it (S50)", () => {
+describe("audit log anchors in a cluster", () => {
+  it("reach all nodes, each under the ID of the node that proposed it (S50)", () => {
     const done: boolean[] = [];
     for (const [at, node] of cluster.nodes.entries()) {
       node.replica.anchors.propose({ sequence: at, head: `head${at}` }, (applied) =>
@@ -460,7 +460,7 @@ describe("the anchors of audit trails in a cluster", () => {
     }
   });
 
-  it("are told apart from what is not in the log", () => {
+  it("are reported as not applied if they are outdated or the node has stopped", () => {
     const [node] = cluster.nodes;
     const done: boolean[] = [];
     const propose = (sequence: number, head: string): void =>

@@ -1,18 +1,18 @@
 import { beforeEach, expect, it } from "vitest";
 import { WaitingWrites } from "../../../src/cluster/replica/writes/waiting-writes.ts";
 
-let roomBytes: number;
+let freeBytes: number;
 let taken: string[];
 let waiting: WaitingWrites;
 
 beforeEach(() => {
-  roomBytes = 0;
+  freeBytes = 0;
   taken = [];
   waiting = new WaitingWrites({
-    holds: (sizeBytes) => sizeBytes > roomBytes,
+    holds: (sizeBytes) => sizeBytes > freeBytes,
     take: (from, batch) => {
       taken.push(`${from} ${batch.toString()}`);
-      roomBytes -= batch.length;
+      freeBytes -= batch.length;
     },
   });
 });
@@ -21,22 +21,22 @@ function receive(from: string, text: string): void {
   waiting.receive(from, Buffer.from(text));
 }
 
-it("lets batches go in the order in which they came, the small behind the large", () => {
+it("admits batches in arrival order, so that small ones do not overtake a large one", () => {
   receive("b", "large");
   receive("c", "s");
   expect(waiting.mayTakeOwn(1)).toBe(false);
   receive("b", "t");
-  // Sent again, as nothing was heard of it.
+  // A resend, because the sender got no outcome.
   receive("b", "large");
-  roomBytes = 4;
+  freeBytes = 4;
   waiting.work();
   expect(taken).toEqual([]);
-  roomBytes = 6;
+  freeBytes = 6;
   expect(waiting.mayTakeOwn(1)).toBe(false);
   waiting.work();
   expect(taken).toEqual(["b large", "c s"]);
-  roomBytes = 10;
-  // Its own has its turn now, and the others wait for that.
+  freeBytes = 10;
+  // The leader's own batch is next, and the others wait for it.
   expect(waiting.mayTakeOwn(1)).toBe(true);
   waiting.work();
   expect(taken.slice(2)).toEqual(["b t"]);
@@ -44,11 +44,11 @@ it("lets batches go in the order in which they came, the small behind the large"
   expect(taken).toHaveLength(4);
 });
 
-it("does not wait for a batch of its own that nobody asks about any more", () => {
+it("does not wait for an own batch that is no longer retried", () => {
   expect(waiting.mayTakeOwn(1)).toBe(false);
   receive("b", "x");
   expect(waiting.work()).toBe(false);
-  roomBytes = 10;
+  freeBytes = 10;
   waiting.work();
   expect(taken).toEqual(["b x"]);
 });

@@ -1,4 +1,4 @@
-/** What the cluster's time is when clocks are wrong. */
+/** The cluster's time when wall clocks are wrong. */
 import { expect, it } from "vitest";
 import { CATCH_UP_RATE } from "../../../src/cluster/replica/logical-clock.ts";
 import { CLOCK_OFFSET_MS_MAX } from "../../../src/cluster/replica/majority-clock.ts";
@@ -6,8 +6,8 @@ import { TestCluster, type TestNode } from "./cluster.ts";
 
 const EPOCH_MS = 1_700_000_000_000;
 const HOUR_MS = 3_600_000;
-/** What frames take, and ticks. */
-const DOUBT_MS = 100;
+/** The tolerance for network latency and tick granularity. */
+const TOLERANCE_MS = 100;
 
 function settled(size = 3): TestCluster {
   const cluster = new TestCluster(size);
@@ -20,14 +20,14 @@ function write(cluster: TestCluster, node: TestNode, ...words: readonly string[]
   cluster.runUntil("a write", () => pending.outcome !== null);
 }
 
-/** Every node that runs has a time so far ahead of the true one, and so has the log. */
+/** Expects that every running node and the log are `aheadMs` ahead of the true time. */
 function expectAhead(cluster: TestCluster, aheadMs: number): void {
   write(cluster, cluster.leader(), "SET", "now", "1");
   const times = cluster.nodes
     .filter(({ isUp }) => isUp)
     .map(({ replica }) => replica.logicalNowMs());
   for (const timeMs of [...times, cluster.leader().replica.machine.timeMs]) {
-    expect(Math.abs(timeMs - EPOCH_MS - cluster.nowMs - aheadMs)).toBeLessThan(DOUBT_MS);
+    expect(Math.abs(timeMs - EPOCH_MS - cluster.nowMs - aheadMs)).toBeLessThan(TOLERANCE_MS);
   }
 }
 
@@ -37,8 +37,8 @@ function makeLeader(cluster: TestCluster, node: TestNode): void {
   cluster.settle();
 }
 
-it.each([HOUR_MS, -HOUR_MS, CLOCK_OFFSET_MS_MAX + DOUBT_MS])(
-  "a leader whose clock is set by %i ms stamps nothing with it",
+it.each([HOUR_MS, -HOUR_MS, CLOCK_OFFSET_MS_MAX + TOLERANCE_MS])(
+  "a leader whose clock is off by %i ms does not use it for entries",
   (offsetMs) => {
     const cluster = settled();
     cluster.leader().clockOffsetMs = offsetMs;
@@ -48,14 +48,14 @@ it.each([HOUR_MS, -HOUR_MS, CLOCK_OFFSET_MS_MAX + DOUBT_MS])(
   },
 );
 
-it("a leader whose clock is near the others' goes by it", () => {
+it("a leader whose clock is close to the others' uses it", () => {
   const cluster = settled();
-  cluster.leader().clockOffsetMs = CLOCK_OFFSET_MS_MAX - DOUBT_MS;
+  cluster.leader().clockOffsetMs = CLOCK_OFFSET_MS_MAX - TOLERANCE_MS;
   cluster.run(1000);
-  expectAhead(cluster, CLOCK_OFFSET_MS_MAX - DOUBT_MS);
+  expectAhead(cluster, CLOCK_OFFSET_MS_MAX - TOLERANCE_MS);
 });
 
-it("a node that starts with a wrong clock neither reads by it nor leads by it, also beside one other", () => {
+it("a node that starts with a wrong clock uses it neither as follower nor as leader, even with only one other node up", () => {
   const cluster = settled();
   const [wrong, other] = cluster.followers();
   other.kill();
@@ -75,7 +75,7 @@ it("clocks that are all set ahead are followed at once", () => {
   expectAhead(cluster, HOUR_MS);
 });
 
-it.each([1, 3])("keys go on expiring when the clocks of %i are put right again", (size) => {
+it.each([1, 3])("keys still expire after the clocks of %i nodes are set back to the true time", (size) => {
   const cluster = settled(size);
   const aheadMs = 20_000;
   for (const node of cluster.nodes) node.clockOffsetMs = aheadMs;
@@ -88,7 +88,7 @@ it.each([1, 3])("keys go on expiring when the clocks of %i are put right again",
   expect(keys()).toEqual(cluster.nodes.map(() => 2));
   cluster.run(600);
   expect(keys()).toEqual(cluster.nodes.map(() => 1));
-  // What was told before counts until it was told anew twice.
+  // A reported clock counts until two newer reports have arrived.
   cluster.run(aheadMs / (1 - CATCH_UP_RATE) + 15_000);
   expectAhead(cluster, 0);
 });

@@ -78,7 +78,7 @@ describe("a query to all shards", () => {
     expect(outcome).toMatchObject({ ok: true, parts: [{ body: "new" }, { owned: HIGH }] });
   });
 
-  it("fails after its time if the slots never add up", () => {
+  it("fails at its timeout if the parts never cover all slots", () => {
     const { outcome, tookMs } = query([[part(LOW)], [part([])]]);
     expect(outcome).toEqual({ ok: false, errorText: expect.stringMatching(/^CLUSTERDOWN .*move/) });
     expect(tookMs).toBeGreaterThanOrEqual(QUERY_RETRY_MS);

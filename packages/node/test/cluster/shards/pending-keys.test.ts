@@ -46,7 +46,7 @@ class Move {
     return this.source.ask(line);
   }
 
-  /** Sends what one call gives, which is at most one chunk that has elements. */
+  /** Sends one batch, which has at most one chunk with elements. */
   step(): void {
     const batch: Batch = { records: [], costBytes: 0, keyCount: 0 };
     expect(this.pending.fillBatch(batch)).toBeTypeOf("boolean");
@@ -73,7 +73,7 @@ class Move {
     }
   }
 
-  /** The target goes on from a snapshot, during which it stores further chunks. */
+  /** Restarts the target from a snapshot. It also stores chunks while a snapshot is being taken. */
   restartTarget(): void {
     const { evaluator } = this.target;
     const hash = evaluator.keyspace.stateHash();
@@ -106,7 +106,7 @@ function loaded(snapshot: Buffer): Keyspace {
   return keyspace;
 }
 
-/** Sets, hashes and sorted sets are also read by member, which finds a hash that was not computed anew. */
+/** Sets, hashes and sorted sets are also read by member, which detects members that were not rehashed. */
 function contentsOf(asked: Asked, key: string): unknown {
   const ask = (line: string): Answer => asked.ask(line.replace(" KEY", ` ${key}`));
   const each = (list: string, ...lines: string[]): unknown =>
@@ -144,7 +144,7 @@ function lines(count: number, line: (n: number) => string): string[] {
   return Array.from({ length: count }, (_, n) => line(n));
 }
 
-/** It is longer than a chunk, and than a block of the keyspace. */
+/** Longer than a chunk and than a keyspace block. */
 const LONG = "x".repeat(20_000);
 
 interface Kind {
@@ -287,7 +287,7 @@ describe.each(Object.entries(KINDS))("a large %s", (_name, { fill, writes }) => 
     );
   });
 
-  it("that is written all the time needs only its last changes in the pause", () => {
+  it("that is written continuously sends only its last changes during the freeze", () => {
     const move = filled(fill);
     for (let n = 0; n < 400; n++) {
       move.write(writes[0](n));
@@ -309,9 +309,9 @@ describe.each(Object.entries(KINDS))("a large %s", (_name, { fill, writes }) => 
 
 describe("changes that exceed what a move remembers", () => {
   it.each([
-    ["more than 1,024 separate places of a list", "list", lines(1500, (n) => `LSET k ${n * 7} x`)],
+    ["changes at more than 1,024 separate positions of a list", "list", lines(1500, (n) => `LSET k ${n * 7} x`)],
     [
-      "a removal of more than 16,384 members",
+      "removals of more than 16,384 members",
       "sorted set",
       [`ZADD k ${words(40_000, (n) => `${n} m${n}`)}`, "drain", "ZREMRANGEBYRANK k 5 17000"],
     ],
@@ -322,7 +322,7 @@ describe("changes that exceed what a move remembers", () => {
         lines(2190, (n) => `SREM k ${String(n).padEnd(15_900, "x")}`),
       ),
     ],
-  ])("%s are sent anew", (_name, kind, changes) => {
+  ])("%s cause the value to be sent again", (_name, kind, changes) => {
     const move = filled(KINDS[kind].fill, 20_000);
     for (const line of ["drain", ...changes]) {
       if (line === "drain") move.drain();
@@ -365,7 +365,7 @@ it("an element that is larger than a frame moves in chunks", () => {
   expect(move.finish()).toBeGreaterThan(2 * FRAME_BYTES);
 });
 
-it("a chunk that is cut off or out of place is refused, and the keyspace stays intact", () => {
+it("a truncated or out-of-order chunk is refused, and the keyspace stays intact", () => {
   const { pending, target } = filled(KINDS["list"].fill, 5000);
   const chunks = [0, 1, 2].map(() => {
     const batch: Batch = { records: [], costBytes: 0, keyCount: 0 };
@@ -381,7 +381,7 @@ it("a chunk that is cut off or out of place is refused, and the keyspace stays i
   keyspace.checkInvariants();
 });
 
-it("a chunk that exceeds a frame stops the move with its key, which is not logged", () => {
+it("a chunk that exceeds a frame stops the move with an error that names the key, except in the log", () => {
   const move = new Move(FRAME_BYTES);
   const key = Buffer.from(`secret"\n\xff${"k".repeat(200)}`, "latin1");
   move.source.send(["SETRANGE", key, String(2 * FRAME_BYTES), "x"]);

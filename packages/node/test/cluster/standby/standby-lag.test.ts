@@ -39,7 +39,7 @@ describe("regions", () => {
   });
   const names = (members: readonly { name: string }[]) => members.map(({ name }) => name);
 
-  it("change nothing in a cluster without them", () => {
+  it("change nothing in a cluster that has none", () => {
     const members = [member("voter"), member("learner*", ""), member("learner unmet")];
     expect([announcedMembers(members), standbyMembers(members)]).toEqual([members, []]);
   });

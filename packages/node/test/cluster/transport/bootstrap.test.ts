@@ -16,11 +16,11 @@ function stateOfA(expectedNames = ["a", "b"]): BootstrapState {
 }
 
 describe("O06: forming a cluster", () => {
-  it("of one node needs nobody", () => {
+  it("of one node needs no peer", () => {
     expect(stateOfA(["a"]).decide()).toEqual({ kind: "form", genesis: genesisOf("t", [a]) });
   });
 
-  it("waits for everybody, promises, and waits for everybody's promise", () => {
+  it("waits for all founders, makes its promise, and waits for all their promises", () => {
     const state = stateOfA();
     expect(state.decide()).toEqual({ kind: "wait", missing: ["b"], unpromised: [] });
     expect(state.promise).toBeNull();
@@ -39,7 +39,7 @@ describe("O06: forming a cluster", () => {
     expect(state.decide()).toEqual({ kind: "form", genesis });
   });
 
-  it("is not for a node that is none of the expected ones: it seeks, and promises nothing", () => {
+  it("is not done by a node that is not a founder: it promises nothing and asks to join", () => {
     const state = stateOfA(["b", "c"]);
     state.observe({ member: b, ...unformed });
     state.observe({ member: member("c", newB.id), ...unformed });
@@ -50,7 +50,7 @@ describe("O06: forming a cluster", () => {
     expect(state.decide()).toMatchObject({ kind: "ask", clusterId: genesis.clusterId });
   });
 
-  it("begins anew when a disk changes after a promise, and is not bound any more", () => {
+  it("starts over and drops its promise when a founder's disk changes", () => {
     const state = stateOfA();
     state.observe({ member: b, ...unformed });
     state.decide();
@@ -61,7 +61,7 @@ describe("O06: forming a cluster", () => {
     expect(state.decide()).toEqual({ kind: "wait", missing: ["b"], unpromised: [] });
   });
 
-  it("adopts a formed cluster that lists this very disk, whatever was promised", () => {
+  it("adopts a formed cluster that lists this node's disk, whatever was promised", () => {
     const state = stateOfA();
     state.observe({ member: newB, ...unformed });
     state.decide();
@@ -70,13 +70,13 @@ describe("O06: forming a cluster", () => {
     expect(state.decide()).toEqual({ kind: "adopt", genesis });
   });
 
-  it("asks to join a cluster that knows its name with another disk, or not at all", () => {
-    const unauthenticated = genesisOf("t", [member("a", newB.id), b]);
+  it("asks to join a cluster that lists its name with another disk, or not at all", () => {
+    const withOtherDisk = genesisOf("t", [member("a", newB.id), b]);
     const state = stateOfA();
-    state.observe({ member: b, promise: null, genesis: unauthenticated, members: null });
+    state.observe({ member: b, promise: null, genesis: withOtherDisk, members: null });
     expect(state.decide()).toEqual({
       kind: "ask",
-      clusterId: unauthenticated.clusterId,
+      clusterId: withOtherDisk.clusterId,
       registeredId: newB.id,
       members: ["a", "b"],
       heard: ["b"],
@@ -107,10 +107,10 @@ describe("O06: forming a cluster", () => {
 });
 
 const STEPS = 1500;
-/** BOOTSTRAP_SEEDS=10000 looks harder. */
+/** BOOTSTRAP_SEEDS=10000 runs a more thorough search. */
 const SEEDS = Number(process.env["BOOTSTRAP_SEEDS"] ?? scaled(1000));
 
-/** Runs a world to its end and says how often what it is here for happened. */
+/** Runs one simulation and returns how often each event of interest occurred. */
 function run(seed: number, options: WorldOptions): BootstrapWorld["counts"] {
   const world = new BootstrapWorld(seed, options);
   try {
@@ -120,7 +120,7 @@ function run(seed: number, options: WorldOptions): BootstrapWorld["counts"] {
     }
     world.heal();
     world.expectAtMostOneCluster();
-    // One that is wrong in this way may also get stuck.
+    // This planted defect may also prevent convergence.
     if (options.founders !== "byCount") world.expectConverged();
   } catch (cause) {
     throw new Error(`seed ${seed}: ${String(cause)}`, { cause });
@@ -141,13 +141,13 @@ function runAll(options: WorldOptions): Record<string, number> {
 describe("O06: under every order, partition, crash and wiped disk", () => {
   it("bootstraps with late joiners give exactly one cluster id, and in the end all nodes are members (O07)", () => {
     const sums = runAll({ wild: false });
-    // The seeds must have gone through what they are here for.
+    // The seeds must have covered every event of interest.
     for (const [what, count] of Object.entries(sums)) {
       expect({ what, often: count > 100 }).toEqual({ what, often: true });
     }
   });
 
-  it("bootstraps in which any disk may be lost never give two clusters for the disks there are", () => {
+  it("bootstraps in which any disk may be lost never give two clusters among the existing disks", () => {
     const { promoted, ...sums } = runAll({ wild: true });
     expect(promoted).toBeGreaterThan(0);
     for (const [what, count] of Object.entries(sums)) {
@@ -155,21 +155,21 @@ describe("O06: under every order, partition, crash and wiped disk", () => {
     }
   });
 
-  it("bootstraps of six nodes, of which each finds another half, give one cluster of the three that are named for it", () => {
+  it("bootstraps of six nodes that each discover a different half give one cluster of the three named founders", () => {
     const sums = runAll({ wild: false, founders: "byName" });
     for (const [what, count] of Object.entries(sums)) {
       expect({ what, often: count > 100 }).toEqual({ what, often: true });
     }
   });
 
-  it("a core that forms with the first it finds makes two clusters of them", () => {
+  it("the simulation detects two clusters if nodes form with the first peers they find", () => {
     expect(() => {
       for (let seed = 1; seed <= 300; seed++) run(seed, { wild: false, founders: "byCount" });
     }).toThrow(/two clusters/);
   });
 
   it.each([true, false])(
-    "a core that forms without promises makes two clusters: the world can tell (wild: %s)",
+    "the simulation detects two clusters if nodes form without promises (wild: %s)",
     (wild) => {
       expect(() => {
         for (let seed = 1; seed <= 300; seed++) run(seed, { wild, ignorePromises: true });

@@ -30,7 +30,7 @@ const namesOf = (table: DialTargets): string[] =>
     .toSorted();
 
 describe("the peers of a node", () => {
-  it("are the members, but for itself, whom the operator names, and whom one of these vouches for", () => {
+  it("are the other members, the configured peers, and the nodes that a trusted peer vouches for", () => {
     const table = tableOf(["a", "b"], ["c"]);
     expect(namesOf(table)).toEqual(["b", "c"]);
     table.vouch("b", [hint("b"), hint("d"), hint("a")]);
@@ -41,32 +41,32 @@ describe("the peers of a node", () => {
     expect(trusted).toEqual(["b", "c", "d", "e"]);
   });
 
-  it("are not those for whom nobody vouches any more, nor whom a stranger names", () => {
+  it("exclude nodes that are no longer vouched for, or only by an untrusted node", () => {
     const table = tableOf(["a", "b"]);
     table.vouch("b", [hint("d")]);
     table.vouch("d", [hint("e")]);
     expect(table.vouch("b", [hint("b")])).toBe(true);
     expect(namesOf(table)).toEqual(["b"]);
-    // What the one said who is not trusted any more is forgotten: it does not count when it comes back.
+    // The hints of a node that lost trust are forgotten, and do not return with it.
     table.vouch("b", [hint("d")]);
     expect(namesOf(table)).toEqual(["b", "d"]);
     table.vouch("x", [hint("y")]);
     expect(namesOf(table)).toEqual(["b", "d"]);
   });
 
-  it("are strangers when only the operator names them and there is a cluster that does not", () => {
-    const unauthenticated = (table: DialTargets): string[] =>
+  it("are marked as unknown if they are configured but the existing cluster does not list them", () => {
+    const unknownPeers = (table: DialTargets): string[] =>
       table.targets().flatMap(({ name, isUnknownPeer }) => (isUnknownPeer ? [name] : []));
-    expect(unauthenticated(new DialTargets(member("a"), [{ name: "c", address: "c:1" }]))).toEqual(
+    expect(unknownPeers(new DialTargets(member("a"), [{ name: "c", address: "c:1" }]))).toEqual(
       [],
     );
     const table = tableOf(["a", "b"], ["b", "c"]);
-    expect(unauthenticated(table)).toEqual(["c"]);
+    expect(unknownPeers(table)).toEqual(["c"]);
     table.vouch("b", [hint("c")]);
-    expect(unauthenticated(table)).toEqual([]);
+    expect(unknownPeers(table)).toEqual([]);
   });
 
-  it("are not those who were removed, whatever one that left before them has said last", () => {
+  it("exclude removed members, even if an earlier removed member vouched for them", () => {
     const table = tableOf(["a", "b", "founder", "later"], ["b", "founder"]);
     table.vouch("founder", [hint("b"), hint("founder"), hint("later"), hint("unheard")]);
     const removed = ["id-founder", "id-later"];
@@ -79,7 +79,7 @@ describe("the peers of a node", () => {
     ]);
   });
 
-  it("are, for a newcomer, those found at the seeds until that very disk is removed, and founders until their name is", () => {
+  it("of a joining node include nodes found at the seeds until their ID is removed, and founders until their name is", () => {
     const table = new DialTargets(member("a", "later-a"), [], ["a", "b", "c"]);
     const apply = (names: string[], removed: string[]): void =>
       table.set({
@@ -97,14 +97,14 @@ describe("the peers of a node", () => {
     expect(namesOf(table)).toEqual([]);
   });
 
-  it("are not those who were removed, whatever disk they have claimed at the seeds", () => {
+  it("exclude removed members, whatever ID they claimed at the seeds", () => {
     const table = tableOf(["a", "b"]);
     table.find("b", "made-up");
     table.set({ members: [member("a")], welcome: [], removed: ["id-b"], featureLevel: 0 });
     expect(table.isTrusted("b")).toBe(false);
   });
 
-  it("are looked for where the operator says, then where the table and others say", () => {
+  it("have the configured address first, then the member table's, then hinted ones", () => {
     const table = tableOf(["a", "b"], ["b"]);
     table.vouch("b", [hint("b")]);
     expect(table.targets()[0]).toEqual({
@@ -115,7 +115,7 @@ describe("the peers of a node", () => {
     });
   });
 
-  it("can not be made many by what is said: names are bounded", () => {
+  it("are limited in number, however many hints arrive", () => {
     const table = tableOf(["a", "b"]);
     const voucher = (i: number): string => (i === 0 ? "b" : `v${i - 1}-0`);
     for (let i = 0; i < 10; i++) {
@@ -126,7 +126,7 @@ describe("the peers of a node", () => {
     expect(table.targets().length).toBeGreaterThan(3 * MEMBERS_MAX);
   });
 
-  it("tell news from what is known already", () => {
+  it("are reported as changed only if a hint is new", () => {
     const table = tableOf(["a", "b"]);
     expect(table.vouch("b", [hint("c")])).toBe(true);
     expect(table.vouch("b", [hint("c")])).toBe(false);
@@ -137,7 +137,7 @@ describe("the peers of a node", () => {
 describe("the addresses of a peer (O05)", () => {
   const known = { configured: "configured:1", others: ["table:1", "heard:1"] };
 
-  it("are tried in the order of who knows best, each once", () => {
+  it("are tried once each: last working, configured, announced, then the others", () => {
     const addresses = new DialAddresses(known);
     expect(addresses.all()).toEqual(["configured:1", "table:1", "heard:1"]);
     expect(addresses.say("said:1")).toBe(true);
@@ -147,7 +147,7 @@ describe("the addresses of a peer (O05)", () => {
     expect(addresses.all()).toEqual(["heard:1", "said:1", "new:1"]);
   });
 
-  it("are news once, and only when they can be dialed", () => {
+  it("are reported as new once, and only if they are valid", () => {
     const addresses = new DialAddresses(known);
     expect([addresses.say("said:1"), addresses.say("said:1")]).toEqual([true, false]);
     for (const text of ["", "nonsense", "host:0"]) expect(addresses.say(text)).toBe(false);

@@ -25,7 +25,7 @@ interface Decoded {
   readonly body: Buffer;
 }
 
-/** A forward whose frame has `frameBytes`. */
+/** A forward frame of `frameBytes`. */
 function frameOf(frameBytes: number, batch: Buffer = randomBytes(frameBytes - HEADER_BYTES)) {
   const writer = new FrameWriter();
   const payload = { kind: "forward", batch } as const;
@@ -33,8 +33,8 @@ function frameOf(frameBytes: number, batch: Buffer = randomBytes(frameBytes - HE
   return { parts: writer.take(), batch };
 }
 
-/** The pieces of a frame, each as it goes over the link; the n-th is sent at 2000 + n. */
-function piecesOf(frameBytes: number, batch?: Buffer): { pieces: Buffer[]; batch: Buffer } {
+/** The fragments of a frame as they go over the link. The n-th is sent at the time 2000 + n. */
+function fragmentsOf(frameBytes: number, batch?: Buffer): { pieces: Buffer[]; batch: Buffer } {
   const frame = frameOf(frameBytes, batch);
   const cut = new CutFrame(frame.parts, frameBytes);
   const pieces: Buffer[] = [];
@@ -74,7 +74,7 @@ function problemOf(pieces: readonly Buffer[], totalBytesMax?: number): string {
 
 const small = Buffer.concat(frameOf(100).parts);
 
-describe("a frame that is too long to go whole", () => {
+describe("a fragmented frame", () => {
   it.each([
     FRAGMENT_BYTES + 1,
     2 * PIECE_BYTES - 1,
@@ -82,8 +82,8 @@ describe("a frame that is too long to go whole", () => {
     2 * PIECE_BYTES + 1,
     1024 * 1024,
     TOTAL_BYTES_MAX,
-  ])("of %i bytes comes out as it went in, in frames of the allowed length", (frameBytes) => {
-    const { pieces, batch } = piecesOf(frameBytes);
+  ])("of %i bytes survives a round trip in fragments of the allowed length", (frameBytes) => {
+    const { pieces, batch } = fragmentsOf(frameBytes);
     expect(pieces).toHaveLength(Math.ceil(frameBytes / PIECE_BYTES));
     for (const piece of pieces) expect(piece.length).toBeLessThanOrEqual(FRAGMENT_BYTES);
     const [decoded, ...others] = decode(Buffer.concat(pieces));
@@ -92,15 +92,15 @@ describe("a frame that is too long to go whole", () => {
     expect(decoded.body.equals(batch)).toBe(true);
   });
 
-  it("comes out however the bytes are chopped up, with whole frames between its pieces", async () => {
-    const { pieces, batch } = piecesOf(2 * PIECE_BYTES + 5);
+  it("is reassembled however the stream is split, with other frames between its fragments", async () => {
+    const { pieces, batch } = fragmentsOf(2 * PIECE_BYTES + 5);
     const bytes = Buffer.concat([small, ...pieces.flatMap((piece) => [piece, small])]);
     await fc.assert(
       fc.property(
         fc.array(fc.nat({ max: bytes.length }), { maxLength: 30 }),
         fc.integer({ min: 1, max: 60 }),
         (places, aroundHeads) => {
-          // Also inside of the heads, where a piece begins byte by byte.
+          // Also split inside the fragment headers.
           const heads = [small.length, 2 * small.length + FRAGMENT_BYTES];
           const close = heads.map((head) => head + aroundHeads);
           const cuts = [...places, ...heads, ...close].toSorted((a, b) => a - b);
@@ -120,8 +120,8 @@ describe("a frame that is too long to go whole", () => {
     );
   });
 
-  it("comes out when every byte of a piece's head arrives alone", () => {
-    const { pieces, batch } = piecesOf(PIECE_BYTES + 1000);
+  it("is reassembled when a fragment's header arrives byte by byte", () => {
+    const { pieces, batch } = fragmentsOf(PIECE_BYTES + 1000);
     const decoded: Decoded[] = [];
     const decoder = decoderInto(decoded);
     for (const piece of pieces) {
@@ -131,20 +131,20 @@ describe("a frame that is too long to go whole", () => {
     expect(decoded.map(({ body }) => body.equals(batch))).toEqual([true]);
   });
 
-  it("bears the time of its last piece, as it may have waited long", () => {
-    const { pieces } = piecesOf(3 * PIECE_BYTES);
+  it("has the time of its last fragment, because it may have been queued for long", () => {
+    const { pieces } = fragmentsOf(3 * PIECE_BYTES);
     expect(decode(Buffer.concat(pieces)).map((each) => each.senderTimeMs)).toEqual([2002]);
   });
 
-  it("is referred to and not copied by who sends it", () => {
+  it("is referenced, not copied, by the sender", () => {
     const batch = randomBytes(FRAGMENT_BYTES);
     const frameBytes = HEADER_BYTES + batch.length;
     const [, , data] = new CutFrame(frameOf(frameBytes, batch).parts, frameBytes).next(1);
     expect(data.buffer).toBe(batch.buffer);
   });
 
-  it("is forgotten when its link ends half-way", () => {
-    const { pieces } = piecesOf(2 * PIECE_BYTES);
+  it("is discarded when its link closes halfway", () => {
+    const { pieces } = fragmentsOf(2 * PIECE_BYTES);
     const decoded: Decoded[] = [];
     const decoder = decoderInto(decoded);
     decoder.push(pieces[0]);
@@ -154,29 +154,29 @@ describe("a frame that is too long to go whole", () => {
   });
 });
 
-describe("pieces that do not fit together are refused:", () => {
-  const { pieces } = piecesOf(3 * PIECE_BYTES);
+describe("invalid fragments are refused:", () => {
+  const { pieces } = fragmentsOf(3 * PIECE_BYTES);
   const changed = (piece: Buffer, change: (copy: Buffer) => void): Buffer => {
     const copy = Buffer.from(piece);
     change(copy);
     return copy;
   };
 
-  it("one without a beginning", () => {
+  it("a missing first fragment", () => {
     expect(problemOf([pieces[1]])).toMatch(/^frameMalformed: .* begins at \d+ and not at 0/);
   });
 
-  it("a second beginning", () => {
+  it("a repeated first fragment", () => {
     expect(problemOf([pieces[0], pieces[0]])).toMatch(/^frameMalformed: .* begins at 0 and not at/);
   });
 
-  it("one left out, and one twice", () => {
+  it("a skipped or repeated fragment", () => {
     expect(problemOf([pieces[0], pieces[2]])).toMatch(/^frameMalformed: .* a piece begins at/);
     expect(problemOf([pieces[0], pieces[1], pieces[1]])).toMatch(/^frameMalformed: .* begins at/);
   });
 
-  it("one of another frame", () => {
-    const other = piecesOf(3 * PIECE_BYTES + 1).pieces[1];
+  it("a fragment of another frame", () => {
+    const other = fragmentsOf(3 * PIECE_BYTES + 1).pieces[1];
     expect(problemOf([pieces[0], other])).toMatch(/^frameMalformed: .* not of the frame of/);
     const group = changed(pieces[1], (copy) => copy.writeUInt32LE(1, 8));
     expect(problemOf([pieces[0], group])).toMatch(/^frameMalformed: .* not of the frame of/);
@@ -188,7 +188,7 @@ describe("pieces that do not fit together are refused:", () => {
     expect(problemOf(longer)).toMatch(/^frameMalformed: .* more than the \d+ bytes/);
   });
 
-  it("an empty one, and one shorter than its head", () => {
+  it("an empty fragment, or one shorter than its header", () => {
     const empty = pieces[0].subarray(0, FRAGMENT_HEAD_BYTES);
     const emptied = changed(empty, (copy) => copy.writeUInt32LE(copy.length - 4, 0));
     expect(problemOf([emptied])).toMatch(/^frameMalformed: .* a piece is empty/);
@@ -196,12 +196,12 @@ describe("pieces that do not fit together are refused:", () => {
     expect(problemOf([short])).toMatch(/^frameMalformed: .* shorter than its head/);
   });
 
-  it("a frame that could go whole", () => {
+  it("a frame that needs no fragmentation", () => {
     const total = changed(pieces[0], (copy) => copy.writeUInt32LE(FRAGMENT_BYTES, HEADER_BYTES));
     expect(problemOf([total])).toMatch(/^frameMalformed: .* though they could go whole/);
   });
 
-  it("a frame longer than the limit, before room is made for it", () => {
+  it("a frame longer than the limit, before memory is allocated for it", () => {
     expect(problemOf([pieces[0].subarray(0, FRAGMENT_HEAD_BYTES)], 3 * PIECE_BYTES)).toBe("none");
     const head = pieces[0].subarray(0, FRAGMENT_HEAD_BYTES);
     expect(problemOf([head], 3 * PIECE_BYTES - 1)).toMatch(/^frameTooLarge: A frame of/);
@@ -225,29 +225,29 @@ describe("pieces that do not fit together are refused:", () => {
     expect(problemOf(time)).toMatch(/^frameMalformed: .* the sender's time/);
   });
 
-  it("any where none may come", () => {
+  it("any fragment before fragments are allowed", () => {
     expect(problemOf(pieces, 0)).toMatch(/^outOfOrder: /);
   });
 
-  it("a long frame that was not cut", () => {
+  it("a long frame that was not fragmented", () => {
     const whole = Buffer.concat(frameOf(FRAGMENT_BYTES + 1).parts);
     expect(problemOf([whole.subarray(0, HEADER_BYTES)])).toMatch(/^frameTooLarge: /);
     expect(problemOf([Buffer.concat(frameOf(FRAGMENT_BYTES).parts)])).toBe("none");
   });
 
-  it("with any byte of their heads changed they end in a typed error or in waiting", async () => {
+  it("a change to any header byte never causes an untyped error", async () => {
     await fc.assert(
       fc.property(
         fc.nat({ max: 2 }),
         fc.nat({ max: FRAGMENT_HEAD_BYTES - 1 }),
         fc.integer({ min: 1, max: 255 }),
         (which, place, change) => {
-          const damaged = pieces.map((piece, at) =>
+          const corrupted = pieces.map((piece, at) =>
             at === which
               ? changed(piece, (copy) => copy.writeUInt8(copy.readUInt8(place) ^ change, place))
               : piece,
           );
-          expect(problemOf(damaged)).toMatch(/^(none|outOfOrder|frame\w+)/);
+          expect(problemOf(corrupted)).toMatch(/^(none|outOfOrder|frame\w+)/);
         },
       ),
       { numRuns: scaled(150) },

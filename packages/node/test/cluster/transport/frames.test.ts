@@ -15,7 +15,7 @@ import { COPY_BYTES_MAX, FrameWriter } from "../../../src/cluster/transport/code
 import { CONFIGURATION_IDS_MAX } from "../../../src/cluster/transport/codec/snapshot-codec.ts";
 import { FROM, TO, anyPayload } from "./arbitrary-payload.ts";
 
-/** Whatever arrives: frames, waiting for more, or one of these errors. Anything else is thrown on by `codeOf`. */
+/** Any input yields frames, a wait for more bytes, or one of these errors. `codeOf` rethrows any other exception. */
 const ANY_OUTCOME =
   /^(nothing thrown|frameTooLarge|frameMalformed|frameUnknownKind|wrongGroup|outOfOrder)$/;
 const ENDS = { from: FROM, to: TO };
@@ -61,7 +61,7 @@ function decode(bytes: Buffer, cuts: readonly number[] = []): Decoded[] {
   for (const cut of [...cuts, bytes.length]) {
     chunk = Buffer.from(bytes.subarray(start, cut));
     decoder.push(chunk);
-    // As the next read of a link does.
+    // Overwrite the chunk, as the link's next read would.
     chunk.fill(0xee);
     start = cut;
   }
@@ -86,14 +86,14 @@ const timeoutNow: LinkPayload = {
 };
 
 describe("frames", () => {
-  it("come out as they went in, however the bytes are chopped up", async () => {
+  it("survive a round trip, however the stream is split", async () => {
     await fc.assert(
       fc.property(
         fc.array(anyPayload, { minLength: 1, maxLength: 5 }),
         fc.array(fc.nat(), { maxLength: 8 }),
-        (payloads, places) => {
+        (payloads, positions) => {
           const bytes = encode(payloads);
-          const cuts = places.map((place) => place % (bytes.length + 1)).toSorted((a, b) => a - b);
+          const cuts = positions.map((position) => position % (bytes.length + 1)).toSorted((a, b) => a - b);
           const decoded = decode(bytes, cuts);
           expect(decoded.map((each) => each.payload)).toEqual(payloads);
           expect(decoded.map((each) => each.senderTimeMs)).toEqual(
@@ -105,14 +105,14 @@ describe("frames", () => {
     );
   });
 
-  it("come out when every byte arrives alone", async () => {
+  it("are decoded when they arrive byte by byte", async () => {
     const payloads = await fc.sample(anyPayload, { numRuns: scaled(20), seed: 1 });
     const bytes = encode(payloads);
     const cuts = Array.from({ length: bytes.length - 1 }, (_, i) => i + 1);
     expect(decode(bytes, cuts).map((each) => each.payload)).toEqual(payloads);
   });
 
-  it("S32: name their sender and receiver by the link alone", () => {
+  it("S32: take their sender and receiver from the link, not from the message", () => {
     const lie: LinkPayload = {
       kind: "raft",
       message: { kind: "timeoutNow", from: TO, to: FROM, term: 5 },
@@ -129,7 +129,7 @@ describe("frames", () => {
     expect(payload?.kind === "forward" && payload.batch.buffer === bytes.buffer).toBe(true);
   });
 
-  it("small ones share a buffer, large data is referred to, and taken bytes stay as they are", () => {
+  it("share a buffer if small and reference large data, and later writes do not change taken bytes", () => {
     const writer = new FrameWriter();
     const large = Buffer.alloc(COPY_BYTES_MAX + 1, 9);
     const write = (payload: LinkPayload): void => {
@@ -149,7 +149,7 @@ describe("frames", () => {
     expect(Buffer.concat(first).equals(before)).toBe(true);
   });
 
-  it("of random bytes end in a typed error or in waiting, never in a crash", async () => {
+  it("of random bytes cause a typed error or a wait for more, never a crash", async () => {
     await fc.assert(
       fc.property(fc.uint8Array({ minLength: 1, maxLength: 200 }), (array) => {
         const code = codeOf(() => decode(Buffer.from(array)));
@@ -159,7 +159,7 @@ describe("frames", () => {
     );
   });
 
-  it("with any byte changed or cut off end in a typed error, in waiting or in another message", async () => {
+  it("with any byte changed or removed never cause an untyped error", async () => {
     const [payload] = await fc.sample(
       anyPayload.filter((p) => p.kind === "raft" && p.message.kind === "append"),
       {
@@ -172,11 +172,11 @@ describe("frames", () => {
       fc.property(
         fc.nat({ max: bytes.length - 1 }),
         fc.integer({ min: 1, max: 255 }),
-        (place, change) => {
-          const damaged = Buffer.from(bytes);
-          damaged.writeUInt8(damaged.readUInt8(place) ^ change, place);
-          expect(codeOf(() => decode(damaged))).toMatch(ANY_OUTCOME);
-          const cut = Buffer.concat([bytes.subarray(0, place), bytes.subarray(place + 1)]);
+        (position, change) => {
+          const corrupted = Buffer.from(bytes);
+          corrupted.writeUInt8(corrupted.readUInt8(position) ^ change, position);
+          expect(codeOf(() => decode(corrupted))).toMatch(ANY_OUTCOME);
+          const cut = Buffer.concat([bytes.subarray(0, position), bytes.subarray(position + 1)]);
           expect(codeOf(() => decode(cut))).toMatch(ANY_OUTCOME);
         },
       ),
@@ -209,18 +209,18 @@ describe("frames are refused", () => {
       (f: Buffer) => f.writeUInt32LE(HEADER_BYTES - 5, 0),
       "frameMalformed",
     ],
-    ["bytes that must be zero", (f: Buffer) => f.writeUInt8(1, 6), "frameMalformed"],
-    ["a time that is no number", (f: Buffer) => f.writeDoubleLE(Number.NaN, 12), "frameMalformed"],
+    ["non-zero reserved bytes", (f: Buffer) => f.writeUInt8(1, 6), "frameMalformed"],
+    ["a time that is NaN", (f: Buffer) => f.writeDoubleLE(Number.NaN, 12), "frameMalformed"],
     ["an unknown kind", (f: Buffer) => f.writeUInt8(250, 4), "frameUnknownKind"],
     [
-      "a kind among Raft's that is not used",
+      "an unused kind in Raft's range",
       (f: Buffer) => f.writeUInt8(FrameKind.ReadIndexResponse + 1, 4),
       "frameUnknownKind",
     ],
     ["a negative term", (f: Buffer) => f.writeDoubleLE(-1, HEADER_BYTES), "frameMalformed"],
     ["a fractional term", (f: Buffer) => f.writeDoubleLE(1.5, HEADER_BYTES), "frameMalformed"],
     [
-      "a term beyond all counting",
+      "a term beyond the safe integers",
       (f: Buffer) => f.writeDoubleLE(2 ** 53, HEADER_BYTES),
       "frameMalformed",
     ],
@@ -233,13 +233,13 @@ describe("frames are refused", () => {
     expect(codeOf(() => decode(header(change)))).toBe(code);
   });
 
-  it("for bytes left over", () => {
+  it("for trailing bytes", () => {
     const frame = Buffer.concat([encode([timeoutNow]), Buffer.of(0)]);
     frame.writeUInt32LE(frame.length - 4, 0);
     expect(codeOf(() => decode(frame))).toBe("frameMalformed");
   });
 
-  it("for more entries than could fit, before room is made for them", () => {
+  it("for more entries than could fit, before memory is allocated for them", () => {
     const append: LinkPayload = {
       kind: "raft",
       message: {
@@ -257,7 +257,7 @@ describe("frames are refused", () => {
     expect(codeOf(() => decode(frame))).toBe("frameMalformed");
   });
 
-  it("nothing more comes out after stop", () => {
+  it("after the decoder is stopped", () => {
     const decoded: Decoded[] = [];
     const decoder = decoderInto(decoded);
     decoder.stop();
@@ -266,7 +266,7 @@ describe("frames are refused", () => {
   });
 });
 
-describe("messages that the format can not express", () => {
+describe("messages that the format cannot express", () => {
   it("are refused before a byte is written: entries with gaps", () => {
     const entries = [{ index: 9, term: 1, kind: 0 as const, data: Buffer.alloc(0) }];
     const message = {
@@ -281,7 +281,7 @@ describe("messages that the format can not express", () => {
     expect(codeOf(() => payloadBodyBytes({ kind: "raft", message }))).toBe("notEncodable");
   });
 
-  it("are refused before a byte is written: ids that are no UUIDs, and too many", () => {
+  it("are refused before a byte is written: IDs that are not UUIDs, or too many IDs", () => {
     const chunk = (voters: string[]): LinkPayload => ({
       kind: "raft",
       message: {

@@ -75,7 +75,7 @@ const CONTEXT: HelloContext = {
   isLive: () => false,
 };
 
-/** A node of the cluster with what its table says. */
+/** The context of a node in a formed cluster, with its member table. */
 function inCluster(linked: Partial<LinkedMembers> = {}): Partial<HelloContext> {
   const table = new DialTargets({ id: "id-a", name: "a" }, []);
   table.set({ members: GENESIS.members, welcome: [], removed: [], featureLevel: 0, ...linked });
@@ -102,7 +102,7 @@ function helloBody(json: unknown): Buffer {
 }
 
 describe("a hello", () => {
-  it("comes out as it went in", () => {
+  it("survives a round trip", () => {
     for (const hello of [
       HELLO,
       { ...HELLO, genesis: GENESIS, active: true, promise: GENESIS.clusterId },
@@ -132,7 +132,7 @@ describe("a hello", () => {
     );
   });
 
-  it("of another version is refused loudly, with both versions", () => {
+  it("of another protocol version is refused with an error that names both versions", () => {
     const body = helloBody(HELLO);
     body.writeUInt16LE(5, 4);
     expect(() => readHello(readerOf(body))).toThrow(
@@ -140,14 +140,14 @@ describe("a hello", () => {
     );
   });
 
-  it("of something else is no Ferrite node", () => {
+  it("in another protocol is refused as not from a Ferrite node", () => {
     for (const text of ["", "GET / HTTP/1.1\r\n\r\n", "*1\r\n$4\r\nPING\r\n"]) {
       expect(() => readHello(readerOf(Buffer.from(text)))).toThrow(/not those of a Ferrite node/);
     }
   });
 
   it.each([
-    ["an id that is no UUID", { nodeId: "b" }],
+    ["an id that is not a UUID", { nodeId: "b" }],
     ["an id in upper case", { nodeId: B.toUpperCase() }],
     ["a name with a line break", { name: "b\nforged" }],
     ["an empty name", { name: "" }],
@@ -155,7 +155,7 @@ describe("a hello", () => {
     ["active without a cluster", { active: true }],
     ["a missing field", { expected: undefined }],
     [
-      "a member with a strange field",
+      "a member with an unknown field",
       { genesis: { clusterId: A, members: [{ ...member("a", A), x: 1 }] } },
     ],
     ["no members", { genesis: { clusterId: A, members: [] } }],
@@ -164,7 +164,7 @@ describe("a hello", () => {
     expect(() => readHello(readerOf(body))).toThrow(/does not fit its schema/);
   });
 
-  it("of a version that says less of itself supports no feature level", () => {
+  it("of an older version without the newer fields gets defaults and feature level 0", () => {
     const { featureLevel, version, tlsAddress, members, ...old } = HELLO;
     expect(readHello(readerOf(helloBody(old)))).toEqual({
       ...old,
@@ -186,25 +186,25 @@ describe("a hello", () => {
     expect(readHello(readerOf(helloBody(older))).gossip).toBeNull();
   });
 
-  it("tells the key and the address of the node's gossip", () => {
+  it("carries the node's gossip key and address", () => {
     const gossip = GOSSIP;
     expect(readHello(readerOf(helloBody({ ...HELLO, gossip }))).gossip).toEqual(gossip);
   });
 
   it.each([
-    ["a key that is none", { ...GOSSIP, key: "0f" }],
-    ["a proof that is none", { ...GOSSIP, proof: "0f" }],
-    ["an address that is none", { ...GOSSIP, address: "nowhere" }],
+    ["an invalid key", { ...GOSSIP, key: "0f" }],
+    ["an invalid proof", { ...GOSSIP, proof: "0f" }],
+    ["an invalid address", { ...GOSSIP, address: "nowhere" }],
   ])("with %s for gossip is refused", (_, gossip) => {
     expect(() => readHello(readerOf(helloBody({ ...HELLO, gossip })))).toThrow(/gossip/);
   });
 
-  it("of a version that does not say where it takes datagrams takes none", () => {
+  it("of a version without probes has no probe contact", () => {
     const { probes: _, ...older } = HELLO;
     expect(readHello(readerOf(helloBody(older))).probes).toBeNull();
   });
 
-  it("may say more than this version knows", () => {
+  it("may have unknown fields, which are ignored", () => {
     expect(readHello(readerOf(helloBody({ ...HELLO, later: 1 })))).toEqual(HELLO);
   });
 
@@ -224,7 +224,7 @@ describe("a hello", () => {
 });
 
 describe("a refusal", () => {
-  it("comes out as it went in, without control characters, cut to its limit", () => {
+  it("survives a round trip, without control characters and truncated to its limit", () => {
     for (const reason of REFUSAL_REASONS) {
       const body = bodyOf((writer) => {
         writeRefusal(writer, { reason, text: `no\u001b[2J\n${"x".repeat(2000)}` }, 1);
@@ -251,35 +251,35 @@ describe("a peer is", () => {
     const verdict = checkHello({ ...HELLO, ...hello }, { ...CONTEXT, ...context });
     return verdict.kind === "refused" ? verdict.refusal.text : "";
   };
-  const cut = { identityProblem: () => null };
+  const anyCertificate = { identityProblem: () => null };
 
-  it("accepted while both form the same cluster, in whatever order the names stand", () => {
+  it("accepted while both nodes form the same cluster, in any order of the names", () => {
     expect(verdictOf({})).toBe("member");
     expect(verdictOf({ expected: ["b", "a"] }, { dialedName: "b" })).toBe("member");
   });
 
-  it("accepted when both are members, or one still has to learn that it is", () => {
+  it("accepted when both are members, or one does not know yet that it is", () => {
     expect(verdictOf({ genesis: GENESIS }, inCluster())).toBe("member");
     expect(verdictOf({}, inCluster())).toBe("member");
     expect(verdictOf({ genesis: GENESIS })).toBe("member");
   });
 
-  it("heard when its cluster is formed and this node has no place in it yet", () => {
+  it("accepted when its cluster is formed and this node is not a member yet", () => {
     expect(verdictOf({ genesis: GENESIS }, { selfId: C })).toBe("member");
     expect(verdictOf({ genesis: genesisOf("token", [member("b", B)]) })).toBe("member");
   });
 
-  it("let to ask when its name is invited, when everybody is, and on a new disk of a member (O07)", () => {
+  it("allowed to ask to join if it is invited, if anyone may join, or if it is a member with a new disk (O07)", () => {
     const others = { members: [member("a", A)] };
     expect(verdictOf({}, inCluster({ ...others, welcome: ["b"] }))).toBe("asking");
     expect(verdictOf({}, inCluster({ ...others, welcome: "anybody" }))).toBe("asking");
     expect(verdictOf({ nodeId: C }, inCluster())).toBe("asking");
-    // It has the genesis already, and no place: it is no member by what it says itself.
+    // Having the genesis does not make it a member.
     const joiner = { nodeId: C, genesis: GENESIS };
     expect(verdictOf(joiner, inCluster())).toBe("asking");
   });
 
-  it("refused on a new disk while the old one is connected: two nodes have one name", () => {
+  it("refused with a new disk while the old one is connected under the same name", () => {
     const live = { ...inCluster(), isLive: (id: string) => id === B };
     expect(verdictOf({ nodeId: C }, live)).toBe("replacedDisk");
     expect(textOf({ nodeId: C }, live)).toMatch(/two nodes have one name/);
@@ -321,15 +321,15 @@ describe("a peer is", () => {
     expect(textOf({}, alone)).toMatch(/`ferrite member add b`, or set member-join auto/);
   });
 
-  it("believed to be a member by its own word under a name that is trusted: this node may lag behind", () => {
+  it("accepted on its own claim of membership if its name is trusted, because this node may lag", () => {
     const members = [member("a", A), member("b", C)];
     const claim = { nodeId: C, genesis: GENESIS, members };
     expect(verdictOf(claim, inCluster())).toBe("member");
-    const stranger = { ...claim, name: "c", members: [member("c", C)] };
-    expect(verdictOf(stranger, { ...inCluster(), ...cut })).toBe("unknownMember");
+    const outsider = { ...claim, name: "c", members: [member("c", C)] };
+    expect(verdictOf(outsider, { ...inCluster(), ...anyCertificate })).toBe("unknownMember");
     const { table } = inCluster() as { table: DialTargets };
     table.vouch("b", [member("c", C)]);
-    expect(verdictOf(stranger, { ...inCluster(), ...cut, table })).toBe("member");
+    expect(verdictOf(outsider, { ...inCluster(), ...anyCertificate, table })).toBe("member");
   });
 
   it.each<[string, Partial<Hello>, Partial<HelloContext>, string]>([
@@ -353,9 +353,9 @@ describe("a peer is", () => {
       { expectedNames: ["a", "c"] },
       "expectedMembers",
     ],
-    ["nobody named it", { name: "c" }, { identityProblem: () => null }, "unknownMember"],
+    ["its name is unknown", { name: "c" }, { identityProblem: () => null }, "unknownMember"],
     [
-      "it is no member",
+      "it is not a member",
       {},
       inCluster({ members: [member("a", A), member("c", C)] }),
       "unknownMember",
@@ -397,8 +397,8 @@ describe("a cluster id", () => {
   });
 });
 
-describe("repeated complaints", () => {
-  it("are held back for the interval and counted", () => {
+describe("repeated log messages", () => {
+  it("are suppressed for the interval and counted", () => {
     const limiter = new LogLimiter(100);
     expect(limiter.pass("a", 0)).toEqual({ suppressed: 0 });
     expect(limiter.pass("a", 50)).toBeNull();

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { IdentityBindings } from "../../../src/cluster/transport/handshake/identity-bindings.ts";
 
-describe("S31, S32: a certificate's name that a pattern allows", () => {
-  it("belongs to the member that came with it first, and to no other", () => {
+describe("S31, S32: a certificate name that matches an allowed pattern", () => {
+  it("is bound to the first member that presents it", () => {
     const bindings = new IdentityBindings();
     expect(bindings.conflict("a", "dns:one")).toBeNull();
     bindings.bind("a", "dns:one");
@@ -11,13 +11,13 @@ describe("S31, S32: a certificate's name that a pattern allows", () => {
     expect(bindings.conflict("b", "dns:two")).toBeNull();
   });
 
-  it("can not be exchanged for another while the process lives", () => {
+  it("cannot be replaced by another for the life of the process", () => {
     const bindings = new IdentityBindings();
     bindings.bind("a", "dns:one");
     expect(bindings.conflict("a", "dns:two")).toMatch(/was known by the name dns:one/);
   });
 
-  it("is free again when its member is none any more", () => {
+  it("is released when its member is removed", () => {
     const bindings = new IdentityBindings();
     bindings.bind("a", "dns:one");
     bindings.forget("b");

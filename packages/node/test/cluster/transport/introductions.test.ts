@@ -9,7 +9,7 @@ const SELF = { id: "id-1", name: "node-1" };
 const SECOND = { id: "id-2", name: "node-2" };
 const THIRD = { id: "id-3", name: "node-3" };
 
-function said(digit: string): GossipIntroduction {
+function introductionOf(digit: string): GossipIntroduction {
   return { key: digit.repeat(64), proof: digit.repeat(128), address: `127.0.0.1:${digit}` };
 }
 
@@ -19,45 +19,45 @@ function listened(introductions: Introductions): (readonly IntroducedMember[])[]
   return reported;
 }
 
-describe("what members say of their gossip", () => {
-  it("is told with every member but the node itself, once when it is the same", () => {
+describe("gossip introductions", () => {
+  it("are reported for all other members, and a repeated one is not reported again", () => {
     const introductions = new Introductions(SELF.id);
     introductions.follow([SELF, SECOND, THIRD]);
     const reported = listened(introductions);
-    introductions.observe(SECOND, said("2"));
-    introductions.observe(SECOND, said("2"));
+    introductions.observe(SECOND, introductionOf("2"));
+    introductions.observe(SECOND, introductionOf("2"));
     expect(reported).toEqual([
       [
         { ...SECOND, introduction: null },
         { ...THIRD, introduction: null },
       ],
       [
-        { ...SECOND, introduction: said("2") },
+        { ...SECOND, introduction: introductionOf("2") },
         { ...THIRD, introduction: null },
       ],
     ]);
   });
 
-  it("counts for the disk that said it, and not for another one of the name", () => {
+  it("belong to the sender's node ID, not to another node of the same name", () => {
     const introductions = new Introductions(SELF.id);
-    introductions.observe({ id: "id-of-before", name: SECOND.name }, said("2"));
+    introductions.observe({ id: "id-of-before", name: SECOND.name }, introductionOf("2"));
     introductions.follow([SELF, SECOND]);
     expect(listened(introductions)).toEqual([[{ ...SECOND, introduction: null }]]);
   });
 
-  it("goes with a member that is removed", () => {
+  it("are dropped when their member is removed", () => {
     const introductions = new Introductions(SELF.id);
     introductions.follow([SELF, SECOND, THIRD]);
-    introductions.observe(SECOND, said("2"));
+    introductions.observe(SECOND, introductionOf("2"));
     const reported = listened(introductions);
     introductions.follow([SELF, THIRD]);
     expect(reported.at(-1)).toEqual([{ ...THIRD, introduction: null }]);
   });
 
-  it("is kept of so many names and no more", () => {
+  it("are kept for a limited number of names", () => {
     const introductions = new Introductions(SELF.id);
     for (let at = 0; at < 300; at++)
-      introductions.observe({ id: `id-${at}`, name: `${at}` }, said("1"));
+      introductions.observe({ id: `id-${at}`, name: `${at}` }, introductionOf("1"));
     introductions.follow([
       { id: "id-0", name: "0" },
       { id: "id-299", name: "299" },

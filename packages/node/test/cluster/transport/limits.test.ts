@@ -9,10 +9,10 @@ import type { PeerNetworkOptions } from "../../../src/cluster/transport/options.
 import { reconnectDelayMs } from "../../../src/cluster/transport/dialing/reconnect-delay.ts";
 import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
 
-describe("the wait before dialing again", () => {
+describe("the reconnect delay", () => {
   const limits = { reconnectDelayMinMs: 20, reconnectDelayMaxMs: 1000 };
 
-  it("doubles from the least to the most, with an upper half of chance", () => {
+  it("doubles from the minimum to the maximum, with random jitter in its upper half", () => {
     const least = [1, 2, 3, 4, 5, 6, 7, 8, 1000].map((n) => reconnectDelayMs(n, limits, 0));
     expect(least).toEqual([10, 20, 40, 80, 160, 320, 500, 500, 500]);
     const most = [1, 2, 6, 7, 1000].map((n) => reconnectDelayMs(n, limits, 0.999999));
@@ -21,7 +21,7 @@ describe("the wait before dialing again", () => {
 });
 
 describe("limits", () => {
-  it("have defaults that are legal", () => {
+  it("have valid defaults", () => {
     expect(checkPeerLimits(DEFAULT_PEER_LIMITS)).toBe(DEFAULT_PEER_LIMITS);
   });
 
@@ -74,12 +74,12 @@ describe("options", () => {
     }
   };
 
-  it("that are good pass", () => {
+  it("pass if they are valid", () => {
     expect(problemOf({})).toBe("none");
   });
 
   it.each<[string, Partial<PeerNetworkOptions>, RegExp]>([
-    ["an id that is no UUID", { identity: { id: "a", name: "a" } }, /is not a UUID/],
+    ["an id that is not a UUID", { identity: { id: "a", name: "a" } }, /is not a UUID/],
     [
       "the own name among the peers",
       { peers: [{ name: "a", address: "h:1" }] },

@@ -29,12 +29,12 @@ describe("the interface of the peer port, when peer-bind is not set, is", () => 
     ["node-1.example:16379", "10.0.0.5"],
     ["both.example:16379", "10.0.0.5"],
     ["[fd00:0:0::5]:16379", "fd00:0:0::5"],
-  ])("the own address that the others dial: %s", async (announced, host) => {
+  ])("the local address that other nodes dial: %s", async (announced, host) => {
     const found = await peerListenAddress(null, announced, REMOTE, machine);
     expect(found).toEqual({ host, warning: null });
   });
 
-  it("loopback in a cluster on one machine, without a word", async () => {
+  it("loopback in a cluster on one machine, without a warning", async () => {
     const peers = ["127.0.0.1:7002", "localhost:7003", "[::1]:7004"];
     const found = await peerListenAddress(null, "127.0.0.1:7001", peers, machine);
     expect(found).toEqual({ host: "127.0.0.1", warning: null });
@@ -42,7 +42,7 @@ describe("the interface of the peer port, when peer-bind is not set, is", () => 
   });
 
   it.each(["192.0.2.7:16379", "elsewhere.example:16379"])(
-    "loopback and never all interfaces when %s is none of this machine, and says so",
+    "loopback with a warning, never all interfaces, if %s is not local",
     async (announced) => {
       const found = await peerListenAddress(null, announced, REMOTE, machine);
       expect(found.host).toBe("127.0.0.1");
@@ -50,7 +50,7 @@ describe("the interface of the peer port, when peer-bind is not set, is", () => 
     },
   );
 
-  it("refused when the name that the others dial has no address", async () => {
+  it("refused if the announced host name does not resolve", async () => {
     await expect(peerListenAddress(null, "nowhere.example:1", REMOTE, machine)).rejects.toThrow(
       /nowhere\.example, which the other nodes dial.*set peer-bind/,
     );
@@ -58,14 +58,14 @@ describe("the interface of the peer port, when peer-bind is not set, is", () => 
 });
 
 describe("peer-bind", () => {
-  it("goes before everything: all interfaces only when it says so", async () => {
+  it("takes precedence, and is the only way to bind all interfaces", async () => {
     for (const asked of ["0.0.0.0", "::", "10.9.9.9"]) {
       const found = await peerListenAddress(asked, "nowhere.example:1", REMOTE, machine);
       expect(found).toEqual({ host: asked, warning: null });
     }
   });
 
-  it("on loopback with nodes on other machines is said to be a mistake", async () => {
+  it("on loopback causes a warning if there are nodes on other machines", async () => {
     const found = await peerListenAddress("127.0.0.1", "10.0.0.5:1", REMOTE, machine);
     expect(found.host).toBe("127.0.0.1");
     expect(found.warning).toMatch(/nodes on other machines cannot reach it/);
@@ -73,7 +73,7 @@ describe("peer-bind", () => {
 });
 
 describe("the addresses of this machine", () => {
-  it("hold its loopback, by number and by name", async () => {
+  it("include loopback, by address and by name", async () => {
     expect(systemAddresses.own()).toContain("127.0.0.1");
     const found = await systemAddresses.resolve("localhost");
     expect(found.some((each) => each === "127.0.0.1" || each === "::1")).toBe(true);

@@ -22,7 +22,7 @@ import { NO_POOL } from "../../../src/engine/state-machine/entry-pool.ts";
 import { FROM, TO } from "./arbitrary-payload.ts";
 import { FakeSocket } from "./fake-socket.ts";
 
-/** A heartbeat with its header. */
+/** The size of a heartbeat with its header. */
 const HEARTBEAT_BYTES = HEADER_BYTES + 40;
 const ENDS = { from: FROM, to: TO };
 const MEBIBYTE = 1024 * 1024;
@@ -53,7 +53,7 @@ const heartbeat = (readRound: number): LinkPayload => ({
   kind: "raft",
   message: { kind: "heartbeat", ...ENDS, term: 1, commit: 0, readRound },
 });
-const answer = (requestId: number): LinkPayload => ({ kind: "copiesAnswer", requestId, count: 1 });
+const reply = (requestId: number): LinkPayload => ({ kind: "copiesAnswer", requestId, count: 1 });
 const forward = (bytes: number, from = 0): LinkPayload => ({
   kind: "forward",
   batch: MATERIAL.subarray(from, from + bytes),
@@ -76,7 +76,7 @@ const append = (previousIndex: number, sizes: readonly number[], term = 5): Link
   },
 });
 
-/** What the other side makes of everything that was written so far. */
+/** Decodes everything written so far, as the peer would. */
 function received(chunkBytes = 64 * 1024): LinkPayload[] {
   const payloads: LinkPayload[] = [];
   const reader = new FrameReader();
@@ -95,7 +95,7 @@ function received(chunkBytes = 64 * 1024): LinkPayload[] {
   return payloads;
 }
 
-/** A payload as a short text, equal for equal ones. */
+/** A short description of a payload, for comparisons. */
 function named(payload: LinkPayload): string {
   switch (payload.kind) {
     case "raft":
@@ -120,8 +120,8 @@ function sendAll(...payloads: readonly LinkPayload[]): boolean[] {
 }
 
 describe("small frames", () => {
-  it("go in one write per flush, in their order, whatever they are", () => {
-    const payloads = [answer(1), heartbeat(1), append(7, [100]), heartbeat(2), forward(3000)];
+  it("of any kind are sent in order, in one write per flush", () => {
+    const payloads = [reply(1), heartbeat(1), append(7, [100]), heartbeat(2), forward(3000)];
     sendAll(...payloads);
     expect(socket.written).toEqual([]);
     queue.flush();
@@ -132,10 +132,10 @@ describe("small frames", () => {
     expect(socket.batches).toBe(1);
   });
 
-  it("go beside what the socket still has, as long as that is little", () => {
+  it("are written at once while the socket has little buffered", () => {
     sendAll(forward(FRAGMENT_BYTES - HEADER_BYTES));
     queue.flush();
-    sendAll(answer(1));
+    sendAll(reply(1));
     queue.flush();
     expect(received()).toHaveLength(2);
     expect(counters.fragmentsSent).toBe(0);
@@ -143,7 +143,7 @@ describe("small frames", () => {
 });
 
 describe("a large frame", () => {
-  it("is given to the socket in pieces, and the next ones as the socket empties", () => {
+  it("is written in fragments as the socket drains", () => {
     sendAll(forward(4 * MEBIBYTE));
     queue.flush();
     const most = DEFAULT_PEER_LIMITS.socketBytesLow + FRAGMENT_BYTES;
@@ -160,10 +160,10 @@ describe("a large frame", () => {
     expect(counters.bytesSent).toBe(Buffer.concat(socket.written).length);
   });
 
-  it("is overtaken by what is urgent, and by nothing else", () => {
-    sendAll(forward(2 * MEBIBYTE), answer(1));
+  it("is overtaken only by urgent frames", () => {
+    sendAll(forward(2 * MEBIBYTE), reply(1));
     queue.flush();
-    sendAll(heartbeat(1), answer(2), heartbeat(2), append(3, [50]));
+    sendAll(heartbeat(1), reply(2), heartbeat(2), append(3, [50]));
     queue.flush();
     socket.finishAll();
     expect(received().map(named)).toEqual(
@@ -171,8 +171,8 @@ describe("a large frame", () => {
         heartbeat(1),
         heartbeat(2),
         forward(2 * MEBIBYTE),
-        answer(1),
-        answer(2),
+        reply(1),
+        reply(2),
         append(3, [50]),
       ].map(named),
     );
@@ -214,20 +214,20 @@ describe("a large frame", () => {
     expect(received().map(named)[0]).toBe(named({ kind: "raft", message }));
   });
 
-  it("comes behind what was sent before it and not flushed", () => {
-    sendAll(answer(1), forward(MEBIBYTE), answer(2));
+  it("stays behind earlier frames that were not flushed yet", () => {
+    sendAll(reply(1), forward(MEBIBYTE), reply(2));
     queue.flush();
     socket.finishAll();
-    expect(received().map(named)).toEqual([answer(1), forward(MEBIBYTE), answer(2)].map(named));
+    expect(received().map(named)).toEqual([reply(1), forward(MEBIBYTE), reply(2)].map(named));
   });
 
-  it("is not taken a second time while it waits: what Raft repeats needs no other copy", () => {
+  it("is not queued a second time when Raft resends it", () => {
     const once = [forward(MEBIBYTE), append(7, [MEBIBYTE]), append(8, [MEBIBYTE, 10])];
     expect(sendAll(...once)).toEqual([true, true, true]);
     const again = [once[0], append(7, [MEBIBYTE]), append(8, [MEBIBYTE])];
     expect(sendAll(...again)).toEqual([false, false, false]);
     expect(counters.droppedRepeated).toBe(3);
-    // Another term, another place, or more of the log is no repetition.
+    // An append with another term, another index or more entries is not a duplicate.
     const others = [append(7, [MEBIBYTE], 6), append(9, [MEBIBYTE]), append(7, [MEBIBYTE, 1])];
     expect(sendAll(...others)).toEqual([true, true, true]);
     queue.flush();
@@ -237,8 +237,8 @@ describe("a large frame", () => {
   });
 });
 
-describe("a part of a snapshot that was asked for twice", () => {
-  it("is not taken a second time while it waits", () => {
+describe("a snapshot chunk that was requested twice", () => {
+  it("is not queued a second time", () => {
     const part = (requestId: number): LinkPayload => ({
       kind: "chunkBytes",
       requestId,
@@ -254,8 +254,8 @@ describe("a part of a snapshot that was asked for twice", () => {
   });
 });
 
-describe("much that is small", () => {
-  it("waits in its order as a large frame does, and heartbeats pass it", () => {
+describe("a backlog of small frames", () => {
+  it("is queued in order like a large frame, and heartbeats overtake it", () => {
     const sent = Array.from({ length: 40 }, (_, i) => forward(100_000, i));
     expect(sendAll(...sent)).not.toContain(false);
     queue.flush();
@@ -265,26 +265,26 @@ describe("much that is small", () => {
     queue.flush();
     socket.finishAll();
     const names = received().map(named);
-    const place = names.indexOf("heartbeat 1");
-    expect(place * 100_000).toBeLessThan(most);
-    expect(names.toSpliced(place, 1)).toEqual(sent.map(named));
+    const position = names.indexOf("heartbeat 1");
+    expect(position * 100_000).toBeLessThan(most);
+    expect(names.toSpliced(position, 1)).toEqual(sent.map(named));
     expect(counters.fragmentsSent).toBe(0);
   });
 });
 
-describe("the limit of the queue", () => {
-  it("refuses what is ordered, and lets what is urgent through", () => {
+describe("the queue limit", () => {
+  it("refuses ordered frames and lets urgent ones through", () => {
     make({ queueBytesMax: 2 * MEBIBYTE });
     const results = sendAll(forward(MEBIBYTE), forward(900_000, 1), forward(900_000, 2));
     expect(results).toEqual([true, true, false]);
     expect(counters.droppedQueueFull).toBe(1);
-    expect(sendAll(heartbeat(1), answer(1), forward(900_000, 3))).toEqual([true, true, false]);
+    expect(sendAll(heartbeat(1), reply(1), forward(900_000, 3))).toEqual([true, true, false]);
     queue.flush();
     socket.finishAll();
     expect(sendAll(forward(900_000, 3))).toEqual([true]);
   });
 
-  it("lets one frame beyond it through when nothing waits but what the socket has", () => {
+  it("admits one oversized frame if nothing is queued outside the socket", () => {
     make({ queueBytesMax: MEBIBYTE });
     expect(sendAll(heartbeat(1), forward(2 * MEBIBYTE), forward(10, 1))).toEqual([
       true,
@@ -293,7 +293,7 @@ describe("the limit of the queue", () => {
     ]);
   });
 
-  it("holds for what is urgent, too, when the peer takes nothing at all", () => {
+  it("also applies to urgent frames when the peer reads nothing", () => {
     make({ queueBytesMax: 1000 });
     let taken = 0;
     while (queue.send(heartbeat(taken))) {
@@ -304,15 +304,15 @@ describe("the limit of the queue", () => {
     expect(counters.droppedQueueFull).toBe(1);
   });
 
-  it("counts everything that waits", () => {
-    sendAll(forward(MEBIBYTE), answer(1), heartbeat(1));
+  it("counts all queued bytes", () => {
+    sendAll(forward(MEBIBYTE), reply(1), heartbeat(1));
     expect(queue.queuedBytes).toBe(HEADER_BYTES + MEBIBYTE + 36 + HEARTBEAT_BYTES);
     queue.flush();
-    // Each piece in the socket has a head besides.
+    // Each fragment in the socket adds a header.
     expect(queue.queuedBytes).toBe(HEADER_BYTES + MEBIBYTE + 36 + HEARTBEAT_BYTES + 2 * 28);
   });
 
-  it("refuses a frame that is longer than any may be", () => {
+  it("refuses a frame that exceeds frameBytesMax", () => {
     make({ frameBytesMax: MEBIBYTE });
     expect(sendAll(forward(MEBIBYTE), forward(MEBIBYTE - HEADER_BYTES))).toEqual([false, true]);
     expect(counters.droppedTooLarge).toBe(1);
@@ -320,32 +320,32 @@ describe("the limit of the queue", () => {
 });
 
 describe("a queue that is held", () => {
-  it("lets only what is urgent go, and the rest in its order when it is released", () => {
+  it("sends only urgent frames, and the rest in order when it is released", () => {
     queue.hold();
-    sendAll(answer(1), heartbeat(1), forward(MEBIBYTE));
+    sendAll(reply(1), heartbeat(1), forward(MEBIBYTE));
     queue.flush();
     expect(received().map(named)).toEqual(["heartbeat 1"]);
-    sendAll(answer(2), heartbeat(2));
+    sendAll(reply(2), heartbeat(2));
     queue.flush();
     socket.finishAll();
     expect(received().map(named)).toEqual(["heartbeat 1", "heartbeat 2"]);
     queue.release();
     socket.finishAll();
-    const ordered = [answer(1), forward(MEBIBYTE), answer(2)];
+    const ordered = [reply(1), forward(MEBIBYTE), reply(2)];
     expect(received().map(named).slice(2)).toEqual(ordered.map(named));
   });
 
   it("is not stalled", () => {
     queue.hold();
-    sendAll(answer(1));
+    sendAll(reply(1));
     queue.flush();
     nowMs += 10 * DEFAULT_PEER_LIMITS.stallTimeoutMs;
     expect(queue.isStalled(nowMs)).toBe(false);
   });
 });
 
-describe("a peer that takes nothing", () => {
-  it("gets the whole stall time again after it was busy", () => {
+describe("a peer that reads nothing", () => {
+  it("gets a new stall timeout after a busy notice", () => {
     sendAll(forward(4 * MEBIBYTE));
     queue.flush();
     nowMs += DEFAULT_PEER_LIMITS.stallTimeoutMs;
@@ -354,7 +354,7 @@ describe("a peer that takes nothing", () => {
     expect(queue.isStalled(nowMs + DEFAULT_PEER_LIMITS.stallTimeoutMs)).toBe(true);
   });
 
-  it("is noticed after the stall time, each piece it takes being progress", () => {
+  it("is detected after the stall timeout, which each completed fragment resets", () => {
     sendAll(forward(4 * MEBIBYTE));
     queue.flush();
     const { stallTimeoutMs } = DEFAULT_PEER_LIMITS;
@@ -370,29 +370,29 @@ describe("a peer that takes nothing", () => {
   });
 });
 
-describe("the end of a link", () => {
+describe("closing a link", () => {
   it("waits until everything is in the socket", () => {
     let ended = false;
-    sendAll(answer(1), forward(2 * MEBIBYTE), answer(2));
+    sendAll(reply(1), forward(2 * MEBIBYTE), reply(2));
     queue.drain(() => {
       ended = true;
     });
     expect(ended).toBe(false);
     socket.finishAll();
     expect(ended).toBe(true);
-    expect(received().map(named)).toEqual([answer(1), forward(2 * MEBIBYTE), answer(2)].map(named));
+    expect(received().map(named)).toEqual([reply(1), forward(2 * MEBIBYTE), reply(2)].map(named));
   });
 
-  it("is at once when nothing waits, and releases what was held", () => {
+  it("completes at once without a backlog, and releases held frames", () => {
     queue.hold();
-    sendAll(answer(1));
+    sendAll(reply(1));
     let ended = 0;
     queue.drain(() => ended++);
     expect(ended).toBe(1);
     expect(received().map(named)).toEqual(["answer 1"]);
   });
 
-  it("with a refusal leaves out the rest of a large frame", () => {
+  it("with a refusal drops the rest of a large frame", () => {
     sendAll(forward(4 * MEBIBYTE));
     queue.flush();
     queue.dropOrdered();
@@ -406,19 +406,19 @@ describe("the end of a link", () => {
     expect(Buffer.concat(socket.written).length).toBeLessThan(MEBIBYTE);
   });
 
-  it("lets nothing more be written once the socket is closed", () => {
+  it("stops all writes once the socket is closed", () => {
     sendAll(forward(4 * MEBIBYTE));
     queue.flush();
     queue.close();
     const before = socket.written.length;
-    sendAll(answer(1));
+    sendAll(reply(1));
     queue.flush();
     socket.finishAll();
     expect(socket.written).toHaveLength(before);
   });
 });
 
-describe("what is received", () => {
+describe("the received stream", () => {
   type Step =
     | { readonly do: "ordered" | "large"; readonly bytes: number }
     | { readonly do: "urgent" | "flush" | "hold" | "release" }
@@ -451,7 +451,7 @@ describe("what is received", () => {
     },
   );
 
-  it("is what was sent: the ordered in their order, the urgent in theirs and never late", async () => {
+  it("equals the sent one, with ordered and urgent frames each in order and a bounded socket buffer", async () => {
     await fc.assert(
       fc.property(
         fc.array(step, { minLength: 5, maxLength: 50 }),

@@ -23,7 +23,7 @@ describe("a TLS handshake that failed", () => {
     expect(refusalOfTlsError(tlsError(code))?.reason).toBe(reason);
   });
 
-  it("because the other side left or refused is none of ours", () => {
+  it("because the peer disconnected or refused is not a refusal by this node", () => {
     for (const code of ["ECONNRESET", "EPIPE", "ERR_SSL_TLSV1_ALERT_UNKNOWN_CA"]) {
       expect(refusalOfTlsError(tlsError(code))).toBeNull();
     }
@@ -32,10 +32,10 @@ describe("a TLS handshake that failed", () => {
 });
 
 describe("refusals of peers", () => {
-  function desk(): {
+  function setUp(): {
     reported: PeerRefusal[];
     logged: string[];
-    desk: RefusalHandler;
+    handler: RefusalHandler;
     pass(ms: number): void;
   } {
     let nowMs = 0;
@@ -55,47 +55,47 @@ describe("refusals of peers", () => {
     const pass = (ms: number): void => {
       nowMs += ms;
     };
-    return { reported, logged, desk: new RefusalHandler(ports, 1000), pass };
+    return { reported, logged, handler: new RefusalHandler(ports, 1000), pass };
   }
   const from = (remote: string) =>
     ({ side: "accepted", remote, peer: null, certificate: null }) as const;
 
-  it("are all counted, and told once per host, reason and interval (S31)", () => {
-    const it = desk();
+  it("are all counted, and logged once per host, reason and interval (S31)", () => {
+    const test = setUp();
     for (let port = 1; port <= 50; port++) {
-      it.desk.notify({ reason: "missing", text: "none" }, from(`10.0.0.1:${port}`));
+      test.handler.notify({ reason: "missing", text: "none" }, from(`10.0.0.1:${port}`));
     }
-    it.desk.notify({ reason: "expired", text: "over" }, from("10.0.0.1:60"));
-    it.desk.notify({ reason: "missing", text: "none" }, from("10.0.0.2:1"));
-    expect(it.desk.counts.missing).toBe(51);
-    expect(it.reported.map(({ reason, remote }) => `${reason} ${remote}`)).toEqual([
+    test.handler.notify({ reason: "expired", text: "over" }, from("10.0.0.1:60"));
+    test.handler.notify({ reason: "missing", text: "none" }, from("10.0.0.2:1"));
+    expect(test.handler.counts.missing).toBe(51);
+    expect(test.reported.map(({ reason, remote }) => `${reason} ${remote}`)).toEqual([
       "missing 10.0.0.1:1",
       "expired 10.0.0.1:60",
       "missing 10.0.0.2:1",
     ]);
-    it.pass(1000);
-    it.desk.notify({ reason: "missing", text: "none" }, from("10.0.0.1:99"));
-    expect(it.reported.at(-1)?.suppressed).toBe(49);
-    expect(it.logged).toHaveLength(4);
+    test.pass(1000);
+    test.handler.notify({ reason: "missing", text: "none" }, from("10.0.0.1:99"));
+    expect(test.reported.at(-1)?.suppressed).toBe(49);
+    expect(test.logged).toHaveLength(4);
   });
 
-  it("for this node's own certificate are errors: nobody else will mend them", () => {
-    const it = desk();
-    it.desk.notify({ reason: "ownExpired", text: "over" }, from("10.0.0.1:1"));
-    expect(it.logged).toEqual(["error ownExpired"]);
+  it("caused by this node's own certificate are logged as errors", () => {
+    const test = setUp();
+    test.handler.notify({ reason: "ownExpired", text: "over" }, from("10.0.0.1:1"));
+    expect(test.logged).toEqual(["error ownExpired"]);
   });
 
-  it("are remembered of a bounded number of hosts", () => {
+  it("are remembered for a bounded number of hosts", () => {
     const limiter = new LogLimiter(1000);
     limiter.pass("first", 0);
     for (let i = 0; i < 1024; i++) limiter.pass(`key ${i}`, 0);
-    // Forgotten, so it may be told again.
+    // The first key was evicted, so it is logged again.
     expect(limiter.pass("first", 1)).toEqual({ suppressed: 0 });
     expect(limiter.pass("key 1023", 1)).toBeNull();
   });
 });
 
-describe("refusals of peers in the audit trail", () => {
+describe("refusals of peers in the audit log", () => {
   const refusal = (port: number, suppressed = 0): PeerRefusal => ({
     reason: "untrusted",
     text: "It does not chain to a trusted CA.",
@@ -122,7 +122,7 @@ describe("refusals of peers in the audit trail", () => {
     });
   });
 
-  it("from before there is a trail are held, the newest 256, and how many were not is said", () => {
+  it("are buffered until the audit log is open: the newest 256, with a count of the rest", () => {
     const held = new BufferedPeerRejections();
     for (let port = 1; port <= 300; port++) held.take(refusal(port));
     const records: AuditEvent[] = [];

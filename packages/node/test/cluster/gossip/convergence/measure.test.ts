@@ -4,13 +4,13 @@ import { measureConvergence } from "./measure.ts";
 const FORMED_MS_MAX = 2000;
 const SPREAD_MS_MAX = 100;
 
-it("three members know each other in less than two seconds, and news takes a moment", () => {
+it("three members converge in under two seconds, and an update spreads in under 100 ms", () => {
   const { formedMs, spreadMs } = measureConvergence(3, 5);
   expect(formedMs).toBeLessThan(FORMED_MS_MAX);
   expect(spreadMs).toBeLessThan(SPREAD_MS_MAX);
 });
 
-it("what a member hears grows no faster than the logarithm of the cluster", () => {
+it("a member's inbound traffic grows at most logarithmically with the cluster size", () => {
   const [small, ...larger] = [3, 10, 30].map((size) => measureConvergence(size, 1));
   for (const { size, spreadMs, bytesPerSecond, messagesPerSecond } of larger) {
     const growth = Math.log(size) / Math.log(small.size);

@@ -49,7 +49,7 @@ function measureOnce(size: number, seed: number): Convergence {
   return {
     size,
     formedMs,
-    spreadMs: took("news"),
+    spreadMs: took("spreading an update"),
     messagesPerSecond: (after.messages - before.messages) / perSecond,
     bytesPerSecond: (after.bytes - before.bytes) / perSecond,
   };

@@ -61,7 +61,7 @@ export function acquaint(...listeners: readonly Listener[]): void {
 }
 
 export function describeNetwork(name: string, newWorld: () => NetworkWorld): void {
-  describe(`a network for gossip ${name}`, () => {
+  describe(`a gossip network ${name}`, () => {
     let world: NetworkWorld;
 
     beforeEach(() => {
@@ -94,7 +94,7 @@ export function describeNetwork(name: string, newWorld: () => NetworkWorld): voi
       expect(await world.until(isReady)).toBe(true);
     }
 
-    it("brings a message to each member once, with its author", async () => {
+    it("delivers a message to each member once, with its author", async () => {
       const [first, second, third] = await connected(3);
       first.say("hello");
       second.say("bye", "announcements");
@@ -107,13 +107,13 @@ export function describeNetwork(name: string, newWorld: () => NetworkWorld): voi
       expect([first.texts, second.texts]).toEqual([["bye"], ["hello"]]);
     });
 
-    it("says once of each neighbour that it hears", async () => {
+    it("reports each subscribed neighbour once", async () => {
       const [first, second] = await connected(2);
       await world.pass();
       expect(first.neighbours).toEqual([second.network.key]);
     });
 
-    it("passes on what is taken, over a member that both are connected with, and nothing else", async () => {
+    it("forwards only accepted messages through a shared neighbour", async () => {
       const [first, middle, last] = await listeners(3);
       middle.takes = ({ payload }) => Buffer.from(payload).toString() !== "refused";
       first.follow([middle, last], [middle]);
@@ -135,11 +135,11 @@ export function describeNetwork(name: string, newWorld: () => NetworkWorld): voi
       expect(new Set(last.authors)).toEqual(new Set([first.network.key]));
     });
 
-    it("(S37) lets nobody in who is no speaker, and tells it nothing", async () => {
-      const [first, second, stranger] = await listeners(3);
+    it("(S37) refuses connections from a non-member and sends it nothing", async () => {
+      const [first, second, outsider] = await listeners(3);
       acquaint(first, second);
       // The outsider knows the members, but they do not know it.
-      stranger.network.follow({
+      outsider.network.follow({
         speakers: new Set([first, second].map(({ network }) => network.key)),
         neighbours: [first, second].map(({ network, address }) => {
           return { key: network.key, address, isDialed: true };
@@ -148,15 +148,15 @@ export function describeNetwork(name: string, newWorld: () => NetworkWorld): voi
       await heardBy([first, second], 1);
       await world.until(() => first.network.counters.strangersRefused > 0);
       first.say("secret");
-      stranger.say("made up");
+      outsider.say("made up");
       await world.until(() => second.texts.length > 0);
       await world.pass();
-      expect([second.texts, stranger.texts, first.texts]).toEqual([["secret"], [], []]);
-      expect(stranger.network.hearing).toBe(0);
+      expect([second.texts, outsider.texts, first.texts]).toEqual([["secret"], [], []]);
+      expect(outsider.network.hearing).toBe(0);
       expect(first.network.counters.strangersRefused).toBeGreaterThan(0);
     });
 
-    it("hangs up on who is no speaker any more", async () => {
+    it("disconnects a removed member", async () => {
       const [first, second, removed] = await connected(3);
       acquaint(first, second);
       await heardBy([first, second], 1);
@@ -168,7 +168,7 @@ export function describeNetwork(name: string, newWorld: () => NetworkWorld): voi
       expect([second.texts, removed.texts, first.texts]).toEqual([["secret"], [], []]);
     });
 
-    it("hangs up on a member that sends too much, and goes on with the others", async () => {
+    it("disconnects a flooding member and stays connected to the others", async () => {
       const [first, second, flooder] = await connected(3);
       first.takes = () => false;
       // A node that forwarded everything would count as flooding too.
@@ -183,7 +183,7 @@ export function describeNetwork(name: string, newWorld: () => NetworkWorld): voi
       expect(first.texts.length).toBeLessThan(flood);
     });
 
-    it("counts what comes in", async () => {
+    it("counts received messages and bytes", async () => {
       const [first, second] = await connected(2);
       const { messagesReceived, bytesReceived } = second.network.counters;
       first.say("x".repeat(500));

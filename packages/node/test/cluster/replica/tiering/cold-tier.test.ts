@@ -332,7 +332,7 @@ it("apply waits for the disk while the values that writes send back to it are ba
   const { test, node } = withFiles({ long: MIB });
   const entry = (): ReturnType<ColdMachine["entry"]> =>
     node.entry(BatchKind.Commands, [request("DEL other")]);
-  // A ceiling without any room for data sends every value back.
+  // A memory ceiling that leaves no space for data sends every value back to disk.
   node.ceilingBytes = 48 * MIB;
   node.apply(["SETRANGE long 0 x"]);
   expect(test.tiering.gate.admits(entry(), node.machine)).toBe(false);
