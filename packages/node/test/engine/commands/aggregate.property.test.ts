@@ -57,7 +57,7 @@ const section = fc.record({
 });
 type Section = typeof section extends fc.Arbitrary<infer Value> ? Value : never;
 
-/** Returns the words of the steps, and what they make of the rows. */
+/** Returns the arguments of the steps, and the rows that they produce. */
 function modelled(rows: readonly Row[], total: number, { factor, least, page }: Section) {
   const steps: string[] = [];
   if (factor !== null) {

@@ -1,4 +1,4 @@
-/** Bits found by words are those that are found one by one, wherever in memory a value begins. */
+/** Word-wise bit operations match bit-by-bit ones, at any alignment of the value. */
 import { hash } from "node:crypto";
 import {
   array,
@@ -17,12 +17,12 @@ import { findBit } from "../../../src/engine/commands/bitmap/first-bit.ts";
 import { Asked } from "./asked.ts";
 import { countOnes } from "../../../src/engine/commands/bitmap/ones.ts";
 
-/** Long runs of one byte with others between, so that searches go far. */
+/** Long runs of equal bytes, so that searches go far. */
 const strings = array(record({ byte: constantFrom(0, 0xff, 0x01, 0x80, 0x5a), times: nat(400) }), {
   maxLength: 5,
 }).map((runs) => Buffer.concat(runs.map(({ byte, times }) => Buffer.alloc(times, byte))));
 
-/** The string somewhere inside a larger buffer of other bytes. */
+/** The string at some offset in a larger buffer of filler bytes. */
 const placed = record({ bytes: strings, start: nat(9), filler: constantFrom(0, 0xff) }).map(
   ({ bytes, start, filler }) => {
     const buffer = Buffer.alloc(start + bytes.length + 8, filler);
@@ -45,7 +45,7 @@ describe("Bits of strings", () => {
     );
   });
 
-  it("are found between two ends", async () => {
+  it("are found within a range", async () => {
     await assert(
       property(placed, nat(), nat(), nat(1), ({ buffer, start, end }, one, other, bit) => {
         const bits = bitsOf(buffer.subarray(start, end));
@@ -110,7 +110,7 @@ describe("Bits of strings", () => {
     );
   });
 
-  it("are read and written as integers, and no others change", async () => {
+  it("are read and written as integers without changing other bits", async () => {
     const field = record({ offset: nat(200), width: integer({ min: 1, max: 64 }) });
     await assert(
       property(uint8Array({ minLength: 40, maxLength: 40 }), field, nat(), (bytes, place, seed) => {

@@ -1,4 +1,4 @@
-/** BF commands. Replies and sizes that are no error were taken from the documentation and the tests of RedisBloom. */
+/** BF commands. Sizes and non-error replies are from RedisBloom's documentation and tests. */
 import { array, assert, constantFrom, integer, property, string } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
@@ -10,7 +10,7 @@ function numbered(count: number): string[] {
   return Array.from({ length: count }, (_, index) => String(index));
 }
 
-/** All that BF.SCANDUMP gives. */
+/** All chunks that BF.SCANDUMP returns. */
 function dumped({ evaluator }: Asked, key: string): readonly (readonly [string, Buffer])[] {
   const pieces: (readonly [string, Buffer])[] = [];
   let iterator = "0";
@@ -24,7 +24,7 @@ function dumped({ evaluator }: Asked, key: string): readonly (readonly [string, 
   }
 }
 
-describe("BF answers", () => {
+describe("BF commands", () => {
   const lines: readonly (readonly [string, Answer])[] = [
     ["BF.RESERVE k 0.001 100", "OK"],
     [
@@ -133,12 +133,12 @@ describe("BF answers", () => {
     ["BF.EXISTS s a", 0],
   ];
 
-  it("requests in this order so", () => {
+  it("give the expected replies to a sequence of requests", () => {
     const asked = new Asked();
-    for (const [line, answer] of lines) expect(asked.ask(line), line).toEqual(answer);
+    for (const [line, expected] of lines) expect(asked.ask(line), line).toEqual(expected);
   });
 
-  it("with booleans and maps in RESP3", () => {
+  it("reply with booleans and maps in RESP3", () => {
     const asked = new Asked();
     asked.protocol = 3;
     expect(asked.ask("BF.ADD k a")).toBe(true);
@@ -149,7 +149,7 @@ describe("BF answers", () => {
 });
 
 describe("A Bloom filter", () => {
-  it("grows as that of RedisBloom, false positives included", () => {
+  it("grows like RedisBloom's, false positives included", () => {
     const asked = new Asked();
     for (const [errorRate, capacity, count, items, parts, size] of [
       ["0.01", 10, 100, 99, 4, 16 + 32 + 72 + 160],
@@ -164,7 +164,7 @@ describe("A Bloom filter", () => {
     }
   });
 
-  it("knows all that was added", async () => {
+  it("has no false negatives", async () => {
     await assert(
       property(
         array(string({ maxLength: 20 }), { minLength: 1, maxLength: 100 }),
@@ -182,7 +182,7 @@ describe("A Bloom filter", () => {
     );
   });
 
-  it.each([0.1, 0.01, 0.001])("is wrong in no more than %d of all cases", (errorRate) => {
+  it.each([0.1, 0.01, 0.001])("has a false positive rate below %d", (errorRate) => {
     const asked = new Asked();
     asked.ask(`BF.RESERVE k ${errorRate} 1024`);
     const [items, others] = [numbered(1024), numbered(11_264).slice(1024)];
@@ -204,16 +204,16 @@ describe("A Bloom filter", () => {
     expect(asked.ask("BF.INFO copy")).toEqual(asked.ask("BF.INFO k"));
   });
 
-  it("refuses heads that are damaged in any byte, or takes them for another filter", () => {
+  it("header with any corrupt byte is refused, or loads as another valid filter", () => {
     const asked = new Asked();
     asked.ask("BF.RESERVE k 0.01 10");
     const [[, head]] = dumped(asked, "k");
     for (let at = 0; at < head.length; at++) {
       const damaged = Buffer.from(head);
       damaged[at] ^= 0x80;
-      const answer = asked.send(["BF.LOADCHUNK", "damaged", "1", damaged]);
-      if (answer === "OK") expect(asked.ask("BF.ADD damaged a")).toBe(1);
-      else expect(answer).toBe("-ERR received bad data");
+      const reply = asked.send(["BF.LOADCHUNK", "damaged", "1", damaged]);
+      if (reply === "OK") expect(asked.ask("BF.ADD damaged a")).toBe(1);
+      else expect(reply).toBe("-ERR received bad data");
       asked.ask("DEL damaged");
     }
     expect(asked.send(["BF.LOADCHUNK", "cut", "1", head.subarray(1)])).toBe(

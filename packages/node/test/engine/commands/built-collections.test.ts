@@ -1,4 +1,4 @@
-/** Large collections that a command stores: built a page at a time, or below that feature level member by member. */
+/** Commands build large collections a page at a time, or member by member below that feature level. */
 import * as fc from "fast-check";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
@@ -8,7 +8,7 @@ import { SPILLS_ALL } from "./spill-all.ts";
 
 const NOW_MS = 1_800_000_000_000;
 
-/** Each command that stores, and how all that it has stored is read. */
+/** Each storing command, and the command that reads its whole result. */
 const STORES: readonly (readonly [store: string, read: string])[] = [
   ["SUNIONSTORE to set half set", "SMEMBERS to"],
   ["SINTERSTORE to set half", "SMEMBERS to"],
@@ -45,19 +45,19 @@ function store(asked: Asked, line: string): Answer {
   return asked.send(["RESTORE", "to", "0", payload, "REPLACE"]);
 }
 
-/** All that clients see of each result, also after some members have gone. */
+/** Everything that clients can see of each result, before and after some members are removed. */
 function seen(builds: boolean, members: readonly string[]): Answer[] {
   const asked = filled(builds, members);
   const some = members.filter((_, at) => at % 3 === 0);
   return STORES.flatMap(([line, read]) => {
-    const answers = [store(asked, line), asked.ask("OBJECT ENCODING to"), asked.ask(read)];
+    const replies = [store(asked, line), asked.ask("OBJECT ENCODING to"), asked.ask(read)];
     asked.evaluator.keyspace.checkInvariants();
     if (read.startsWith("H")) {
-      answers.push(asked.send(["HPEXPIRETIME", "to", "FIELDS", `${members.length}`, ...members]));
+      replies.push(asked.send(["HPEXPIRETIME", "to", "FIELDS", `${members.length}`, ...members]));
     }
-    answers.push(asked.send([read.startsWith("H") ? "HDEL" : `${read[0]}REM`, "to", ...some]));
+    replies.push(asked.send([read.startsWith("H") ? "HDEL" : `${read[0]}REM`, "to", ...some]));
     asked.evaluator.keyspace.checkInvariants();
-    return [...answers, asked.ask(read)];
+    return [...replies, asked.ask(read)];
   });
 }
 
@@ -67,17 +67,17 @@ function named(count: number, stem = "member "): string[] {
 
 function expectSameBothWays(members: readonly string[]): void {
   const built = seen(true, members);
-  expect(built.filter((answer) => typeof answer === "string" && answer[0] === "-")).toEqual([]);
+  expect(built.filter((reply) => typeof reply === "string" && reply[0] === "-")).toEqual([]);
   expect(built).toEqual(seen(false, members));
 }
 
-describe("What is built looks to clients like what was added member by member", () => {
+describe("A collection built by pages looks to clients like one built member by member", () => {
   it.each([1, 128, 129, 512, 513, 1500])("with %d members", (count) => {
     expectSameBothWays(named(count));
     expectSameBothWays(named(count, ""));
   });
 
-  it("with members that are longer than pages, and begin alike", async () => {
+  it("with members that are longer than a page and share a prefix", async () => {
     const member = fc.tuple(fc.constantFrom(0, 0, 0, 240, 700, 1100, 17_000), fc.nat(9999));
     const members = fc.array(member, { minLength: 550, maxLength: 600 });
     await fc.assert(
@@ -102,14 +102,14 @@ describe.each([
     const restore = (content: Buffer): Answer[] => {
       asked.ask("SET to before");
       const forged = Buffer.concat([content, payloadFooter(content)]);
-      const answer = asked.send(["RESTORE", "to", "0", forged, "REPLACE"]);
-      return [answer, asked.ask(answer === "OK" ? read : "GET to")];
+      const reply = asked.send(["RESTORE", "to", "0", forged, "REPLACE"]);
+      return [reply, asked.ask(reply === "OK" ? read : "GET to")];
     };
     onTestFinished(() => asked.evaluator.keyspace.checkInvariants());
     return { content: checkedContent(payload, true)!, restore };
   }
 
-  it("is refused when it has a member twice, or is cut, and the key keeps its value", () => {
+  it("is refused if it has a duplicate member or is truncated, and the key keeps its value", () => {
     const { content, restore } = prepared(true);
     const twice = content.toString("latin1").replace("member 598", "member 597");
     for (const forged of [Buffer.from(twice, "latin1"), content.subarray(0, -3)]) {
@@ -117,7 +117,7 @@ describe.each([
     }
   });
 
-  it("comes to the same as member by member, whichever byte is changed", async () => {
+  it("gives the same result as adding member by member, whichever byte is changed", async () => {
     const built = prepared(true);
     const added = prepared(false);
     const change = fc.tuple(fc.integer({ min: 1, max: built.content.length - 1 }), fc.nat(255));

@@ -8,7 +8,7 @@ const source = Buffer.from(Array.from({ length: 5000 }, (_, at) => at * 7));
 const other = Buffer.from(source.toReversed());
 const row = new BulkRow();
 
-test("answers as single strings do, whatever their lengths and wherever they lie", async () => {
+test("writes the same bytes as single bulk strings, for any lengths and source buffers", async () => {
   const strings = fc.record({
     start: fc.nat(4000),
     length: fc.oneof({ weight: 5, arbitrary: fc.nat(30) }, fc.nat(300)),
@@ -30,7 +30,7 @@ test("answers as single strings do, whatever their lengths and wherever they lie
   );
 });
 
-test("a client that may not have so much is lost", () => {
+test("a row beyond the client's output limit overflows the reply", () => {
   const reply = new RespReply(undefined, () => 2000);
   row.begin(reply);
   for (let at = 0; at < 200; at++) row.add(source, at, at + 50);

@@ -17,14 +17,14 @@ describe("the catalogue of commands", () => {
       expect(catalogue.find(spec.name)?.id).toBe(catalogue.idOf(spec));
   });
 
-  it("foresees what Redis has, and nothing that is here already", () => {
+  it("lists Redis' unsupported commands as placeholders, and none of them is implemented", () => {
     for (const [name] of UNSUPPORTED_COMMANDS) {
       expect(table.byName(name), name).toBeNull();
       expect(catalogue.find(name)?.isForeseen, name).toBe(true);
     }
   });
 
-  it("lets users and files of a Redis name commands that are not here yet (S15)", () => {
+  it("lets ACL rules from Redis name commands that are not implemented yet (S15)", () => {
     const users = createUserTable(catalogue);
     const rules = [
       "on",

@@ -1,4 +1,4 @@
-/** CMS commands. Replies that are no error were taken from the documentation and the tests of RedisBloom. */
+/** CMS commands. Non-error replies are from RedisBloom's documentation and tests. */
 import { array, assert, integer, property, tuple } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
@@ -6,7 +6,7 @@ import { Asked, type Answer } from "./asked.ts";
 
 const WRONG_TYPE = "-WRONGTYPE Operation against a key holding the wrong kind of value";
 
-describe("CMS answers", () => {
+describe("CMS commands", () => {
   const lines: readonly (readonly [string, Answer])[] = [
     ["CMS.INITBYDIM k 2 2", "OK"],
     ["CMS.INCRBY k foo 10 bar 42", [10, 42]],
@@ -69,13 +69,13 @@ describe("CMS answers", () => {
     ["CMS.INFO s", WRONG_TYPE],
   ];
 
-  it("requests in this order so", () => {
+  it("give the expected replies to a sequence of requests", () => {
     const asked = new Asked();
-    for (const [line, answer] of lines) expect(asked.ask(line), line).toEqual(answer);
+    for (const [line, reply] of lines) expect(asked.ask(line), line).toEqual(reply);
   });
 });
 
-it("A count-min sketch never counts too little, and right where there is room", async () => {
+it("A count-min sketch never undercounts, and is exact if it is wide enough", async () => {
   const step = tuple(integer({ min: 0, max: 30 }), integer({ min: 0, max: 1000 }));
   await assert(
     property(array(step, { maxLength: 100 }), (steps) => {

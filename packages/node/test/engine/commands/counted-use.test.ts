@@ -1,4 +1,4 @@
-/** Under an lfu policy. The counts are those of redis-server 7.0 with `lfu-log-factor 0`, where each use adds one to the first 5. */
+/** Access counts under an LFU policy, as in redis-server 7.0 with `lfu-log-factor 0`: a count starts at 5 and each access adds one. */
 import { Keyspace } from "@ferrite/storage";
 import { expect, it } from "vitest";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
@@ -12,12 +12,12 @@ it.each([
   ["a value of the same length", ["SET key a", "SET key b"], 6],
   ["a longer value", ["SET key a", `SET key ${LONG}`], 6],
   ["a value with an expiry", ["SET key a", "SETEX key 100 a"], 6],
-  ["a value in the place of a list", ["RPUSH key a", "MSET key a"], 6],
+  ["a value that replaces a list", ["RPUSH key a", "MSET key a"], 6],
   ["RENAME", [...READ_THRICE, "RENAME from key"], 9],
   ["RENAME over another key", ["SET key v", ...READ_THRICE, "RENAME from key"], 9],
   ["RENAMENX", [...READ_THRICE, "RENAMENX from key"], 9],
   ["COPY", [...READ_THRICE, "COPY from key"], 5],
-])("how often a key was used, after %s", (_, requests, frequency) => {
+])("the LFU counter after %s", (_, requests, frequency) => {
   const evaluator = new Evaluator({ nowMs: () => NOW_MS });
   const keyspace = new Keyspace({ hashSeed: 1, useCounting: { logFactor: 0, decayMinutes: 0 } });
   keyspace.countsUses = true;

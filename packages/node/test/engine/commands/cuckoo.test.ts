@@ -1,4 +1,4 @@
-/** CF commands. Replies and sizes that are no error were taken from the documentation and the tests of RedisBloom. */
+/** CF commands. Sizes and non-error replies are from RedisBloom's documentation and tests. */
 import { array, assert, boolean, constantFrom, integer, property, tuple } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
@@ -15,7 +15,7 @@ function factOf(asked: Asked, key: string, name: string): Answer {
   return info[info.indexOf(name) + 1];
 }
 
-describe("CF answers", () => {
+describe("CF commands", () => {
   const lines: readonly (readonly [string, Answer])[] = [
     ["CF.RESERVE k 1000", "OK"],
     [
@@ -115,12 +115,12 @@ describe("CF answers", () => {
     ["CF.EXISTS s a", 0],
   ];
 
-  it("requests in this order so", () => {
+  it("give the expected replies to a sequence of requests", () => {
     const asked = new Asked();
-    for (const [line, answer] of lines) expect(asked.ask(line), line).toEqual(answer);
+    for (const [line, reply] of lines) expect(asked.ask(line), line).toEqual(reply);
   });
 
-  it("with booleans in RESP3, but for CF.INSERTNX", () => {
+  it("reply with booleans in RESP3, except for CF.INSERTNX", () => {
     const asked = new Asked();
     asked.protocol = 3;
     expect(asked.ask("CF.RESERVE k 4 EXPANSION 0")).toBe("OK");
@@ -140,7 +140,7 @@ describe("A cuckoo filter", () => {
     ["256 BUCKETSIZE 4 MAXITERATIONS 500", 4],
     ["64 EXPANSION 2", 5],
     ["64 EXPANSION 4 MAXITERATIONS 500", 3],
-  ])("for %s grows to %d parts with 1000 items, as that of RedisBloom", (options, parts) => {
+  ])("with %s grows to %d sub-filters for 1000 items, like RedisBloom's", (options, parts) => {
     const asked = new Asked();
     asked.ask(`CF.RESERVE k ${options}`);
     for (const item of numbered(1000)) expect(asked.ask(`CF.ADD k ${item}`)).toBe(1);
@@ -148,7 +148,7 @@ describe("A cuckoo filter", () => {
     expect(asked.send(["CF.MEXISTS", "k", ...numbered(1000)])).not.toContain(0);
   });
 
-  it("takes no more when it has 32 parts", () => {
+  it("refuses to grow beyond 32 sub-filters", () => {
     const asked = new Asked();
     asked.ask("CF.RESERVE k 4");
     for (const item of numbered(124)) expect(asked.ask(`CF.ADD k ${item}`)).toBe(1);
@@ -158,7 +158,7 @@ describe("A cuckoo filter", () => {
     expect(factOf(asked, "once", "Number of filters")).toBe(32);
   });
 
-  it("never counts less than there is, whatever was added and taken away", async () => {
+  it("never undercounts, after any additions and deletions", async () => {
     const step = tuple(boolean(), integer({ min: 0, max: 40 }));
     await assert(
       property(
@@ -170,10 +170,10 @@ describe("A cuckoo filter", () => {
           asked.ask(`CF.RESERVE k ${options}`);
           for (const [isAdded, item] of steps) {
             const count = counts.get(item) ?? 0;
-            // Who takes away what was not added may take something else.
+            // Deleting an item that was never added may delete another one.
             if (!isAdded && count === 0) continue;
-            const answer = asked.ask(`CF.${isAdded ? "ADD" : "DEL"} k ${item}`);
-            if (answer !== 1) expect(answer).toMatch(/Maximum expansions|is full/);
+            const reply = asked.ask(`CF.${isAdded ? "ADD" : "DEL"} k ${item}`);
+            if (reply !== 1) expect(reply).toMatch(/Maximum expansions|is full/);
             else counts.set(item, count + (isAdded ? 1 : -1));
           }
           for (const [item, count] of counts) {
@@ -187,7 +187,7 @@ describe("A cuckoo filter", () => {
     );
   });
 
-  it("becomes smaller when much is taken away", () => {
+  it("shrinks when most items are deleted", () => {
     const asked = new Asked();
     asked.ask("CF.RESERVE k 64 EXPANSION 2");
     for (const item of numbered(1000)) asked.ask(`CF.ADD k ${item}`);

@@ -9,19 +9,19 @@ import { CommandTable } from "../../../src/engine/commands/registry/table.ts";
 const PAGE = new URL("../../../../../docs/reference/commands.md", import.meta.url);
 const table = createCommandTable();
 
-/** How the page names a command. */
+/** The table cell that names a command. */
 function shown(name: string): string {
   return `| \`${name.toUpperCase().replace("|", " ")}\` |`;
 }
 
 describe("docs/reference/commands.md", () => {
-  it("is what the table of commands says (`pnpm pages` writes it anew)", () => {
+  it("matches the command table (`pnpm pages` regenerates it)", () => {
     const wanted = commandsMarkdown(table);
     if (process.env["REWRITE"] === "1") writeFileSync(PAGE, wanted);
     expect(readFileSync(PAGE, "utf8")).toBe(wanted);
   });
 
-  it("has one line for every command, those that are not here included", () => {
+  it("has one line for every command, including unsupported ones", () => {
     const lines = commandsMarkdown(table).split("\n");
     const known = table.commands.flatMap((command) =>
       command.kind === "container" ? command.subcommands : [command],
@@ -39,7 +39,7 @@ describe("docs/reference/commands.md", () => {
     }
   });
 
-  it("changes with a command that comes, goes or begins to differ", () => {
+  it("changes when a command is added, removed or marked as different", () => {
     const page = commandsMarkdown(table);
     const [first, ...others] = table.commands.filter((command) => command.kind !== "container");
     const renamed: CommandSpec = { ...first, name: "planted", differs: "says a|b" };

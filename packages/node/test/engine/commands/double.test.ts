@@ -7,7 +7,7 @@ function parse(text: string): number {
   return parseDouble(bytes, 1, bytes.length - 1);
 }
 
-test("Doubles are read as JavaScript reads them, however they are written", async () => {
+test("Doubles in any decimal notation are parsed as JavaScript parses them", async () => {
   const sign = fc.constantFrom("", "-");
   const digits = fc.stringMatching(/^\d{0,12}$/);
   const point = fc.constantFrom("", ".");
@@ -53,7 +53,7 @@ test.each([
   expect(parse(text)).toBe(value);
 });
 
-test("A million digits with a letter behind them are no number, and not tried in every way", () => {
+test("A million digits followed by a letter are rejected without backtracking", () => {
   expect(parse(`${"1".repeat(1e6)}x`)).toBeNaN();
   expect(parse(`${"0".repeat(1e6)}1.5`)).toBe(1.5);
 });

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { Asked } from "./asked.ts";
 
-it("DUMP of a hash has the fields that live, and is nothing when none does", () => {
+it("DUMP of a hash omits expired fields, and is null if all have expired", () => {
   let nowMs = 1_800_000_000_000;
   const asked = new Asked({ nowMs: () => nowMs });
   asked.ask("HSETEX k PX 10 FIELDS 1 early 1");

@@ -2,7 +2,7 @@ import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { asin, cos, sin } from "../../../src/engine/commands/geo/exact-trigonometry.ts";
 
-/** Correctly rounded, from 60 digits of their series. */
+/** Correctly rounded from series computed to 60 digits. */
 const KNOWN = [
   [0.1, 0.09983341664682815, 0.9950041652780258, 0.1001674211615598],
   [0.5, 0.479425538604203, 0.8775825618903728, 0.5235987755982989],
@@ -31,7 +31,7 @@ const KNOWN = [
   [0.090713, 0.0905886405907488, 0.995888396456109, 0.09083787354638281],
 ] as const;
 
-/** Within one unit of the last place. */
+/** Whether the values differ by at most one unit in the last place. */
 function areNeighbours(left: number, right: number): boolean {
   return Math.abs(left - right) <= Math.abs(right) * 2 ** -52;
 }
@@ -42,7 +42,7 @@ describe("Sine, cosine and arc sine", () => {
     if (arc !== null) expect(asin(value)).toBe(arc);
   });
 
-  test("are next to what the engine says", async () => {
+  test("are within one unit in the last place of Math's results", async () => {
     await fc.assert(
       fc.property(fc.double({ min: -Math.PI, max: Math.PI, noNaN: true }), (angle) => {
         expect(areNeighbours(sin(angle), Math.sin(angle))).toBe(true);

@@ -19,7 +19,7 @@ test("Integers of up to 64 bits are added exactly", async () => {
   );
 });
 
-test("A sum needs no order", async () => {
+test("Addition is commutative", async () => {
   const float = fc.double({ noNaN: true, noDefaultInfinity: true, min: -1e300, max: 1e300 });
   await fc.assert(
     fc.property(float, float, (a, b) => {
@@ -28,7 +28,7 @@ test("A sum needs no order", async () => {
   );
 });
 
-test("What is printed reads back as what is printed", async () => {
+test("Printing is stable across parsing and printing again", async () => {
   const float = fc.double({ noNaN: true, noDefaultInfinity: true, min: -1e15, max: 1e15 });
   await fc.assert(
     fc.property(float, (value) => {
@@ -45,7 +45,7 @@ test("A mantissa has 64 bits, and a tie goes to the even neighbour", () => {
   expect(formatHuman(parseExtended("18446744073709551615")!)).toBe("18446744073709551615");
 });
 
-test("The smallest and the largest float are floats, their neighbours beyond are none", () => {
+test("The smallest and largest floats parse, and values beyond them do not", () => {
   expect(parseExtended("3.6451995318824746e-4951")).toEqual({
     negative: false,
     mantissa: 1n,
@@ -56,18 +56,18 @@ test("The smallest and the largest float are floats, their neighbours beyond are
   expect(parseExtended("1.1897314953572317651e4932")).toBeNull();
 });
 
-test("A float may be written with FLOAT_BYTES_MAX bytes and not one more", () => {
+test("A float's text may have at most FLOAT_BYTES_MAX bytes", () => {
   expect(parseExtended(`1.${"0".repeat(FLOAT_BYTES_MAX - 2)}`)).not.toBeNull();
   expect(parseExtended(`1.${"0".repeat(FLOAT_BYTES_MAX - 1)}`)).toBeNull();
 });
 
-test("Exponents no machine could raise ten to are refused at once", () => {
+test("Huge exponents are refused without being computed", () => {
   expect(parseExtended(`1e${"9".repeat(4000)}`)).toBeNull();
   expect(parseExtended(`1e-${"9".repeat(4000)}`)).toBeNull();
   expect(parseExtended(`0e${"9".repeat(4000)}`)?.mantissa).toBe(0n);
 });
 
-test("Infinities of one sign stay, of two signs are not a number", () => {
+test("Infinities of the same sign add to infinity, and of opposite signs to NaN", () => {
   const plus = parseExtended("inf")!;
   const minus = parseExtended("-inf")!;
   expect(addExtended(plus, plus)).toEqual(plus);

@@ -1,4 +1,4 @@
-/** Locks, limits and comparing sets, as FerricStore's users know them. */
+/** FerricStore's commands for locks, rate limits and compare-and-swap. */
 import { beforeEach, describe, expect, test } from "vitest";
 import {
   COMPUTE_MS,
@@ -19,13 +19,13 @@ beforeEach(() => {
   evaluator = new Evaluator({ nowMs: () => nowMs });
 });
 
-/** The reply without line ends at its end; those inside are blanks. */
+/** The reply with spaces instead of line breaks. */
 function ask(...words: readonly string[]): string {
   return evaluator.run(encodeRequest(words)).toString().trimEnd().replaceAll("\r\n", " ");
 }
 
 describe("CAS", () => {
-  test("sets what is as expected, and keeps the expiry unless another is given", () => {
+  test("sets the value if it matches, and keeps the expiry unless a new one is given", () => {
     expect(ask("CAS", "k", "old", "new")).toBe("$-1");
     ask("SET", "k", "old", "PX", "5000");
     expect(ask("CAS", "k", "other", "new")).toBe(":0");
@@ -41,7 +41,7 @@ describe("CAS", () => {
     expect(ask("CAS", "k", "13", "14")).toBe("$-1");
   });
 
-  test("refuses what is no request", () => {
+  test("refuses a wrong type and invalid arguments", () => {
     ask("LPUSH", "list", "x");
     ask("SET", "k", "old");
     expect(ask("CAS", "list", "x", "y")).toMatch(/^-WRONGTYPE/);
@@ -54,7 +54,7 @@ describe("CAS", () => {
 });
 
 describe("locks", () => {
-  test("have one owner, who may take them again, hold them longer and give them back", () => {
+  test("have one owner, which may reacquire, extend and release them", () => {
     expect(ask("LOCK", "l", "ann", "1000")).toBe("+OK");
     expect(ask("LOCK", "l", "bob", "1000")).toBe("-DISTLOCK lock is held by another owner");
     expect(ask("LOCK", "l", "ann", "2000")).toBe("+OK");
@@ -68,14 +68,14 @@ describe("locks", () => {
     expect(ask("EXTEND", "l", "ann", "1")).toBe("-DISTLOCK lock does not exist or has expired");
   });
 
-  test("end by themselves", () => {
+  test("expire", () => {
     ask("LOCK", "l", "ann", "1000");
     nowMs += 1001;
     expect(ask("EXTEND", "l", "ann", "1000")).toMatch(/has expired$/);
     expect(ask("LOCK", "l", "bob", "1000")).toBe("+OK");
   });
 
-  test("answer a number that rises, when it is asked for", () => {
+  test("return an increasing token with FENCING", () => {
     const tokens = ["ann", "bob", "ann"].map((owner) => {
       const token = ask("LOCK", "l", owner, "1000", "FENCING");
       ask("UNLOCK", "l", owner);
@@ -93,7 +93,7 @@ describe("RATELIMIT.ADD", () => {
   const add = (...words: readonly string[]): string =>
     ask("RATELIMIT.ADD", "r", "1000", "10", ...words);
 
-  test("lets as many through as are allowed, and counts only those", () => {
+  test("allows requests up to the limit, and counts only allowed ones", () => {
     expect(add()).toBe("*4 $7 allowed :1 :9 :1000");
     nowMs += 400;
     expect(add("9")).toBe("*4 $7 allowed :10 :0 :600");
@@ -101,12 +101,12 @@ describe("RATELIMIT.ADD", () => {
     expect(ask("PTTL", "r")).toBe(":1600");
   });
 
-  test("counts of the window before as much as the sliding one still covers", () => {
+  test("weights the previous window by its overlap with the sliding window", () => {
     add("10");
     nowMs += 1000;
     expect(add()).toBe("*4 $6 denied :10 :0 :1000");
     nowMs += 1;
-    // Nothing was stored: the window begins with who is let through.
+    // The denied request stored nothing: a window starts with an allowed request.
     expect(add()).toBe("*4 $6 denied :10 :0 :1000");
     ask("SET", "r", `${nowMs} 0 10`);
     nowMs += 750;
@@ -115,7 +115,7 @@ describe("RATELIMIT.ADD", () => {
     expect(add()).toBe("*4 $7 allowed :1 :9 :1000");
   });
 
-  test("refuses what is no limit", () => {
+  test("refuses invalid arguments and a key with another value", () => {
     for (const words of [
       ["0", "5"],
       ["x", "5"],
@@ -129,7 +129,7 @@ describe("RATELIMIT.ADD", () => {
   });
 });
 
-test("FERRICSTORE.KEY_INFO tells what there is to know", () => {
+test("FERRICSTORE.KEY_INFO reports a key's type, size, TTL and storage status", () => {
   ask("SET", "k", "value", "PX", "700");
   const status = SPILLS_ALL ? "$4 cold" : "$3 hot";
   const facts = `*10 $4 type $6 string $10 value_size $1 5 $6 ttl_ms $3 700 $16 hot_cache_status ${status} $16 last_write_shard $1 0`;
@@ -139,7 +139,7 @@ test("FERRICSTORE.KEY_INFO tells what there is to know", () => {
 });
 
 describe("computations", () => {
-  test("are one client's for a while, then the next one's", () => {
+  test("belong to one client until they time out or fail", () => {
     const computations = new Computations();
     expect(computations.begin("k", 0)).toBe(true);
     expect(computations.begin("k", COMPUTE_MS - 1)).toBe(false);
@@ -154,12 +154,12 @@ describe("computations", () => {
     expect(copy.begin("k", COMPUTE_MS + 1)).toBe(false);
   });
 
-  test("of more keys than can be kept are not held back", () => {
+  test("are not deduplicated beyond COMPUTED_KEYS_BYTES_MAX", () => {
     const computations = new Computations();
     const long = "x".repeat(COMPUTED_KEYS_BYTES_MAX);
     expect([computations.begin(long, 0), computations.begin(long, 0)]).toEqual([true, false]);
     expect([computations.begin("k", 0), computations.begin("k", 0)]).toEqual([true, true]);
-    // What has ended makes room.
+    // Expired computations free their space.
     expect([computations.begin("k", COMPUTE_MS), computations.begin("k", COMPUTE_MS)]).toEqual([
       true,
       false,

@@ -1,4 +1,4 @@
-/** A HyperLogLog that grows in a draft: whatever its form, it holds the highest rank of each register. */
+/** A HyperLogLog draft holds the highest rank of each register, in sparse and dense form. */
 import { array, assert, integer, property, tuple } from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
@@ -17,13 +17,13 @@ import {
   REGISTERS,
 } from "../../../src/engine/commands/hyperloglog/layout.ts";
 
-/** Close together, so that runs are split and joined; the last register is among them. */
+/** Registers are close together, so that runs are split and joined, and include the last one. */
 const raises = array(tuple(integer({ min: 16_000, max: 16_383 }), integer({ min: 1, max: 6 })), {
   maxLength: 600,
 });
 
 describe("A draft of a HyperLogLog", () => {
-  it("holds what it was told, and says when that was new", async () => {
+  it("stores each raised rank, and reports whether it changed the register", async () => {
     await assert(
       property(raises, (all) => {
         const draft = new HyperLogLogDraft();
@@ -47,7 +47,7 @@ describe("A draft of a HyperLogLog", () => {
     const draft = new HyperLogLogDraft();
     draft.sparseBytesMax = 24;
     draft.begin();
-    // From 18 bytes on: each of these splits a run of zeros.
+    // An empty draft has 18 bytes, and each of these splits a run of zeros.
     draft.raise(1000, 1);
     draft.raise(2000, 1);
     expect(draft.length).toBe(24);
@@ -57,7 +57,7 @@ describe("A draft of a HyperLogLog", () => {
     expect(draft.length).toBe(DENSE_BYTES);
   });
 
-  it("comes out the same when it remembers where it was, in order and out of order", async () => {
+  it("has the same bytes with and without its cached position, for sorted and unsorted updates", async () => {
     await assert(
       property(raises, (all) => {
         for (const order of [all, all.toSorted(([one], [other]) => one - other)]) {
@@ -68,7 +68,7 @@ describe("A draft of a HyperLogLog", () => {
           for (const [index, rank] of order) {
             remembering.raise(index, rank);
             forgetful.raise(index, rank);
-            // Loading makes it look from the beginning.
+            // Loading resets the cached position.
             const copy = Buffer.from(forgetful.bytes.subarray(0, forgetful.length));
             forgetful.load(copy, 0, copy.length);
           }

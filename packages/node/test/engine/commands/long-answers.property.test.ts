@@ -1,4 +1,4 @@
-/** Answers that are written a row at a time (storage's `string-rows.ts`), against what was put in. */
+/** Replies that are written a row at a time (storage's `string-rows.ts`) match what was stored. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
@@ -10,7 +10,7 @@ import type { ReadCommand } from "../../../src/engine/commands/command.ts";
 import { Asked } from "./asked.ts";
 
 const digits = fc.string({ unit: fc.constantFrom(..."0123456789-.:,+".split("")), maxLength: 22 });
-/** Around each length at which a string is kept or answered in another way; of members also with their scores. */
+/** Lengths around each threshold at which storage or reply encoding changes, also for members with their scores. */
 const text = fc
   .tuple(fc.constantFrom(0, 3, 9, 61, 90, 98, 238, 246), fc.nat(3), fc.nat(999))
   .map(([length, more, number]) => `x${number}`.repeat(length + 2).slice(0, length + more));
@@ -27,7 +27,7 @@ const elements = stems.chain((stem) =>
 );
 const RUNS = { numRuns: scaled(60) };
 
-test("LRANGE has the elements of any range", async () => {
+test("LRANGE returns the elements of any range", async () => {
   await fc.assert(
     fc.property(elements, fc.nat(400), fc.nat(400), (pushed, start, stop) => {
       const asked = new Asked();
@@ -39,7 +39,7 @@ test("LRANGE has the elements of any range", async () => {
   );
 });
 
-test("ZRANGE has the members of any range, both ways", async () => {
+test("ZRANGE returns the members of any range, in both directions", async () => {
   await fc.assert(
     fc.property(elements, fc.nat(400), fc.nat(400), (added, start, stop) => {
       const members = [...new Set(added)];
@@ -53,7 +53,7 @@ test("ZRANGE has the members of any range, both ways", async () => {
   );
 });
 
-test("HGETALL of a packed hash has its fields and values in the order in which they came", async () => {
+test("HGETALL of a packed hash returns its fields and values in insertion order", async () => {
   const short = fc.oneof(text, digits).map((string) => string.slice(0, 64));
   const pairs = fc.uniqueArray(fc.tuple(short, short), {
     selector: ([field]) => field,
@@ -71,7 +71,7 @@ test("HGETALL of a packed hash has its fields and values in the order in which t
   );
 });
 
-test("a client that may not have so long an answer is lost, and nothing more is kept for it", () => {
+test("a reply beyond the client's output limit overflows, and no more of it is buffered", () => {
   const asked = new Asked();
   asked.send(["RPUSH", "list", ...Array.from({ length: 20_000 }, (_, at) => `element ${at}.`)]);
   const request = encodeRequest(["LRANGE", "list", "0", "-1"]);

@@ -1,11 +1,11 @@
-/** A write is in the log before it runs: what it takes of stack and heap for each key, it takes on every node, and at each start. */
+/** A write is logged before it runs, so its stack and heap use per key affects every node and every restart. */
 import type { SetReader } from "@ferrite/storage";
 import { expect, it } from "vitest";
 import { encodeWords } from "../../../../../test/compat/requests.ts";
 import { FIRST_OWN_READER, OWN_READERS_MAX } from "../../../src/engine/commands/set-readers.ts";
 import { Evaluator } from "./evaluator.ts";
 
-/** More than JavaScript takes as arguments. */
+/** More than a JavaScript call accepts as arguments. */
 const COUNT = 200_000;
 const named = (key: string): string[] => Array<string>(COUNT).fill(key);
 
@@ -16,7 +16,7 @@ it.each([
   ["SADD k a", `ZUNIONSTORE d ${COUNT}`, ":1"],
   ["ZADD k 1 a", `ZINTERSTORE d ${COUNT}`, ":1"],
   ["TDIGEST.CREATE k", `TDIGEST.MERGE d ${COUNT}`, "+OK"],
-])("Behind %s, %s takes 200,000 keys", (first, command, answer) => {
+])("After %s, %s accepts 200,000 keys", (first, command, expected) => {
   const evaluator = new Evaluator({ nowMs: () => 1 });
   evaluator.run(encodeWords(first.split(" ")));
   const { sets } = evaluator.keyspace;
@@ -28,6 +28,6 @@ it.each([
     return reader;
   };
   const reply = evaluator.run(encodeWords([...command.split(" "), ...named("k")]));
-  expect(reply.toString()).toBe(`${answer}\r\n`);
+  expect(reply.toString()).toBe(`${expected}\r\n`);
   expect(readers.size).toBeLessThanOrEqual(FIRST_OWN_READER + OWN_READERS_MAX);
 });

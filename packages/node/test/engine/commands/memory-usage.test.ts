@@ -8,7 +8,7 @@ function request(...words: readonly string[]): Buffer {
   return Buffer.from(`*${words.length}\r\n${parts.join("")}`);
 }
 
-/** The integer that MEMORY USAGE answers. */
+/** The reply of MEMORY USAGE. */
 function usage(evaluator: Evaluator, key: string): number {
   const reply = evaluator.run(request("MEMORY", "USAGE", key)).toString();
   expect(reply).toMatch(/^:\d+\r\n$/);
@@ -39,7 +39,7 @@ test("MEMORY USAGE of a key does not depend on how many others there are", () =>
   expect(Math.abs(usage(evaluator, "key") - alone)).toBeLessThan(10);
 });
 
-test("MEMORY USAGE is no use of the key: its idle time and the counts of hits stay as they are", () => {
+test("MEMORY USAGE does not change a key's idle time or the hit counts", () => {
   let nowMs = NOW_MS;
   const evaluator = new Evaluator({ nowMs: () => nowMs });
   evaluator.run(request("SET", "key", "v"));

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { murmurHash2, MurmurHash64 } from "../../../src/engine/commands/algorithms/murmur-hash.ts";
 
-/** Of RedisBloom, for the first 0 to 16 of the bytes 0, 37, 74, and so on, modulo 256. */
+/** RedisBloom's hashes of the first 0 to 16 of the bytes 0, 37, 74, and so on, modulo 256. */
 const HASHES = [
   "0000000000000000",
   "5825f5f3bd962979",
@@ -22,7 +22,7 @@ const HASHES = [
   "ad39d486ca323b18",
 ];
 
-it("Hashes of 64 bits are those of RedisBloom, for every length of the rest", () => {
+it("64-bit hashes match RedisBloom's for every tail length", () => {
   const bytes = Buffer.from([99, ...HASHES.map((_, index) => index * 37)]);
   const hash = new MurmurHash64();
   for (const [length, expected] of HASHES.entries()) {
@@ -51,7 +51,7 @@ function slowHash(bytes: Buffer, seed: number): number {
   return Number(hash ^ (hash >> 15n));
 }
 
-it("Hashes of 32 bits follow the description", () => {
+it("32-bit hashes match a reference implementation", () => {
   const bytes = Buffer.from("a few bytes, some of them \xff\xfe", "latin1");
   for (let length = 0; length <= bytes.length; length++) {
     for (const seed of [0, 1, 1919, 0xffffffff]) {

@@ -7,13 +7,13 @@ import {
   NameSet,
 } from "../../../src/engine/commands/registry/name-map.ts";
 
-/** Some begin with others, and some end where a piece does. */
+/** Some names are prefixes of others, and some end exactly at a multiple of HASHED_LENGTH_MAX. */
 const name = fc
   .tuple(fc.array(fc.constantFrom("a", "b"), { maxLength: 3 }), fc.constantFrom("", "a"))
   .map(([pieces, end]) => pieces.map((letter) => letter.repeat(HASHED_LENGTH_MAX)).join("") + end);
 const step = fc.tuple(fc.constantFrom("set", "set", "delete"), name);
 
-it("does what a Map and a Set do, in their order", async () => {
+it("behaves like a Map and a Set, including iteration order", async () => {
   await fc.assert(
     fc.property(fc.array(step, { minLength: 40, maxLength: 60 }), (steps) => {
       const [model, map, set] = [new Map<string, number>(), new NameMap<number>(), new NameSet()];
@@ -35,7 +35,7 @@ it("does what a Map and a Set do, in their order", async () => {
   );
 });
 
-it("gives no Map a key that V8 does not hash, and keeps nothing of a name that has gone", () => {
+it("uses no Map key that is too long for V8 to hash, and leaks nothing after a delete", () => {
   const long = "x".repeat(2 * HASHED_LENGTH_MAX + 1);
   const map = new NameMap<number>();
   const spy = vi.spyOn(Map.prototype, "set");

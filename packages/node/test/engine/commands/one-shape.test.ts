@@ -16,7 +16,7 @@ it("all commands of the table have the same fields in the same order", () => {
   expect(new Set(all.map((spec) => Object.keys(spec).join())).size).toBe(1);
 });
 
-it("a copy says what the command says", () => {
+it("inOneShape preserves a command's fields", () => {
   const written = [...connectionCommands, ...listCommands];
   expect(written.map(inOneShape)).toEqual(written);
 });

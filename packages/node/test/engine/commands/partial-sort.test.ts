@@ -2,7 +2,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { partialSort } from "../../../src/engine/commands/algorithms/partial-sort.ts";
 
-test("A part of a list comes out as if all were sorted, and nothing is lost", async () => {
+test("The requested range matches a full sort, and no element is lost", async () => {
   const few = fc.array(fc.nat({ max: 20 }), { maxLength: 200, size: "max" });
   const many = fc.array(fc.integer(), { maxLength: 200, size: "max" });
   await fc.assert(
@@ -19,20 +19,20 @@ test("A part of a list comes out as if all were sorted, and nothing is lost", as
   );
 });
 
-test("A list that is divided as badly as can be does not make the stack deep", () => {
-  // An element gets its value only when that has to be known, and the divider the least (McIlroy, "A killer adversary for quicksort").
+test("Worst-case pivots do not make the stack deep", () => {
+  // Values are assigned lazily, and the pivot gets the lowest (McIlroy, "A killer adversary for quicksort").
   const count = 1024;
   const values = new Int32Array(count).fill(count);
   const depths = new Set<number>();
   let given = 0;
-  let divider = 0;
+  let pivot = 0;
   const compare = (left: number, right: number): number => {
     if (values[left] === count && values[right] === count) {
-      values[left === divider ? left : right] = given++;
+      values[left === pivot ? left : right] = given++;
       depths.add(stackDepth());
     }
-    if (values[left] === count) divider = left;
-    else if (values[right] === count) divider = right;
+    if (values[left] === count) pivot = left;
+    else if (values[right] === count) pivot = right;
     return values[left] - values[right];
   };
   const items = [...values.keys()];

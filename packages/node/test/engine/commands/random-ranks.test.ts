@@ -5,7 +5,7 @@ import { Argv } from "../../../src/engine/resp/argv.ts";
 import { encodeMultibulk } from "../../../src/engine/resp/multibulk.ts";
 import { Evaluator } from "./evaluator.ts";
 
-/** Chance that is the same each time (Park and Miller). */
+/** A seeded random generator (Park and Miller). */
 function seeded(): () => number {
   let state = 4711;
   return () => {
@@ -28,7 +28,7 @@ function request(line: string): Buffer {
   return encodeMultibulk(argv);
 }
 
-describe("Elements drawn by chance", () => {
+describe("Randomly drawn ranks", () => {
   it.each([
     [0, 10],
     [1, 10],
@@ -38,7 +38,7 @@ describe("Elements drawn by chance", () => {
     [10, 10],
     [50, 10],
     [3, 0],
-  ])("are %i of %i different ones in order, each as often as any other", (count, length) => {
+  ])("are %i of %i distinct ones, sorted and uniformly distributed", (count, length) => {
     const random = seeded();
     const times = Array.from({ length }, () => 0);
     const rounds = 1000;
@@ -52,7 +52,7 @@ describe("Elements drawn by chance", () => {
     for (const drawn of times) expect(Math.abs(drawn - expected)).toBeLessThan(rounds * 0.06);
   });
 
-  it("may repeat when so many are wanted with a count below 0", () => {
+  it("may repeat if the count is negative", () => {
     const ranks = draw(seeded(), -3000, 3);
     expect(ranks).toHaveLength(3000);
     for (const rank of [0, 1, 2]) {
@@ -61,7 +61,7 @@ describe("Elements drawn by chance", () => {
   });
 
   it.each(["SRANDMEMBER s", "HRANDFIELD h", "ZRANDMEMBER z"])(
-    "are refused when they would have no end: %s",
+    "are refused beyond REPEATED_DRAWS_MAX: %s",
     (command) => {
       const evaluator = new Evaluator({ nowMs: () => 0 });
       for (const line of ["SADD s a", "HSET h a 1", "ZADD z 1 a"]) evaluator.run(request(line));

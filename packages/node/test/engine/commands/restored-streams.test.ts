@@ -1,4 +1,4 @@
-/** RESTORE writes a stream a row at a time. Older nodes apply the same entry one by one, so the pages have to come out the same. */
+/** RESTORE writes a stream a row at a time. Older nodes append its entries one by one, so both must produce the same pages. */
 import * as fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
@@ -51,13 +51,13 @@ describe("A restored stream", () => {
 
   it("is refused and removed when memory runs out", () => {
     const payload = payloadOf(Array.from({ length: 900 }, () => ["field", "x".repeat(30)]));
-    const replies = [3000, 50_000, 1_000_000].map((roomBytes) => {
+    const replies = [3000, 50_000, 1_000_000].map((freeBytes) => {
       const asked = new Asked();
       const { keyspace } = asked.evaluator;
       asked.evaluator.ceilingBytes = 0;
-      // Leaves only this much room once a third of the entries are stored.
+      // Leaves only this much memory once a third of the entries are stored.
       vi.spyOn(keyspace.sizes, "extraBytes", "get").mockImplementation(() =>
-        keyspace.streams.head.length < 300 ? 0 : MEMORY_ROOM_BYTES_MIN - roomBytes,
+        keyspace.streams.head.length < 300 ? 0 : MEMORY_ROOM_BYTES_MIN - freeBytes,
       );
       const reply = asked.send(["RESTORE", "stream", "0", payload]);
       keyspace.checkInvariants();

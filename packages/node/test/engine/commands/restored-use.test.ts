@@ -4,7 +4,7 @@ import { Evaluator } from "./evaluator.ts";
 
 const VALUE = Buffer.from("\x00\x03foo\n\x00sI9\xdbM\xc1\xba\x97", "latin1");
 
-it("RESTORE takes over how long a key was idle, or how often it was used", () => {
+it("RESTORE sets a key's idle time or access frequency", () => {
   const evaluator = new Evaluator({ nowMs: () => 1_800_000_000_000 });
   const ask = (...words: readonly (string | Buffer)[]): string =>
     evaluator.run(encodeRequest(words.map((word) => Buffer.from(word)))).toString("latin1");

@@ -143,7 +143,7 @@ describe("an index", () => {
     expect(node.ask("FT._LIST")).toEqual([]);
   });
 
-  it("takes its documents along only with DD, and no other keys", () => {
+  it("deletes its documents only with DD, and no other keys", () => {
     for (const key of ["a:1", "b:", "c:1", "a"]) node.ask(`HSET ${key} f x`);
     node.ask("SET a:string x");
     expect(node.ask("FT.DROPINDEX i KEEP")).toBe("-ERR syntax error");

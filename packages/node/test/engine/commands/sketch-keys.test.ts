@@ -1,4 +1,4 @@
-/** Probabilistic structures are values like others: for commands on keys, on values of other types, and for snapshots. */
+/** Probabilistic structures behave like other values in key commands, type checks and snapshots. */
 import { Keyspace } from "@ferrite/storage";
 import { describe, expect, it } from "vitest";
 import { snapshotOf } from "../../../../storage/test/keyspace/snapshot-taking.ts";
@@ -12,12 +12,12 @@ const STRUCTURES: readonly (readonly [type: string, make: string, read: string])
   ["TopK-TYPE", "TOPK.RESERVE k 3", "TOPK.INFO k"],
   ["TDIS-TYPE", "TDIGEST.CREATE k", "TDIGEST.INFO k"],
 ];
-/** They are for values of any type, or for none. */
+/** Command groups that accept any value type or take no key. */
 const FOR_ALL = new Set(["generic", "probabilistic", "server", "scripting", "ferrite"]);
 const OVERWRITING = /^(set|setex|psetex|mset|delex|.*store)$/;
 
 describe.each(STRUCTURES)("A value of the type %s", (type, make, read) => {
-  it("is copied, moved, expires and goes as others do", () => {
+  it("is copied, renamed, expired and deleted like other values", () => {
     let nowMs = 1_800_000_000_000;
     const asked = new Asked({ nowMs: () => nowMs });
     asked.ask(make);
@@ -38,13 +38,13 @@ describe.each(STRUCTURES)("A value of the type %s", (type, make, read) => {
     expect(asked.ask("TTL k")).toBe(-1);
   });
 
-  it("is not packed by DUMP", () => {
+  it("is refused by DUMP", () => {
     const asked = new Asked();
     asked.ask(make);
     expect(asked.ask("DUMP k")).toBe(`-ERR DUMP can not pack a value of the type ${type}`);
   });
 
-  it("is in snapshots and in the hash of the state", () => {
+  it("is included in snapshots and in the state hash", () => {
     const asked = new Asked();
     asked.ask(make);
     const { evaluator } = asked;
@@ -59,7 +59,7 @@ describe.each(STRUCTURES)("A value of the type %s", (type, make, read) => {
     expect(asked.ask(read)).toEqual(facts);
   });
 
-  it("is refused by all commands on other types", () => {
+  it("is refused by all commands for other types", () => {
     const asked = new Asked();
     const commands = asked.evaluator.table.commands.filter(isForOneType);
     expect(commands.length).toBeGreaterThan(100);

@@ -1,4 +1,4 @@
-/** Commands that change a string in place leave the bytes alone that a running snapshot has still to write. */
+/** Commands that change a value in place must not change bytes that a running snapshot has yet to write. */
 import { Keyspace, type SnapshotBytes } from "@ferrite/storage";
 import { describe, expect, it } from "vitest";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
@@ -6,7 +6,7 @@ import { Evaluator } from "./evaluator.ts";
 
 const many = Array.from({ length: 4000 }, (_, index) => `element:${index}`);
 
-/** What makes the value of `k`, and what changes it while it is being saved. */
+/** The command that creates `k`, and the one that changes it during the snapshot. */
 const CHANGES: Readonly<
   Record<string, readonly [before: readonly string[], change: readonly string[]]>
 > = {
@@ -88,7 +88,7 @@ const CHANGES: Readonly<
   ],
 };
 
-describe("A snapshot has the value from before", () => {
+describe("A running snapshot keeps the old value despite", () => {
   it.each(Object.entries(CHANGES))("%s", (_name, [before, change]) => {
     const evaluator = new Evaluator({ nowMs: () => 1_800_000_000_000 });
     const run = (words: readonly string[]): string =>

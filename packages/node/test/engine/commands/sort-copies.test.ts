@@ -10,7 +10,7 @@ import { Asked } from "./asked.ts";
 const FITTING = 256;
 const VALUE_BYTES = SORT_COPIES_BYTES_MAX / FITTING - COPY_OVERHEAD_BYTES;
 
-/** A list of elements that all name one long value. */
+/** A list whose elements all refer to one long value. */
 function withElements(count: number, featureLevel: number = LEVEL_0_1): Asked {
   const asked = new Asked();
   asked.evaluator.featureLevel = featureLevel;
@@ -20,7 +20,7 @@ function withElements(count: number, featureLevel: number = LEVEL_0_1): Asked {
   return asked;
 }
 
-describe("What SORT copies for BY and GET (limit: SORT_COPIES_BYTES_MAX)", () => {
+describe("The data that SORT copies for BY and GET (limit: SORT_COPIES_BYTES_MAX)", () => {
   it.each([
     "SORT list GET long:* STORE to",
     "SORT list BY long:* ALPHA LIMIT 0 1 STORE to",
@@ -31,7 +31,7 @@ describe("What SORT copies for BY and GET (limit: SORT_COPIES_BYTES_MAX)", () =>
     expect(asked.ask("GET to")).toBe("before");
   });
 
-  it("may reach the limit, and only what is stored counts", () => {
+  it("may reach the limit, and counts only elements within LIMIT", () => {
     expect(withElements(FITTING).ask("SORT list GET long:* STORE to")).toBe(FITTING);
     expect(withElements(FITTING + 1).ask("SORT list GET long:* LIMIT 0 2 STORE to")).toBe(2);
   });

@@ -15,7 +15,7 @@ function run(evaluator: Evaluator, ...words: string[]): string {
 }
 
 describe("A stream", () => {
-  it("takes no entry that would not fit a page", () => {
+  it("refuses an entry that would not fit a page", () => {
     const argv = new Argv();
     argv.reset(Buffer.from("xadds1-1f"));
     for (const [start, end] of [
@@ -25,7 +25,7 @@ describe("A stream", () => {
       [8, 9],
     ])
       argv.push(start, end);
-    // Only its length is looked at.
+    // Only the length of this argument is read.
     argv.push(9, 9 + STREAM_ENTRY_BYTES_MAX);
     const reply = new RespReply();
     const evaluator = new Evaluator({ nowMs: () => NOW_MS });
@@ -35,7 +35,7 @@ describe("A stream", () => {
     expect(keyspace.size).toBe(0);
   });
 
-  it("begins a new part after 64 MiB when the settings name no limit", () => {
+  it("starts a new node after 64 MiB if the settings have no limit", () => {
     const evaluator = new Evaluator({ nowMs: () => NOW_MS });
     evaluator.keyspace.limits.streamNodeBytesMax = 0;
     evaluator.keyspace.limits.streamNodeEntriesMax = 0;

@@ -1,4 +1,4 @@
-/** Values of a stream that begin alike: they are stored with a stem. */
+/** Stream values that share a prefix store it once, as a stem. */
 import { expect, it } from "vitest";
 import { Asked } from "./asked.ts";
 import { SPILLS_ALL } from "./spill-all.ts";
@@ -10,7 +10,7 @@ function fieldsAt(at: number): string {
   return `order order:${100_000 + at} count ${at} by ${by}`;
 }
 
-/** In `added` by XADD, and in `restored`. */
+/** Fills `added` by XADD, and `restored` by RESTORE. */
 function filled(): Asked {
   const asked = new Asked({ nowMs: () => 1_800_000_000_000 });
   for (let at = 1; at <= ENTRIES; at++) {

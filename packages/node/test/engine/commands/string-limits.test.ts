@@ -1,4 +1,4 @@
-/** Where strings end for commands that Redis lets go further: docs/reference/commands.md and test/compat/README.md name them. */
+/** String limits that are stricter than Redis'. docs/reference/commands.md and test/compat/README.md list them. */
 import { expect, test } from "vitest";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import { Evaluator } from "./evaluator.ts";
@@ -8,7 +8,7 @@ function newClient(): (...words: readonly (string | Buffer)[]) => string {
   return (...words) => evaluator.run(encodeRequest(words)).toString("latin1");
 }
 
-test("BITFIELD makes no string of more than 512 MiB, and nothing of what it was asked for", () => {
+test("BITFIELD refuses to grow a string beyond 512 MiB, and applies none of its operations", () => {
   const ask = newClient();
   expect(ask("BITFIELD", "k", "SET", "u8", "0", "1", "SET", "u2", "4294967295", "1")).toBe(
     "-ERR string exceeds maximum allowed size (proto-max-bulk-len)\r\n",
@@ -17,7 +17,7 @@ test("BITFIELD makes no string of more than 512 MiB, and nothing of what it was 
   expect(ask("BITFIELD", "k", "GET", "u2", "4294967295")).toBe("*1\r\n:0\r\n");
 });
 
-test("PFADD takes a sparse HyperLogLog as long as one can be, and none that is longer", () => {
+test("PFADD accepts the longest possible sparse HyperLogLog, and refuses a longer one", () => {
   const ask = newClient();
   const header = Buffer.from("HYLL\x01\0\0\0\0\0\0\0\0\0\0\x80", "latin1");
   // A run of one zero, in the long form.

@@ -1,4 +1,4 @@
-/** TDIGEST commands. Replies that are no error were taken from the documentation and the tests of RedisBloom. */
+/** TDIGEST commands. Non-error replies are from RedisBloom's documentation and tests. */
 import { assert, constantFrom, integer, property } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
@@ -11,11 +11,11 @@ function numbered(count: number): string[] {
   return Array.from({ length: count }, (_, index) => String(index + 1));
 }
 
-function numbersOf(answer: Answer): number[] {
-  return (answer as readonly string[]).map(Number);
+function numbersOf(reply: Answer): number[] {
+  return (reply as readonly string[]).map(Number);
 }
 
-describe("TDIGEST answers", () => {
+describe("TDIGEST commands", () => {
   const lines: readonly (readonly [string, Answer])[] = [
     ["TDIGEST.CREATE k COMPRESSION 1000", "OK"],
     ["TDIGEST.MIN k", "nan"],
@@ -99,14 +99,14 @@ describe("TDIGEST answers", () => {
     ["TDIGEST.MIN s", WRONG_TYPE],
   ];
 
-  it("requests in this order so", () => {
+  it("give the expected replies to a sequence of requests", () => {
     const asked = new Asked();
-    for (const [line, answer] of lines) expect(asked.ask(line), line).toEqual(answer);
+    for (const [line, reply] of lines) expect(asked.ask(line), line).toEqual(reply);
   });
 });
 
 describe("A t-digest", () => {
-  it("joins as many nodes as that of RedisBloom, as often", () => {
+  it("merges as many nodes, and compresses as often, as RedisBloom's", () => {
     const asked = new Asked();
     asked.ask("TDIGEST.CREATE k");
     for (const value of numbered(10_000)) asked.ask(`TDIGEST.ADD k ${value}`);
@@ -125,7 +125,7 @@ describe("A t-digest", () => {
     );
   });
 
-  it("is merged into one of the compression that is said, that it has, or that is largest", () => {
+  it("is merged with the given compression, the destination's, or the largest of the sources", () => {
     const asked = new Asked();
     const compressionOf = (key: string): Answer =>
       (asked.ask(`TDIGEST.INFO ${key}`) as Answer[])[1];
@@ -151,19 +151,19 @@ describe("A t-digest", () => {
     }
   });
 
-  it("refuses what can not be counted any more", () => {
+  it("refuses a merge whose weight would overflow", () => {
     const asked = new Asked();
     asked.ask("TDIGEST.CREATE k");
     asked.send(["TDIGEST.ADD", "k", ...numbered(100)]);
-    const answers = numbered(60).map(() => asked.ask("TDIGEST.MERGE k 1 k"));
-    expect(answers.at(0)).toBe("OK");
-    expect(answers.at(-1)).toBe("-ERR T-Digest: overflow detected");
+    const replies = numbered(60).map(() => asked.ask("TDIGEST.MERGE k 1 k"));
+    expect(replies.at(0)).toBe("OK");
+    expect(replies.at(-1)).toBe("-ERR T-Digest: overflow detected");
   });
 
-  it("knows quantiles and shares within five in a hundred, and the ends exactly", async () => {
+  it("estimates quantiles and the CDF within 5%, and the minimum and maximum exactly", async () => {
     const seed = integer({ min: 1, max: 1_000_000 });
     const length = integer({ min: 1, max: 3000 });
-    // No value comes twice: between many equal ones and the next there is no share that is right.
+    // Values are distinct, because the CDF is ambiguous at a run of equal values.
     const shape = constantFrom<(share: number) => number>(
       (share) => share * 1000 - 500,
       (share) => share ** 4,
@@ -185,15 +185,15 @@ describe("A t-digest", () => {
         for (const [index, share] of shares.entries()) {
           const at = (each: number): number =>
             sorted[Math.min(sorted.length - 1, Math.max(0, Math.floor(each)))];
-          const room = 2 + sorted.length / 20;
-          expect(found[index]).toBeGreaterThanOrEqual(at(share * sorted.length - room));
-          expect(found[index]).toBeLessThanOrEqual(at(share * sorted.length + room));
+          const tolerance = 2 + sorted.length / 20;
+          expect(found[index]).toBeGreaterThanOrEqual(at(share * sorted.length - tolerance));
+          expect(found[index]).toBeLessThanOrEqual(at(share * sorted.length + tolerance));
         }
         const [below] = numbersOf(asked.send(["TDIGEST.CDF", "k", String(found[3])]));
         const less = sorted.filter((each) => each < found[3]).length;
-        const room = 2 / sorted.length + 0.05;
-        expect(below).toBeGreaterThanOrEqual(less / sorted.length - room);
-        expect(below).toBeLessThanOrEqual(less / sorted.length + room);
+        const tolerance = 2 / sorted.length + 0.05;
+        expect(below).toBeGreaterThanOrEqual(less / sorted.length - tolerance);
+        expect(below).toBeLessThanOrEqual(less / sorted.length + tolerance);
       }),
       { numRuns: scaled(30) },
     );
@@ -203,7 +203,7 @@ describe("A t-digest", () => {
 describe("A digest of the largest numbers", () => {
   const LARGE = 2 ** 1017;
 
-  /** Of 101 numbers from -100 to 100 times `factor`, in `k`; `m` has it twice. */
+  /** `k` has 101 numbers from -100 to 100 times `factor`, and `m` has each twice. */
   function filled(factor: number): Asked {
     const asked = new Asked();
     asked.ask("TDIGEST.CREATE k COMPRESSION 1");
@@ -214,7 +214,7 @@ describe("A digest of the largest numbers", () => {
     return asked;
   }
 
-  it.each(["k", "m"])("answers as one of small ones does (%s)", (key) => {
+  it.each(["k", "m"])("replies like a scaled digest of small numbers (%s)", (key) => {
     const [small, large] = [1, LARGE].map((factor) => {
       const asked = filled(factor);
       const values = ["QUANTILE @ 0 0.3 0.9 1", "BYRANK @ 0 7", "TRIMMED_MEAN @ 0.1 0.7"]
@@ -229,7 +229,7 @@ describe("A digest of the largest numbers", () => {
   });
 });
 
-it("The smallest digest has room for as many values as can be counted", () => {
+it("The smallest digest holds weights up to the overflow limit", () => {
   const asked = new Asked();
   asked.ask("TDIGEST.CREATE k COMPRESSION 1");
   for (let round = 1; round <= 51; round++) {

@@ -18,7 +18,7 @@ function toArgv(...words: readonly string[]): Argv {
   return argv;
 }
 
-/** A read with these key specifications and nothing else worth mentioning. */
+/** A read command with these fields, and defaults for the rest. */
 function readWith(facts: Partial<ReadCommand>): ReadCommand {
   return {
     kind: "read",
@@ -65,7 +65,7 @@ describe("The table", () => {
     expect(table.byName("get|x")).toBeNull();
   });
 
-  test("finds nothing for names that are only nearly right", async () => {
+  test("finds nothing for a name with one wrong byte", async () => {
     const name = fc.constantFrom("get", "set", "object", "mget");
     await fc.assert(
       fc.property(name, fc.nat({ max: 7 }), fc.integer({ min: 0, max: 255 }), (word, at, byte) => {
@@ -80,7 +80,7 @@ describe("The table", () => {
     );
   });
 
-  test("takes no name with a zero byte behind it for the name", () => {
+  test("does not match a name followed by a zero byte", () => {
     for (const command of table.commands) {
       expect(table.resolve(toArgv(`${command.name}\x00`, "x")), command.name).toBeNull();
       if (command.kind !== "container") continue;
@@ -93,7 +93,7 @@ describe("The table", () => {
     }
   });
 
-  test("finds nothing with a wrong number of arguments, and says so", () => {
+  test("refuses a wrong number of arguments", () => {
     expect(table.lookup(toArgv("get"))).toBeNull();
     expect(table.refusal(toArgv("get"))).toBe("ERR wrong number of arguments for 'get' command");
     expect(table.lookup(toArgv("get", "a", "b"))).toBeNull();
@@ -103,14 +103,14 @@ describe("The table", () => {
     expect(table.resolve(toArgv("object"))?.name).toBe("object");
   });
 
-  test("tells writes from the rest", () => {
+  test("distinguishes writes from other commands", () => {
     expect(table.lookupWrite(toArgv("set", "a", "b"))?.name).toBe("set");
     expect(table.lookupWrite(toArgv("get", "a"))).toBeNull();
     expect(table.lookupWrite(toArgv("command"))).toBeNull();
     expect(table.lookupWrite(toArgv("nothing"))).toBeNull();
   });
 
-  test("answers COMMAND alone with the container's own behaviour", () => {
+  test("resolves a bare COMMAND to the container's own handler", () => {
     expect(table.lookup(toArgv("command"))?.kind).toBe("edge");
   });
 
@@ -139,13 +139,13 @@ describe("Every command of the table", () => {
   );
 
   test.each(all.map((command) => [command.name, command] as const))(
-    "%s is flagged as what it is",
+    "%s has flags and key specifications that match its kind",
     (_name, command) => {
       if (command.kind === "container") return;
       const isWrite = command.kind === "write";
-      // What runs scripts goes through the log whatever they do.
+      // Scripting commands go through the log even if they do not write.
       if (command.group !== "scripting") expect(command.flags.includes("write")).toBe(isWrite);
-      // A command that neither reads nor writes keys names none; WATCH looks whether they are there.
+      // An edge command has no keys, except for WATCH, which checks whether they exist.
       const keySpecs = command.keySpecs.filter(({ flags }) => !flags.includes("not_key"));
       if (command.kind !== "edge" || command.name === "watch") return;
       expect(keySpecs).toEqual([]);
@@ -198,7 +198,7 @@ describe("Keys are found by specification", () => {
     expect(keysOf(command, "migrate", "h", "p", "", "keys", "a", "b")).toEqual([5, 6]);
   });
 
-  test("S07: a number of keys, also one that is none, negative or too large", () => {
+  test("S07: a key count, also one that is non-numeric, negative or too large", () => {
     const command = readWith({
       keySpecs: [
         {
@@ -216,7 +216,7 @@ describe("Keys are found by specification", () => {
     expect(keysOf(command, "eval", "s")).toBeNull();
   });
 
-  test("what is no key is left out", () => {
+  test("an argument flagged not_key is left out", () => {
     const command = readWith({
       keySpecs: [
         {

@@ -1,4 +1,4 @@
-/** TOPK commands. Replies that are no error were taken from the documentation and the tests of RedisBloom. */
+/** TOPK commands. Non-error replies are from RedisBloom's documentation and tests. */
 import { array, assert, integer, property } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
@@ -7,10 +7,10 @@ import { Asked, type Answer } from "./asked.ts";
 const WRONG_TYPE = "-WRONGTYPE Operation against a key holding the wrong kind of value";
 const WRONG_INCREMENT =
   "-TopK: increment must be an integer greater or equal to 0                            and smaller or equal to 100,000";
-/** Too much for any counter to be worn down. */
-const patient = { random: () => 0.999 };
+/** A random value so high that no counter decays. */
+const noDecay = { random: () => 0.999 };
 
-describe("TOPK answers", () => {
+describe("TOPK commands", () => {
   const lines: readonly (readonly [string, Answer])[] = [
     ["TOPK.RESERVE k 3 10 3 1", "OK"],
     ["TOPK.INCRBY k bar 3 baz 6 42 2", [null, null, null]],
@@ -54,19 +54,19 @@ describe("TOPK answers", () => {
     ["TOPK.INFO s", WRONG_TYPE],
   ];
 
-  it("requests in this order so", () => {
-    const asked = new Asked(patient);
-    for (const [line, answer] of lines) {
-      // What is new may take the place of another: only the lists say what stays.
+  it("give the expected replies to a sequence of requests", () => {
+    const asked = new Asked(noDecay);
+    for (const [line, reply] of lines) {
+      // A new item may displace another, so only TOPK.LIST is compared exactly.
       const actual = asked.ask(line);
       if (line.startsWith("TOPK.ADD d"))
-        expect(actual, line).toHaveLength((answer as Answer[]).length);
-      else expect(actual, line).toEqual(answer);
+        expect(actual, line).toHaveLength((reply as Answer[]).length);
+      else expect(actual, line).toEqual(reply);
     }
   });
 
-  it("about the empty item as about others", () => {
-    const asked = new Asked(patient);
+  it("treat the empty item like any other", () => {
+    const asked = new Asked(noDecay);
     asked.ask("TOPK.RESERVE k 3");
     expect(asked.send(["TOPK.ADD", "k", ""])).toEqual([null]);
     expect(asked.ask("TOPK.LIST k WITHCOUNT")).toEqual(["", 1]);
@@ -75,7 +75,7 @@ describe("TOPK answers", () => {
     expect(asked.send(["TOPK.QUERY", "k", "", "a"])).toEqual([true, false]);
   });
 
-  it("that an item is too long when all would take more than 64 MiB", () => {
+  it("refuse an item that would take the structure beyond 64 MiB", () => {
     const asked = new Asked();
     asked.ask("TOPK.RESERVE k 1");
     const long = Buffer.alloc(64 * 1024 * 1024);
@@ -86,14 +86,14 @@ describe("TOPK answers", () => {
   });
 });
 
-it("With counters for all, those that were seen most are listed with their number", async () => {
+it("With enough counters, the most frequent items are listed with exact counts", async () => {
   await assert(
     property(array(integer({ min: 0, max: 15 }), { minLength: 1, maxLength: 300 }), (seen) => {
-      const asked = new Asked(patient);
+      const asked = new Asked(noDecay);
       asked.ask("TOPK.RESERVE k 5 2000 4 0.9");
       const counts = new Map<string, number>();
       for (const each of seen) {
-        // Of different lengths, so that they move when one goes.
+        // Items have different lengths, so that they move in memory when one is displaced.
         const item = "x".repeat(each);
         asked.send(["TOPK.ADD", "k", item]);
         counts.set(item, (counts.get(item) ?? 0) + 1);
@@ -110,7 +110,7 @@ it("With counters for all, those that were seen most are listed with their numbe
   );
 });
 
-it("Counters that collide are worn down by chance, and the most frequent item wins", () => {
+it("Colliding counters decay randomly, and the most frequent item wins", () => {
   let state = 1;
   const random = (): number => {
     state = (state * 48_271) % 2_147_483_647;
@@ -123,7 +123,7 @@ it("Counters that collide are worn down by chance, and the most frequent item wi
 });
 
 describe("A large increment", () => {
-  /** With one counter for all: what is counted of the second item in the mean, and how many numbers are drawn for that. */
+  /** With a single counter, returns the second item's mean count and the mean number of random draws. */
   function collide(first: number, second: number, rounds: number) {
     let state = 1;
     let draws = 0;
@@ -142,13 +142,13 @@ describe("A large increment", () => {
     return { mean: sum / rounds, draws: draws / rounds };
   }
 
-  it("loses as many tries as single ones would", () => {
-    // Each step down from n takes 0.9^-n tries; the last try counts.
+  it("loses as much to decay as single increments would", () => {
+    // A decrement from n takes 0.9^-n tries, and the last try counts for the new item.
     const tries = (0.9 ** -10 - 1) * 10;
     expect(collide(10, 500, 3000).mean).toBeCloseTo(500 - tries + 1, 0);
   });
 
-  it("draws once for each step down", () => {
+  it("draws one random number per decrement", () => {
     expect(collide(60, 100_000, 1).draws).toBe(60);
     expect(collide(1000, 100_000, 1)).toEqual({ mean: 0, draws: 1 });
   });

@@ -32,7 +32,7 @@ it("scans without scores, shows a script and accepts capabilities", () => {
 });
 
 it.each(["SET a 2 IFEQ 1", "BITOP ONE b a", "ZSCAN z 0 NOSCORES"])(
-  "refuses %s beside members of an earlier release",
+  "refuses %s while members run an earlier release",
   (line) => {
     expect(prepared(LEVEL_0_2 - 1)(line)).toBe("-ERR syntax error");
   },

@@ -72,7 +72,7 @@ describe("JSON text", () => {
     expect(() => printReply([1], layout, () => undefined)).toThrow("limit of 256 MiB");
   });
 
-  it("means what it means to JSON.parse", async () => {
+  it("has the same meaning as for JSON.parse", async () => {
     const property = fc.property(fc.json({ stringUnit: "grapheme" }), (text) => {
       expect(JSON.parse(compact(text))).toEqual(JSON.parse(text));
     });

@@ -6,7 +6,7 @@ import { Op } from "../../../src/engine/lua/source/opcodes.ts";
 import { errorOf, run } from "./running.ts";
 
 describe("a script", () => {
-  test("calls what the host has installed, and gets its values", () => {
+  test("calls host functions and gets their results", () => {
     const runtime = new LuaRuntime();
     const redis = new LuaTable();
     redis.set(
@@ -21,13 +21,13 @@ describe("a script", () => {
     );
   });
 
-  test("says where it went wrong", () => {
+  test("reports the source line of an error", () => {
     const error = errorOf("local t = {}\nreturn t.a.b");
     expect(error.value).toBe("user_script:2: attempt to index field 'a' (a nil value)");
     expect([error.source, error.line]).toEqual(["@user_script", 2]);
   });
 
-  test("finds everything as it was, whatever ran before", () => {
+  test("starts from the same state, whatever ran before", () => {
     const runtime = new LuaRuntime();
     runtime.protect();
     const look = (): unknown => {
@@ -47,7 +47,7 @@ describe("a script", () => {
   });
 });
 
-test("powers, sines and their like are the nearest doubles", () => {
+test("powers and transcendental functions are correctly rounded", () => {
   const script = `return math.sin(1e22), math.cos(3), math.tan(1.5), math.exp(1.5), math.exp(-745), math.log(3), math.log10(1000),
     math.atan2(-1, -2), math.asin(0.7), math.acos(-0.2), math.sinh(700), math.cosh(-700), math.tanh(0.1), 3 ^ 34, 10 ^ -5,
     2 ^ 1023.5, 5e-324 ^ 0.25, 1.0000001 ^ 1e9`;
@@ -60,7 +60,7 @@ test("powers, sines and their like are the nearest doubles", () => {
   ]);
 });
 
-test("numbers of instructions in the interpreter are those of the table", () => {
+test("the opcode numbers in the interpreter match the Op table", () => {
   const source = ["interpreter", "instructions"]
     .map((name) => new URL(`../../../src/engine/lua/machine/${name}.ts`, import.meta.url))
     .map((file) => readFileSync(fileURLToPath(file), "utf8"))

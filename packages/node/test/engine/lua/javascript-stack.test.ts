@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { describe, expect, test } from "vitest";
 import { run } from "./running.ts";
 
-/** Calls itself so often, and then something else. */
+/** Recurses `depth` times and then calls `then`. */
 function descend(depth: number, then: () => unknown): unknown {
   return depth === 0 ? then() : descend(depth - 1, then);
 }
@@ -21,14 +21,14 @@ function deepest(): number {
   return reached;
 }
 
-/** The ways in which a script makes JavaScript call it again, and what needs much of the stack at their end. */
+/** STEPS are the ways in which a script re-enters the interpreter from JavaScript. ENDS are stack-heavy calls at the deepest level. */
 const STEPS = {
   gsub: "string.gsub('x', 'x', function() return f(n + 1) end)",
   pcall: "select(2, pcall(f, n + 1))",
   index: "setmetatable({}, {__index = function() return f(n + 1) end}).x",
   coroutine: "coroutine.wrap(function() return f(n + 1) end)()",
   foreach: "table.foreach({1}, function() return f(n + 1) end)",
-  // Sorted elements are halved again and again: this comparison is one of the smallest half.
+  // The sort recurses by halving, and this comparison happens at its deepest level.
   sort: `(function() local left, found = 1026 table.sort(sorted, function(a, b)
     left = left - 1 if left == 0 then found = f(n + 1) end return a < b end) return found end)()`,
 };
@@ -56,7 +56,7 @@ describe("JavaScript's stack is enough for the deepest scripts, with a sixth of 
   });
 });
 
-test("Three quarters of it are enough for code that is not optimized, as when a node starts", () => {
+test("Three quarters of the stack are enough for unoptimized code, as when a node starts", () => {
   const scripts = Object.values(STEPS).map((step) => scriptOf(step, ENDS.unpackLong));
   const program = `import { run } from "${new URL("running.ts", import.meta.url).href}";
     for (const script of ${JSON.stringify(scripts)}) console.log(run(script)[0]);`;

@@ -7,7 +7,7 @@ small.protect();
 const narrow = new LuaRuntime({ bytesMax: 2 << 20, stringBytesMax: 1 << 20 });
 narrow.protect();
 
-describe("a script that does not end by itself", () => {
+describe("a script that never terminates", () => {
   test.each([
     "while true do end",
     "repeat until false",
@@ -40,14 +40,14 @@ describe("a script that does not end by itself", () => {
     "while true do loadstring('return 1') end",
     "while true do unpack({}, 1, 7000) end",
     "local function f(...) return ... end while true do f(unpack({}, 1, 7000)) end",
-  ])("is ended: %s", (script) => {
+  ])("is stopped: %s", (script) => {
     const error = errorOf(script, small);
     expect(error.limit).toMatch(/^(interpreter steps|lua-memory-limit)$/);
     expect(error.value).toBe(`script reached the limit ${error.limit}`);
   });
 });
 
-describe("a script that wants more and more memory", () => {
+describe("a script that allocates without bound", () => {
   test.each([
     "local s = 'x' while true do s = s .. s end",
     "local t = {} local s = ('x'):rep(900000) for i = 1, 100 do t[i] = s .. i end",
@@ -60,12 +60,12 @@ describe("a script that wants more and more memory", () => {
     "local t = {} for i = 1, 100 do t[i] = ('x'):rep(100000) end return table.concat(t)",
     "local s = ('x'):rep(600000) return string.format('%s%s%s', s, s, s)",
     "local s = ('\\\\'):rep(200000) local t = {s, s, s, s, s, s, s, s, s} return cjson.encode(t)",
-  ])("is ended: %s", (script) => {
+  ])("is stopped: %s", (script) => {
     expect(errorOf(script, narrow).limit).toBe("lua-memory-limit");
   });
 });
 
-test("what is left after a limit serves the next script", () => {
+test("the runtime works for the next script after a limit was hit", () => {
   errorOf("coroutine.wrap(function() pcall(function() while true do end end) end)()", small);
   expect(run("return pcall(function() return coroutine.running() end)", small)).toEqual([
     true,
@@ -104,7 +104,7 @@ describe("limits that a script can catch", () => {
     expect(errorOf(source).value).toContain(text);
   });
 
-  test("long texts that are not deep are compiled", () => {
+  test("long sources without deep nesting are compiled", () => {
     expect(run(`return ${"1 + ".repeat(10_000)}1`)).toEqual([10_001]);
     expect(run(`local t = {${"1, ".repeat(10_000)}} return #t`)).toEqual([10_000]);
     expect(run(`local a = 1 return a${" and a".repeat(50_000)}`)).toEqual([1]);

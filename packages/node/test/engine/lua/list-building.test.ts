@@ -1,4 +1,4 @@
-/** Short ways to make tables: they have to come out as by `set`, in what scripts see and in what they pay. */
+/** Fast paths for building tables must match `set`, both in what scripts see and in what they are charged. */
 import { describe, expect, it } from "vitest";
 import { meter, stopMeter } from "../../../src/engine/lua/values/meter.ts";
 import { hashString } from "../../../src/engine/lua/values/string-hash.ts";
@@ -6,7 +6,7 @@ import { LuaTable } from "../../../src/engine/lua/values/table.ts";
 
 const AMPLE = 2 ** 40;
 
-/** What making it has cost, and what can be seen of it, also after more was put into it. */
+/** The cost of building the table and its visible state, before and after more keys are set. */
 function seen(make: () => LuaTable): unknown {
   meter.stepsLeft = AMPLE;
   meter.bytesLeft = AMPLE;
@@ -32,8 +32,8 @@ function look(table: LuaTable): unknown {
   return { length: table.length, arraySize: table.arraySize, entries };
 }
 
-describe("Tables that are made in a short way", () => {
-  it("are those that setting one element after the other would make", () => {
+describe("Tables built by a fast path", () => {
+  it("equal those built by setting one element at a time", () => {
     for (let count = 0; count <= 70; count++) {
       const numbers = Array.from({ length: count }, (_, at) => at);
       const bySet = seen(() => {
@@ -50,7 +50,7 @@ describe("Tables that are made in a short way", () => {
     }
   });
 
-  it("have one field as if it had been set in an empty one", () => {
+  it("with one field equal an empty table in which that field was set", () => {
     const bySet = seen(() => {
       const table = new LuaTable();
       table.set("ok", "QUEUED");

@@ -5,14 +5,14 @@ describe("recorded scripts", () => {
   const recorded = readRecording();
   const scripts = new ShownScripts();
 
-  test("give what redis-server gives", () => {
+  test("give the same results as in redis-server", () => {
     expect(recorded.length).toBeGreaterThan(600);
     for (const { script, answer } of recorded) {
       expect(comparable(scripts.run(script)), script).toBe(comparable(answer));
     }
   });
 
-  test("give the same in any order, also what redis-server has no fixed answer for", () => {
+  test("give the same results in any order, even where redis-server is not deterministic", () => {
     const others = new ShownScripts();
     const texts = [
       ...recorded.filter((_, index) => index % 10 === 0).map(({ script }) => script),

@@ -1,7 +1,6 @@
 /**
- * Members come, go, lose their disks and change their roles at random, while nodes die, links are cut and clients write.
- * Afterwards the cluster must have peace: one state on all members, every acknowledged write in it, no change left over, and
- * nobody a member whose disk was removed.
+ * Members join, leave, lose their disks and change roles at random, while nodes crash, links are cut and clients write. Afterwards all
+ * members must have one state with every acknowledged write, no change may be pending, and no removed disk may be a member.
  */
 import { afterEach, describe, expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
@@ -12,8 +11,8 @@ import { change, MemberCluster, type MemberNode } from "./member-cluster.ts";
 const SEEDS = Number(process.env["CHURN_SEEDS"] ?? scaled(12));
 const STEPS = 60;
 const NAMES = ["node1", "node2", "node3", "node4", "node5"];
-/** All wait for changes that were begun: a joiner that never comes is cancelled by an operator. */
-const PEACE_MS = 300_000;
+/** The timeout for pending changes to finish. A change whose joiner never comes is cancelled, as an operator would. */
+const CONVERGENCE_MS = 300_000;
 
 /** Mulberry32. */
 function generator(seed: number): () => number {
@@ -31,7 +30,7 @@ class Churn {
   readonly #random: () => number;
   /** Keys of acknowledged writes. */
   readonly acknowledged: string[] = [];
-  /** By change id: how it ended, as first seen. */
+  /** The first outcome seen for each change ID. */
   readonly ends: Map<number, string> = new Map();
   /** Disks that were lost. */
   readonly #lost: Set<string> = new Set();
@@ -46,7 +45,7 @@ class Churn {
     return items[Math.floor(this.#random() * items.length)];
   }
 
-  /** Every node by name, the newest disk. */
+  /** The node with the newest disk under this name. */
   node(name: string): MemberNode | undefined {
     return this.cluster.nodes.findLast((node) => node.name === name);
   }
@@ -74,7 +73,7 @@ class Churn {
     else cluster.timers.heal();
   }
 
-  /** A disk is lost only where the others are a majority without it, by every configuration that anybody goes by. */
+  /** Loses a disk only if the rest keep a quorum in every configuration that any node uses. */
   #freshDisk(name: string): void {
     const old = this.node(name);
     if (old !== undefined) {
@@ -134,7 +133,7 @@ class Churn {
     look();
   }
 
-  /** What no node may ever say otherwise. */
+  /** Checks that all nodes always report the same outcome for a change. */
   check(): void {
     for (const { table } of this.up()) {
       const last = table.change;
@@ -145,7 +144,7 @@ class Churn {
     }
   }
 
-  peace(): void {
+  converge(): void {
     const { cluster } = this;
     cluster.timers.heal();
     for (const node of cluster.nodes) {
@@ -160,15 +159,15 @@ class Churn {
     };
     cluster.timers.run(5000);
     if (open() !== null) cluster.answer({ write: "cancel" });
-    cluster.timers.runUntil("no change under way", () => open() === null, PEACE_MS);
+    cluster.timers.runUntil("no change under way", () => open() === null, CONVERGENCE_MS);
     cluster.timers.runUntil(
-      "order",
+      "no leaving members",
       () =>
         cluster
           .leader()
           .table.all()
           .every(({ isLeaving }) => !isLeaving),
-      PEACE_MS,
+      CONVERGENCE_MS,
     );
   }
 }
@@ -181,7 +180,7 @@ afterEach(() => {
 
 describe("a cluster whose members come and go at random", () => {
   it.each(Array.from({ length: SEEDS }, (_, seed) => seed))(
-    "has peace at the end (seed %i)",
+    "converges in the end (seed %i)",
     (seed) => {
       churn = new Churn(seed);
       const { cluster } = churn;
@@ -191,7 +190,7 @@ describe("a cluster whose members come and go at random", () => {
         cluster.timers.run(150);
         churn.check();
       }
-      churn.peace();
+      churn.converge();
       const leader = cluster.leader();
       const { table } = leader;
       const { configuration } = leader.node.replica.machine;
@@ -211,9 +210,9 @@ describe("a cluster whose members come and go at random", () => {
       expect(missing).toEqual([]);
       const members = (): MemberNode[] => churn.up().filter(({ id }) => named.has(id));
       cluster.timers.runUntil(
-        "one position",
+        "the same applied index",
         () => new Set(members().map(({ node }) => node.appliedIndex)).size === 1,
-        PEACE_MS,
+        CONVERGENCE_MS,
       );
       expect(new Set(members().map(({ node }) => node.replica.machine.stateHash())).size).toBe(1);
     },

@@ -1,4 +1,4 @@
-/** Clients that wait for keys at a member that is taken out of the cluster. */
+/** Blocked clients of a member that is being removed. */
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import {
   DEPARTURE_PAUSE_MS,
@@ -7,7 +7,7 @@ import {
 import { pair, waitAt, type WaitingClient } from "../../cluster/replica/waiting-client.ts";
 import { change, MemberCluster, type MemberNode } from "./member-cluster.ts";
 
-/** Out of step with the network: in step, the last entries before the removal may hold nothing of the member that goes. */
+/** Not a multiple of the network latency. Otherwise the last entries before the removal might hold no write of the departing member. */
 const JOB_INTERVAL_MS = 0.7;
 
 let cluster: MemberCluster;
@@ -34,42 +34,42 @@ it.each([
   ["remove", "follower"],
   ["remove", "leader"],
   ["replace", "follower"],
-] as const)("every job is with a worker or in its list: %s a %s", (kind, role) => {
+] as const)("no job is lost: %s a %s", (kind, role) => {
   const [staying, follower] = followers();
-  const going = role === "leader" ? cluster.leader() : follower;
+  const departing = role === "leader" ? cluster.leader() : follower;
   const newcomer = kind === "replace" ? cluster.newDisk("node4").name : null;
-  cluster.ask(change({ kind, name: going.name, newcomer }), staying);
-  const workers = Array.from({ length: 20 }, () => blpop(going));
+  cluster.ask(change({ kind, name: departing.name, newcomer }), staying);
+  const workers = Array.from({ length: 20 }, () => blpop(departing));
   let pushed = 0;
-  for (; !staying.table.isRemoved(going.id) && pushed < 5000; pushed++) {
+  for (; !staying.table.isRemoved(departing.id) && pushed < 5000; pushed++) {
     staying.node.write(0, "RPUSH", "q", "job");
-    workers.push(blpop(going));
+    workers.push(blpop(departing));
     cluster.timers.run(JOB_INTERVAL_MS);
   }
-  expect(staying.table.isRemoved(going.id)).toBe(true);
+  expect(staying.table.isRemoved(departing.id)).toBe(true);
   const given = workers.filter(({ answer }) => answer === pair("q", "job")).length;
   expect(given).toBeGreaterThan(0);
   expect(write(staying, "RPUSH", "q", "last")).toBe(`:${pushed - given + 1}\r\n`);
 });
 
-/** Until a follower knows that it is to go; `giveUp` takes from the change the majority that it needs. */
-function giveNotice(): { readonly going: MemberNode; readonly giveUp: () => void } {
-  const [going, other] = followers();
-  cluster.ask(change({ kind: "remove", name: going.name }));
-  cluster.timers.runUntil("the notice", () => going.table.change?.phase === "changing");
+/** Runs until a follower knows of its removal. `giveUp` aborts the change by taking away its quorum. */
+function giveNotice(): { readonly departing: MemberNode; readonly giveUp: () => void } {
+  const [departing, other] = followers();
+  cluster.ask(change({ kind: "remove", name: departing.name }));
+  cluster.timers.runUntil("the notice", () => departing.table.change?.phase === "changing");
   const giveUp = (): void => {
     other.stop();
     expect(cluster.end(1)).toMatchObject({ phase: "refused" });
     cluster.timers.run(200);
   };
-  return { going, giveUp };
+  return { departing, giveUp };
 }
 
-it("their time runs meanwhile, and they are served when the member stays after all", () => {
+it("blocked clients can time out during the removal, and are served if it is aborted", () => {
   const leader = cluster.leader();
   const early = blpop(followers()[0]);
-  const { going, giveUp } = giveNotice();
-  const [late, hasty] = [blpop(going), blpop(going, 50)];
+  const { departing, giveUp } = giveNotice();
+  const [late, hasty] = [blpop(departing), blpop(departing, 50)];
   cluster.timers.run(100);
   write(leader, "RPUSH", "q", "job", "job");
   cluster.timers.run(50);
@@ -78,17 +78,17 @@ it("their time runs meanwhile, and they are served when the member stays after a
   expect([early.answer, late.answer]).toEqual([pair("q", "job"), pair("q", "job")]);
 });
 
-it("who has lost the right meanwhile gets nothing", () => {
+it("a blocked client that lost its permission meanwhile gets NOPERM", () => {
   write(cluster.leader(), "RPUSH", "q", "job");
-  const { going, giveUp } = giveNotice();
-  const worker = blpop(going);
+  const { departing, giveUp } = giveNotice();
+  const worker = blpop(departing);
   cluster.leader().node.propose({ kind: "set", name: "default", rules: ["-blpop"] });
   cluster.timers.run(50);
   giveUp();
   expect(worker.answer).toMatch(/^-NOPERM /);
 });
 
-/** The names of those that hold writes back, from now on. */
+/** Tracks the names of the members that hold writes back. */
 function watchPauses(): ReadonlySet<string> {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
   const holding = new Set<string>();
@@ -101,25 +101,25 @@ function watchPauses(): ReadonlySet<string> {
   return holding;
 }
 
-it("only the member that goes holds writes back, until that is given up", () => {
+it("only the departing member holds writes back, until the removal is aborted", () => {
   const holding = watchPauses();
-  const { going, giveUp } = giveNotice();
-  expect([...holding]).toEqual([going.name]);
+  const { departing, giveUp } = giveNotice();
+  expect([...holding]).toEqual([departing.name]);
   giveUp();
   expect([...holding]).toEqual([]);
 });
 
-it("the removal itself does not end that", () => {
+it("writes stay held after the removal completes", () => {
   const { members, service } = cluster.leader().node.replica;
   const holdWrites = vi.fn<(isHolding: boolean) => void>();
-  // The leader's table, as the member is not sent the entry that removes it.
+  // Uses the leader's table, because a member is not sent the entry that removes it.
   pauseAtDeparture({ nodeId: followers()[0].id, members, service }, { holdWrites });
   giveNotice();
   expect(cluster.end(1)).toMatchObject({ phase: "done" });
   expect(holdWrites).toHaveBeenLastCalledWith(true);
 });
 
-it("a member that hears no more of it takes writes again (limit: DEPARTURE_PAUSE_MS)", () => {
+it("a member that never learns the outcome accepts writes again (limit: DEPARTURE_PAUSE_MS)", () => {
   const holding = watchPauses();
   giveNotice();
   vi.advanceTimersByTime(DEPARTURE_PAUSE_MS - 1);

@@ -68,8 +68,8 @@ function times(): number[] {
   return submitted.map(({ atMs }) => atMs);
 }
 
-describe("a node that knocks", () => {
-  it("needs no invitation with the join-token, and waits for one without", () => {
+describe("a node that asks to join", () => {
+  it("needs no invitation with the join-token, and waits for one without it", () => {
     anybody = false;
     requests.heard(request(8));
     requests.heard({ ...request(9), hasJoinToken: true });
@@ -77,7 +77,7 @@ describe("a node that knocks", () => {
     expect(new Set(submitted.map(({ id }) => id))).toEqual(new Set([uuid(9)]));
   });
 
-  it("is written to the log at once by the leader, and a little later by others", () => {
+  it("is proposed at once by the leader, and after a delay by other members", () => {
     requests.heard(request(9));
     expect(times()).toEqual([0]);
     leads = false;
@@ -89,7 +89,7 @@ describe("a node that knocks", () => {
     ]);
   });
 
-  it("that is turned away is written again, less and less often, however often it says hello", () => {
+  it("is proposed again with exponential backoff, however many hellos it sends", () => {
     requests.heard(request(9));
     for (let hello = 0; hello < 50; hello++) requests.heard(request(9));
     pass(400_000);
@@ -98,7 +98,7 @@ describe("a node that knocks", () => {
     expect(Math.max(...gaps)).toBe(RETRY_MAX_MS);
   });
 
-  it("that waits in the table is kept from being forgotten there", () => {
+  it("is proposed often enough that its entry in the table does not expire", () => {
     requests.heard(request(9));
     const record = { ...request(9), priority: 50 };
     table.join(uuid(1), { write: "join", record, anybody: true }, 0);
@@ -110,7 +110,7 @@ describe("a node that knocks", () => {
     expect(times().length).toBeGreaterThan(10);
   });
 
-  it("that is not invited is not written, and is as soon as it is", () => {
+  it("is not proposed until it is invited", () => {
     anybody = false;
     requests.heard(request(9));
     pass(100_000);
@@ -125,7 +125,7 @@ describe("a node that knocks", () => {
     expect(times()).toEqual([100_100]);
   });
 
-  it("is forgotten when it is gone for long, and at once when it is a member", () => {
+  it("is forgotten after a long absence, and at once if it is a member", () => {
     requests.heard(request(9));
     there.clear();
     pass(JOINER_KEPT_MS);
@@ -137,7 +137,7 @@ describe("a node that knocks", () => {
     expect(times()).toEqual([]);
   });
 
-  it("is one of so many that are remembered (JOIN_REQUESTS_MAX): the most silent gives way", () => {
+  it("is one of at most JOIN_REQUESTS_MAX, and the least recently seen is dropped", () => {
     for (let number = 100; number <= 100 + JOIN_REQUESTS_MAX; number++) {
       there.add(uuid(number));
       requests.heard(request(number));

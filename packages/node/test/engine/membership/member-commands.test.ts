@@ -34,7 +34,7 @@ beforeEach(async () => {
   client = await test.connect();
 });
 
-/** Sends it, and ends the change that it follows. */
+/** Sends the command and completes the change that it waits for. */
 async function ask(end: MemberChange | null, ...words: string[]): Promise<string> {
   const reply = client.ask("FERRITE.MEMBER", ...words);
   await until(() => membership.follows.length > 0);
@@ -56,14 +56,14 @@ describe("FERRITE.MEMBER", () => {
     [["REPLACE", "n1", "BY", "n9"], { kind: "replace", name: "n1", newcomer: "n9" }],
     [["CANCEL"], { write: "cancel" }],
   ])(
-    "%j asks for the change and answers with it when the leader has taken it",
+    "%j requests the change and returns it once the leader has accepted it",
     async (words, write) => {
       expect(await ask(CHANGE, ...words)).toBe(CHANGE_REPLY);
       expect(membership.asked).toMatchObject([{ write, actorId: 0 }]);
     },
   );
 
-  it("waits for the end with WAIT, and says at its deadline how far the change is", async () => {
+  it("waits for completion with WAIT, and returns the current phase on timeout", async () => {
     const reply = client.ask("FERRITE.MEMBER", "REMOVE", "n1", "WAIT", "1500");
     await until(() => membership.follows.length > 0);
     const [{ request, done }] = membership.follows;
@@ -72,7 +72,7 @@ describe("FERRITE.MEMBER", () => {
     expect(await reply).toBe(CHANGE_REPLY);
   });
 
-  it("answers a refusal as an error with its reason, whoever made it", async () => {
+  it("returns a refusal as an error with its reason, from the leader or from apply", async () => {
     const refused: MemberChange = { ...CHANGE, phase: "refused", reason: "would lose quorum: 1" };
     expect(await ask(refused, "REMOVE", "n1")).toBe("-REFUSED would lose quorum: 1\r\n");
     membership.outcome = { ok: false, errorText: "REFUSED unknown member: n1" };
@@ -81,7 +81,7 @@ describe("FERRITE.MEMBER", () => {
     );
   });
 
-  it("PRIORITY answers OK, and takes 0 to 100", async () => {
+  it("PRIORITY replies OK and accepts 0 to 100", async () => {
     expect(await client.ask("FERRITE.MEMBER", "PRIORITY", "n1", "100")).toBe("+OK\r\n");
     expect(membership.asked[0].write).toEqual({ write: "priority", name: "n1", priority: 100 });
     for (const wrong of ["101", "-1", "x", ""]) {
@@ -104,7 +104,7 @@ describe("FERRITE.MEMBER", () => {
     [["REMOVE", "n1", "LEARNER"], "-ERR syntax error"],
     [["REMOVE"], "-ERR wrong number of arguments"],
     [["NONSENSE"], "-ERR unknown subcommand"],
-  ])("%j is refused with clear words and asks for nothing", async (words, error) => {
+  ])("%j is refused with a clear error and requests nothing", async (words, error) => {
     expect(await client.ask("FERRITE.MEMBER", ...words)).toMatch(new RegExp(`^${error}`));
     expect(membership.asked).toEqual([]);
   });
@@ -155,7 +155,7 @@ describe("FERRITE.MEMBER", () => {
     }
   });
 
-  it("changes are for administrators; who is not may still look", async () => {
+  it("changes need an administrator, but LIST does not", async () => {
     const test = await startTestServer();
     const admin = await test.connect();
     await admin.ask("ACL", "SETUSER", "eve", "on", ">pw", "+@all", "-@dangerous");

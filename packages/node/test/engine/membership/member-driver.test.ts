@@ -24,7 +24,7 @@ function uuid(number: number): string {
   return `00000000-0000-4000-8000-${String(number).padStart(12, "0")}`;
 }
 
-/** A leader (member 1) with as many others as there are, all in contact. What it writes is applied at once. */
+/** A leader (member 1) in contact with all other members. Its writes are applied at once. */
 class FakeLeader {
   readonly driver = new MemberDriver();
   readonly members: MembersTable;
@@ -170,7 +170,7 @@ describe("the feature level", () => {
     expect(leader.step()).toBeNull();
   });
 
-  it("is raised to what all in the configuration support, joint ones excepted", () => {
+  it("is raised to the level that all members support, but not in a joint configuration", () => {
     leader = new FakeLeader(3, 0);
     expect(leader.step()).toEqual({ step: "raise", level: RELEASED_LEVEL });
     leader.supportedLevel = 13;
@@ -185,7 +185,7 @@ describe("the feature level", () => {
 });
 
 describe("a node that joins", () => {
-  it("becomes a learner, and a voter by a joint configuration when a round was short enough (4.2.1)", () => {
+  it("becomes a learner, and a voter by joint consensus after a short enough catch-up round (4.2.1)", () => {
     leader.ask({ kind: "add", name: "n4" });
     expect(leader.go()).toMatchObject({ write: { from: "asked", to: "waiting" } });
     expect(leader.go()).toBeNull();
@@ -197,7 +197,7 @@ describe("a node that joins", () => {
       configuration: { learners: [uuid(4)] },
     });
     expect(leader.go()).toBeNull();
-    // The first round takes too long: what was written meanwhile is another one.
+    // The first round takes too long, so the entries written meanwhile form a second round.
     leader.nowMs += 501;
     leader.match.set(4, 1000);
     leader.lastIndex = 5000;
@@ -221,7 +221,7 @@ describe("a node that joins", () => {
     expect(leader.members.change?.phase).toBe("done");
   });
 
-  it("does not become a voter while it is silent or out of reach", () => {
+  it("does not become a voter while it is inactive or disconnected", () => {
     leader.ask({ kind: "add", name: "n4" });
     leader.joins(4, "n4");
     for (let step = 0; step < 3; step++) leader.go();
@@ -247,7 +247,7 @@ describe("a node that joins", () => {
     });
   });
 
-  it("is given up when it is out of reach for ABSENT_JOINER_MS without a break, and its seat is cleared", () => {
+  it("is cancelled and removed after ABSENT_JOINER_MS of continuous absence", () => {
     leader.ask({ kind: "add", name: "n4" });
     leader.joins(4, "n4");
     for (let step = 0; step < 3; step++) leader.go();
@@ -272,7 +272,7 @@ describe("a node that joins", () => {
     expect(leader.go()).toBeNull();
   });
 
-  it("is not taken beside MEMBERS_MAX others", () => {
+  it("is refused if there are already MEMBERS_MAX members", () => {
     leader = new FakeLeader(MEMBERS_MAX);
     leader.joins(99, "n99");
     leader.go();
@@ -285,7 +285,7 @@ describe("a node that joins", () => {
 });
 
 describe("an empty disk under an old name (O07)", () => {
-  it("waits until nothing is heard of the old one on any way", () => {
+  it("waits until the old node is both inactive and disconnected", () => {
     leader.joins(9, "n3");
     leader.unlinked.add(3);
     expect(leader.go()).toBeNull();
@@ -309,7 +309,7 @@ describe("an empty disk under an old name (O07)", () => {
     expect(leader.members.isRemoved(uuid(3))).toBe(true);
   });
 
-  it("is a learner where its old self was one, without waiting until it has caught up", () => {
+  it("replaces a learner as a learner, without waiting to catch up", () => {
     leader.configuration = {
       ...leader.configuration,
       voters: [1, 2].map(uuid),
@@ -324,13 +324,13 @@ describe("an empty disk under an old name (O07)", () => {
     expect(leader.members.change?.phase).toBe("done");
   });
 
-  it("of the leader's own name is refused", () => {
+  it("is refused if the name is the leader's", () => {
     leader.joins(9, "n1");
     leader.go();
     expect(leader.members.change).toMatchObject({ phase: "refused", target: uuid(9) });
   });
 
-  it("that an operator asked for waits for the old one to stop, and says so", () => {
+  it("that an operator requested waits for the old node to stop, and gives that as the reason", () => {
     leader.ask({ kind: "replace", name: "n3" });
     leader.go();
     leader.joins(9, "n3");
@@ -348,7 +348,7 @@ describe("an empty disk under an old name (O07)", () => {
 });
 
 describe("a removal", () => {
-  it("is refused when the rest would have no quorum, and by it alone", () => {
+  it("is refused only if the remaining members would have no quorum", () => {
     leader = new FakeLeader(5);
     leader.silent.add(4).add(5);
     leader.ask({ kind: "remove", name: "n2" });
@@ -363,7 +363,7 @@ describe("a removal", () => {
     expect(leader.members.change?.phase).toBe("done");
   });
 
-  it("that lost its quorum before its configuration went out is given up", () => {
+  it("that loses its quorum before its configuration is proposed is refused", () => {
     leader.ask({ kind: "remove", name: "n2" });
     leader.go();
     expect(leader.members.change?.phase).toBe("changing");
@@ -383,7 +383,7 @@ describe("a removal", () => {
     expect(leader.step()).toMatchObject({ configuration: { voters: [1, 3].map(uuid) } });
   });
 
-  it("of the leader hands over first, so often, and goes on without when nobody takes it", () => {
+  it("of the leader tries TRANSFER_ATTEMPTS_MAX leadership transfers, and then proceeds anyway", () => {
     leader.ask({ kind: "remove", name: "n1" });
     leader.go();
     for (let attempt = 0; attempt < TRANSFER_ATTEMPTS_MAX; attempt++) {

@@ -30,7 +30,7 @@ function value(at: MemberNode, key: string): string | null {
 }
 
 describe("members of a cluster", () => {
-  it("reaches the newest feature level right after forming, and every member announces itself (O05, O13)", () => {
+  it("reach the newest feature level right after forming, and each announces itself (O05, O13)", () => {
     formed(3);
     cluster.timers.runUntil("announced", () =>
       cluster
@@ -47,7 +47,7 @@ describe("members of a cluster", () => {
     cluster.agree();
   });
 
-  it("goes from three to five and back to three without an error (O08)", () => {
+  it("go from three to five and back to three without an error (O08)", () => {
     formed(3);
     write(cluster.leader(), "k", "1");
     for (const name of ["node4", "node5"]) {
@@ -69,7 +69,7 @@ describe("members of a cluster", () => {
 });
 
 describe("an empty disk under an old name", () => {
-  it("replaces its old self by one joint change, and never votes before (O07)", () => {
+  it("replaces the old disk in one joint change, and never votes before that (O07)", () => {
     formed(3);
     write(cluster.leader(), "k", "1");
     const old = cluster.named("node3");
@@ -78,7 +78,7 @@ describe("an empty disk under an old name", () => {
     cluster.timers.runUntil("a replacement", () => {
       const { voters, votersOutgoing } = cluster.leader().node.replica.core.status().configuration;
       const votes = voters.includes(fresh.id);
-      // Its own core counts it only with the configuration that has swapped it for the old one.
+      // It becomes a voter only with the configuration that swaps it for the old disk.
       if (votes && votersOutgoing.length === 0) expect(voters).not.toContain(old.id);
       if (!votes) expect(fresh.node.replica.role()).toBe("learner");
       return votes && votersOutgoing.length === 0;
@@ -95,7 +95,7 @@ describe("an empty disk under an old name", () => {
     expect(cluster.leader().table.isRemoved(old.id)).toBe(true);
   });
 
-  it("is refused with a clear reason while its old self runs: two nodes have one name", () => {
+  it("is refused with a clear reason while the old node of that name runs", () => {
     formed(3);
     const fresh = cluster.newDisk("node3");
     cluster.timers.runUntil("a refusal", () => cluster.leader().table.change !== null);
@@ -104,7 +104,7 @@ describe("an empty disk under an old name", () => {
       reason: `another disk (${fresh.id}) asks to take the place of node3, which is running on its own: two nodes have one name`,
     });
     expect(cluster.voters()).toEqual(["node1", "node2", "node3"]);
-    // Once the old one has stopped the new one is taken, without being asked again by anybody.
+    // Once the old node has stopped, the new one is accepted without another request.
     cluster.timers.run(2000);
     cluster.nodes[2].stop();
     cluster.timers.runUntil(
@@ -115,7 +115,7 @@ describe("an empty disk under an old name", () => {
     expect(cluster.leader().table.named("node3")?.record.id).toBe(fresh.id);
   });
 
-  it("that comes back as the old disk after it was replaced is no member and stops", () => {
+  it("makes the old disk a non-member that cannot disturb the cluster when it returns", () => {
     formed(3);
     const old = cluster.named("node3");
     old.stop();
@@ -124,7 +124,7 @@ describe("an empty disk under an old name", () => {
     cluster.start(old);
     const termBefore = cluster.leader().node.replica.core.term();
     cluster.timers.run(3000);
-    // Nobody told it here that it is removed (the links do): it disturbs nobody meanwhile.
+    // Only the real transport would tell it that it was removed. Until then it causes no election.
     expect(cluster.leader().node.replica.core.term()).toBe(termBefore);
     const pending = old.node.write(0, "SET", "k", "from the dead");
     cluster.timers.run(3000);
@@ -132,10 +132,10 @@ describe("an empty disk under an old name", () => {
     expect(pending.outcome).not.toBe("+OK\r\n");
   });
 
-  it("that loses its disk again while it joins is followed to the newest one", () => {
+  it("that is lost again while it joins is superseded by the newest disk", () => {
     formed(3);
     cluster.named("node3").stop();
-    // It can not catch up: what is sent to it is lost.
+    // It cannot catch up, because all messages to it are dropped.
     const first = cluster.newDisk("node3");
     cluster.timers.drops = (_from, to) => to === first.id;
     cluster.timers.runUntil("a learner", () => cluster.learners().length === 1);
@@ -143,13 +143,13 @@ describe("an empty disk under an old name", () => {
     cluster.timers.drops = () => false;
     const second = cluster.newDisk("node3");
     expect(cluster.end(1)).toMatchObject({ phase: "done", target: second.id });
-    cluster.timers.runUntil("order", () => cluster.leader().table.isRemoved(first.id));
+    cluster.timers.runUntil("the removal", () => cluster.leader().table.isRemoved(first.id));
     expect([cluster.voters(), cluster.learners()]).toEqual([["node1", "node2", "node3"], []]);
   });
 });
 
-describe("a change of the members", () => {
-  it("asked of a leader that is cut off is not made, and what it had written is gone when it is back (R03)", () => {
+describe("a membership change", () => {
+  it("requested from a partitioned leader is not made there, and is applied fully or not at all after healing (R03)", () => {
     formed(3);
     const isolated = cluster.leader();
     const others = cluster.nodes.filter((node) => node !== isolated);
@@ -164,7 +164,7 @@ describe("a change of the members", () => {
     cluster.agree();
     cluster.timers.runUntil("an answer", () => asked.outcome !== null);
     cluster.timers.run(2000);
-    // It went into the log of the new leader at last (the node forwards it), or was given up: never half.
+    // The node forwarded the change to the new leader, or the request failed. It is never half applied.
     const { change: last } = cluster.leader().table;
     expect(asked.outcome!.ok ? last?.phase : last).toBe(asked.outcome!.ok ? "done" : null);
     expect(cluster.nodes.filter(({ isUp }) => isUp).map((node) => value(node, "k"))).not.toContain(
@@ -172,11 +172,11 @@ describe("a change of the members", () => {
     );
   });
 
-  it("of two to one needs both: the one that is left alone can not remove the other (R03)", () => {
+  it("from two members to one needs both, so a lone member cannot remove the other (R03)", () => {
     formed(2);
     const leader = cluster.leader();
     const other = cluster.nodes.find((node) => node !== leader)!;
-    // It goes the moment before the configuration that removes it comes.
+    // The other member stops just before the configuration that removes it arrives.
     cluster.ask(change({ kind: "remove", name: other.name }), leader);
     cluster.timers.runUntil("agreement to change", () => leader.table.change?.phase === "changing");
     other.stop();
@@ -205,7 +205,7 @@ describe("a change of the members", () => {
     write(cluster.leader(), "k", "1");
   });
 
-  it("goes on under the next leader, whenever the last one dies (one change, no half of it)", () => {
+  it("completes under the next leader, in whichever phase the leader dies", () => {
     for (const phase of ["waiting", "catchingUp", "changing"] as const) {
       formed(3);
       const asked = cluster.ask(change({ kind: "add", name: "node4" }));
@@ -260,7 +260,7 @@ describe("a change of the members", () => {
     expect(cluster.voters()).toContain("node9");
     expect(cluster.voters()).not.toContain(gone.name);
     expect(cluster.voters()).toHaveLength(3);
-    // By a learner, which is there already.
+    // Replace a member by an existing learner.
     cluster.answer(change({ kind: "add", name: "node8", asLearner: true }));
     cluster.newDisk("node8");
     expect(cluster.end(2)).toMatchObject({ phase: "done" });
@@ -270,7 +270,7 @@ describe("a change of the members", () => {
     expect([cluster.voters().includes("node8"), cluster.learners()]).toEqual([true, []]);
   });
 
-  it.each(["remove", "demote"] as const)("%s of the leader hands leadership over first", (kind) => {
+  it.each(["remove", "demote"] as const)("%s of the leader transfers leadership first", (kind) => {
     formed(3);
     const leader = cluster.leader();
     const terms = new Set<number>();
@@ -281,18 +281,18 @@ describe("a change of the members", () => {
     });
     expect(cluster.leader()).not.toBe(leader);
     expect(cluster.voters()).not.toContain(leader.name);
-    // One election, asked for by the old leader: nobody waited for a timeout.
+    // Only one election, which the old leader requested.
     expect(terms.size).toBe(2);
   });
 
-  it("that was cancelled sends the node home that had joined with it", () => {
+  it("that is cancelled removes the node that had joined with it", () => {
     formed(3);
     cluster.answer(change({ kind: "add", name: "node4" }));
     const joiner = cluster.newDisk("node4");
     cluster.timers.drops = (_from, to) => to === joiner.id;
     cluster.timers.runUntil("a learner", () => cluster.learners().length === 1);
     expect(cluster.answer({ write: "cancel" })).toMatchObject({ ok: true, changeId: 1 });
-    cluster.timers.runUntil("order", () => cluster.leader().table.isRemoved(joiner.id));
+    cluster.timers.runUntil("the removal", () => cluster.leader().table.isRemoved(joiner.id));
     expect(cluster.learners()).toEqual([]);
     expect(cluster.leader().table.change).toMatchObject({ phase: "cancelled" });
     expect(cluster.outcome({ kind: "remove", name: "node1" })).toMatchObject({ phase: "done" });
@@ -317,11 +317,11 @@ describe("a change of the members", () => {
 });
 
 describe("a node that was removed", () => {
-  it("that led stops when it applies that, and stops again at every start (R11)", () => {
+  it("as leader is recorded as removed by the new leader, and dropped from its links (R11)", () => {
     formed(3);
     const leader = cluster.leader();
     cluster.answer(change({ kind: "remove", name: leader.name }));
-    // Whoever leads when its removal is committed applies it itself.
+    // Wait until a running node has applied the removal.
     cluster.timers.runUntil("its end", () =>
       cluster.nodes.some(({ isUp, table }) => isUp && table.isRemoved(leader.id)),
     );
@@ -331,7 +331,7 @@ describe("a node that was removed", () => {
     expect(other.linked?.members.map(({ name }) => name)).not.toContain(leader.name);
   });
 
-  it("has its writes applied by nobody, those that were on their way too (R12)", () => {
+  it("has its session ended, so that none of its writes in flight is applied (R12)", () => {
     formed(3);
     const gone = cluster.nodes.find((node) => node !== cluster.leader())!;
     write(gone, "k", "1");
@@ -343,18 +343,18 @@ describe("a node that was removed", () => {
   });
 });
 
-describe("a node of the same authority and token", () => {
-  it("joins by itself where member-join is auto, and not where it is invited", () => {
+describe("a node with the same CA and cluster token", () => {
+  it("joins without an invitation only if member-join is auto", () => {
     formed(3);
-    const stranger = cluster.newDisk("node7");
+    const uninvited = cluster.newDisk("node7");
     cluster.timers.run(10_000);
     expect(cluster.leader().table.joiners()).toEqual([]);
     for (const node of cluster.nodes) node.anybody = true;
     cluster.timers.runUntil("a member", () => cluster.voters().includes("node7"), 100_000);
-    expect(cluster.leader().table.get(stranger.id)?.record.name).toBe("node7");
+    expect(cluster.leader().table.get(uninvited.id)?.record.name).toBe("node7");
   });
 
-  it("that comes from another address than it was invited from waits, and says why", () => {
+  it("that joins from a different address than it was invited with waits, with the reason", () => {
     formed(3);
     cluster.answer(change({ kind: "add", name: "node4", address: "right.test:16379" }));
     cluster.newDisk("node4");
@@ -367,7 +367,7 @@ describe("a node of the same authority and token", () => {
 });
 
 describe("the feature level", () => {
-  it("is not raised while one member does not support it or is out of reach, and is when it does (O13)", () => {
+  it("is raised only when every member is reachable and supports it (O13)", () => {
     cluster = new MemberCluster(3);
     const old = cluster.nodes[2];
     old.stop();
@@ -384,7 +384,7 @@ describe("the feature level", () => {
     cluster.agree();
   });
 
-  it("stops a node that does not know it, loudly and with the version to run (O13)", () => {
+  it("stops a node that does not support it, with an error that names the version to run (O13)", () => {
     formed(3);
     const old = cluster.nodes.find((node) => node !== cluster.leader())!;
     old.stop();
@@ -401,7 +401,7 @@ describe("the feature level", () => {
 });
 
 describe("an alarm about a member", () => {
-  it("is written by the leader alone, and known to all until it is over", () => {
+  it("is written only by the leader, and seen by all nodes until it is cleared", () => {
     formed(3);
     const leader = cluster.leader();
     const other = cluster.nodes.find((node) => node !== leader)!;

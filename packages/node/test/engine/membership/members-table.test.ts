@@ -59,7 +59,7 @@ function join(members: MembersTable, joiner: MemberRecord, timeMs = 0, anybody =
   return members.join(uuid(1), { write: "join", record: joiner, anybody }, timeMs) ?? "heard";
 }
 
-/** The leader takes a joiner in, for the change under way. */
+/** The leader accepts a joiner for the change in progress. */
 function take(members: MembersTable, number: number): void {
   const { id: changeId, phase: from } = members.change!;
   members.lead(
@@ -69,8 +69,8 @@ function take(members: MembersTable, number: number): void {
   );
 }
 
-describe("what the table knows at first", () => {
-  it("is the founders, at feature level 0", () => {
+describe("a new table", () => {
+  it("has the founders, at feature level 0", () => {
     const members = new MembersTable([]);
     expect([members.level, members.all(), members.change]).toEqual([0, [], null]);
     expect(
@@ -82,7 +82,7 @@ describe("what the table knows at first", () => {
 });
 
 describe("an announcement", () => {
-  it("renews addresses and nothing else: no role, no name, no other's record (O05, R31)", () => {
+  it("updates addresses, but not the role, the name or another member's record (O05, R31)", () => {
     const members = table();
     const moved = record(2, { peerAddress: "elsewhere:9", clientAddress: "elsewhere:8" });
     expect(members.announce(uuid(2), { write: "announce", record: moved })).toBeNull();
@@ -95,7 +95,7 @@ describe("an announcement", () => {
     expect(members.announce(uuid(9), { write: "announce", record: record(9) })).toMatch(/member/);
   });
 
-  it("leaves a priority that an operator set, until the member's own configuration changes", () => {
+  it("keeps a priority that an operator set, until the member's configured priority changes", () => {
     const members = table();
     const priorityOf = (): number | undefined => members.get(uuid(1))?.record.priority;
     members.announce(uuid(1), { write: "announce", record: record(1, { priority: 60 }) });
@@ -108,8 +108,8 @@ describe("an announcement", () => {
   });
 });
 
-describe("who asks to join", () => {
-  it("is heard when its name is a member's or invited, or when anybody may", () => {
+describe("a join request", () => {
+  it("is accepted for a member's name or an invited one, or if anyone may join", () => {
     const members = table();
     expect(join(members, record(9, { name: "n2" }), 0, false)).toBe("heard");
     expect(join(members, record(8), 0, false)).toBe(
@@ -120,7 +120,7 @@ describe("who asks to join", () => {
     expect(join(members, record(7), 0, true)).toBe("heard");
   });
 
-  it("is refused when it is a member, was removed, or runs a version that is too old", () => {
+  it("is refused from a member, a removed disk or a version that is too old", () => {
     const members = table();
     expect(join(members, record(2))).toMatch(/^ERR n2 .* is a member$/);
     members.configured(THREE, configuration(1, 2));
@@ -128,11 +128,11 @@ describe("who asks to join", () => {
     expect(join(members, record(9, { featureLevel: 0 }))).toBe(
       "REFUSED n9 supports feature level 0, the cluster is at 1: run 1.0.0 or later",
     );
-    const stranger = members.join(uuid(9), { write: "join", record: record(9), anybody: true }, 0);
-    expect(stranger).toMatch(/only a member/);
+    const byNonMember = members.join(uuid(9), { write: "join", record: record(9), anybody: true }, 0);
+    expect(byNonMember).toMatch(/only a member/);
   });
 
-  it("is one of a name, until it was silent for long", () => {
+  it("blocks others under the same name until it expires", () => {
     const members = table();
     expect(join(members, record(9))).toBe("heard");
     expect(join(members, record(10, { name: "n9" }), JOINER_KEPT_MS - 1)).toMatch(/another new/);
@@ -148,13 +148,13 @@ describe("who asks to join", () => {
     expect(join(members, record(99))).toBe(
       `ERR ${JOINERS_MAX} nodes ask to join already; try again later`,
     );
-    // Again is not one more.
+    // A repeated request needs no new slot.
     expect(join(members, record(100))).toBe("heard");
   });
 });
 
 describe("a change", () => {
-  it("is refused by what the state says of it", () => {
+  it("is refused if it conflicts with the current membership", () => {
     const members = table();
     const refusals = [
       ask(members, { kind: "add", name: "n2" }),
@@ -177,7 +177,7 @@ describe("a change", () => {
     expect(members.change).toBeNull();
   });
 
-  it("is one at a time", () => {
+  it("is refused while another is in progress", () => {
     const members = table();
     expect(ask(members, { kind: "remove", name: "n2" })).toBe("taken");
     expect(ask(members, { kind: "remove", name: "n3" })).toBe(
@@ -189,7 +189,7 @@ describe("a change", () => {
     expect(members.change).toMatchObject({ id: 2, name: "n3", target: uuid(3) });
   });
 
-  it("goes on only from the phase that its step names: late words of a leader change nothing", () => {
+  it("advances only from the phase that a step names, so stale steps are ignored", () => {
     const members = table();
     ask(members, { kind: "remove", name: "n2" });
     const step = { write: "phase", changeId: 1, target: null, reason: null } as const;
@@ -205,7 +205,7 @@ describe("a change", () => {
     expect(members.change?.phase).toBe("done");
   });
 
-  it("is over with the simple configuration, not with the joint one", () => {
+  it("completes with the final configuration, not with the joint one", () => {
     const members = table();
     ask(members, { kind: "demote", name: "n3" });
     const joint: Configuration = {
@@ -222,7 +222,7 @@ describe("a change", () => {
     expect(members.isRemoved(uuid(3))).toBe(false);
   });
 
-  it("that is given up lets the node that came with it go again, and no other", () => {
+  it("that is cancelled drops only the node that joined with it", () => {
     const members = table();
     ask(members, { kind: "add", name: "n9" });
     join(members, record(9));
@@ -237,7 +237,7 @@ describe("a change", () => {
     expect([members.isRemoved(uuid(9)), members.isRemoved(uuid(2))]).toEqual([true, false]);
   });
 
-  it("goes over to a newer disk of the node that joins", () => {
+  it("switches to a newer disk of the joining node", () => {
     const members = table();
     ask(members, { kind: "replace", name: "n3" });
     join(members, record(9, { name: "n3" }));
@@ -259,7 +259,7 @@ describe("a change", () => {
 });
 
 describe("a removed disk", () => {
-  it("stays removed, whatever becomes of its name (R11, R31)", () => {
+  it("stays removed when its name is reused (R11, R31)", () => {
     const members = table();
     let now = THREE;
     for (let round = 0; round < 5; round++) {
@@ -276,7 +276,7 @@ describe("a removed disk", () => {
     expect(members.removedIds()).toEqual([uuid(3), uuid(50), uuid(51), uuid(52), uuid(53)]);
   });
 
-  it("is remembered among so many (REMOVED_MEMBERS_MAX), and the oldest is said to be forgotten", () => {
+  it("is remembered up to REMOVED_MEMBERS_MAX, and the oldest is reported as forgotten", () => {
     const members = table();
     const forgotten: string[] = [];
     for (let number = 0; number <= REMOVED_MEMBERS_MAX; number++) {
@@ -289,7 +289,7 @@ describe("a removed disk", () => {
 });
 
 describe("an alarm", () => {
-  it("is raised once, keeps its beginning, and ends with its reason or its member", () => {
+  it("keeps its start time when raised again, and ends when it is cleared or its member is removed", () => {
     const members = table();
     const raise = (text: string | null, timeMs: number): void =>
       void members.lead({ write: "alarm", kind: "state", nodeId: uuid(2), text }, THREE, timeMs);
@@ -305,7 +305,7 @@ describe("an alarm", () => {
     expect(members.alarms()).toEqual([]);
   });
 
-  it("is one of so many (ALARMS_MAX)", () => {
+  it("is dropped beyond ALARMS_MAX", () => {
     const members = table();
     for (let number = 0; number <= ALARMS_MAX; number++) {
       const alarm = { write: "alarm", kind: `k${number}`, nodeId: uuid(1), text: "x" } as const;
@@ -316,7 +316,7 @@ describe("an alarm", () => {
 });
 
 describe("a snapshot", () => {
-  it("brings back everything, also across JSON", () => {
+  it("restores the whole table, also through JSON", () => {
     const members = table();
     ask(members, { kind: "add", name: "n9", address: "n9:1", asLearner: true });
     join(members, record(9));
@@ -330,7 +330,7 @@ describe("a snapshot", () => {
     expect(other.named("n9")?.record).toEqual(record(9));
   });
 
-  it("of a version without members begins with the founders", () => {
+  it("without a member table restores the founders", () => {
     const members = table();
     members.configured(THREE, configuration(1, 2));
     members.restore(undefined);
@@ -348,7 +348,7 @@ describe("a snapshot", () => {
     ["level", -1],
     ["removed", [["not an id", "n"]]],
     ["change", { id: 1 }],
-  ])("with %s that are none is refused", (field, value) => {
+  ])("with invalid %s is refused", (field, value) => {
     const members = table();
     expect(() => members.restore({ ...members.record(), [field]: value })).toThrow(field);
   });

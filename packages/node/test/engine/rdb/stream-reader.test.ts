@@ -8,7 +8,7 @@ import type { ValueVisitor } from "../../../src/engine/rdb/value-visitor.ts";
 
 const STREAM = 19;
 
-/** A node of one entry that says to have so many fields, and has them. */
+/** A stream node with one entry of `fields` fields. */
 function streamOf(fields: number): Buffer {
   const row = new ListpackOutput();
   for (const cell of [1, 0, 0, 0, 0, 0, 0, fields]) row.integer(BigInt(cell));
@@ -20,12 +20,12 @@ function streamOf(fields: number): Buffer {
   return output.bytes;
 }
 
-it("An entry of a stream with more fields than a request can have is refused before they are held", () => {
+it("A stream entry with more fields than a request can have is refused before they are loaded", () => {
   let entries = 0;
   const visitor = { stream() {}, entry: () => (entries += 1) } as unknown as ValueVisitor;
   const read = (fields: number) => (): void =>
     readValue(STREAM, new ValueInput(streamOf(fields), Infinity), visitor);
-  // Whole as far as the entry goes; what follows it in a stream is missing.
+  // The entry is complete, but the rest of the stream is missing.
   expect(read(1000)).toThrow("it ends in the middle");
   expect(entries).toBe(1);
   expect(read(1024 * 1024 + 1)).toThrow(RdbValueError);

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { HEADS_MAX, unpackedLengthMax } from "../../../src/engine/rdb/unpacked-length.ts";
 import { ValueInput } from "../../../src/engine/rdb/value-input.ts";
 
-/** A length in each of the forms that can hold it. */
+/** Every encoding that can hold the length. */
 function formsOf(length: number): Buffer[] {
   const digits = length.toString(16).padStart(8, "0");
   return [
@@ -20,7 +20,7 @@ function lengthOf(length: number, form: number): Buffer {
 }
 
 const form = fc.nat(3);
-/** A few letters, and runs of 264 that repeat the last. */
+/** An LZF string of a few literal bytes and runs of 264 that repeat the last one. */
 const compressed = fc
   .tuple(fc.uint8Array({ minLength: 1, maxLength: 32 }), fc.nat(100), form, form)
   .map(([letters, runs, firstForm, secondForm]) => {
@@ -36,8 +36,8 @@ const plain = fc
   .tuple(fc.uint8Array({ maxLength: 80 }), form)
   .map(([bytes, chosen]) => Buffer.concat([lengthOf(bytes.length, chosen), bytes]));
 
-describe("The length that a payload unpacks to at most", () => {
-  it("is no less than what the reader makes of its strings, in every form of a length", async () => {
+describe("The upper bound of a payload's decompressed length", () => {
+  it("is at least the length of its decoded strings, in every length encoding", async () => {
     await fc.assert(
       fc.property(fc.array(fc.oneof(compressed, plain), { maxLength: 8 }), (strings) => {
         const bytes = Buffer.concat(strings);
@@ -51,24 +51,24 @@ describe("The length that a payload unpacks to at most", () => {
   it.each([
     ["nothing", ""],
     ["text with umlauts", Buffer.from("Käse für Ärzte À Á").toString("hex")],
-    ["a head that is cut", "00c3"],
-    ["a length that is cut", "00c3800000"],
-    ["packed bytes that are missing", "00c3050a0061"],
-    ["more than so few bytes can bring", "00c30240b10061"],
+    ["a truncated header", "00c3"],
+    ["a truncated length", "00c3800000"],
+    ["missing compressed bytes", "00c3050a0061"],
+    ["a length that so few bytes cannot produce", "00c30240b10061"],
     ["a length beyond all limits", "00c30281ffffffffffffffff0061"],
-    ["a repetition of nothing", "00c3030ae00100"],
-  ])("is its own length with %s", (_, hex) => {
+    ["a back reference without earlier output", "00c3030ae00100"],
+  ])("is the payload's own length with %s", (_, hex) => {
     expect(unpackedLengthMax(Buffer.from(hex, "hex"))).toBe(hex.length / 2);
   });
 
-  it("is 88 times its length when there are too many heads to look at", () => {
+  it("is 88 times the payload's length beyond HEADS_MAX compression headers", () => {
     const lengths = [HEADS_MAX, HEADS_MAX + 1].map((count) =>
       unpackedLengthMax(Buffer.alloc(count, 0xc3)),
     );
     expect(lengths).toEqual([HEADS_MAX, 88 * (HEADS_MAX + 1)]);
   });
 
-  it("is no more than 88 times its length, however many heads claim the same bytes", () => {
+  it("is at most 88 times the payload's length, however many headers claim the same bytes", () => {
     const bytes = Buffer.from("c341007fff00".repeat(1000), "hex");
     expect(unpackedLengthMax(bytes)).toBe(88 * bytes.length);
   });

@@ -1,4 +1,4 @@
-/** Numbers of 64 bits go the short way while they are small: nothing is lost where the ways meet. */
+/** Small 64-bit numbers take a fast path. These tests cover the boundaries between the paths. */
 import { describe, expect, it } from "vitest";
 import { ListpackOutput } from "../../../src/engine/rdb/listpack-output.ts";
 import { listpack } from "../../../src/engine/rdb/packed-rows.ts";
@@ -10,7 +10,7 @@ function around(bits: readonly bigint[]): bigint[] {
 }
 
 describe("An integer of a listpack", () => {
-  it("is read as it was written, in the fewest whole bytes", () => {
+  it("survives a round trip, in the fewest whole bytes", () => {
     const widths = [
       [127n, 1],
       [128n, 3],
@@ -38,10 +38,10 @@ describe("An integer of a listpack", () => {
   });
 });
 
-describe("Ids of a stream", () => {
+describe("Stream IDs", () => {
   const halves = [0n, ...around([31n, 32n, 33n, 63n]), 2n ** 64n - 1n];
 
-  it.each(halves)("come back from DUMP and RESTORE when they count from 1-%d", (sequence) => {
+  it.each(halves)("survive DUMP and RESTORE when the first one is 1-%d", (sequence) => {
     const evaluator = new Evaluator({ nowMs: () => 1 });
     const ask = (...words: string[]): Buffer => evaluator.run(Buffer.from(request(...words)));
     const ids = halves.slice(1).flatMap((ms) => halves.map((each) => `${ms}-${each}`));

@@ -6,7 +6,7 @@ import { Decoder } from "../../../src/engine/resp/decoder.ts";
 import { encodeMultibulk, encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import { decodePieces, decodeWhole } from "./decoding.ts";
 
-/** Bytes that look like requests often enough to get far. */
+/** Bytes that resemble requests often enough to get deep into the decoder. */
 const nearlyRequests = fc
   .array(
     fc.oneof(
@@ -33,22 +33,22 @@ const nearlyRequests = fc
 
 const cuts = fc.array(fc.nat({ max: 200 }), { maxLength: 12 });
 
-function cutAt(bytes: Buffer, places: readonly number[]): Buffer[] {
-  const sorted = places.map((place) => Math.min(place, bytes.length)).toSorted((a, b) => a - b);
+function cutAt(bytes: Buffer, positions: readonly number[]): Buffer[] {
+  const sorted = positions.map((position) => Math.min(position, bytes.length)).toSorted((a, b) => a - b);
   const pieces: Buffer[] = [];
   let from = 0;
-  for (const place of [...sorted, bytes.length]) {
-    pieces.push(bytes.subarray(from, place));
-    from = place;
+  for (const position of [...sorted, bytes.length]) {
+    pieces.push(bytes.subarray(from, position));
+    from = position;
   }
   return pieces;
 }
 
-test("S21: any bytes in any pieces give what the same bytes give at once, and never a crash", async () => {
+test("S21: any bytes decode the same however they are split, and never cause a crash", async () => {
   await fc.assert(
-    fc.property(nearlyRequests, cuts, (bytes, places) => {
+    fc.property(nearlyRequests, cuts, (bytes, positions) => {
       const whole = decodeWhole(bytes);
-      const pieces = decodePieces(cutAt(bytes, places), new Decoder());
+      const pieces = decodePieces(cutAt(bytes, positions), new Decoder());
       expect(pieces.requests).toEqual(whole.requests);
       expect(pieces.error).toBe(whole.error);
     }),
@@ -56,7 +56,7 @@ test("S21: any bytes in any pieces give what the same bytes give at once, and ne
   );
 });
 
-test("An argument is never outside of the bytes known", async () => {
+test("An argument never lies outside the input", async () => {
   await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (raw) => {
       const bytes = Buffer.from(raw);
@@ -73,18 +73,18 @@ test("An argument is never outside of the bytes known", async () => {
   );
 });
 
-test("What was encoded decodes to the same arguments, in any pieces", async () => {
+test("An encoded request decodes to the same arguments, however it is split", async () => {
   const word = fc.uint8Array({ maxLength: 30 });
   await fc.assert(
-    fc.property(fc.array(word, { minLength: 1, maxLength: 20 }), cuts, (words, places) => {
+    fc.property(fc.array(word, { minLength: 1, maxLength: 20 }), cuts, (words, positions) => {
       const bytes = encodeRequest(words);
-      const { requests } = decodePieces(cutAt(bytes, places), new Decoder());
+      const { requests } = decodePieces(cutAt(bytes, positions), new Decoder());
       expect(requests).toEqual([words.map((one) => Buffer.from(one).toString("latin1"))]);
     }),
   );
 });
 
-test("An inline request is encoded as the multibulk it means", () => {
+test("An inline request is encoded as the equivalent multibulk request", () => {
   const line = Buffer.from("SET \"a b\" 'c' d\r\n");
   const argv = new Argv();
   const decoder = new Decoder();

@@ -12,7 +12,7 @@ import { DEFAULT_LIMITS } from "../../../src/engine/resp/limits.ts";
 
 const LARGE = DEFAULT_LIMITS.uncheckedBytesMax;
 
-/** Refuses every command that begins with "x" and notes what it was asked. */
+/** Refuses every command that begins with "x", and records its calls. */
 class NameGate implements RequestGate {
   readonly asked: string[] = [];
 
@@ -28,14 +28,14 @@ function encode(...words: readonly string[]): string {
 }
 
 interface Fed {
-  /** Names of complete requests, and what refused ones were answered, in order. */
+  /** The names of complete requests and the errors of refused ones, in order. */
   readonly answers: readonly string[];
-  /** The most bytes that had to be kept between two pieces. */
+  /** The most bytes that were buffered between two pieces. */
   readonly keptBytesMax: number;
   readonly error: string | null;
 }
 
-/** Feeds pieces as a connection does: keeps what was not taken, moves it, goes on. */
+/** Feeds pieces as a connection does, moving the unconsumed bytes to a new buffer each time. */
 function feed(decoder: Decoder, pieces: readonly string[]): Fed {
   const argv = new Argv();
   const answers: string[] = [];
@@ -83,7 +83,7 @@ function gated(): { decoder: Decoder; gate: NameGate } {
 describe("A large request that is refused by its name (S20, S23)", () => {
   const value = "v".repeat(40 * LARGE);
 
-  it("is answered at once, skipped without being kept, and the next request is found", () => {
+  it("gets its error at once and is skipped without buffering, and the next request is decoded", () => {
     const { decoder, gate } = gated();
     const text = encode("ping") + encode("xset", "key", value, "ex") + encode("get", "key");
     const fed = feed(decoder, cut(text, [1_000]));
@@ -93,7 +93,7 @@ describe("A large request that is refused by its name (S20, S23)", () => {
     expect(decoder.isSkipping).toBe(false);
   });
 
-  it("is so wherever it is cut, down to single bytes", () => {
+  it("is skipped however it is split, down to single bytes", () => {
     const small = "v".repeat(LARGE + 1);
     const text = encode("xset", "key", small, "", "ex") + encode("get", "key");
     for (const size of [1, 2, 3, 7, 64, 16_384, 16_400, text.length - 31]) {
@@ -117,7 +117,7 @@ describe("A large request that is refused by its name (S20, S23)", () => {
     expect(gate.asked).toEqual([" of 1"]);
   });
 
-  it("still is held to the limits while it is skipped", () => {
+  it("is still subject to the limits while it is skipped", () => {
     const { decoder } = gated();
     const start = `*3\r\n$4\r\nxset\r\n$${LARGE}\r\n`;
     const pieces = [start, "v".repeat(LARGE), "\r\n$99999999999\r\n"];
@@ -131,41 +131,41 @@ describe("A large request that is refused by its name (S20, S23)", () => {
   });
 });
 
-describe("A request is not judged", () => {
-  it("when it is small, however it is cut: the answer does not depend on the network", () => {
+describe("The gate does not check a request", () => {
+  it("that is small, however it is split", () => {
     const { decoder, gate } = gated();
     const text = encode("xset", "key", "v".repeat(LARGE - 100)) + encode("ping");
     expect(feed(decoder, cut(text, [10])).answers).toEqual(["xset", "ping"]);
     expect(gate.asked).toEqual([]);
   });
 
-  it("when all of it is here", () => {
+  it("that has arrived completely", () => {
     const { decoder, gate } = gated();
     expect(feed(decoder, [encode("xset", "key", "v".repeat(LARGE * 2))]).answers).toEqual(["xset"]);
     expect(gate.asked).toEqual([]);
   });
 
-  it("twice, once it is let in", () => {
+  it("again once it has been accepted", () => {
     const { decoder, gate } = gated();
     const text = encode("set", "key", "v".repeat(LARGE * 4)) + encode("xset", "k", "v");
     expect(feed(decoder, cut(text, [1_000])).answers).toEqual(["set", "xset"]);
     expect(gate.asked).toEqual(["set key of 3"]);
   });
 
-  it("without a gate", () => {
+  it("if no gate is set", () => {
     const fed = feed(new Decoder(), cut(encode("xset", "key", "v".repeat(LARGE * 4)), [1_000]));
     expect(fed.answers).toEqual(["xset"]);
   });
 });
 
-it("Any stream, cut anywhere, gives the same answers as whole, refusals aside", async () => {
+it("A stream yields the same requests however it is split, apart from refusals", async () => {
   const words = fc.array(fc.stringMatching(/^[a-z\r\n$*]{0,40}$/), { maxLength: 6 });
   const command = fc.tuple(fc.constantFrom("get", "xget", "set", "xset"), words);
   const stream = fc.array(command, { minLength: 1, maxLength: 8 });
   const sizes = fc.array(fc.integer({ min: 1, max: 60 }), { minLength: 1, maxLength: 5 });
   await fc.assert(
-    fc.property(stream, sizes, fc.integer({ min: 8, max: 60 }), (commands, pieces, unjudged) => {
-      const decoder = new Decoder({ ...DEFAULT_LIMITS, uncheckedBytesMax: unjudged });
+    fc.property(stream, sizes, fc.integer({ min: 8, max: 60 }), (commands, pieces, uncheckedBytes) => {
+      const decoder = new Decoder({ ...DEFAULT_LIMITS, uncheckedBytesMax: uncheckedBytes });
       decoder.gate = new NameGate();
       const text = commands.map(([name, rest]) => encode(name, ...rest)).join("");
       const fed = feed(decoder, cut(text, pieces));

@@ -14,7 +14,7 @@ function decoderWith(limits: Partial<DecoderLimits>, authenticated = true): Deco
 describe("A line may have inlineBytesMax bytes and not one more", () => {
   const limit = DEFAULT_LIMITS.inlineBytesMax;
 
-  test("inline, with and without its end", () => {
+  test("inline, with and without its line ending", () => {
     expect(decodeWhole(`${"a".repeat(limit)}\r\n`).error).toBe(
       "ERR Protocol error: too big inline request",
     );
@@ -60,7 +60,7 @@ test("An argument may have bulkBytesMax bytes and not one more", () => {
   );
 });
 
-test("S20: a stranger may send 10 arguments of 16 KiB", () => {
+test("S20: an unauthenticated client may send 10 arguments of 16 KiB", () => {
   const large = "x".repeat(16 * 1024);
   const allowed = `*10\r\n${`$${large.length}\r\n${large}\r\n`.repeat(10)}`;
   expect(decodeWhole(allowed, decoderWith({}, false)).requests[0]).toHaveLength(10);
@@ -73,7 +73,7 @@ test("S20: a stranger may send 10 arguments of 16 KiB", () => {
   expect(decodeWhole("*11\r\n", decoderWith({}, true)).error).toBeNull();
 });
 
-test("A changed limit holds from the next line on", () => {
+test("A changed limit applies from the next line on", () => {
   const decoder = decoderWith({});
   expect(decodeWhole("*1\r\n$6\r\nfoobar\r\n", decoder).requests).toEqual([["foobar"]]);
   decoder.limits = { ...DEFAULT_LIMITS, bulkBytesMax: 5 };
@@ -82,7 +82,7 @@ test("A changed limit holds from the next line on", () => {
   );
 });
 
-test("What is in the log decodes whatever the limits of clients are", () => {
+test("A logged request decodes regardless of the client limits", () => {
   const count = DEFAULT_LIMITS.multibulkMax + 1;
   const bytes = Buffer.from(`*${count}\r\n${"$0\r\n\r\n".repeat(count)}`);
   const argv = new Argv();
@@ -91,7 +91,7 @@ test("What is in the log decodes whatever the limits of clients are", () => {
   expect(new Decoder().decode(bytes, 0, bytes.length, argv)).toBe(PROTOCOL_ERROR);
 });
 
-describe("The decoder tells how many bytes a pending request has at least", () => {
+describe("The decoder reports the minimum size of a pending request", () => {
   function required(text: string): number {
     const decoder = new Decoder();
     const bytes = Buffer.from(text);
@@ -99,18 +99,18 @@ describe("The decoder tells how many bytes a pending request has at least", () =
     return decoder.requiredBytes;
   }
 
-  test("exactly, for the argument that is on its way", () => {
+  test("exactly, up to the end of the current argument", () => {
     const head = "*2\r\n$3\r\nGET\r\n$1000000\r\n";
     expect(required(`${head}abc`)).toBe(head.length + 1_000_000 + 2);
   });
 
-  test("as one more than it has, when it can not know", () => {
+  test("as one more byte than it has, if the size is unknown", () => {
     expect(required("*")).toBe(2);
     expect(required("*2\r\n")).toBe(5);
     expect(required("PIN")).toBe(4);
   });
 
-  test("never by a claim alone: a count of a million asks for one byte", () => {
+  test("without trusting the argument count: a count of a million requires one more byte", () => {
     expect(required("*1000000\r\n")).toBe(11);
   });
 });
@@ -134,7 +134,7 @@ test("A request of a hundred thousand arguments in small pieces is read in linea
   }
   expect(end).toBe(bytes.length);
   expect(argv.count).toBe(count);
-  // Twice the bytes, and a type byte per call; looking again from the start would take 10^10 reads.
+  // About twice the bytes, plus a type byte per call. Rescanning from the start would take 10^10 reads.
   expect(reads).toBeLessThan(bytes.length * 4);
 });
 

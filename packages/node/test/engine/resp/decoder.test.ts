@@ -9,7 +9,7 @@ interface Case {
   readonly rest?: number;
 }
 
-/** What redis-server 7.0.15 does with the same bytes, observed; differences are named where they are. */
+/** The observed behaviour of redis-server 7.0.15 for the same bytes. Differences are noted. */
 const cases: readonly Case[] = [
   { name: "one request", input: "*1\r\n$4\r\nPING\r\n", requests: [["PING"]] },
   {
@@ -68,7 +68,7 @@ const cases: readonly Case[] = [
     requests: [["PING"], ["a"], ["b"]],
   },
   {
-    name: "a CR inside an inline line as a blank",
+    name: "a CR inside an inline line as a space",
     input: "PING\rx\r\n",
     requests: [["PING", "x"]],
   },
@@ -99,7 +99,7 @@ const cases: readonly Case[] = [
     input,
     error: "ERR Protocol error: unbalanced quotes in request",
   })),
-  // Redis stops looking for the line end at a zero byte and then waits for ever; Ferrite takes the byte as any other.
+  // Redis stops searching for the line end at a zero byte and waits forever. Ferrite treats it like any other byte.
   { name: "a zero byte in an inline word", input: "ECHO a\0b\r\n", requests: [["ECHO", "a\0b"]] },
 ];
 

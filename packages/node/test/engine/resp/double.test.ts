@@ -46,6 +46,6 @@ test.each([
   [0, 4, "0.0000"],
   [1e21, 2, "1000000000000000000000.00"],
   [Infinity, 6, "inf"],
-] as const)("%d with %d digits behind the point is that of C's printf", (value, digits, text) => {
+] as const)("%d with %d decimals is printed as by C's printf", (value, digits, text) => {
   expect(formatFixed(value, digits)).toBe(text);
 });

@@ -22,7 +22,7 @@ const cases: readonly [
   ["OK", (reply) => reply.ok(), "+OK\r\n", "+OK\r\n"],
   ["a simple string", (reply) => reply.simple("PONG"), "+PONG\r\n", "+PONG\r\n"],
   [
-    "a set whose length is known at its end, behind another answer",
+    "a set whose length is known only at its end, after another reply",
     (reply) => {
       reply.ok();
       const begin = reply.beginSet();
@@ -93,16 +93,16 @@ test.each([
   [Infinity, ":9223372036854775807"],
   [-Infinity, ":-9223372036854775808"],
   [NaN, "-ERR the result is not a number"],
-])("%d as an integer is something that clients can read", (value, line) => {
+])("%d as an integer gives a reply that clients can parse", (value, line) => {
   expect(written(2, (reply) => reply.integer(value))).toBe(`${line}\r\n`);
 });
 
-test("S21: a line end in an error or a simple string can not forge another reply (CVE-2025-67733)", () => {
+test("S21: a line break in an error or a simple string cannot forge another reply (CVE-2025-67733)", () => {
   expect(written(2, (reply) => reply.error("ERR a\r\n+OK\r\nb"))).toBe("-ERR a  +OK  b\r\n");
   expect(written(2, (reply) => reply.simple("a\nb"))).toBe("+a b\r\n");
 });
 
-test("S21: no character there is makes a second line of an error or a simple string", () => {
+test("S21: no character can add a second line to an error or a simple string", () => {
   const all = Array.from({ length: 0x10000 }, (_, code) => String.fromCharCode(code)).join("");
   for (const line of [
     written(2, (reply) => reply.error(`ERR ${all}`)),
@@ -115,7 +115,7 @@ test("S21: no character there is makes a second line of an error or a simple str
   }
 });
 
-test("A client's own bytes come back as they were in an error", () => {
+test("A client's bytes are echoed unchanged in an error", () => {
   expect(written(2, (reply) => reply.error("ERR unknown 'é\xff'"))).toBe(
     "-ERR unknown '\xe9\xff'\r\n",
   );
@@ -132,7 +132,7 @@ describe("The output buffer", () => {
     expect(reply.pendingBytes).toBe(0);
   });
 
-  test("holds one answer that is larger than any chunk", () => {
+  test("holds a reply that is larger than any chunk", () => {
     const value = Buffer.alloc(3 * 1024 * 1024, "x");
     const reply = new RespReply();
     reply.integer(1);
@@ -140,7 +140,7 @@ describe("The output buffer", () => {
     expect(reply.takePending().length).toBe(4 + "$3145728\r\n".length + value.length + 2);
   });
 
-  test("is taken whole, and what follows goes to another", () => {
+  test("is handed over completely, and later replies go to a new one", () => {
     const reply = new RespReply();
     reply.ok();
     const first = reply.takePending();
@@ -149,7 +149,7 @@ describe("The output buffer", () => {
     expect(reply.takePending().toString()).toBe(":7\r\n");
   });
 
-  test("is used again once it was given back", () => {
+  test("is reused after it was released", () => {
     const pool = new ChunkPool();
     const reply = new RespReply(pool);
     reply.ok();
@@ -160,7 +160,7 @@ describe("The output buffer", () => {
     expect(reply.takePending().buffer).toBe(first.buffer);
   });
 
-  test("drops what was answered since a mark", () => {
+  test("drops the replies since a mark", () => {
     const reply = new RespReply();
     reply.ok();
     const mark = reply.mark();
@@ -179,13 +179,13 @@ describe("The output buffer", () => {
   });
 });
 
-test("A reply over its limit is dropped and says so, and takes no memory for the rest", () => {
+test("A reply over its limit is marked as overflowed, and takes no more memory", () => {
   const reply = new RespReply(new ChunkPool(), () => 100_000);
   const value = Buffer.alloc(40_000);
   reply.bulk(value);
   reply.bulk(value);
   expect([reply.pendingBytes > 80_000, reply.hasOverflowed]).toEqual([true, false]);
-  // Looked at when the buffer grows, which it does by doubling.
+  // The limit is checked when the buffer doubles.
   reply.bulk(value);
   reply.bulk(value);
   expect(reply.hasOverflowed).toBe(true);
@@ -205,7 +205,7 @@ test("The pool keeps a bounded number of bytes per size", () => {
   expect(pool.freeBytes).toBe(2 * 1024 * 1024);
 });
 
-test("A whole score is answered as its text is, in both protocols", () => {
+test("An integer score is encoded like its formatted text, in both protocols", () => {
   const wholes = [1, 9, 10, 2 ** 30 - 1, 2 ** 30, 1_800_000_000_000, 2 ** 53 - 1, 2 ** 53, 1e17];
   for (const protocol of [2, 3] as const) {
     for (const score of [0, -0, 0.5, NaN, ...wholes, ...wholes.map((whole) => -whole)]) {
@@ -226,7 +226,7 @@ test.each([
   expect(formatScore(score)).toBe(text);
 });
 
-test("A chunk that is used again shows each answer at its own length", () => {
+test("A reused chunk returns each reply with its own length", () => {
   const reply = new RespReply();
   for (const number of [7, 8, 1000, 9]) {
     reply.integer(number);
@@ -235,7 +235,7 @@ test("A chunk that is used again shows each answer at its own length", () => {
   }
 });
 
-test("A silent reply takes every answer and says RESP2", () => {
+test("A silent reply accepts every reply type and reports RESP2", () => {
   const reply = new SilentReply();
   for (const [, write] of cases) write(reply);
   expect(reply.protocol).toBe(2);

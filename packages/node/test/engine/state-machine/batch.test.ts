@@ -45,7 +45,7 @@ describe("a batch of writes", () => {
     expect(recordsOf(builder.seal(ORIGIN))).toEqual(expected);
   });
 
-  it("gives back what was put in, with its origin and stamp", () => {
+  it("returns its records, origin and stamp", () => {
     const batch = batchOf("one", "", "three");
     stamp(batch, { timeMs: 1_700_000_000_123, seed: 0xdeadbeef });
     const reader = new BatchReader();
@@ -70,7 +70,7 @@ describe("a batch of writes", () => {
     expect(builder.seal(ORIGIN)).toHaveLength(BATCH_HEADER_BYTES + 8 + 5);
   });
 
-  it("can be given another place in the stream", () => {
+  it("can be renumbered", () => {
     const batch = batchOf("one");
     renumber(batch, { incarnation: 70_000, sequence: 1 });
     const reader = new BatchReader();
@@ -79,7 +79,7 @@ describe("a batch of writes", () => {
     expect(recordsOf(batch)).toEqual(["one"]);
   });
 
-  it("is its own, also when it is so large that it is not copied out", () => {
+  it("owns its bytes, even if it is too large to be copied out of the builder", () => {
     const builder = new BatchBuilder(BatchKind.Commands);
     const seal = (text: string): Buffer => {
       const bytes = Buffer.from(text);
@@ -92,7 +92,7 @@ describe("a batch of writes", () => {
     expect(batches.flatMap(recordsOf)).toEqual(texts);
   });
 
-  it("is refused when it is cut short, has something left over, or is of another format", () => {
+  it("is refused if it is truncated, has trailing bytes or has another format", () => {
     const batch = batchOf("one", "two");
     expect(isWholeBatch(batch)).toBe(true);
     for (let length = 0; length < batch.length; length++) {
@@ -107,7 +107,7 @@ describe("a batch of writes", () => {
     expect(isWholeBatch(expiry)).toBe(false);
   });
 
-  it("never reads outside of itself, whatever bytes it is made of", async () => {
+  it("never reads out of bounds, whatever its bytes are", async () => {
     await test(
       fc.property(fc.uint8Array({ minLength: BATCH_HEADER_BYTES, maxLength: 200 }), (bytes) => {
         const batch = Buffer.from(bytes);

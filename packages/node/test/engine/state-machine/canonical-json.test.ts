@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { canonicalJson } from "../../../src/engine/state-machine/canonical-json.ts";
 
 describe("canonical JSON", () => {
-  it("has one text for equal objects, however they were made (R32)", () => {
+  it("is the same for equal objects, whatever their key order (R32)", () => {
     const change = { id: 1, kind: "add", about: { name: "n4", target: null } };
     const other = { about: { target: null, name: "n4" }, kind: "add", id: 1 };
     expect(canonicalJson([change])).toBe(canonicalJson([other]));

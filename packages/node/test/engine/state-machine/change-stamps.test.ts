@@ -6,7 +6,7 @@ const key = (text: string): [Buffer, number, number] => {
   return [bytes, 2, bytes.length];
 };
 
-test("a key that changed is found, wherever its bytes lie", () => {
+test("a changed key is found, wherever its bytes are in the buffer", () => {
   const stamps = new ChangeStamps();
   stamps.note(...key("before"));
   const since = stamps.count;
@@ -17,18 +17,18 @@ test("a key that changed is found, wherever its bytes lie", () => {
   expect(stamps.hasChangedSince(stamps.count, ...key("stock"))).toBe(false);
 });
 
-test("one key is rarely taken for another", () => {
+test("false positives are rare", () => {
   const stamps = new ChangeStamps();
   for (let at = 0; at < 1000; at++) stamps.note(...key(`written:${at}`));
   let mistaken = 0;
   for (let at = 0; at < 10_000; at++) {
     if (stamps.hasChangedSince(0, ...key(`watched:${at}`))) mistaken++;
   }
-  // Each half is used to 3 %, so that both say yes for 9 of 10,000.
+  // Each half of the table is 3% full, so both match for about 9 of 10,000 keys.
   expect(mistaken).toBeLessThan(30);
 });
 
-test("a copy by its record judges alike, and is as large as what has changed", () => {
+test("a restored copy gives the same results, and the record's size depends on the number of changes", () => {
   const stamps = new ChangeStamps();
   for (let at = 0; at < 100; at++) stamps.note(...key(`k${at}`));
   const since = stamps.count;
@@ -49,19 +49,19 @@ test("a copy by its record judges alike, and is as large as what has changed", (
   expect(copy.digest()).not.toBe(stamps.digest());
 });
 
-test("what is older than a record can say is forgotten by all alike", () => {
+test("changes too old for a record are forgotten on all nodes alike", () => {
   const stamps = new ChangeStamps();
   stamps.restore({ count: 0xffffffff, ages: Buffer.from([1, 0, 0xfe, 0xff, 0xff, 0xff]) });
   expect(stamps.record().ages).toHaveLength(6);
   stamps.note(...key("a"));
   stamps.note(...key("b"));
-  // The oldest is too old now: whoever asks about a moment before it is told that all has changed.
+  // The oldest stamp is dropped, so a query from before it reports every key as changed.
   expect(stamps.record().ages).toHaveLength(4 * 6);
   expect(stamps.hasChangedSince(0, ...key("never written"))).toBe(true);
   expect(stamps.hasChangedSince(3, ...key("never written"))).toBe(false);
 });
 
-test("a record that is none is refused", () => {
+test("a malformed record is refused", () => {
   const stamps = new ChangeStamps();
   for (const [count, ages] of [
     [1.5, Buffer.alloc(0)],

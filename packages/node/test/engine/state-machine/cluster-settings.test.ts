@@ -14,7 +14,7 @@ const OLD_DEFAULTS = {
   isolatedShards: "unset",
 };
 
-describe("settings of the cluster", () => {
+describe("cluster-wide settings", () => {
   it("reach the keyspace, and a replica that restores a snapshot", () => {
     const { settings, limits } = fresh();
     expect(
@@ -36,7 +36,7 @@ describe("settings of the cluster", () => {
     expect(other.settings.record()).toEqual(settings.record());
   });
 
-  it("are at their defaults in a snapshot of a version without them, whatever was here before", () => {
+  it("are reset to their defaults by a snapshot from a version without them", () => {
     const { settings, limits } = fresh();
     settings.change(["hash-max-listpack-entries", "7"]);
     settings.restore(null);
@@ -46,24 +46,24 @@ describe("settings of the cluster", () => {
 
   it.each([
     ["an unknown name", ["no-such-setting", "1"]],
-    ["no number", ["set-max-intset-entries", "1kb"]],
+    ["a value that is not a number", ["set-max-intset-entries", "1kb"]],
     ["an unknown policy", ["maxmemory-policy", "whatever"]],
     ["no value", ["set-max-intset-entries"]],
-  ])("are all as before when one of them has %s", (_what, wrong) => {
+  ])("are all unchanged if one of the changes has %s", (_what, wrong) => {
     const { settings, limits } = fresh();
     expect(settings.change(["hash-max-listpack-entries", "7", ...wrong])).toMatch(/^ERR /);
     expect([settings.revision, limits]).toEqual([0, defaultCollectionLimits()]);
     expect(() => settings.restore({ revision: 3, values: { [wrong[0]]: "?" } })).toThrow(/agree/);
   });
 
-  it("are the first node's in a new cluster, and the defaults in one that has keys already", () => {
+  it("come from the first node in a new cluster, and are the defaults in one that already has keys", () => {
     const { settings } = fresh();
     settings.begin(["set-max-intset-entries", "9"], false);
     settings.begin(["set-max-intset-entries", "10"], false);
     expect(settings.current.setIntegersMax).toBe(9);
-    const lived = fresh().settings;
-    lived.begin(["maxmemory-policy", "allkeys-lru"], true);
-    expect([lived.current, lived.revision]).toEqual([OLD_DEFAULTS, 1]);
+    const existing = fresh().settings;
+    existing.begin(["maxmemory-policy", "allkeys-lru"], true);
+    expect([existing.current, existing.revision]).toEqual([OLD_DEFAULTS, 1]);
   });
 
   it("have lease reads in a new cluster, also if it got keys and a snapshot before its first settings", () => {

@@ -15,7 +15,7 @@ function encode(words: readonly Uint8Array[]): Buffer {
 }
 
 describe("reading a command out of a batch", () => {
-  it("finds the arguments of any command, wherever it stands in the buffer", async () => {
+  it("finds the arguments of any command, at any offset in the buffer", async () => {
     await test(
       fc.property(
         fc.array(fc.uint8Array({ maxLength: 30 }), { minLength: 1, maxLength: 40 }),
@@ -66,11 +66,11 @@ describe("reading a command out of a batch", () => {
   });
 });
 
-describe("who listens to what a command publishes", () => {
+describe("the subscriber counts in a record", () => {
   const command = encode(["EVAL", "x", "1", "news"].map((word) => Buffer.from(word)));
   const record = withAudience([{ argument: 3, receivers: 2, shardReceivers: 1 }], command);
 
-  it("stands before the command", () => {
+  it("precede the command", () => {
     const argv = new Argv();
     const audience = new Audience(argv);
     const start = audience.take(record, 0, record.length);
@@ -79,12 +79,12 @@ describe("who listens to what a command publishes", () => {
     expect(audience.receivers({ isShard: false, channel })).toBe(2);
     expect(audience.receivers({ isShard: true, channel })).toBe(1);
     expect(audience.receivers({ isShard: false, channel: Buffer.from("new") })).toBe(0);
-    // The next command has none.
+    // The next command has no counts.
     expect(audience.take(command, 0, command.length)).toBe(0);
     expect(audience.receivers({ isShard: false, channel })).toBe(0);
   });
 
-  it("is not read when it is not whole", () => {
+  it("make a truncated record unreadable", () => {
     const argv = new Argv();
     const audience = new Audience(argv);
     for (let length = 0; length < record.length; length++) {

@@ -88,14 +88,14 @@ describe("apply pauses for the disk", () => {
     expect(twins.counts).toEqual([3, 0]);
   });
 
-  it("while it serves a blocked client, who keeps its place meanwhile", () => {
+  it("while it serves a blocked client, which stays in the wait queue meanwhile", () => {
     const twins = new Twins([`RPUSH to ${LONG}`, "BLMOVE from to LEFT LEFT 0"], ["to"]);
     twins.waiting.onPause = () => expect(twins.waiting.machine.waiting.clients.count).toBe(1);
     expect(twins.apply("RPUSH from job", "LPOP to")).toBe(":1\r\n$3\r\njob\r\n");
     expect(twins.counts).toEqual([1, 0]);
   });
 
-  it("while it puts back the element of a client that has left", () => {
+  it("while it returns the element of a disconnected client", () => {
     const twins = new Twins([`RPUSH list ${LONG}`], ["list"]);
     expect(twins.apply(encodeGiveBack(["LPUSH", "list", "job"], 0), "LLEN list")).toMatch(/^:1/);
     expect(twins.apply("LPOP list")).toBe("$3\r\njob\r\n");

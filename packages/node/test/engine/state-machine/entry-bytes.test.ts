@@ -5,14 +5,14 @@ import {
   entryBytes,
 } from "../../../src/engine/state-machine/entry-bytes.ts";
 
-it("gives no byte twice, over the ends of many blocks", () => {
+it("never hands out overlapping bytes, across many blocks", () => {
   const lengths = Array.from({ length: 200 }, (_, at) => (at * 997) % CUT_BYTES_MAX);
   const given = lengths.map((length, at) => entryBytes(length).fill(at));
   expect(new Set(given.map(({ buffer }) => buffer)).size).toBeGreaterThan(10);
   expect(given.filter((bytes, at) => !bytes.equals(Buffer.alloc(lengths[at], at)))).toEqual([]);
 });
 
-it("gives what is longer than CUT_BYTES_MAX memory of its own", () => {
+it("gives a request above CUT_BYTES_MAX its own buffer", () => {
   expect(entryBytes(CUT_BYTES_MAX).buffer.byteLength).toBe(BLOCK_BYTES);
   expect(entryBytes(CUT_BYTES_MAX + 1).buffer.byteLength).toBe(CUT_BYTES_MAX + 1);
 });

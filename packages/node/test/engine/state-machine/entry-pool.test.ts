@@ -64,7 +64,7 @@ test("a spare buffer serves only a request of about its size", () => {
   expect(pool.take(lengthMin).buffer).toBe(batch.buffer);
 });
 
-test("the oldest spare buffers go beyond the limit, and clear forgets those in use too", () => {
+test("the oldest spare buffers are dropped beyond the limit, and clear also forgets those in use", () => {
   const [first, second, third] = [1, 2, 3].map(() => adopted([command()]));
   pool.spareBytesMax = first.buffer.byteLength;
   pool.release(first);

@@ -1,4 +1,4 @@
-/** The errors are made by the runtime, so that a version with other words is noticed. */
+/** The runtime throws these errors itself, so that a change of their wording in a new version is noticed. */
 import { expect, it } from "vitest";
 import { ownMemoryError } from "../../../src/engine/state-machine/errors.ts";
 
@@ -14,16 +14,16 @@ function thrownBy(work: () => unknown): unknown {
 const deepen = (depth: number): number => (depth < 0 ? 0 : deepen(depth + 1) + 1);
 
 it.each<[string, () => unknown]>([
-  ["a place behind a buffer", () => Buffer.alloc(8).writeDoubleLE(1, 8)],
+  ["an offset beyond a buffer", () => Buffer.alloc(8).writeDoubleLE(1, 8)],
   ["a buffer that is too short", () => Buffer.alloc(2).readUInt32LE(0)],
   ["a number that does not fit", () => Buffer.alloc(8).writeUInt8(256)],
-  ["a place behind a view", () => new DataView(new ArrayBuffer(4)).getFloat64(0)],
+  ["an offset beyond a view", () => new DataView(new ArrayBuffer(4)).getFloat64(0)],
   ["a copy that does not fit", () => new Uint8Array(1).set([1, 2])],
   ["a negative size", () => new Float64Array(-1)],
   ["a text that is too long", () => "x".repeat(2 ** 30)],
-  ["a fraction for a whole number", () => BigInt(0.5)],
+  ["a fraction as a BigInt", () => BigInt(0.5)],
   ["a division by zero", () => 1n / BigInt(0)],
-])("%s is the same on all nodes", (_what, work) => {
+])("%s is a deterministic error, not a lack of memory", (_what, work) => {
   const error = thrownBy(work);
   expect(error).toBeInstanceOf(RangeError);
   expect(ownMemoryError("set", error)).toBeNull();

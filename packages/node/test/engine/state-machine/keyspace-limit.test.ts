@@ -1,4 +1,4 @@
-/** What happens at the end of the memory that a keyspace can address, here a small one. */
+/** Behaviour at the limit of a keyspace's addressable memory, which is small here. */
 import { describe, expect, it } from "vitest";
 import { EntryKind, type Entry } from "@ferrite/raft";
 import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
@@ -21,7 +21,7 @@ const ACCESS = accessPorts(TABLE);
 const MEBIBYTE = 1024 * 1024;
 const CHUNKS_MAX = 16;
 
-const NOBODY: ApplyListener = {
+const NO_CLIENTS: ApplyListener = {
   batch: () => null,
   commandThrew: (name, error) => {
     throw new Error(`${name} threw`, { cause: error });
@@ -51,10 +51,10 @@ function apply(machines: readonly StateMachine[], ...words: readonly string[]): 
   const data = builder.seal({ nodeBytes: NODE, incarnation: 1, sequence: index, aclRevision: 0 });
   stamp(data, { timeMs: 1000, seed: index });
   const entry: Entry = { index, term: 1, kind: EntryKind.Normal, data };
-  for (const each of machines) each.apply(entry, NOBODY);
+  for (const each of machines) each.apply(entry, NO_CLIENTS);
 }
 
-/** The same state, as a node has it that caught up by a snapshot. */
+/** The same state as on a node that has caught up from a snapshot. */
 function restoredFrom(source: StateMachine): StateMachine {
   const copy = machine();
   const restore = copy.keyspace.restore();
@@ -71,31 +71,31 @@ function restoredFrom(source: StateMachine): StateMachine {
   return copy;
 }
 
-describe("members whose memory came to be in different ways", () => {
-  it("apply the same writes, up to the last that a leader lets in", () => {
-    const scattered = machine();
+describe("members with different memory fragmentation", () => {
+  it("apply the same writes, up to the last that a leader admits", () => {
+    const fragmented = machine();
     let count = 0;
-    while (scattered.keyspace.reservedBytes < (CHUNKS_MAX - 1) * MEBIBYTE) {
-      apply([scattered], "SET", `old:${count++}`, "o".repeat(1000));
+    while (fragmented.keyspace.reservedBytes < (CHUNKS_MAX - 1) * MEBIBYTE) {
+      apply([fragmented], "SET", `old:${count++}`, "o".repeat(1000));
     }
     for (let number = 0; number < count; number++) {
-      if (number % 50 !== 0) apply([scattered], "DEL", `old:${number}`);
+      if (number % 50 !== 0) apply([fragmented], "DEL", `old:${number}`);
     }
-    const restored = restoredFrom(scattered);
-    expect(restored.keyspace.usedBytes).toBeLessThan(scattered.keyspace.usedBytes / 4);
-    expect(restored.keyspace.blockBytes).toBe(scattered.keyspace.blockBytes);
+    const restored = restoredFrom(fragmented);
+    expect(restored.keyspace.usedBytes).toBeLessThan(fragmented.keyspace.usedBytes / 4);
+    expect(restored.keyspace.blockBytes).toBe(fragmented.keyspace.blockBytes);
 
     const { blockBytesMax } = restored.keyspace;
     for (let next = 0; restored.keyspace.blockBytes < blockBytesMax - 5000; next++) {
-      apply([scattered, restored], "SET", `new:${next}`, "n".repeat(4000));
+      apply([fragmented, restored], "SET", `new:${next}`, "n".repeat(4000));
     }
-    expect(scattered.stateHash()).toBe(restored.stateHash());
-    expect(scattered.keyspace.blockBytes).toBe(restored.keyspace.blockBytes);
+    expect(fragmented.stateHash()).toBe(restored.stateHash());
+    expect(fragmented.keyspace.blockBytes).toBe(restored.keyspace.blockBytes);
   });
 });
 
-describe("a member that has no memory for what the others apply", () => {
-  it("stops, and says what to do", () => {
+describe("a member that runs out of memory in apply", () => {
+  it("stops with an error that says what to do", () => {
     const overfill = (): void => {
       const target = machine();
       for (let next = 0; next < 10_000; next++) apply([target], "SET", `${next}`, "n".repeat(4000));

@@ -16,8 +16,8 @@ import {
   writeTransactionHeader,
 } from "../../../src/engine/state-machine/transaction-record.ts";
 
-/** Notes what it is given. */
-class Noted {
+/** A prefetcher that records its calls. */
+class RecordingPrefetcher {
   isOfUse = true;
   readonly isFull = false;
   readonly ranges: [start: number, end: number][] = [];
@@ -42,10 +42,10 @@ class Noted {
 
 const request = (line: string): Buffer => encodeRequest(line.split(" "));
 
-const prefetchRecords = (noted: Noted, reader: BatchReader): number =>
-  new Lookahead().readRecords(noted, reader);
-const prefetchRequests = (noted: Noted, bytes: Buffer, from: number, to: number): number =>
-  new Lookahead().readRequests(noted, bytes, from, to, DEFAULT_LIMITS);
+const prefetchRecords = (prefetcher: RecordingPrefetcher, reader: BatchReader): number =>
+  new Lookahead().readRecords(prefetcher, reader);
+const prefetchRequests = (prefetcher: RecordingPrefetcher, bytes: Buffer, from: number, to: number): number =>
+  new Lookahead().readRequests(prefetcher, bytes, from, to, DEFAULT_LIMITS);
 
 function readerOf(records: readonly Buffer[]): BatchReader {
   const builder = new BatchBuilder(BatchKind.Commands);
@@ -55,9 +55,9 @@ function readerOf(records: readonly Buffer[]): BatchReader {
   return reader;
 }
 
-describe("guessing the keys of what runs next", () => {
-  it("takes those of the current record and the next ones, and leaves the reader where it is", () => {
-    const noted = new Noted();
+describe("prefetching the keys of upcoming commands", () => {
+  it("covers the current record and the next ones, without moving the reader", () => {
+    const prefetcher = new RecordingPrefetcher();
     const reader = readerOf([
       request("SET runs 1"),
       inDatabase(3, request("HSET a f v")),
@@ -68,13 +68,13 @@ describe("guessing the keys of what runs next", () => {
     ]);
     reader.next();
     const { recordEnd } = reader;
-    expect(prefetchRecords(noted, reader)).toBe(6);
-    expect(noted.fetched).toEqual(["runs", "a", "b", "c", "d", "e"]);
+    expect(prefetchRecords(prefetcher, reader)).toBe(6);
+    expect(prefetcher.fetched).toEqual(["runs", "a", "b", "c", "d", "e"]);
     reader.next();
     expect(reader.recordStart).toBe(recordEnd + 8);
   });
 
-  it("takes those of the commands in a transaction", () => {
+  it("covers the commands in a transaction", () => {
     const commands = Buffer.concat(["SET a 1", "PING", "INCR b"].map(request));
     const record = Buffer.concat([Buffer.alloc(TRANSACTION_HEADER_BYTES), commands]);
     writeTransactionHeader(record, {
@@ -85,93 +85,93 @@ describe("guessing the keys of what runs next", () => {
       changes: 0,
       watchedKeys: 0,
     });
-    const noted = new Noted();
+    const prefetcher = new RecordingPrefetcher();
     const reader = readerOf([request("SET runs 1"), record, request("SET c 1")]);
     reader.next();
-    expect(prefetchRecords(noted, reader)).toBe(3);
-    expect(noted.fetched).toEqual(["runs", "a", "b", "c"]);
+    expect(prefetchRecords(prefetcher, reader)).toBe(3);
+    expect(prefetcher.fetched).toEqual(["runs", "a", "b", "c"]);
   });
 
-  it("stays within a transaction that is cut or damaged", async () => {
+  it("stays within the bounds of a truncated or corrupt transaction", async () => {
     const commands = ["SET a 1", "MSET b 1 c 2"].map(request);
     const whole = Buffer.concat([Buffer.alloc(TRANSACTION_HEADER_BYTES, 1), ...commands]);
-    const place = fc.integer({ min: 1, max: whole.length - 1 });
+    const position = fc.integer({ min: 1, max: whole.length - 1 });
     await fc.assert(
-      fc.property(fc.array(fc.tuple(place, fc.nat(255))), place, (changes, last) => {
+      fc.property(fc.array(fc.tuple(position, fc.nat(255))), position, (changes, last) => {
         const bytes = Buffer.from(whole);
         for (const [at, byte] of changes) bytes[at] = byte;
-        const noted = new Noted();
+        const prefetcher = new RecordingPrefetcher();
         const reader = readerOf([request("PING"), bytes.subarray(0, last + 1), request("PING")]);
         reader.next();
-        expect(prefetchRecords(noted, reader)).toBe(3);
+        expect(prefetchRecords(prefetcher, reader)).toBe(3);
         reader.next();
         const { recordStart, recordEnd } = reader;
         expect(
-          noted.ranges.filter(([from, to]) => from < recordStart || to < from || to > recordEnd),
+          prefetcher.ranges.filter(([from, to]) => from < recordStart || to < from || to > recordEnd),
         ).toEqual([]);
       }),
       { numRuns: scaled(1000) },
     );
   });
 
-  it("takes sixteen requests at a time, and says where they end", () => {
-    const noted = new Noted();
+  it("takes sixteen requests at a time, and returns where they end", () => {
+    const prefetcher = new RecordingPrefetcher();
     const requests = Array.from({ length: 17 }, (_, at) => request(`GET k${at}`));
     const bytes = Buffer.concat(requests);
-    const end = prefetchRequests(noted, bytes, 0, bytes.length);
+    const end = prefetchRequests(prefetcher, bytes, 0, bytes.length);
     expect(end).toBe(bytes.length - requests[16].length);
-    expect(noted.fetched).toHaveLength(16);
+    expect(prefetcher.fetched).toHaveLength(16);
   });
 
   it("hands out each parsed request once, with the hash of its key, until it is cleared", () => {
-    const noted = new Noted();
+    const prefetcher = new RecordingPrefetcher();
     const [first, second] = [request("GET key"), request("PING")];
     const bytes = Buffer.concat([first, second, first]);
     const lookahead = new Lookahead();
-    lookahead.readRequests(noted, bytes, 0, bytes.length, DEFAULT_LIMITS);
+    lookahead.readRequests(prefetcher, bytes, 0, bytes.length, DEFAULT_LIMITS);
     expect(lookahead.take(1)).toBeNull();
     expect(lookahead.take(0)?.argv.latin1(1)).toBe("key");
     expect(lookahead.take(0)).toBeNull();
     expect(lookahead.take(first.length)?.end).toBe(first.length + second.length);
     const keyStart = bytes.indexOf("key");
-    expect(noted.current.set).toHaveBeenNthCalledWith(1, bytes, keyStart, keyStart + 3, 3);
-    expect(noted.current.set.mock.calls[1][1]).toBe(-1);
+    expect(prefetcher.current.set).toHaveBeenNthCalledWith(1, bytes, keyStart, keyStart + 3, 3);
+    expect(prefetcher.current.set.mock.calls[1][1]).toBe(-1);
     lookahead.clear();
-    expect(noted.current.forget).toHaveBeenCalledOnce();
+    expect(prefetcher.current.forget).toHaveBeenCalledOnce();
     expect(lookahead.take(first.length + second.length)).toBeNull();
   });
 
-  it("is not asked again behind a request that is long or typed", () => {
+  it("skips the rest of the input after a long or inline request", () => {
     const long = request(`GET ${"k".repeat(2048)}`);
     for (const first of [long, Buffer.from("GET k\r\n")]) {
-      const noted = new Noted();
+      const prefetcher = new RecordingPrefetcher();
       const bytes = Buffer.concat([first, request("GET behind")]);
-      expect(prefetchRequests(noted, bytes, 0, bytes.length)).toBe(bytes.length);
-      expect(noted.fetched).toEqual([]);
+      expect(prefetchRequests(prefetcher, bytes, 0, bytes.length)).toBe(bytes.length);
+      expect(prefetcher.fetched).toEqual([]);
     }
   });
 
-  it("reads nothing where it is of no use", () => {
-    const noted = new Noted();
-    noted.isOfUse = false;
+  it("reads nothing when the prefetcher is not useful", () => {
+    const prefetcher = new RecordingPrefetcher();
+    prefetcher.isOfUse = false;
     const bytes = request("GET k");
-    expect(prefetchRequests(noted, bytes, 0, bytes.length)).toBe(bytes.length);
-    expect(prefetchRecords(noted, readerOf([bytes, bytes]))).toBe(2);
-    expect(noted.ranges).toEqual([]);
+    expect(prefetchRequests(prefetcher, bytes, 0, bytes.length)).toBe(bytes.length);
+    expect(prefetchRecords(prefetcher, readerOf([bytes, bytes]))).toBe(2);
+    expect(prefetcher.ranges).toEqual([]);
   });
 
-  it("gets on and stays within what it is given, whatever bytes those are", async () => {
+  it("makes progress and stays within bounds on any bytes", async () => {
     const whole = Buffer.concat(["GET a", "MSET b 1 c 2", "EVALSHA s 1 d"].map(request));
-    const place = fc.nat(whole.length - 1);
+    const position = fc.nat(whole.length - 1);
     await fc.assert(
-      fc.property(fc.array(fc.tuple(place, fc.nat(255))), place, (changes, last) => {
+      fc.property(fc.array(fc.tuple(position, fc.nat(255))), position, (changes, last) => {
         const bytes = Buffer.from(whole);
         for (const [at, byte] of changes) bytes[at] = byte;
-        const noted = new Noted();
-        const end = prefetchRequests(noted, bytes, 0, last + 1);
+        const prefetcher = new RecordingPrefetcher();
+        const end = prefetchRequests(prefetcher, bytes, 0, last + 1);
         expect(end).toBeGreaterThan(0);
         expect(end).toBeLessThanOrEqual(last + 1);
-        expect(noted.ranges.filter(([from, to]) => from < 0 || to < from || to > last)).toEqual([]);
+        expect(prefetcher.ranges.filter(([from, to]) => from < 0 || to < from || to > last)).toEqual([]);
       }),
       { numRuns: scaled(1000) },
     );

@@ -87,8 +87,8 @@ function apply(data: Uint8Array, kind: EntryKind = EntryKind.Normal, heard = lis
   machine.apply({ index, term: 1, kind, data }, heard);
 }
 
-/** An entry that only a leader makes. */
-function led(kind: typeof BatchKind.Raise | typeof BatchKind.Leader, ...words: string[]): Buffer {
+/** An entry of a kind that only a leader creates. */
+function leaderEntry(kind: typeof BatchKind.Raise | typeof BatchKind.Leader, ...words: string[]): Buffer {
   const [name, ...rest] = words;
   const record = encodeInternalWrite(name as InternalWrite, rest);
   const builder = new BatchBuilder(kind);
@@ -99,7 +99,7 @@ function led(kind: typeof BatchKind.Raise | typeof BatchKind.Leader, ...words: s
 }
 
 function raise(level: number, version = "7.8.9"): void {
-  apply(led(BatchKind.Raise, InternalWrite.RaiseLevel, String(level), version));
+  apply(leaderEntry(BatchKind.Raise, InternalWrite.RaiseLevel, String(level), version));
 }
 
 /** A batch of a node with one record. */
@@ -134,7 +134,7 @@ const REMOVE: MemberWrite = {
 };
 
 describe("the feature level in the log (O13)", () => {
-  it("keeps writes of the membership out until it is reached", () => {
+  it("blocks membership writes until it is reached", () => {
     expect(written(1, REMOVE, 0)).toMatchObject({ ok: false });
     expect(machine.members.change).toBeNull();
     raise(1);
@@ -142,7 +142,7 @@ describe("the feature level in the log (O13)", () => {
     expect(changes).toBe(2);
   });
 
-  it("that this version does not know stops the node, and the words name the version to run", () => {
+  it("stops a node that does not support it, with an error that names the version to run", () => {
     raise(1);
     expect(() => raise(20, "3.0.0")).toThrow(
       "the cluster is at feature level 20, this version knows levels up to 1; run version 3.0.0 or later on this node",
@@ -150,12 +150,12 @@ describe("the feature level in the log (O13)", () => {
     expect(machine.members.level).toBe(1);
   });
 
-  it("stops a version that knows none", () => {
+  it("stops a version without feature levels", () => {
     machine = newMachine(0);
     expect(() => raise(1)).toThrow(/levels up to 0; run version 7\.8\.9 or later/);
   });
 
-  it("of a snapshot stops the node just so", () => {
+  it("also stops such a node when it comes in a snapshot", () => {
     const later = newMachine(50);
     later.members.raise(50, "9.9.9");
     const body = encodeHeader(later.header());
@@ -181,15 +181,15 @@ describe("the feature level in the log (O13)", () => {
     expect([machine.members.level, machine.members.levelVersion]).toEqual([30, "3.0.0"]);
   });
 
-  it("is said in a form that versions without members refuse, from level 1 on", () => {
+  it("uses a snapshot format from level 1 on that versions without a member table refuse", () => {
     const header = (): unknown => decodeMessagePack(encodeHeader(machine.header()).subarray(4));
     expect(header()).toMatchObject({ format: 2 });
     raise(1);
     expect(header()).toMatchObject({ format: 3 });
   });
 
-  it("of a kind of entry that is unknown stops the node, and the words say what to do", () => {
-    const bytes = led(BatchKind.Leader, InternalWrite.LeadMembers, "{}");
+  it("stops a node at an unknown kind of entry, with an error that says what to do", () => {
+    const bytes = leaderEntry(BatchKind.Leader, InternalWrite.LeadMembers, "{}");
     bytes[1] = 99;
     expect(() => apply(bytes)).toThrow(/format this version does not know; run the version/);
   });
@@ -197,28 +197,28 @@ describe("the feature level in the log (O13)", () => {
   it.each([
     ["of members", InternalWrite.LeadMembers, '{"write":"something new"}'],
     ["of a later version", "members.something", "{}"],
-  ])("stops a node at a leader's words %s that it does not know", (_what, name, text) => {
+  ])("stops a node at an unknown leader write %s", (_what, name, text) => {
     raise(1);
-    expect(() => apply(led(BatchKind.Leader, name, text))).toThrow(
+    expect(() => apply(leaderEntry(BatchKind.Leader, name, text))).toThrow(
       /does not know; run the version/,
     );
   });
 });
 
-describe("who may write what", () => {
+describe("permissions for membership writes", () => {
   beforeEach(() => raise(1));
 
-  it("a leader's words are in entries that nobody can forward", () => {
+  it("leader writes are in entries that no node can forward", () => {
     const word = memberWriteText({ write: "drop", id: uuid(2) });
-    expect(isWholeBatch(led(BatchKind.Leader, InternalWrite.LeadMembers, word))).toBe(false);
-    expect(isWholeBatch(led(BatchKind.Raise, InternalWrite.RaiseLevel, "1", ""))).toBe(false);
-    // And within a batch of a node they are no write at all.
+    expect(isWholeBatch(leaderEntry(BatchKind.Leader, InternalWrite.LeadMembers, word))).toBe(false);
+    expect(isWholeBatch(leaderEntry(BatchKind.Raise, InternalWrite.RaiseLevel, "1", ""))).toBe(false);
+    // In a node's ordinary batch they have no effect.
     const record = encodeInternalWrite(InternalWrite.RaiseLevel, ["1", "x"]);
     apply(batch(1, record));
     expect(machine.members.levelVersion).toBe("7.8.9");
   });
 
-  it("only a node itself announces and says who wants to join", () => {
+  it("only a node may write an announcement, and only its own", () => {
     const { record } = machine.members.all()[0];
     expect(written(1, { write: "announce", record }, 0)).toEqual({
       ok: false,
@@ -231,7 +231,7 @@ describe("who may write what", () => {
     expect(machine.members.get(uuid(1))?.record.version).toBe("2");
   });
 
-  it("an operator needs the right to the command, when his change is applied (S03)", () => {
+  it("an operator needs permission for the command when the change is applied (S03)", () => {
     machine.users.setUser("op", ["on", "+ferrite.member|remove"], TIME_MS);
     machine.users.setUser("guest", ["on", "+ferrite.member|list"], TIME_MS);
     const id = (name: string): number => machine.users.get(name)!.id;
@@ -245,7 +245,7 @@ describe("who may write what", () => {
     expect(written(1, { write: "cancel" }, id("op"))).toMatchObject({ ok: false });
   });
 
-  it("what is no write of the membership is an error and changes nothing", () => {
+  it("an invalid membership write leaves the member table unchanged", () => {
     const record = encodeInternalWrite(InternalWrite.Members, ['{"write":"begin"}']);
     const before = machine.stateHash();
     apply(batch(1, record));
@@ -261,7 +261,7 @@ function newMachineAt(level: number): StateMachine {
 }
 
 describe("a member that is removed", () => {
-  it("loses its anchor and its session at that position, and what is late of it is never applied (R12)", () => {
+  it("loses its anchor and its session at that log position, and its late writes are never applied (R12)", () => {
     raise(1);
     const set = Buffer.from("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\n1\r\n");
     const first = batch(3, set);
@@ -287,14 +287,14 @@ describe("a member that is removed", () => {
 });
 
 describe("a snapshot", () => {
-  it("of a version without members restores with the founders", () => {
+  it("without a member table restores the founders", () => {
     const { members: _none, ...old } = newMachine().header();
     raise(1);
     machine.restoreHeader(old, { index: 9, term: 1, configuration: THREE });
     expect(machine.members.record()).toEqual(newMachine().members.record());
   });
 
-  it("whose members can not be read is refused", () => {
+  it("with an unreadable member table is refused", () => {
     const header = { ...machine.header(), members: { seats: 5 } as never };
     expect(() =>
       machine.restoreHeader(header, { index: 9, term: 1, configuration: THREE }),

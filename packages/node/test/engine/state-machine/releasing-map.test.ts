@@ -5,7 +5,7 @@ import { fc, test } from "../../cluster/replica/fast-check.ts";
 
 const step = fc.tuple(fc.constantFrom("set", "set", "set", "delete", "delete", "clear"), fc.nat(5));
 
-it("has what a Map has, in its order", async () => {
+it("behaves like a Map, including iteration order", async () => {
   await test(
     fc.property(fc.array(step, { minLength: 30 }), (steps) => {
       const ours = new ReleasingMap<number, object>();
@@ -25,7 +25,7 @@ it("has what a Map has, in its order", async () => {
   );
 });
 
-it("passes over what is deleted during a walk", () => {
+it("skips entries that are deleted during iteration", () => {
   const map = new ReleasingMap<number, { id: number }>();
   for (const id of [1, 2, 3, 4]) map.set(id, { id });
   const seen: number[] = [];
@@ -37,7 +37,7 @@ it("passes over what is deleted during a walk", () => {
   expect(seen).toEqual([1, 3]);
 });
 
-it.each([3, 2000, 20_000])("keeps the order of %i entries while many come and go", (size) => {
+it.each([3, 2000, 20_000])("keeps the order of %i entries through many insertions and deletions", (size) => {
   const map = new ReleasingMap<number, number>();
   const gone = 3 * Math.max(size, DELETIONS_MIN);
   for (let key = 0; key < gone + size; key++) {
@@ -47,7 +47,7 @@ it.each([3, 2000, 20_000])("keeps the order of %i entries while many come and go
   expect([...map]).toEqual(Array.from({ length: size }, (_, at) => [gone + at, -gone - at]));
 });
 
-it("walks on through what comes, however many go meanwhile", () => {
+it("iterates over entries that are added meanwhile, despite many deletions", () => {
   const map = new ReleasingMap<number, null>();
   const count = 3 * DELETIONS_MIN;
   map.set(0, null);
@@ -60,7 +60,7 @@ it("walks on through what comes, however many go meanwhile", () => {
   expect(seen).toEqual(Array.from({ length: count }, (_, key) => key));
 });
 
-it("leaves less than a tenth of what a Map does in the old generation", () => {
+it("leaves less than a tenth of a Map's garbage in the old generation", () => {
   const source = new URL("../../../src/engine/state-machine/releasing-map.ts", import.meta.url);
   const program = `
     import { getHeapSpaceStatistics } from "node:v8";
@@ -83,8 +83,8 @@ it("leaves less than a tenth of what a Map does in the old generation", () => {
     "--no-incremental-marking",
     "--input-type=module",
   ];
-  const said = execFileSync(process.execPath, [...flags, "-e", program], { encoding: "utf8" });
-  const [plainBytes, ownBytes] = JSON.parse(said) as [number, number];
+  const output = execFileSync(process.execPath, [...flags, "-e", program], { encoding: "utf8" });
+  const [plainBytes, ownBytes] = JSON.parse(output) as [number, number];
   expect(plainBytes).toBeGreaterThan(1_000_000);
   expect(ownBytes).toBeLessThan(plainBytes / 10);
 });

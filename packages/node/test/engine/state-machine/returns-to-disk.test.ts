@@ -7,7 +7,7 @@ import { ColdMachine, transaction } from "./cold-machine.ts";
 
 const MIB = 1024 * 1024;
 const MAX_MEMORY_BYTES = 16 * MIB;
-/** Without room in the quota, the limit in apply is a sixteenth below `maxmemory`. */
+/** With no free disk quota, the limit in apply is a sixteenth below `maxmemory`. */
 const LIMIT_BYTES = 15 * MIB;
 const KEYS = Array.from({ length: 20 }, (_, at) => `k${at}`);
 const LONG = "x".repeat(3000);

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { Sessions } from "../../../src/engine/state-machine/sessions.ts";
 
 describe("replicated sessions", () => {
-  it("takes the batches of a stream in order", () => {
+  it("accepts a node's batches in order", () => {
     const sessions = new Sessions();
     expect([1, 2, 3].map((sequence) => sessions.advance("a", 7, sequence))).toEqual([
       "next",
@@ -11,13 +11,13 @@ describe("replicated sessions", () => {
     ]);
   });
 
-  it("R12: takes a batch that was proposed twice once", () => {
+  it("R12: accepts a batch that was proposed twice only once", () => {
     const sessions = new Sessions();
     sessions.advance("a", 7, 1);
     expect(sessions.advance("a", 7, 1)).toBe("duplicate");
   });
 
-  it("refuses a batch whose predecessor is missing, and takes it after that", () => {
+  it("refuses a batch whose predecessor is missing, and accepts it after the predecessor", () => {
     const sessions = new Sessions();
     sessions.advance("a", 7, 1);
     expect(sessions.advance("a", 7, 3)).toBe("gap");
@@ -31,7 +31,7 @@ describe("replicated sessions", () => {
     expect(sessions.advance("a", 7, 1)).toBe("next");
   });
 
-  it("ends an incarnation for good when a higher one begins", () => {
+  it("ends an incarnation permanently when a higher one begins", () => {
     const sessions = new Sessions();
     sessions.advance("a", 7, 1);
     expect(sessions.advance("a", 8, 1)).toBe("next");
@@ -45,7 +45,7 @@ describe("replicated sessions", () => {
     expect(sessions.advance("a", 7, 2)).toBe("next");
   });
 
-  it("comes out of a snapshot as it went in, in one order whatever the history", () => {
+  it("survives a snapshot, with records in a canonical order", () => {
     const sessions = new Sessions();
     sessions.advance("b", 1, 1);
     sessions.advance("a", 7, 1);

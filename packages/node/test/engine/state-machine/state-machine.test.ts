@@ -28,7 +28,7 @@ const CONFIGURATION = { voters: ["a"], votersOutgoing: [], learners: [], learner
 const TABLE = createCommandTable();
 const ACCESS = accessPorts(TABLE);
 
-const NOBODY: ApplyListener = {
+const NO_CLIENTS: ApplyListener = {
   batch: () => null,
   commandThrew: (name, error) => {
     throw new Error(`${name} threw`, { cause: error });
@@ -78,8 +78,8 @@ function entry(index: number, batch: Batch): Entry {
   return { index, term: 1, kind: EntryKind.Normal, data };
 }
 
-/** Applies a batch whose clients are here, and returns what they were answered. */
-function answers(target: StateMachine, applied: Entry): string {
+/** Applies a batch whose clients are on this node, and returns their replies. */
+function repliesTo(target: StateMachine, applied: Entry): string {
   const reply = new RespReply();
   const client: WriteClient = {
     replyForWrite: () => reply,
@@ -87,7 +87,7 @@ function answers(target: StateMachine, applied: Entry): string {
     writeFailed: (text) => expect.fail(text),
   };
   target.apply(applied, {
-    ...NOBODY,
+    ...NO_CLIENTS,
     batch: (reader) => Array.from({ length: reader.count }, () => client),
   });
   return reply.takePending().toString();
@@ -110,37 +110,37 @@ describe("the replicated state machine", () => {
         ["INCR", "n"],
       ],
     });
-    expect(answers(here, applied)).toBe(
+    expect(repliesTo(here, applied)).toBe(
       "+OK\r\n:42\r\n:3\r\n-ERR value is not an integer or out of range\r\n",
     );
-    there.apply(applied, NOBODY);
+    there.apply(applied, NO_CLIENTS);
     expect(there.stateHash()).toBe(here.stateHash());
   });
 
-  it("R12, R01: applies a batch that is in the log twice once", () => {
+  it("R12, R01: applies a batch only once if it is in the log twice", () => {
     const target = machine();
-    target.apply(entry(1, { commands: [["APPEND", "k", "x"]], sequence: 1 }), NOBODY);
-    target.apply(entry(2, { commands: [["APPEND", "k", "x"]], sequence: 1 }), NOBODY);
-    expect(answers(target, entry(3, { commands: [["APPEND", "k", ""]], sequence: 2 }))).toBe(
+    target.apply(entry(1, { commands: [["APPEND", "k", "x"]], sequence: 1 }), NO_CLIENTS);
+    target.apply(entry(2, { commands: [["APPEND", "k", "x"]], sequence: 1 }), NO_CLIENTS);
+    expect(repliesTo(target, entry(3, { commands: [["APPEND", "k", ""]], sequence: 2 }))).toBe(
       ":1\r\n",
     );
   });
 
-  it("takes time from the log alone, and never back", () => {
+  it("takes its time only from the log, and never moves it back", () => {
     const target = machine();
-    target.apply(entry(1, { commands: [["SET", "k", "v", "PX", "100"]], timeMs: 5000 }), NOBODY);
-    target.apply(entry(2, { commands: [["SET", "other", "v"]], timeMs: 4000 }), NOBODY);
+    target.apply(entry(1, { commands: [["SET", "k", "v", "PX", "100"]], timeMs: 5000 }), NO_CLIENTS);
+    target.apply(entry(2, { commands: [["SET", "other", "v"]], timeMs: 4000 }), NO_CLIENTS);
     expect(target.timeMs).toBe(5000);
     expect(
-      answers(target, entry(3, { commands: [["SET", "k", "w", "XX", "GET"]], timeMs: 5099 })),
+      repliesTo(target, entry(3, { commands: [["SET", "k", "w", "XX", "GET"]], timeMs: 5099 })),
     ).toBe("$1\r\nv\r\n");
-    target.apply(entry(4, { commands: [["PEXPIRE", "k", "100"]], timeMs: 5099 }), NOBODY);
-    expect(answers(target, entry(5, { commands: [["SET", "k", "x", "GET"]], timeMs: 6000 }))).toBe(
+    target.apply(entry(4, { commands: [["PEXPIRE", "k", "100"]], timeMs: 5099 }), NO_CLIENTS);
+    expect(repliesTo(target, entry(5, { commands: [["SET", "k", "x", "GET"]], timeMs: 6000 }))).toBe(
       "$-1\r\n",
     );
   });
 
-  it("removes what the leader saw expire, unless it was written again meanwhile", () => {
+  it("removes the keys of an expiry entry, unless they were written again meanwhile", () => {
     const target = machine();
     target.apply(
       entry(1, {
@@ -150,14 +150,14 @@ describe("the replicated state machine", () => {
         ],
         timeMs: 1000,
       }),
-      NOBODY,
+      NO_CLIENTS,
     );
-    target.apply(entry(2, { commands: [["SET", "kept", "new"]], timeMs: 2000 }), NOBODY);
+    target.apply(entry(2, { commands: [["SET", "kept", "new"]], timeMs: 2000 }), NO_CLIENTS);
     let expired = 0;
     target.apply(
       entry(3, { commands: [["gone"], ["kept"], ["never"]], kind: BatchKind.Expiry, timeMs: 2000 }),
       {
-        ...NOBODY,
+        ...NO_CLIENTS,
         expired: (count) => {
           expired += count;
         },
@@ -189,10 +189,10 @@ describe("the replicated state machine", () => {
     ["BF.ADD gone a", 1],
     ["LPOP gone", 0],
     ["SET gone new XX", 0],
-  ])("counts an expired key once, whoever removes it: %s", (line, byTheWrite) => {
+  ])("counts an expired key once, whether a write or an expiry entry removes it: %s", (line, byTheWrite) => {
     const target = machine();
     const counts: number[] = [];
-    const listener = { ...NOBODY, expired: (count: number) => void counts.push(count) };
+    const listener = { ...NO_CLIENTS, expired: (count: number) => void counts.push(count) };
     const first = [
       ["SET", "gone", "v", "PX", "10"],
       ["SADD", "set", "1"],
@@ -205,7 +205,7 @@ describe("the replicated state machine", () => {
     expect(counts).toEqual([1]);
   });
 
-  it("removes fields of hashes that have expired, and the key with the last of them", () => {
+  it("removes expired hash fields, and the key with its last field", () => {
     const target = machine();
     const commands = [
       ["HSET", "some", "a", "1", "b", "2"],
@@ -213,32 +213,32 @@ describe("the replicated state machine", () => {
       ["HSET", "all", "a", "1"],
       ["HPEXPIRE", "all", "10", "FIELDS", "1", "a"],
     ];
-    target.apply(entry(1, { commands, timeMs: 1000 }), NOBODY);
+    target.apply(entry(1, { commands, timeMs: 1000 }), NO_CLIENTS);
     const sweep = { commands: [["some"], ["all"]], kind: BatchKind.Expiry };
-    target.apply(entry(2, { ...sweep, timeMs: 1010 }), NOBODY);
+    target.apply(entry(2, { ...sweep, timeMs: 1010 }), NO_CLIENTS);
     expect(has(target, "all")).toBe(true);
-    target.apply(entry(3, { ...sweep, timeMs: 1011 }), NOBODY);
+    target.apply(entry(3, { ...sweep, timeMs: 1011 }), NO_CLIENTS);
     expect([has(target, "all"), target.keyspace.hashes.haveDeadlines]).toEqual([false, false]);
     const left = entry(4, { commands: [["HDEL", "some", "a", "b"]], sequence: 2 });
-    expect(answers(target, left)).toBe(":1\r\n");
+    expect(repliesTo(target, left)).toBe(":1\r\n");
   });
 
-  it("refuses an entry of a format it does not know, loudly", () => {
+  it("throws on an entry of an unknown format", () => {
     const target = machine();
     const unknown = entry(1, { commands: [["SET", "k", "v"]] });
     unknown.data[0] = 9;
-    expect(() => target.apply(unknown, NOBODY)).toThrow(
+    expect(() => target.apply(unknown, NO_CLIENTS)).toThrow(
       /entry 1 .*format this version does not know/,
     );
   });
 
   it("refuses entries out of order", () => {
-    expect(() => machine().apply(entry(2, { commands: [["SET", "k", "v"]] }), NOBODY)).toThrow(
+    expect(() => machine().apply(entry(2, { commands: [["SET", "k", "v"]] }), NO_CLIENTS)).toThrow(
       /entry 2 came after 0/,
     );
   });
 
-  it("answers a record that is no command, or none that it knows, and goes on with the next", () => {
+  it("replies with an error to a malformed or unknown command, and continues with the next", () => {
     const target = machine();
     const builder = new BatchBuilder(BatchKind.Commands);
     for (const bytes of [
@@ -249,11 +249,11 @@ describe("the replicated state machine", () => {
       builder.add(bytes, 0, bytes.length, 0);
     }
     const data = builder.seal({ nodeBytes: NODE, incarnation: 1, sequence: 1, aclRevision: 0 });
-    const text = answers(target, { index: 1, term: 1, kind: EntryKind.Normal, data });
+    const text = repliesTo(target, { index: 1, term: 1, kind: EntryKind.Normal, data });
     expect(text).toMatch(/^-ERR Protocol error.*\r\n-ERR unknown write command.*\r\n\+OK\r\n$/);
   });
 
-  it("keeps to the databases that there are, whatever a record names", () => {
+  it("uses only existing databases, whatever a record names", () => {
     const target = machine();
     target.members.raise(LEVEL_0_1, "1.2.3");
     const push = ["RPUSH", "q", "a"];
@@ -268,7 +268,7 @@ describe("the replicated state machine", () => {
       builder.add(marked, 0, length, NODE_ACTOR_ID);
     }
     const data = builder.seal({ nodeBytes: NODE, incarnation: 1, sequence: 1, aclRevision: 0 });
-    target.apply({ index: 1, term: 1, kind: EntryKind.Normal, data }, NOBODY);
+    target.apply({ index: 1, term: 1, kind: EntryKind.Normal, data }, NO_CLIENTS);
     const { keyspace } = target;
     keyspace.checkInvariants();
     expect(keyspace.database).toBe(0);
@@ -276,7 +276,7 @@ describe("the replicated state machine", () => {
     expect(sizes.reduce((sum, size) => sum + size)).toBe(keyspace.size);
   });
 
-  it("comes out of a snapshot in pieces of any size as it went in", () => {
+  it("is restored from a snapshot read in pieces of any size", () => {
     const source = machine();
     source.apply(
       entry(1, {
@@ -286,7 +286,7 @@ describe("the replicated state machine", () => {
           ["SET", "c", "x".repeat(3000)],
         ],
       }),
-      NOBODY,
+      NO_CLIENTS,
     );
     const pieces: Buffer[] = [encodeHeader(source.header())];
     const walk = source.keyspace.beginSnapshot();
@@ -310,7 +310,7 @@ describe("the replicated state machine", () => {
     }
   });
 
-  it("refuses a snapshot that ends early or claims a header that can not be", () => {
+  it("refuses a truncated snapshot or an invalid header", () => {
     const readerOf = (): SnapshotReader => new SnapshotReader(machine().keyspace, () => undefined);
     expect(() => readerOf().end()).toThrow(/ends inside its header/);
     expect(() => readerOf().write(Buffer.of(255, 255, 255, 255))).toThrow(
@@ -327,7 +327,7 @@ describe("the lookahead of apply", () => {
     Object.defineProperty(plain.keyspace.prefetcher, "isOfUse", { value: false });
     const applyToBoth = (commands: readonly (readonly string[])[]): void => {
       const next = entry(ahead.appliedIndex + 1, { commands });
-      expect(answers(ahead, next)).toBe(answers(plain, next));
+      expect(repliesTo(ahead, next)).toBe(repliesTo(plain, next));
     };
     applyToBoth(
       Array.from({ length: PREFETCHED_KEYSPACE_MIN }, (_, at) => ["SET", `filler${at}`, ""]),

@@ -1,4 +1,4 @@
-/** What is told of keys that go because of their time, or because memory is short. */
+/** Notifications for keys that expire or are evicted. */
 import { beforeEach, describe, expect, it } from "vitest";
 import {
   BatchBuilder,
@@ -34,7 +34,7 @@ function text(buffer: Uint8Array, start: number, end: number): string {
   return Buffer.from(buffer.subarray(start, end)).toString("latin1");
 }
 
-/** Runs requests, and forgets what was told of them. */
+/** Runs requests and discards their notifications. */
 function given(...requests: readonly string[]): void {
   run(...requests);
   reported = [];
@@ -69,8 +69,8 @@ function sweep(...keys: readonly string[]): number {
   return changes.takeExpiredCount();
 }
 
-describe("of a key whose time is up", () => {
-  it("is told once that it has expired, when the leader names it", () => {
+describe("an expired key", () => {
+  it("is reported once, when the leader's expiry entry names it", () => {
     given("SET k v PX 10", "SET other v");
     nowMs += 11;
     run("GET k");
@@ -88,18 +88,18 @@ describe("of a key whose time is up", () => {
     ["RENAME other k", ["new k", "changed other", "rename_from other", "changed k", "rename_to k"]],
     ["DEL k", []],
     ["LPUSHX k a", null],
-  ])("is told so when a write takes its place: %s", (request, then) => {
+  ])("is reported when a write replaces it: %s", (request, then) => {
     given("SET k v PX 10", "SET other v");
     nowMs += 11;
     run(request);
-    // What leaves it where it is leaves it to the leader.
+    // A write that leaves the key in place leaves its removal to the leader.
     expect(reported).toEqual(then === null ? [] : ["changed k", "expired k", ...then]);
     expect(sweep("k")).toBe(then === null ? 1 : 0);
   });
 });
 
-describe("of fields whose time is up", () => {
-  it("is told that some have expired, and that the key is gone with the last", () => {
+describe("expired hash fields", () => {
+  it("are reported, and so is the key's deletion with the last of them", () => {
     given("HSET some a 1 b 2", "HPEXPIRE some 10 FIELDS 1 a");
     given("HSET all a 1 b 2", "HPEXPIRE all 10 FIELDS 2 a b");
     nowMs += 11;
@@ -113,7 +113,7 @@ describe("of fields whose time is up", () => {
     ]);
   });
 
-  it("is told before what a write does to their hash", () => {
+  it("are reported before the events of a write to their hash", () => {
     given("HSET h a 1", "HPEXPIRE h 10 FIELDS 1 a");
     nowMs += 11;
     run("HSET h b 2");
@@ -121,7 +121,7 @@ describe("of fields whose time is up", () => {
   });
 });
 
-it("of keys that go because memory is short is told that they were evicted", () => {
+it("keys that are removed for lack of memory are reported as evicted", () => {
   given("SET k v", "SET old v PX 10");
   nowMs += 11;
   const { keyspace, changes } = evaluator;

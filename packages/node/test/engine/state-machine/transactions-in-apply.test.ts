@@ -29,7 +29,7 @@ const TABLE = createCommandTable();
 const ACCESS = accessPorts(TABLE);
 const NIL = "*-1\r\n";
 
-const NOBODY: ApplyListener = {
+const NO_CLIENTS: ApplyListener = {
   batch: () => null,
   commandThrew: (name, error) => {
     throw new Error(`${name} threw`, { cause: error });
@@ -84,7 +84,7 @@ function record({ commands, changes = 0, watched = [], aclRevision = 0 }: Transa
   return Buffer.concat([bytes, ...keys]);
 }
 
-/** The next of its stream. */
+/** The next entry of the node's session. */
 function entry(machine: StateMachine, records: readonly Buffer[], timeMs?: number): Entry {
   const index = machine.appliedIndex + 1;
   const sequence = machine.sessions.sequenceOf(NODE.toString("latin1"), 1) + 1;
@@ -95,7 +95,7 @@ function entry(machine: StateMachine, records: readonly Buffer[], timeMs?: numbe
   return { index, term: 1, kind: EntryKind.Normal, data };
 }
 
-/** Applies records as one entry and returns the answers. */
+/** Applies records as one entry and returns the replies. */
 function apply(machine: StateMachine, records: readonly Buffer[], timeMs?: number): string {
   const reply = new RespReply();
   const client: WriteClient = {
@@ -105,14 +105,14 @@ function apply(machine: StateMachine, records: readonly Buffer[], timeMs?: numbe
     runInTransaction: (argv, atMs) => reply.simple(`here ${argv.latin1(0)} ${atMs}`),
   };
   machine.apply(entry(machine, records, timeMs), {
-    ...NOBODY,
+    ...NO_CLIENTS,
     batch: (reader) => Array.from({ length: reader.count }, () => client),
   });
   return reply.takePending().toString();
 }
 
 describe("a transaction in apply", () => {
-  it("runs all of its commands, whatever one of them says, and gives others to its client's node", () => {
+  it("runs all of its commands despite errors, and leaves reads to its client's node", () => {
     const machine = newMachine();
     const answer = apply(machine, [
       record({
@@ -130,12 +130,12 @@ describe("a transaction in apply", () => {
           commands: ["SET word abc", "INCR word", "GET word", "LPUSH word x", "SET after 1"],
         }),
       ]),
-      NOBODY,
+      NO_CLIENTS,
     );
     expect(silent.stateHash()).toBe(machine.stateHash());
   });
 
-  it("does not run when a watched key has changed since, also by a write of the same entry", () => {
+  it("does not run if a watched key has changed, even in the same entry", () => {
     const machine = newMachine();
     apply(machine, [request("SET stock 5")]);
     const changes = machine.changes.stamps.count;
@@ -173,11 +173,11 @@ describe("a transaction in apply", () => {
         });
         stamp(data, { timeMs: 5051, seed: 1 });
         const index = machine.appliedIndex + 1;
-        machine.apply({ index, term: 1, kind: EntryKind.Normal, data }, NOBODY);
+        machine.apply({ index, term: 1, kind: EntryKind.Normal, data }, NO_CLIENTS);
         expect(machine.keyspace.size).toBe(1);
       }
       expect(apply(machine, [lease], 5051)).toBe(NIL);
-      // Who found it gone may go on, also when what was left of it is removed meanwhile.
+      // A client that watched the key after it had expired succeeds, even if the key is removed meanwhile.
       const gone = record({
         commands: ["SET taken 2"],
         changes,
@@ -187,7 +187,7 @@ describe("a transaction in apply", () => {
     }
   });
 
-  it("judges alike on a node that replayed the log and on one that began with a snapshot", () => {
+  it("checks watched keys alike after a log replay and after a snapshot", () => {
     const machine = newMachine();
     for (let at = 0; at < 50; at++) apply(machine, [request(`SET k${at} v`)]);
     const changes = machine.changes.stamps.count;
@@ -220,7 +220,7 @@ describe("a transaction in apply", () => {
     expect(restored.stateHash()).toBe(machine.stateHash());
   });
 
-  it("asks the rules again for each command when the users have changed, and runs the others", () => {
+  it("rechecks each command's permissions if the users have changed, and runs the allowed ones", () => {
     const machine = newMachine();
     machine.users.setUser("default", ["-set", "resetkeys", "~a", "~n"], 1);
     const late =
@@ -240,7 +240,7 @@ describe("a transaction in apply", () => {
     expect([0, 1].map((database) => machine.keyspace.sizeOf(database))).toEqual([1, 1]);
   });
 
-  it("answers what is no transaction with an error, and goes on", () => {
+  it("replies with an error to a malformed record, and continues", () => {
     const machine = newMachine();
     const whole = record({ commands: ["SET a 1"] });
     const cut = whole.subarray(0, 20);
@@ -254,7 +254,7 @@ describe("a transaction in apply", () => {
     );
   });
 
-  it("runs nothing of a record that is not whole, wherever it is cut and whatever it claims", () => {
+  it("runs nothing of a record that is truncated or has forged lengths", () => {
     const machine = newMachine();
     const watched = [{ key: "w", wasThere: false }];
     const whole = record({ commands: ["SET a 1", "GET a"], watched });
@@ -262,7 +262,7 @@ describe("a transaction in apply", () => {
     for (let length = 1; length < whole.length; length++) {
       expect(apply(machine, [whole.subarray(0, length)]), `${length} bytes`).toBe(refused);
     }
-    // Number of commands, their bytes, number of watched keys, length of the key.
+    // The offsets of the command count, the command bytes, the watched key count and the key length.
     for (const at of [4, 24, 28, whole.length - 6]) {
       const forged = Buffer.from(whole);
       forged.writeUInt32LE(0xffffffff, at);
@@ -278,7 +278,7 @@ describe("a transaction in apply", () => {
     expect(machine.changes.stamps.count).toBe(0);
   });
 
-  it("goes by the names of the log where clients have others", () => {
+  it("has renamed commands translated to their names in the log", () => {
     const watched = [{ key: "k", wasThere: false }];
     const typed = record({ commands: ["PUT k 1", "GET k"], watched });
     const own = renameInTransaction(typed, (argv) =>

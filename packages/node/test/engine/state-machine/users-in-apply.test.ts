@@ -41,7 +41,7 @@ interface Record {
 let machine: StateMachine;
 let changes: UsersChange[];
 let sequences: Map<string, number>;
-/** What clients were told to be denied, before their answers. */
+/** The denials reported to clients before their replies. */
 let denials: string[];
 
 function newMachine(): StateMachine {
@@ -100,7 +100,7 @@ const listener: Omit<ApplyListener, "batch"> = {
   membersChanged: () => undefined,
 };
 
-/** Applies a batch and returns what its clients were answered. */
+/** Applies a batch and returns its clients' replies. */
 function apply(...given: Parameters<typeof entry>): string {
   const reply = new RespReply();
   const client = {
@@ -117,7 +117,7 @@ function apply(...given: Parameters<typeof entry>): string {
   return reply.takePending().toString();
 }
 
-/** A user "bob" that may SET the key k; its id. */
+/** Creates a user "bob" that may SET the key k, and returns its ID. */
 function makeBob(...rules: readonly string[]): number {
   apply([change({ kind: "set", name: "bob", rules: ["on", "+set", "~k", ...rules] })]);
   return machine.users.get("bob")!.id;
@@ -131,7 +131,7 @@ beforeEach(() => {
 });
 
 describe("a write at its position in the log", () => {
-  it("that is refused is told to the node that holds its client, for ACL LOG and the trail (S12, F92)", () => {
+  it("that is denied is reported to its client's node, for ACL LOG and the audit log (S12, F92)", () => {
     const bob = makeBob();
     const before = machine.users.revision;
     apply([change({ kind: "delete", names: ["bob"] })]);
@@ -139,13 +139,13 @@ describe("a write at its position in the log", () => {
     expect(denials).toEqual([`set: ${GONE.slice(1, -2)}`]);
   });
 
-  it("runs as the edge has allowed it while the users are the same", () => {
+  it("is not checked again while the users are unchanged", () => {
     const bob = makeBob();
-    // Not looked at again: the edge of this revision has allowed it.
+    // Bob lacks this permission, but apply trusts the server's check at the same revision.
     expect(apply([command(bob, "APPEND", "other", "v")])).toBe(":1\r\n");
   });
 
-  it("is not applied behind the deletion of its user, checked before it (S03, S09)", () => {
+  it("is not applied after its user's deletion, although it was checked before (S03, S09)", () => {
     const bob = makeBob();
     const before = machine.users.revision;
     expect(apply([change({ kind: "delete", names: ["bob"] }, 0)])).toBe(":1\r\n");
@@ -153,14 +153,14 @@ describe("a write at its position in the log", () => {
     expect(machine.keyspace.size).toBe(0);
   });
 
-  it("is checked anew behind a change in the very same batch (S03)", () => {
+  it("is checked again after a change in the same batch (S03)", () => {
     const bob = makeBob();
-    const answers = apply([
+    const replies = apply([
       command(bob, "SET", "k", "v"),
       change({ kind: "set", name: "bob", rules: ["off"] }, 0),
       command(bob, "SET", "k", "w"),
     ]);
-    expect(answers).toBe(`+OK\r\n:1\r\n${GONE}`);
+    expect(replies).toBe(`+OK\r\n:1\r\n${GONE}`);
   });
 
   it("does not pass from a deleted user to a new one of its name (S03)", () => {
@@ -173,10 +173,10 @@ describe("a write at its position in the log", () => {
     expect(apply([command(next, "SET", "k", "v")], { revision: before })).toBe("+OK\r\n");
   });
 
-  it("is denied in Redis' words when the rules were narrowed meanwhile, and runs when they still allow it", () => {
+  it("gets Redis' error if the rules were narrowed meanwhile, and runs if they still allow it", () => {
     const bob = makeBob("+append");
     apply([change({ kind: "set", name: "eve", rules: ["on"] })]);
-    const answers = apply(
+    const replies = apply(
       [
         command(bob, "SET", "k", "v"),
         command(bob, "DEL", "k"),
@@ -185,7 +185,7 @@ describe("a write at its position in the log", () => {
       ],
       { revision: 1 },
     );
-    expect(answers).toBe(
+    expect(replies).toBe(
       "+OK\r\n" +
         "-NOPERM User bob has no permissions to run the 'del' command\r\n" +
         "-NOPERM No permissions to access a key\r\n" +
@@ -202,7 +202,7 @@ describe("a write at its position in the log", () => {
     expect(apply([command(0, "SET", "k", "x")], { timeMs: 5000 })).toBe("+OK\r\n");
   });
 
-  it("decides alike on every node", () => {
+  it("is allowed or denied alike on every node", () => {
     const bob = makeBob();
     apply([change({ kind: "set", name: "bob", rules: ["off"] })]);
     const there = newMachine();
@@ -216,7 +216,7 @@ describe("a write at its position in the log", () => {
 });
 
 describe("a change of the users in the log", () => {
-  it("answers what the table answers, and tells who listens before anything behind it runs", () => {
+  it("returns the user table's result, and notifies listeners before anything later runs", () => {
     const order: string[] = [];
     const reply = new RespReply();
     const client = {
@@ -243,7 +243,7 @@ describe("a change of the users in the log", () => {
     );
   });
 
-  it("needs an actor who may still make it when its turn has come (S03)", () => {
+  it("needs an actor that still has the permission when it is applied (S03)", () => {
     apply([change({ kind: "set", name: "admin", rules: ["on", "+acl|setuser"] })]);
     const admin = machine.users.get("admin")!.id;
     const setEve = change({ kind: "set", name: "eve", rules: ["on"] }, admin);
@@ -255,7 +255,7 @@ describe("a change of the users in the log", () => {
     expect(apply([setEve], { revision: 1 })).toBe(GONE);
   });
 
-  it("is seeded once, whoever comes first, and never by a user", () => {
+  it("is seeded once, by the first node, and never by a user", () => {
     expect(apply([change({ kind: "seed", lines: [DEFAULT_LINE, "user bob on"] }, 0)])).toBe(
       "-NOPERM only a node itself may write this\r\n",
     );
@@ -269,7 +269,7 @@ describe("a change of the users in the log", () => {
 
   it("keeps names and rules byte for byte", () => {
     const bytes = Array.from({ length: 256 }, (_, byte) => byte);
-    // Redis allows no blanks and no zero byte in a name.
+    // Redis allows no whitespace and no zero byte in a name.
     const name = String.fromCharCode(...bytes.filter((byte) => byte > 0x20 && byte !== 0xa0));
     expect(apply([change({ kind: "set", name, rules: ["on", `~${name}`] })])).toBe(":1\r\n");
     const record = machine.users.record();
@@ -279,11 +279,11 @@ describe("a change of the users in the log", () => {
     expect(record.users.map(([, line]) => line).join("")).toContain("\xfe");
   });
 
-  it("can not be asked for with a word that is no byte string", () => {
+  it("cannot contain a word that is not a byte string", () => {
     expect(() => change({ kind: "set", name: "bob", rules: ["~\u20ac"] })).toThrow(RangeError);
   });
 
-  it("removes the users whose time is up, at the entry's time", () => {
+  it("removes expired users by the entry's time", () => {
     makeBob("expire-at=5");
     const expiry = { kind: BatchKind.UserExpiry, timeMs: 4999 };
     apply([], expiry);
@@ -293,26 +293,26 @@ describe("a change of the users in the log", () => {
     expect(changes.map(({ kind }) => kind)).toEqual(["set", "expire"]);
   });
 
-  it("answers a record that is no internal write, and goes on with the next", () => {
-    const answers = apply([
+  it("replies with an error to a malformed internal write, and continues with the next", () => {
+    const replies = apply([
       { bytes: Buffer.from("\0nonsense"), userId: NODE_ACTOR_ID },
       { bytes: Buffer.from("\0*1\r\n$3\r\nfoo\r\n"), userId: NODE_ACTOR_ID },
       { bytes: Buffer.from("\0*1\r\n$7\r\nacl.set\r\n"), userId: NODE_ACTOR_ID },
       command(0, "SET", "k", "v"),
     ]);
-    expect(answers).toMatch(
+    expect(replies).toMatch(
       /^-ERR Protocol error.*\r\n-ERR unknown internal write.*\r\n-ERR .*no user\r\n\+OK\r\n$/,
     );
   });
 });
 
-describe("the anchors of audit trails", () => {
+describe("audit log anchors", () => {
   const anchor = (sequence: number, head: string): Record => ({
     bytes: encodeAnchor({ sequence, head }),
     userId: NODE_ACTOR_ID,
   });
 
-  it("are each node's own, and never go back (S50)", () => {
+  it("are kept per node, and never go back (S50)", () => {
     expect(apply([anchor(5, "aa"), anchor(9, "bb"), anchor(9, "bb")])).toBe(
       "+OK\r\n+OK\r\n+OK\r\n",
     );
@@ -326,16 +326,16 @@ describe("the anchors of audit trails", () => {
     ]);
   });
 
-  it("are refused when a user, or no member, brings them, or when they are none", () => {
-    const stranger = "00000000-0000-4000-8000-000000000009";
-    expect(apply([anchor(1, "aa")], { node: stranger })).toMatch(/^-ERR only a member/);
+  it("are refused from a user or a non-member, or if they are malformed", () => {
+    const nonMember = "00000000-0000-4000-8000-000000000009";
+    expect(apply([anchor(1, "aa")], { node: nonMember })).toMatch(/^-ERR only a member/);
     expect(apply([{ ...anchor(1, "aa"), userId: 0 }])).toMatch(/^-ERR unknown internal write/);
     expect(apply([anchor(1, "a".repeat(129))])).toMatch(/^-ERR this is no anchor/);
     expect(apply([anchor(1.5, "aa")])).toMatch(/^-ERR this is no anchor/);
     expect(machine.anchors.all.size).toBe(0);
   });
 
-  it("are forgotten with the member", () => {
+  it("are dropped when their member is removed", () => {
     apply([anchor(5, "aa")]);
     const left = { ...CONFIGURATION, voters: [NODES[1]] };
     machine.apply(
@@ -356,7 +356,7 @@ describe("a snapshot's header", () => {
     return copy;
   }
 
-  it("brings the users and the anchors", () => {
+  it("carries the users and the anchors", () => {
     makeBob("expire-at=77");
     apply([{ bytes: encodeAnchor({ sequence: 3, head: "ab" }), userId: NODE_ACTOR_ID }]);
     const copy = read(encodeHeader(machine.header()));
@@ -365,7 +365,7 @@ describe("a snapshot's header", () => {
     expect(copy.stateHash()).toBe(machine.stateHash());
   });
 
-  it("makes the state's hash tell users and anchors that differ", () => {
+  it("makes the state hash depend on the users", () => {
     const empty = machine.stateHash();
     apply([change({ kind: "set", name: "bob", rules: [] })]);
     const there = newMachine();
@@ -376,7 +376,7 @@ describe("a snapshot's header", () => {
     expect(new Set([empty, machine.stateHash(), there.stateHash()]).size).toBe(3);
   });
 
-  it("is refused without users, with users that can not be read, with anchors that are none", () => {
+  it("is refused if its users or anchors are missing or malformed", () => {
     const header = machine.header();
     for (const wrong of [
       { users: undefined },
@@ -392,7 +392,7 @@ describe("a snapshot's header", () => {
     }
   });
 
-  it("has room for as many bytes of users as apply takes, twice as large when they are no ASCII", () => {
+  it("fits the largest user table that apply accepts, which doubles in size if it is not ASCII", () => {
     const { tableBytesMax } = DEFAULT_ACL_LIMITS;
     const record = machine.users.record();
     const pattern = "\xff".repeat(64 * 1024);
@@ -479,8 +479,8 @@ describe("search indexes", () => {
     expect(copy.metadataHash()).toBe(machine.metadataHash());
     copy.searchIndexes.drop("i");
     expect(copy.metadataHash()).not.toBe(machine.metadataHash());
-    for (const damaged of [[["i", "SCHEMA", "g", "GEO"]], [[1]], [{ words: ["i"] }], "text"]) {
-      const header = { ...machine.header(), searchIndexes: damaged as string[][] };
+    for (const corrupt of [[["i", "SCHEMA", "g", "GEO"]], [[1]], [{ words: ["i"] }], "text"]) {
+      const header = { ...machine.header(), searchIndexes: corrupt as string[][] };
       expect(() => copy.restoreHeader(header, at)).toThrow("the search indexes in the snapshot");
     }
   });

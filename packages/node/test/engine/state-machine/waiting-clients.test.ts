@@ -26,7 +26,7 @@ function idsFor(clients: WaitingClients, key: string): number[] {
   return ids;
 }
 
-it("stand in line for each of their keys, in the order in which they came, until they are taken out", () => {
+it("blocked clients are queued for each of their keys in arrival order, until they are removed", () => {
   const clients = new WaitingClients();
   const first = clients.add(client("one", "a", "b", "a"))!;
   const second = clients.add(client("two", "b"))!;
@@ -43,7 +43,7 @@ it("stand in line for each of their keys, in the order in which they came, until
   expect(clients.add(client("one", "a"))!.id).toBe(4);
 });
 
-it("are the same after a snapshot, numbers included", () => {
+it("blocked clients survive a snapshot, with their IDs", () => {
   const clients = new WaitingClients();
   expect(clients.record()).toBeNull();
   clients.remove(clients.add(client("one", "a"))!);
@@ -62,7 +62,7 @@ it("are the same after a snapshot, numbers included", () => {
   expect(() => restored.restore(clients.record())).toThrow(TypeError);
 });
 
-it("are refused when the requests in line have become too many (limit: WAITING_BYTES_MAX)", () => {
+it("blocked clients are refused when the queued requests are too large (limit: WAITING_BYTES_MAX)", () => {
   const clients = new WaitingClients();
   const large = client("one", "k".repeat(WAITING_BYTES_MAX / 4));
   const taken = Array.from({ length: 5 }, () => clients.add(large));

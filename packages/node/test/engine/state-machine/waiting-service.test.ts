@@ -1,4 +1,4 @@
-/** Long lines of clients of three nodes: who is served when, and how much is looked at for it. */
+/** Long wait queues with clients of three nodes: the order of service, and the key lookups that it takes. */
 import { createHash } from "node:crypto";
 import { EntryKind } from "@ferrite/raft";
 import { expect, it, vi } from "vitest";
@@ -24,7 +24,7 @@ const commands = createCommandTable();
 const NODES = ["a", "b", "c"].map((name) => name.repeat(16));
 const CREATE = "XGROUP CREATE s g $ MKSTREAM";
 
-class Lines {
+class WaitQueues {
   readonly machine: StateMachine = new StateMachine({
     commands,
     sha1,
@@ -46,7 +46,7 @@ class Lines {
     return [...this.machine.waiting.clients.all()].filter((waiter) => waiter.node === node);
   }
 
-  /** One entry: commands of clients, and the node's own records. It is interrupted wherever it can be; returns how often. */
+  /** Applies client commands and the node's own records as one entry, pausing wherever possible. Returns the number of pauses. */
   apply(node: string, records: readonly (string | Buffer)[]): number {
     const { machine, timeMs } = this;
     const builder = new BatchBuilder(BatchKind.Commands);
@@ -85,59 +85,59 @@ it.each([
   ["BLPOP l 0", "RPUSH l x"],
   ["BZPOPMIN z 0", "ZADD z 0 #"],
   ["XREADGROUP GROUP g c COUNT 1 BLOCK 0 STREAMS s >", "XADD s * f v"],
-])("a burst for many who wait by %s takes a few looks for each", (take, give) => {
+])("a burst for many clients blocked in %s takes a few lookups each", (take, give) => {
   const ids = Array.from({ length: 300 }, (_, at) => at + 1);
-  const lines = new Lines();
-  lines.apply(NODES[0], [CREATE]);
-  for (const id of ids) lines.apply(NODES[id % 3], [take]);
-  const looks = vi.spyOn(lines.machine.keyspace, "find");
-  lines.apply(
+  const queues = new WaitQueues();
+  queues.apply(NODES[0], [CREATE]);
+  for (const id of ids) queues.apply(NODES[id % 3], [take]);
+  const lookups = vi.spyOn(queues.machine.keyspace, "find");
+  queues.apply(
     NODES[0],
     ids.map((id) => give.replace("#", `${id}`)),
   );
-  expect(lines.offered).toEqual(ids.filter((id) => id % 3 !== 0));
+  expect(queues.offered).toEqual(ids.filter((id) => id % 3 !== 0));
   for (const node of NODES.slice(1)) {
-    lines.apply(
+    queues.apply(
       node,
-      lines.of(node).map((waiter) => encodeClaim(waiter, 0)),
+      queues.of(node).map((waiter) => encodeClaim(waiter, 0)),
     );
   }
-  expect(lines.served).toEqual(ids);
-  expect(looks.mock.calls.length).toBeLessThan(20 * ids.length);
+  expect(queues.served).toEqual(ids);
+  expect(lookups.mock.calls.length).toBeLessThan(20 * ids.length);
 });
 
-it("a burst for many groups of one stream takes a few looks for each", () => {
+it("a burst for many groups of one stream takes a few lookups each", () => {
   const ids = Array.from({ length: 200 }, (_, at) => at + 1);
-  const lines = new Lines();
+  const queues = new WaitQueues();
   const takes = ids.map((id) => `XREADGROUP GROUP ${id} c COUNT 1 BLOCK 0 STREAMS s >`);
-  lines.apply(
+  queues.apply(
     NODES[0],
     ids.map((id) => `XGROUP CREATE s ${id} $ MKSTREAM`),
   );
-  const looks = vi.spyOn(lines.machine.keyspace, "find");
-  lines.apply(NODES[1], takes);
-  lines.apply(
+  const lookups = vi.spyOn(queues.machine.keyspace, "find");
+  queues.apply(NODES[1], takes);
+  queues.apply(
     NODES[0],
     ids.map(() => "XADD s * f v"),
   );
-  lines.apply(
+  queues.apply(
     NODES[1],
-    lines.of(NODES[1]).map((waiter) => encodeClaim(waiter, 0)),
+    queues.of(NODES[1]).map((waiter) => encodeClaim(waiter, 0)),
   );
-  expect(lines.served).toEqual(ids);
-  expect(looks.mock.calls.length).toBeLessThan(20 * ids.length);
+  expect(queues.served).toEqual(ids);
+  expect(lookups.mock.calls.length).toBeLessThan(20 * ids.length);
 });
 
-it("very many whom one command wakes are served in several turns, and before the next command", () => {
+it("many clients that one command wakes are served in several slices, before the next command", () => {
   const ids = Array.from({ length: 2 * SERVED_AT_ONCE_MIN + 1 }, (_, at) => at + 1);
   for (const behind of [[], ["DEL l"]]) {
-    const lines = new Lines();
-    lines.apply(
+    const queues = new WaitQueues();
+    queues.apply(
       NODES[0],
       ids.map(() => "BLPOP l 0"),
     );
-    expect(lines.apply(NODES[0], [`RPUSH l ${ids.join(" ")}`, ...behind])).toBe(2);
-    expect(lines.served).toEqual(ids);
+    expect(queues.apply(NODES[0], [`RPUSH l ${ids.join(" ")}`, ...behind])).toBe(2);
+    expect(queues.served).toEqual(ids);
   }
 });
 
@@ -171,26 +171,26 @@ const SELDOM = [
   "PEXPIRE s 50",
 ];
 
-// As the release of feature level 7 has it. Members that serve otherwise come to another state: that takes a new level.
-it("the same clients are served, offered something and taken for present", () => {
+// The hash is from the release with feature level 7. Serving differently changes the state, so it needs a new level.
+it("a random workload serves, offers to and marks as present the same clients as before", () => {
   let draws = 0;
   const draw = (count: number): number => mixedNumber(++draws) % count;
-  const lines = new Lines();
+  const queues = new WaitQueues();
   const hash = createHash("sha256");
   for (let entry = 1; entry <= 3000; entry++) {
     const node = NODES[draw(3)];
-    const own = lines.of(node);
+    const own = queues.of(node);
     const records = Array.from({ length: 1 + draw(30) }, () => {
       if (draw(60) === 0) return SELDOM[draw(SELDOM.length)];
       if (own.length === 0 || draw(6) > 0) return MIXED[draw(MIXED.length)];
       const waiter = own[draw(own.length)];
       return draw(2) === 0 ? encodeCancel(waiter.id) : encodeClaim(waiter, 0);
     });
-    lines.timeMs += draw(80);
-    lines.apply(node, records);
-    const offered = [...new Set(lines.offered.splice(0))];
-    hash.update(JSON.stringify([offered, lines.machine.waiting.clients.record()]));
+    queues.timeMs += draw(80);
+    queues.apply(node, records);
+    const offered = [...new Set(queues.offered.splice(0))];
+    hash.update(JSON.stringify([offered, queues.machine.waiting.clients.record()]));
   }
-  expect(lines.served.length).toBeGreaterThan(5000);
-  expect(hash.update(lines.served.join()).digest("hex").slice(0, 16)).toBe("82d34170347a0373");
+  expect(queues.served.length).toBeGreaterThan(5000);
+  expect(hash.update(queues.served.join()).digest("hex").slice(0, 16)).toBe("82d34170347a0373");
 });

@@ -29,7 +29,7 @@ function endsOf(links: LayeredLinks, vector: number, layer: number): readonly nu
   return [...links.ends.subarray(start, start + links.count(vector, layer))];
 }
 
-/** How many can be reached from the first that the layer has. */
+/** The number of vectors reachable from the layer's first member. */
 function reached(links: LayeredLinks, members: readonly number[], layer: number): number {
   const seen = new Set(members.slice(0, 1));
   for (const vector of seen) for (const end of endsOf(links, vector, layer)) seen.add(end);
@@ -37,7 +37,7 @@ function reached(links: LayeredLinks, members: readonly number[], layer: number)
 }
 
 describe.each([
-  ["in crowds", (): Float32Array[] => vectorsOf(40)],
+  ["in clusters", (): Float32Array[] => vectorsOf(40)],
   [
     "that are nearly all the same",
     (): Float32Array[] => vectorsOf(1).map((one, at, all) => (at % 50 === 0 ? one : all[0])),
@@ -50,7 +50,7 @@ describe.each([
     (_one, layer) => layer,
   );
 
-  it("has links that go both ways, none twice, and no more than there is room for", () => {
+  it("has symmetric links, without duplicates and within its capacity", () => {
     for (const layer of layers) {
       for (const vector of all.filter((one) => topLayerOf(one) >= layer)) {
         const ends = endsOf(links, vector, layer);
@@ -62,7 +62,7 @@ describe.each([
     }
   });
 
-  it("leads from each vector of a layer to all others", () => {
+  it("is connected in every layer", () => {
     expect(layers.length).toBeGreaterThan(3);
     for (const layer of layers) {
       const members = all.filter((one) => topLayerOf(one) >= layer);
@@ -71,7 +71,7 @@ describe.each([
   });
 });
 
-function vectorsOf(crowds: number): Float32Array[] {
-  const random = new RandomVectors(12, crowds, 5);
+function vectorsOf(clusters: number): Float32Array[] {
+  const random = new RandomVectors(12, clusters, 5);
   return Array.from({ length: COUNT }, () => random.next());
 }

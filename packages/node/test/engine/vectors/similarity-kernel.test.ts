@@ -12,7 +12,7 @@ import {
 } from "../../../src/engine/vectors/similarity-kernel.ts";
 import { VectorMemory } from "../../../src/engine/vectors/vector-memory.ts";
 
-/** The greatest sum with which a row stays listed. */
+/** The highest threshold at which a row passes the prefilter. */
 function sampleSum(memory: VectorMemory, slot: number): number {
   let sum = -(2 ** 22);
   for (let step = 2 ** 22; step >= 1; step /= 2) {
@@ -22,7 +22,7 @@ function sampleSum(memory: VectorMemory, slot: number): number {
   return sum;
 }
 
-/** All that the kernel computes of some rows: their scores to a query, which of them a sieve leaves, and their scores to each other. */
+/** Everything that the kernel computes for the rows: their scores for a query, which pass the prefilter, and their pairwise scores. */
 function allScores(
   kernel: SimilarityKernel,
   form: RowForm,
@@ -88,7 +88,7 @@ test("WebAssembly and the plain loop agree to the last bit", async () => {
   );
 });
 
-test.each([1, -1])("the greatest numbers and codes overflow no sum, with sign %i", (sign) => {
+test.each([1, -1])("the largest numbers and codes overflow no sum, with sign %i", (sign) => {
   const form = new RowForm(4096);
   const vector = new CompactVector(form);
   vector.write(new Float64Array(4096).fill(1));

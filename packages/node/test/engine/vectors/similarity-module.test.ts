@@ -11,7 +11,7 @@ const MODULES = [
   "server/http/semantic-cache/number-list",
 ];
 
-/** The text of `<name>-module.ts`, from what `<name>.wat` is assembled to. */
+/** Assembles `<name>.wat` and returns the text of `<name>-module.ts`. */
 async function assembledModule(path: string): Promise<string> {
   const toolkit = await openToolkit();
   const text = readFileSync(new URL(`${path}.wat`, sources), "utf8");
@@ -31,7 +31,7 @@ async function assembledModule(path: string): Promise<string> {
   ].join("\n");
 }
 
-test.each(MODULES)("the module %s is what its text says", async (path) => {
+test.each(MODULES)("the module %s matches its .wat source", async (path) => {
   const file = fileURLToPath(new URL(`${path}-module.ts`, sources));
   const module = await assembledModule(path);
   if (process.env["REWRITE"] === "1") writeFileSync(file, module);

@@ -6,7 +6,7 @@ import { StoredProducts } from "../../../src/engine/vectors/stored-products.ts";
 const compiled = new StoredProducts();
 const plain = new StoredProducts(true);
 
-/** Bytes that look like chance, from a seed. */
+/** Pseudo-random bytes from a seed. */
 function bytesOf(length: number, seed: number): Uint8Array {
   let state = seed;
   return Uint8Array.from({ length }, () => {
@@ -20,7 +20,7 @@ function floatsOf(length: number, seed: number): Uint8Array {
   return new Uint8Array(numbers.buffer);
 }
 
-it("Products by WebAssembly and without it are the same, to the last bit", async () => {
+it("Dot products with and without WebAssembly are bit-identical", async () => {
   const lengths = constantFrom(1, 3, 7, 8, 15, 16, 17, 31, 33, 40, 384, 1000, 65_536);
   const check = property(
     lengths,
@@ -42,7 +42,7 @@ it("Products by WebAssembly and without it are the same, to the last bit", async
   await assert(check, { numRuns: scaled(150) });
 });
 
-it("Products are those that one finds by hand", () => {
+it("Dot products match the expected values of small examples", () => {
   for (const products of [compiled, plain]) {
     products.setQuery(Uint8Array.of(1, 0xff, 0x81));
     products.rows.set([9, 2, 3, 0x81, 77], 0);

@@ -7,7 +7,7 @@ import { RowForm } from "../../../src/engine/vectors/row-form.ts";
 import { plainKernel } from "../../../src/engine/vectors/similarity-kernel.ts";
 import { VectorMemory } from "../../../src/engine/vectors/vector-memory.ts";
 
-test("a table of ids is a map", async () => {
+test("IdTable behaves like a Map", async () => {
   const id = fc.oneof(fc.nat({ max: 40 }), fc.integer({ min: 0, max: 2 ** 32 - 1 }));
   const change = fc.tuple(id, fc.option(fc.nat({ max: 1000 })));
   await fc.assert(
@@ -29,7 +29,7 @@ test("a table of ids is a map", async () => {
   );
 });
 
-test("the nearest few are the first of all, sorted", async () => {
+test("NearestFew keeps the most similar items, sorted", async () => {
   const similarities = fc.array(fc.float({ min: -1, max: 1, noNaN: true }), { maxLength: 300 });
   await fc.assert(
     fc.property(similarities, fc.nat({ max: 200 }), (offered, capacity) => {
@@ -45,7 +45,7 @@ test("the nearest few are the first of all, sorted", async () => {
   );
 });
 
-test("memory grows with what is in it, and says when it can not", () => {
+test("VectorMemory keeps its contents when it grows, and reports when it cannot grow", () => {
   const { words, blocks } = new RowForm(384);
   const memory = new VectorMemory(plainKernel());
   memory.shape(blocks, words);

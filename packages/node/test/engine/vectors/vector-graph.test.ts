@@ -25,7 +25,7 @@ function remove(id: number): void {
   expect(space.remove(id)).toBe(true);
 }
 
-/** Of 50 searches, how many find the very nearest among 16, and among its rivals. */
+/** The number of 50 searches in which both `nearest` and `rivals` find the true nearest vector among 16. */
 function searchesThatFind(): number {
   return Array.from({ length: 50 }, () => random.next()).filter((query) => {
     const [best] = exact.nearest(query);
@@ -34,24 +34,24 @@ function searchesThatFind(): number {
   }).length;
 }
 
-test("a graph finds the nearest", () => {
+test("a graph finds the nearest vector", () => {
   expect(searchesThatFind()).toBeGreaterThanOrEqual(49);
 });
 
-test("who is far ahead has no rivals", () => {
+test("a vector that is far nearer than all others has no rivals", () => {
   for (let id = 0; id < COUNT; id += 100) {
     expect(space.rivals(exact.vectors.get(id)!, 16).map((found) => found.id)).toEqual([id]);
   }
 });
 
-test("removed vectors hide nobody, before they are put in order and after", () => {
+test("removed vectors do not hide others, before or after the graph is repaired", () => {
   for (let id = 0; id < COUNT; id += 2) remove(id);
   expect(searchesThatFind()).toBeGreaterThanOrEqual(49);
   while (space.work());
   expect(searchesThatFind()).toBeGreaterThanOrEqual(49);
 });
 
-test("their memory serves others", () => {
+test("the memory of removed vectors is reused", () => {
   const before = space.usedBytes;
   for (let id = 0; id < COUNT; id += 2) add(id);
   while (space.work());
@@ -59,7 +59,7 @@ test("their memory serves others", () => {
   expect(searchesThatFind()).toBeGreaterThanOrEqual(49);
 });
 
-test("when most have gone, so has the memory", () => {
+test("memory is released when most vectors are removed", () => {
   const before = space.usedBytes;
   for (let id = 0; id < COUNT; id++) if (id % 40 !== 0) remove(id);
   while (space.work());
@@ -71,7 +71,7 @@ test.each([
   ["whose landmarks are a graph too", 64, 8000],
   ["of long vectors, whose walks end sooner", 1536, 1200],
 ])(
-  "a graph %s finds the nearest",
+  "a graph %s finds the nearest vector",
   (_, dimensions, count) => {
     const vectors = new RandomVectors(dimensions, 10, 2);
     const [graph, all] = [new VectorSpace(dimensions, 4), new ExactSpace()];

@@ -13,15 +13,15 @@ const steps = fc.array(
   }),
   { minLength: 5, maxLength: 30 },
 );
-const places = fc.record({
+const spaces = fc.record({
   dimensions: fc.integer({ min: 4, max: 100 }),
   crowds: fc.integer({ min: 1, max: 9 }),
   seed: fc.nat(),
 });
 
-test("whatever comes and goes, the nearest are found and all that are near enough", async () => {
+test("after any additions and removals, searches find the nearest vector and all within a threshold", async () => {
   await fc.assert(
-    fc.property(places, steps, ({ dimensions, crowds, seed }, steps) => {
+    fc.property(spaces, steps, ({ dimensions, crowds, seed }, steps) => {
       const random = new RandomVectors(dimensions, crowds, seed);
       const space = new VectorSpace(dimensions, 12);
       const exact = new ExactSpace();

@@ -4,7 +4,7 @@ import { VectorSpace } from "../../../src/engine/vectors/vector-space.ts";
 import { cosine } from "./exact-space.ts";
 import { RandomVectors } from "./random-vectors.ts";
 
-test("the nearest come first, and what was removed does not come", () => {
+test("results are ordered by similarity, and exclude removed vectors", () => {
   const space = new VectorSpace(2);
   space.add(1, Float32Array.of(1, 0));
   space.add(2, Float32Array.of(3, 3));
@@ -17,7 +17,7 @@ test("the nearest come first, and what was removed does not come", () => {
   expect(space.size).toBe(2);
 });
 
-test("an empty space finds nothing, also after its last vector has gone", () => {
+test("an empty space finds nothing, also after its last vector was removed", () => {
   const space = new VectorSpace(3, 2);
   const vector = Float32Array.of(1, 2, 3);
   expect(space.nearest(vector, 5)).toEqual([]);
@@ -45,7 +45,7 @@ test.each([1, 2, 3, 31, 32, 33, 100, 384, 1536, 4095, 4096])(
   },
 );
 
-test("a few large numbers do not hide the others", () => {
+test("a few large components do not hide the others", () => {
   const space = new VectorSpace(384);
   const random = new RandomVectors(384, 1, 5);
   const spiked = () => random.next().map((number, place) => (place < 2 ? 40 : number));
@@ -56,7 +56,7 @@ test("a few large numbers do not hide the others", () => {
   }
 });
 
-test("vectors that are linked later are found at once, and afterwards", () => {
+test("vectors are found both before and after they are linked into the graph", () => {
   const space = new VectorSpace(32, 16, true);
   const random = new RandomVectors(32, 5, 4);
   const vectors = Array.from({ length: 400 }, () => random.next());
@@ -66,19 +66,19 @@ test("vectors that are linked later are found at once, and afterwards", () => {
       if (id % 3 !== 0) expect(space.nearest(vector, 4).map((found) => found.id)).toContain(id);
     }
   };
-  const lineBytes = space.usedBytes;
+  const unlinkedBytes = space.usedBytes;
   expectAll();
   for (let id = 0; id < vectors.length; id += 3) expect(space.remove(id)).toBe(true);
   expect(space.work()).toBe(true);
   expectAll();
   while (space.work());
-  // Links take room.
-  expect(space.usedBytes).toBeGreaterThan(lineBytes);
+  // Links take memory.
+  expect(space.usedBytes).toBeGreaterThan(unlinkedBytes);
   expectAll();
   expect(space.size).toBe(266);
 });
 
-test("the same vector under many ids hides nobody", () => {
+test("one vector under many IDs does not hide the others", () => {
   const space = new VectorSpace(64, 16);
   const random = new RandomVectors(64, 5, 9);
   const same = random.next();
@@ -93,7 +93,7 @@ test("the same vector under many ids hides nobody", () => {
   expect(space.nearest(same, 150).some(({ id }) => id % 2 === 0)).toBe(false);
 });
 
-test("some are taken from all over the space, whether it has a graph or not", () => {
+test("a sample covers the whole space, with or without a graph", () => {
   const random = new RandomVectors(8, 5, 3);
   for (const scannedMax of [10, 1000]) {
     const space = new VectorSpace(8, scannedMax);
@@ -114,7 +114,7 @@ test("some are taken from all over the space, whether it has a graph or not", ()
   }
 });
 
-test("ids may be any number of 32 bits", () => {
+test("IDs may be any unsigned 32-bit number", () => {
   const space = new VectorSpace(2, 1);
   const ids = [0, 1, 2 ** 31, 2 ** 32 - 1];
   ids.forEach((id, place) => space.add(id, Float32Array.of(1, place)));
@@ -122,7 +122,7 @@ test("ids may be any number of 32 bits", () => {
   expect(found.toSorted((a, b) => a - b)).toEqual(ids);
 });
 
-test("vectors without a direction or of other dimensions are refused, and ids in use", () => {
+test("zero or non-finite vectors, wrong dimensions and IDs in use are refused", () => {
   const space = new VectorSpace(2);
   space.add(5, Float32Array.of(1, 1));
   expect(() => space.add(5, Float32Array.of(1, 2))).toThrow("the id 5 already");

@@ -62,7 +62,7 @@ describe("ACL CAT", () => {
     expect(names.filter(({ name }) => !listed.includes(bulk(name)))).toEqual([]);
   });
 
-  test("refuses what is no category, and more than one", async () => {
+  test("refuses an unknown category, and more than one", async () => {
     const world = new AclWorld();
     expect(await world.ask(["ACL", "CAT", "nope\0x"])).toBe("-ERR Unknown category 'nope'\r\n");
     expect(await world.ask(["ACL", "cAt", "a", "b"])).toBe(
@@ -175,7 +175,7 @@ describe("ACL LOG", () => {
 });
 
 describe("ACL DRYRUN", () => {
-  test("asks the check that requests go through, with the words as they came", async () => {
+  test("runs the same check as real requests, on the unchanged arguments", async () => {
     const world = await worldWith(["bob"]);
     expect(await world.ask(["ACL", "DRYRUN", "bob", "SeT", "k\0\xff", ""])).toBe(OK);
     expect(world.judged?.words).toEqual(["SeT", "k\0\xff", ""]);
@@ -188,7 +188,7 @@ describe("ACL DRYRUN", () => {
     [Verdict.Command, ["COMMAND"], null, "run the 'command' command"],
     [Verdict.Key, ["GET", "z"], "z", "access the 'z' key"],
     [Verdict.Channel, ["PUBLISH", "c", "x"], "c", "access the 'c' channel"],
-  ])("says of verdict %i about %j what Redis says", async (verdict, words, denied, text) => {
+  ])("replies to verdict %i for %j with Redis' text", async (verdict, words, denied, text) => {
     const world = new AclWorld();
     world.judgement = { kind: "judged", verdict, denied };
     for (const protocol of [2, 3] as const) {
@@ -198,7 +198,7 @@ describe("ACL DRYRUN", () => {
     }
   });
 
-  test("passes on that there is no such command", async () => {
+  test("passes on the error for an unknown command", async () => {
     const world = new AclWorld();
     world.judgement = { kind: "notACommand", errorText: "ERR Command 'x' not found" };
     expect(await world.ask(["ACL", "DRYRUN", "default", "x"])).toBe(
@@ -206,7 +206,7 @@ describe("ACL DRYRUN", () => {
     );
   });
 
-  test("knows nobody", async () => {
+  test("fails for an unknown user", async () => {
     expect(await new AclWorld().ask(["ACL", "DRYRUN", "no\0body", "get", "k"])).toBe(
       "-ERR User 'no' not found\r\n",
     );
@@ -228,7 +228,7 @@ describe("ACL EXPLAIN", () => {
       bulk(text),
     );
 
-  test("names the rule that decides about each part, in each selector", async () => {
+  test("names the deciding rule for each part of the request, in each selector", async () => {
     const world = await worldWith(["bob", "on", "~a*", "+@read", "-mget", "(+mget ~b*)"]);
     world.denied = "c1";
     expect(await world.ask(["ACL", "EXPLAIN", "bob", "MGET", "b1", "c1"], 3)).toBe(
@@ -252,7 +252,7 @@ describe("ACL EXPLAIN", () => {
     );
   });
 
-  test("says that a request is allowed, with nulls for what is denied", async () => {
+  test("reports an allowed request, with nulls in the denied fields", async () => {
     const reply = await new AclWorld().ask(["ACL", "EXPLAIN", "default", "acl", "whoami"]);
     expect(reply.startsWith(`*8\r\n${bulk("allowed")}:1\r\n${bulk("denied-part")}$-1\r\n`)).toBe(
       true,
@@ -269,7 +269,7 @@ describe("ACL EXPLAIN", () => {
     );
   });
 
-  test("knows nobody, and no such command", async () => {
+  test("fails for an unknown user or command", async () => {
     const world = new AclWorld();
     expect(await world.ask(["ACL", "EXPLAIN", "nobody", "get", "k"])).toBe(
       "-ERR User 'nobody' not found\r\n",
@@ -278,7 +278,7 @@ describe("ACL EXPLAIN", () => {
   });
 });
 
-describe("ACL without a sub-command it knows", () => {
+describe("ACL with a missing, unknown or malformed sub-command", () => {
   test.each([
     [["ACL"], "-ERR wrong number of arguments for 'acl' command\r\n"],
     [["ACL", "FOO"], "-ERR unknown subcommand 'FOO'. Try ACL HELP.\r\n"],

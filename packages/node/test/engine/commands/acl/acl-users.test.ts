@@ -4,14 +4,14 @@ import { AclWorld, storedForm, worldWith } from "./acl-world.ts";
 import { OK, array, bulk, map, set } from "./raw-replies.ts";
 
 describe("ACL SETUSER", () => {
-  test("(F17) makes a user that may do nothing yet", async () => {
+  test("(F17) creates a user without permissions", async () => {
     const world = await worldWith(["bob"]);
     expect(await world.ask(["ACL", "LIST"])).toBe(
       array(bulk("user bob off resetchannels -@all"), bulk("user default on nopass ~* &* +@all")),
     );
   });
 
-  test("keeps names and patterns as the bytes they came as", async () => {
+  test("preserves the bytes of names and patterns", async () => {
     const world = await worldWith(["b\xffb", "~\xc3\xa4*"]);
     expect(await world.ask(["ACL", "USERS"])).toBe(array(bulk("b\xffb"), bulk("default")));
     expect(await world.ask(["ACL", "LIST"])).toContain("user b\xffb off ~\xc3\xa4* ");
@@ -28,12 +28,12 @@ describe("ACL SETUSER", () => {
     },
   );
 
-  test("(F28) takes an empty name, as Redis does", async () => {
+  test("(F28) accepts an empty name, as Redis does", async () => {
     const world = await worldWith([""]);
     expect(await world.ask(["ACL", "USERS"])).toBe(array(bulk(""), bulk("default")));
   });
 
-  test("(S13) never proposes a password", async () => {
+  test("(S13) never proposes a plaintext password", async () => {
     const world = await worldWith(["bob", ">sesame"]);
     expect(JSON.stringify(world.proposals)).not.toContain("sesame");
     expect(world.proposals).toEqual([
@@ -44,7 +44,7 @@ describe("ACL SETUSER", () => {
     ]);
   });
 
-  test("(F27) leaves the user untouched when a rule is wrong", async () => {
+  test("(F27) leaves the user unchanged when a rule is invalid", async () => {
     const world = await worldWith(["bob", "on", "+get"]);
     const before = await world.ask(["ACL", "LIST"]);
     expect(await world.ask(["ACL", "SETUSER", "bob", "off", "+nonsense"])).toBe(
@@ -53,7 +53,7 @@ describe("ACL SETUSER", () => {
     expect(await world.ask(["ACL", "LIST"])).toBe(before);
   });
 
-  test("refuses what is wrong before anything is hashed or proposed", async () => {
+  test("refuses invalid rules before anything is hashed or proposed", async () => {
     const world = new AclWorld();
     expect(await world.ask(["ACL", "SETUSER", "bob", ">pw", "(+get"])).toBe(
       "-ERR Unmatched parenthesis in acl selector starting at '(+get'.\r\n",
@@ -61,25 +61,25 @@ describe("ACL SETUSER", () => {
     expect(world.proposals).toEqual([]);
   });
 
-  test("passes on what the preparation of the rules says", async () => {
+  test("passes on an error from password hashing", async () => {
     const world = new AclWorld();
     expect(await world.ask(["ACL", "SETUSER", "bob", ">busy"])).toBe("-ERR too busy\r\n");
     expect(world.proposals).toEqual([]);
   });
 
-  test("answers with the error when the change could not be agreed on", async () => {
+  test("replies with the error if the change could not be committed", async () => {
     const world = new AclWorld();
     world.proposalError = "CLUSTERDOWN no leader is known";
     expect(await world.ask(["ACL", "SETUSER", "bob"])).toBe("-CLUSTERDOWN no leader is known\r\n");
   });
 
-  test("answers only when the change was applied", () => {
+  test("replies only when the change has been applied", () => {
     const world = new AclWorld();
     world.begin(["ACL", "SETUSER", "bob"]);
     expect([world.isWaiting, world.taken()]).toEqual([true, ""]);
   });
 
-  test("writes nothing to a client that has left meanwhile, and the change is made", async () => {
+  test("applies the change but writes no reply if the client has disconnected", async () => {
     const world = new AclWorld();
     world.begin(["ACL", "SETUSER", "bob"]);
     world.leave();
@@ -142,7 +142,7 @@ describe("ACL GETUSER", () => {
     );
   });
 
-  test("knows nobody", async () => {
+  test("replies null for an unknown user", async () => {
     const world = new AclWorld();
     expect(await world.ask(["ACL", "GETUSER", "nobody"])).toBe("$-1\r\n");
     expect(await world.ask(["ACL", "GETUSER", "nobody"], 3)).toBe("_\r\n");
@@ -156,7 +156,7 @@ describe("ACL GETUSER", () => {
     expect(await world.ask(["ACL", "GETUSER", "bob"])).toContain(array(bulk("off"), bulk(flag)));
   });
 
-  test("shows the limits that Redis does not know behind its fields, and only those that are set", async () => {
+  test("appends Ferrite's own limits to Redis' fields, if they are set", async () => {
     const world = await worldWith(["bob", "expire-at=2000000000", "ops-per-sec=50"]);
     const reply = await world.ask(["ACL", "GETUSER", "bob"], 3);
     expect(reply.startsWith("%8\r\n")).toBe(true);
@@ -167,7 +167,7 @@ describe("ACL GETUSER", () => {
 });
 
 describe("ACL DELUSER", () => {
-  test("(F98) deletes all it names that exist, in one change, and counts them", async () => {
+  test("(F98) deletes all named users that exist in one change, and counts them", async () => {
     const world = await worldWith(["a"], ["b"], ["c"]);
     expect(await world.ask(["ACL", "DELUSER", "a", "b", "nobody", "a"])).toBe(":2\r\n");
     expect(await world.ask(["ACL", "USERS"])).toBe(array(bulk("c"), bulk("default")));
@@ -177,7 +177,7 @@ describe("ACL DELUSER", () => {
     });
   });
 
-  test("deletes nobody when the default user is among them", async () => {
+  test("deletes no user if the default user is among them", async () => {
     const world = await worldWith(["a"]);
     expect(await world.ask(["ACL", "DELUSER", "a", "default"])).toBe(
       "-ERR The 'default' user cannot be removed\r\n",
@@ -185,7 +185,7 @@ describe("ACL DELUSER", () => {
     expect(world.users.get("a")).toBeDefined();
   });
 
-  test("answers with the error when the change could not be agreed on", async () => {
+  test("replies with the error if the change could not be committed", async () => {
     const world = new AclWorld();
     world.proposalError = "UNKNOWNOUTCOME the leader was lost";
     expect(await world.ask(["ACL", "DELUSER", "a"])).toBe(
@@ -195,7 +195,7 @@ describe("ACL DELUSER", () => {
 });
 
 describe("ACL SAVE and LOAD", () => {
-  test("SAVE answers when the file is written, or with the error", async () => {
+  test("SAVE replies when the file is written, or with the error", async () => {
     const world = new AclWorld();
     expect(await world.ask(["ACL", "SAVE"])).toBe(OK);
     world.saveError = "ERR the file system is read-only";
@@ -203,7 +203,7 @@ describe("ACL SAVE and LOAD", () => {
     expect(world.saves).toBe(2);
   });
 
-  test("(F51) (F99) LOAD makes the users of the file all there are, as one change of the cluster", async () => {
+  test("(F51) (F99) LOAD replaces all users with those of the file, in one cluster-wide change", async () => {
     const world = await worldWith(["old"]);
     world.file = {
       ok: true,
@@ -217,7 +217,7 @@ describe("ACL SAVE and LOAD", () => {
     });
   });
 
-  test("(F55) LOAD changes nothing when a line of the file is wrong, and says which", async () => {
+  test("(F55) LOAD changes nothing if a line of the file is invalid, and names the line", async () => {
     const world = await worldWith(["old"]);
     const changes = world.proposals.length;
     world.file = { ok: false, errorText: "ERR /data/acl.conf:3: no such rule" };
@@ -225,7 +225,7 @@ describe("ACL SAVE and LOAD", () => {
     expect(world.proposals).toHaveLength(changes);
   });
 
-  test("LOAD answers with the error when the change could not be agreed on", async () => {
+  test("LOAD replies with the error if the change could not be committed", async () => {
     const world = new AclWorld();
     world.proposalError = "CLUSTERDOWN no leader is known";
     expect(await world.ask(["ACL", "LOAD"])).toBe("-CLUSTERDOWN no leader is known\r\n");

@@ -17,7 +17,7 @@ function matches(expression: string, attribute: object | string): boolean | stri
   return typeof filter === "string" ? filter : filter.matches(json, 0, json.length);
 }
 
-test("Filters find what redis-server 8 finds, and are refused with its errors", () => {
+test("Filters match the same elements as in redis-server 8, and give the same errors", () => {
   const recorded = readRecording();
   expect(recorded.length).toBeGreaterThan(500);
   for (const { expression, answer } of recorded) {
@@ -40,7 +40,7 @@ describe("An expression has limits:", () => {
     expect(matches(`!(${longest}`, { a: 1 })).toMatch(SHORT_ERROR);
   });
 
-  test("a row of brackets as long as it may be", () => {
+  test("a run of opening brackets of the maximum length", () => {
     expect(matches("(".repeat(EXPRESSION_BYTES_MAX), {})).toMatch(SHORT_ERROR);
   });
 
@@ -57,26 +57,26 @@ describe("An expression has limits:", () => {
   });
 });
 
-test("Arrays inside of arrays may be as deep as an attribute is long", () => {
+test("Arrays in an attribute may be nested to any depth", () => {
   const depth = 100_000;
   const deep = `{"a":${"[".repeat(depth)}1${"]".repeat(depth)},"b":2}`;
   expect(matches(".b in [2] and 0 in .a", deep)).toBe(true);
   expect(matches(".b == 2 and .a", deep.replace("]", ""))).toBe(false);
 });
 
-test("A long text is found in another, without comparing it at each place", () => {
+test("A substring search of long texts does not take quadratic time", () => {
   const length = 200_000;
   const whole = "a".repeat(2 * length);
-  // Of this thread alone, as the machine may have much else to do.
+  // Measures this thread's CPU time, because the machine may be busy.
   const before = process.threadCpuUsage();
   expect(matches(".part in .whole", { whole, part: `${"a".repeat(length)}b` })).toBe(false);
   expect(matches(".part in .whole", { whole, part: "a".repeat(length) })).toBe(true);
-  // At each place it would be 40,000,000,000 bytes.
+  // A naive search would compare 40,000,000,000 bytes.
   const { user, system } = process.threadCpuUsage(before);
   expect((user + system) / 1000).toBeLessThan(2000);
 });
 
-test("A text is in another where its bytes are", async () => {
+test("A substring search matches String.includes", async () => {
   const letters = (lengthMax: number) =>
     string({ unit: constantFrom("a", "b"), maxLength: lengthMax });
   await assert(
@@ -87,7 +87,7 @@ test("A text is in another where its bytes are", async () => {
   );
 });
 
-test("Powers are the nearest double, or the one beside it", async () => {
+test("Powers are within one unit in the last place", async () => {
   const magnitude = double({ min: 1e-300, max: 1e300, noNaN: true });
   await assert(
     property(magnitude, double({ min: -40, max: 40, noNaN: true }), (x, y) => {

@@ -4,7 +4,7 @@ import { pickCandidates } from "../../../../src/engine/commands/vector-set/picke
 import { COST_MAX, scanCost } from "../../../../src/engine/commands/vector-set/scan-cost.ts";
 import type { VectorDistance } from "../../../../src/engine/commands/vector-set/vector-distance.ts";
 
-test("Where nobody can wait, a set is looked through up to a size, and refused beyond it", () => {
+test("In a transaction or script, a set is scanned up to a size limit and refused beyond it", () => {
   const options = {
     withScores: false,
     withAttributes: false,

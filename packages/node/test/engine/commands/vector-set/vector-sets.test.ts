@@ -1,4 +1,4 @@
-/** What a transcript of Redis can not say of vector sets: their limits, what differs, older members. */
+/** Vector set behaviour that Redis transcripts cannot cover: limits, differences and older members. */
 import { describe, expect, it } from "vitest";
 import { valueDigest } from "../../../../src/engine/commands/debug/content-digest.ts";
 import { footerOf, REDIS_7_0 } from "../../../../src/engine/rdb/payload.ts";
@@ -6,29 +6,29 @@ import { Asked } from "../asked.ts";
 import { sha1 } from "../../../../src/platform/os/sha1.ts";
 
 const NO_VECTOR = "-ERR invalid vector specification";
-const DAMAGED = "-ERR Bad data format";
+const BAD_FORMAT = "-ERR Bad data format";
 
 function floats(...numbers: readonly number[]): Buffer {
   return Buffer.from(Float32Array.from(numbers).buffer);
 }
 
-/** What DUMP answers, as bytes. */
+/** The reply of DUMP, as bytes. */
 function dumped(asked: Asked, key: string): Buffer {
   return Buffer.from(asked.ask(`DUMP ${key}`) as string, "latin1");
 }
 
-/** As DEBUG DIGEST-VALUE answers. */
+/** The digest that DEBUG DIGEST-VALUE returns. */
 function digestOf({ evaluator: { keyspace } }: Asked, key: string): string {
   return valueDigest(keyspace, keyspace.find(Buffer.from(key), 0, key.length, 0), 0, sha1);
 }
 
-/** Type and value with a checksum that is right. */
+/** Appends a valid footer to a type and value. */
 function withFooter(content: Buffer, version = REDIS_7_0): Buffer {
   return Buffer.concat([content, footerOf(content, version)]);
 }
 
 describe("VADD refuses, and leaves the set as it was", () => {
-  it("vectors without a direction: numbers that are not finite, or too large for a length", () => {
+  it("vectors with non-finite components, or whose norm overflows", () => {
     const asked = new Asked();
     asked.ask("VADD v VALUES 2 1 2 a");
     for (const numbers of [
@@ -79,7 +79,7 @@ describe("A vector set", () => {
     return asked;
   }
 
-  it("is copied, and dumped and restored, with all that it has", () => {
+  it("is fully preserved by COPY, and by DUMP and RESTORE", () => {
     const asked = filled();
     const search = ["VALUES", "3", "1", "2", "3", "WITHSCORES", "WITHATTRIBS", "COUNT", "100"];
     const factsOf = (key: string): readonly unknown[] => {
@@ -101,7 +101,7 @@ describe("A vector set", () => {
     asked.evaluator.keyspace.checkInvariants();
   });
 
-  it("has the digest that redis-server 8.6.2 finds for the same one", () => {
+  it("has the same digest as in redis-server 8.6.2", () => {
     const asked = new Asked();
     asked.send(["VADD", "v", "VALUES", "3", "1", "2", "3", "a", "SETATTR", '{"n":1}']);
     asked.ask("VADD v VALUES 3 3 2 -1 b");
@@ -111,12 +111,12 @@ describe("A vector set", () => {
     expect(digestOf(asked, "b")).toBe("26d748a6397982f6c7a2cd1a4d3791308a41a3a2");
   });
 
-  it("is restored whatever Redis left where only vectors of eight bits have a number", () => {
+  it("is restored whatever Redis wrote in the field that only 8-bit vectors use", () => {
     const asked = new Asked();
     const noNumber = Buffer.from("7fc00000", "hex");
     for (const form of ["NOQUANT", "BIN"]) {
       asked.ask(`VADD v VALUES 2 1 2 a ${form}`);
-      // At the end: 32 bits follow, the length of the vector, nothing more.
+      // The content ends with the marker for a 32-bit number, the vector's norm and an end byte.
       const content = dumped(asked, "v").subarray(0, -10);
       expect(content.at(-6)).toBe(0x80);
       const wide = [content.subarray(0, -6), Buffer.of(0x81), noNumber, content.subarray(-5)];
@@ -127,14 +127,14 @@ describe("A vector set", () => {
     }
   });
 
-  it("is not there, and nothing is lost, when its payload is damaged anywhere", () => {
+  it("with any corrupt payload byte is restored or refused, and the keyspace stays intact", () => {
     const asked = filled();
     const payload = dumped(asked, "r");
     for (let at = 0; at < payload.length - 10; at += 7) {
       const bytes = Buffer.from(payload.subarray(0, -10));
       bytes[at] ^= 0x55;
-      const answer = asked.send(["RESTORE", "v", "0", withFooter(bytes), "REPLACE"]);
-      if (answer !== "OK") expect(answer).toBe(DAMAGED);
+      const reply = asked.send(["RESTORE", "v", "0", withFooter(bytes), "REPLACE"]);
+      if (reply !== "OK") expect(reply).toBe(BAD_FORMAT);
       asked.evaluator.keyspace.checkInvariants();
     }
     expect(asked.ask("VCARD b")).toBe(40);
@@ -155,7 +155,7 @@ describe("A vector set", () => {
     expect(Number(scored[0]?.[1])).toBeGreaterThan(0.99);
   });
 
-  it("answers each element once when chance picks several", () => {
+  it("returns distinct random elements for a positive count", () => {
     const asked = filled();
     for (const count of [5, 30, 40, 100]) {
       const picked = asked.ask(`VRANDMEMBER v ${count}`) as readonly string[];

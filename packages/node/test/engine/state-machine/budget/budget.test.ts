@@ -98,7 +98,7 @@ describe("A command", () => {
     node.keyspace.checkInvariants();
   });
 
-  it("has a little room even above the memory ceiling", () => {
+  it("may use a little memory even above the memory ceiling", () => {
     const { node, run } = prepared();
     node.ceilingBytes = 0;
     expect(run("SETRANGE", "a", String(MEMORY_ROOM_BYTES_MIN + 1), "x")).toMatch(

@@ -6,7 +6,7 @@ import { Decoder } from "../../../../src/engine/resp/decoder.ts";
 import { encodeRequest } from "../../../../src/engine/resp/multibulk.ts";
 import { CommandsOfLevel } from "../../../../src/engine/state-machine/scripts/commands-of-level.ts";
 
-it("Scripts find a command when all members of the cluster know it", () => {
+it("Scripts can call a command only when all members support it", () => {
   let level = LEVEL_0_1;
   const commands = new CommandsOfLevel(createCommandTable(), () => level);
   const namesOf = (...words: readonly string[]): readonly (string | undefined)[] => {

@@ -1,4 +1,4 @@
-/** What is put right in scripts from a feature level on: members of older versions have to come to the same before. */
+/** Script fixes that apply from a feature level on, because older members must compute the same results below it. */
 import { expect, it } from "vitest";
 import { encodeWords } from "../../../../../../test/compat/requests.ts";
 import { LEVEL_0_1 } from "../../../../src/engine/feature-level.ts";
@@ -10,7 +10,7 @@ function nodeAt(featureLevel: number): (...words: string[]) => string {
   return (...words) => evaluator.run(encodeWords(words)).toString("latin1");
 }
 
-it("A script gets a set in order from SORT BY a constant, as in Redis", () => {
+it("In a script, SORT BY a constant returns a set in sorted order, as in Redis", () => {
   const members = ["b", "a", "c", "10", "9", "x", "y", "z", "aa"];
   const sorted = "10 9 a aa b c x y z";
   const asked = (level: number, ...options: string[]): string[] => {
@@ -18,8 +18,8 @@ it("A script gets a set in order from SORT BY a constant, as in Redis", () => {
     run("SADD", "k", ...members);
     return ["SORT", "SORT_RO"].map((command) => {
       const script = `return table.concat(redis.call('${command}', unpack(ARGV)), ' ')`;
-      const answer = run("EVAL", script, "0", "k", "BY", "nosort", ...options);
-      return answer.split("\r\n")[1];
+      const reply = run("EVAL", script, "0", "k", "BY", "nosort", ...options);
+      return reply.split("\r\n")[1];
     });
   };
   expect(asked(LEVEL_0_1)).toEqual([sorted, sorted]);
@@ -28,7 +28,7 @@ it("A script gets a set in order from SORT BY a constant, as in Redis", () => {
   expect(asked(LEVEL_0_1, "LIMIT", "1", "3")).toEqual(["9 a aa", "9 a aa"]);
 });
 
-it("A function that runs can not register others, as in Redis", () => {
+it("A running function cannot register others, as in Redis", () => {
   const library = `#!lua name=l
 local register = redis.register_function
 register('f', function() register('g', function() end) return 'done' end)
@@ -36,10 +36,10 @@ register('caught', function() local _, told = pcall(register, 1) return told end
   const asked = (level: number): string[] => {
     const run = nodeAt(level);
     run("FUNCTION", "LOAD", library);
-    const answers = [run("FCALL", "f", "0"), run("FCALL", "caught", "0")];
-    // What was refused has not been in the way of a library that comes now.
+    const replies = [run("FCALL", "f", "0"), run("FCALL", "caught", "0")];
+    // The refused registration does not block a later library load.
     expect(run("FUNCTION", "LOAD", "REPLACE", library)).toBe("$1\r\nl\r\n");
-    return answers;
+    return replies;
   };
   const refusal = "ERR redis.register_function can only be called on FUNCTION LOAD command";
   expect(asked(LEVEL_0_1)).toEqual([

@@ -18,7 +18,7 @@ function bulk(...lines: readonly string[]): string {
   return `$${text.length}\r\n${text}\r\n`;
 }
 
-it("a script is told these bytes at this level, by every later version", () => {
+it("INFO in a script returns exactly these bytes at this level, in every later version", () => {
   const run = nodeAt(LEVEL_0_1);
   run("SET", "a", "1");
   run("SET", "b", "1", "EX", "100");
@@ -37,12 +37,12 @@ it("a script is told these bytes at this level, by every later version", () => {
 it.each([
   ["EVAL_RO", SCRIPT],
   ["EVAL", `#!lua flags=no-writes\n${SCRIPT}`],
-])("one that is read-only is told of no role (%s)", (command, script) => {
+])("INFO in a read-only script has no role (%s)", (command, script) => {
   const run = nodeAt(LEVEL_0_1);
   expect(run(command, script, "0", "replication")).toBe(bulk("# Replication"));
 });
 
-it("nodes of all roles, whose clocks differ, store the same of it", () => {
+it("nodes with different roles and clocks store the same INFO text", () => {
   const cluster = new TestCluster(3);
   for (const [at, node] of cluster.nodes.entries()) node.clockOffsetMs = 7 * at;
   cluster.runUntil("the level", () =>

@@ -63,7 +63,7 @@ redis.register_function('get', function() return n + t[1] end)`);
 });
 
 it.each([
-  ["a search that goes on", "local digit = ('123'):gmatch('.')", "return digit() + 0"],
+  ["a gmatch iterator", "local digit = ('123'):gmatch('.')", "return digit() + 0"],
   [
     "a table far larger than its code",
     "local t = {} for i = 1, 5000 do t[i] = i end",

@@ -26,7 +26,7 @@ function prepared(): (...words: string[]) => string {
   return (...words) => evaluator.run(encodeWords(words)).toString("latin1");
 }
 
-/** A script of so many bytes. */
+/** A script of `length` bytes. */
 function long(length: number, name: string): string {
   const script = `return 1 --${name}`;
   return script + "-".repeat(length - script.length);
@@ -34,20 +34,20 @@ function long(length: number, name: string): string {
 
 const hashOf = (script: string): string => sha1(Buffer.from(script)).toString("hex");
 
-describe("A script that does not end", () => {
-  it("is ended by its steps, and what it has written stays", () => {
+describe("A script that never terminates", () => {
+  it("is stopped by the step limit, and keeps its writes", () => {
     const run = prepared();
     const script = "redis.call('SET', 'k', 'written') while true do end";
     expect(run("EVAL", script, "0")).toMatch(STEPS_ENDED);
     expect(run("GET", "k")).toBe("$7\r\nwritten\r\n");
   });
 
-  it("can not catch that", () => {
+  it("cannot catch the step limit", () => {
     const script = "while true do pcall(function() while true do end end) end";
     expect(prepared()("EVAL", script, "0")).toMatch(STEPS_ENDED);
   });
 
-  it("pays for what its commands look at", () => {
+  it("is charged for the elements that its commands read", () => {
     const run = prepared();
     run("EVAL", "for i = 1, 1000 do redis.call('RPUSH', 'l', i) end", "0");
     const script = "while true do redis.call('INCR', 'n') redis.call('SORT', 'l') end";
@@ -57,7 +57,7 @@ describe("A script that does not end", () => {
     expect(sorted).toBeLessThan(100);
   });
 
-  it("pays for the keys of other databases that its commands pass", () => {
+  it("is charged for the keys of other databases that its commands skip", () => {
     const run = prepared();
     const fill =
       "redis.call('SELECT', 1) for i = 1, 10000 do redis.call('SET', ARGV[1] .. i, 1) end";
@@ -75,7 +75,7 @@ describe("A script that does not end", () => {
   });
 
   it.each(["pcall('EXISTS', long)", "pcall('nosuch', long)", "acl_check_cmd('GET', long)"])(
-    "pays for long arguments: %s",
+    "is charged for long arguments: %s",
     (call) => {
       const evaluator = withoutBudget();
       const script = `local long = string.rep('k', 1e6) for i = 1, 400 do redis.${call} end return 1`;
@@ -84,7 +84,7 @@ describe("A script that does not end", () => {
     },
   );
 
-  it("pays for databases that it exchanges", () => {
+  it("is charged for SWAPDB", () => {
     const run = prepared();
     const script = "while true do redis.call('SWAPDB', 2, 3) redis.call('INCR', 'calls') end";
     expect(run("EVAL", script, "0")).toMatch(STEPS_ENDED);
@@ -93,7 +93,7 @@ describe("A script that does not end", () => {
     expect(calls).toBeLessThan(10_000);
   });
 
-  it("pays for the names that it scans, also where none matches", () => {
+  it("is charged for the names that it scans, even if none matches", () => {
     const run = prepared();
     const fill = `for i = 1, 5000 do redis.call('SET', ARGV[1] .. i, 1) redis.call('HSET', 'h', ARGV[1] .. i, 1)
       redis.call('SADD', 's', ARGV[1] .. i) redis.call('ZADD', 'z', i, ARGV[1] .. i) end`;
@@ -108,20 +108,20 @@ describe("A script that does not end", () => {
     }
   });
 
-  it("is ended by the bytes that it makes", () => {
+  it("is stopped by the memory limit", () => {
     const script = "local s = 'x' while true do s = s .. s end";
     expect(prepared()("EVAL", script, "0")).toContain("its limit (lua-memory-limit)");
   });
 });
 
-describe("Functions that a script makes", () => {
+describe("Closures that a script creates", () => {
   const names = Array.from({ length: 60 }, (_, at) => `v${at}`).join(", ");
-  /** 50,000 of them are 170 MB by the count, in a few hundred thousand steps. */
+  /** 50,000 of them are charged as 170 MB, and take a few hundred thousand steps. */
   const closures = (count: number): string =>
     `for i = 1, ${count} do local ${names} local f = function() return ${names} end end`;
   const library = `#!lua name=l\n${closures(50_000)} redis.register_function('f', function() return 7 end)`;
 
-  it("count for its memory", () => {
+  it("count towards its memory", () => {
     const run = prepared();
     expect(run("EVAL", `${closures(1000)} return 1`, "0")).toBe(":1\r\n");
     expect(run("EVAL", closures(50_000), "0")).toContain("its limit (lua-memory-limit)");
@@ -132,8 +132,8 @@ describe("Functions that a script makes", () => {
   });
 });
 
-describe("The cache of scripts", () => {
-  it("forgets those that were evaluated, the one not used for longest first, and none that was loaded", () => {
+describe("The script cache", () => {
+  it("evicts the least recently used EVAL scripts, and never a loaded one", () => {
     const run = prepared();
     const scripts = Array.from({ length: EVALUATED_SCRIPTS_MAX + 1 }, (_, at) => `return ${at}`);
     run("SCRIPT", "LOAD", "return 'loaded'");
@@ -144,7 +144,7 @@ describe("The cache of scripts", () => {
     expect(run("SCRIPT", "EXISTS", ...known)).toBe("*4\r\n:1\r\n:1\r\n:0\r\n:1\r\n");
   });
 
-  it("has so many bytes of those", () => {
+  it("limits the total bytes of EVAL scripts", () => {
     const run = prepared();
     const count = EVALUATED_BYTES_MAX / SCRIPT_BYTES_MAX;
     const scripts = Array.from({ length: count + 1 }, (_, at) => long(SCRIPT_BYTES_MAX, `${at}`));
@@ -154,7 +154,7 @@ describe("The cache of scripts", () => {
     expect(run("EVAL", `${scripts[0]}-`, "0")).toContain(`can have ${SCRIPT_BYTES_MAX} bytes`);
   });
 
-  it("refuses to load more than it keeps", () => {
+  it("refuses SCRIPT LOAD beyond its limits", () => {
     const run = prepared();
     for (let at = 0; at < LOADED_SCRIPTS_MAX; at++) run("SCRIPT", "LOAD", `return ${at}`);
     expect(run("SCRIPT", "LOAD", "return 'more'")).toContain("SCRIPT FLUSH forgets all");
@@ -166,7 +166,7 @@ describe("The cache of scripts", () => {
     expect(run("SCRIPT", "LOAD", "return 1")).toContain("SCRIPT FLUSH forgets all");
   });
 
-  it("has so many bytes of libraries", () => {
+  it("limits the total bytes of libraries", () => {
     const run = prepared();
     const library = (name: string): string => {
       const code = `#!lua name=${name}\nredis.register_function('${name}', function() end) --`;

@@ -18,7 +18,7 @@ function asked(script: string): string {
 }
 
 describe("A script", () => {
-  it("may do what its user may, whatever keys it has declared", () => {
+  it("has its user's permissions, whatever keys it has declared", () => {
     expect(asked("return redis.call('GET', 'open:1')")).toBe("$-1");
     expect(asked("return redis.call('GET', 'closed')")).toBe(
       "-ERR ACL failure in script: No permissions to access a key",
@@ -34,7 +34,7 @@ describe("A script", () => {
     );
   });
 
-  it("is told so when it asks before", () => {
+  it("can check them with redis.acl_check_cmd", () => {
     const allowed = (...words: string[]): string =>
       asked(`return redis.acl_check_cmd('${words.join("','")}')`);
     expect(allowed("GET", "open:1")).toBe(":1");
@@ -43,7 +43,7 @@ describe("A script", () => {
     expect(allowed("DEL", "open:1")).toBe("$-1");
   });
 
-  it("that only reads can not call what Redis sends to replicas", () => {
+  it("that is read-only cannot call commands that Redis replicates", () => {
     const evaluator = new Evaluator({ nowMs: () => NOW_MS });
     for (const call of ["'PUBLISH', 'a', 'b'", "'PFCOUNT', 'a'", "'SET', 'a', 'b'"]) {
       const request = encodeWords(["EVAL_RO", `return redis.call(${call})`, "0"]);
@@ -53,7 +53,7 @@ describe("A script", () => {
     }
   });
 
-  it("can not ask for what each node would answer otherwise", () => {
+  it("cannot call commands whose replies differ between nodes", () => {
     const evaluator = new Evaluator({ nowMs: () => NOW_MS });
     const run = (...words: string[]): string =>
       evaluator.run(encodeWords(words)).toString("latin1");

@@ -1,4 +1,4 @@
-/** Each of these scripts takes few steps, and without an end to its work would hold every node for minutes or hours. */
+/** Each of these scripts takes few steps, but without a work limit it would block every node for minutes or hours. */
 import { Keyspace } from "@ferrite/storage";
 import { describe, expect, it } from "vitest";
 import { encodeWords } from "../../../../../../test/compat/requests.ts";
@@ -13,7 +13,7 @@ const STEPS_MAX = 100_000;
 
 function newNode(): Evaluator {
   const node = new Evaluator({ nowMs: () => 1_800_000_000_000 });
-  // As in a cluster, all have one seed: that of `restored`.
+  // All nodes use the hash seed of `restored`, as the nodes of a cluster share one.
   node.keyspace = new Keyspace({ hashSeed: 7 });
   return node;
 }
@@ -32,12 +32,12 @@ const LONG = "local s = string.rep('a', 1e6)";
 const EMPTIED = "local t = {} for i = 1, 1e4 do t[i] = 1 end for i = 1, 1e4 do t[i] = nil end";
 const FAILING = `local f = loadstring('local b, t = ... return function() ' .. string.rep('b=t ', 2000) .. 'return t.x end')`;
 
-/** What it is, what comes first, how often the last is done. */
+/** A description, the setup code, a repeat count and the repeated code. */
 const OF_LUA: readonly (readonly [string, string, number, string])[] = [
-  ["empty places of a table", EMPTIED, 2000, "next(t)"],
+  ["empty slots of a table", EMPTIED, 2000, "next(t)"],
   ["long strings that are equal", `${LONG} local u = string.rep('a', 1e6)`, 500, "rawequal(s, u)"],
   [
-    "a long word that is almost there",
+    "a long substring that almost matches",
     "local s = string.rep('a', 1e5) local w = string.rep('a', 99) .. 'b'",
     1,
     "s:find(w, 1, true)",
@@ -53,7 +53,7 @@ const OF_LUA: readonly (readonly [string, string, number, string])[] = [
   ["a format of escapes", "local f = string.rep('%%', 1e4)", 20, "string.format(f)"],
   ["a piece of a long string", LONG, 300, "string.format('%.1s', s)"],
   [
-    "a string without an end",
+    "an unterminated string",
     "local s = string.rep('a', 2e6)",
     210,
     "pcall(struct.unpack, 's', s)",
@@ -78,13 +78,13 @@ const OF_LUA: readonly (readonly [string, string, number, string])[] = [
   ],
   ["a long number", "local s = string.rep('0', 1e6) .. '2'", 30, "redis.setresp(s)"],
   [
-    "results that are handed up",
+    "results that are passed up the call stack",
     "local function f(n) if n > 0 then return 1, f(n - 1) end end",
     1,
     "f(6000)",
   ],
   [
-    "tables that stand in for each other",
+    "a chain of __index tables",
     "local t = {} for i = 1, 90 do t = setmetatable({}, { __index = t }) end",
     5000,
     "local x = t.a",
@@ -100,7 +100,7 @@ const OF_LUA: readonly (readonly [string, string, number, string])[] = [
   ],
 ];
 
-describe("A script pays for", () => {
+describe("A script is charged for", () => {
   it.each(OF_LUA)("%s", (_, first, count, repeated) => {
     const script = `${first} for i = 1, ${count} do ${repeated} end return 1`;
     expect(run(limited(newNode(), LEVEL_0_1), "EVAL", script, "0")).toMatch(ENDED);
@@ -112,7 +112,7 @@ const big = (words: string): string => `${LONG} call(${words})`;
 const PENDING = `${many(5000, "'XADD', 'k', i, 'f', i")} call('XGROUP', 'CREATE', 'k', 'g', 0)
   call('XREADGROUP', 'GROUP', 'g', 'c', 'STREAMS', 'k', '>')`;
 
-/** What it is, what is stored, what is done again and again. */
+/** A description, the code that stores the data, and the repeated commands. */
 const OF_COMMANDS: readonly (readonly [string, string, string])[] = [
   ["a hash that is copied", many(20_000, "'HSET', 'k', i, i"), "COPY k c REPLACE"],
   [
@@ -136,21 +136,21 @@ const OF_COMMANDS: readonly (readonly [string, string, string])[] = [
   ["long names of keys", big("'SET', s:sub(-1e5), 1"), "KEYS *b"],
   ["long names of members", big("'SADD', 'k', s:sub(-1e5)"), "SSCAN k 0 MATCH *b"],
   [
-    "places that are passed",
+    "geo members that are skipped",
     many(2000, "'GEOADD', 'k', i / 1e4, 0, i"),
     "GEOSEARCH k FROMMEMBER 1 BYRADIUS 99 km COUNT 1",
   ],
-  ["pending entries that are passed", PENDING, "XPENDING k g IDLE 999 - + 1"],
+  ["pending entries that are skipped", PENDING, "XPENDING k g IDLE 999 - + 1"],
   ["pending entries that are not claimed", PENDING, "XAUTOCLAIM k g d 999 0 COUNT 50"],
   [
     "groups that are measured",
     `call('XADD', 'k', 1, 'f', 1) ${many(1000, "'XGROUP', 'CREATE', 'k', i, 0")}`,
     "MEMORY USAGE k",
   ],
-  ["a filter that is made", "", "BF.RESERVE k 0.01 1000000, DEL k"],
+  ["a filter that is created", "", "BF.RESERVE k 0.01 1000000, DEL k"],
   ["rows of a sketch", "call('CMS.INITBYDIM', 'k', 1, 30000)", "CMS.INCRBY k a 1"],
   [
-    "fingerprints that find no place",
+    "fingerprints that find no free bucket",
     `call('CF.RESERVE', 'k', 4, 'MAXITERATIONS', 20000, 'EXPANSION', 0) ${many(9, "'CF.ADD', 'k', 'a'")}`,
     "CF.ADD k a",
   ],
@@ -161,12 +161,12 @@ const OF_COMMANDS: readonly (readonly [string, string, string])[] = [
   ],
   ["a vector that is projected", "", "VADD k REDUCE 65536 VALUES 1 1 a"],
   ["numbers of thousands of digits", "", "INCRBYFLOAT k 1e4900, INCRBYFLOAT k 1e4900, DEL k"],
-  ["a keyspace that begins anew", "", "FLUSHALL, FLUSHALL, FLUSHALL"],
+  ["a keyspace that is flushed", "", "FLUSHALL, FLUSHALL, FLUSHALL"],
 ];
-/** Steps alone would allow more. */
+/** The step limit alone would allow more rounds. */
 const ROUNDS = 100;
 
-describe.each(OF_COMMANDS)("Commands of a script cost work for %s", (_, stored, repeated) => {
+describe.each(OF_COMMANDS)("A script's commands are charged for %s", (_, stored, repeated) => {
   const calls = repeated
     .split(", ")
     .map((words) => `redis.pcall('${words.replaceAll(" ", "', '")}')`);
@@ -177,7 +177,7 @@ describe.each(OF_COMMANDS)("Commands of a script cost work for %s", (_, stored, 
     return node;
   }
 
-  it("and end it at the same place on a node that has begun with a snapshot", () => {
+  it("and stop it at the same point on a node restored from a snapshot", () => {
     const [old, young] = [filled(), newNode()];
     young.keyspace = restored(snapshotOf(old.keyspace));
     for (const node of [old, young]) {
@@ -192,7 +192,7 @@ describe("A library", () => {
     local s = ('\\0'):rep(5e6) for i = 1, 5000 do local first = ('%.1s'):format(s) end
     redis.register_function('f', function() return 7 end)`;
 
-  it("is not loaded when that is too much work", () => {
+  it("is refused if loading it is too much work", () => {
     expect(run(newNode(), "FUNCTION", "LOAD", library)).toMatch(/^-ERR .*interpreter steps/);
   });
 });
@@ -211,7 +211,7 @@ describe.each([LEVEL_0_1])("At feature level %i", (level) => {
     `${LONG} local t = {} for i = 1, 600 do t[i] = s end return t`,
     `${LONG} local t = {} for i = 1, 600 do t[i] = { ok = s } end return t`,
     `${EMPTIED} local u = { set = t } local v = {} for i = 1, 1e4 do v[i] = u end return v`,
-  ])("an answer without end is an error: %s", (script) => {
+  ])("an endless or huge reply is an error: %s", (script) => {
     expect(evaluated(script)).toMatch(/^-ERR what the script returns would take more than 512 MiB/);
   });
 
@@ -221,12 +221,12 @@ describe.each([LEVEL_0_1])("At feature level %i", (level) => {
     ["double = 2", "$1\r\n2\r\n"],
     ["big_number = '2'", "$1\r\n2\r\n"],
     ["verbatim_string = { format = 'txt', string = 'x' }", "$1\r\nx\r\n"],
-  ])("a table with %s is that alone, whatever else it has", (field, answer) => {
+  ])("a table with %s is converted by that field alone", (field, reply) => {
     const script = `local t = {} t[1] = t t[2] = t return { ${field}, map = { t }, t }`;
-    expect(evaluated(script)).toBe(answer);
+    expect(evaluated(script)).toBe(reply);
   });
 
-  it("what is not answered of a table does not count", () => {
+  it("table fields that are not part of the reply do not count", () => {
     expect(evaluated("local t = { 1 } t.a = t t.b = t return { t, t }")).toBe(
       "*2\r\n*1\r\n:1\r\n*1\r\n:1\r\n",
     );
@@ -236,18 +236,18 @@ describe.each([LEVEL_0_1])("At feature level %i", (level) => {
     `${LONG} return s:gsub('.*', string.rep('%0', 1000))`,
     `${LONG} load(function() return s end)`,
     `local s = string.rep('a', 6e7) redis.log(0${", s".repeat(12)})`,
-  ])("a text that JavaScript can not hold ends the script: %s", (script) => {
+  ])("a string too long for JavaScript stops the script: %s", (script) => {
     expect(evaluated(script)).toContain("its limit (lua-memory-limit)");
   });
 
-  it("finds a long word behind places where it almost is", () => {
+  it("finds a long substring after many near matches", () => {
     const script = `local w = string.rep('a', 99) .. 'b' local s = string.rep('a', 300) .. 'b'
       return { s:find(w, 1, true), s:find(w, 203, true) or 0, s:find(w .. 'c', 1, true) or 0 }`;
     expect(evaluated(script)).toBe("*3\r\n:202\r\n:0\r\n:0\r\n");
   });
 });
 
-it("A script is told the same sizes of keys on a node that has begun with a snapshot: it may write by them", () => {
+it("A script gets the same key sizes on a node restored from a snapshot, because its writes may depend on them", () => {
   const [old, young] = [newNode(), newNode()];
   const fill = `redis.call('SETRANGE', 'long', 1e5, 'a') redis.call('APPEND', 'long', 'b')
     for i = 1, 9000 do redis.call('SET', i, 1) redis.call('RPUSH', 'list', string.rep('a', 500)) end
