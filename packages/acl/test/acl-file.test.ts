@@ -17,14 +17,14 @@ function usersOf(text: string): readonly AclFileUser[] {
   return parsed.users;
 }
 
-/** "line: message" of each error. */
+/** Returns each error as "line: message". */
 function errorsOf(text: string, limits: Partial<AclLimits> = {}): string[] {
   const parsed = parseAclFile(Buffer.from(text, "latin1"), catalogue, limits);
   return parsed.ok ? [] : parsed.errors.map((error) => `${error.lineNumber}: ${error.message}`);
 }
 
 describe("an ACL file", () => {
-  it("of Redis is read unchanged, its hashes marked to be hashed again (S15)", () => {
+  it("written by Redis is read unchanged, and its hashes are marked for rehashing (S15)", () => {
     const hash = "a".repeat(64);
     const users = usersOf(
       [
@@ -69,7 +69,7 @@ describe("an ACL file", () => {
     expect(usersOf(text)).toMatchObject([{ name: "default", rules: ["off"] }]);
   });
 
-  it("takes any name and pattern in quotes (D11)", () => {
+  it("accepts any name and pattern in quotes (D11)", () => {
     const users = usersOf(
       [
         DEFAULT,
@@ -102,18 +102,18 @@ describe("an ACL file", () => {
     ["an unknown command", "user u +nosuch", "'+nosuch': Unknown command or category name"],
     ["an unknown category", "user u -@nosuch", "'-@nosuch': Unknown command or category name"],
     ["an unknown rule", "user u what", "'what': Syntax error"],
-    ["another word in front", "usr u on", "does not begin with 'user <name>'"],
-    ["a space of a web page", "user\xc2\xa0u on", "has a no-break space"],
+    ["a first word other than 'user'", "usr u on", "does not begin with 'user <name>'"],
+    ["a no-break space", "user\xc2\xa0u on", "has a no-break space"],
     ["no name", "user", "does not begin with 'user <name>'"],
     ["an open quote", `user "u on`, "quotes are not balanced"],
-    ["a quote with something behind", `user "u"x on`, "quotes are not balanced"],
+    ["text directly after a quote", `user "u"x on`, "quotes are not balanced"],
     ["an open selector", "user u (~a +get", "parenthesis is not closed"],
     ["a space in the name", `user "a b" on`, "no spaces"],
     ["the default user twice", "user default on", "defined in line 1 already"],
     ["a default user that expires", "user default expire-at=5", "cannot expire"],
     ["garbage", "\0\x01\x02", "does not begin with"],
   ])(
-    "with %s is refused with the number of the line and no secret (F54, F56, F57, F65)",
+    "with %s is refused with the line number and without leaking the secret (F54, F56, F57, F65)",
     (_, line, text) => {
       const [error, ...more] = errorsOf(`${DEFAULT}\n\n${line}\n`);
       expect(error).toContain("3: ");
@@ -123,7 +123,7 @@ describe("an ACL file", () => {
     },
   );
 
-  it("names every line that is wrong, up to a hundred (F55)", () => {
+  it("gets an error for every invalid line, up to 100 (F55)", () => {
     expect(errorsOf(`user a +x\n${DEFAULT}\nuser b >y\nuser c on`).map((text) => text[0])).toEqual([
       "1",
       "3",
@@ -132,7 +132,7 @@ describe("an ACL file", () => {
   });
 
   it.each(["", "\n\n", "# only a comment\n", "user a on\n"])(
-    "without a default user is refused, where Redis would let everybody in: %j (F53, F59, F64, D6)",
+    "without a default user is refused, where Redis would accept every client: %j (F53, F59, F64, D6)",
     (text) => {
       expect(errorsOf(text)).toEqual([
         expect.stringContaining("0: there is no line for the default user"),
@@ -140,7 +140,7 @@ describe("an ACL file", () => {
     },
   );
 
-  it("is limited in size, in lines, in users and by what a user may have (F59)", () => {
+  it("is subject to the limits on file size, line length, user count and each user's rules (F59)", () => {
     expect(errorsOf("#".padEnd(ACL_FILE_BYTES_MAX + 1, "x"))).toEqual([
       expect.stringContaining("0: the file is larger than"),
     ]);
@@ -180,7 +180,7 @@ describe("a written ACL file", () => {
     ]);
   });
 
-  it("of ten thousand users reads back to the same users (F63)", () => {
+  it("with 10,000 users reads back as the same users (F63)", () => {
     const table = createUserTable(catalogue);
     for (let number = 0; number < 9_999; number++) {
       table.setUser(

@@ -34,20 +34,20 @@ describe("commands", () => {
     [["+client", "-client|kill"], "client|kill", Verdict.Command],
     [["+@all", "-client", "+client|setname"], "client|setname", Verdict.Allowed],
     [["+@all", "-client", "+client|setname"], "client|list", Verdict.Command],
-    // A container that is in a category brings its sub-commands, as in Redis.
+    // As in Redis, a category that includes a container command also includes its subcommands.
     [["+@slow"], "config|set", Verdict.Allowed],
     [["+@admin"], "config", Verdict.Command],
-  ])("with %j, %s is judged %i (F31, F32, F23)", (rules, command, expected) => {
+  ])("with %j, %s gets verdict %i (F31, F32, F23)", (rules, command, expected) => {
     expect(verdict(rules, { command })).toBe(expected);
   });
 
-  it("are allowed by first argument, in any case, and by nothing longer or shorter", () => {
-    const judge = (firstArgument?: string): Verdict =>
+  it("can be allowed by first argument, which must match exactly except for case", () => {
+    const verdictFor = (firstArgument?: string): Verdict =>
       verdict(
         ["+select|0", "+select|Ten"],
         firstArgument === undefined ? { command: "select" } : { command: "select", firstArgument },
       );
-    expect([judge("0"), judge("tEN"), judge("1"), judge("00"), judge("0\0x"), judge("")]).toEqual([
+    expect([verdictFor("0"), verdictFor("tEN"), verdictFor("1"), verdictFor("00"), verdictFor("0\0x"), verdictFor("")]).toEqual([
       Verdict.Allowed,
       Verdict.Allowed,
       Verdict.Command,
@@ -55,11 +55,11 @@ describe("commands", () => {
       Verdict.Command,
       Verdict.Command,
     ]);
-    expect(judge()).toBe(Verdict.Command);
+    expect(verdictFor()).toBe(Verdict.Command);
   });
 
   it.each(["auth", "hello", "quit", "reset"])(
-    "%s is open to everybody, and to nobody who is denied it by name (S05, F5)",
+    "%s is allowed for every user unless it is denied by name (S05, F5)",
     (command) => {
       expect(verdict([], { command })).toBe(Verdict.Allowed);
       expect(verdict(["+@all", "-@connection"], { command })).toBe(Verdict.Allowed);
@@ -70,7 +70,7 @@ describe("commands", () => {
     },
   );
 
-  it("that may run with some arguments are told before the arguments are there (S20)", () => {
+  it("that are allowed for at least some arguments are reported by mayRun (S20)", () => {
     const user = userWith("+get", "+select|0", "(+set ~x)", "-hello");
     const may = (name: string): boolean => user.mayRun(catalogue.find(name)?.id ?? -1);
     expect(["get", "select", "set", "auth", "hello", "del"].map(may)).toEqual([
@@ -93,7 +93,7 @@ describe("keys", () => {
     [["%R~a*"], "abc", ReadWrite, Verdict.Key],
     [["%W~a*"], "abc", Write, Verdict.Allowed],
     [["%W~a*"], "abc", Read, Verdict.Key],
-    // Two patterns do not add up: one has to allow the whole access.
+    // Two patterns are not combined: a single pattern must allow the whole access.
     [["%R~a*", "%W~*c"], "abc", ReadWrite, Verdict.Key],
     [["%R~a*", "%W~a*"], "abc", ReadWrite, Verdict.Allowed],
     // Neither read nor written (EXISTS): any pattern will do.
@@ -104,13 +104,13 @@ describe("keys", () => {
     [["%R~*"], "", Read, Verdict.Key],
     [[], "x", Read, Verdict.Key],
     [["~"], "", Read, Verdict.Allowed],
-  ])("with %j, key %j for access %i is judged %i (F21, F36)", (rules, key, access, expected) => {
+  ])("with %j, key %j with access %i gets verdict %i (F21, F36)", (rules, key, access, expected) => {
     expect(verdict(["+get", ...rules], { command: "get", keys: [key], access: [access] })).toBe(
       expected,
     );
   });
 
-  it("are bytes: newlines, zeros and what is no text (D10)", () => {
+  it("are binary: they may contain newlines, NUL bytes and invalid UTF-8 (D10)", () => {
     const key = "app:\n\0\xff\xfe";
     expect(verdict(["+get", "~app:*"], { command: "get", keys: [key] })).toBe(Verdict.Allowed);
     expect(verdict(["+get", "~app:\n*"].slice(0, 1), { command: "get", keys: [key] })).toBe(
@@ -118,7 +118,7 @@ describe("keys", () => {
     );
   });
 
-  it("that are read all at once are for who may read every key, by the rules that allow the command", () => {
+  it("can all be read at once only if the selector that allows the command may read every key", () => {
     const all = { command: "get", keys: [""], access: [KeyAccess.ReadAll] };
     expect(verdict(["+get", "~*"], all)).toBe(Verdict.Allowed);
     expect(verdict(["+get", "%R~*"], all)).toBe(Verdict.Allowed);
@@ -127,13 +127,13 @@ describe("keys", () => {
     expect(verdict(["+get", "~a*", "(+set ~*)"], all)).toBe(Verdict.Key);
   });
 
-  it("that nobody can name are for users of all keys only (S07)", () => {
+  it("that cannot be determined require access to all keys (S07)", () => {
     const unknown = { command: "get", keys: [""], access: [KeyAccess.Unknown] };
     expect(verdict(["+get", "~*"], unknown)).toBe(Verdict.Allowed);
     expect(verdict(["+get", "~", "~a*", "%RW~?*"], unknown)).toBe(Verdict.Key);
   });
 
-  it("are all checked, and the first denied one is told", () => {
+  it("are all checked, and the first denied key is reported", () => {
     const user = userWith("+mget", "~a");
     expect(user.check(request(catalogue, { command: "mget", keys: ["a", "a", "b", "c"] }))).toBe(
       Verdict.Key,
@@ -153,12 +153,12 @@ describe("channels", () => {
     [["&news.*"], ["news.a"], false, Verdict.Allowed],
     [["&news.*"], ["news.a", "other"], false, Verdict.Channel],
     [["allchannels"], ["other"], false, Verdict.Allowed],
-    // A pattern is allowed when it is the very pattern of the rule; matching it could let more in than the rule.
+    // A subscription pattern must equal the rule's pattern. Glob matching could allow more channels than the rule does.
     [["&news.*"], ["news.*"], true, Verdict.Allowed],
     [["&news.*"], ["news.a*"], true, Verdict.Channel],
     [["&*"], ["*"], true, Verdict.Allowed],
     [[], ["x"], false, Verdict.Channel],
-  ])("with %j, %j (patterns: %s) is judged %i (F39)", (rules, names, arePatterns, expected) => {
+  ])("with %j, %j (patterns: %s) gets verdict %i (F39)", (rules, names, arePatterns, expected) => {
     expect(verdict(["+@pubsub", ...rules], channels(names, arePatterns))).toBe(expected);
     const user = userWith("+@pubsub", ...rules);
     const allSubscribed = names.every((name) =>
@@ -174,11 +174,11 @@ describe("selectors", () => {
     ["get", "a1", Read, Verdict.Allowed],
     ["set", "b1", Write, Verdict.Allowed],
     ["get", "c1", Read, Verdict.Allowed],
-    // No selector allows the whole, though one allows the command and another the key.
+    // One selector allows the command and another allows the key, but none allows both.
     ["set", "a1", Write, Verdict.Key],
     ["get", "b1", Read, Verdict.Key],
     ["del", "b1", Write, Verdict.Command],
-  ])("%s of %s for access %i is judged %i (F30)", (command, key, access, expected) => {
+  ])("%s of %s with access %i gets verdict %i (F30)", (command, key, access, expected) => {
     expect(verdict(rules, { command, keys: [key], access: [access] })).toBe(expected);
   });
 
@@ -195,8 +195,8 @@ describe("selectors", () => {
   });
 });
 
-describe("a user who may do everything", () => {
-  it("is known as such, in its own rules or in one selector", () => {
+describe("an unrestricted user", () => {
+  it("is recognized from its root rules or from a single selector", () => {
     expect(userWith("+@all", "~*", "&*").isUnrestricted).toBe(true);
     expect(userWith("(+@all ~* &*)").isUnrestricted).toBe(true);
     expect(userWith("+@fast", "+@slow", "~*", "&*").isUnrestricted).toBe(true);

@@ -45,7 +45,7 @@ describe("an explanation", () => {
         "by name",
     ],
     [["-auth"], "auth", "own rules: no: 'auth' is denied by '-auth'"],
-  ])("with %j names the rule that decides about %s", (list, command, expected) => {
+  ])("with %j names the rule that allows or denies %s", (list, command, expected) => {
     expect(lines(list, { command })[1]).toBe(expected);
   });
 
@@ -59,7 +59,7 @@ describe("an explanation", () => {
     );
   });
 
-  it("goes through keys, channels and every selector", () => {
+  it("covers the keys, the channels and every selector", () => {
     const list = ["+@all", "%R~a*", "~b", "&news.*", "(+get ~* &x)"];
     const words = {
       command: "get",
@@ -86,12 +86,12 @@ describe("an explanation", () => {
     );
   });
 
-  it("cuts keys that are long", () => {
+  it("truncates long keys", () => {
     const text = lines(["+get"], { command: "get", keys: ["k".repeat(10_000)] })[2];
     expect(text).toContain(`'${"k".repeat(128)}...'`);
   });
 
-  it("never says anything else than the check (S12)", async () => {
+  it("always agrees with the permission check (S12)", async () => {
     const property = fc.property(
       fc.array(rules(catalogue), { maxLength: 10 }),
       requests(catalogue),
@@ -108,9 +108,9 @@ describe("an explanation", () => {
     await fc.assert(property, { numRuns: scaled(1_500) });
   });
 
-  it("is only given of users of this package", () => {
-    const stranger: User = { ...userWith([]) };
-    expect(() => explainAccess(stranger, request(catalogue, { command: "get" }))).toThrow(
+  it("throws for a user object that this package did not create", () => {
+    const foreignUser: User = { ...userWith([]) };
+    expect(() => explainAccess(foreignUser, request(catalogue, { command: "get" }))).toThrow(
       "invariant",
     );
   });

@@ -65,7 +65,7 @@ describe("the glob pattern of an ACL rule", () => {
     ["$", "$", true],
     ["a$", "a", false],
     ["[\x80-\xff]", "\x90", true],
-    // C's characters are signed: 0xff is -1, so this range is 0xff and everything up to "a".
+    // Characters are signed in C: 0xff is -1, so this range covers 0xff and everything up to "a".
     ["[a-\xff]", "b", false],
     ["[a-\xff]", "B", true],
   ])("%j on %j is %s (S11, D10)", (pattern, text, expected) => {
@@ -73,7 +73,7 @@ describe("the glob pattern of an ACL rule", () => {
     expect(redisGlob(pattern, text)).toBe(expected);
   });
 
-  it("decides as the recursive matcher for any pattern and text", async () => {
+  it("agrees with the recursive matcher for any pattern and text", async () => {
     const letters = (alphabet: string): fc.Arbitrary<string> =>
       fc
         .array(fc.constantFrom(...alphabet.split("")), { maxLength: 10 })
@@ -84,7 +84,7 @@ describe("the glob pattern of an ACL rule", () => {
     await fc.assert(property, { numRuns: scaled(20_000) });
   });
 
-  it("costs at most its longest run for each byte of the key, whatever the pattern (S11)", () => {
+  it("needs at most as many comparisons per key byte as its longest literal run has bytes (S11)", () => {
     const stars = ruleGlob(`${"a*".repeat(400)}b`);
     expect(stars.matches(Buffer.alloc(1_000_000, "a"), 0, 1_000_000)).toBe(false);
     expect(stars.looks).toBeLessThanOrEqual(401 + 1_000_000);
@@ -93,10 +93,10 @@ describe("the glob pattern of an ACL rule", () => {
     expect(run.looks).toBeLessThanOrEqual(51 + 51 * 1_000);
   });
 
-  it("that took years in the recursive matcher takes no time (S11)", () => {
+  it("is fast where the recursive matcher takes exponential time (S11)", () => {
     const key = Buffer.alloc(1_000_000, 0x61);
     const pattern = ruleGlob(`${"a*".repeat(500)}b`);
-    // Of this thread alone: on a busy machine the clock on the wall also counts the work of others.
+    // Measures this thread's CPU time, because wall-clock time on a busy machine includes other work.
     const before = process.threadCpuUsage();
     expect(pattern.matches(key, 0, key.length)).toBe(false);
     const behind = ruleGlob(`${"*a".repeat(500)}b*`);

@@ -52,7 +52,7 @@ describe("A glob pattern", () => {
     expect(matches("[X]", "x", true)).toBe(true);
   });
 
-  test("knows the pattern that matches everything", () => {
+  test("recognizes the pattern that matches everything", () => {
     expect(new Glob(Buffer.from("*")).matchesAll).toBe(true);
     expect(new Glob(Buffer.from("**")).matchesAll).toBe(false);
   });
@@ -70,7 +70,7 @@ describe("A glob pattern", () => {
     ["app", "apple", 4],
     ["*ab", "xxab", 6],
     ["a[bc]", "ac", 4],
-  ])("%s on %s costs a script %i looks, as in every version", (pattern, text, looks) => {
+  ])("%s on %s is charged to a script as %i comparisons, the same in every version", (pattern, text, looks) => {
     const glob = new Glob(Buffer.from(pattern));
     glob.matches(Buffer.from(text), 0, text.length);
     expect(glob.looks).toBe(looks);
@@ -87,7 +87,7 @@ describe("A glob pattern", () => {
     });
     const text = Buffer.alloc(2000, "a");
     expect(new Glob(counted).matches(text, 0, text.length)).toBe(false);
-    // The recursive matcher needs more steps here than there are atoms in the sun.
+    // The recursive matcher needs an exponential number of steps here.
     expect(steps).toBeLessThan(401 * 2000 * 4);
   });
 });
@@ -108,7 +108,7 @@ function matchesSlowly(pattern: string, text: string): boolean {
   );
 }
 
-test("A glob pattern of stars, marks and letters matches what the slow matcher matches", async () => {
+test("A glob pattern of *, ? and letters agrees with the slow reference matcher", async () => {
   const pattern = fc.string({ unit: fc.constantFrom("a", "b", "*", "?"), maxLength: 8 });
   const text = fc.string({ unit: fc.constantFrom("a", "b"), minLength: 1, maxLength: 10 });
   await fc.assert(

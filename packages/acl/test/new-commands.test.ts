@@ -11,7 +11,7 @@ const older = testCatalogue(NEW);
 const newer = testCatalogue();
 const known = commandNames(older);
 
-/** The users of a cluster that was set up by the older version, as the newer one restores them. */
+/** Returns a user table that the older version created and the newer version restored. */
 function upgraded(policy: "allow" | "deny", ...rules: string[]): UserTable {
   const before = createUserTable(older);
   expect(before.setUser("u", ["~*", "&*", ...rules], 0).ok).toBe(true);
@@ -27,7 +27,7 @@ function may(table: UserTable, command: string): boolean {
 }
 
 describe("commands that a later version adds (S10)", () => {
-  it("are named for a warning at the start, with any policy, and none before anything is known", () => {
+  it("are listed for the startup warning under either policy, but not before the known commands are recorded", () => {
     for (const policy of ["allow", "deny"] as const) {
       expect(upgraded(policy).newCommands()).toEqual([
         "getex",
@@ -39,7 +39,7 @@ describe("commands that a later version adds (S10)", () => {
     expect(createUserTable(newer).newCommands()).toEqual([]);
   });
 
-  it("count at once under allow", () => {
+  it("are included in categories immediately under the allow policy", () => {
     const table = upgraded("allow", "+@all", "-@admin");
     expect([may(table, "getex"), may(table, "config"), may(table, "config|get")]).toEqual([
       true,
@@ -49,7 +49,7 @@ describe("commands that a later version adds (S10)", () => {
   });
 
   it.each([[["+@all"]], [["+@write", "+@slow"]], [["+@all", "-@admin", "+@string"]]])(
-    "are left out of %j under deny, and what was known is not",
+    "are excluded from %j under the deny policy, while known commands stay allowed",
     (rules) => {
       const table = upgraded("deny", ...rules);
       expect([may(table, "getex"), may(table, "config"), may(table, "set")]).toEqual([
@@ -61,7 +61,7 @@ describe("commands that a later version adds (S10)", () => {
     },
   );
 
-  it("are granted by name under deny, before and behind their category", () => {
+  it("can be granted by name under the deny policy, before or after a rule for their category", () => {
     const table = upgraded("deny", "+@all");
     table.setUser("u", ["+getex"], 0);
     expect(may(table, "getex")).toBe(true);
@@ -76,7 +76,7 @@ describe("commands that a later version adds (S10)", () => {
     expect(may(copy, "getex")).toBe(false);
   });
 
-  it("are accepted by naming them known; every user is told to have changed", () => {
+  it("are allowed once they are marked as known, and the users are reported as changed", () => {
     const table = upgraded("deny", "+@all");
     const before = table.get("u");
     const outcome = table.setCommandPolicy({
@@ -105,7 +105,7 @@ describe("commands that a later version adds (S10)", () => {
     [{ policy: "deny" }],
     [{ policy: "deny", known: [5] }],
     ["deny"],
-  ])("whose record is %j are refused", (commands) => {
+  ])("cause a record with the policy %j to be refused", (commands) => {
     const record = { ...createUserTable(newer).record(), commands };
     expect(() => createUserTable(newer).restore(record)).toThrow(
       expect.objectContaining({ code: "MALFORMED_USERS" }),

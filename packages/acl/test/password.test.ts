@@ -12,7 +12,7 @@ import {
 } from "../src/password.ts";
 
 const salt = Buffer.from("00112233445566778899aabbccddeeff", "hex");
-/** Few, so that tests are quick; what is checked does not depend on it. */
+/** Few iterations keep the tests fast. No test depends on the number. */
 const iterations = 10;
 const password = Buffer.from("correct horse");
 
@@ -23,7 +23,7 @@ describe("a stored password", () => {
     expect(stored).not.toContain("horse");
   });
 
-  it("verifies the password it was made of and no other", async () => {
+  it("verifies only the password that it was derived from", async () => {
     const stored = await hashPassword(password, { salt, iterations });
     expect(await verifyPassword(password, stored)).toBe(true);
     for (const wrong of ["", "correct hors", "correct horse ", "Correct horse"]) {
@@ -39,12 +39,12 @@ describe("a stored password", () => {
     expect(more.split("$")[3]).not.toBe(one.split("$")[3]);
   });
 
-  it("stands on SHA-256 of the password, which is what Redis' # rules hold", () => {
+  it("is based on the password's SHA-256 digest, which Redis's # rules contain", () => {
     const hex = createHash("sha256").update(password).digest("hex");
     expect(fastDigest(password).toString("hex")).toBe(hex);
   });
 
-  it("can be made and compared with the digest only, with or without waiting (S15)", async () => {
+  it("can be created and verified from the digest alone, synchronously or asynchronously (S15)", async () => {
     const stored = await hashPassword(password, { salt, iterations });
     const digest = fastDigest(password);
     expect(await hashDigest(digest, { salt, iterations })).toBe(stored);
@@ -60,7 +60,7 @@ describe("a stored password", () => {
     ]);
   });
 
-  it("is no password itself, nor is the digest it stands on (S13, S15)", async () => {
+  it("cannot be used as the password, and neither can its digest (S13, S15)", async () => {
     const stored = await hashPassword(password, { salt, iterations });
     const digest = fastDigest(password);
     for (const stolen of [stored, `#${stored}`, digest.toString("hex"), digest]) {
@@ -68,7 +68,7 @@ describe("a stored password", () => {
     }
   });
 
-  it("is to be made anew when the policy has risen above it", async () => {
+  it("needs rehashing when the policy requires more iterations", async () => {
     const stored = await hashPassword(password, { salt, iterations });
     expect(needsRehash(stored, { iterations: iterations + 1 })).toBe(true);
     expect(needsRehash(stored, { iterations })).toBe(false);
@@ -86,7 +86,7 @@ describe("a stored password", () => {
     "pbkdf2-sha256$10$zz11223344556677$" + "00".repeat(32),
     "pbkdf2-sha256$10$0011223344556677$" + "00".repeat(31),
     "pbkdf2-sha256$10$0011223344556677$" + "00".repeat(32) + "$x",
-  ])("of another form is refused: %j", async (stored) => {
+  ])("is refused if malformed: %j", async (stored) => {
     await expect(verifyPassword(password, stored)).rejects.toMatchObject({
       code: "MALFORMED_PASSWORD_HASH",
     });

@@ -13,7 +13,7 @@ function sha256(password: string): string {
   return createHash("sha256").update(password, "latin1").digest("hex");
 }
 
-/** A user as prepared rules leave it; each change is prepared for the user as it is by then. */
+/** Prepares and applies each change in turn, and returns the user's stored passwords. */
 async function passwordsAfter(
   ...changes: readonly (readonly string[])[]
 ): Promise<readonly string[]> {
@@ -33,8 +33,8 @@ async function errorOf(rules: readonly string[], nowMs = 0): Promise<string> {
   return prepared.ok ? "" : prepared.errorText;
 }
 
-describe("passwords of a change", () => {
-  it("become slow hashes with a salt each, and nothing else is left of them (S13, F19, D2)", async () => {
+describe("passwords in a rule change", () => {
+  it("become slow hashes, each with its own salt, and no plaintext remains (S13, F19, D2)", async () => {
     const prepared = await prepareRules([">secret", "on", ">other"], undefined, passwordWork());
     if (!prepared.ok) throw new Error(prepared.errorText);
     expect(prepared.rules).toEqual([
@@ -45,7 +45,7 @@ describe("passwords of a change", () => {
     expect(prepared.rules.join(" ")).not.toMatch(/secret|other/);
   });
 
-  it("given as Redis' SHA-256 are those of the password itself, whose digits are none (S15, S13)", async () => {
+  it("given as a Redis SHA-256 hash accept the password but not the hash itself (S15, S13)", async () => {
     const [stored] = await passwordsAfter([`#${sha256("secret")}`]);
     expect(await verifyPassword(Buffer.from("secret"), stored)).toBe(true);
     for (const stolen of [sha256("secret"), `#${sha256("secret")}`, stored, `#${stored}`]) {
@@ -70,13 +70,13 @@ describe("passwords of a change", () => {
     [["resetpass", ">b"]],
     [["nopass", "resetpass", ">b"]],
     [["reset", ">b"]],
-  ])("are removed by %j, which leaves the other (S15, F30)", async (change) => {
+  ])("are removed by %j, and the other password remains (S15, F30)", async (change) => {
     const [only, ...more] = await passwordsAfter([">a", ">b"], change);
     expect(more).toEqual([]);
     expect(await verifyPassword(Buffer.from("b"), only)).toBe(true);
   });
 
-  it("that are removed have to be there by then", async () => {
+  it("must exist at the point where a rule removes them", async () => {
     for (const rules of [
       ["<a"],
       [">a", "resetpass", "<a"],
@@ -98,7 +98,7 @@ describe("passwords of a change", () => {
     `#${"A".repeat(64)}`,
     "#pbkdf2-sha256$x",
     ">".padEnd(PASSWORD_BYTES_MAX + 2, "x"),
-  ])("that are none are refused without being repeated: %#", async (rule) => {
+  ])("are refused if invalid, without being echoed in the error: %#", async (rule) => {
     const error = await errorOf([rule]);
     expect(error).toContain(`'${rule[0]}(redacted)'`);
     expect(error).not.toContain(rule.slice(1, 20));
@@ -122,7 +122,7 @@ describe("passwords of a change", () => {
     expect(await errorOf(many.slice(0, 16))).toBe("");
   });
 
-  it("do not reach the log by way of a rule that will be refused (S13)", async () => {
+  it("cannot reach the log inside an invalid rule (S13)", async () => {
     for (const rule of [
       "secret",
       "(>secret)",
@@ -146,18 +146,18 @@ describe("passwords of a change", () => {
     expect(await errorOf(["(>secret +get)"])).not.toContain("secret");
   });
 
-  it("whose hashing fails let the failure through", async () => {
+  it("propagate a hashing failure to the caller", async () => {
     const busy = { ...passwordWork(), hash: () => Promise.reject(new Error("busy")) };
     await expect(prepareRules([">a"], undefined, busy)).rejects.toThrow("busy");
-    const damaged = {
+    const malformed = {
       ...passwordWork(),
       hash: () => Promise.reject(new AclError("MALFORMED_PASSWORD_HASH", "x")),
     };
-    await expect(prepareRules([">a"], undefined, damaged)).rejects.toThrow("x");
+    await expect(prepareRules([">a"], undefined, malformed)).rejects.toThrow("x");
   });
 });
 
-describe("times of a change", () => {
+describe("expiry times in a rule change", () => {
   it.each([
     [["expire-at", "90"], ["expire-at=90"]],
     [["expire-at=90"], ["expire-at=90"]],
@@ -168,21 +168,21 @@ describe("times of a change", () => {
     [["expire-in=10"], ["expire-at=15"]],
     [["expire-in", "0"], ["expire-at=0"]],
     [["max-clients=5"], ["max-clients=5"]],
-  ])("%j become %j, at which they mean the same on every node", async (rules, expected) => {
+  ])("%j become %j, which means the same on every node", async (rules, expected) => {
     const prepared = await prepareRules(rules, undefined, passwordWork(4_500));
     expect(prepared).toEqual({ ok: true, rules: expected });
   });
 
   it.each([["expire-at"], ["expire-in", "on"], ["expire-in=-5"], ["expire-at", "1.5"]])(
-    "%j is no time",
+    "%j is refused as an invalid time",
     async (...rules) => {
       expect(await errorOf(rules)).toContain("A whole number is required, 0 for none");
     },
   );
 });
 
-describe("other rules of a change", () => {
-  it("pass as they are, selectors in one piece", async () => {
+describe("other rules in a change", () => {
+  it("pass through unchanged, with each selector joined into one rule", async () => {
     const rules = [
       "on",
       "RESETKEYS",
@@ -203,7 +203,7 @@ describe("other rules of a change", () => {
     });
   });
 
-  it("that open a selector nobody closes are refused", async () => {
+  it("are refused if they leave a selector unclosed", async () => {
     expect(await errorOf(["(~a"])).toBe(
       "ERR Unmatched parenthesis in acl selector starting at '(~a'.",
     );

@@ -16,7 +16,7 @@ import { request } from "./support/requests.ts";
 const catalogue = testCatalogue();
 const NAME = "u";
 
-/** Applies one rule at a time, so that a wrong one does not take the others with it; returns those that were right. */
+/** Applies one rule at a time, so that an invalid rule does not fail the others. Returns the accepted rules. */
 function applyAll(table: UserTable, list: readonly string[]): AcceptedRule[] {
   table.setUser(NAME, [], 0);
   return list
@@ -31,7 +31,7 @@ function line(table: UserTable): string {
 const ruleLists = fc.array(rules(catalogue), { maxLength: 12 });
 
 describe("for any rules", () => {
-  it("what is printed reads back to itself, as a line, as rules and as a file", async () => {
+  it("a printed user parses back unchanged as a line, as rules and as a file", async () => {
     const property = fc.property(ruleLists, (list) => {
       const table = createUserTable(catalogue);
       applyAll(table, list);
@@ -56,7 +56,7 @@ describe("for any rules", () => {
     await fc.assert(property, { numRuns: scaled(1_000) });
   });
 
-  it("the decision is that of Redis' rules read one by one, also after printing, restoring and reading back", async () => {
+  it("the verdict matches the Redis reference model, also after a restore or after printing and parsing", async () => {
     const property = fc.property(
       ruleLists,
       fc.array(requests(catalogue), { minLength: 8, maxLength: 8 }),
@@ -80,7 +80,7 @@ describe("for any rules", () => {
     await fc.assert(property, { numRuns: scaled(1_500) });
   });
 
-  it("what is allowed may run, and who is unrestricted may do everything", async () => {
+  it("an allowed request implies mayRun, and an unrestricted user is allowed every request", async () => {
     const property = fc.property(ruleLists, requests(catalogue), (list, words) => {
       const table = createUserTable(catalogue);
       applyAll(table, list);
@@ -93,7 +93,7 @@ describe("for any rules", () => {
     await fc.assert(property, { numRuns: scaled(1_000) });
   });
 
-  it("two tables that were told the same agree, whatever was refused on the way", async () => {
+  it("two tables that get the same changes are equal, even if some changes are refused", async () => {
     const property = fc.property(fc.array(ruleLists, { maxLength: 4 }), (changes) => {
       const tables = [createUserTable(catalogue), createUserTable(catalogue)];
       for (const [number, list] of changes.entries()) {
@@ -106,8 +106,8 @@ describe("for any rules", () => {
   });
 });
 
-describe("garbage", () => {
-  it("is refused with a text or accepted, and never thrown at the caller", async () => {
+describe("random input", () => {
+  it("is accepted or refused with an error message, and never throws", async () => {
     const words = fc.string({ unit: "binary-ascii", maxLength: 8 });
     const property = fc.property(words, fc.array(words, { maxLength: 4 }), (name, list) => {
       const table = createUserTable(catalogue);

@@ -5,7 +5,7 @@ import { storedForm } from "./support/stored-password.ts";
 
 const catalogue = testCatalogue();
 
-/** The user's line behind "user u", or the error. */
+/** Returns the part of the user's line after "user u", or the error. */
 function after(...rules: string[]): string {
   const table = createUserTable(catalogue);
   const outcome = table.setUser("u", rules, 0);
@@ -55,14 +55,14 @@ describe("flags and passwords", () => {
     expect(after(...rules)).toBe(line);
   });
 
-  it("that are removed have to be there", () => {
+  it("cannot remove a password that does not exist", () => {
     expect(after(`!${one}`)).toBe(
       error("!(redacted)", "The password you are trying to remove from the user does not exist"),
     );
   });
 
   it.each([">secret", "<secret", `#${"a".repeat(64)}`, `!${"a".repeat(64)}`])(
-    "%s is refused before it is hashed, without being repeated (S13, S15, D2)",
+    "%s is refused if it has not been hashed, and is not echoed in the error (S13, S15, D2)",
     (rule) => {
       expect(after(rule)).toBe(
         error(`${rule[0]}(redacted)`, "Passwords have to be hashed before they come here"),
@@ -71,7 +71,7 @@ describe("flags and passwords", () => {
   );
 
   it.each(["#abc", "!abc", `#${"A".repeat(64)}`, "#pbkdf2-sha256$1$00$00", "#pbkdf2-sha1$1$00$00"])(
-    "%s is no hash",
+    "%s is refused as an invalid hash",
     (rule) => {
       expect(after(rule)).toContain("The password hash must be exactly 64 characters");
     },
@@ -97,7 +97,7 @@ describe("key patterns", () => {
     [["allkeys", "%R~*"], error("%R~*", afterAll)],
     [["~a b"], error("~a b", SYNTAX)],
     [["~a\r\nb"], error("~a  b", SYNTAX)],
-    // What follows a zero byte is not shown: C strings end there.
+    // The error omits everything after a NUL byte, because C strings end there.
     [["~a\0b"], error("~a", SYNTAX)],
   ])("%j is printed as %j (F21, F30)", (rules, line) => {
     expect(after(...rules)).toBe(line);
@@ -148,10 +148,10 @@ describe("command rules", () => {
     [["+get", "+@all", "-get"], "+@all -get"],
     [["+@all", "-@dangerous", "+debug"], "+@all -@dangerous +debug"],
     [["+debug", "+@all", "-@dangerous"], "+@all -@dangerous"],
-    // What a category takes away may matter with a later command, also where it changes nothing today.
+    // Removing a category may affect a command that is added later, even if it changes nothing today.
     [["+@all", "-@hyperloglog"], "+@all -@hyperloglog"],
     [["+@read", "-@string"], "-@all +@read -@string"],
-  ])("%j is printed as %j, categories as categories (F22, F23, F24)", (rules, commands) => {
+  ])("%j is printed as %j, without expanding categories (F22, F23, F24)", (rules, commands) => {
     expect(after(...rules)).toBe(`off resetchannels ${commands}`);
   });
 
@@ -166,9 +166,9 @@ describe("command rules", () => {
     [["+client|kill", "+client|list"], "-@all +client|kill +client|list"],
     [["+@all", "-config", "+config|get"], "+@all -config +config|get"],
     [["+@slow", "-@admin"], "-@all +@slow -@admin"],
-    // Dropping "+@admin" leaves a rule that changes nothing: it goes too.
+    // Once "+@admin" is dropped, "-config|get" has no effect and is dropped too.
     [["+@string", "+@admin", "-config|get", "-@admin"], "-@all +@string -@admin"],
-  ])("%j of sub-commands is printed as %j (F25, D9)", (rules, commands) => {
+  ])("%j with subcommands is printed as %j (F25, D9)", (rules, commands) => {
     expect(after(...rules)).toBe(`off resetchannels ${commands}`);
   });
 
@@ -182,7 +182,7 @@ describe("command rules", () => {
     [["+@all", "+select|0"], "+@all"],
     [["+@all", "+select|0", "-select"], "+@all -select"],
     [["+@fast", "-select", "+select|0"], "-@all +@fast -select +select|0"],
-  ])("%j of first arguments is printed as %j", (rules, commands) => {
+  ])("%j with first arguments is printed as %j", (rules, commands) => {
     expect(after(...rules)).toBe(`off resetchannels ${commands}`);
   });
 
@@ -208,12 +208,12 @@ describe("command rules", () => {
     ["foo", SYNTAX],
     [" +get", SYNTAX],
     ["*", SYNTAX],
-  ])("%s is refused in Redis' words (F26)", (rule, reason) => {
+  ])("%s is refused with Redis's error message (F26)", (rule, reason) => {
     expect(after(rule)).toBe(error(rule, reason));
   });
 });
 
-describe("AUTH, HELLO, QUIT and RESET, which everybody may run", () => {
+describe("AUTH, HELLO, QUIT and RESET, which every user may run", () => {
   it.each([
     [["-auth"], "-@all -auth"],
     [["+@all", "-auth"], "+@all -auth"],
@@ -221,7 +221,7 @@ describe("AUTH, HELLO, QUIT and RESET, which everybody may run", () => {
     [["-auth", "+auth"], "-@all +auth"],
     [["-auth", "+@connection"], "-@all +@connection"],
     [["-auth", "-@all"], "-@all"],
-  ])("%j is printed as %j: being denied by name is not forgotten (S05)", (rules, commands) => {
+  ])("%j is printed as %j, which preserves a denial by name (S05)", (rules, commands) => {
     expect(after(...rules)).toBe(`off resetchannels ${commands}`);
   });
 });
@@ -244,7 +244,7 @@ describe("selectors", () => {
     expect(after(...rules)).toBe(`${NONE} ${printed}`);
   });
 
-  it("are taken away by clearselectors and reset, and nothing else", () => {
+  it("are removed only by clearselectors and reset", () => {
     expect(after("(~a)", "~b", "resetkeys", "-@all")).toBe(`${NONE} (~a resetchannels -@all)`);
     expect(after("(~a)", "clearselectors")).toBe(NONE);
     expect(after("(~a)", "reset")).toBe("off sanitize-payload resetchannels -@all");
@@ -264,7 +264,7 @@ describe("selectors", () => {
     expect(after(rule)).toBe(error(rule, reason));
   });
 
-  it("never repeat what may be a password", () => {
+  it("never echo a possible password in an error", () => {
     expect(after("(>secret)")).toBe(error("((redacted))", SYNTAX));
     expect(after("(~a >secret +get)")).toBe(error("((redacted))", SYNTAX));
     expect(after('(~"a >secret b" &c\0d)')).toBe(error("((redacted))", SYNTAX));
@@ -282,14 +282,14 @@ describe("selectors", () => {
     [["(~a)b"], "(~a)b"],
     [["(~a +get", "x"], "(~a +get"],
     [["(~a", "(+get"], "(+get"],
-  ])("%j is not closed", (rules, start) => {
+  ])("%j is refused as unclosed", (rules, start) => {
     expect(after(...rules)).toBe(
       `ERR Unmatched parenthesis in acl selector starting at '${start}'.`,
     );
   });
 });
 
-describe("rules beyond Redis", () => {
+describe("rules that Redis does not have", () => {
   it.each([
     [["expire-at=90"], "off expire-at=90 resetchannels -@all"],
     [["max-clients=5", "ops-per-sec=100"], "off max-clients=5 ops-per-sec=100 resetchannels -@all"],
@@ -305,7 +305,7 @@ describe("rules beyond Redis", () => {
     "max-clients=x",
     "ops-per-sec=1e3",
     "expire-at=12345678901",
-  ])("%s is no number", (rule) => {
+  ])("%s is refused as an invalid number", (rule) => {
     expect(after(rule)).toBe(error(rule, "A whole number is required, 0 for none"));
   });
 });

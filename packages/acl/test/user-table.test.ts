@@ -24,7 +24,7 @@ function errorOf(outcome: ApplyOutcome): string {
 }
 
 describe("a new table", () => {
-  it("holds Redis' default user, whom nobody has changed yet", () => {
+  it("contains only Redis's default user, at revision 0", () => {
     const table = createUserTable(catalogue);
     expect(lines(table)).toEqual([DEFAULT_LINE]);
     expect(table).toMatchObject({ revision: 0, size: 1, nextExpiryMs: Infinity });
@@ -34,7 +34,7 @@ describe("a new table", () => {
 });
 
 describe("setting a user", () => {
-  it("makes a new object and tells what was before; a user that is held never changes", () => {
+  it("creates a new user object, leaves the old one unchanged, and reports both", () => {
     const table = tableWith(["alice", "on"]);
     const before = table.get("alice");
     const outcome = table.setUser("alice", ["+get"], 0);
@@ -46,7 +46,7 @@ describe("setting a user", () => {
     expect(after?.id).toBe(before?.id);
   });
 
-  it("counts as a change also when nothing is different", () => {
+  it("counts as a change even if nothing differs", () => {
     const table = tableWith(["alice", "on"], ["alice"]);
     expect(table.revision).toBe(2);
   });
@@ -62,7 +62,7 @@ describe("setting a user", () => {
     expect(table.get("bob")).toBeUndefined();
   });
 
-  it("tells names apart by case, takes any bytes, and refuses spaces and zeros as Redis does (F28)", () => {
+  it("accepts case-sensitive binary names, and refuses whitespace and NUL bytes as Redis does (F28)", () => {
     const table = tableWith(["Bob", "on"], ["bob"], [""], ["\xff(\"'"], ["__proto__"]);
     expect(table.size).toBe(6);
     expect(table.get("__proto__")?.describe()).toBe("user __proto__ off resetchannels -@all");
@@ -73,7 +73,7 @@ describe("setting a user", () => {
     }
   });
 
-  it("never gives an id twice, not to a later user of the same name either", () => {
+  it("never reuses an ID, even for a later user with the same name", () => {
     const table = tableWith(["alice"], ["bob"]);
     const ids = [table.get("alice")?.id, table.get("bob")?.id];
     table.deleteUsers(["alice", "bob"]);
@@ -82,7 +82,7 @@ describe("setting a user", () => {
     expect(table.byId(1)).toBeUndefined();
   });
 
-  it("shows what ACL GETUSER asks for", () => {
+  it("provides the fields for ACL GETUSER", () => {
     const table = tableWith(["u", "on", "nopass", "skip-sanitize-payload", "%R~a", "~b", "&c"]);
     table.setUser("u", ["+@read", "(~* &* +get)"], 0);
     expect(table.get("u")?.flags()).toEqual(["on", "nopass", "skip-sanitize-payload"]);
@@ -92,7 +92,7 @@ describe("setting a user", () => {
     ]);
   });
 
-  it("with rules as a client sends them can be tried without effect, before anything is hashed", () => {
+  it("can be dry-run with a client's raw rules, before passwords are hashed", () => {
     const table = tableWith(["alice", "on"]);
     const hash = table.stateHash();
     const check = (...rules: string[]): string | null => table.checkRules("alice", rules, 1_000);
@@ -106,7 +106,7 @@ describe("setting a user", () => {
 });
 
 describe("deleting users", () => {
-  it("counts those that were there, each once (F98)", () => {
+  it("counts each existing user once (F98)", () => {
     const table = tableWith(["alice"], ["bob"], ["carol"]);
     const alice = table.get("alice");
     const outcome = table.deleteUsers(["alice", "nobody", "bob", "alice"]);
@@ -115,13 +115,13 @@ describe("deleting users", () => {
     expect(table.all().map(({ name }) => name)).toEqual(["carol", "default"]);
   });
 
-  it("that are not there changes nothing", () => {
+  it("changes nothing if they do not exist", () => {
     const table = tableWith(["alice"]);
     expect(table.deleteUsers(["nobody"])).toEqual({ ok: true, change: null, count: 0 });
     expect(table.revision).toBe(1);
   });
 
-  it("never deletes the default user, nor the others named with it", () => {
+  it("deletes no user if the default user is among those named", () => {
     const table = tableWith(["alice"]);
     expect(errorOf(table.deleteUsers(["alice", "default"]))).toBe(
       "ERR The 'default' user cannot be removed",
@@ -133,7 +133,7 @@ describe("deleting users", () => {
 describe("replacing all users", () => {
   const alice = "user alice on ~a resetchannels -@all +get";
 
-  it("leaves the lines' users and no others; known names keep their id (F51)", () => {
+  it("keeps only the listed users, and existing names keep their IDs (F51)", () => {
     const table = tableWith(["alice", "on"], ["bob"], ["same", "on"]);
     const before = { alice: table.get("alice"), bob: table.get("bob"), same: table.get("same") };
     const same = "user same on resetchannels -@all";
@@ -154,7 +154,7 @@ describe("replacing all users", () => {
   });
 
   it.each([
-    ["a line that is none", ["nonsense"], "ERR User 2 of the list: A line begins with"],
+    ["a malformed line", ["nonsense"], "ERR User 2 of the list: A line begins with"],
     ["an unknown command", ["user u +nosuch"], "Unknown command or category"],
     ["plaintext", ["user u >secret"], "have to be hashed"],
     ["an open selector", ["user u (~a"], "parenthesis"],
@@ -168,14 +168,14 @@ describe("replacing all users", () => {
     expect(table.stateHash()).toBe(hash);
   });
 
-  it("needs a default user: leaving it out lets nobody in by accident (F53, D6)", () => {
+  it("requires a default user, so that omitting it cannot grant access by accident (F53, D6)", () => {
     const table = createUserTable(catalogue);
     expect(errorOf(table.replaceAll([alice], 0))).toContain("'default' user is missing");
     expect(table.replaceAll([alice, "user default off"], 0).ok).toBe(true);
     expect(table.get("default")?.isUnrestricted).toBe(false);
   });
 
-  it("as a seed only works in a cluster whose users nobody has changed yet", () => {
+  it("by seeding takes effect only if the users have never been changed", () => {
     const table = createUserTable(catalogue);
     expect(table.seed([DEFAULT_LINE, alice], 0)).toMatchObject({
       count: 2,
@@ -186,8 +186,8 @@ describe("replacing all users", () => {
   });
 });
 
-describe("short-lived users", () => {
-  it("are removed when their time is up, and the next time is known", () => {
+describe("expiring users", () => {
+  it("are removed when they expire, and the table reports the next expiry time", () => {
     const table = tableWith(["a", "expire-at=20"], ["b", "expire-at=10"], ["c"]);
     expect(table.nextExpiryMs).toBe(10_000);
     expect(table.expire(9_999)).toEqual({ ok: true, change: null, count: 0 });
@@ -201,24 +201,24 @@ describe("short-lived users", () => {
     expect(table.nextExpiryMs).toBe(Infinity);
   });
 
-  it("can not be made with a time that has passed, nor of the default user", () => {
+  it("cannot have an expiry time in the past, and cannot be the default user", () => {
     const table = tableWith(["a", "expire-at=20"]);
     expect(errorOf(table.setUser("b", ["expire-at=5"], 5_000))).toBe(
       "ERR Error in ACL SETUSER modifier 'expire-at=5': The time of expiry has already passed",
     );
     expect(errorOf(table.setUser("default", ["expire-at=50"], 0))).toContain("cannot expire");
-    // Another change to a user whose time is up is no reason for a complaint about its time.
+    // Any other change to an expired user succeeds without an error about its expiry time.
     expect(table.setUser("a", ["on"], 30_000).ok).toBe(true);
   });
 
-  it("of a list whose time is up are left out", () => {
+  it("are skipped by replaceAll if they have already expired", () => {
     const table = createUserTable(catalogue);
     table.replaceAll([DEFAULT_LINE, "user a expire-at=5", "user b expire-at=50"], 10_000);
     expect(table.all().map(({ name }) => name)).toEqual(["b", "default"]);
   });
 });
 
-describe("a record", () => {
+describe("a serialized user table", () => {
   const full = (): UserTable =>
     tableWith(
       ["alice", "on", `#${storedForm(1)}`, "~a", "%R~b", "&c", "+@all", "-@dangerous", "+debug"],
@@ -226,7 +226,7 @@ describe("a record", () => {
       ["gone"],
     );
 
-  it("restored elsewhere holds the same users under the same ids, and goes on alike", () => {
+  it("restores the same users with the same IDs, and the copy handles later changes identically", () => {
     const table = full();
     table.deleteUsers(["gone"]);
     const copy = createUserTable(catalogue);
@@ -241,21 +241,21 @@ describe("a record", () => {
     expect(copy.stateHash()).toBe(table.stateHash());
   });
 
-  it("differs in its hash whenever a user does", () => {
+  it("has a different state hash after a user changes", () => {
     const table = full();
     const before = table.stateHash();
     table.setUser("alice", ["off"], 0);
     expect(table.stateHash()).not.toBe(before);
   });
 
-  it("of a version that knows more commands is refused with the user's name: fail closed (S08)", () => {
+  it("from a version with more commands fails closed, with an error that names the user (S08)", () => {
     const older = createUserTable(testCatalogue(["debug"]));
     older.setUser("keep", ["on"], 0);
     expect(() => older.restore(full().record())).toThrow(/stored user "alice" cannot be read/);
     expect(older.get("keep")).toBeDefined();
   });
 
-  it("is kept as it is by a version with other commands, so that nodes of both agree", () => {
+  it("is preserved by a version with different commands, so that nodes of both versions agree", () => {
     const record = tableWith(["u", "+@all", "-@hyperloglog", "-@admin", "-get"]).record();
     const newer = createUserTable(testCatalogue(["debug", "config"]));
     newer.restore(record);
@@ -263,16 +263,16 @@ describe("a record", () => {
   });
 
   it.each([
-    ["nothing", null],
+    ["a null value", null],
     ["another format", { format: 2, revision: 0, nextId: 1, users: [] }],
     ["no users", { format: 1, revision: 0, nextId: 1 }],
     ["no default user", { format: 1, revision: 0, nextId: 2, users: [[1, "user a off"]] }],
     [
-      "a default user of another id",
+      "a default user with the wrong ID",
       { format: 1, revision: 0, nextId: 2, users: [[1, DEFAULT_LINE]] },
     ],
     [
-      "an id beyond the next",
+      "an ID that is not below nextId",
       {
         format: 1,
         revision: 0,
@@ -307,9 +307,9 @@ describe("a record", () => {
         ],
       },
     ],
-    ["a row that is none", { format: 1, revision: 0, nextId: 2, users: ["x"] }],
+    ["a malformed row", { format: 1, revision: 0, nextId: 2, users: ["x"] }],
     [
-      "a line that is none",
+      "a malformed line",
       {
         format: 1,
         revision: 0,
@@ -320,7 +320,7 @@ describe("a record", () => {
         ],
       },
     ],
-    ["a wrong count", { format: 1, revision: -1, nextId: 2, users: [[0, DEFAULT_LINE]] }],
+    ["a negative revision", { format: 1, revision: -1, nextId: 2, users: [[0, DEFAULT_LINE]] }],
   ])("with %s is refused and changes nothing (S28)", (_, record) => {
     const table = tableWith(["alice"]);
     const hash = table.stateHash();
@@ -334,7 +334,7 @@ describe("a record", () => {
 describe("limits", () => {
   const limited = (limits: Partial<AclLimits>): UserTable => createUserTable(catalogue, limits);
 
-  it("usersMax: updates within it work, deleting frees a place (F29)", () => {
+  it("usersMax still allows updates at the limit, and deleting a user frees a slot (F29)", () => {
     const table = limited({ usersMax: 2 });
     expect(table.setUser("a", [], 0).ok).toBe(true);
     expect(errorOf(table.setUser("b", [], 0))).toBe("ERR There are at most 2 users");
@@ -361,10 +361,10 @@ describe("limits", () => {
     expect(table.setUser("a", ["clearselectors", "~d"], 0).ok).toBe(true);
   });
 
-  it("rulesPerUserMax ends a selector of any length at once", () => {
+  it("rulesPerUserMax quickly refuses a selector of any length", () => {
     const table = createUserTable(catalogue);
     const patterns = Array.from({ length: 200_000 }, (_, number) => `~${number}`);
-    // Of this thread alone: on a busy machine the clock on the wall also counts the work of others.
+    // Measures this thread's CPU time, because wall-clock time on a busy machine includes other work.
     const before = process.threadCpuUsage();
     for (const rules of [[`(${patterns.join(" ")})`], patterns]) {
       expect(errorOf(table.setUser("a", rules, 0))).toContain("A user has at most 1024 rules");
