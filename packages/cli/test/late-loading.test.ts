@@ -25,7 +25,8 @@ function loadedBy(...words: readonly string[]): readonly string[] {
     const { error } = spawnSync(process.execPath, [...flags, PROGRAM, ...words], {
       cwd: folder,
       env: { LOADED_FILE: file, AWS_EC2_METADATA_DISABLED: "true" },
-      // Right after a look at a pipe Node.js follows no link to a package, and takes no types out of files below node_modules.
+      // No pipes: right after a stat of a pipe, Node.js does not resolve a package's symlink, and it does not strip types below
+      // node_modules.
       stdio: "ignore",
       timeout: TIMEOUT_MS,
     });
@@ -40,15 +41,15 @@ function slowAmong(loaded: readonly string[]): readonly string[] {
   return SLOW_TO_LOAD.filter((part) => loaded.some((url) => url.includes(part)));
 }
 
-test("a command loads no more of the server than its settings before it has a use for it", () => {
+test("a client command does not load the server's slow modules at startup", () => {
   const loaded = loadedBy("status", "--help");
   expect(loaded).toContainEqual(expect.stringContaining("/restore-command.ts"));
   expect(slowAmong(loaded)).toEqual([]);
   expect(loaded).not.toContainEqual(expect.stringContaining("/@aws-sdk/"));
 });
 
-test("a node is seen to load all of it, once, and no client for WebSockets with `node:http`", () => {
-  // Files that hold no certificate: it ends before it listens anywhere.
+test("starting a node loads all slow modules, loads the program once, and avoids `node:http` with its WebSocket client", () => {
+  // These files contain no certificate, so the node exits before it listens.
   const files = ["cert", "key"].flatMap((kind) => ["--set", `tls-${kind}-file=${PROGRAM}`]);
   const loaded = loadedBy("start", "--data-dir", "data", ...files);
   expect(slowAmong(loaded)).toEqual(SLOW_TO_LOAD);

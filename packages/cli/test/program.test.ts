@@ -43,7 +43,7 @@ describe("the command line", () => {
     expect(world.errors).toContain("Usage: ferrite");
   });
 
-  it.each([["dev"], ["status"], ["user"], ["certs"]])("%s has a help of its own", async (name) => {
+  it.each([["dev"], ["status"], ["user"], ["certs"]])("%s has its own help", async (name) => {
     const world = new FakeWorld();
     expect(await run([name, "--help"], world)).toBe(0);
     expect(world.output).toContain(`Usage: ferrite ${name}`);
@@ -52,7 +52,7 @@ describe("the command line", () => {
   it.each([
     ["dev", "--data-dir"],
     ["certs init", "--out"],
-  ])("%s in a place that is no folder is one clear message", async (command, option) => {
+  ])("%s prints one clear error for a path below a regular file", async (command, option) => {
     const world = new FakeWorld();
     const file = fileURLToPath(import.meta.url);
     const args = [...command.split(" "), option, `${file}/below`];

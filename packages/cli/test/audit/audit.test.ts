@@ -9,7 +9,7 @@ import { PLAIN_STYLE } from "../../src/terminal/style.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 import { FakeNodes, hashOf, trailLines, type FakeRecord } from "./fake-trails.ts";
 
-const TRAILS = {
+const AUDIT_LOGS = {
   n1: [
     { seconds: 0 },
     { seconds: 10, user: "alice" },
@@ -41,20 +41,20 @@ const seconds = (records: readonly { ts: string }[]): number[] =>
   records.map(({ ts }) => (Date.parse(ts) - Date.UTC(2026, 0, 2)) / 1000);
 
 describe("ferrite audit tail", () => {
-  it("shows the newest records of all nodes, by time", async () => {
-    const nodes = await FakeNodes.start(TRAILS);
+  it("shows the newest records of all nodes, sorted by time", async () => {
+    const nodes = await FakeNodes.start(AUDIT_LOGS);
     const { code, records } = await audit(nodes, "tail", "-n", "2");
     expect(code).toBe(0);
     expect(seconds(records)).toEqual([20, 50, 60, 70]);
   });
 
-  it("shows as many as were asked for, also when one answer holds fewer", async () => {
-    const { records } = await audit(await FakeNodes.start(TRAILS), "tail", "-n", "4");
+  it("shows the requested number of records, even if one reply holds fewer", async () => {
+    const { records } = await audit(await FakeNodes.start(AUDIT_LOGS), "tail", "-n", "4");
     expect(seconds(records)).toEqual([5, 10, 20, 30, 50, 60, 70]);
   });
 
-  it("shows lines for people without --json", async () => {
-    const nodes = await FakeNodes.start(TRAILS);
+  it("prints human-readable lines without --json", async () => {
+    const nodes = await FakeNodes.start(AUDIT_LOGS);
     const world = new FakeWorld();
     await run(["audit", "tail", "-n", "3", "--port", String(nodes.port("n1"))], world);
     expect(world.printed).toContain(
@@ -62,8 +62,8 @@ describe("ferrite audit tail", () => {
     );
   });
 
-  it("names a node that can not be asked, and fails for it", async () => {
-    const nodes = await FakeNodes.start(TRAILS);
+  it("reports an unreachable node and exits with an error", async () => {
+    const nodes = await FakeNodes.start(AUDIT_LOGS);
     await nodes.stopOne("n2");
     const { code, world, records } = await audit(nodes, "tail");
     expect(code).toBe(1);
@@ -71,19 +71,19 @@ describe("ferrite audit tail", () => {
     expect(world.errors).toMatch(/skipped a node: n2: .*connection refused/);
   });
 
-  it("--follow goes on with what comes on any node, until it is interrupted", async () => {
-    const nodes = await FakeNodes.start(TRAILS);
+  it("--follow prints new records from any node until it is interrupted", async () => {
+    const nodes = await FakeNodes.start(AUDIT_LOGS);
     const world = new FakeWorld();
     const args = ["audit", "tail", "--follow", "--json", "--port", String(nodes.port("n1"))];
-    const ended = run(args, world);
+    const exited = run(args, world);
     await expect.poll(() => nodes.following).toBe(2);
     expect(world.printed).toHaveLength(8);
-    nodes.extend("n2", [...TRAILS.n2, { seconds: 80, user: "carol" }]);
+    nodes.extend("n2", [...AUDIT_LOGS.n2, { seconds: 80, user: "carol" }]);
     await expect.poll(() => world.printed.length).toBe(9);
     expect(world.printed.at(-1)).toContain('"user":"carol"');
     await expect.poll(() => nodes.following).toBe(2);
     world.fakeProcess.emit("SIGINT");
-    expect(await ended).toBe(0);
+    expect(await exited).toBe(0);
   });
 
   const later = (count: number): FakeRecord[] =>
@@ -91,22 +91,22 @@ describe("ferrite audit tail", () => {
 
   it.each([
     ["an empty disk", trailLines("n2", later(2), "d"), [1, 2]],
-    ["an empty disk, on which it is further by now", trailLines("n2", later(4), "d"), [1, 2, 3, 4]],
+    ["a new log that is already longer", trailLines("n2", later(4), "d"), [1, 2, 3, 4]],
     [
-      "a new chain behind the old one",
-      [...trailLines("n2", TRAILS.n2), ...trailLines("n2", later(5), "d").slice(3)],
+      "a new chain after the old one",
+      [...trailLines("n2", AUDIT_LOGS.n2), ...trailLines("n2", later(5), "d").slice(3)],
       [4, 5],
     ],
-  ])("--follow misses nothing of a node that comes back with %s", async (_, lines, sequences) => {
-    const nodes = await FakeNodes.start(TRAILS);
+  ])("--follow misses no record of a node that restarts with %s", async (_, lines, sequences) => {
+    const nodes = await FakeNodes.start(AUDIT_LOGS);
     const world = new FakeWorld();
     const args = ["audit", "tail", "--follow", "--json", "--port", String(nodes.port("n1"))];
-    const ended = run(args, world);
+    const exited = run(args, world);
     await expect.poll(() => nodes.following).toBe(2);
     nodes.restart("n2", lines);
     await expect.poll(() => nodes.following).toBe(2);
     world.fakeProcess.emit("SIGINT");
-    expect(await ended).toBe(0);
+    expect(await exited).toBe(0);
     expect(world.printed.slice(8).map((line) => readRecord(line)?.sequence)).toEqual(sequences);
     expect(world.errors.includes("n2 has started a new audit log")).toBe(sequences[0] === 1);
     expect(world.errors).not.toContain("were deleted");
@@ -114,56 +114,56 @@ describe("ferrite audit tail", () => {
 
   it.each([
     ["joins", "n3", later(2), [1, 2]],
-    ["has moved", "n2", [...TRAILS.n2, ...later(2)], [4, 5]],
+    ["has moved", "n2", [...AUDIT_LOGS.n2, ...later(2)], [4, 5]],
   ])("--follow finds a member that %s", async (_, name, records, sequences) => {
-    const nodes = await FakeNodes.start(TRAILS);
+    const nodes = await FakeNodes.start(AUDIT_LOGS);
     const world = new FakeWorld();
     const args = ["audit", "tail", "--follow", "--json", "--port", String(nodes.port("n1"))];
-    const ended = run(args, world);
+    const exited = run(args, world);
     await expect.poll(() => nodes.following).toBe(2);
     await nodes.place(name, records);
     await expect.poll(() => nodes.following).toBe(nodes.lines.size);
     world.fakeProcess.emit("SIGINT");
-    expect(await ended).toBe(0);
+    expect(await exited).toBe(0);
     expect(world.printed.slice(8).map((line) => readRecord(line)?.sequence)).toEqual(sequences);
   });
 
-  it("--follow does not go back to a member that was removed", async () => {
-    const nodes = await FakeNodes.start(TRAILS);
+  it("--follow does not reconnect to a removed member", async () => {
+    const nodes = await FakeNodes.start(AUDIT_LOGS);
     const world = new FakeWorld();
-    const ended = run(["audit", "tail", "--follow", "--port", String(nodes.port("n1"))], world);
+    const exited = run(["audit", "tail", "--follow", "--port", String(nodes.port("n1"))], world);
     await expect.poll(() => nodes.following).toBe(2);
-    const askedOf = (name: string): number =>
+    const requestCount = (name: string): number =>
       nodes.asked.filter((line) => line.startsWith(name)).length;
     const reconnect = async (): Promise<void> => {
-      const before = askedOf("n1 FERRITE.AUDIT FOLLOW");
+      const before = requestCount("n1 FERRITE.AUDIT FOLLOW");
       nodes.restart("n1", nodes.lines.get("n1") ?? []);
-      await expect.poll(() => askedOf("n1 FERRITE.AUDIT FOLLOW")).toBeGreaterThan(before);
+      await expect.poll(() => requestCount("n1 FERRITE.AUDIT FOLLOW")).toBeGreaterThan(before);
     };
     nodes.lines.delete("n2");
-    // In the first it hears of that, in the second its last connection there ends.
+    // On the first reconnect the CLI learns of the removal. On the second, its last connection to n2 closes.
     for (let time = 0; time < 2; time++) await reconnect();
-    const last = askedOf("n2");
+    const last = requestCount("n2");
     await reconnect();
     world.fakeProcess.emit("SIGINT");
-    expect(await ended).toBe(0);
-    expect(askedOf("n2")).toBe(last);
+    expect(await exited).toBe(0);
+    expect(requestCount("n2")).toBe(last);
   });
 
-  it("--follow says how many records a node has removed before they were read", async () => {
-    const nodes = await FakeNodes.start(TRAILS);
+  it("--follow reports how many records a node deleted before they were read", async () => {
+    const nodes = await FakeNodes.start(AUDIT_LOGS);
     const world = new FakeWorld();
-    const ended = run(["audit", "tail", "--follow", "--port", String(nodes.port("n1"))], world);
+    const exited = run(["audit", "tail", "--follow", "--port", String(nodes.port("n1"))], world);
     await expect.poll(() => nodes.following).toBe(2);
-    nodes.restart("n2", trailLines("n2", [...TRAILS.n2, ...later(4)]).toSpliced(3, 2));
+    nodes.restart("n2", trailLines("n2", [...AUDIT_LOGS.n2, ...later(4)]).toSpliced(3, 2));
     await expect.poll(() => world.printed.length).toBe(10);
     world.fakeProcess.emit("SIGINT");
-    expect(await ended).toBe(0);
+    expect(await exited).toBe(0);
     expect(world.errors).toContain("n2: 2 records before 6 were deleted before they could be read");
   });
 
-  it("logs in on every node with the password it was given once", async () => {
-    const nodes = await FakeNodes.start(TRAILS);
+  it("authenticates on every node with a password that is given once", async () => {
+    const nodes = await FakeNodes.start(AUDIT_LOGS);
     nodes.password = "sesame";
     const world = new FakeWorld();
     world.environment = { REDISCLI_AUTH: "sesame" };
@@ -205,14 +205,14 @@ describe("ferrite audit search", () => {
       [20, 30, 50],
     ],
     [["--user", "alice", "--action", "acl.*"], [50]],
-  ])("%j finds what fits on all nodes", async (args, found) => {
-    const nodes = await FakeNodes.start(TRAILS);
+  ])("%j finds the matching records on all nodes", async (args, found) => {
+    const nodes = await FakeNodes.start(AUDIT_LOGS);
     const { code, records } = await audit(nodes, "search", ...args);
     expect(seconds(records)).toEqual(found);
     expect(code).toBe(0);
   });
 
-  it("reads only from the moment that is asked for", async () => {
+  it("starts reading at the time given by --since", async () => {
     const records = Array.from({ length: 500 }, (_, at) => ({ seconds: at }));
     const nodes = await FakeNodes.start({ n1: records });
     const { records: found } = await audit(nodes, "search", "--since", "2026-01-02T00:08:15Z");
@@ -220,8 +220,8 @@ describe("ferrite audit search", () => {
     expect(nodes.asked.length).toBeLessThan(25);
   });
 
-  it("says when there are more than the limit", async () => {
-    const nodes = await FakeNodes.start(TRAILS);
+  it("warns when more records match than --limit allows", async () => {
+    const nodes = await FakeNodes.start(AUDIT_LOGS);
     const { world, records } = await audit(nodes, "search", "--limit", "3");
     expect(records).toHaveLength(6);
     expect(world.errors).toContain("n1: more records match than --limit allows");
@@ -238,7 +238,7 @@ describe("ferrite audit search", () => {
     expect(world.errors).toContain(flag);
   });
 
-  it("takes a time, a day or a time ago", () => {
+  it("accepts a timestamp, a date or a relative time", () => {
     const at = moment(() => Date.UTC(2026, 0, 2));
     expect(at("2h")).toBe("2026-01-01T22:00:00.000000000Z");
     expect(at("1d")).toBe("2026-01-01T00:00:00.000000000Z");
@@ -248,7 +248,7 @@ describe("ferrite audit search", () => {
 });
 
 describe("Records from other machines", () => {
-  it("drive no terminal and break nothing", () => {
+  it("cannot inject terminal control characters or crash the formatter", () => {
     const [line = ""] = trailLines("n1", [{ seconds: 0, user: "a\u001b[2J", reason: "x\ny" }]);
     const record = readRecord(line)!;
     // oxlint-disable-next-line no-control-regex -- control characters are what is looked for
@@ -278,7 +278,7 @@ describe("Records from other machines", () => {
 });
 
 describe("ferrite audit verify", () => {
-  function trailDirectory(name: string, lines: readonly string[]): string {
+  function auditLogDirectory(name: string, lines: readonly string[]): string {
     const root = mkdtempSync(join(tmpdir(), "ferrite-verify-"));
     onTestFinished(() => rmSync(root, { recursive: true }));
     const directory = join(root, name);
@@ -293,9 +293,9 @@ describe("ferrite audit verify", () => {
     return { code: await run(["audit", "verify", ...args], world), world };
   }
 
-  it("a whole trail is well, offline (S51)", async () => {
-    const lines = trailLines("n1", TRAILS.n1);
-    const { code, world } = await verify(trailDirectory("audit", lines));
+  it("accepts an intact audit log offline (S51)", async () => {
+    const lines = trailLines("n1", AUDIT_LOGS.n1);
+    const { code, world } = await verify(auditLogDirectory("audit", lines));
     expect([code, world.output]).toEqual([
       0,
       "ok id-n1: 5 records (1 to 5) in 1 files, no anchor given",
@@ -303,8 +303,8 @@ describe("ferrite audit verify", () => {
   });
 
   it("names the first broken record: file, line, sequence and what is wrong (S51)", async () => {
-    const lines = trailLines("n1", TRAILS.n1);
-    const directory = trailDirectory("audit", lines.with(2, lines[2].replace("eve", "adm")));
+    const lines = trailLines("n1", AUDIT_LOGS.n1);
+    const directory = auditLogDirectory("audit", lines.with(2, lines[2].replace("eve", "adm")));
     const { code, world } = await verify(directory);
     expect([code, world.output]).toEqual([
       1,
@@ -313,19 +313,19 @@ describe("ferrite audit verify", () => {
     ]);
   });
 
-  it("holds a trail against an anchor that is given (S51)", async () => {
-    const lines = trailLines("n1", TRAILS.n1);
+  it("checks an audit log against the anchor given by --anchor (S51)", async () => {
+    const lines = trailLines("n1", AUDIT_LOGS.n1);
     const anchor = `5:${hashOf(lines[4])}`;
-    expect((await verify(trailDirectory("a", lines), "--anchor", anchor)).code).toBe(0);
-    const cut = await verify(trailDirectory("b", lines.slice(0, 3)), "--anchor", anchor, "--json");
+    expect((await verify(auditLogDirectory("a", lines), "--anchor", anchor)).code).toBe(0);
+    const cut = await verify(auditLogDirectory("b", lines.slice(0, 3)), "--anchor", anchor, "--json");
     expect(cut.code).toBe(1);
     expect(JSON.parse(cut.world.output)).toMatchObject([{ problem: { kind: "cut", sequence: 3 } }]);
   });
 
-  it("asks a node what the cluster has witnessed, of several trails at once (S51)", async () => {
-    const nodes = await FakeNodes.start(TRAILS);
-    const one = trailDirectory("one", nodes.lines.get("n1")!);
-    const two = trailDirectory("two", nodes.lines.get("n2")!);
+  it("checks several audit logs against the anchors that the cluster has recorded (S51)", async () => {
+    const nodes = await FakeNodes.start(AUDIT_LOGS);
+    const one = auditLogDirectory("one", nodes.lines.get("n1")!);
+    const two = auditLogDirectory("two", nodes.lines.get("n2")!);
     const node = ["--node", `127.0.0.1:${nodes.port("n2")}`];
     const good = await verify(one, two, ...node);
     expect([good.code, good.world.printed]).toEqual([
@@ -335,15 +335,15 @@ describe("ferrite audit verify", () => {
         "ok id-n2: 3 records (1 to 3) in 1 files, anchor 3 matches",
       ],
     ]);
-    const forged = trailDirectory(
+    const forged = auditLogDirectory(
       "forged",
-      trailLines("n2", TRAILS.n2.with(1, { seconds: 20, user: "eve" })),
+      trailLines("n2", AUDIT_LOGS.n2.with(1, { seconds: 20, user: "eve" })),
     );
     const bad = await verify(forged, ...node);
     expect(bad.code).toBe(1);
     expect(bad.world.output).toContain("the audit log was rewritten");
-    const stranger = await verify(trailDirectory("x", trailLines("n9", TRAILS.n2)), ...node);
-    expect([stranger.code, stranger.world.errors]).toEqual([
+    const unknownNode = await verify(auditLogDirectory("x", trailLines("n9", AUDIT_LOGS.n2)), ...node);
+    expect([unknownNode.code, unknownNode.world.errors]).toEqual([
       1,
       expect.stringContaining("has recorded no anchor for node id-n9"),
     ]);
@@ -360,10 +360,10 @@ describe("ferrite audit verify", () => {
     expect(world.errors).toContain(message);
   });
 
-  it("an anchor is of one trail", async () => {
-    const lines = trailLines("n1", TRAILS.n1);
+  it("refuses --anchor with more than one audit log", async () => {
+    const lines = trailLines("n1", AUDIT_LOGS.n1);
     const anchor = `5:${hashOf(lines[4])}`;
-    const both = [trailDirectory("a", lines), trailDirectory("b", lines)];
+    const both = [auditLogDirectory("a", lines), auditLogDirectory("b", lines)];
     expect((await verify(...both, "--anchor", anchor)).world.errors).toContain(
       "applies to one audit log",
     );

@@ -9,7 +9,7 @@ import { FakeWorld } from "../fixtures/fake-world.ts";
 const CLUSTER = "0f8fad5b-d9cb-469f-a165-70867728950e";
 const OTHER = "7c9e6679-7425-40de-944b-e07fc1f90ae7";
 
-/** "10" is a backup, "11-20" a part of the log. */
+/** Builds an archive from a short notation: "10" is a backup, and "11-20" is a log part. */
 function contents(text: string): ArchiveContents {
   const names = (text.match(/\S+/g) ?? []).map((word) => {
     const [first, last] = word.split("-").map(Number);
@@ -27,7 +27,7 @@ it.each([
   ["9 100", [9, 100]],
   ["10 11-20 21-30", [30]],
   ["10 11-20 15 40 50", [20, 40, 50]],
-])("the log of %j goes on behind one of %j", (text, ends) => {
+])("for the archive %j, the log can resume after one of the indexes %j", (text, ends) => {
   expect(contents(text).ends).toEqual(ends);
 });
 
@@ -40,7 +40,7 @@ it.each([
   ["10 11-20 41-50 51-60", 60, 40],
   ["10 11-20 41-50 45 51-60", 60, null],
   ["41-50 70", 50, null],
-])("in %j the log behind %i lacks a backup of index %j", (text, after, lacking) => {
+])("in the archive %j, the log after %i needs a backup at index %j", (text, after, lacking) => {
   expect(contents(text).lackingBackup(after)).toBe(lacking);
 });
 
@@ -54,7 +54,7 @@ describe("The backups of an archive", () => {
   });
   afterEach(() => void vi.useRealTimers());
 
-  /** The seconds in which one was begun. */
+  /** Runs for the given time, and returns the seconds at which a backup started. */
   async function begunWithin(seconds: number): Promise<readonly number[]> {
     const begun: number[] = [];
     for (let second = 0; second < seconds; second++) {
@@ -67,25 +67,25 @@ describe("The backups of an archive", () => {
     return begun;
   }
 
-  it("are taken until one is as late as the log needs it", async () => {
+  it("are taken until one reaches the index that the log needs", async () => {
     take.mockResolvedValueOnce({ index: 4 }).mockResolvedValue({ index: 5 });
     backups.need(5);
     expect(await begunWithin(10)).toEqual([0, 2]);
   });
 
-  it("are not taken for a need that is over, as that of another cluster", async () => {
+  it("are not taken once the need is withdrawn, as after a change of cluster", async () => {
     backups.need(5000);
     backups.need(null);
     expect(await begunWithin(10)).toEqual([]);
   });
 
-  it("are tried ever more seldom while they fail, and once a minute at least", async () => {
+  it("are retried with exponential backoff of at most one minute", async () => {
     take.mockRejectedValue(new CliError("refused", "the store is away"));
     backups.need(5);
     expect(await begunWithin(200)).toEqual([0, 2, 6, 14, 30, 62, 122, 182]);
   });
 
-  it("end the program when one has met a defect", async () => {
+  it("rethrow an unexpected error, so that the program exits", async () => {
     take.mockRejectedValue(new TypeError("a defect"));
     backups.need(5);
     await backups.look();

@@ -10,21 +10,21 @@ import { FakeWorld } from "../fixtures/fake-world.ts";
 import { OneNode } from "../user/one-node.ts";
 import { askNode } from "./ask-node.ts";
 
-/** On a machine that has much else to do. */
+/** A long timeout, for busy machines. */
 const SOON = { timeout: 120_000, interval: 50 };
 const SECRET = { FERRITE_BACKUP_KEY: "one key" };
 let folder = "";
 let target = "";
 let node: OneNode;
-/** When "a" was 2. */
+/** A time at which "a" was 2. */
 let moment = "";
 let momentIndex = 0;
 
-/** `ferrite backup --archive` in this process. */
+/** Runs `ferrite backup --archive` in this process. */
 function archive(...more: readonly string[]): { world: FakeWorld; stop(): Promise<number> } {
   const world = new FakeWorld();
   world.environment = SECRET;
-  const ended = run(
+  const exited = run(
     ["backup", `${target}/`, "--archive", "1s", "--port", node.port, ...more],
     world,
   );
@@ -32,7 +32,7 @@ function archive(...more: readonly string[]): { world: FakeWorld; stop(): Promis
     world,
     stop: () => {
       world.fakeProcess.emit("SIGTERM");
-      return ended;
+      return exited;
     },
   };
 }
@@ -53,7 +53,7 @@ async function restoredFrom(
   return world;
 }
 
-/** What a node says that runs on a restored directory. */
+/** Starts a node on a restored directory and returns its value of "a". */
 async function valueIn(name: string): Promise<RespValue> {
   const fresh = await OneNode.start(() =>
     Promise.resolve({ dir: join(folder, name), "node-name": "n1" }),
@@ -82,7 +82,7 @@ function lastIndexOf(part: string): number {
   return Number(/(\d+)\.part$/.exec(part)?.[1]);
 }
 
-/** Until the archive holds what was written before. */
+/** Waits until the archive contains all earlier writes. */
 async function archived(): Promise<void> {
   const index = await appliedIndex();
   const ends = (): number[] => parts().map(lastIndexOf);
@@ -104,7 +104,7 @@ beforeAll(async () => {
   await askNode(node.port, ["SET", "a", "3"]);
   await archived();
   expect(await first.stop()).toBe(0);
-  // It goes on where it was, without a new backup.
+  // A second run resumes where the first stopped, without a new backup.
   const second = archive();
   await askNode(node.port, ["SET", "a", "4"]);
   await archived();
@@ -117,7 +117,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-it("restores the newest state, a moment and an index", async () => {
+it("restores the latest state, a point in time and a log index", async () => {
   expect((await restored("newest")).errors).toBe("");
   expect(await valueIn("newest")).toBe("4");
   expect((await restored("then", "--to-time", moment)).errors).toBe("");
@@ -128,12 +128,12 @@ it("restores the newest state, a moment and an index", async () => {
   expect(await valueIn("there")).toBe("2");
 });
 
-it("says where the archive ends, and where something is missing", async () => {
+it("reports a target outside the archive, and a gap in the log", async () => {
   const late = await restored("late", "--to-time", "2999-01-01T00:00:00Z");
   expect(late.errors).toContain("the archive ends before that point, at index");
   const early = await restored("early", "--to-time", "2001-01-01T00:00:00Z");
   expect(early.errors).toContain("contains no backup from before that point");
-  // Not just the first: that may hold only what a slow backup has too.
+  // The first part may not do: a slow backup may contain all of its entries.
   const name = parts().find((part) => lastIndexOf(part) >= momentIndex) ?? "";
   renameSync(join(target, name), join(folder, name));
   const gap = await restored("gap");
@@ -143,7 +143,7 @@ it("says where the archive ends, and where something is missing", async () => {
   renameSync(join(folder, name), join(target, name));
 });
 
-it("goes on from a backup that is named, and not back", async () => {
+it("rolls forward from a named backup, and refuses a target before it", async () => {
   const path = join(target, backups()[0] ?? "");
   for (const words of [
     ["--to-time", "2001-01-01T00:00:00Z"],
@@ -158,7 +158,7 @@ it("goes on from a backup that is named, and not back", async () => {
   expect(await valueIn("named")).toBe("4");
 });
 
-it("restores all of one cluster from a folder that has those before it too", async () => {
+it("restores one chosen cluster from a folder that also has backups of earlier clusters", async () => {
   const [own = ""] = backups();
   const [, cluster = ""] = own.split("-");
   const older = [
@@ -184,7 +184,7 @@ it("restores all of one cluster from a folder that has those before it too", asy
   for (const path of older) rmSync(path);
 });
 
-it("takes a new backup where the node has forgotten the log", async () => {
+it("takes a new backup when the node no longer has the log", async () => {
   const value = "v".repeat(64 * 1024);
   for (let count = 0; count < 48; count++) await askNode(node.port, ["SET", "large", value]);
   await askNode(node.port, ["SET", "a", "5"]);
@@ -198,7 +198,7 @@ it("takes a new backup where the node has forgotten the log", async () => {
   expect(await valueIn("before")).toBe("2");
 });
 
-it("keeps the log as long as a backup on which it stands", async () => {
+it("deletes log parts together with the backup that they follow", async () => {
   const before = parts();
   const fourth = archive("--every", "1h", "--keep", "1");
   await vi.waitFor(() => expect(fourth.world.output).toContain("removed ferrite-"), SOON);
@@ -207,7 +207,7 @@ it("keeps the log as long as a backup on which it stands", async () => {
   expect((await restored("last")).errors).toBe("");
 });
 
-it("has the moments while it did not run, also when it begins with a backup", async () => {
+it("archives the writes made while it was stopped, even if it starts with a backup", async () => {
   await askNode(node.port, ["SET", "a", "6"]);
   const index = await appliedIndex();
   await askNode(node.port, ["SET", "a", "7"]);
@@ -222,9 +222,9 @@ it.each([
   ["the first", [], 0],
   ["one by the clock", ["--every", "1h"], 1],
 ])(
-  "reads on while %s is stored, for longer than the node remembers",
-  async (name, words, there) => {
-    if (there === 0) target = join(folder, "slow");
+  "keeps archiving the log while %s backup is stored, even if that outlasts the node's log cache",
+  async (name, words, existingBackups) => {
+    if (existingBackups === 0) target = join(folder, "slow");
     const slow = { begun: Promise.withResolvers<void>(), mayEnd: Promise.withResolvers<void>() };
     const store = new FolderStore(target);
     const write = store.write.bind(store);
@@ -248,7 +248,7 @@ it.each([
     await archived();
     expect(await running.stop()).toBe(0);
     expect(running.world.errors).toBe("");
-    expect(backups()).toHaveLength(there + 1);
+    expect(backups()).toHaveLength(existingBackups + 1);
     expect((await restored(name, "--to-index", String(index))).errors).toBe("");
     expect(await valueIn(name)).toBe(name);
   },
@@ -256,9 +256,9 @@ it.each([
 
 describe("an archive whose key changes", () => {
   const keyFile = (name: string): string[] => ["--key-file", join(folder, `${name}.key`)];
-  /** Of what was written while the program was down to get a key. */
+  /** For each key, the index of a write made while the archiver was stopped to switch to that key. */
   const indexes = new Map<string, string>();
-  const complaints: string[] = [];
+  const warnings: string[] = [];
 
   async function archiveWith(key: string): Promise<void> {
     writeFileSync(join(folder, `${key}.key`), `the ${key} key`, { mode: 0o600 });
@@ -268,7 +268,7 @@ describe("an archive whose key changes", () => {
     const running = archive(...keyFile(key));
     await archived();
     expect(await running.stop()).toBe(0);
-    complaints.push(running.world.errors);
+    warnings.push(running.world.errors);
   }
 
   beforeAll(async () => {
@@ -279,20 +279,20 @@ describe("an archive whose key changes", () => {
     await archiveWith("new");
   });
 
-  it("is restored by the newest key alone", async () => {
+  it("can be restored with only the newest key", async () => {
     expect((await restored("new", ...keyFile("new"))).errors).toBe("");
     expect(await valueIn("new")).toBe("new");
-    for (const text of complaints) expect(text).toContain("is not encrypted with this key");
+    for (const text of warnings) expect(text).toContain("is not encrypted with this key");
   });
 
-  it("has the moments in an encrypted log on a plain backup", async () => {
+  it("restores to a point in an encrypted log that follows a plaintext backup", async () => {
     const words = ["--to-index", indexes.get("old") ?? "", ...keyFile("old")];
     expect((await restored("plain", ...words)).errors).toContain(".backup is not encrypted");
     expect((await restored("plain", ...words, "--allow-plaintext")).errors).toBe("");
     expect(await valueIn("plain")).toBe("before old");
   });
 
-  it("has the moments between two keys for who gives both", async () => {
+  it("restores to a point between the backups of two keys when both keys are given", async () => {
     const words = ["--to-index", indexes.get("new") ?? "", ...keyFile("old")];
     expect((await restored("both", ...words)).errors).toContain(
       ".part was encrypted with another key",
@@ -301,19 +301,19 @@ describe("an archive whose key changes", () => {
     expect(await valueIn("both")).toBe("before new");
   });
 
-  it("asks for each at a terminal", async () => {
+  it("prompts for each key on a terminal", async () => {
     const world = new FakeWorld();
     world.typed = ["the old key", "the new key"];
-    const place = ["--dir", join(folder, "typed"), "--node-name", "n1"];
-    await run(["restore", target, ...place, "--to-index", indexes.get("new") ?? ""], world);
+    const nodeFlags = ["--dir", join(folder, "typed"), "--node-name", "n1"];
+    await run(["restore", target, ...nodeFlags, "--to-index", indexes.get("new") ?? ""], world);
     expect(world.prompts).toHaveLength(2);
     expect(await valueIn("typed")).toBe("before new");
   });
 
-  it("takes a new backup when it can not read the last", async () => {
+  it("takes a new backup when it cannot read the last one", async () => {
     writeFileSync(join(target, backups().toSorted().at(-1) ?? ""), "");
     await archiveWith("new");
-    expect(complaints.at(-1)).toContain("is not a Ferrite backup: taking a new backup");
+    expect(warnings.at(-1)).toContain("is not a Ferrite backup: taking a new backup");
     expect((await restored("unread", ...keyFile("new"))).errors).toBe("");
   });
 });

@@ -7,13 +7,13 @@ import { FakeWorld } from "../fixtures/fake-world.ts";
 const PAUSES = 500;
 const DAY_MS = 86_400_000;
 
-/** Those that a collection leaves. */
+/** Counts the promises that survive a garbage collection. */
 async function promisesHeld(): Promise<number> {
   await nextTurn();
   return queryObjects(Promise, { format: "count" });
 }
 
-it("keeps nothing of a pause that is over", async () => {
+it("does not leak promises of finished pauses", async () => {
   await untilStopped(new FakeWorld(), async (pause) => {
     const before = await promisesHeld();
     for (let count = 0; count < PAUSES; count++) await pause(0);
@@ -21,7 +21,7 @@ it("keeps nothing of a pause that is over", async () => {
   });
 });
 
-it("ends a pause, and each later one, when it is told to stop", async () => {
+it("ends the current pause and all later pauses on SIGTERM", async () => {
   const world = new FakeWorld();
   await untilStopped(world, async (pause) => {
     expect(await pause(-1)).toBe(false);

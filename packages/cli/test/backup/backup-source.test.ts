@@ -11,7 +11,7 @@ function encoded(reply: Reply): string {
   return `*${reply.length}\r\n${reply.map(encoded).join("")}`;
 }
 
-/** The ports of a leader, of a follower that hears it and answers with `refusal`, and of one that serves. */
+/** Returns the ports of a leader, a connected follower that replies with `refusal`, and a healthy follower. */
 async function threeNodes(refusal: string): Promise<readonly number[]> {
   const ports: number[] = [];
   const members = (): Reply =>
@@ -45,7 +45,7 @@ it.each([
   ["LOADING wait", 1, 0],
   ["CLUSTERDOWN behind", 0, 2],
   ["NOPERM no ping", 0, 1],
-])("where n1 says %s, a backup through n%i is read from n%i", async (refusal, asked, read) => {
+])("when n1 replies %s, a backup requested through n%i is read from n%i", async (refusal, asked, read) => {
   const ports = await threeNodes(refusal);
   const flags = { host: "127.0.0.1", port: ports[asked], timeout: 60_000, json: false };
   expect((await new BackupSources(new FakeWorld(), flags).choose()).port).toBe(ports[read]);

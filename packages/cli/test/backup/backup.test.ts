@@ -50,7 +50,7 @@ afterAll(async () => {
 });
 
 describe("backup and restore", () => {
-  it("restores keys, ends, values and users into a new cluster", async () => {
+  it("restores keys, expiry times, values and users into a new cluster", async () => {
     const taken = await command(["backup", "whole.backup", "--port", node.port, "--json"]);
     expect(taken.errors).toBe("");
     expect(taken.code).toBe(0);
@@ -76,7 +76,7 @@ describe("backup and restore", () => {
       Promise.resolve({ dir: join(folder, "fresh"), "node-name": "n9" }),
     );
     try {
-      const answers = await askNode(
+      const replies = await askNode(
         fresh.port,
         ["DBSIZE"],
         ["GET", "key:2999"],
@@ -86,14 +86,14 @@ describe("backup and restore", () => {
         ["AUTH", "shop", "secret"],
         ["GET", "key:1"],
       );
-      expect(answers.slice(0, 4)).toEqual([
+      expect(replies.slice(0, 4)).toEqual([
         KEYS + 2,
         "value 2999",
         VALUE.toString("latin1"),
         4102444800000,
       ]);
-      expect(answers[5]).toBe("OK");
-      expect(JSON.stringify(answers[6])).toContain("NOPERM");
+      expect(replies[5]).toBe("OK");
+      expect(JSON.stringify(replies[6])).toContain("NOPERM");
       const [status] = await askNode(fresh.port, ["FERRITE.STATUS"]);
       expect(JSON.stringify(status)).not.toContain(report["cluster_id"]);
     } finally {
@@ -101,7 +101,7 @@ describe("backup and restore", () => {
     }
   });
 
-  it("removes only what is older, and its own", async () => {
+  it("--keep deletes only old backups and stale partial files", async () => {
     writeFileSync(join(folder, "notes.txt"), "mine");
     const target = join(folder, "many");
     for (let count = 0; count < 3; count++) {
@@ -127,7 +127,7 @@ describe("backup and restore", () => {
     expect(names.filter((name) => name.endsWith(".partial"))).toEqual(["b.0123abcd.partial"]);
   });
 
-  it("writes to standard output, and says what it wrote beside it", async () => {
+  it("writes the backup to standard output and the summary to standard error", async () => {
     const world = new FakeWorld();
     expect(await run(["backup", "-", "--port", node.port], world)).toBe(0);
     expect(world.printed).toEqual([]);
@@ -145,7 +145,7 @@ describe("backup and restore", () => {
   });
 });
 
-describe("what is no whole backup is refused by name", () => {
+describe("an invalid backup is refused with a specific error", () => {
   const backup = (): Buffer => readFileSync(join(folder, "sealed.backup"));
   const verify = async (bytes: Buffer, key = "one key"): Promise<Answer> => {
     writeFileSync(join(folder, "changed.backup"), bytes);
@@ -161,33 +161,33 @@ describe("what is no whole backup is refused by name", () => {
     expect(errors).toBe("");
   });
 
-  it("an encrypted one holds nothing in the clear, and opens with its key", async () => {
+  it("a valid encrypted backup contains no plaintext and opens with its key", async () => {
     expect(backup().includes("value 17")).toBe(false);
     expect((await verify(backup())).errors).toBe("");
   });
 
-  it("cut, at any place", async () => {
-    const whole = backup();
-    for (const length of [whole.length - 1, whole.length - 40, Math.floor(whole.length / 2), 40]) {
-      const { code, errors } = await verify(whole.subarray(0, length));
+  it("truncated at any position", async () => {
+    const intact = backup();
+    for (const length of [intact.length - 1, intact.length - 40, Math.floor(intact.length / 2), 40]) {
+      const { code, errors } = await verify(intact.subarray(0, length));
       expect(errors).toContain("it was not written or copied completely");
       expect(code).toBe(1);
     }
   });
 
-  it("damaged, in the header and behind it", async () => {
-    const whole = backup();
-    for (const at of [30, whole.length - 1, Math.floor(whole.length / 2)]) {
-      const bytes = Buffer.from(whole);
+  it("corrupt in the header or the body, or followed by extra data", async () => {
+    const intact = backup();
+    for (const at of [30, intact.length - 1, Math.floor(intact.length / 2)]) {
+      const bytes = Buffer.from(intact);
       bytes[at] = (bytes[at] ?? 0) ^ 1;
       expect((await verify(bytes)).errors).toContain("changed.backup is corrupt");
     }
-    expect((await verify(Buffer.concat([whole, whole]))).errors).toContain(
+    expect((await verify(Buffer.concat([intact, intact]))).errors).toContain(
       "there is data after its end",
     );
   });
 
-  it("not there, or a folder", async () => {
+  it("a missing file", async () => {
     const missing = await command(["backup", "verify", "missing.backup"], {});
     expect([missing.code, missing.errors]).toEqual([
       1,
@@ -195,7 +195,7 @@ describe("what is no whole backup is refused by name", () => {
     ]);
   });
 
-  it("foreign, of a later format, and with the wrong key or none", async () => {
+  it("another file type, a newer format, a wrong key or no key", async () => {
     expect((await verify(Buffer.from("REDIS0011"))).errors).toContain("is not a Ferrite backup");
     expect((await verify(Buffer.from("REDIS0011 and more of it"))).errors).toContain(
       "is not a Ferrite backup; it is an RDB file",
@@ -209,7 +209,7 @@ describe("what is no whole backup is refused by name", () => {
     expect((await verify(backup(), "")).errors).toContain("is encrypted: its key is needed");
   });
 
-  it("a directory with something in it is left alone", async () => {
+  it("restore refuses a non-empty directory and leaves it unchanged", async () => {
     const answer = await command(["restore", "sealed.backup", "--dir", "."], {
       environment: { FERRITE_BACKUP_KEY: "one key" },
     });

@@ -1,4 +1,4 @@
-/** An archive that somebody else has written to, or that has suffered. */
+/** Archives that have been tampered with or corrupted. */
 import {
   cpSync,
   existsSync,
@@ -41,7 +41,7 @@ async function ferrite(
   return { status, output: world.output, errors: world.errors };
 }
 
-/** Oldest first. */
+/** Returns the archive's files with this suffix, oldest first. */
 function files(ending: string): string[] {
   const names = readdirSync(join(folder, "kept")).filter((name) => name.endsWith(ending));
   return names.toSorted().map((name) => join(folder, "kept", name));
@@ -97,8 +97,8 @@ it("verifies a folder up to the end of its log", async () => {
 it.each([
   ["the archive lacks entries", (path: string) => rmSync(path)],
   ["is truncated at byte", (path: string) => truncateSync(path, readFileSync(path).length - 1)],
-])("finds what would stop a restore: %s", async (text, harm) => {
-  harm(files(".part").at(-2)!);
+])("verify detects a problem that would fail a restore: %s", async (text, corrupt) => {
+  corrupt(files(".part").at(-2)!);
   expect(await ferrite(VERIFY)).toEqual({
     status: 1,
     output: "",
@@ -146,7 +146,7 @@ it("reads a plaintext archive without a key, unless encryption is required", asy
   );
 });
 
-it("refuses the demand where it would prove nothing", async () => {
+it("refuses --require-encryption where it would prove nothing", async () => {
   const header = await ferrite([...VERIFY, "--header-only", "--require-encryption"]);
   expect(header.errors).toContain("cannot be used with");
   expect((await ferrite(["export", "--require-encryption"])).errors).toContain("needs --backup");

@@ -144,7 +144,7 @@ describe("a folder", () => {
     expect(await tiered.failure(["backup", "verify", "-"], world)).toContain("in separate files");
   });
 
-  it("shares no segment between keys, and accepts no unencrypted one for an encrypted backup", async () => {
+  it("shares no segment between encryption keys, and refuses a plaintext segment in an encrypted backup", async () => {
     const plain = await backUp(["keys/"]);
     const plainFiles = filesIn("keys", ".segment");
     await tiered.write([["SET", "later", "1"]]);
@@ -176,7 +176,7 @@ describe("a folder", () => {
     expect(await tiered.contentsOf("at-rest", settings)).toEqual(await tiered.expected());
   });
 
-  it("keeps all segments while a backup has lost its list", async () => {
+  it("keeps all segments while a backup's segment list is missing", async () => {
     const old = await backUp(["unlisted/"]);
     const atOld = await tiered.expected();
     rmSync(filesIn("unlisted", ".list")[0]);
@@ -187,7 +187,7 @@ describe("a folder", () => {
     expect(await restored(old.path)).toEqual(atOld);
   });
 
-  it("gets a complete file from a backup that a newer one has overtaken", async () => {
+  it("gets a self-contained backup file if it already has a newer backup", async () => {
     await backUp(["overtaken/"]);
     writeFileSync(filesIn("overtaken", ".list")[0], JSON.stringify({ index: 2 ** 40, files: [] }));
     await tiered.write([["SET", "later", "2"]]);
@@ -217,7 +217,7 @@ it("S3 keeps the segments of a failed backup for the next one, which uploads onl
   await tiered.write(writesOf("a", 2));
   const putsBefore = s3.puts.length;
   const second = await backUp([LOCATION, "--keep", "1"], world());
-  // The other two are the list and the backup.
+  // The two extra uploads are the segment list and the backup.
   expect(s3.puts.length - putsBefore).toBe(second.new_segment_files + 2);
   expect(second.new_segment_files).toBeLessThan(second.segments);
   expect(stored(".segment")).toHaveLength(second.segments);

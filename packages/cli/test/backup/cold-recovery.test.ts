@@ -54,8 +54,8 @@ async function restoredPoints(tiered: TieredNode, steps: readonly (() => Promise
   expect(await tiered.ferrite(["backup", "verify", "kept/"])).toContain("intact");
   const restored = [];
   for (const index of indexes) {
-    const place = ["--dir", `at-${index}`, "--node-name", "n1"];
-    await tiered.ferrite(["restore", "kept/", "--to-index", String(index), ...place]);
+    const nodeFlags = ["--dir", `at-${index}`, "--node-name", "n1"];
+    await tiered.ferrite(["restore", "kept/", "--to-index", String(index), ...nodeFlags]);
     restored.push(await tiered.contentsOf(`at-${index}`));
   }
   return { restored, expected };
@@ -74,7 +74,7 @@ it("restores across spills and compaction, from a backup without cold values", a
   const tiered = await new TieredNode().start();
   onTestFinished(() => tiered.close());
   await tiered.write([["CONFIG", "SET", "debug-spill-bytes", "0"]]);
-  // These are three times `maxmemory`.
+  // The values total three times `maxmemory`.
   const keys = Array.from({ length: 3000 }, (_, at) => `key:${at}`);
   const fill = (): Promise<void> =>
     tiered.write(keys.map((key) => ["SET", key, valueOf(key, 4096)]));
@@ -126,7 +126,7 @@ describe("ferrite recover", () => {
   const tiered = new TieredNode();
   const pathOf = (name: string): string => join(tiered.folder, name);
   let confirmation: readonly string[] = [];
-  /** Those of the keys `old:*`, which the log after the snapshot does not read. */
+  /** The segment files of the keys `old:*`, which the log after the snapshot does not read. */
   let oldFiles: readonly string[] = [];
 
   function words(name: string, ...more: readonly string[]): readonly string[] {
@@ -160,7 +160,7 @@ describe("ferrite recover", () => {
   });
   afterAll(() => tiered.close());
 
-  it("rewrites the segments under the new keys, and recreates those that the log makes", async () => {
+  it("rewrites the segments with the new encryption keys, and recreates later segments from the log", async () => {
     copy("whole");
     const later = filesBelow(pathOf("data/cold")).filter((path) => !snapshotFiles.includes(path));
     expect(later.length).toBeGreaterThan(1);

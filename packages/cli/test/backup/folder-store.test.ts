@@ -44,7 +44,7 @@ test("a backup is synced every 4 MiB while it is written", async () => {
   expect((await readFile(store.pathOf("backup"))).equals(Buffer.concat(pieces))).toBe(true);
 });
 
-test("there is no backup when one of those syncs failed", async () => {
+test("leaves no backup file if an intermediate sync fails", async () => {
   const { directory, store, syncs } = await watchedFolder();
   syncs.mockRejectedValueOnce(Object.assign(new Error("no space left"), { code: "ENOSPC" }));
   await expect(store.write("backup", Readable.from(pieces))).rejects.toMatchObject({
@@ -54,7 +54,7 @@ test("there is no backup when one of those syncs failed", async () => {
   expect(await readdir(directory)).toEqual([]);
 });
 
-test("takes the place of a file or a link to one, and not of a pipe or a descriptor", async () => {
+test("replaces a regular file or a link to one, but not a pipe or a file descriptor", async () => {
   const store = new FolderStore(await temporaryFolder());
   const write = (name: string): Promise<number> =>
     store.write(name, Readable.from([Buffer.from("new")]));

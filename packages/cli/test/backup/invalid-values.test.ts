@@ -1,4 +1,4 @@
-/** A defect has left one invalid value in a node's snapshot. Every tool must name its key, and all other keys must come back. */
+/** A bug has left one invalid value in a node's snapshot. Every tool must name its key and recover all other keys. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
@@ -46,9 +46,9 @@ it("keeps the node from starting, and recovers all other keys as the message say
   const genesis = readFileSync(join(tiered.folder, "data/genesis.json"), "utf8");
   const { clusterId } = JSON.parse(genesis) as { clusterId: string };
   const world = tiered.newWorld();
-  const place = ["--dir", "data", "--node-name", "n1"];
+  const nodeFlags = ["--dir", "data", "--node-name", "n1"];
   await tiered.failure(
-    ["recover", "--from-survivor", ...place, "--yes-i-give-up-the-other-members", clusterId],
+    ["recover", "--from-survivor", ...nodeFlags, "--yes-i-give-up-the-other-members", clusterId],
     world,
   );
   expect(world.output).toContain("user:7");

@@ -13,7 +13,7 @@ let folder = "";
 let clusterId = "";
 const KEY = randomBytes(32).toString("base64");
 
-/** A node with encryption at rest that is gone again. */
+/** Starts a node with encryption at rest, sends the requests and stops the node. */
 async function withNode(
   name: string,
   requests: readonly (readonly string[])[],
@@ -89,29 +89,29 @@ it.each([
   expect(idOf("old")).toBe(clusterId);
 });
 
-it("goes on as a new cluster with everything that was in the log, encrypted as before", async () => {
+it("recovers the whole log as a new cluster that is still encrypted", async () => {
   cpSync(join(folder, "old"), join(folder, "left"), { recursive: true });
   const world = await recover("left", "--yes-i-give-up-the-other-members", clusterId);
   expect(world.errors).toBe("");
   expect(world.output).toContain("contains      1 keys");
   expect(idOf("left")).not.toBe(clusterId);
   expect(existsSync(join(folder, "left/before-recovery-1/identity.json"))).toBe(true);
-  const answers = await withNode("left", [
+  const replies = await withNode("left", [
     ["GET", "a"],
     ["INCR", "a"],
     ["FERRITE.ATREST", "STATUS"],
     ["FERRITE.AUDIT", "SINCE", "0"],
   ]);
-  const trail = JSON.stringify(answers[3]);
-  expect(trail.split("membership.restored")).toHaveLength(2);
-  expect(answers.slice(0, 2)).toEqual(["42", 43]);
-  expect(JSON.stringify(answers[2])).toContain('"plain_files",0');
+  const auditLog = JSON.stringify(replies[3]);
+  expect(auditLog.split("membership.restored")).toHaveLength(2);
+  expect(replies.slice(0, 2)).toEqual(["42", 43]);
+  expect(JSON.stringify(replies[2])).toContain('"plain_files",0');
 });
 
-it("a recovery that was broken off keeps the node from starting, and is finished", async () => {
+it("an interrupted recovery keeps the node from starting, and a second run completes it", async () => {
   cpSync(join(folder, "old"), join(folder, "half"), { recursive: true });
   await recover("half", "--yes-i-give-up-the-other-members", clusterId);
-  // As it is after the new one was complete, and before anything was moved.
+  // Recreates the state after the new directory was complete and before any file was moved.
   const [half, aside] = [join(folder, "half"), join(folder, "half/before-recovery-1")];
   cpSync(join(folder, "old"), join(folder, "again"), { recursive: true });
   const fresh = join(folder, "again/recovered");

@@ -51,7 +51,7 @@ async function startIssuer(): Promise<Issuer> {
   return issuer;
 }
 
-/** Each sets up a source, or rotates the identity that the source presents. */
+/** Each function sets up a credential source, or rotates the identity that the source presents. */
 const ROLES: Record<string, (home: string, url: string, identity: string) => void> = {
   "EKS web identity": (home, _, identity) => {
     writeFileSync(join(home, "token"), identity);
@@ -102,7 +102,7 @@ it.each(Object.keys(ROLES))(
   },
 );
 
-it("asks no metadata service in the test environment", async () => {
+it("does not query the metadata service in the test environment", async () => {
   const { open } = await startS3({});
   const issuer = await startIssuer();
   await expect(open()).rejects.toThrow("no credentials for S3: set AWS_ACCESS_KEY_ID");
@@ -194,7 +194,7 @@ it("prefers keys in variables to a profile's role", async () => {
 it.each([
   ["AWS_CONFIG_FILE", "credentials"],
   ["AWS_SHARED_CREDENTIALS_FILE", "config"],
-])("takes %s=/dev/null for an empty file", async (name, otherFile) => {
+])("treats %s=/dev/null as an empty file", async (name, otherFile) => {
   const { home, open } = await startS3({ [name]: "/dev/null" });
   writeFileSync(join(home, otherFile), PROFILE);
   expect(await (await open()).list()).toEqual([]);

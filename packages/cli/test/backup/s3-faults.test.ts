@@ -77,7 +77,7 @@ it.each([
   ["<html></html>", "S3 replied with a web page"],
   [errorXml("InternalError"), "S3 replied with the error InternalError"],
   ["", "S3 did not confirm the upload"],
-])("does not take %j for the confirmation of a small upload", async (body, message) => {
+])("does not accept %j as confirmation of a small upload", async (body, message) => {
   const { s3, open } = await startS3();
   s3.fault = { request: /^PUT/, status: 200, body, count: Infinity };
   await expect(write(await open(), SMALL)).rejects.toThrow(message);
@@ -163,7 +163,7 @@ it.each(["", "2"])("rejects a later page that is truncated and has the token %j"
   await expect(store.list()).rejects.toThrow("incomplete listing");
 });
 
-it.each(FAILURES)("does not take %j for the confirmation of a deletion", async (body) => {
+it.each(FAILURES)("does not accept %j as confirmation of a deletion", async (body) => {
   const { s3, open } = await startS3();
   const store = await open();
   await write(store, SMALL);
@@ -181,7 +181,7 @@ it("accepts an empty 200 reply to a deletion, which has no body in any case", as
   expect(s3.fault.count).toBe(1);
 });
 
-it.each([...FAILURES, ""])("does not take %j for the contents of a backup", async (body) => {
+it.each([...FAILURES, ""])("does not accept %j as the contents of a backup", async (body) => {
   const { s3, open } = await startS3();
   s3.fault = { request: /^GET/, status: 200, body, count: Infinity };
   await expect(buffer((await open()).read("file"))).rejects.toMatchObject({ code: "unreachable" });
@@ -205,7 +205,7 @@ it("reports an interrupted download as such, and not as a corrupt backup", async
   );
 });
 
-it("continues a download that breaks more often than a request is attempted", async () => {
+it("resumes a download that is interrupted more often than the retry limit", async () => {
   const { s3, open } = await startS3();
   const store = await open();
   await write(store, TWO_PARTS);
@@ -214,7 +214,7 @@ it("continues a download that breaks more often than a request is attempted", as
   expect(s3.lastHeaders.range).toMatch(/^bytes=\d+-$/);
 });
 
-it("does not continue a download with another version of the object", async () => {
+it("does not resume a download from another version of the object", async () => {
   const { s3, open } = await startS3();
   const store = await open();
   await write(store, SMALL);
@@ -244,7 +244,7 @@ it("reports the store's own error", async () => {
   await expect((await open()).list()).rejects.toThrow("SignatureDoesNotMatch: no & no");
 });
 
-it("sends nothing to a store whose certificate is not trusted, whatever the environment says", async () => {
+it("sends nothing to a store with an untrusted certificate, even with NODE_TLS_REJECT_UNAUTHORIZED=0", async () => {
   const issued = await issueNodeCertificate(await createAuthority(), { name: "store" });
   let requestCount = 0;
   const impostor = createServer(

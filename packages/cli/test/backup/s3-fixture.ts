@@ -1,4 +1,4 @@
-/** A mock of S3 and an environment that leads only to it, for the duration of one test. */
+/** A mock of S3 and an environment that points only at it, for the duration of one test. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { globalAgent } from "node:https";
 import { tmpdir } from "node:os";
@@ -17,7 +17,7 @@ export const LOCATION: string = `s3://${BUCKET}/shop/a b+c/`;
 export interface S3Fixture {
   readonly s3: S3StandIn;
   readonly world: FakeWorld;
-  /** It holds the files `credentials` and `config`, if the test writes them. */
+  /** The directory in which a test may write the files `credentials` and `config`. */
   readonly home: string;
   readonly open: () => Promise<BackupStore>;
 }
@@ -48,7 +48,7 @@ export async function startS3(variables: Variables = KEYS): Promise<S3Fixture> {
     AWS_EC2_METADATA_SERVICE_ENDPOINT: s3.endpoint,
     AWS_EC2_METADATA_DISABLED: "true",
     AWS_MAX_ATTEMPTS: "2",
-    // Ferrite may set it, and this restores it after the test.
+    // Ferrite may set this variable. Stubbing it restores it after the test.
     AWS_PROFILE: "",
     ...variables,
   });

@@ -35,7 +35,7 @@ export class S3StandIn {
   lastHeaders: IncomingMessage["headers"] = {};
   fault: Fault | null = null;
   bucket: string = BUCKET;
-  /** With a region, a request that is signed for another one gets this status. */
+  /** If set, a request that is signed for another region gets this status. */
   redirect: { readonly region: string; readonly status: number; count: number } | null = null;
   /** The connection of a download closes after this many bytes. */
   downloadBytesMax: number = Infinity;

@@ -51,7 +51,7 @@ it("archives the log with credentials that were renewed", async () => {
     renameSync(`${file}.new`, file);
   };
   renew("expired");
-  const ended = run(["backup", LOCATION, "--archive", "1s", "--port", node.port], world);
+  const exited = run(["backup", LOCATION, "--archive", "1s", "--port", node.port], world);
   try {
     await expect.poll(() => world.errors).toContain("SignatureDoesNotMatch");
     renew(SECRET_KEY);
@@ -62,6 +62,6 @@ it("archives the log with credentials that were renewed", async () => {
     await expect.poll(namesAfterWrite).toContain(".part");
   } finally {
     world.fakeProcess.emit("SIGTERM");
-    expect(await ended).toBe(0);
+    expect(await exited).toBe(0);
   }
 });

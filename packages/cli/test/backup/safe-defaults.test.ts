@@ -1,4 +1,4 @@
-/** Without any option, a backup leaks nothing, a stalled archive is visible, and a restore repeats no fencing token. */
+/** With default options, a backup leaks no plaintext, a stalled archive is detectable, and a restore repeats no fencing token. */
 import { randomBytes } from "node:crypto";
 import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -47,7 +47,7 @@ afterAll(async () => {
 });
 
 it.each([[["-"]], [["refused/"]], [["refused/", "--every", "1h"]], [["refused/", "--archive"]]])(
-  "`backup %s` writes nothing of an encrypted cluster without a key",
+  "`backup %s` refuses to back up an encrypted cluster without a key",
   async (words) => {
     mkdirSync(join(folder, "refused"), { recursive: true });
     const { world, status } = ferrite(["backup", ...words, "--port", node.port], {});
@@ -57,7 +57,7 @@ it.each([[["-"]], [["refused/"]], [["refused/", "--every", "1h"]], [["refused/",
   },
 );
 
-it("restores an encrypted cluster unencrypted only with --allow-plaintext", async () => {
+it("restores an encrypted cluster into a plaintext directory only with --allow-plaintext", async () => {
   expect(await ferrite(["backup", "sealed.backup", "--port", node.port]).status).toBe(0);
   const words = ["restore", "sealed.backup", "--dir", "unsealed"];
   mkdirSync(join(folder, "unsealed"));

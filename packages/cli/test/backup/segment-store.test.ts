@@ -1,4 +1,4 @@
-/** Pruning of segments beside backups that are in progress or were interrupted. */
+/** Pruning segments while other backups are in progress or were interrupted. */
 import { randomUUID } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -73,7 +73,7 @@ it("keeps unlisted segments that a later snapshot may need", async () => {
   expect(await prune(2)).toEqual([2, 3]);
 });
 
-it("does not take a segment of another history for the one with the same ID", async () => {
+it("does not reuse a stored segment that has the same ID but different contents", async () => {
   await upload(1, [1]);
   expect((await upload(1, [1], { text: "other" }))?.count).toBe(1);
   expect((await upload(2, [1]))?.count).toBe(0);

@@ -1,4 +1,4 @@
-/** A node with cold values of every kind, beside a node without tiering that gets the same writes. */
+/** A node with cold values of every type, and a reference node without tiering that gets the same writes. */
 import { createHash } from "node:crypto";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -13,7 +13,7 @@ import { askNode } from "./ask-node.ts";
 export const SOON = { timeout: 120_000, interval: 50 };
 /** Part of every value, so that a test can search files for plaintext. */
 export const MARK = "plaintext-mark";
-/** Values move as part of their write, into segments of up to 64 KiB. */
+/** Values spill to disk as soon as they are written, into segments of up to 64 KiB. */
 const TIERING = ["maxmemory", "4mb", "maxdisk", "1gb", "debug-spill-bytes", "256"];
 const DATABASES = ["0", "3"];
 
@@ -132,11 +132,11 @@ export class TieredNode {
   }
 
   open(name: string, settings: Settings = {}): Promise<OneNode> {
-    const place = { dir: join(this.folder, name), "node-name": "n1" };
-    return OneNode.start(() => Promise.resolve({ ...place, ...settings }));
+    const location = { dir: join(this.folder, name), "node-name": "n1" };
+    return OneNode.start(() => Promise.resolve({ ...location, ...settings }));
   }
 
-  /** What a node serves that starts on this data directory. */
+  /** Starts a node on this data directory and returns its contents. */
   async contentsOf(name: string, settings: Settings = {}): ReturnType<typeof contentsAt> {
     const node = await this.open(name, settings);
     try {

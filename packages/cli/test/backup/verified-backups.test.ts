@@ -1,4 +1,4 @@
-/** A backup counts only after it was verified, and corruption costs only the values that it hits. */
+/** A backup counts as successful only after verification, and corruption loses only the affected values. */
 import { existsSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { Readable } from "node:stream";
@@ -171,7 +171,7 @@ describe("with an intact node", () => {
     expect(readFileSync(path).equals(before)).toBe(true);
   });
 
-  it("a snapshot that does not load becomes no backup", async () => {
+  it("no backup is stored if the snapshot cannot be loaded", async () => {
     const { report } = await backUp(["unloadable/"]);
     const reports = watchReports();
     // oxlint-disable-next-line typescript/unbound-method -- it is called with its object below
@@ -205,7 +205,7 @@ describe("with an intact node", () => {
     expect(existsSync(join(tiered.folder, "invalid.rdb"))).toBe(false);
   });
 
-  it("a backup that is too large to load counts only with --checksums-only", async () => {
+  it("a backup that is too large to load counts as successful only with --checksums-only", async () => {
     await backUp(["small/"]);
     const reports = watchReports();
     vi.spyOn(process, "constrainedMemory").mockReturnValue(1);
@@ -216,7 +216,7 @@ describe("with an intact node", () => {
     expect([status, reports(), filesIn("small", ".backup").length]).toEqual([0, 1, 1]);
   });
 
-  it("--keep spares the new backup if the name of another is later", async () => {
+  it("--keep retains the new backup even if another backup's name has a later time", async () => {
     const path = (await backUp(["clock/"])).report["path"] as string;
     writeFileSync(join(path, "..", basename(path).replace(/-\d{8}T/, "-29990101T")), "");
     const { report } = await backUp(["clock/", "--keep", "1"]);
@@ -227,7 +227,7 @@ describe("with an intact node", () => {
     ["plain/", {}],
     ["sealed/", SECRET],
     ["sealed.backup", SECRET],
-  ])("a bad bit in %s costs only the values of its block", async (target, variables) => {
+  ])("a flipped bit in %s loses only the values in its block", async (target, variables) => {
     const { report } = await backUp([target], variables);
     const path = target.endsWith("/")
       ? filesIn(target, ".segment").at(-1)!
@@ -238,7 +238,7 @@ describe("with an intact node", () => {
     expect(lost.length).toBeLessThanOrEqual(VALUES_PER_BLOCK);
   });
 
-  it("a missing segment file costs only its values", async () => {
+  it("a missing segment file loses only its own values", async () => {
     await backUp(["lacking/"]);
     rmSync(filesIn("lacking", ".segment").at(-1)!);
     const lost = await salvage("lacking/");
@@ -281,7 +281,7 @@ describe("with a value that is lost on the node", () => {
     expect(await salvage("older/")).toEqual([]);
   });
 
-  it("two imperfect copies of a segment give a complete backup", async () => {
+  it("two partly corrupt copies of a segment combine into a complete backup", async () => {
     const [withValue] = filesIn("data/cold").filter((path) =>
       readFileSync(path).includes(valueOf("a 0 4 0", 2004)),
     );
@@ -308,12 +308,12 @@ describe("with a value that is lost on the node", () => {
     expect(await salvage(target)).toEqual(["0 a:3"]);
   });
 
-  it("such a backup deletes no older one", async () => {
+  it("a backup with a lost key prunes no older backup", async () => {
     expect((await backUp(["fresh/", "--keep", "1"])).status).toBe(1);
     expect(filesIn("fresh", ".backup")).toHaveLength(2);
   });
 
-  it("an archived object is not replaced with an imperfect copy", async () => {
+  it("an archived object is not replaced with a partly corrupt copy", async () => {
     const { s3 } = await startS3();
     const variables = process.env as Variables;
     await backUp([LOCATION], variables);

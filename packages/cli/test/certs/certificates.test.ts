@@ -33,7 +33,7 @@ function modeOf(path: string): number {
 }
 
 describe("certificates", () => {
-  it("give a node its name, its hosts and the loopback names, as server and client", async () => {
+  it("for a node contain its name, its hosts and the loopback names, and allow server and client use", async () => {
     const authority = await createAuthority();
     const pair = await issueNodeCertificate(authority, {
       name: "node-1",
@@ -62,7 +62,7 @@ describe("certificates", () => {
     expect(new X509Certificate(pair.certificatePem).checkIP("127.0.0.1")).toBeUndefined();
   });
 
-  it("S31: let a client be a client only", async () => {
+  it("S31: for a client allow only client use", async () => {
     const pair = await issueClientCertificate(await createAuthority(), { name: "app" });
     expect(new X509Certificate(pair.certificatePem).keyUsage).toEqual([CLIENT_AUTH]);
   });
@@ -78,13 +78,13 @@ describe("certificates", () => {
     }
   });
 
-  it("are refused when they would outlive their authority", async () => {
+  it("are refused if they would outlive their CA", async () => {
     const authority = await createAuthority({ days: 10 });
     await expect(issueNodeCertificate(authority, { name: "n", days: 11 })).rejects.toThrow(
       /request 10 days or less|request 9 days or less/,
     );
-    const ended = await createAuthority({ days: 1, nowMs: Date.now() - 5 * DAY_MS });
-    await expect(issueNodeCertificate(ended, { name: "n", days: 1 })).rejects.toThrow(
+    const expired = await createAuthority({ days: 1, nowMs: Date.now() - 5 * DAY_MS });
+    await expect(issueNodeCertificate(expired, { name: "n", days: 1 })).rejects.toThrow(
       /create a new one first/,
     );
   });
@@ -110,7 +110,7 @@ describe("certificates", () => {
     },
   );
 
-  it("refuse more hosts and days than their limits", async () => {
+  it("refuse more hosts or days than the limits allow", async () => {
     const authority = await createAuthority();
     const hosts = Array.from({ length: HOSTS_MAX + 1 }, (_, i) => `h${i}`);
     await expect(issueNodeCertificate(authority, { name: "n", hosts })).rejects.toThrow(
@@ -120,7 +120,7 @@ describe("certificates", () => {
     await expect(createAuthority({ days: 0 })).rejects.toThrow(/1 to 36500/);
   });
 
-  it("refuse to be signed by what is no authority, or by another's key", async () => {
+  it("cannot be signed by a non-CA certificate, a mismatched key or invalid PEM", async () => {
     const authority = await createAuthority();
     const leaf = await issueNodeCertificate(authority, { name: "node-1" });
     await expect(issueClientCertificate(leaf, { name: "app" })).rejects.toThrow(
@@ -134,7 +134,7 @@ describe("certificates", () => {
 });
 
 describe("ferrite certs", () => {
-  it("makes an authority, a node and a client with keys nobody else can read", async () => {
+  it("creates CA, node and client certificates whose keys only the owner can read", async () => {
     const out = join(directory, "certs");
     await run("init", "--out", out);
     const lines = await run("node", "node-1", "--host", "10.0.0.1", "--out", out, "--days", "90");
@@ -150,7 +150,7 @@ describe("ferrite certs", () => {
     expect(Math.round(days)).toBe(90);
   });
 
-  it("overwrites nothing unless it is forced", async () => {
+  it("overwrites nothing without --force", async () => {
     await run("init", "--out", directory);
     const before = readFileSync(join(directory, "ca.key"), "utf8");
     await expect(run("init", "--out", directory)).rejects.toThrow(/exists and was left as it is/);
@@ -160,13 +160,13 @@ describe("ferrite certs", () => {
     expect(modeOf(join(directory, "ca.key"))).toBe(0o600);
   });
 
-  it("says how to make the authority when there is none", async () => {
+  it("explains how to create the CA when there is none", async () => {
     await expect(run("node", "node-1", "--out", directory)).rejects.toThrow(
       /Create the CA first: ferrite certs init --out/,
     );
   });
 
-  it("refuses names of its own files and bad days", async () => {
+  it("refuses a reserved name and an invalid --days", async () => {
     await run("init", "--out", directory);
     await expect(run("node", "ca", "--out", directory, "--force")).rejects.toThrow(
       /cannot be named/,
@@ -174,7 +174,7 @@ describe("ferrite certs", () => {
     await expect(run("client", "app", "--days", "ten")).rejects.toThrow(/whole number of days/);
   });
 
-  it("makes development certificates once, and anew when they are damaged or end soon", async () => {
+  it("reuses development certificates, and reissues them if they are corrupt or expire soon", async () => {
     const options = { directory: join(directory, "dev"), nodeNames: ["node-1", "node-2"] };
     const files = await ensureDevelopmentCertificates(options);
     const first = files.get("node-1");
@@ -192,7 +192,7 @@ describe("ferrite certs", () => {
     expect(readFileSync(first.certFile, "utf8")).not.toBe(firstText);
   });
 
-  it("makes development certificates anew that lack a name or were signed by another authority", async () => {
+  it("reissues development certificates that lack a name or were signed by another CA", async () => {
     const options = { directory: join(directory, "dev"), nodeNames: ["node-1"] };
     const client = { directory: options.directory, name: "dev" };
     const { certFile, caFile } = (await ensureDevelopmentCertificates(options)).get("node-1")!;
@@ -217,7 +217,7 @@ describe("ferrite certs", () => {
     expect(new X509Certificate(readFileSync(clientFiles.certFile)).keyUsage).toEqual([CLIENT_AUTH]);
   });
 
-  it("names the path the operating system refuses", async () => {
+  it("names the path in a file system error", async () => {
     writeFileSync(join(directory, "file"), "");
     const out = join(directory, "file", "certs");
     await expect(run("init", "--out", out)).rejects.toThrow(`${join(out, "ca.key")} cannot be`);
@@ -228,7 +228,7 @@ describe("ferrite certs", () => {
 });
 
 describe.skipIf(!hasOpenssl)("openssl", () => {
-  it("accepts the chain for each purpose and only for those", async () => {
+  it("accepts each certificate only for its intended purposes and names", async () => {
     await run("init", "--out", directory, "--days", "36500");
     await run("node", "node-1", "--out", directory, "--days", "36000");
     await run("client", "app", "--out", directory);

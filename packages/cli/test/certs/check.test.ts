@@ -35,13 +35,13 @@ async function check(...args: string[]): Promise<{ code: number; text: string }>
   return { code, text: `${world.output}\n${world.errors}` };
 }
 
-/** With its key and the authority, when they have the usual names. */
+/** Returns the flags for a certificate, its key and the CA, with the default file names. */
 function pair(stem: string): string[] {
   return ["--cert", path(`${stem}.crt`), "--key", path(`${stem}.key`), "--ca", path("ca.crt")];
 }
 
 describe("ferrite certs check", () => {
-  it("finds a node good for clients and other nodes, and a client for nodes", async () => {
+  it("accepts a node certificate as server and peer, and a client certificate as client", async () => {
     const node = await check(...pair("n1"), "--node-name", "n1");
     expect(node.code).toBe(0);
     expect(node.text).toContain("as a server, for clients: good");
@@ -51,13 +51,13 @@ describe("ferrite certs check", () => {
     expect(client.text).toContain("as a client, for nodes: good");
   });
 
-  it("(S31) says why a client's certificate can not be a node's", async () => {
-    const answer = await check(...pair("client-app"), "--as", "peer");
-    expect(answer.code).toBe(1);
-    expect(answer.text).toMatch(/as a peer, for other nodes: refused\n.*does not allow serverAuth/);
+  it("(S31) explains why a client certificate cannot be used by a peer", async () => {
+    const result = await check(...pair("client-app"), "--as", "peer");
+    expect(result.code).toBe(1);
+    expect(result.text).toMatch(/as a peer, for other nodes: refused\n.*does not allow serverAuth/);
   });
 
-  it("(S31) says that a peer's name is another, or that a pattern covers it", async () => {
+  it("(S31) refuses a peer certificate for another name, unless --allowed-san matches it", async () => {
     const wrong = await check(...pair("n1"), "--as", "peer", "--node-name", "n2");
     expect(wrong.code).toBe(1);
     expect(wrong.text).toContain('does not cover the name "n2"');
@@ -71,10 +71,10 @@ describe("ferrite certs check", () => {
     );
   });
 
-  it("(S35) says that it is revoked, and that a list is past its time", async () => {
-    const answer = await check(...pair("client-gone"), "--crl", path("ca.crl"));
-    expect(answer.code).toBe(1);
-    expect(answer.text).toMatch(/A node that trusts --ca rejects it: .*was revoked/);
+  it("(S35) reports a revoked certificate and an expired revocation list", async () => {
+    const result = await check(...pair("client-gone"), "--crl", path("ca.crl"));
+    expect(result.code).toBe(1);
+    expect(result.text).toMatch(/A node that trusts --ca rejects it: .*was revoked/);
     expect((await check(...pair("client-gone"))).code).toBe(0);
     const [certificatePem, privateKeyPem] = ["ca.crt", "ca.key"].map((name) =>
       readFileSync(path(name), "utf8"),
@@ -88,29 +88,29 @@ describe("ferrite certs check", () => {
     expect(stale.text).toMatch(/A node that trusts --ca rejects it: .*list/);
   });
 
-  it("tells everything that is wrong at once, and never what is in a key", async () => {
+  it("reports all problems at once, and never prints key material", async () => {
     const args = ["--cert", path("client-app.crt"), "--key", path("n1.key")];
-    const answer = await check(...args, "--ca", path("foreign/ca.pem"));
-    expect(answer.code).toBe(1);
-    expect(answer.text).toMatch(/--key .*n1.key does not belong to --cert .*client-app.crt/);
-    expect(answer.text).toMatch(/does not chain to a trusted CA/);
-    expect(answer.text).not.toContain(readFileSync(path("n1.key"), "utf8").split("\n")[1]);
+    const result = await check(...args, "--ca", path("foreign/ca.pem"));
+    expect(result.code).toBe(1);
+    expect(result.text).toMatch(/--key .*n1.key does not belong to --cert .*client-app.crt/);
+    expect(result.text).toMatch(/does not chain to a trusted CA/);
+    expect(result.text).not.toContain(readFileSync(path("n1.key"), "utf8").split("\n")[1]);
   });
 
   it.each<[string, (file: string) => void, RegExp]>([
     ["is missing", (file) => rmSync(file, { force: true }), /./],
     ["is empty", (file) => writeFileSync(file, ""), /empty/],
-    ["is cut", (file) => writeFileSync(file, readFileSync(path("n1.crt")).subarray(0, 200)), /./],
-  ])("(S33) says when the certificate %s", async (_what, damage, message) => {
+    ["is truncated", (file) => writeFileSync(file, readFileSync(path("n1.crt")).subarray(0, 200)), /./],
+  ])("(S33) reports a certificate file that %s", async (_what, corrupt, message) => {
     const file = path("damaged.crt");
-    damage(file);
-    const answer = await check("--cert", file, "--key", path("n1.key"));
-    expect(answer.code).toBe(1);
-    expect(answer.text).toContain(file);
-    expect(answer.text).toMatch(message);
+    corrupt(file);
+    const result = await check("--cert", file, "--key", path("n1.key"));
+    expect(result.code).toBe(1);
+    expect(result.text).toContain(file);
+    expect(result.text).toMatch(message);
   });
 
-  it("(S33) says when it has expired", async () => {
+  it("(S33) reports an expired certificate", async () => {
     const nowMs = Date.now() - 20 * DAY_MS;
     const authority = await createAuthority({ nowMs });
     const old = await issueNodeCertificate(authority, { name: "old", days: 10, nowMs });
@@ -118,13 +118,13 @@ describe("ferrite certs check", () => {
     writeFileSync(path("old.key"), old.privateKeyPem, { mode: 0o600 });
     writeFileSync(path("old-ca.crt"), authority.certificatePem);
     const args = ["--cert", path("old.crt"), "--key", path("old.key"), "--ca", path("old-ca.crt")];
-    const answer = await check(...args, "--as", "server");
-    expect(answer.code).toBe(1);
-    expect(answer.text).toMatch(/expired on/);
-    expect(answer.text).toMatch(/expired (9|10) days ago/);
+    const result = await check(...args, "--as", "server");
+    expect(result.code).toBe(1);
+    expect(result.text).toMatch(/expired on/);
+    expect(result.text).toMatch(/expired (9|10) days ago/);
   });
 
-  it("warns of a key that others can reach, and is for programs with -o json", async () => {
+  it("warns about a key that other users can read, and supports -o json", async () => {
     writeFileSync(path("open.key"), readFileSync(path("n1.key")));
     chmodSync(path("open.key"), 0o644);
     const args = ["--cert", path("n1.crt"), "--key", path("open.key"), "--ca", path("ca.crt")];
@@ -141,7 +141,7 @@ describe("ferrite certs check", () => {
     });
   });
 
-  it("takes a passphrase from a file, and says when it is wrong", async () => {
+  it("reads a passphrase from a file, and reports a wrong one", async () => {
     writeFileSync(path("pass"), "one two\n");
     writeFileSync(path("nope"), "three\n");
     await certs("client", "sealed", "--key-passphrase-file", path("pass"), "--out", directory);
@@ -153,16 +153,16 @@ describe("ferrite certs check", () => {
     expect(wrong.text).not.toContain("three");
   });
 
-  it("takes certificate, authority and key from one file, as Vault's templates write them", async () => {
+  it("reads certificate, CA and key from one file, as Vault templates write them", async () => {
     const all = ["n1.crt", "ca.crt", "n1.key"].map((name) => readFileSync(path(name), "utf8"));
     writeFileSync(path("all.pem"), all.join("\n"), { mode: 0o600 });
     const args = ["--cert", path("all.pem"), "--key", path("all.pem"), "--ca", path("ca.crt")];
-    const answer = await check(...args, "--node-name", "n1");
-    expect(answer).toMatchObject({ code: 0 });
-    expect(answer.text).not.toContain("refused");
+    const result = await check(...args, "--node-name", "n1");
+    expect(result).toMatchObject({ code: 0 });
+    expect(result.text).not.toContain("refused");
   });
 
-  it("(S34) finds old and new certificates good with a bundle of both authorities and their lists", async () => {
+  it("(S34) accepts old and new certificates with a bundle of both CAs and their revocation lists", async () => {
     const next = path("next");
     await certs("init", "--out", next);
     await certs("node", "roll", "--out", directory);
@@ -181,7 +181,7 @@ describe("ferrite certs check", () => {
     expect(old.code).toBe(1);
   });
 
-  it("knows the roles of a certificate by what it may be used for", () => {
+  it("derives a certificate's roles from its extended key usage", () => {
     expect(rolesOf({ uses: ["server", "client"] })).toEqual(["server", "peer"]);
     expect(rolesOf({ uses: ["client"] })).toEqual(["client"]);
     expect(rolesOf({ uses: ["server"] })).toEqual(["server"]);
@@ -189,7 +189,7 @@ describe("ferrite certs check", () => {
   });
 });
 
-/** Answers PING as a node does, once the handshake is done. */
+/** Starts a TLS server that replies to PING like a node, and returns its port. */
 async function serve(options: TlsOptions): Promise<number> {
   const server = createServer(
     {
@@ -209,56 +209,56 @@ async function serve(options: TlsOptions): Promise<number> {
 }
 
 describe("ferrite certs check --connect", () => {
-  it("trusts an intermediate authority that --ca names, without the one above it", async () => {
-    const middle = makeAuthority("Middle", { issuer: makeAuthority("Root") });
-    const [server, client] = [makeNode("localhost", middle), makeNode("app", middle)];
-    writeFileSync(path("middle.pem"), middle.pem);
+  it("trusts an intermediate CA given by --ca, without its root", async () => {
+    const intermediate = makeAuthority("Middle", { issuer: makeAuthority("Root") });
+    const [server, client] = [makeNode("localhost", intermediate), makeNode("app", intermediate)];
+    writeFileSync(path("middle.pem"), intermediate.pem);
     writeFileSync(path("app.pem"), client.pem + client.keyPem);
     const port = await serve({ cert: server.pem, key: server.keyPem });
     const files = ["--cert", path("app.pem"), "--key", path("app.pem"), "--ca", path("middle.pem")];
-    const answer = await check(...files, "--connect", `localhost:${port}`);
-    expect(answer.text).toContain(`with localhost:${port}: good`);
-    expect(answer.code).toBe(0);
+    const result = await check(...files, "--connect", `localhost:${port}`);
+    expect(result.text).toContain(`with localhost:${port}: good`);
+    expect(result.code).toBe(0);
   });
 
-  it("shakes hands, and tells what is shown", async () => {
+  it("completes the handshake and describes the server's certificate", async () => {
     const port = await serve({ requestCert: true });
-    const answer = await check(...pair("client-app"), "--connect", `127.0.0.1:${port}`);
-    expect(answer.code).toBe(0);
-    expect(answer.text).toMatch(new RegExp(`with 127.0.0.1:${port}: good`));
-    expect(answer.text).toMatch(/TLSv1.3, TLS_/);
-    expect(answer.text).toMatch(
+    const result = await check(...pair("client-app"), "--connect", `127.0.0.1:${port}`);
+    expect(result.code).toBe(0);
+    expect(result.text).toMatch(new RegExp(`with 127.0.0.1:${port}: good`));
+    expect(result.text).toMatch(/TLSv1.3, TLS_/);
+    expect(result.text).toMatch(
       /the server presents CN=n1, signed by CN=Ferrite cluster authority/,
     );
-    expect(answer.text).toContain("names DNS:n1, DNS:localhost");
+    expect(result.text).toContain("names DNS:n1, DNS:localhost");
   });
 
-  it("tells that the other side refuses ours, also when it does so after the handshake", async () => {
+  it("reports that the server rejects the client certificate, during or after the handshake", async () => {
     for (const maxVersion of ["TLSv1.3", "TLSv1.2"] as const) {
       const ca = readFileSync(path("foreign/ca.pem"));
       const port = await serve({ requestCert: true, rejectUnauthorized: true, ca, maxVersion });
-      const answer = await check(...pair("client-app"), "--connect", `127.0.0.1:${port}`);
-      expect(answer.code).toBe(1);
-      expect(answer.text).toMatch(/The server rejected the connection|The handshake failed/);
+      const result = await check(...pair("client-app"), "--connect", `127.0.0.1:${port}`);
+      expect(result.code).toBe(1);
+      expect(result.text).toMatch(/The server rejected the connection|The handshake failed/);
     }
   });
 
-  it("tells that we would refuse the other side: its authority, and its name", async () => {
+  it("reports a server certificate with an untrusted CA and a wrong name", async () => {
     const port = await serve({
       cert: readFileSync(path("foreign/other/cert.pem")),
       key: readFileSync(path("foreign/other/key.pem")),
     });
-    const answer = await check(...pair("n1"), "--connect", `127.0.0.1:${port}`, "--sni", "n1");
-    expect(answer.code).toBe(1);
-    expect(answer.text).toMatch(
+    const result = await check(...pair("n1"), "--connect", `127.0.0.1:${port}`, "--sni", "n1");
+    expect(result.code).toBe(1);
+    expect(result.text).toMatch(
       /A client would reject the server: its certificate is not signed by/,
     );
-    expect(answer.text).toContain(
+    expect(result.text).toContain(
       'A client would reject the server: its certificate does not cover "n1"',
     );
   });
 
-  it("tells that nobody is there, that it is no TLS, and that it takes too long", async () => {
+  it("reports a timeout, a port without TLS and a refused connection", async () => {
     const silent = createPlainServer((socket) => socket.on("error", () => undefined).resume());
     const plain = createPlainServer((socket) => {
       socket.on("error", () => undefined).resume();
@@ -269,7 +269,7 @@ describe("ferrite certs check --connect", () => {
     }
     onTestFinished(() => void plain.close());
     const portOf = (server: typeof plain): number => (server.address() as { port: number }).port;
-    const shake = (port: number, timeoutMs = 60_000): Promise<HandshakeReport> =>
+    const handshake = (port: number, timeoutMs = 60_000): Promise<HandshakeReport> =>
       tryHandshake({
         host: "127.0.0.1",
         port,
@@ -278,18 +278,18 @@ describe("ferrite certs check --connect", () => {
         ping: true,
         timeoutMs,
       });
-    expect((await shake(portOf(silent), 50)).problems[0]).toContain("timed out");
-    expect((await shake(portOf(plain))).problems[0]).toMatch(/does not use TLS|reset|closed/);
+    expect((await handshake(portOf(silent), 50)).problems[0]).toContain("timed out");
+    expect((await handshake(portOf(plain))).problems[0]).toMatch(/does not use TLS|reset|closed/);
     const free = portOf(silent);
     await new Promise((resolve) => silent.close(resolve));
-    expect((await shake(free)).problems[0]).toContain("connection refused");
+    expect((await handshake(free)).problems[0]).toContain("connection refused");
   });
 
-  it("does not go on without files", async () => {
+  it("fails on a missing certificate file or an invalid address", async () => {
     const args = ["--cert", path("none.crt"), "--key", path("n1.key")];
-    const answer = await check(...args, "--connect", "127.0.0.1:1");
-    expect(answer.code).toBe(1);
-    expect(answer.text).toMatch(/The handshake failed: .*none.crt/);
+    const result = await check(...args, "--connect", "127.0.0.1:1");
+    expect(result.code).toBe(1);
+    expect(result.text).toMatch(/The handshake failed: .*none.crt/);
     expect((await check(...pair("n1"), "--connect", "nowhere")).text).toContain("host:port");
   });
 });

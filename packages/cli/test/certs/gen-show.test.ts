@@ -32,7 +32,7 @@ const files = (): string[] =>
     .toSorted();
 
 describe("ferrite certs gen", () => {
-  it("makes an authority and a folder for each node, good as server and client", async () => {
+  it("creates a CA and a folder for each node, with certificates for server and client use", async () => {
     await certs(
       "gen",
       "node1",
@@ -68,7 +68,7 @@ describe("ferrite certs gen", () => {
     expect(statSync(path("node1")).mode & 0o777).toBe(0o700);
   });
 
-  it("leaves them to a script that runs again, and does not take some for all", async () => {
+  it("--if-missing keeps a complete set of files, and refuses an incomplete set", async () => {
     const words = ["gen", "node1", "--client", "app", "--if-missing", "--out", directory] as const;
     await certs(...words);
     const before = readFileSync(path("node1", "cert.pem"), "utf8");
@@ -78,7 +78,7 @@ describe("ferrite certs gen", () => {
     await expect(certs(...words)).rejects.toThrow("exists and was left as it is");
   });
 
-  it("changes nothing when anything is there, and says what", async () => {
+  it("changes nothing if a file already exists, and names that file", async () => {
     await certs("gen", "node1", "--out", directory);
     const before = readFileSync(path("ca.pem"), "utf8");
     await expect(certs("gen", "node1", "node2", "--out", directory)).rejects.toThrow(
@@ -90,7 +90,7 @@ describe("ferrite certs gen", () => {
     expect(readFileSync(path("ca.pem"), "utf8")).not.toBe(before);
   });
 
-  it("throws the authority's key away when asked: it is in no file then", async () => {
+  it("--discard-ca-key writes no CA key", async () => {
     await certs("gen", "node1", "--discard-ca-key", "--out", directory);
     expect(files()).toEqual(["ca-index.json", "ca.pem", "node1/cert.pem", "node1/key.pem"]);
     await expect(certs("client", "app", "--out", directory)).rejects.toThrow(/no .*ca-key.pem/);
@@ -99,7 +99,7 @@ describe("ferrite certs gen", () => {
     ).rejects.toThrow(/leaves no key/);
   });
 
-  it("is gone on with by the other commands", async () => {
+  it("creates a layout that client, renew and revoke can use", async () => {
     await certs("gen", "node1", "--out", directory);
     await certs("client", "app", "--out", directory);
     expect(existsSync(path("client-app", "cert.pem"))).toBe(true);
@@ -115,12 +115,12 @@ describe("ferrite certs gen", () => {
     ["a reserved name", ["ca"], /cannot be named "ca"/],
     ["a bad host", ["n1=a b"], /neither a DNS name nor an IP address/],
     [
-      "too many",
+      "too many nodes",
       Array.from({ length: NODES_MAX + 1 }, (_, at) => `n${at}`),
       /exceed the maximum of 100/,
     ],
     [
-      "nodes that outlive the authority",
+      "nodes that outlive the CA",
       ["n1", "--days", "20", "--ca-days", "10"],
       /would outlast/,
     ],
@@ -130,13 +130,13 @@ describe("ferrite certs gen", () => {
   });
 });
 
-describe("the authority's key with a passphrase", () => {
+describe("a CA key with a passphrase", () => {
   beforeEach(async () => {
     writeFileSync(path("pass"), "open sesame\n");
     await certs("init", "--ca-passphrase-file", path("pass"), "--out", directory);
   });
 
-  it("is encrypted on disk and opened by a file or a person", async () => {
+  it("is encrypted on disk, and takes its passphrase from a file, a prompt or standard input", async () => {
     expect(readFileSync(path("ca.key"), "utf8")).toContain("BEGIN ENCRYPTED PRIVATE KEY");
     await certs("node", "n1", "--ca-passphrase-file", path("pass"), "--out", directory);
     const world = new FakeWorld();
@@ -148,14 +148,14 @@ describe("the authority's key with a passphrase", () => {
     await certsIn(piped, "revoke", "app", "--ca-passphrase-file", "-", "--out", directory);
   });
 
-  it("is asked for by name when it is missing or wrong, and never shown", async () => {
+  it("is named in the error for a missing or wrong passphrase, which is never printed", async () => {
     await expect(certs("node", "n1", "--out", directory)).rejects.toThrow(
       /ca.key is encrypted, and there is no terminal.*--ca-passphrase-file/,
     );
     writeFileSync(path("wrong"), "open barley\n");
-    const asked = certs("node", "n1", "--ca-passphrase-file", path("wrong"), "--out", directory);
-    await expect(asked).rejects.toThrow(/The passphrase of .*ca.key is wrong/);
-    await expect(asked).rejects.not.toThrow(/barley/);
+    const attempt = certs("node", "n1", "--ca-passphrase-file", path("wrong"), "--out", directory);
+    await expect(attempt).rejects.toThrow(/The passphrase of .*ca.key is wrong/);
+    await expect(attempt).rejects.not.toThrow(/barley/);
     writeFileSync(path("wrong"), "\n");
     await expect(
       certs("node", "n1", "--ca-passphrase-file", path("wrong"), "--out", directory),
@@ -163,7 +163,7 @@ describe("the authority's key with a passphrase", () => {
     expect(existsSync(path("n1.crt"))).toBe(false);
   });
 
-  it.skipIf(!hasOpenssl)("is what openssl opens too", async () => {
+  it.skipIf(!hasOpenssl)("can be opened by openssl", async () => {
     const passin = `file:${path("pass")}`;
     expect(
       openssl("pkey", "-in", path("ca.key"), "-passin", passin, "-noout", "-check").status,
@@ -185,7 +185,7 @@ describe("the authority's key with a passphrase", () => {
 });
 
 describe("ferrite certs show", () => {
-  it("tells what a person wants to know of certificates, keys and lists", async () => {
+  it("describes certificates, keys and revocation lists in human-readable form", async () => {
     await certs("init", "--out", directory);
     await certs(
       "node",
@@ -213,7 +213,7 @@ describe("ferrite certs show", () => {
     expect(text).toMatch(/keyCompromise/);
   });
 
-  it("never shows what is secret in a key", async () => {
+  it("never prints private key material", async () => {
     await certs("gen", "n1", "--out", directory);
     const secret = readFileSync(path("n1", "key.pem"), "utf8").split("\n")[1] ?? "";
     for (const form of ["text", "json"]) {
@@ -223,7 +223,7 @@ describe("ferrite certs show", () => {
     }
   });
 
-  it("is for programs with -o json, and knows DER", async () => {
+  it("supports -o json and reads DER", async () => {
     await certs("init", "--out", directory);
     await certs("crl", "--out", directory);
     const certificate = new X509Certificate(readFileSync(path("ca.crt")));
@@ -241,10 +241,10 @@ describe("ferrite certs show", () => {
     ]);
   });
 
-  it("says what is wrong with a file, shows the others, and fails", async () => {
+  it("reports each invalid file, shows the valid ones, and exits with an error", async () => {
     await certs("init", "--out", directory);
-    const whole = readFileSync(path("ca.crt"), "utf8");
-    writeFileSync(path("cut.crt"), whole.slice(0, whole.length / 2));
+    const intact = readFileSync(path("ca.crt"), "utf8");
+    writeFileSync(path("cut.crt"), intact.slice(0, intact.length / 2));
     writeFileSync(
       path("text.crt"),
       "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n",
@@ -261,8 +261,8 @@ describe("ferrite certs show", () => {
   });
 });
 
-describe("names of clients and URIs", () => {
-  it("(S30) a client has the names it was given, and its own as DNS name only without others", async () => {
+describe("subject alternative names of clients", () => {
+  it("(S30) are the given names, or by default the client's name as a DNS name", async () => {
     await certs("init", "--out", directory);
     await certs("client", "svc_app", "--out", directory);
     await certs("client", "app", "--out", directory);

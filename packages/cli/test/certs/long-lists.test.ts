@@ -9,7 +9,7 @@ import { readRevocationList, signRevocationList } from "../../src/certs/revocati
 import { certs } from "./certs-runner.ts";
 import { hasOpenssl, openssl } from "./openssl.ts";
 
-/** More than the certificate library reads. */
+/** More entries than the certificate library can parse. */
 const COUNT = 3000;
 const YEAR_2051_MS = Date.UTC(2051, 0, 2, 3, 4, 5);
 
@@ -41,7 +41,7 @@ async function publish(count: number): Promise<void> {
 }
 
 describe("A revocation list of thousands of certificates", () => {
-  it("can be gone on with: the next one that is revoked joins it", async () => {
+  it("can be extended with another revocation", async () => {
     await publish(COUNT);
     await certs("client", "app", "--out", directory);
     await certs("client", "good", "--out", directory);
@@ -67,9 +67,9 @@ describe("A revocation list of thousands of certificates", () => {
   });
 });
 
-describe.skipIf(!hasOpenssl)("A revocation list of openssl", () => {
+describe.skipIf(!hasOpenssl)("A revocation list written by openssl", () => {
   it.each(["80000000", "0102030405060708", "7E".repeat(20), "FF".repeat(20)])(
-    "is shown with its number %s, and gone on with as long as there is a next one",
+    "is shown with its number %s, which is incremented unless it is the maximum",
     async (number) => {
       writeFileSync(path("index.txt"), "");
       writeFileSync(path("number"), `${number}\n`);

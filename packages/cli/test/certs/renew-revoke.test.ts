@@ -52,7 +52,7 @@ async function newAuthority(...options: string[]): Promise<void> {
 }
 
 describe("ferrite certs renew", () => {
-  it("(S33) keeps subject, names and uses; dates, serial and key are new, the old pair stays aside", async () => {
+  it("(S33) keeps subject, names and usage, replaces dates, serial and key, and saves the old pair as .old", async () => {
     await newAuthority();
     const uri = "spiffe://example.org/ferrite/node-1";
     await certs(
@@ -87,7 +87,7 @@ describe("ferrite certs renew", () => {
     }
   });
 
-  it("finds a node by its name where a folder of that name lies too", async () => {
+  it("finds a node by name even if a folder has the same name", async () => {
     await newAuthority();
     await certs("node", "node-1", "--out", directory);
     mkdirSync(path("node-1"));
@@ -100,7 +100,7 @@ describe("ferrite certs renew", () => {
     expect(revokedSerials()).toHaveLength(2);
   });
 
-  it("keeps the key when asked, and makes another kind of key when asked", async () => {
+  it("keeps the key with --keep-key, and changes the key type with --algorithm", async () => {
     await newAuthority();
     await certs("client", "app", "--out", directory);
     const key = readFileSync(path("client-app.key"), "utf8");
@@ -114,7 +114,7 @@ describe("ferrite certs renew", () => {
     ).rejects.toThrow("--keep-key reuses the existing key");
   });
 
-  it("(S34) goes over to another authority only when told to", async () => {
+  it("(S34) switches to another CA only with --new-authority", async () => {
     await newAuthority();
     await certs("node", "node-1", "--out", directory);
     const other = path("new-ca");
@@ -124,12 +124,12 @@ describe("ferrite certs renew", () => {
     await certs(...asked, "--new-authority");
     const authority = new X509Certificate(readFileSync(join(other, "ca.crt")));
     expect(certificate("node-1.crt").verify(authority.publicKey)).toBe(true);
-    // The index of the authority that signed has it.
+    // The certificate is recorded in the index of the CA that signed it.
     await certs("revoke", "node-1", "--ca-dir", other, "--out", directory);
     expect(existsSync(join(other, "ca.crl"))).toBe(true);
   });
 
-  it("does not put a key without a passphrase in the place of an encrypted one", async () => {
+  it("refuses to replace an encrypted key with an unencrypted one", async () => {
     await newAuthority();
     writeFileSync(path("pass"), "correct horse\n");
     await certs("node", "node-1", "--key-passphrase-file", path("pass"), "--out", directory);
@@ -146,7 +146,7 @@ describe("ferrite certs renew", () => {
     expect(certificate("node-1.crt").checkPrivateKey(key)).toBe(true);
   });
 
-  it("leaves the old pair in place, and nothing else, when the new one can not be put there", async () => {
+  it("keeps the old pair and leaves no temporary files if the new pair cannot be installed", async () => {
     await newAuthority();
     await certs("node", "node-1", "--out", directory);
     const files = readdirSync(directory);
@@ -162,7 +162,7 @@ describe("ferrite certs renew", () => {
     expect(now).toEqual(files);
   });
 
-  it("refuses what was revoked, an authority, what is not there, and a name that two have", async () => {
+  it("refuses a revoked certificate, a CA, a missing certificate and an ambiguous name", async () => {
     await newAuthority();
     await certs("client", "app", "--out", directory);
     await certs("revoke", "app", "--out", directory);
@@ -182,7 +182,7 @@ describe("ferrite certs renew", () => {
 });
 
 describe("ferrite certs revoke", () => {
-  it("(S35) by name takes back every certificate of it that is good, and numbers the lists", async () => {
+  it("(S35) revokes all valid certificates with the given name, and increments the CRL number", async () => {
     await newAuthority();
     await certs("client", "app", "--out", directory);
     await certs("client", "other", "--out", directory);
@@ -210,7 +210,7 @@ describe("ferrite certs revoke", () => {
     expect(statSync(path("ca-index.json")).mode & 0o777).toBe(0o600);
   });
 
-  it("takes a file or a serial number, several at once, and also what the index does not know", async () => {
+  it("accepts several files or serial numbers at once, even if they are not in the index", async () => {
     await newAuthority();
     await certs("node", "node-1", "--out", directory);
     await certs("renew", "node-1", "--out", directory);
@@ -223,7 +223,7 @@ describe("ferrite certs revoke", () => {
     await expect(certs("revoke", app, "--out", directory)).rejects.toThrow(/already revoked on/);
   });
 
-  it("forgets no revocation when the index is lost, and none that the list alone has", async () => {
+  it("keeps the revocations in the CRL when the index is lost", async () => {
     await newAuthority();
     await certs("client", "app", "--out", directory);
     await certs("revoke", "app", "--out", directory);
@@ -237,7 +237,7 @@ describe("ferrite certs revoke", () => {
     expect(index().certificates.find((entry) => entry.serial === serial)?.revokedAt).not.toBeNull();
   });
 
-  it("refuses the authority itself, another's certificate, unknown names, and changes nothing then", async () => {
+  it("refuses the CA itself, another CA's certificate and unknown names, and changes nothing", async () => {
     await newAuthority();
     await certs("client", "app", "--out", directory);
     const other = path("other");
@@ -251,7 +251,7 @@ describe("ferrite certs revoke", () => {
     expect(index().certificates.every((entry) => entry.revokedAt === null)).toBe(true);
   });
 
-  it("does not go on with a damaged index, another authority's, or another's list", async () => {
+  it("refuses a corrupt index, and another CA's index or CRL", async () => {
     await newAuthority();
     await certs("client", "app", "--out", directory);
     const good = readFileSync(path("ca-index.json"), "utf8");
@@ -274,7 +274,7 @@ describe("ferrite certs revoke", () => {
     );
   });
 
-  it("starts anew with a new authority", async () => {
+  it("starts with an empty CRL after the CA is replaced", async () => {
     await newAuthority();
     await certs("client", "app", "--out", directory);
     await certs("revoke", "app", "--out", directory);
@@ -285,7 +285,7 @@ describe("ferrite certs revoke", () => {
     expect(revokedSerials()).toEqual([]);
   });
 
-  it("loses nothing when several programs work in one directory", async () => {
+  it("loses no update when several commands run concurrently in one directory", async () => {
     await newAuthority();
     const names = Array.from({ length: 8 }, (_, at) => `c${at}`);
     await Promise.all(names.map((name) => certs("client", name, "--out", directory)));
@@ -295,21 +295,21 @@ describe("ferrite certs revoke", () => {
     expect(index().crlNumber).toBe(names.length);
   });
 
-  it.each(["0", "3651", "x"])("refuses %s days for a list", async (days) => {
+  it.each(["0", "3651", "x"])("refuses --days %s for a CRL", async (days) => {
     expect(CRL_DAYS_MAX).toBe(3650);
     await expect(certs("crl", "--days", days, "--out", directory)).rejects.toThrow(/1 to 3650/);
   });
 });
 
-describe("the lock of a directory", () => {
-  it("names the one that holds it, and what to remove when that is gone", async () => {
+describe("the directory lock", () => {
+  it("names the process that holds it, and the file to remove if it is stale", async () => {
     const lock = path("lock");
     writeFileSync(lock, `${process.pid}\n`);
     await expect(withLock(lock, () => Promise.resolve(), 50)).rejects.toThrow(
       `Process ${process.pid} is using this directory. Wait for it to finish or, if it is not ` +
         `running on any machine, remove ${lock}.`,
     );
-    // No process has this number: it is beyond what systems give.
+    // No process has this ID, which is above the operating system's maximum.
     writeFileSync(lock, "2147483646\n");
     await expect(withLock(lock, () => Promise.resolve())).rejects.toThrow(
       /left a stale lock and is no longer running. Remove/,
@@ -323,7 +323,7 @@ describe("the lock of a directory", () => {
   });
 });
 
-describe("numbers in DER", () => {
+describe("DER integers", () => {
   it.each<[bigint, number[]]>([
     [0n, [2, 1, 0]],
     [127n, [2, 1, 0x7f]],
@@ -334,7 +334,7 @@ describe("numbers in DER", () => {
     expect(decodeDerInteger(Uint8Array.from(bytes))).toBe(value);
   });
 
-  it("refuses what is negative, too long or cut", () => {
+  it("refuses negative, oversized and truncated values", () => {
     expect(() => encodeDerInteger(-1n)).toThrow("negative");
     expect(() => encodeDerInteger(1n << 160n)).toThrow("20 bytes");
     expect(encodeDerInteger((1n << 159n) - 1n)).toHaveLength(22);
@@ -346,7 +346,7 @@ describe("numbers in DER", () => {
 
 describe.skipIf(!hasOpenssl)("openssl", () => {
   it.each(["ecdsa-p256", "ecdsa-p384", "rsa-2048", "ed25519"])(
-    "(S35) verifies lists and certificates of %s, and refuses what is revoked",
+    "(S35) verifies %s CRLs and certificates, and rejects a revoked certificate",
     async (algorithm) => {
       await newAuthority("--algorithm", algorithm);
       for (const name of ["good", "bad"]) {

@@ -23,7 +23,7 @@ describe("ferrite completion bash", () => {
   });
   afterAll(() => rmSync(directory, { recursive: true }));
 
-  /** What a real bash offers for the last of the words. */
+  /** Returns the completions that a real bash offers for the last word. */
   function offered(...words: readonly string[]): string[] {
     const script = `source ./ferrite.bash
 COMP_WORDS=("$@") COMP_CWORD=$(($# - 1))
@@ -55,14 +55,14 @@ printf '%s\\n' "\${COMPREPLY[@]}"`;
       ["bash", "zsh", "fish"],
     ],
     [["user", "show", ""], []],
-    // What follows an option is its value, whatever it is called.
+    // The word after an option is its value, even if it is also a command name.
     [["status", "--user", "audit", "--wat"], ["--watch"]],
     [["status", "--watch", "--js"], ["--json"]],
   ])("%j is completed to %j", (words, completions) => {
     expect(offered(...words).toSorted()).toEqual([...completions].toSorted());
   });
 
-  it("offers every command that the help has", async () => {
+  it("offers every command listed in the help", async () => {
     const help = await print("--help");
     const names = Array.from(
       help.matchAll(/^ {2}([a-z][a-z-]*)[ |].* {2}\S/gm),
@@ -74,14 +74,14 @@ printf '%s\\n' "\${COMPREPLY[@]}"`;
 });
 
 describe("ferrite completion", () => {
-  it.each(["zsh", "fish"])("knows commands, options and choices for %s", async (shell) => {
+  it.each(["zsh", "fish"])("includes commands, options and choices for %s", async (shell) => {
     const script = await print("completion", shell);
     for (const part of ["passwd", "on-conflict", "skip replace", "create a user or change"]) {
       expect(script).toContain(part);
     }
   });
 
-  it("names the shells that there are when it is asked for another", async () => {
+  it("lists the supported shells when given an unsupported one", async () => {
     const world = new FakeWorld();
     expect(await run(["completion", "tcsh"], world)).toBe(1);
     expect(world.errors).toContain("Allowed choices are bash, zsh, fish");

@@ -1,4 +1,4 @@
-/** Commands that open several connections, with what a person can give only once. */
+/** Commands that open several connections, with secrets that can be read only once (prompts, standard input, pipes). */
 import { execFileSync, spawn } from "node:child_process";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -32,7 +32,7 @@ beforeAll(async () => {
 
 afterAll(() => node.stop());
 
-/** A pipe that gives the file once, and nothing to who comes later. */
+/** Creates a named pipe that gives the file's contents to the first reader, and nothing to later readers. */
 function piped(file: string): string {
   const pipe = join(mkdtempSync(path("pipe-")), "pipe");
   execFileSync("mkfifo", [pipe]);
@@ -55,7 +55,7 @@ describe.each([
     return [...command(), "--port", node.tlsPort, "--sni", "box", ...tls];
   }
 
-  it("asks once for the passphrase, and once for the password", async () => {
+  it("prompts once for the passphrase and once for the password", async () => {
     const { code, errors, prompts } = await node.run(words(), {
       typed: ["of the key", "of the user"],
     });
@@ -66,12 +66,12 @@ describe.each([
   it.each([
     ["of the user", ["--login-password-file", "-", "--key-passphrase-file"], "passphrase"],
     ["of the key", ["--key-passphrase-file", "-", "--login-password-file"], "password"],
-  ])("takes the secret %s from standard input", async (secret, options, file) => {
-    const answer = await node.run([...words(), ...options, path(file)], { piped: `${secret}\n` });
-    expect(answer).toMatchObject({ code: 0, errors: "" });
+  ])("reads the secret '%s' from standard input", async (secret, options, file) => {
+    const result = await node.run([...words(), ...options, path(file)], { piped: `${secret}\n` });
+    expect(result).toMatchObject({ code: 0, errors: "" });
   });
 
-  it("takes everything from pipes", async () => {
+  it("reads all certificates and secrets from pipes", async () => {
     const secrets = [
       "--key-passphrase-file",
       piped(path("passphrase")),

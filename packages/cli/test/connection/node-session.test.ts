@@ -9,17 +9,17 @@ it.each([
   ["resetAndDestroy", 0, /was reset \(.*add --tls/],
   ["resetAndDestroy", 1, /was reset$/],
 ] as const)(
-  "suspects TLS only of who has never answered: %s after %i",
-  async (how, answers, said) => {
+  "suggests TLS only if the server has never replied: %s after %i replies",
+  async (how, replyCount, message) => {
     const server = createServer((socket) => {
-      let left = answers;
+      let left = replyCount;
       socket.on("data", () => (left-- > 0 ? socket.write("+PONG\r\n") : socket[how]()));
     });
     await once(server.listen(0, "127.0.0.1"), "listening");
     onTestFinished(() => void server.close());
     const { port } = server.address() as AddressInfo;
     const session = new NodeSession({ host: "127.0.0.1", port }, { tls: null, timeoutMs: 60_000 });
-    if (answers > 0) await session.askOne("PING");
-    await expect(session.askOne("PING")).rejects.toThrow(said);
+    if (replyCount > 0) await session.askOne("PING");
+    await expect(session.askOne("PING")).rejects.toThrow(message);
   },
 );

@@ -14,7 +14,7 @@ describe.each(["import --from", "status --host", "audit verify trail --node"])(
       "redis://user:12/secret@localhost",
       "user:secret@localhost:1",
       "redis://localhost?password=secret",
-    ])("refuses %s, and does not repeat it", async (url) => {
+    ])("refuses %s without echoing the password", async (url) => {
       const world = new FakeWorld();
       expect(await run([...command.split(" "), url], world)).toBe(1);
       expect(world.errors).toContain("a password in a URL is visible to all users");

@@ -5,17 +5,17 @@ import { RetryingSession } from "../../src/connection/retrying-session.ts";
 import { openImportSession } from "../../src/import/import-session.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 
-/** Gives one answer after the other to whatever is asked; null ends the connection. */
-async function answering(...answers: readonly (string | null)[]): Promise<number> {
-  const left = [...answers];
+/** Starts a server that sends these replies in order, one per request. A null closes the connection. */
+async function serverReplying(...replies: readonly (string | null)[]): Promise<number> {
+  const left = [...replies];
   const sockets = new Set<Socket>();
   const server: Server = createServer((socket) => {
     sockets.add(socket);
     socket.on("error", () => undefined);
     socket.on("data", () => {
-      const answer = left.shift() ?? null;
-      if (answer === null) socket.destroy();
-      else socket.write(answer);
+      const reply = left.shift() ?? null;
+      if (reply === null) socket.destroy();
+      else socket.write(reply);
     });
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
@@ -27,35 +27,35 @@ async function answering(...answers: readonly (string | null)[]): Promise<number
   return typeof address === "object" && address !== null ? address.port : 0;
 }
 
-async function patient(port: number, troubles: string[] = []): Promise<RetryingSession> {
+async function openSession(port: number, outages: string[] = []): Promise<RetryingSession> {
   const address = { host: "127.0.0.1", port };
   const session = await RetryingSession.open({
     open: () => Promise.resolve(new NodeSession(address, { tls: null, timeoutMs: 60_000 })),
-    onOutage: (problem) => void troubles.push(problem),
+    onOutage: (problem) => void outages.push(problem),
   });
   onTestFinished(() => session.close());
   return session;
 }
 
-describe("A session that is patient", () => {
-  it("asks again what could not be done, and over a new connection when one broke", async () => {
-    const troubles: string[] = [];
-    const port = await answering(
+describe("RetryingSession", () => {
+  it("retries after transient errors, and reconnects after a broken connection", async () => {
+    const outages: string[] = [];
+    const port = await serverReplying(
       "-CLUSTERDOWN no leader\r\n",
       null,
       "-LOADING wait\r\n",
       "+OK\r\n",
     );
-    const session = await patient(port, troubles);
+    const session = await openSession(port, outages);
     expect(await session.askOne("SET", "a", "1")).toBe("OK");
     expect(session.repeats).toBe(3);
-    // Once, as it was one time of trouble.
-    expect(troubles).toEqual([`127.0.0.1:${port}: CLUSTERDOWN no leader`]);
+    // The three failures are one outage, so it is reported once.
+    expect(outages).toEqual([`127.0.0.1:${port}: CLUSTERDOWN no leader`]);
   });
 
-  it("logs in again until a node that has restarted knows the users, and not with a wrong password", async () => {
+  it("retries authentication while a restarted node is loading, but not after a wrong password", async () => {
     const ok = "+OK\r\n";
-    const port = await answering(ok, null, "-LOADING wait\r\n", ok, ok, null, "-WRONGPASS no\r\n");
+    const port = await serverReplying(ok, null, "-LOADING wait\r\n", ok, ok, null, "-WRONGPASS no\r\n");
     const world = new FakeWorld();
     world.environment = { FERRITE_PASSWORD: "sesame" };
     const session = await openImportSession(world, {
@@ -71,15 +71,15 @@ describe("A session that is patient", () => {
     );
   });
 
-  it("takes every other error for an answer", async () => {
-    const session = await patient(await answering("-NOPERM no\r\n"));
+  it("does not retry any other error", async () => {
+    const session = await openSession(await serverReplying("-NOPERM no\r\n"));
     await expect(session.askOne("SET", "a", "1")).rejects.toThrow("NOPERM no");
   });
 
-  it("ends at once when it is closed", async () => {
-    const session = await patient(await answering(null));
-    const asked = session.ask([["PING"]]);
+  it("fails a pending request immediately when it is closed", async () => {
+    const session = await openSession(await serverReplying(null));
+    const pending = session.ask([["PING"]]);
     session.close();
-    await expect(asked).rejects.toThrow(/closed without a reply/);
+    await expect(pending).rejects.toThrow(/closed without a reply/);
   });
 });

@@ -38,11 +38,11 @@ afterAll(async () => {
   await node.stop();
 });
 
-function trust(): string[] {
+function caFlags(): string[] {
   return ["--cacert", path("ca.crt")];
 }
 
-function ours(stem = "client-ops"): string[] {
+function clientFlags(stem = "client-ops"): string[] {
   return ["--cert", path(`${stem}.crt`), "--key", path(`${stem}.key`)];
 }
 
@@ -55,38 +55,38 @@ describe("commands over TLS", () => {
     ["status", PATIENTLY],
     ["user", ["list"]],
     ["audit", ["tail"]],
-  ])("ferrite %s shows its certificate and checks the node's", async (command, words) => {
-    const answer = await node.run([
+  ])("ferrite %s presents its certificate and verifies the node's", async (command, words) => {
+    const result = await node.run([
       command,
       ...words,
       "--port",
       node.tlsPort,
-      ...trust(),
-      ...ours(),
+      ...caFlags(),
+      ...clientFlags(),
     ]);
-    expect(answer).toMatchObject({ code: 0, errors: "" });
-    expect(answer.printed.length).toBeGreaterThan(0);
+    expect(result).toMatchObject({ code: 0, errors: "" });
+    expect(result.printed.length).toBeGreaterThan(0);
   });
 
-  it("takes a rediss:// URL in the place of host, port and --tls", async () => {
+  it("accepts a rediss:// URL instead of host, port and --tls", async () => {
     const host = `rediss://127.0.0.1:${node.tlsPort}`;
-    const answer = await node.run(["user", "list", "--host", host, ...trust(), ...ours()]);
-    expect(answer).toMatchObject({ code: 0, errors: "" });
-    const status = await node.run(["status", ...PATIENTLY, "--host", host, ...trust(), ...ours()]);
+    const result = await node.run(["user", "list", "--host", host, ...caFlags(), ...clientFlags()]);
+    expect(result).toMatchObject({ code: 0, errors: "" });
+    const status = await node.run(["status", ...PATIENTLY, "--host", host, ...caFlags(), ...clientFlags()]);
     expect(status.code).toBe(0);
   });
 
-  it("asks other members at their own ports, as far off as that of the first", async () => {
-    const answer = await node.run([
+  it("derives the TLS ports of other members from the first node's port offset", async () => {
+    const result = await node.run([
       "status",
       ...PATIENTLY,
       "--port",
       node.tlsPort,
       "--json",
-      ...trust(),
-      ...ours(),
+      ...caFlags(),
+      ...clientFlags(),
     ]);
-    expect(JSON.parse(answer.printed.join("\n"))).toMatchObject({ healthy: true });
+    expect(JSON.parse(result.printed.join("\n"))).toMatchObject({ healthy: true });
     const first = { port: 6380, announced: "10.0.0.1:6379", tls: true };
     expect(memberAddress("10.0.0.2:6479", first)).toEqual({ host: "10.0.0.2", port: 6480 });
     expect(memberAddress("10.0.0.2:6479", { ...first, tls: false })).toMatchObject({ port: 6479 });
@@ -94,39 +94,39 @@ describe("commands over TLS", () => {
     expect(memberAddress("nowhere", first)).toBeNull();
   });
 
-  it("names option, file and cause of what it can not use", async () => {
+  it("names the option, the file and the cause when a certificate or key is unusable", async () => {
     const swapped = ["--cert", path("client-ops.key"), "--key", path("client-ops.crt")];
-    expect((await list(...trust(), ...swapped)).errors).toMatch(
+    expect((await list(...caFlags(), ...swapped)).errors).toMatch(
       /--cert \S+client-ops.key holds no certificate .*are certificate and key swapped\?/,
     );
     const foreign = ["--cert", path("client-ops.crt"), "--key", path("box.key")];
-    expect((await list(...trust(), ...foreign)).errors).toMatch(
+    expect((await list(...caFlags(), ...foreign)).errors).toMatch(
       /--key \S+box.key is not the key of --cert \S+client-ops.crt/,
     );
   });
 
-  it("takes files as PowerShell and editors save them", async () => {
+  it("reads UTF-16 files with CRLF and leading text, as PowerShell and editors save them", async () => {
     const files = ["ca.crt", "client-ops.crt", "client-ops.key"].map((name) => {
       const text = `0 s:CN = ops\r\n${readFileSync(path(name), "utf8").replaceAll("\n", "\r\n")}`;
       writeFileSync(path(`saved-${name}`), `\ufeff${text}`, { encoding: "utf16le", mode: 0o600 });
       return path(`saved-${name}`);
     });
     const [ca = "", cert = "", key = ""] = files;
-    const answer = await list("--cacert", ca, "--cert", cert, "--key", key);
-    expect(answer).toMatchObject({ code: 0, errors: "" });
+    const result = await list("--cacert", ca, "--cert", cert, "--key", key);
+    expect(result).toMatchObject({ code: 0, errors: "" });
   });
 
   it("opens a key with a passphrase", async () => {
     const pass = ["--key-passphrase-file", path("pass")];
-    expect(await list(...trust(), ...ours("client-locked"), ...pass)).toMatchObject({ code: 0 });
-    const without = await list(...trust(), ...ours("client-locked"));
+    expect(await list(...caFlags(), ...clientFlags("client-locked"), ...pass)).toMatchObject({ code: 0 });
+    const without = await list(...caFlags(), ...clientFlags("client-locked"));
     expect(without.errors).toMatch(
       /locked.key is encrypted: supply its passphrase with --key-passphrase-file/,
     );
     writeFileSync(path("wrong"), "let me out\n");
     const wrong = await list(
-      ...trust(),
-      ...ours("client-locked"),
+      ...caFlags(),
+      ...clientFlags("client-locked"),
       "--key-passphrase-file",
       path("wrong"),
     );
@@ -134,50 +134,50 @@ describe("commands over TLS", () => {
     expect(wrong.errors).not.toContain("let me out");
   });
 
-  it("refuses a node that --cacert did not sign, whose name is another, or that can not be checked", async () => {
-    const foreign = await list("--cacert", path("other/ca.crt"), ...ours());
+  it("refuses a node certificate with another CA or another name, or that cannot be verified", async () => {
+    const foreign = await list("--cacert", path("other/ca.crt"), ...clientFlags());
     expect(foreign).toMatchObject({ code: 1 });
     expect(foreign.errors).toContain("is not signed by --cacert");
-    const named = await list(...trust(), ...ours(), "--sni", "another");
+    const named = await list(...caFlags(), ...clientFlags(), "--sni", "another");
     expect(named.errors).toMatch(/does not cover the requested name \(it has DNS:box/);
-    expect(await list(...trust(), ...ours(), "--sni", "box")).toMatchObject({ code: 0 });
-    const unknown = await list("--tls", ...ours());
+    expect(await list(...caFlags(), ...clientFlags(), "--sni", "box")).toMatchObject({ code: 0 });
+    const unknown = await list("--tls", ...clientFlags());
     expect(unknown.code).toBe(1);
     expect(unknown.errors).toContain("--cacert");
   });
 
-  it("warns loudly when nothing is checked, once", async () => {
-    const answer = await node.run([
+  it("warns once about --insecure, and refuses it together with --cacert", async () => {
+    const result = await node.run([
       "audit",
       "tail",
       "--port",
       node.tlsPort,
       "--insecure",
-      ...ours(),
+      ...clientFlags(),
     ]);
-    expect(answer.code).toBe(0);
-    expect(answer.errors.match(/WARNING: --insecure/g)).toHaveLength(1);
-    const both = await list("--insecure", ...trust());
+    expect(result.code).toBe(0);
+    expect(result.errors.match(/WARNING: --insecure/g)).toHaveLength(1);
+    const both = await list("--insecure", ...caFlags());
     expect(both.errors).toContain("--insecure disables verification");
   });
 
-  it("says what the node wants when it does not take us", async () => {
-    const without = await list(...trust());
+  it("explains why the node rejects a missing or untrusted client certificate", async () => {
+    const without = await list(...caFlags());
     expect(without.code).toBe(1);
     expect(without.errors).toMatch(
       /requires a client certificate|does the node accept the client certificate/,
     );
-    const foreign = await list(...trust(), ...ours("other/client-ops"));
+    const foreign = await list(...caFlags(), ...clientFlags("other/client-ops"));
     expect(foreign.code).toBe(1);
     expect(foreign.errors).toMatch(
       /does not trust the CA|rejects the client certificate|does the node accept/,
     );
-    const server = await list(...trust(), ...ours("box"));
+    const server = await list(...caFlags(), ...clientFlags("box"));
     expect(server.code).toBe(0);
   });
 
-  it("tells a plain port and a port with TLS apart", async () => {
-    const plain = await node.run(["user", "list", "--port", node.port, ...trust()]);
+  it("explains a mix-up of the plaintext port and the TLS port", async () => {
+    const plain = await node.run(["user", "list", "--port", node.port, ...caFlags()]);
     expect(plain.code).toBe(1);
     expect(plain.errors).toMatch(/does not use TLS|does the port use TLS|if the port uses TLS/);
     const tls = await node.run(["user", "list", "--port", node.tlsPort]);
@@ -187,7 +187,7 @@ describe("commands over TLS", () => {
     );
   });
 
-  it("sends nothing before the other side is known", async () => {
+  it("sends no credentials before the server is verified", async () => {
     let received = Buffer.alloc(0);
     const server = createServer((socket) => {
       socket.on("data", (bytes: Buffer) => {
@@ -200,10 +200,10 @@ describe("commands over TLS", () => {
     onTestFinished(() => void server.close());
     const { port } = server.address() as { port: number };
     const environment = { FERRITE_PASSWORD: "canary" };
-    const answer = await node.run(["user", "list", "--port", String(port), ...trust()], {
+    const result = await node.run(["user", "list", "--port", String(port), ...caFlags()], {
       environment,
     });
-    expect(answer.code).toBe(1);
+    expect(result.code).toBe(1);
     expect(received.length).toBeGreaterThan(0);
     expect(received.toString("latin1")).not.toMatch(/canary|AUTH/);
   });
@@ -220,15 +220,15 @@ describe("commands over TLS", () => {
     [["--host", "rediss://u:secret@h"], /visible to all users/],
     [["--host", "rediss://h/1"], /the URL cannot select a database/],
   ])("refuses %j", async (options, message) => {
-    const answer = await list(...options);
-    expect(answer.code).toBe(1);
-    expect(answer.errors).toMatch(message);
-    expect(answer.errors).not.toContain("secret");
+    const result = await list(...options);
+    expect(result.code).toBe(1);
+    expect(result.errors).toMatch(message);
+    expect(result.errors).not.toContain("secret");
   });
 });
 
 describe("ferrite certs renew on a running node", () => {
-  async function shownSerial(): Promise<string> {
+  async function presentedSerial(): Promise<string> {
     const report = await tryHandshake({
       host: "127.0.0.1",
       port: Number(node.tlsPort),
@@ -244,20 +244,20 @@ describe("ferrite certs renew on a running node", () => {
     return new X509Certificate(report.shown ?? "").serialNumber;
   }
 
-  it("(S33) is taken up without a restart, and no handshake fails meanwhile", async () => {
-    const before = await shownSerial();
+  it("(S33) takes effect without a restart, and no handshake fails meanwhile", async () => {
+    const before = await presentedSerial();
     await certs("renew", "box", "--out", join(node.directory, "certs"));
     const renewed = new X509Certificate(readFileSync(path("box.crt"))).serialNumber;
     expect(renewed).not.toBe(before);
-    await expect.poll(shownSerial).toBe(renewed);
+    await expect.poll(presentedSerial).toBe(renewed);
     const status = await node.run([
       "status",
       ...PATIENTLY,
       "--port",
       node.tlsPort,
       "--json",
-      ...trust(),
-      ...ours(),
+      ...caFlags(),
+      ...clientFlags(),
     ]);
     expect(JSON.parse(status.printed.join("\n"))).toMatchObject({
       members: [{ certificates: [{ use: "clients", serial: renewed, refused: null }] }],
@@ -266,16 +266,16 @@ describe("ferrite certs renew on a running node", () => {
 });
 
 describe("ferrite audit verify", () => {
-  it("asks the node of a rediss:// URL for what was witnessed", async () => {
-    const trail = join(node.directory, "data", "audit");
-    const options = ["--node", `rediss://127.0.0.1:${node.tlsPort}`, ...trust(), ...ours()];
-    const answer = await node.run(["audit", "verify", trail, ...options]);
-    // Without peers nothing is witnessed yet at once; what counts is that the node was asked.
-    expect(answer.errors).not.toMatch(/certificate|TLS|connection refused/);
+  it("requests the recorded anchors from a node given as a rediss:// URL", async () => {
+    const auditLog = join(node.directory, "data", "audit");
+    const options = ["--node", `rediss://127.0.0.1:${node.tlsPort}`, ...caFlags(), ...clientFlags()];
+    const result = await node.run(["audit", "verify", auditLog, ...options]);
+    // A node without peers may have no anchor yet. This only checks that the connection succeeded.
+    expect(result.errors).not.toMatch(/certificate|TLS|connection refused/);
   });
 });
 
-describe("where a node is", () => {
+describe("node addresses", () => {
   it.each([
     ["h", { host: "h", port: null, user: null, tls: false }],
     ["h:7", { host: "h", port: 7, user: null, tls: false }],
@@ -288,11 +288,11 @@ describe("where a node is", () => {
     expect(parseLocation(text)).toEqual(location);
   });
 
-  it("refuses a port that can not be", () => {
+  it("refuses an out-of-range port", () => {
     expect(() => parseLocation("h:65536")).toThrow("A port is at most 65535.");
   });
 
-  it("has the port of TLS by default with TLS, and any option for TLS means TLS", () => {
+  it("defaults to the TLS port with TLS, and any TLS option enables TLS", () => {
     const flags = { host: "h", timeout: 1, json: false };
     expect(resolveFlags(flags)).toMatchObject({ port: 6379, tls: false });
     expect(resolveFlags({ ...flags, tls: true })).toMatchObject({ port: 6380, tls: true });
@@ -306,7 +306,7 @@ describe("where a node is", () => {
     });
   });
 
-  it("a failure nobody has words for keeps its own", () => {
+  it("explains known connection errors, and keeps the message of an unknown one", () => {
     const error = Object.assign(new Error("odd"), { code: "EODD" });
     expect(connectionProblem(error)).toBe("odd");
     const untrusted = Object.assign(new Error("x"), { code: "SELF_SIGNED_CERT_IN_CHAIN" });

@@ -1,4 +1,4 @@
-/** How long a development cluster is given to come up. */
+/** Startup timeouts of a development cluster. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -8,7 +8,7 @@ import { planCluster } from "../../src/dev/plan.ts";
 import { BALANCE_STALL_MS_MAX, untilBalanced } from "../../src/start/shard-balance.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 
-/** Says that it reads its data, then something that the test hears, and serves a little later. */
+/** A fake node that reports that it is loading, sends a warning that the test reacts to, and becomes ready shortly after. */
 const NODE = `
   const status = { nodeId: "a", role: "leader", term: 1, leaderId: "a", notReady: null };
   status.balance = { declaredCount: 2, revision: 1, isSettled: true, failure: null };
@@ -22,7 +22,7 @@ const NODE = `
   setTimeout(() => process.send({ kind: "started" }), 300);
 `;
 
-it("waits for a node that reads its data and for moving slots, however long that takes", async () => {
+it("does not time out while a node loads its data or slots are moving", async () => {
   const dataDirectory = mkdtempSync(join(tmpdir(), "ferrite-cluster-"));
   onTestFinished(() => rmSync(dataDirectory, { recursive: true, force: true }));
   const clock = vi.spyOn(performance, "now").mockReturnValue(0);
@@ -51,7 +51,7 @@ it("waits for a node that reads its data and for moving slots, however long that
   expect(await cluster.untilLeadersKnown(new AbortController().signal)).toHaveLength(2);
 });
 
-it("stops waiting for slots when the map stays the same for too long", async () => {
+it("stops waiting for slots when the slot map does not change for too long", async () => {
   const clock = vi.spyOn(performance, "now").mockReturnValue(0);
   onTestFinished(() => clock.mockRestore());
   const revisions = [1, 2, 3, 3, 3, 3];

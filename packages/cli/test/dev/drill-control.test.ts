@@ -1,4 +1,4 @@
-/** What a drill may do to the nodes of `ferrite dev`, and what becomes of them when it is gone. */
+/** How a drill controls the nodes of `ferrite dev`, and what happens to them when the drill disconnects. */
 import { connect } from "node:net";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { run } from "../../src/program.ts";
@@ -12,7 +12,7 @@ async function control(dev: Dev): Promise<DevControl> {
   return found;
 }
 
-it("ends and starts nodes for one drill at a time, and mends what it has left broken", async () => {
+it("lets one drill at a time kill and start nodes, and restarts the nodes that it leaves down", async () => {
   const dev = await startDev();
   await dev.printed("Ctrl-C stops all nodes.");
   const [, second] = nodePids(dev.dataDirectory);
@@ -26,14 +26,14 @@ it("ends and starts nodes for one drill at a time, and mends what it has left br
   expect((await other.describe()).map(({ isRunning }) => isRunning)).toEqual([true, false, true]);
   drill.close();
   await dev.printed("Drill: node2 is restarted");
-  // The drill is over: the next one may begin.
+  // The first drill has finished, so the next one may start.
   await vi.waitFor(() => other.act("pause", "node3"), { timeout: 60_000 });
   dev.process.kill("SIGINT");
   expect(await dev.exited).toBe(0);
   expect(nodePids(dev.dataDirectory).filter(isAlive)).toEqual([]);
 });
 
-it("does not take the end of all nodes by a drill for the end of the cluster", async () => {
+it("keeps running when a drill kills all nodes, and refuses invalid requests", async () => {
   const dev = await startDev({}, ["--nodes", "1", "--no-tls"]);
   await dev.printed("Ctrl-C stops it.");
   const drill = await control(dev);
@@ -44,25 +44,25 @@ it("does not take the end of all nodes by a drill for the end of the cluster", a
   const socket = connect(`${dev.dataDirectory}/control`);
   onTestFinished(() => void socket.destroy());
   socket.write('GET / HTTP/1.1\n{"do":"describe"}\n');
-  const said = await new Promise<string>((resolve) => {
+  const replies = await new Promise<string>((resolve) => {
     let text = "";
     socket.on("data", (bytes: Buffer) => {
       text += bytes.toString();
       if (text.split("\n").length > 2) resolve(text);
     });
   });
-  expect(said).toMatch(
+  expect(replies).toMatch(
     /^\{"ok":false,"problem":"this version does not support the request"\}\n\{"ok":true/,
   );
   dev.process.kill("SIGINT");
   expect(await dev.exited).toBe(0);
 });
 
-it("outlives a drill that is killed before it has read its answer", async () => {
+it("survives a drill that is killed before it reads its reply", async () => {
   const dev = await startDev({}, ["--nodes", "1", "--no-tls"]);
   await dev.printed("Ctrl-C stops it.");
   const socket = connect(`${dev.dataDirectory}/control`);
-  // What nobody has read when a socket ends makes an error of its end, on the other side.
+  // Closing a socket with unread data causes a reset error on the other side.
   socket.pause();
   socket.write('{"do":"kill","node":"node1"}\n');
   await dev.printed("Drill: node1 was killed");
@@ -74,17 +74,17 @@ it("outlives a drill that is killed before it has read its answer", async () => 
   expect(await dev.exited).toBe(0);
 });
 
-it("is told when the cluster's process is killed before it has read a request", async () => {
+it("fails a drill's request if `ferrite dev` is killed before reading it", async () => {
   const dev = await startDev({}, ["--nodes", "1", "--no-tls"]);
   await dev.printed("Ctrl-C stops it.");
   const drill = await control(dev);
   dev.process.kill("SIGSTOP");
-  const asked = drill.describe();
+  const pending = drill.describe();
   dev.process.kill("SIGKILL");
-  await expect(asked).rejects.toThrow("`ferrite dev` has exited");
+  await expect(pending).rejects.toThrow("`ferrite dev` has exited");
 });
 
-it("is refused for what is no development cluster, by name and reason", async () => {
+it("refuses to run a drill on anything but a development cluster, and explains why", async () => {
   const world = new FakeWorld();
   expect(await run(["drill", "stop-all", "--data-dir", "/not/there"], world)).toBe(1);
   expect(world.errors).toBe(

@@ -1,4 +1,4 @@
-/** The cluster of this folder: found by the commands that ask a node, and left alone by a second `ferrite dev`. */
+/** The development cluster in the working directory: client commands find it, and a second `ferrite dev` leaves it alone. */
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Command } from "commander";
@@ -28,13 +28,13 @@ async function ferrite(...args: string[]): Promise<{ world: FakeWorld; code: num
   return { world, code: await run(args, world) };
 }
 
-describe("The cluster of this folder", () => {
+describe("The development cluster in the working directory", () => {
   it.each([
     ["user", "explain", "default", "get", "x"],
     ["status", ...PATIENTLY],
     ["member", "list"],
     ["audit", "tail"],
-  ])("is asked by %s %s when nobody says another, and that is told", async (...args) => {
+  ])("is the default target of %s %s, which prints a notice about it", async (...args) => {
     const { world, code } = await ferrite(...args);
     expect([code, world.complaints]).toEqual([
       0,
@@ -49,18 +49,18 @@ describe("The cluster of this folder", () => {
     ["--port", "2"],
     ["--host", "127.0.0.1"],
     ["--unixsocket", "/nowhere"],
-  ])("is not asked with %s", (...options) => {
+  ])("is not the target if %s is given", (...options) => {
     const command = withConnection(new Command("any"));
     expect(usesDefaultNode(command.parse([], { from: "user" }))).toBe(true);
     expect(usesDefaultNode(command.parse(options, { from: "user" }))).toBe(false);
   });
 
-  it("is asked at its port for TLS when that is wanted", async () => {
+  it("is contacted on its TLS port with --tls", async () => {
     const { world } = await ferrite("status", "--tls");
     expect(world.complaints[0]).toContain("connecting to 127.0.0.1:1, node2");
   });
 
-  it("is not started a second time, and a line for one beside it is offered", async () => {
+  it("is not started twice, and the error suggests a command for a second cluster", async () => {
     const { world, code } = await ferrite("dev", "--no-tls");
     expect([code, world.complaints]).toEqual([
       1,
@@ -74,7 +74,7 @@ describe("The cluster of this folder", () => {
     ]);
   });
 
-  it("is passed over when its files do not say where it is, and still not started again", async () => {
+  it("is ignored if its configuration file is missing, but is still not started twice", async () => {
     rmSync(join(node.directory, ".ferrite/node2.conf"));
     const world = new FakeWorld();
     world.workingDirectory = node.directory;

@@ -70,14 +70,14 @@ describe("the plan of a development cluster", () => {
     expect(new Set(all).size).toBe(all.length);
   });
 
-  it("ends where ports end", () => {
+  it("refuses a base port that would put a port above 65535", () => {
     expect(planCluster(options({ basePort: 55_335 })).at(-1)?.peerPort).toBe(65_535);
     expect(() => planCluster(options({ basePort: 55_336 }))).toThrow(
       "--base-port must be from 1 to 55335 for 3 nodes",
     );
   });
 
-  it("writes configuration files that a node reads back, whatever is in them", () => {
+  it("writes configuration files that a node reads back, even with special characters", () => {
     const plan = planCluster(options({ dataDirectory: '/srv/a "b"\\c/d' }));
     const certificates = { certFile: "/c/my cert", keyFile: "/c/k", caFile: "/c/ca" };
     const password = `x "y" \\ \u0001 #é '`;
@@ -130,14 +130,14 @@ describe("the plan of a development cluster", () => {
     ]);
   });
 
-  it("a cluster of one has no peers, and certificates for clients only", () => {
+  it("gives a single node no peers, and certificates only for client connections", () => {
     const plan = planCluster(options({ nodes: 1 }));
     const certificates = { certFile: "/c/c", keyFile: "/c/k", caFile: "/c/ca" };
     const config = read(configText(plan[0], { nodes: plan, certificates, settings: [] }));
     expect(config).toMatchObject({ peers: [], peerTlsCertFile: null, tlsPort: 6380 });
   });
 
-  it("without TLS there is no port for it, and nodes still speak nothing else to each other", () => {
+  it("without TLS opens no TLS port, but still uses TLS between nodes", () => {
     const plan = planCluster(options({ tls: false }));
     const certificates = { certFile: "/c/c", keyFile: "/c/k", caFile: "/c/ca" };
     const config = read(configText(plan[0], { nodes: plan, certificates, settings: [] }));
@@ -148,14 +148,14 @@ describe("the plan of a development cluster", () => {
 describe("the data directory", () => {
   it("gets certificates and private configuration files, and keeps the certificates", async () => {
     const dataDirectory = join(temporaryDirectory(), "deep", "data");
-    const asked = options({ dataDirectory });
-    const plan = planCluster(asked);
-    await prepareDataDirectory(asked, plan);
+    const devOptions = options({ dataDirectory });
+    const plan = planCluster(devOptions);
+    await prepareDataDirectory(devOptions, plan);
     const config = read(readFileSync(plan[0].configFile, "utf8"));
     const certificate = readFileSync(config.peerTlsCertFile!, "utf8");
     expect(certificate).toContain("BEGIN CERTIFICATE");
     expect(statSync(plan[0].configFile).mode & 0o777).toBe(0o600);
-    await prepareDataDirectory(asked, plan);
+    await prepareDataDirectory(devOptions, plan);
     expect(readFileSync(config.peerTlsCertFile!, "utf8")).toBe(certificate);
     const client = clientCertificateFlags(dataDirectory).map(([, file]) =>
       readFileSync(file, "utf8"),
@@ -164,21 +164,21 @@ describe("the data directory", () => {
     expect(client[2]).toContain("PRIVATE KEY");
   });
 
-  it("that holds a cluster of another size is refused with what to do", async () => {
+  it("is refused with advice if it holds a cluster of another size", async () => {
     const dataDirectory = temporaryDirectory();
     for (const name of ["node1", "node2", "node3"]) mkdirSync(join(dataDirectory, name));
-    const asked = options({ dataDirectory, nodes: 5 });
-    await expect(prepareDataDirectory(asked, planCluster(asked))).rejects.toThrow(
+    const devOptions = options({ dataDirectory, nodes: 5 });
+    await expect(prepareDataDirectory(devOptions, planCluster(devOptions))).rejects.toThrow(
       `${dataDirectory} contains a cluster of 3 nodes. Start it with --nodes 3, or give the new ` +
         "one another --data-dir.",
     );
   });
 
-  it("of which the data of a node were deleted is still of its size", async () => {
+  it("keeps its cluster size after one node's data is deleted", async () => {
     const dataDirectory = temporaryDirectory();
     const prepare = (nodes: number): Promise<void> => {
-      const asked = options({ dataDirectory, nodes });
-      return prepareDataDirectory(asked, planCluster(asked));
+      const devOptions = options({ dataDirectory, nodes });
+      return prepareDataDirectory(devOptions, planCluster(devOptions));
     };
     await prepare(3);
     for (const name of ["node1", "node2"]) mkdirSync(join(dataDirectory, name));
@@ -186,21 +186,21 @@ describe("the data directory", () => {
     await expect(prepare(3)).resolves.toBeUndefined();
   });
 
-  it("sets a log aside when it has grown beyond the limit", async () => {
+  it("rotates a log file that exceeds the size limit", async () => {
     const dataDirectory = temporaryDirectory();
-    const asked = options({ dataDirectory, nodes: 1 });
-    const [node] = planCluster(asked);
+    const devOptions = options({ dataDirectory, nodes: 1 });
+    const [node] = planCluster(devOptions);
     writeFileSync(node.logFile, Buffer.alloc(LOG_FILE_BYTES_MAX));
-    await prepareDataDirectory(asked, [node]);
+    await prepareDataDirectory(devOptions, [node]);
     expect(statSync(node.logFile).size).toBe(LOG_FILE_BYTES_MAX);
     writeFileSync(node.logFile, Buffer.alloc(LOG_FILE_BYTES_MAX + 1));
-    await prepareDataDirectory(asked, [node]);
+    await prepareDataDirectory(devOptions, [node]);
     expect(statSync(`${node.logFile}.1`).size).toBe(LOG_FILE_BYTES_MAX + 1);
     expect(existsSync(node.logFile)).toBe(false);
   });
 });
 
-async function someServer(host: string): Promise<number> {
+async function occupyPort(host: string): Promise<number> {
   const server = createServer();
   await new Promise<void>((resolve) => server.listen(0, host, resolve));
   onTestFinished(() => void server.close());
@@ -208,8 +208,8 @@ async function someServer(host: string): Promise<number> {
 }
 
 describe("ports", () => {
-  it("that are taken are named, with whose they are and who has them", async () => {
-    const port = await someServer("127.0.0.1");
+  it("in use are reported with their purpose, their node and the process that holds them", async () => {
+    const port = await occupyPort("127.0.0.1");
     const [node] = planCluster(options({ nodes: 1, basePort: 20_000 }));
     const taken = await takenPorts([{ ...node, port, tlsPort: port, httpPort: port }]);
     expect(taken.map((each) => each.port)).toEqual([
@@ -220,16 +220,16 @@ describe("ports", () => {
     for (const { holder } of taken) expect(holder).toContain(`process ${process.pid}`);
   });
 
-  it("are taken for clients over IPv6 as well", async () => {
-    const port = await someServer("::1");
+  it("for clients also count as in use if they are bound on IPv6", async () => {
+    const port = await occupyPort("::1");
     const [node] = planCluster(options({ nodes: 1, basePort: 20_000 }));
     expect(await takenPorts([{ ...node, port }])).toEqual([
       expect.objectContaining({ port: `${port} (clients of node1)` }),
     ]);
   });
 
-  it("of peers do not matter to a cluster of one", async () => {
-    const port = await someServer("127.0.0.1");
+  it("for peers are not checked for a single node", async () => {
+    const port = await occupyPort("127.0.0.1");
     const [node] = planCluster(options({ nodes: 1, basePort: 20_000 }));
     const plan = { ...node, port: 0, tlsPort: 0, httpPort: 0, peerPort: port };
     expect(await takenPorts([plan])).toEqual([]);
@@ -237,7 +237,7 @@ describe("ports", () => {
     expect(taken.port).toBe(`${port} (peers of node1)`);
   });
 
-  it("a free base port is one for the whole cluster, if there is any", async () => {
+  it("freeBasePort finds a base port for the whole cluster, or returns null", async () => {
     const free = await freeBasePort(options({ nodes: 1, basePort: 21_000 }));
     expect(free).toBeGreaterThan(21_000);
     expect(await freeBasePort(options({ basePort: 55_000 }))).toBeNull();
@@ -261,7 +261,7 @@ describe("log lines on the screen", () => {
     expect(shortLogLine(line)).toBe(shown);
   });
 
-  it("the last lines of a log are its last lines, also of a long one", async () => {
+  it("lastLogLines returns the tail of a long log, and reports an unreadable one", async () => {
     const path = join(temporaryDirectory(), "log");
     writeFileSync(path, Array.from({ length: 5000 }, (_, at) => `line ${at}\n`).join(""));
     expect(await lastLogLines(path, 2)).toEqual(["line 4998", "line 4999"]);
@@ -270,7 +270,7 @@ describe("log lines on the screen", () => {
 });
 
 describe("with shards", () => {
-  it("numbers the nodes through all shards, and gives each its own group and the first shard", () => {
+  it("numbers the nodes across shards, and gives each its shard's peers and the first shard's nodes", () => {
     const nodes = planCluster(options({ shards: 2 }));
     const certificates = { certFile: "c", keyFile: "k", caFile: "a" };
     const [first, further] = [nodes[0], nodes[3]].map((node) =>

@@ -6,7 +6,7 @@ import { SIGNAL_ECHO_MS } from "../../src/start/stop-signals.ts";
 import { freeBasePort, gone, isAlive, nodePids, startDev } from "./started-dev.ts";
 
 describe("ferrite dev", () => {
-  it("brings three nodes up, says who leads and what to paste, and Ctrl-C stops all, the leader last", async () => {
+  it("starts three nodes, prints the leader and example commands, and on Ctrl-C stops the leader last", async () => {
     const dev = await startDev();
     await dev.printed("Ctrl-C stops all nodes.");
     expect(dev.output()).toContain("3 nodes are up, node1 is the leader (term 5)");
@@ -18,7 +18,7 @@ describe("ferrite dev", () => {
     );
     const pids = nodePids(dev.dataDirectory);
     expect(pids).toHaveLength(3);
-    // While nodes start, their warnings are for the log alone.
+    // Warnings during startup go only to the log file.
     expect(dev.output()).not.toContain("only pretends");
     process.kill(pids[1], "SIGUSR2");
     await dev.printed("node2 | warn something is odd");
@@ -31,7 +31,7 @@ describe("ferrite dev", () => {
     expect(pids.filter(isAlive)).toEqual([]);
   });
 
-  it("is announced when every node serves clients, and not before", async () => {
+  it("announces the cluster only when every node is ready for clients", async () => {
     const dev = await startDev({ FAKE_NODE_LOADS: "node2" });
     await dev.printed("Ctrl-C stops all nodes.");
     expect(readFileSync(join(dev.dataDirectory, "asked"), "utf8")).toBe("1\n2\n3\n");
@@ -39,7 +39,7 @@ describe("ferrite dev", () => {
     expect(await dev.exited).toBe(0);
   });
 
-  it("a node that dies is reported with its last lines and how to start it again; the others stay", async () => {
+  it("reports a crashed node with its last log lines and a restart command, and keeps the others running", async () => {
     const dev = await startDev();
     await dev.printed("Ctrl-C stops all nodes.");
     const [first, second, third] = nodePids(dev.dataDirectory);
@@ -57,7 +57,7 @@ describe("ferrite dev", () => {
     expect(await dev.exited).toBe(0);
   });
 
-  it("neither misses nodes that the cluster has removed, nor advises to start them again", async () => {
+  it("does not wait for removed members or suggest restarting them", async () => {
     const dev = await startDev({ FAKE_NODE_REMOVED: "node2,node3" });
     await dev.printed("Ctrl-C stops all nodes.");
     await dev.printed("node3 | exited with exit status 1");
@@ -77,20 +77,20 @@ describe("ferrite dev", () => {
     expect(stops).toHaveLength(3);
   });
 
-  it("a second Ctrl-C ends nodes that do not stop", async () => {
+  it("kills nodes that do not stop on a second Ctrl-C", async () => {
     const dev = await startDev({ FAKE_NODE_HANGS: "node1,node2,node3" });
     await dev.printed("Ctrl-C stops all nodes.");
     const pids = nodePids(dev.dataDirectory);
     dev.process.kill("SIGINT");
     await dev.printed("Stopping all nodes");
-    // Sooner it would be taken for the echo of the first.
+    // An earlier signal would be treated as a duplicate of the first.
     await new Promise((resolve) => setTimeout(resolve, SIGNAL_ECHO_MS + 50));
     dev.process.kill("SIGINT");
     expect(await dev.exited).toBe(130);
     await Promise.all(pids.map(gone));
   });
 
-  it("goes on with two of three when one can not start, and says why it can not", async () => {
+  it("continues with two of three nodes when one cannot start, and prints the cause", async () => {
     const dev = await startDev({ FAKE_NODE_FAILS: "node3" });
     await dev.printed("Ctrl-C stops all nodes.");
     await dev.printed("restart it with: ");
@@ -101,14 +101,14 @@ describe("ferrite dev", () => {
     expect(await dev.exited).toBe(0);
   });
 
-  it("gives up when too few can start, and stops the rest", async () => {
+  it("exits when too few nodes can start, and stops the rest", async () => {
     const dev = await startDev({ FAKE_NODE_FAILS: "node2,node3" });
     expect(await dev.exited).toBe(1);
     expect(dev.output()).toContain("ferrite: only 1 of 3 nodes are running");
     expect(nodePids(dev.dataDirectory).filter(isAlive)).toEqual([]);
   });
 
-  it("a port that is taken is named before anything is started", async () => {
+  it("reports a port in use before it starts any node", async () => {
     const holder = createServer();
     onTestFinished(() => void holder.close());
     const basePort = await freeBasePort();
@@ -122,7 +122,7 @@ describe("ferrite dev", () => {
     expect(nodePids(dev.dataDirectory)).toEqual([]);
   });
 
-  it("a wrong setting is told once, before anything is started", async () => {
+  it("reports an invalid setting once, before it starts any node", async () => {
     const dev = await startDev({}, ["--set", "maxclients=none"]);
     expect(await dev.exited).toBe(1);
     expect(dev.output()).toBe(
@@ -130,7 +130,7 @@ describe("ferrite dev", () => {
     );
   });
 
-  it("a setting may need the certificates that are made here", async () => {
+  it("accepts a setting that needs the generated certificates", async () => {
     const dev = await startDev({}, ["--nodes", "1", "--set", "http-tls=yes"]);
     await dev.printed("Ctrl-C stops it.");
     expect(dev.output()).toMatch(/curl --cacert \S+ca\.crt 'https:/);
@@ -138,7 +138,7 @@ describe("ferrite dev", () => {
     expect(await dev.exited).toBe(0);
   });
 
-  it("one node without TLS is a cluster without certificates", async () => {
+  it("creates no certificates for a single node without TLS", async () => {
     const dev = await startDev({}, ["--nodes", "1", "--no-tls"]);
     await dev.printed("Ctrl-C stops it.");
     expect(dev.output()).toContain("one node is up, node1 is the leader");

@@ -76,11 +76,11 @@ export async function startDev(
     output: () => text,
     printed: (wanted) =>
       new Promise((resolve, reject) => {
-        const look = (): void => {
+        const check = (): void => {
           if (text.includes(wanted)) resolve();
         };
-        onText.add(look);
-        look();
+        onText.add(check);
+        check();
         void exited.then(() => reject(new Error(`ended without "${wanted}":\n${text}`)));
       }),
   };

@@ -1,4 +1,4 @@
-/** What shows when the answers of several nodes lie side by side. */
+/** Checks that compare the replies of several nodes. */
 import { expect, it } from "vitest";
 import { clusterChecks } from "../../src/doctor/cluster-checks.ts";
 import {
@@ -9,11 +9,11 @@ import {
 
 const NAMES = ["n1", "n2", "n3"];
 
-interface Said {
+interface Reported {
   readonly offsetMs?: number;
   readonly maxmemory?: string;
   readonly settings?: Readonly<Record<string, string>>;
-  /** Members that it has no connection to. */
+  /** The members to which this node has no connection. */
   readonly cut?: readonly string[];
   readonly suspected?: readonly string[];
   readonly linkProblems?: Readonly<Record<string, string>>;
@@ -21,8 +21,8 @@ interface Said {
   readonly clusterId?: string;
 }
 
-function up(name: string, said: Said = {}): ExaminedMember {
-  const { cut = [], suspected = [], version = "1.0.0" } = said;
+function up(name: string, reported: Reported = {}): ExaminedMember {
+  const { cut = [], suspected = [], version = "1.0.0" } = reported;
   const members = NAMES.map((member) => ({
     id: `id-${member}`,
     name: member,
@@ -37,7 +37,7 @@ function up(name: string, said: Said = {}): ExaminedMember {
   }));
   const status = {
     nodeId: `id-${name}`,
-    clusterId: said.clusterId ?? "ours",
+    clusterId: reported.clusterId ?? "ours",
     nodeName: name,
     role: name === "n1" ? "leader" : "follower",
     leaderId: "id-n1",
@@ -53,10 +53,10 @@ function up(name: string, said: Said = {}): ExaminedMember {
       featureLevel: 1,
     })),
     alarms: [],
-    linkProblems: said.linkProblems ?? {},
+    linkProblems: reported.linkProblems ?? {},
   } as unknown as ExaminedNode["membership"];
-  const clock = { offsetMs: said.offsetMs ?? 0, uncertaintyMs: 2 };
-  const settings = new Map(Object.entries(said.settings ?? { maxmemory: said.maxmemory ?? "0" }));
+  const clock = { offsetMs: reported.offsetMs ?? 0, uncertaintyMs: 2 };
+  const settings = new Map(Object.entries(reported.settings ?? { maxmemory: reported.maxmemory ?? "0" }));
   return member(name, { status, membership, clock, checkup: [], settings });
 }
 
@@ -64,37 +64,37 @@ function member(name: string, answer: ExaminedNode | string): ExaminedMember {
   return { name, isLearner: false, startCommand: `start ${name}`, answer };
 }
 
-/** What is not good, as `state check`. */
-function wrong(members: readonly ExaminedMember[]): string[] {
+/** Returns each warning and error as `state check`. */
+function problems(members: readonly ExaminedMember[]): string[] {
   return clusterChecks(members).flatMap(({ state, check }) =>
     state === "good" ? [] : [`${state} ${check}`],
   );
 }
 
-it("finds nothing in a cluster that is well", () => {
-  expect(wrong(NAMES.map((name) => up(name)))).toEqual([]);
+it("finds no problem in a healthy cluster", () => {
+  expect(problems(NAMES.map((name) => up(name)))).toEqual([]);
 });
 
-it("tells how many more may fail, and which node to start", () => {
+it("reports how close the cluster is to losing its quorum, and which node to start", () => {
   const cut = ["n3"];
   const one = [up("n1", { cut }), up("n2", { cut }), member("n3", "connection refused")];
-  expect(wrong(one)).toEqual(["error answer", "warning quorum"]);
+  expect(problems(one)).toEqual(["error answer", "warning quorum"]);
   expect(clusterChecks(one).find(({ check }) => check === "quorum")?.command).toBe("start n3");
   const two = [
     up("n1", { cut: ["n2", "n3"] }),
     ...["n2", "n3"].map((name) => member(name, "silence")),
   ];
-  expect(wrong(two)).toEqual(["error answer", "error answer", "error quorum"]);
-  expect(wrong([up("n1"), up("n2")])).toEqual(["warning quorum"]);
+  expect(problems(two)).toEqual(["error answer", "error answer", "error quorum"]);
+  expect(problems([up("n1"), up("n2")])).toEqual(["warning quorum"]);
 });
 
-it("does not count a node as lost that only we can not reach", () => {
-  expect(wrong([up("n1"), up("n2"), member("n3", "no reply within 15000 ms")])).toEqual([
+it("does not count a node as down if only the CLI cannot reach it", () => {
+  expect(problems([up("n1"), up("n2"), member("n3", "no reply within 15000 ms")])).toEqual([
     "warning answer",
   ]);
   const suspected = ["n3"];
   const hanging = [up("n1", { suspected }), up("n2", { suspected }), member("n3", "no answer")];
-  expect(wrong(hanging)).toEqual(["error answer", "warning quorum"]);
+  expect(problems(hanging)).toEqual(["error answer", "warning quorum"]);
 });
 
 it("does not advise starting a node that connects to the others", () => {
@@ -110,30 +110,30 @@ it("does not advise starting a node that connects to the others", () => {
   );
 });
 
-it("does not count a node of another cluster that answers at a member's address", () => {
+it("does not count a node of another cluster that replies at a member's address", () => {
   const found = NAMES.map((name): ExaminedMember => {
     const recovered = up(name, name === "n1" ? { clusterId: "new" } : { cut: ["n1"] });
     const { answer } = recovered;
     if (typeof answer === "string") return recovered;
     return { ...recovered, answer: answerOf({ id: `id-${name}`, clusterId: "ours" }, answer) };
   });
-  expect(wrong(found)).toEqual(["error answer", "warning quorum"]);
+  expect(problems(found)).toEqual(["error answer", "warning quorum"]);
   const [first] = clusterChecks(found);
   expect(first?.symptom).toBe("n1 does not respond: a different node responds at its address");
 });
 
-it("sees a way that is cut, pings that are dropped, clocks, versions and settings that differ", () => {
-  expect(wrong([up("n1", { cut: ["n2"] }), up("n2"), up("n3")])).toEqual(["error links"]);
-  expect(wrong([up("n1"), up("n2", { suspected: ["n3"] }), up("n3")])).toEqual(["warning links"]);
-  expect(wrong([up("n1"), up("n2", { offsetMs: 2000 }), up("n3")])).toEqual(["warning clocks"]);
-  expect(wrong([up("n1"), up("n2", { offsetMs: -90_000 }), up("n3")])).toEqual(["error clocks"]);
-  expect(wrong([up("n1", { version: "1.1.0" }), up("n2"), up("n3")])).toEqual(["warning versions"]);
-  expect(wrong([up("n1", { maxmemory: "5" }), up("n2"), up("n3")])).toEqual([
+it("detects broken links, dropped pings, and differences in clocks, versions and settings", () => {
+  expect(problems([up("n1", { cut: ["n2"] }), up("n2"), up("n3")])).toEqual(["error links"]);
+  expect(problems([up("n1"), up("n2", { suspected: ["n3"] }), up("n3")])).toEqual(["warning links"]);
+  expect(problems([up("n1"), up("n2", { offsetMs: 2000 }), up("n3")])).toEqual(["warning clocks"]);
+  expect(problems([up("n1"), up("n2", { offsetMs: -90_000 }), up("n3")])).toEqual(["error clocks"]);
+  expect(problems([up("n1", { version: "1.1.0" }), up("n2"), up("n3")])).toEqual(["warning versions"]);
+  expect(problems([up("n1", { maxmemory: "5" }), up("n2"), up("n3")])).toEqual([
     "warning settings-alike",
   ]);
 });
 
-it("says how a setting becomes alike: at once where that can be done, and never less safe", () => {
+it("advises how to align a setting: without a restart if possible, and on the safer value", () => {
   const advice = (name: string, ...values: readonly string[]): string | null | undefined => {
     const members = NAMES.map((node, at) => up(node, { settings: { [name]: values[at] ?? "" } }));
     return clusterChecks(members).find(({ check }) => check === "settings-alike")?.command;

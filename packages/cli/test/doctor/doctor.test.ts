@@ -1,4 +1,4 @@
-/** `ferrite doctor` with a real node, and with the settings of one that does not run. */
+/** `ferrite doctor` with a running node, and with the configuration file of a stopped one. */
 import { writeFileSync } from "node:fs";
 import { createServer, type AddressInfo, type Server } from "node:net";
 import { createServer as createTlsServer } from "node:tls";
@@ -20,7 +20,7 @@ afterAll(async () => {
   await node.stop();
 });
 
-interface Told {
+interface Report {
   readonly healthy: boolean;
   readonly results: readonly {
     readonly check: string;
@@ -30,12 +30,12 @@ interface Told {
   }[];
 }
 
-function told({ printed }: Answer): Told {
-  return JSON.parse(printed.join("\n")) as Told;
+function reportOf({ printed }: Answer): Report {
+  return JSON.parse(printed.join("\n")) as Report;
 }
 
-function errorsIn(answer: Answer): string[] {
-  return told(answer).results.flatMap(({ state, check }) => (state === "error" ? [check] : []));
+function errorsIn(result: Answer): string[] {
+  return reportOf(result).results.flatMap(({ state, check }) => (state === "error" ? [check] : []));
 }
 
 async function listening(server: Server): Promise<number> {
@@ -44,28 +44,28 @@ async function listening(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-it("finds a node that is well well, and says so in a line", async () => {
-  const answer = await node.run(["doctor", "--port", node.port]);
-  expect(answer).toMatchObject({ code: 0, errors: "" });
-  expect(answer.printed.join("\n")).toMatch(/^0 errors, \d+ warnings?, \d+ checks passed/m);
-  const { results } = told(await node.run(["doctor", "--port", node.port, "--json"]));
+it("finds no errors on a healthy node, and prints a summary line", async () => {
+  const result = await node.run(["doctor", "--port", node.port]);
+  expect(result).toMatchObject({ code: 0, errors: "" });
+  expect(result.printed.join("\n")).toMatch(/^0 errors, \d+ warnings?, \d+ checks passed/m);
+  const { results } = reportOf(await node.run(["doctor", "--port", node.port, "--json"]));
   const checks = new Set(results.map(({ check }) => check));
   for (const check of ["quorum", "leader", "disk-latency", "disk-room", "memory", "open-files"]) {
     expect(checks).toContain(check);
   }
 });
 
-it("tells a node that is held from one that is not there", async () => {
+it("reports a node that accepts connections but does not reply as paused or stuck", async () => {
   const port = await listening(createServer((socket) => socket.resume()));
-  const held = await node.run(["doctor", "--port", String(port), "--timeout", "500", "--json"]);
-  expect([held.code, errorsIn(held)]).toEqual([1, ["answer"]]);
-  expect(held.printed.join("\n")).toContain(
+  const stuck = await node.run(["doctor", "--port", String(port), "--timeout", "500", "--json"]);
+  expect([stuck.code, errorsIn(stuck)]).toEqual([1, ["answer"]]);
+  expect(stuck.printed.join("\n")).toContain(
     "the process is paused, or stuck in a long-running command",
   );
 });
 
 it.each(["LOADING", "CLUSTERDOWN"])(
-  "explains a node that answers a password with %s",
+  "explains a node that replies to AUTH with %s",
   async (word) => {
     const port = await listening(
       createServer((socket) => socket.resume().end(`-${word} wait\r\n`)),
@@ -77,12 +77,12 @@ it.each(["LOADING", "CLUSTERDOWN"])(
   },
 );
 
-it("ends with 1 where nobody listens, and with 2 where it may not look", async () => {
+it("exits with 1 if the connection is refused, and with 2 on an authentication or usage error", async () => {
   const server = createServer();
   const port = await listening(server);
   server.close();
-  const nobody = await node.run(["doctor", "--port", String(port), "--json"]);
-  expect([nobody.code, errorsIn(nobody)]).toEqual([1, ["answer"]]);
+  const unreachable = await node.run(["doctor", "--port", String(port), "--json"]);
+  expect([unreachable.code, errorsIn(unreachable)]).toEqual([1, ["answer"]]);
   const words = ["doctor", "--port", node.port, "--user", "stranger"];
   const refused = await node.run(words, { environment: { FERRITE_PASSWORD: "secret-of-mine" } });
   expect(refused).toMatchObject({ code: 2, printed: [] });
@@ -90,32 +90,32 @@ it("ends with 1 where nobody listens, and with 2 where it may not look", async (
   expect((await node.run(["doctor", "--port", "none"])).code).toBe(2);
 });
 
-it("--security has the whole checklist; --strict makes its warnings count", async () => {
+it("--security runs the full checklist, and --strict fails on its warnings", async () => {
   const words = ["doctor", "--port", node.port, "--security"];
-  const answer = await node.run(words);
-  expect(answer.code).toBe(0);
-  expect(answer.printed.join("\n")).toMatch(
+  const result = await node.run(words);
+  expect(result.code).toBe(0);
+  expect(result.printed.join("\n")).toMatch(
     /warning users-default .*without a password\n {2}why: .*\n {2}run: {2}ferrite user set admin on/,
   );
-  // Without it the line would be meant for the cluster of this folder, or port 6379.
-  expect(answer.printed.join("\n")).toContain(
+  // Without --port, the suggested command would go to the local development cluster or to port 6379.
+  expect(result.printed.join("\n")).toContain(
     `ferrite user passwd admin --generate --port ${node.port} && ferrite user set default off --port ${node.port}\n`,
   );
-  expect(answer.printed.join("\n")).toContain("manual firewall");
+  expect(result.printed.join("\n")).toContain("manual firewall");
   expect((await node.run([...words, "--strict"])).code).toBe(1);
 });
 
-it("--config names settings that are wrong, with their line, and a file that is not there", async () => {
+it("--config reports an invalid setting with its line number, and a missing file", async () => {
   const file = join(node.directory, "wrong.conf");
   writeFileSync(file, "port 6379\nelection-timeout-ms soon\nrequirepass hush-hush\n");
-  const answer = await node.run(["doctor", "--config", file, "--json"]);
-  expect(errorsIn(answer)).toEqual(["settings"]);
-  expect(told(answer).results[0]?.symptom).toContain("wrong.conf:2");
-  expect(answer.printed.join("\n")).not.toContain("hush-hush");
+  const result = await node.run(["doctor", "--config", file, "--json"]);
+  expect(errorsIn(result)).toEqual(["settings"]);
+  expect(reportOf(result).results[0]?.symptom).toContain("wrong.conf:2");
+  expect(result.printed.join("\n")).not.toContain("hush-hush");
   expect((await node.run(["doctor", "--config", "/not/there.conf"])).code).toBe(2);
 });
 
-it("--config finds who has a port, and other nodes that trust somebody else", async () => {
+it("--config names the process that holds a port, and finds a peer with another CA", async () => {
   const make = (name: string, nodeNames: readonly string[]) =>
     ensureDevelopmentCertificates({ directory: join(node.directory, name), nodeNames });
   const [ours, theirs] = [await make("ours", ["a", "b"]), await make("theirs", ["c"])];
@@ -131,7 +131,7 @@ it("--config finds who has a port, and other nodes that trust somebody else", as
         minVersion: "TLSv1.3",
       }).on("tlsClientError", () => undefined),
     );
-  const [friend, stranger] = [await peer(ours.get("b")), await peer(theirs.get("c"))];
+  const [trustedPeer, untrustedPeer] = [await peer(ours.get("b")), await peer(theirs.get("c"))];
   const taken = await listening(createServer());
   const own = ours.get("a");
   const file = join(node.directory, "a.conf");
@@ -141,21 +141,21 @@ it("--config finds who has a port, and other nodes that trust somebody else", as
     `port ${taken}`,
     "http-port 0",
     "peer-port auto",
-    `peers b=127.0.0.1:${friend},c=127.0.0.1:${stranger}`,
+    `peers b=127.0.0.1:${trustedPeer},c=127.0.0.1:${untrustedPeer}`,
     `peer-tls-cert-file ${own?.certFile}`,
     `peer-tls-key-file ${own?.keyFile}`,
     `peer-tls-ca-cert-file ${own?.caFile}`,
   ];
   writeFileSync(file, lines.join("\n"));
-  const answer = await node.run(["doctor", "--config", file, "--json"]);
-  expect([answer.code, answer.errors]).toEqual([1, ""]);
-  expect(errorsIn(answer)).toEqual(["ports", "peers"]);
-  const { results } = told(answer);
+  const result = await node.run(["doctor", "--config", file, "--json"]);
+  expect([result.code, result.errors]).toEqual([1, ""]);
+  expect(errorsIn(result)).toEqual(["ports", "peers"]);
+  const { results } = reportOf(result);
   expect(results.find(({ check }) => check === "ports")).toMatchObject({
     symptom: expect.stringContaining(`port ${taken} is in use by process ${process.pid}`),
     command: expect.stringContaining("--port "),
   });
-  const met = results.filter(({ check }) => check === "peers");
-  expect(met.map(({ state }) => state)).toEqual(["good", "error"]);
-  expect(met[1]?.command).toContain("ferrite certs check --as peer");
+  const peerResults = results.filter(({ check }) => check === "peers");
+  expect(peerResults.map(({ state }) => state)).toEqual(["good", "error"]);
+  expect(peerResults[1]?.command).toContain("ferrite certs check --as peer");
 });

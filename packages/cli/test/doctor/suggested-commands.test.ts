@@ -29,7 +29,7 @@ function suggested(command: string, situation: Situation = {}): string | null {
     .command;
 }
 
-it("gives each ferrite command that connects the options of this run", () => {
+it("adds the doctor's connection options to each suggested ferrite command that connects", () => {
   const given = { port: 7000 };
   expect(suggested("ferrite user set a '&*' && ferrite user passwd a   # note", { given })).toBe(
     "ferrite user set a '&*' --host 10.0.0.1 --port 7000 && ferrite user passwd a --host 10.0.0.1 --port 7000   # note",
@@ -54,7 +54,7 @@ it("omits the options that the folder of ferrite init provides, but only for its
   );
 });
 
-it("sends redis-cli to the nodes that it is meant for", () => {
+it("points redis-cli at the affected nodes", () => {
   const to = (host: number, words: string): string =>
     `redis-cli -h 10.0.0.${host} -p 6379 ${words}`;
   expect(suggested("redis-cli ferrite.state check")).toBe(to(1, "ferrite.state check"));

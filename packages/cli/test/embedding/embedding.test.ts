@@ -29,13 +29,13 @@ describe("the URL of a node", () => {
     expect(clientUrl(addresses, open)).toBe(url);
   });
 
-  it("has the password, whatever characters that has", () => {
+  it("includes the percent-encoded password", () => {
     const url = clientUrl({ resp: ["127.0.0.1:1"], tls: [] }, { ...open, requirepass: "a b@/c" });
     expect(url).toBe("redis://:a%20b%40%2Fc@127.0.0.1:1");
     expect(decodeURIComponent(new URL(url).password)).toBe("a b@/c");
   });
 
-  it("is the socket's where there is no port", () => {
+  it("points to the Unix socket if there is no port", () => {
     expect(clientUrl({ resp: [], tls: [] }, { ...open, unixSocket: "/srv/f.sock" })).toBe(
       "unix:/srv/f.sock",
     );
@@ -43,18 +43,18 @@ describe("the URL of a node", () => {
 });
 
 describe("settings of an embedded node", () => {
-  it("are those of a configuration file, with a port that is free and no HTTP", () => {
+  it("use the configuration file's names, and default to a free port and no HTTP", () => {
     const config = embeddedConfig({ dir: "data", maxclients: 7, "lease-reads": true });
     expect(config).toMatchObject({ port: 0, httpPort: null, maxClients: 7, leaseReads: true });
   });
 
-  it("are refused by name", () => {
+  it("are named in the error if they are invalid", () => {
     expect(() => embeddedConfig({ maxclients: "many", prot: 1 })).toThrow(
       /"prot"[^]*settings: maxclients/,
     );
   });
 
-  it("are not passed over where they do not belong", async () => {
+  it("are refused, not ignored, outside the `settings` option", async () => {
     const misplaced: object = { requirepass: "x" };
     await expect(startNode(misplaced)).rejects.toThrow(/no option requirepass, only settings/);
   });
@@ -64,7 +64,7 @@ describe("settings of an embedded node", () => {
     [{ requirepass: null }, "requirepass is null"],
     [{ requirepass: { file: "x" } }, "requirepass is an object"],
     [{ dir: null }, "dir is null"],
-  ])("are not made up of what is no value: %o", async (settings, text) => {
+  ])("are refused if a value is undefined, null or an object: %o", async (settings, text) => {
     const options: object = { settings };
     await expect(startNode(options)).rejects.toThrow(text);
   });
@@ -84,7 +84,7 @@ const HOST = { hostname: "host", workingDirectory: "/", isTerminal: false };
 describe("the plan of a cluster", () => {
   const files = { certFile: "/c.crt", keyFile: "/c.key", caFile: "/ca.crt" };
 
-  it("gives each node its ports, and tells it those of the others", () => {
+  it("gives each node its own ports and the addresses of its peers", () => {
     const [first, second] = planCluster({
       shards: 1,
       settings: { requirepass: "x" },
@@ -100,14 +100,14 @@ describe("the plan of a cluster", () => {
     expect(second?.config).toMatchObject({ dataDir: "/data/node2", peerTlsCertFile: "/c.crt" });
   });
 
-  it("leaves nobody else a say in what the nodes find each other by", () => {
+  it("refuses settings that the plan manages itself, such as the port", () => {
     expect(() => checkClusterSettings({ port: 6379 })).toThrow(/port cannot be set/);
     expect(() => checkClusterSettings({ maxmemory: "1mb" })).not.toThrow();
   });
 });
 
 it.each([0, 500])(
-  "a cluster into which not all nodes come is given up after %d ms",
+  "a cluster start fails after %d ms if not all nodes join",
   async (timeoutMs) => {
     const directory = mkdtempSync(join(tmpdir(), "ferrite-embedding-"));
     onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
@@ -125,7 +125,7 @@ it.each([0, 500])(
 );
 
 describe("ports of embedded nodes", () => {
-  it("are free, and nobody's else in this process until they are given back", async () => {
+  it("are free, and reserved within this process until they are released", async () => {
     const lists = await Promise.all(Array.from({ length: 20 }, () => reservePorts(6)));
     const ports = lists.flat();
     expect(new Set(ports).size).toBe(120);

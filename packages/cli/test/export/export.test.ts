@@ -35,7 +35,7 @@ describe("ferrite export", () => {
       ["HPEXPIREAT", "hash", "4102444800123", "FIELDS", "1", "a"],
       ["ACL", "SETUSER", "some", "on", ">secret", "~some:*", "+@all"],
     ]);
-    // A new cluster takes it once its node has said what it knows.
+    // A new cluster accepts this command only after its node has reported its feature level.
     await vi.waitFor(
       async () => {
         expect(await session.ask([["BF.ADD", "seen", "a"]])).toEqual([1]);
@@ -46,7 +46,7 @@ describe("ferrite export", () => {
   });
   afterAll(() => node.stop());
 
-  it("says in a sentence where there is no room, or no folder", async () => {
+  it("reports a missing folder or a full disk in one line", async () => {
     symlinkSync(path("unmounted"), path("disk"));
     for (const command of ["export", "backup"]) {
       const { code, errors } = await node.run([command, path("disk/a"), "--port", node.port]);
@@ -55,7 +55,7 @@ describe("ferrite export", () => {
     }
     const full = async function* (): AsyncGenerator<Buffer> {
       yield Buffer.from("a");
-      // As writing to an open file fails: without its path.
+      // Like a failed write to an open file, this error has no path.
       throw Object.assign(new Error("ENOSPC: no space left on device, write"), { code: "ENOSPC" });
     };
     const written = new FolderStore(node.directory).write("full", full());
@@ -63,7 +63,7 @@ describe("ferrite export", () => {
     expect(pathProblem(error)).toBe(`there is no space left on the disk of ${path("full")}`);
   });
 
-  it("writes keys of a cluster, or of a backup, to an RDB file, and says what it leaves out", async () => {
+  it("writes the keys of a cluster or a backup to an RDB file, and reports what it omits", async () => {
     const words = ["--port", node.port, "--for", "7.2"];
     const { code, printed, errors } = await node.run(["export", path("a.rdb"), ...words]);
     expect([code, errors]).toEqual([2, ""]);
@@ -85,7 +85,7 @@ describe("ferrite export", () => {
     }
   });
 
-  it("says which Redis loads the file, and takes no version that none has", async () => {
+  it("reports which Redis versions can load the file, and refuses an invalid --for version", async () => {
     const { printed } = await node.run(["export", path("c.rdb"), "--port", node.port]);
     expect(printed.join("\n")).toMatch(
       /c\.rdb: 4 keys .*, for Redis 7\.4 and later \(--for 7\.0 writes one for an older Redis\); left out: 1 Bloom filter$/,
@@ -97,7 +97,7 @@ describe("ferrite export", () => {
     }
   });
 
-  it("leaves what was there when it fails", async () => {
+  it("keeps the existing file when it fails", async () => {
     writeFileSync(path("kept.rdb"), "before");
     const login = ["--user", "some", "--port", node.port];
     const environment = { FERRITE_PASSWORD: "secret" };
@@ -110,13 +110,13 @@ describe("ferrite export", () => {
     expect(readFileSync(path("kept.rdb"), "utf8")).toBe("before");
   });
 
-  it("carries a JSON document through a backup, an export and an import", async () => {
+  it("preserves a JSON document through a backup, an export and an import", async () => {
     const address = { host: "127.0.0.1", port: Number(node.port) };
     const session = new NodeSession(address, { tls: null, timeoutMs: 60_000 });
     const text = '{"2":1.0,"1":[18446744073709551615,"é"]}';
     await session.askOne("JSON.SET", "json", "$", text);
-    const whole = await node.run(["export", path("json.rdb"), "--port", node.port]);
-    expect(whole.printed.at(-1)).toContain("with a JSON module");
+    const withJson = await node.run(["export", path("json.rdb"), "--port", node.port]);
+    expect(withJson.printed.at(-1)).toContain("with a JSON module");
     const without = await node.run([
       "export",
       path("json.rdb"),
@@ -138,7 +138,7 @@ describe("ferrite export", () => {
     session.close();
   });
 
-  it("says that it leaves out the definitions of search indexes, which a backup has", async () => {
+  it("reports that it omits the search index definitions in a backup", async () => {
     const session = new NodeSession(
       { host: "127.0.0.1", port: Number(node.port) },
       { tls: null, timeoutMs: 60_000 },

@@ -105,7 +105,7 @@ it.each([
   for (const { printed, errors } of [dry, real]) expect(printed.join("") + errors).toContain(part);
 });
 
-it("checks a file without a cluster, and says so", async () => {
+it("checks a file without a cluster, and warns that it assumes an empty one", async () => {
   const [port] = await freePorts(1);
   const words = ["import", await fileOf([string("other", "2")]), "--dry-run", "--port", `${port}`];
   const { code, printed, errors } = await node.run(words);

@@ -10,7 +10,7 @@ const FIXTURE = fileURLToPath(new URL("../rdb/fixtures/redis-7.0.dump", import.m
 const NEWER = fileURLToPath(new URL("../rdb/fixtures/redis-8.8.dump", import.meta.url));
 const WITH_VECTORS = fileURLToPath(new URL("../rdb/fixtures/redis-8.6.dump", import.meta.url));
 const KEYS = 20;
-/** Of these. */
+/** How many of the fixture's keys are in database 3. */
 const KEYS_IN_DATABASE_3 = 1;
 
 describe("ferrite import", () => {
@@ -32,11 +32,11 @@ describe("ferrite import", () => {
     await session.askOne("FLUSHALL");
   });
 
-  const bring = (file: string, ...options: string[]): ReturnType<OneNode["run"]> =>
+  const importFile = (file: string, ...options: string[]): ReturnType<OneNode["run"]> =>
     node.run(["import", file, "--port", node.port, ...options]);
 
-  it("writes keys of all types with their expiry where they belong, and names what stays behind", async () => {
-    const { code, printed, errors } = await bring(FIXTURE, "--names", "1");
+  it("imports keys of all types with their expiry times and databases, and names unsupported keys", async () => {
+    const { code, printed, errors } = await importFile(FIXTURE, "--names", "1");
     expect({ code, errors }).toEqual({ code: 0, errors: "" });
     expect(printed[0]).toBe(`${KEYS} keys written`);
     expect(await session.askOne("GET", "binary")).toBe("bin\0\u00ff\r\n");
@@ -47,12 +47,12 @@ describe("ferrite import", () => {
     await session.askOne("SELECT", "3");
     expect(await session.askOne("KEYS", "*")).toEqual(["elsewhere"]);
     await session.askOne("SELECT", "0");
-    const newer = await bring(NEWER, "--names", "1", "--on-conflict", "replace");
+    const newer = await importFile(NEWER, "--names", "1", "--on-conflict", "replace");
     expect(newer.printed.join("\n")).toMatch(/of type array, which Ferrite does not support: "/);
   });
 
-  it("brings vector sets of Redis 8 along", async () => {
-    const { printed } = await bring(WITH_VECTORS);
+  it("imports Redis 8 vector sets", async () => {
+    const { printed } = await importFile(WITH_VECTORS);
     expect(printed.join("\n")).not.toContain("of type module");
     expect(await session.askOne("VEMB", "vectors", "a", "RAW")).toEqual([
       "int8",
@@ -62,7 +62,7 @@ describe("ferrite import", () => {
     ]);
     expect(await session.askOne("VGETATTR", "vectors", "a")).toBe('{"n":1}');
     expect(await session.askOne("VINFO", "reduced")).toContain("projection-input-dim");
-    const again = await bring(WITH_VECTORS);
+    const again = await importFile(WITH_VECTORS);
     expect(again.printed[0]).toMatch(/^0 keys written, \d+ keys already present/);
   });
 
@@ -77,29 +77,29 @@ describe("ferrite import", () => {
       ["EXPIRE", "stays", "100"],
       ["PERSIST", "ends"],
     ]);
-    const { code, printed } = await bring(path);
+    const { code, printed } = await importFile(path);
     expect([code, printed.join()]).toEqual([
       2,
       expect.stringContaining("2 keys with a different value or expiry"),
     ]);
   });
 
-  it("says at once that the only key has another value", async () => {
+  it("reports a conflict without delay when the only key has a different value", async () => {
     const path = join(node.directory, "one.rdb");
     await session.askOne("SET", "a", "1");
     expect(await node.run(["export", path, "--port", node.port])).toMatchObject({ code: 0 });
     await session.askOne("SET", "a", "longer");
-    const { code, printed } = await bring(path);
+    const { code, printed } = await importFile(path);
     expect(code).toBe(2);
     expect(printed).toContainEqual(
       expect.stringMatching(/^Left out: 1 key with a different value/),
     );
   }, 10_000);
 
-  it("writes the keys of a file with search indexes, and says that it leaves those out", async () => {
+  it("imports the keys of a file with search indexes, and reports that it omits the indexes", async () => {
     const path = join(node.directory, "indexed.rdb");
     const fileWith = (indexes: number): Buffer => {
-      // The data of the module type ft_index0, version 24: when it was written, the number of indexes, a name, and the end.
+      // Data of the module type ft_index0, version 24: the save phase, the number of indexes, a name, and the end marker.
       const search = Buffer.from(`f7817edfe29dd7b1d0180201020${indexes}05016900`, "hex");
       const key = Buffer.from("\0\u0001k\u0001v");
       return Buffer.concat([
@@ -111,7 +111,7 @@ describe("ferrite import", () => {
       ]);
     };
     writeFileSync(path, fileWith(2));
-    expect(await bring(path)).toMatchObject({
+    expect(await importFile(path)).toMatchObject({
       code: 2,
       printed: [
         "1 key written",
@@ -119,58 +119,58 @@ describe("ferrite import", () => {
       ],
     });
     writeFileSync(path, fileWith(0));
-    expect(await bring(path)).toMatchObject({ code: 0 });
+    expect(await importFile(path)).toMatchObject({ code: 0 });
   });
 
-  it("brings functions along, and names those that would replace others", async () => {
+  it("imports function libraries, and reports those that conflict with existing ones", async () => {
     await session.askOne("FUNCTION", "FLUSH");
-    const first = await bring(FIXTURE);
+    const first = await importFile(FIXTURE);
     expect(first.printed).toContain("Function libraries written: 1");
     const list = await session.askOne("FUNCTION", "LIST", "WITHCODE");
     const [[, name], code] = [(list as string[][])[0], String((list as string[][])[0].at(-1))];
-    const again = await bring(FIXTURE);
+    const again = await importFile(FIXTURE);
     expect(again.printed.join("\n")).not.toContain("functions");
     await session.askOne("FUNCTION", "LOAD", "REPLACE", `${code}\n-- mine`);
-    const kept = await bring(FIXTURE);
+    const kept = await importFile(FIXTURE);
     expect(kept).toMatchObject({ code: 2 });
     expect(kept.printed.at(-1)).toBe(
       `Left out: function library "${name}": ERR Library '${name}' already exists (\`--on-conflict replace\` overwrites it)`,
     );
-    await bring(FIXTURE, "--on-conflict", "replace");
+    await importFile(FIXTURE, "--on-conflict", "replace");
     expect(await session.askOne("FUNCTION", "LIST", "WITHCODE")).toEqual(list);
   });
 
-  it("can be made again, and keeps what others have written unless it is to be replaced", async () => {
-    await bring(FIXTURE);
+  it("can be repeated, and keeps changed keys unless --on-conflict replace is given", async () => {
+    await importFile(FIXTURE);
     await session.askOne("SET", "text", "other");
     await session.askOne("SET", "integer", "54321");
-    const again = await bring(FIXTURE);
+    const again = await importFile(FIXTURE);
     expect(again.printed[0]).toBe(`0 keys written, ${KEYS - 2} keys already present`);
     expect(again.printed.join("\n")).toMatch(
       /2 keys with a different value or expiry time in the cluster .*"text"/,
     );
     expect(await session.askOne("GET", "text")).toBe("other");
-    const replaced = await bring(FIXTURE, "--on-conflict", "replace");
+    const replaced = await importFile(FIXTURE, "--on-conflict", "replace");
     expect(replaced.printed[0]).toBe(`${KEYS} keys written`);
     expect(await session.askOne("GET", "text")).toBe("hello");
   });
 
-  it("writes nothing of a damaged file, and nothing when it is only tried", async () => {
+  it("writes nothing from a truncated file, and nothing in a dry run", async () => {
     const path = join(node.directory, "damaged.rdb");
     const bytes = readFileSync(FIXTURE);
     writeFileSync(path, bytes.subarray(0, -9));
-    const cut = await bring(path);
+    const cut = await importFile(path);
     expect(cut.code).toBe(1);
     expect(cut.errors).toBe(
       `ferrite: ${path}, byte ${bytes.length - 9}: the file is truncated here`,
     );
     await session.askOne("FUNCTION", "FLUSH");
-    const tried = await bring(FIXTURE, "--dry-run", "--json");
-    expect(JSON.parse(tried.printed.join(""))).toMatchObject({ written: KEYS, libraries: 1 });
+    const dryRun = await importFile(FIXTURE, "--dry-run", "--json");
+    expect(JSON.parse(dryRun.printed.join(""))).toMatchObject({ written: KEYS, libraries: 1 });
     expect(await session.askOne("DBSIZE")).toBe(0);
   });
 
-  it("says what was written before a pipe broke off", async () => {
+  it("reports how many keys were written before piped input turned out to be corrupt", async () => {
     const bytes = readFileSync(FIXTURE);
     bytes[bytes.length - 1] ^= 1;
     const words = ["import", "-", "--port", node.port];
@@ -179,8 +179,8 @@ describe("ferrite import", () => {
     expect(errors).toMatch(
       /standard input, byte \d+: checksum mismatch.*; \d keys? w\w+ written before the error/,
     );
-    const whole = await node.run([...words, "--json"], { piped: readFileSync(FIXTURE) });
-    const { written, unchanged, leftOut } = JSON.parse(whole.printed.join("")) as {
+    const intact = await node.run([...words, "--json"], { piped: readFileSync(FIXTURE) });
+    const { written, unchanged, leftOut } = JSON.parse(intact.printed.join("")) as {
       readonly written: number;
       readonly unchanged: number;
       readonly leftOut: readonly { readonly count: number }[];
@@ -189,7 +189,7 @@ describe("ferrite import", () => {
     expect(leftOut.reduce((sum, { count }) => sum + count, 0)).toBe(0);
   });
 
-  it("brings many keys, and leaves out what has expired without calling it a failure", async () => {
+  it("imports many keys, and skips expired keys without failing", async () => {
     const path = join(node.directory, "many.rdb");
     const keys = async function* (): AsyncGenerator<WrittenKey> {
       for (let each = 0; each < 5000; each++) {
@@ -201,17 +201,17 @@ describe("ferrite import", () => {
     const pieces: Buffer[] = [];
     for await (const piece of rdbPieces(keys(), new Map())) pieces.push(piece);
     writeFileSync(path, Buffer.concat(pieces));
-    const { code, printed } = await bring(path);
+    const { code, printed } = await importFile(path);
     expect(printed).toEqual([
       "5000 keys written",
       'Left out: 1 key that had expired: "gone\\x1b[2J"',
     ]);
     expect(code).toBe(0);
     expect(await session.askOne("STRLEN", "key:4000")).toBe(700_000);
-    expect((await bring(path)).printed[0]).toBe("0 keys written, 5000 keys already present");
+    expect((await importFile(path)).printed[0]).toBe("0 keys written, 5000 keys already present");
   });
 
-  it("ends with the words of the cluster when it refuses, and with those of the system", async () => {
+  it("fails with the cluster's error or the file system's error", async () => {
     await session.askOne("ACL", "SETUSER", "reader", "on", ">secret", "~*", "+@read");
     const environment = { FERRITE_PASSWORD: "secret" };
     const words = ["import", FIXTURE, "--port", node.port, "--user", "reader"];
@@ -220,7 +220,7 @@ describe("ferrite import", () => {
     expect(refused.errors).toMatch(
       /NOPERM.*'(?:set|select)'.*; 0 keys were written before the error/,
     );
-    const missing = await bring(join(node.directory, "nowhere.rdb"));
+    const missing = await importFile(join(node.directory, "nowhere.rdb"));
     expect(missing.errors).toMatch(/nowhere.rdb cannot be read: it does not exist/);
   });
 });

@@ -131,7 +131,7 @@ describe("ferrite import --from", () => {
     expect((await run("--compare")).printed.at(-1)).toBe('Different value: 1 key: "a:1"');
   });
 
-  test("follows changes of indexes, and keeps those of the cluster", async () => {
+  test("follows index changes on the source, and keeps a conflicting index of the cluster", async () => {
     const [{ session: source }, { session: cluster }] = await Promise.all([
       startNode(),
       startNode(),

@@ -11,7 +11,7 @@ function vectorOf(number: number): Buffer {
   return Buffer.from(numbers.buffer);
 }
 
-it.each(["Q8", "NOQUANT", "BIN"])("A large vector set comes element by element (%s)", (form) => {
+it.each(["Q8", "NOQUANT", "BIN"])("A large vector set is written element by element (%s)", (form) => {
   const [source, target] = [new Asked(), new Asked()];
   for (let number = 0; number < 50; number++) {
     const attribute = number % 2 === 0 ? ["SETATTR", `{"n":${number}}`] : [];
@@ -29,7 +29,7 @@ it.each(["Q8", "NOQUANT", "BIN"])("A large vector set comes element by element (
     const [left, right] = [source, target].map(
       (asked) => asked.send(["VEMB", "v", key, "RAW"]) as readonly string[],
     );
-    // The very numbers that are kept; their length in space is found anew, from them.
+    // The stored components are identical. The vector's norm is recomputed from them.
     if (form !== "NOQUANT") expect(right[1]).toBe(left[1]);
     expect(target.send(["VGETATTR", "v", key])).toBe(source.send(["VGETATTR", "v", key]));
   }
@@ -46,7 +46,7 @@ it("A large JSON document is written with one command", () => {
   expect(parts.map((words) => words.map(String))).toEqual([["JSON.SET", "j", "$", text]]);
 });
 
-it("Vectors that were reduced come whole, however many: nobody knows those that were sent", () => {
+it("A vector set with REDUCE is written in one piece at any size, because its original vectors are unknown", () => {
   const asked = new Asked();
   const long = "x".repeat(300_000);
   for (const [key, reduction] of [["whole", ["REDUCE", "20"]] as const, ["parts", []] as const]) {

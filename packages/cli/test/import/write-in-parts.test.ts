@@ -1,4 +1,4 @@
-/** A large collection is in the cluster as it was, also when the connection breaks on the way. */
+/** A large collection is imported unchanged, even if the connection breaks during the import. */
 import { contentsOf, payloadContent, ValueInput } from "@ferrite/node/rdb";
 import { describe, expect, it } from "vitest";
 
@@ -20,7 +20,7 @@ const FILLS: Readonly<Partial<Record<ValueKind, readonly (readonly string[])[]>>
   stream: NAMES.slice(0, 8000).map((name, at) => ["XADD", "key", `${at + 1}-0`, "field", name]),
 };
 
-/** Runs the batches of some numbers twice, as when their answers are lost and a patient session sends them again. */
+/** Runs selected batches twice, as when their replies are lost and a retrying session resends them. */
 class Cluster extends Requester {
   readonly where = "a cluster";
   readonly asked = new Asked();
@@ -37,8 +37,8 @@ class Cluster extends Requester {
 
   #run(requests: readonly (readonly Word[])[]): RespValue[] {
     return requests.map((words) => {
-      const answer = this.asked.send(words.map((word) => Buffer.from(word)));
-      return typeof answer === "string" && answer.startsWith("-") ? new RespError(answer) : "OK";
+      const reply = this.asked.send(words.map((word) => Buffer.from(word)));
+      return typeof reply === "string" && reply.startsWith("-") ? new RespError(reply) : "OK";
     });
   }
 }
@@ -57,7 +57,7 @@ function keyOf(kind: ValueKind, encoded: Buffer): Writable {
   return { name: Buffer.from("key"), kind, value: null, encoded, expireAtMs: null };
 }
 
-/** A node for each time, with one entry; then the numbers of the stream, and its groups. */
+/** Builds a stream with a one-entry node for each timestamp. `rest` holds the stream's metadata and consumer groups. */
 function forgedStream(times: readonly number[], fields: number, rest: readonly number[]): Buffer {
   const nodes = times.map((ms) => {
     const row = new ListpackOutput();
@@ -73,18 +73,18 @@ function forgedStream(times: readonly number[], fields: number, rest: readonly n
 
 /** Length, last id, first id, highest deleted id, and entries ever added. */
 const TWO_ENTRIES = [2, 2, 0, 1, 0, 0, 0, 2];
-/** One, with a name, a last id, entries read, one that is pending, and no consumer who has it. */
+/** One group with a name, a last ID, a count of entries read and one pending entry, but no consumer that owns the entry. */
 const GROUP_WITHOUT_CONSUMER = [1, 1, 0x67, 0, 0, 0, 1, ...Buffer.alloc(24), 1, 0];
 
-describe("A stream that no server has written", () => {
+describe("A hand-crafted stream that no server would write", () => {
   it.each([
     ["entries out of order", forgedStream([2, 1], 1, [...TWO_ENTRIES, 0])],
-    ["an entry behind its last id", forgedStream([1, 3], 1, [...TWO_ENTRIES, 0])],
+    ["an entry after its last ID", forgedStream([1, 3], 1, [...TWO_ENTRIES, 0])],
     [
-      "what nobody has pending",
+      "a pending entry without a consumer",
       forgedStream([1, 2], 1, [...TWO_ENTRIES, ...GROUP_WITHOUT_CONSUMER]),
     ],
-  ])("is refused, and leaves what is there, with %s", async (_, encoded) => {
+  ])("is refused, and the existing key is kept, if it has %s", async (_, encoded) => {
     const cluster = new Cluster();
     cluster.asked.ask("XADD key 0-1 field old");
     const written = writeInParts(cluster, keyOf("stream", encoded), { mayBeThere: true });
@@ -95,10 +95,10 @@ describe("A stream that no server has written", () => {
   it.each([
     ["entries without fields", forgedStream([1, 2], 0, [...TWO_ENTRIES, 0])],
     [
-      "fewer entries added than it has",
+      "an entries-added count below its length",
       forgedStream([1, 2], 1, [...TWO_ENTRIES.slice(0, -1), 1, 0]),
     ],
-  ])("comes as RESTORE takes it with %s", async (_, encoded) => {
+  ])("is accepted, as by RESTORE, if it has %s", async (_, encoded) => {
     const cluster = new Cluster();
     await writeInParts(cluster, keyOf("stream", encoded), NEW);
     expect(contentsOf(dumped(cluster.asked))).toEqual(contentsOf(encoded));
@@ -107,7 +107,7 @@ describe("A stream that no server has written", () => {
 
 describe("A collection that is written in parts", () => {
   it.each(["list", "set", "zset", "hash", "stream"] as const)(
-    "has each element once when parts are sent again: %s",
+    "has each element once when parts are resent: %s",
     async (kind) => {
       const encoded = dumped(filled(FILLS[kind]!));
       const cluster = new Cluster();
@@ -118,7 +118,7 @@ describe("A collection that is written in parts", () => {
     },
   );
 
-  it("goes 4 MiB at a time where its elements are long", async () => {
+  it("is sent in batches of 4 MiB if its elements are large", async () => {
     const elements = Array.from({ length: 5 }, (_, at) => `${at}`.repeat(1024 * 1024));
     const encoded = dumped(filled([["RPUSH", "key", ...elements]]));
     const cluster = new Cluster();
@@ -126,7 +126,7 @@ describe("A collection that is written in parts", () => {
     expect([cluster.batches, cluster.asked.ask("LLEN key")]).toEqual([2, 5]);
   });
 
-  it("is given up when the cluster fails each time", async () => {
+  it("fails if the connection breaks on every attempt", async () => {
     const cluster = new Cluster();
     cluster.isLost = () => true;
     const key = keyOf("list", dumped(filled([["RPUSH", "key", "a"]])));
@@ -137,7 +137,7 @@ describe("A collection that is written in parts", () => {
   });
 
   it.each(["list", "stream"] as const)(
-    "leaves what is there when it is damaged: %s",
+    "leaves the existing key unchanged if it is corrupt: %s",
     async (kind) => {
       const cluster = new Cluster();
       cluster.asked.ask("SET key old");
@@ -149,14 +149,14 @@ describe("A collection that is written in parts", () => {
     },
   );
 
-  it("ends with what the cluster refuses", async () => {
+  it("fails with the cluster's error reply", async () => {
     const cluster = new Cluster();
     cluster.asked.ask("SET key old");
     const key = keyOf("list", dumped(filled([["RPUSH", "key", "a"]])));
     await expect(writeInParts(cluster, key, NEW)).rejects.toThrow('key "key": -WRONGTYPE');
   });
 
-  it("tells the lag of groups of a stream of Redis 6.2, which did not count what they have read", async () => {
+  it("gets the correct consumer group lag for a Redis 6.2 stream, which has no entries-read counter", async () => {
     const entries = ["1-1", "2-1", "3-1"].map((id) => ["XADD", "key", id, "field", "value"]);
     const bytes = dumped(filled(entries)).subarray(1);
     const input = new ValueInput(bytes, Infinity);

@@ -93,7 +93,7 @@ describe("ferrite init", () => {
     ).toHaveLength(1);
   });
 
-  it("adds machines and changes nothing else but the seeds and the records of them", async () => {
+  it("adds machines, and changes no existing file except the seeds, the CA indexes and the cluster record", async () => {
     await init(...THREE);
     appendFileSync(join(folder, "a/ferrite.conf"), "maxmemory 1gb\n");
     rmSync(join(folder, "secrets/rescue.password"));
@@ -191,14 +191,14 @@ describe("ferrite init", () => {
     expect((await ferrite("init", "a=10.0.0.1")).errors).toContain("already has certs");
   });
 
-  it("reports a damaged record of the cluster without quoting it", async () => {
+  it("reports a corrupt cluster record without quoting it", async () => {
     writeFileSync(join(folder, "ferrite-cluster.json"), '{"token": confidential');
     expect((await ferrite("init")).errors).toBe(
       "ferrite: ferrite-cluster.json cannot be used: it is not valid JSON",
     );
   });
 
-  it("writes the unit that deploy/systemd has", () => {
+  it("writes the same systemd unit as deploy/systemd", () => {
     const unit = new URL("../../../../deploy/systemd/ferrite.service", import.meta.url);
     expect(nodeUnit("")).toBe(readFileSync(unit, "utf8"));
   });

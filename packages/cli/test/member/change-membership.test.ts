@@ -1,4 +1,4 @@
-/** A change of the membership is followed to its end, whoever goes meanwhile. */
+/** The CLI follows a membership change until it completes, even if nodes leave meanwhile. */
 import { createServer, type AddressInfo, type Server } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
 import { run } from "../../src/program.ts";
@@ -15,13 +15,16 @@ function encode(reply: Reply): string {
   return `*${reply.length}\r\n${reply.map(encode).join("")}`;
 }
 
-/** Answers each request, which comes alone, by the first of these words that is in it. An answer that closes the server is its last. */
-async function fakeNode(answers: Readonly<Record<string, () => Reply>>): Promise<Server> {
+/**
+ * Replies to each request with the handler of the first keyword that it contains. Requests must not be pipelined. If a handler closes
+ * the server, its reply is the last.
+ */
+async function fakeNode(handlers: Readonly<Record<string, () => Reply>>): Promise<Server> {
   const server = createServer((socket) => {
     socket.on("error", () => undefined);
     socket.on("data", (bytes) => {
-      const word = Object.keys(answers).find((each) => bytes.includes(each));
-      socket.write(encode(word === undefined ? "PONG" : answers[word]()));
+      const word = Object.keys(handlers).find((each) => bytes.includes(each));
+      socket.write(encode(word === undefined ? "PONG" : handlers[word]()));
       if (!server.listening) socket.end();
     });
   });
@@ -32,7 +35,7 @@ async function fakeNode(answers: Readonly<Record<string, () => Reply>>): Promise
 
 const portOf = (server: Server): number => (server.address() as AddressInfo).port;
 
-/** FERRITE.STATUS of the first. */
+/** Returns the first server's FERRITE.STATUS reply. */
 function statusOf(servers: readonly Server[]): Reply {
   const members = servers.map((server, at) => {
     const address = `127.0.0.1:${portOf(server)}`;
@@ -45,23 +48,23 @@ function removalOf(name: string, id: number, phase: string): Reply {
   return ["id", id, "kind", "remove", "name", name, "target_id", name, "phase", phase];
 }
 
-it("hears from another member how a removal ends when the node that was asked is the one that goes", async () => {
-  const stays = await fakeNode({ LIST: () => listed(1, "done", []) });
-  const goes: Server = await fakeNode({
+it("gets the outcome of a removal from another member when the contacted node is the one removed", async () => {
+  const remaining = await fakeNode({ LIST: () => listed(1, "done", []) });
+  const departing: Server = await fakeNode({
     REMOVE: () => {
-      goes.close();
+      departing.close();
       return removalOf("node1", 1, "leaving");
     },
-    STATUS: () => statusOf([goes, stays]),
+    STATUS: () => statusOf([departing, remaining]),
   });
   const world = new FakeWorld();
-  const code = await run(["member", "remove", "node1", "--port", String(portOf(goes))], world);
+  const code = await run(["member", "remove", "node1", "--port", String(portOf(departing))], world);
   expect(world.errors).toBe("");
   expect(code).toBe(0);
   expect(world.output).toBe("remove node1: done");
 });
 
-/** `member remove node1` at a node that lists these one after the other, beside one that always lists `other`. */
+/** Runs `member remove node1` on a node that replies to LIST with `lists` in order. A second node always replies with `other`. */
 async function removal(lists: readonly Reply[], other: Reply): Promise<string> {
   const left = [...lists];
   const second = await fakeNode({ LIST: () => other });
@@ -82,7 +85,7 @@ function listed(id: number, phase: string, names: readonly string[] = ["node1"])
 
 it.each([
   [
-    "a node that is behind, which knows the change before",
+    "a lagging node that reports the previous change",
     [listed(7, "asked"), listed(6, "done"), listed(7, "refused")],
     "1 ferrite: remove node1: refused",
   ],
@@ -93,18 +96,18 @@ it.each([
       "from what was requested",
   ],
   [
-    "a later change, when it is gone",
+    "a later change, after the member was removed",
     [listed(7, "asked"), listed(8, "asked", [])],
     "0 remove node1: done",
   ],
   [
-    "somebody else's change that is done at the first look",
+    "another client's change that is complete at the first poll",
     [["members", [["id", "node1"]], "change", removalOf("node2", 8, "done")]],
     "1 ferrite: remove node1: another change superseded this one, and the membership differs " +
       "from what was requested",
   ],
   ["a node that has lost its leader", [listed(7, "asked")], "0 remove node1: done"],
-])("is not misled by %s", async (_, lists, outcome) => {
+])("reports the correct outcome despite %s", async (_, lists, outcome) => {
   expect(await removal(lists, listed(7, "done"))).toBe(outcome);
 });
 
@@ -120,7 +123,7 @@ it.each([
   ["promote", null, { old: "learner" }, "cancelled"],
   ["demote", null, { old: "learner" }, "done"],
   ["demote", null, { old: "voter" }, "cancelled"],
-])("%s (%s) has ended by the members %j as %s", (kind, newcomer, roles, phase) => {
+])("infers that %s (%s) with the members %j is %s", (kind, newcomer, roles, phase) => {
   const members = Object.entries(roles).map(([name, role]) => [
     "id",
     name,
@@ -145,7 +148,10 @@ it.each([
   );
 });
 
-/** One of five pods, which ends with its own removal. Another's is over once it was looked at, and until then none is taken. */
+/**
+ * Fakes one of five pods, which exits when it is removed. The removal of another pod completes at the next LIST, and further removals
+ * are refused until then.
+ */
 async function podOfFive(own: string): Promise<(...words: string[]) => Promise<string>> {
   const names = new Set(["ferrite-0", "ferrite-10", "ferrite-2", "ferrite-3", "ferrite-1"]);
   const members = (): Reply => [...names].map((name) => ["id", name, "name", name]);
@@ -178,18 +184,18 @@ async function podOfFive(own: string): Promise<(...words: string[]) => Promise<s
   };
 }
 
-it("takes out the members that a smaller StatefulSet does not have, the highest number first", async () => {
+it("removes the members that a smaller StatefulSet does not have, highest ordinal first", async () => {
   const shrink = await podOfFive("ferrite-0");
   expect(await shrink()).toBe("remove ferrite-10: done\nremove ferrite-3: done");
   expect(await shrink()).toBe("no member has the number 3 or above");
 });
 
-it("takes out last the member that it asks", async () => {
+it("removes the contacted member last", async () => {
   const shrink = await podOfFive("ferrite-10");
   expect(await shrink()).toBe("remove ferrite-3: done\nremove ferrite-10: done");
 });
 
-it("waits for all removals but the last when it is told not to wait", async () => {
+it("with --no-wait, waits for all removals except the last", async () => {
   const shrink = await podOfFive("ferrite-0");
   expect(await shrink("--no-wait")).toBe("remove ferrite-10: done\nremove ferrite-3: accepted");
 });
@@ -217,7 +223,7 @@ async function leaderOf(learners: Map<string, number>, ...words: string[]): Prom
   return `${code} ${world.output} | ${world.errors.split("\n").at(-1)}`;
 }
 
-it("adds the learners that are missing, and stops at one that stays behind", async () => {
+it("adds the missing learners, and stops at one that does not catch up", async () => {
   const learners = new Map([["west1", 90]]);
   expect(await leaderOf(learners, "west1", "west2", "slow", "west4")).toBe(
     "1 add west1: done\nadd west2: done | ferrite: slow is a member, but is not known to " +
@@ -227,7 +233,7 @@ it("adds the learners that are missing, and stops at one that stays behind", asy
   expect(await leaderOf(learners, "a", "b", "--address", "h:1")).toContain("applies to one node");
 });
 
-it("does not take an answer that it can not read for a change", async () => {
+it("fails on a reply that it cannot parse", async () => {
   const node = await fakeNode({ REMOVE: () => "OK" });
   const world = new FakeWorld();
   const words = ["member", "remove", "node1", "--no-wait", "--port", String(portOf(node))];
@@ -235,13 +241,13 @@ it("does not take an answer that it can not read for a change", async () => {
   expect(world.errors).toContain("the reply has a format that this version does not support");
 });
 
-it("shrinks only the StatefulSet of the node that was asked", () => {
+it("shrinks only the StatefulSet of the contacted node", () => {
   const names = ["shop-0", "shop-1", "shop-west-0", "shop-west-1"];
   expect(surplus(names, 1, "shop-0")).toEqual(["shop-1"]);
   expect(surplus(names, 1, "shop-west-1")).toEqual(["shop-west-1"]);
 });
 
-it("does not guess which members a StatefulSet has where they are named otherwise", () => {
+it("refuses to shrink if the members are not named like StatefulSet pods", () => {
   expect(surplus(["shop-1", "shop-0"], 1)).toEqual(["shop-1"]);
   expect(() => surplus(["node1", "node2", "node3"], 2)).toThrow(
     "node1 is not named like a StatefulSet pod",

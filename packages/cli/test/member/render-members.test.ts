@@ -1,4 +1,4 @@
-/** What a person reads of FERRITE.MEMBER LIST. */
+/** The human-readable output of FERRITE.MEMBER LIST. */
 import { describe, expect, it } from "vitest";
 import { decodeMembership } from "../../src/member/member-report.ts";
 import { describeChange, membershipLines } from "../../src/member/render-members.ts";
@@ -45,8 +45,8 @@ const ADDING: RespValue = Object.entries({
   reason: null,
 }).flat();
 
-describe("the members as lines", () => {
-  it("tells the leader, broken links, and how much of the log a newcomer has", () => {
+describe("the member list", () => {
+  it("shows the leader, broken links and a new member's catch-up progress", () => {
     const report = decodeMembership(reply(ADDING));
     expect(report).not.toBeNull();
     const lines = membershipLines(report!, PLAIN_STYLE);
@@ -57,7 +57,7 @@ describe("the members as lines", () => {
     expect(lines.at(-1)).toBe("Change 7: add node4: node4 is catching up, 45 of 90 entries");
   });
 
-  it("says nothing of a change that is over, and shows alarms without control characters", () => {
+  it("omits a completed change, and shows alarms without control characters", () => {
     const over = Object.entries({ id: 6, kind: "remove", name: "node3", phase: "done" }).flat();
     const alarm = Object.entries({
       kind: "state",
@@ -69,13 +69,13 @@ describe("the members as lines", () => {
     expect(lines.at(-1)).toBe("Alarm: node2: state: differs?[31m");
   });
 
-  it("names who comes when it is not the same name", () => {
+  it("names the replacement if its name differs", () => {
     const change = { id: 1, kind: "replace", name: "node2", newcomer: "node5" };
     const rest = { targetId: null, replacedId: "id-2", phase: "waiting", reason: null };
     expect(describeChange({ ...change, ...rest })).toBe("replace node2 by node5");
   });
 
-  it("takes an answer without members for one of an unknown form", () => {
+  it("treats a reply without members as an unknown format", () => {
     expect(decodeMembership(["feature_level", 1])).toBeNull();
     expect(decodeMembership("OK")).toBeNull();
   });

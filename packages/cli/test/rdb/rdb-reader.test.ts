@@ -24,7 +24,7 @@ async function readAll(
   return { keys: (await Array.fromAsync(reader.keys())).flat(), reader };
 }
 
-/** With a checksum that fits. */
+/** Builds an RDB file with a valid checksum. */
 function file(version: string, ...parts: (string | readonly number[])[]): Buffer {
   const body = Buffer.concat([
     Buffer.from(`REDIS${version}`),
@@ -44,7 +44,7 @@ describe("The checksum of an RDB file", () => {
   });
 });
 
-describe("A file that Redis has written", () => {
+describe("An RDB file written by Redis", () => {
   const STRINGS: readonly (readonly [string, string])[] = [
     ["text", "hello"],
     ["integer", "12345"],
@@ -71,7 +71,7 @@ describe("A file that Redis has written", () => {
     ["redis-7.4", 12, 1, {}],
     ["redis-8.8", 14, 1, { array: ["array"] }],
     ["valkey-9.1", 80, 1, {}],
-  ])("is read whole: %s", async (name, version, functions, more) => {
+  ])("is read completely: %s", async (name, version, functions, more) => {
     for (const pieceBytes of [1, 7, 4096]) {
       const { keys, reader } = await readAll(fixture(name), { pieceBytes });
       expect(reader.version).toBe(version);
@@ -96,27 +96,27 @@ describe("A file that Redis has written", () => {
     }
   });
 
-  it("is refused wherever it ends too soon, with the place", async () => {
-    const whole = fixture("redis-8.8");
-    for (let length = 0; length < whole.length; length++) {
-      const error = await readAll(whole.subarray(0, length)).catch((caught: unknown) => caught);
+  it("is refused if truncated at any length, with the offset", async () => {
+    const intact = fixture("redis-8.8");
+    for (let length = 0; length < intact.length; length++) {
+      const error = await readAll(intact.subarray(0, length)).catch((caught: unknown) => caught);
       expect(error).toBeInstanceOf(RdbError);
       expect((error as RdbError).offset).toBe(length);
     }
   });
 
-  it("is refused when any bit of it was changed", async () => {
-    const whole = fixture("redis-7.0");
-    for (let at = 0; at < whole.length; at++) {
-      const changed = Buffer.from(whole);
+  it("is refused if a bit is flipped in any byte", async () => {
+    const intact = fixture("redis-7.0");
+    for (let at = 0; at < intact.length; at++) {
+      const changed = Buffer.from(intact);
       changed[at] ^= 1 << (at % 8);
       await expect(readAll(changed), `byte ${at}`).rejects.toThrow(RdbError);
     }
   });
 });
 
-describe("What older and other programs have written", () => {
-  it("is read: expiry in seconds, no checksum, scores as text, a value of a module", async () => {
+describe("An RDB file from an older version or another program", () => {
+  it("may have expiry in seconds, no checksum, scores as text and module values", async () => {
     const bytes = file(
       "0007",
       [253, 0x00, 0x2f, 0x0d, 0x5a, 0, 1, 0x61, 1, 0x62],
@@ -133,7 +133,7 @@ describe("What older and other programs have written", () => {
     ]);
   });
 
-  it("is read without what is longer than a value may be", async () => {
+  it("is read without the values that exceed the size limit", async () => {
     const keys = [0, 1, 0x61, 3, ...Buffer.from("abc"), 0, 1, 0x62, 2, ...Buffer.from("ab")];
     const read = await readAll(file("0009", keys), { valueBytesMax: 2 });
     expect(read.keys.map(({ value }) => value?.toString())).toEqual([undefined, "ab"]);
@@ -145,7 +145,7 @@ describe("What older and other programs have written", () => {
     ["\u001f\u008b\b\0\0\0\0\0\0\0", 0, "this is not an RDB file: it is compressed by gzip"],
     ["FERRITEB\0\0\0\0", 0, "this is not an RDB file: it is a Ferrite backup"],
     ["hello, world", 0, "this is not an RDB file"],
-  ])("is refused by name: %j", async (text, offset, message) => {
+  ])("is refused with a specific error and offset: %j", async (text, offset, message) => {
     const error = (await readAll(Buffer.from(text, "latin1")).catch(
       (caught: unknown) => caught,
     )) as RdbError;
@@ -154,15 +154,15 @@ describe("What older and other programs have written", () => {
   });
 
   it.each([
-    ["an unknown part", [200], "unknown opcode 200"],
-    ["a length that is none", [1, 1, 0x61, 0xc0], "expected a length"],
-    ["a string that is none", [0, 1, 0x61, 0xc9], "a string begins with the unknown byte 0xc9"],
+    ["an unknown opcode", [200], "unknown opcode 200"],
+    ["an invalid length", [1, 1, 0x61, 0xc0], "expected a length"],
+    ["an invalid string encoding", [0, 1, 0x61, 0xc9], "a string begins with the unknown byte 0xc9"],
     [
       "a compressed string that claims a gigabyte",
       [0, 1, 0x61, 0xc3, 2, 0x80, 0, 0xf, 0, 0, 0, 0x61],
       "a compressed string is corrupt",
     ],
-  ])("is refused with the place: %s", async (_what, part, message) => {
+  ])("is refused if it has %s", async (_what, part, message) => {
     await expect(readAll(file("0009", part))).rejects.toThrow(message);
   });
 });
@@ -179,7 +179,7 @@ function packed(...cells: (string | number)[]): number[] {
   return [bytes.length, ...bytes];
 }
 
-describe("A file of a newer server", () => {
+describe("An RDB file from a newer server", () => {
   const NAMES = [2, ...text("age"), ...text("name")];
   const VALUES = [0xc0, 36, ...text("ada")];
   const TEMPLATE = [242, 7, ...NAMES];
@@ -199,7 +199,7 @@ describe("A file of a newer server", () => {
     [31, [0, ...packed("age", "name"), ...VALUES]],
     [31, [1, ...NAMES, ...VALUES]],
     [32, [7, ...VALUES]],
-  ])("has Redis 8.10's template hash of type %i as an ordinary hash", async (type, value) => {
+  ])("yields a Redis 8.10 template hash of type %i as an ordinary hash", async (type, value) => {
     const bytes = file("0015", TEMPLATE, [type, ...text("h"), ...value], [0, ...text("a"), 0]);
     const { keys } = await readAll(bytes, { pieceBytes: 3 });
     const plain = Buffer.from([
@@ -228,28 +228,28 @@ describe("A file of a newer server", () => {
   });
 });
 
-describe("A file that is written", () => {
-  it("is read as what it was made of", async () => {
+describe("An RDB file written by Ferrite", () => {
+  it("reads back as the same keys", async () => {
     const lengths = [0, 1, 63, 64, 16_383, 16_384, 300_000];
-    const made = lengths.map((length) => ({
+    const written = lengths.map((length) => ({
       name: Buffer.from(`key:${length}`),
       value: Buffer.alloc(length, length),
       expireAtMs: length === 64 ? 4_102_444_800_123 : null,
     }));
     const each = async function* (): AsyncGenerator<WrittenKey> {
-      yield* made;
+      yield* written;
     };
     const pieces: Buffer[] = [];
     for await (const piece of rdbPieces(each(), new Map([["ctime", "1"]]))) pieces.push(piece);
     const { keys, reader } = await readAll(Buffer.concat(pieces));
     expect(reader.facts).toEqual(new Map([["ctime", "1"]]));
     expect(keys).toEqual(
-      made.map((key) => ({ ...key, encoded: null, database: 0, kind: "string" })),
+      written.map((key) => ({ ...key, encoded: null, database: 0, kind: "string" })),
     );
   });
 });
 
-describe("A key that spans many pieces", () => {
+describe("A key that spans many input chunks", () => {
   it("is parsed only a logarithmic number of times", async () => {
     const source = new ByteSource(cutInto(Buffer.alloc(4096), 1));
     let runs = 0;
@@ -260,7 +260,7 @@ describe("A key that spans many pieces", () => {
     expect(runs).toBe(14);
   });
 
-  it("is named if the file ends in a string that is too long to be held", async () => {
+  it("is named in the error if the file ends inside an oversized string", async () => {
     const bytes = file("0009", [0, 1], "k", [40], "v".repeat(40)).subarray(0, 30);
     await expect(readAll(bytes, { pieceBytes: 7, valueBytesMax: 10 })).rejects.toMatchObject({
       offset: 30,
@@ -309,7 +309,7 @@ describe("A corrupt length", () => {
     });
   });
 
-  it("above 512 MiB in a collection is refused at once", async () => {
+  it("above 512 MiB in a collection is refused immediately", async () => {
     expect(await refusal([2, ...text("k"), 1, 0x80, 0x20, 0, 0, 1])).toMatchObject({
       message:
         'key "k" in database 0: a length of 536870913 bytes is corrupt, or exceeds the limit of 512 MiB',

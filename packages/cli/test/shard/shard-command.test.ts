@@ -15,11 +15,11 @@ const EVEN = [[[0, 8191]], [[8192, 16_383]]];
 interface FakeNode {
   readonly server: Server;
   readonly port: number;
-  /** The requests for a change that it has received. */
+  /** The change requests that the node has received. */
   readonly changes: string[];
 }
 
-/** It replies to each LIST with the next of `lists()` and repeats the last. With `closes`, it exits after that one. */
+/** Starts a node that replies to each LIST with the next of `lists()` and repeats the last. With `closes`, it exits after the last. */
 async function fakeNode(
   lists: () => readonly RespValue[],
   { reply = "OK", closes = false }: { readonly reply?: RespValue; readonly closes?: boolean } = {},
@@ -93,7 +93,7 @@ it("follows a rebalancing through another node when the first one exits, and ign
   expect(first.changes).toEqual(["REBALANCE"]);
 });
 
-it("resumes watching a running plan with a bar, and fails with the plan's reason", async () => {
+it("attaches to a running plan with a progress bar, and fails with the plan's error", async () => {
   const ports: number[] = [];
   const running = (): RespValue => listOf(2, UNEVEN, { ports, moves: [MOVE] });
   const failed = (): RespValue => listOf(3, UNEVEN, { ports, failure: "OOM on shard 1" });
@@ -109,7 +109,7 @@ it("resumes watching a running plan with a bar, and fails with the plan's reason
   expect(drawn).toContain("[....................]   0%  0 of 8192 slots moved");
 });
 
-it("gives up when its time is over or no node responds, and says that the plan continues", async () => {
+it("fails on a timeout or when no node responds, and says that the plan continues", async () => {
   const ports: number[] = [];
   const lists = (): RespValue[] => [1, 2].map((at) => listOf(at, UNEVEN, { ports, moves: [MOVE] }));
   const node = await fakeNode(lists);
@@ -128,7 +128,7 @@ it("gives up when its time is over or no node responds, and says that the plan c
   expect(silent).toMatchObject({ code: 1, errors: expect.stringContaining("connection refused") });
 });
 
-it("does not call the slots evenly divided while an invited shard has not joined", async () => {
+it("warns that an invited shard has not joined and gets no slots", async () => {
   const shards = [
     map({ id: 0, cluster_id: "c0", slots: UNEVEN[0], members: [] }),
     map({ id: 1, slots: [], members: [], invited: ["n1"] }),

@@ -47,7 +47,7 @@ describe("the plan of a promotion", () => {
     expect(plan(states, ["b"]).shards).toMatchObject([{ source: "a", nodes: { length: 3 } }]);
   });
 
-  it("needs a majority, or the name of each absent node", () => {
+  it("needs a majority, or each absent node named in --without", () => {
     expect(() => plan([state("a")])).toThrow(/only 1 of 3 .* --without b c$/);
     expect(() => plan([state("a")], ["b"])).toThrow(/--without c$/);
     expect(plan([state("a")], ["b", "c"]).without).toEqual(["b", "c"]);
@@ -55,7 +55,7 @@ describe("the plan of a promotion", () => {
     expect(() => plan([state("a", { electorate: ["a", "b"] })])).toThrow("only 1 of 2");
   });
 
-  it("waits for a source that is restarting, unless it is given up before any node has joined it", () => {
+  it("waits for a restarting source, unless it is excluded before any node has joined it", () => {
     const begun = plan([state("a"), state("b", { index: 11 }), state("c")]);
     const waiting = [state("a", { plan: begun }), state("c")];
     expect(() => plan(waiting)).toThrow("the source b does not respond");
@@ -77,19 +77,19 @@ describe("the plan of a promotion", () => {
       expect(() => plan([waiting, source], ["b"])).toThrow("the source b is running");
     });
 
-    it("checks for a live primary again when the source is given up", () => {
+    it("checks again for a live primary region when the source is excluded", () => {
       const leader = state("e1", { region: "east" });
       expect(() => plan([waiting, state("c"), leader], ["b"])).toThrow("the voter e1 is running");
       expect(() => plan([waiting, state("c", { hasLeader: true })], ["b"])).toThrow("has a leader");
     });
 
-    it("starts afresh if the source has missed the order", () => {
+    it("makes a new plan if the source never received the first one", () => {
       const leader = state("e1", { region: "east" });
       expect(() => plan([waiting, state("b"), leader])).toThrow("the voter e1 is running");
       expect(plan([waiting, state("b"), state("c", { index: 12 })]).shards[0].source).toBe("c");
     });
 
-    it("follows the new cluster on a node that has missed a change of the source", () => {
+    it("adopts the newer plan when a node has missed a change of source", () => {
       const changed = plan([state("c", { plan: begun, index: 11 }), waiting], ["b"]);
       const second = state("c", { plan: changed, ...inCluster("newer") });
       expect(plan([waiting, second])).toEqual(changed);
@@ -109,7 +109,7 @@ describe("the plan of a promotion", () => {
     expect(() => plan(states)).toThrow(text);
   });
 
-  it("names a shard as lost once all its silent nodes are given up", () => {
+  it("reports a shard as lost once all its unreachable nodes are excluded", () => {
     const shards = [{ id: 1, names: ["e2", "d"] }];
     const states = [state("a", { shards }), state("b", { shards })];
     expect(() => plan(states)).toThrow(/shard 1 responds; .* --without e2 d$/);
@@ -118,7 +118,7 @@ describe("the plan of a promotion", () => {
   });
 });
 
-it("a backup does not go from the leader to a standby node", () => {
+it("a backup is not redirected from the leader to a standby node", () => {
   const members = ["standby", "leader", "follower"].map(
     (id) => ({ id, connected: true, matchIndex: 5, isStandby: id === "standby" }) as MemberReport,
   );
@@ -126,8 +126,8 @@ it("a backup does not go from the leader to a standby node", () => {
   expect(followersOf(report as NodeReport)).toEqual([members[2]]);
 });
 
-describe("the steps of a switch", () => {
-  /** Capitals are voters, and the first letter is the region. */
+describe("the steps of a region switch", () => {
+  /** An upper-case name is a voter, and its first letter is its region. */
   const steps = (names: string, region = "w") => {
     const members = names.split(" ").map((name) => {
       const first = name[0].toLowerCase();
@@ -144,7 +144,7 @@ describe("the steps of a switch", () => {
       .join(", ");
   };
 
-  it("alternate, and demote the leader last", () => {
+  it("alternate between promoting and demoting, and demote the leader last", () => {
     expect(steps("E1 E2 E3 w1 w2 w3")).toBe(
       "PROMOTE w1, DEMOTE E2, PROMOTE w2, DEMOTE E3, PROMOTE w3, DEMOTE E1",
     );

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 
 const UNDER_TEST = new URL("../../src/start/compiled-code.ts", import.meta.url);
-/** It is killed, as a node may be. */
+/** A program that ends with SIGKILL, as a node may. */
 const BIN = `
   import { keepCompiledCode, useCompiledCode } from "${UNDER_TEST.href}";
   import { writeSync } from "node:fs";
@@ -20,11 +20,11 @@ let folder = "";
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), "ferrite-compiled-"));
   writeFileSync(join(folder, "bin.mjs"), BIN);
-  say("one");
+  writeModule("one");
 });
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-function say(word: string): void {
+function writeModule(word: string): void {
   writeFileSync(join(folder, "rest.mjs"), `export const word = "${word}";`);
 }
 
@@ -33,35 +33,35 @@ function run(...args: readonly string[]): string {
   return spawnSync(process.execPath, [join(folder, "bin.mjs"), ...args], options).stdout;
 }
 
-function keptFiles(): readonly string[] {
+function cacheFiles(): readonly string[] {
   return readdirSync(join(folder, "compiled"), { recursive: true, encoding: "utf8" })
     .map((name) => join(folder, "compiled", name))
     .filter((path) => statSync(path).isFile());
 }
 
-it("nothing is written where the program has come without a folder for it", () => {
+it("no compile cache is written if the installation has no folder for it", () => {
   expect(run()).toBe("one");
   expect(readdirSync(folder).toSorted()).toEqual(["bin.mjs", "rest.mjs"]);
 });
 
-it("is kept by a process that never exits, and does not outlast its source", () => {
+it("the compile cache is written even if the process is killed, and is invalidated when the source changes", () => {
   mkdirSync(join(folder, "compiled"));
   expect(run()).toBe("one");
-  expect(keptFiles()).toHaveLength(1);
-  say("two");
+  expect(cacheFiles()).toHaveLength(1);
+  writeModule("two");
   expect(run()).toBe("two");
 });
 
-it("is kept apart for nodes and for other commands", () => {
+it("nodes and other commands have separate compile caches", () => {
   mkdirSync(join(folder, "compiled"));
   expect([run(), run("start")]).toEqual(["one", "one"]);
-  expect(keptFiles()).toHaveLength(2);
+  expect(cacheFiles()).toHaveLength(2);
 });
 
-it.each(["", "damaged".repeat(100)])("a damaged file is made anew", (content) => {
+it.each(["", "damaged".repeat(100)])("a corrupt compile cache file is regenerated", (content) => {
   mkdirSync(join(folder, "compiled"));
   run();
-  const [file] = keptFiles();
+  const [file] = cacheFiles();
   const { size } = statSync(file);
   writeFileSync(file, content);
   expect(run()).toBe("one");

@@ -25,7 +25,7 @@ function aProcess(
   } as never;
 }
 
-it("begins a node anew with the same words, in an environment that asks for large pages", () => {
+it("re-executes a node with the same arguments and with huge pages enabled", () => {
   const process = aProcess();
   reexecWithRuntimeOptions(process, MADVISE);
   expect(process.execve).toHaveBeenCalledExactlyOnceWith(
@@ -35,7 +35,7 @@ it("begins a node anew with the same words, in an environment that asks for larg
   );
 });
 
-it("does so once, and not against what somebody has set", () => {
+it("does not re-execute if the huge page tunable is already set, to any value", () => {
   const env = withHugePages({ GLIBC_TUNABLES: "glibc.malloc.check=1" })!;
   expect(env["GLIBC_TUNABLES"]).toBe("glibc.malloc.check=1:glibc.malloc.hugetlb=1");
   const against = { GLIBC_TUNABLES: "glibc.malloc.hugetlb=0" };
@@ -45,7 +45,7 @@ it("does so once, and not against what somebody has set", () => {
   }
 });
 
-it("goes on as it is where that brings nothing, or would lose its parent", () => {
+it("does not re-execute if that has no benefit or would break the IPC channel to the parent", () => {
   const supervised = aProcess({ connected: true });
   reexecWithRuntimeOptions(supervised, MADVISE);
   reexecWithRuntimeOptions(supervised, SMALL);
@@ -61,7 +61,7 @@ it.each([
   [2, 1],
   [3, 2],
   [4, 3],
-])("leaves one of %i cores to the thread that serves: V8 gets %i", (cores, threads) => {
+])("with %i cores, leaves one to the main thread and gives V8 %i threads", (cores, threads) => {
   const process = aProcess({ execArgv: [] });
   reexecWithRuntimeOptions(process, { ...SMALL, cores });
   expect(process.execve).toHaveBeenCalledExactlyOnceWith(
@@ -71,7 +71,7 @@ it.each([
   );
 });
 
-it("says how many threads once, and not against what somebody has set", () => {
+it("does not re-execute if the thread pool size is already set", () => {
   for (const process of [
     aProcess({ execArgv: ["--v8-pool-size=1", YOUNG, NO_SNAPSHOT] }),
     aProcess({ execArgv: ["--v8_pool_size", "6", YOUNG, NO_SNAPSHOT] }),
@@ -82,7 +82,7 @@ it("says how many threads once, and not against what somebody has set", () => {
   }
 });
 
-it("limits the young generation on any machine, unless the operator has", () => {
+it("limits the young generation on any machine, unless the operator has set a limit", () => {
   const large = { cores: 8, asksForHugePages: false };
   const plain = aProcess({ execArgv: [] });
   const limited = aProcess({
@@ -103,7 +103,7 @@ it("starts without the startup snapshot of Node.js, unless the operator asks for
   expect(asked.execve).not.toHaveBeenCalled();
 });
 
-it("keeps the limit of the young generation from worker threads", () => {
+it("does not pass the young generation limit on to worker threads", () => {
   const setFlags = vi.fn();
   for (const execArgv of [[], [YOUNG]]) resetYoungGenerationOption(execArgv, setFlags);
   expect(setFlags).toHaveBeenCalledExactlyOnceWith("--max-semi-space-size=0");
@@ -112,7 +112,7 @@ it("keeps the limit of the young generation from worker threads", () => {
 it.each([
   ["on Windows", { platform: "win32" }],
   ["without the permission to start programs", { permission: { has: () => false } }],
-])("goes on as it is %s, where Node.js would throw", (_, facts) => {
+])("does not re-execute %s, where Node.js would throw", (_, facts) => {
   const process = aProcess(facts);
   reexecWithRuntimeOptions(process, SMALL);
   expect(process.execve).not.toHaveBeenCalled();

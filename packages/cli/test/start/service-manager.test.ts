@@ -1,4 +1,4 @@
-/** What a node under systemd says of itself (sd_notify). */
+/** The notifications that a node sends to systemd (sd_notify). */
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { run } from "../../src/program.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
@@ -19,12 +19,12 @@ function start(): Promise<number> {
   return run(["start", "--loglevel", "error"], world);
 }
 
-/** Until what is under way has come as far as it can. */
+/** Lets pending asynchronous work run. */
 async function settle(): Promise<void> {
   for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
 }
 
-it("tells how far its start is, that it is ready, what it does, and that it stops", async () => {
+it("reports startup progress, readiness, status changes and shutdown", async () => {
   world.startSteps = ["reading the log", "reading the log: 1 %"];
   const code = start();
   const node = await world.node;
@@ -43,7 +43,7 @@ it("tells how far its start is, that it is ready, what it does, and that it stop
   expect(vi.getTimerCount()).toBe(0);
 });
 
-it("is started when clients are served, and not when the node has only done its own part", async () => {
+it("reports READY only when the node can serve clients", async () => {
   world.startSteps = [null];
   world.notReady = "LOADING the entries committed before the start are not all applied yet";
   const code = start();
@@ -61,7 +61,7 @@ it("is started when clients are served, and not when the node has only done its 
   await code;
 });
 
-it("is started 10 s later all the same: the other nodes may wait for that", async () => {
+it("reports READY after 10 s regardless, because starting the other nodes may depend on it", async () => {
   world.notReady = "CLUSTERDOWN no leader is known";
   const code = start();
   await world.node;
@@ -77,7 +77,7 @@ it("is started 10 s later all the same: the other nodes may wait for that", asyn
   expect(vi.getTimerCount()).toBe(0);
 });
 
-it("lets the watchdog know twice in its time that it lives, and not when it hangs", async () => {
+it("pings the watchdog twice per interval, but not while the node hangs", async () => {
   Object.assign(world.environment, { WATCHDOG_USEC: `${WATCHDOG_MS * 1000}` });
   world.environment["WATCHDOG_PID"] = `${world.fakeProcess.pid}`;
   const code = start();
@@ -95,12 +95,12 @@ it("lets the watchdog know twice in its time that it lives, and not when it hang
 });
 
 it.each<[string, Record<string, string>]>([
-  ["nobody listens", { WATCHDOG_USEC: "1000000" }],
+  ["NOTIFY_SOCKET is not set", { WATCHDOG_USEC: "1000000" }],
   [
-    "another process is watched",
+    "WATCHDOG_PID names another process",
     { NOTIFY_SOCKET: "@x", WATCHDOG_USEC: "1000000", WATCHDOG_PID: "1" },
   ],
-])("does not speak to a watchdog when %s", async (_name, environment) => {
+])("does not ping the watchdog when %s", async (_name, environment) => {
   world.environment = environment;
   const code = start();
   await world.node;

@@ -1,4 +1,4 @@
-/** The unit under deploy/systemd fits the node that it runs. */
+/** The systemd unit in deploy/systemd matches the node's behaviour. */
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { SETTINGS } from "@ferrite/node/config";
@@ -12,12 +12,12 @@ const settings = new Map(
     .map((line) => [line.slice(0, line.indexOf("=")), line.slice(line.indexOf("=") + 1)]),
 );
 
-it("hears the node's messages, which another process sends", () => {
+it("accepts notifications from a child process of the node", () => {
   expect(settings.get("Type")).toBe("notify");
   expect(settings.get("NotifyAccess")).toBe("all");
 });
 
-it("gives a node the time that it takes to stop", () => {
+it("has a stop timeout longer than the node's longest shutdown", () => {
   const longestMs = Number(SETTINGS.shutdownDelayMs.defaultText) + STOP_TIMEOUT_MS;
   expect(Number(settings.get("TimeoutStopSec")) * 1000).toBeGreaterThan(longestMs);
 });

@@ -6,7 +6,7 @@ import { SETTING_FIELDS, SETTINGS } from "@ferrite/node/config";
 import { run } from "../../src/program.ts";
 import { FakeWorld, type FakeNodeControl } from "../fixtures/fake-world.ts";
 
-/** Log lines are of no interest here and would go to the test's own output. */
+/** Keeps log lines out of the test output. */
 const QUIET = ["--loglevel", "error"];
 
 async function started(
@@ -30,7 +30,7 @@ function fileWith(content: string): string {
 }
 
 describe("ferrite start: settings", () => {
-  it("takes flags, variables and a file, and the strongest wins", async () => {
+  it("prefers flags to environment variables, and those to the configuration file", async () => {
     const world = new FakeWorld();
     world.environment = { FERRITE_MAXCLIENTS: "20", FERRITE_TIMEOUT: "7" };
     const config = fileWith("maxclients 10\ntimeout 5\ntcp-keepalive 3\nport 7001\n");
@@ -55,7 +55,7 @@ describe("ferrite start: settings", () => {
     expect(await code).toBe(0);
   });
 
-  it("finds its file by FERRITE_CONFIG", async () => {
+  it("finds the configuration file through FERRITE_CONFIG", async () => {
     const world = new FakeWorld();
     world.environment = { FERRITE_CONFIG: fileWith("port 7001") };
     const { node, code } = await started([], world);
@@ -64,14 +64,14 @@ describe("ferrite start: settings", () => {
     expect(await code).toBe(0);
   });
 
-  it("takes its file as redis-server does, as an argument", async () => {
+  it("accepts the configuration file as an argument, like redis-server", async () => {
     const { node, code } = await started([fileWith("port 7001"), "--maxclients", "30"]);
     expect(node.config).toMatchObject({ port: 7001, maxClients: 30 });
     node.end(null);
     expect(await code).toBe(0);
   });
 
-  it("takes the flags that a redis-server is started with", async () => {
+  it("accepts common redis-server flags", async () => {
     const file = fileWith("port 7001");
     const line = "--save 60 1 --save 300 10 --appendonly yes --daemonize no --supervised systemd";
     const { node, code } = await started([
@@ -90,7 +90,7 @@ describe("ferrite start: settings", () => {
     expect(world.errors).toContain("--save: save: takes pairs of numbers (seconds and changes)");
   });
 
-  it("knows --dir as --data-dir too", async () => {
+  it("accepts --data-dir as an alias of --dir", async () => {
     const { node, code } = await started(["--data-dir", "elsewhere"]);
     expect(node.config.dataDir).toBe("/srv/elsewhere");
     node.end(null);
@@ -112,7 +112,7 @@ describe("ferrite start: settings", () => {
   });
 });
 
-describe("ferrite start: refusals are one clear message each, with status 1 and no stack", () => {
+describe("ferrite start: each error is one clear message, with status 1 and no stack trace", () => {
   it.each<[string, string[], RegExp]>([
     [
       "peers without certificates",
@@ -138,7 +138,7 @@ describe("ferrite start: refusals are one clear message each, with status 1 and 
     ],
     ["too many arguments", ["a.conf", "b.conf"], /too many arguments/],
     ["two files", ["a.conf", "--config", "b.conf"], /given twice: a\.conf and --config/],
-    ["a word for a file", ["redis"], /^ferrite: redis: configuration file: .*does not exist/],
+    ["an argument that is not a file", ["redis"], /^ferrite: redis: configuration file: .*does not exist/],
   ])("%s", async (_name, args, message) => {
     const world = new FakeWorld();
     expect(await run(["start", ...args], world)).toBe(1);
@@ -146,13 +146,13 @@ describe("ferrite start: refusals are one clear message each, with status 1 and 
     expect(world.errors).not.toContain("    at ");
   });
 
-  it("several problems are told at once", async () => {
+  it("several problems are reported together", async () => {
     const world = new FakeWorld();
     expect(await run(["start", "--port", "x", "--maxclients", "0"], world)).toBe(1);
     expect(world.complaints).toHaveLength(2);
   });
 
-  it("a secret given by --set is not repeated", async () => {
+  it("a secret given with --set is not echoed", async () => {
     const world = new FakeWorld();
     expect(await run(["start", "--set", "requirpass=hush"], world)).toBe(1);
     expect(world.errors).not.toContain("hush");
@@ -182,16 +182,16 @@ describe("ferrite start: refusals are one clear message each, with status 1 and 
       "this machine has no address 192.0.2.1; check bind, tls-bind, peer-bind and http-bind",
     ],
     [
-      "a port of the system",
+      "a privileged port",
       { code: "EACCES", address: "127.0.0.1", port: 80 },
       "this user may not listen on 127.0.0.1:80; set a port above 1023",
     ],
     [
-      "a folder of someone else",
+      "a folder without permission",
       { code: "EACCES", path: "/srv/x" },
       "this user has no permission to access /srv/x; set another dir",
     ],
-    ["anything else", {}, "boom"],
+    ["any other error", {}, "boom"],
   ])("%s", async (_name, fields, message) => {
     const world = new FakeWorld();
     world.startError = Object.assign(new Error("boom"), fields);
@@ -201,7 +201,7 @@ describe("ferrite start: refusals are one clear message each, with status 1 and 
   });
 });
 
-describe("ferrite start: ports that are taken", () => {
+describe("ferrite start: ports in use", () => {
   const taken = (setting: string, freePort: number | null): object => ({
     setting,
     text: `${setting} is taken by process 7 (shop)`,
@@ -215,7 +215,7 @@ describe("ferrite start: ports that are taken", () => {
     return world.complaints;
   }
 
-  it("are named, and a line is offered that keeps everything else but secrets", async () => {
+  it("are reported with a suggested command that keeps the other flags and redacts secrets", async () => {
     const obstacles = [taken("port", 7002), taken("http-port", 8081)];
     const args = [...QUIET, "--port", "7001", "--dir", "a b", "--requirepass", "hush"];
     expect(await refused(obstacles, ...args)).toEqual([
@@ -226,19 +226,19 @@ describe("ferrite start: ports that are taken", () => {
     ]);
   });
 
-  it("are not offered in place of one that others know", async () => {
+  it("get no suggested command if one of them, such as the peer port, cannot be changed", async () => {
     expect(await refused([taken("port", 7002), taken("peer-port", null)], ...QUIET)).toHaveLength(
       2,
     );
   });
 });
 
-describe("ferrite start: the end", () => {
+describe("ferrite start: shutdown", () => {
   it.each(["SIGTERM", "SIGINT", "SIGHUP"])(
     "%s stops the node, and the status is 0",
     async (signal) => {
       const { world, node, code } = await started([]);
-      // SIGHUP is what a terminal says when it is closed.
+      // A terminal sends SIGHUP when it is closed.
       world.terminalGone = true;
       world.fakeProcess.emit(signal);
       expect(await code).toBe(0);
@@ -247,9 +247,9 @@ describe("ferrite start: the end", () => {
     },
   );
 
-  it("(S33) SIGHUP has certificates read again, as often as it comes, and stops nothing", async () => {
+  it("(S33) every SIGHUP reloads the certificates and does not stop the node", async () => {
     const { world, node, code } = await started([]);
-    // The last of the listeners is set once the node serves.
+    // The last signal listener is installed once the node is serving.
     await new Promise((resolve) => setImmediate(resolve));
     world.fakeProcess.emit("SIGHUP");
     node.reloadWork = Promise.reject(new Error("the disk is slow"));
@@ -261,7 +261,7 @@ describe("ferrite start: the end", () => {
     expect(world.fakeProcess.listenerCount("SIGHUP")).toBe(0);
   });
 
-  it("a second signal ends the process at once", async () => {
+  it("a second signal exits the process immediately", async () => {
     const { world, node, code } = await started([]);
     const work = Promise.withResolvers<void>();
     node.stopWork = work.promise;
@@ -271,14 +271,14 @@ describe("ferrite start: the end", () => {
     await code;
   });
 
-  it("a stop that leaves something open is a failure", async () => {
+  it("exits with 1 if a component does not close", async () => {
     const { world, node, code } = await started([]);
     node.stopError = new Error("these components did not close in time: log");
     world.fakeProcess.emit("SIGTERM");
     expect(await code).toBe(1);
   });
 
-  it("the echo of a signal is not a second wish", async () => {
+  it("an immediate duplicate of a signal does not count as a second signal", async () => {
     const { world, node, code } = await started([]);
     world.fakeProcess.emit("SIGTERM");
     world.fakeProcess.emit("SIGTERM");
@@ -286,13 +286,13 @@ describe("ferrite start: the end", () => {
     expect(node.stops).toBe(1);
   });
 
-  it("a node that ends by itself is a failure", async () => {
+  it("exits with 1 if the node stops with an error", async () => {
     const { node, code } = await started(["--loglevel", "error"]);
     node.end(new Error("the disk is gone"));
     expect(await code).toBe(1);
   });
 
-  it("on a terminal it says where it listens", async () => {
+  it("on a terminal it prints the addresses it listens on", async () => {
     const world = new FakeWorld();
     world.isTerminal = true;
     const { node, code } = await started(["--port", "7001"], world);
@@ -304,8 +304,8 @@ describe("ferrite start: the end", () => {
   });
 });
 
-describe("ferrite start under a parent", () => {
-  it("reports its work and itself, answers, ignores Ctrl-C, and stops when asked", async () => {
+describe("ferrite start under a supervising parent process", () => {
+  it("reports progress and status, ignores Ctrl-C, and stops on request", async () => {
     const reading = Object.assign(new FakeWorld(), { startSteps: ["applying the log: 7 %", null] });
     const { world, node, code } = await started(["--supervised"], reading);
     const port = world.fakeProcess;
@@ -335,14 +335,14 @@ describe("ferrite start under a parent", () => {
     expect(port.disconnected).toBe(true);
   });
 
-  it("stops when the parent is gone", async () => {
+  it("stops when the parent disconnects", async () => {
     const { world, node, code } = await started(["--supervised"]);
     world.fakeProcess.emit("disconnect");
     expect(await code).toBe(0);
     expect(node.stops).toBe(1);
   });
 
-  it("tells its warnings to the parent", async () => {
+  it("forwards its warnings to the parent", async () => {
     const { world, node, code } = await started([
       "--supervised",
       "--loglevel",

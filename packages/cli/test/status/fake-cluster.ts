@@ -31,7 +31,7 @@ interface FakeState {
   missing: readonly string[];
 }
 
-/** Members that answer FERRITE.STATUS on ports of their own. */
+/** Members that reply to FERRITE.STATUS, each on its own port. */
 export class FakeCluster {
   readonly states = new Map<string, FakeState>();
   readonly servers = new Map<string, Server>();

@@ -10,15 +10,15 @@ function shard(id: number, first: number, last: number): ListedShard {
   return { id, clusterId: `c${id}`, members: [], invited: [], slots, leaving: false, repair: null };
 }
 
-/** @param nodes of each shard: what differs from a healthy leader, or null if no node responds */
+/** @param nodes for each shard, the fields that differ from a healthy leader, or null if no node responds */
 function symptoms(list: Partial<ShardList>, ...nodes: (Partial<NodeReport> | null)[]): string[] {
   const shards = [shard(0, 0, 8191), shard(1, 8192, 16_383)];
-  const well = { role: "leader", term: 1, leaderId: "a", dataBytes: 0, moveProblem: null };
+  const healthy = { role: "leader", term: 1, leaderId: "a", dataBytes: 0, moveProblem: null };
   const reports = nodes.map((own, id): [number, NodeReport[]] => [
     id,
-    own === null ? [] : [{ ...well, ...own } as NodeReport],
+    own === null ? [] : [{ ...healthy, ...own } as NodeReport],
   ]);
-  const whole = {
+  const shardList = {
     shards,
     moves: [],
     runningMoves: list.moves ?? [],
@@ -26,10 +26,10 @@ function symptoms(list: Partial<ShardList>, ...nodes: (Partial<NodeReport> | nul
     failure: null,
     ...list,
   } as ShardList;
-  return shardChecks(whole, new Map(reports)).map(({ state, symptom }) => `${state}: ${symptom}`);
+  return shardChecks(shardList, new Map(reports)).map(({ state, symptom }) => `${state}: ${symptom}`);
 }
 
-it("finds nothing in an even cluster, also while slots move", () => {
+it("finds no problem in a balanced cluster, or while slots move", () => {
   expect(symptoms({}, {}, {})).toEqual([]);
   const shards = [shard(0, 0, 16_383), shard(1, 1, 0)];
   expect(symptoms({ shards, moves: MOVES }, {}, {})).toEqual([]);
@@ -56,7 +56,7 @@ it("reports slots without a live owner, and the move that waits for their shard"
   ]);
 });
 
-it("reports the shards that the first shard's leader finds behind", () => {
+it("reports the shards that lag according to the first shard's leader", () => {
   expect(symptoms({}, { shardsBehind: [1] }, {})).toEqual([
     "error: shard 1 is behind: it has not confirmed the latest users, functions, indexes or settings",
   ]);

@@ -8,7 +8,7 @@ import { encodeCommands, respReader, type RespValue } from "../../src/connection
 import { FakeWorld } from "../fixtures/fake-world.ts";
 import { encode, FakeCluster, map, PATIENTLY } from "./fake-cluster.ts";
 
-/** One use of certificates as FERRITE.STATUS has it. */
+/** Builds one certificate entry of a FERRITE.STATUS reply. */
 function certificate(use: string, changes: Readonly<Record<string, RespValue>> = {}): RespValue {
   return map({
     use,
@@ -41,7 +41,7 @@ async function status(
 }
 
 describe("ferrite status", () => {
-  it("shows the whole cluster, whichever node is asked", async () => {
+  it("shows the whole cluster through any node", async () => {
     const cluster = await FakeCluster.start(["n1", "n2", "n3"]);
     const { code, world } = await status(cluster, "n3");
     expect(code).toBe(0);
@@ -52,7 +52,7 @@ describe("ferrite status", () => {
     expect(rows[1]?.slice(-4)).toEqual(["7", "100", "0", "ok"]);
   });
 
-  it("a member that does not answer makes it unhealthy, and is named", async () => {
+  it("reports the cluster as unhealthy and names a member that does not respond", async () => {
     const cluster = await FakeCluster.start(["n1", "n2", "n3"]);
     await cluster.stop("n2");
     const { code, world } = await status(cluster, "n1", "--json");
@@ -69,7 +69,7 @@ describe("ferrite status", () => {
     });
   });
 
-  it("tells what the others say of a member that does not answer", async () => {
+  it("adds what the other nodes' gossip says about a member that does not respond", async () => {
     const cluster = await FakeCluster.start(["n1", "n2", "n3"]);
     cluster.state("n3").gossipProblem = "no member can be reached at its gossip address";
     cluster.state("n2").heard = { gossip: "silent", suspected_by: ["n1", "n3"] };
@@ -85,7 +85,7 @@ describe("ferrite status", () => {
     );
   });
 
-  it("no leader is told first", async () => {
+  it("reports a missing leader", async () => {
     const cluster = await FakeCluster.start(["n1", "n2"]);
     for (const name of ["n1", "n2"])
       Object.assign(cluster.state(name), { role: "candidate", leader: null });
@@ -96,7 +96,7 @@ describe("ferrite status", () => {
     expect(world.printed.at(-1)).toBe("No leader: writes are rejected.");
   });
 
-  it("a member that is far behind is not well, and one at the limit is", async () => {
+  it("treats a member as unhealthy only above the lag limit", async () => {
     const cluster = await FakeCluster.start(["n1", "n2"]);
     cluster.state("n1").applied = 100;
     cluster.state("n2").applied = 100 - LAG_ENTRIES_MAX;
@@ -107,7 +107,7 @@ describe("ferrite status", () => {
     expect(world.output).toContain("10001 entries behind");
   });
 
-  it("a member that refuses writes is not well, and says why", async () => {
+  it("treats a member that refuses writes as unhealthy, and shows the reason", async () => {
     const cluster = await FakeCluster.start(["n1", "n2"]);
     cluster.state("n2").writeRefusal = "CLUSTERDOWN the disk is full";
     const { code, world } = await status(cluster, "n1");
@@ -115,7 +115,7 @@ describe("ferrite status", () => {
     expect(world.output).toContain("rejects writes: CLUSTERDOWN the disk is full");
   });
 
-  it("an address that another cluster took over is noticed", async () => {
+  it("detects a node of another cluster at a member's address", async () => {
     const cluster = await FakeCluster.start(["n1", "n2"]);
     cluster.state("n2").cluster = "c-2";
     const { code, world } = await status(cluster, "n1");
@@ -123,7 +123,7 @@ describe("ferrite status", () => {
     expect(world.output).toContain("a different node responds at its address");
   });
 
-  it("shows how long certificates last, the soonest of each node", async () => {
+  it("shows the days until each node's earliest certificate expiry", async () => {
     const cluster = await FakeCluster.start(["n1", "n2"]);
     cluster.state("n1").certificates = [
       certificate("clients"),
@@ -136,7 +136,7 @@ describe("ferrite status", () => {
     expect(rows.map((row) => row.at(-2))).toEqual(["CERTS", "90d", "-"]);
   });
 
-  it("(S33) warns of what ends soon, and is not well with what has ended or is refused", async () => {
+  it("(S33) warns about certificates that expire soon, and fails for expired or rejected ones", async () => {
     const cluster = await FakeCluster.start(["n1", "n2"]);
     const warnings = ["the list is \u001b[31mstale"];
     cluster.state("n2").certificates = [certificate("peers", { days_left: 29, warnings })];
@@ -146,7 +146,7 @@ describe("ferrite status", () => {
       "Warning: n2: its certificate for peers (CN=n1) has 29 days left",
     );
     expect(soon.world.output).toContain("Warning: n2: peers: the list is ?[31mstale");
-    // A certificate of three days, which a program will renew.
+    // A three-day certificate that is renewed automatically.
     cluster.state("n2").certificates = [certificate("peers", { days_left: 2, ends_soon: 0 })];
     expect((await status(cluster, "n1")).world.output).not.toContain("Warning");
     cluster.state("n2").certificates = [certificate("peers", { days_left: 30 })];
@@ -160,9 +160,9 @@ describe("ferrite status", () => {
       "its CA for clients has 20 days left",
     );
     cluster.state("n2").certificates = [certificate("clients", { days_left: -1 })];
-    const ended = await status(cluster, "n1");
-    expect(ended.code).toBe(1);
-    expect(ended.world.output).toContain("its certificate for clients has expired");
+    const expired = await status(cluster, "n1");
+    expect(expired.code).toBe(1);
+    expect(expired.world.output).toContain("its certificate for clients has expired");
     const refused = "The key does not belong to the certificate.";
     cluster.state("n2").certificates = [certificate("clients", { refused })];
     const bad = await status(cluster, "n1", "--json");
@@ -173,7 +173,7 @@ describe("ferrite status", () => {
     });
   });
 
-  it("(S40) shows how data is kept where it is encrypted, and names who does not", async () => {
+  it("(S40) shows the at-rest encryption state if any node encrypts, and warns about nodes that do not", async () => {
     const cluster = await FakeCluster.start(["n1", "n2"]);
     cluster.state("n1").atRest = "plain";
     cluster.state("n2").atRest = "plain";
@@ -186,7 +186,7 @@ describe("ferrite status", () => {
     expect(world.output).toContain("Warning: n1: stores its data unencrypted, unlike other nodes");
   });
 
-  it("names a member that answers here and not the others", async () => {
+  it("warns about a member that responds to the CLI but not to the other nodes", async () => {
     const cluster = await FakeCluster.start(["n1", "n2", "n3"]);
     cluster.state("n1").missing = ["n2"];
     cluster.state("n3").missing = ["n2"];
@@ -195,7 +195,7 @@ describe("ferrite status", () => {
     expect(world.output).toContain("Warning: n2: does not respond to n1, n3");
   });
 
-  it("asks a person for the password that a node wants, and uses it for all members", async () => {
+  it("prompts once for a required password, and uses it for all members", async () => {
     const cluster = await FakeCluster.start(["n1", "n2"]);
     for (const name of ["n1", "n2"]) cluster.state(name).password = "sesame";
     const world = new FakeWorld();
@@ -226,7 +226,7 @@ describe("ferrite status", () => {
     );
   });
 
-  it("nobody at the address is one clear message", async () => {
+  it("prints one clear error if the connection is refused", async () => {
     const cluster = await FakeCluster.start(["n1"]);
     const port = cluster.port("n1");
     await cluster.stop("n1");
@@ -236,33 +236,33 @@ describe("ferrite status", () => {
   });
 
   it.each<[string, string | null, string]>([
-    ["never answers", null, "no reply within 50 ms"],
+    ["never replies", null, "no reply within 50 ms"],
     [
-      "speaks something else",
+      "speaks another protocol",
       "HTTP/1.1 400 Bad Request\r\n\r\n",
       "the reply is not in the Redis protocol",
     ],
     [
-      "is another server",
+      "is not Ferrite",
       "-ERR unknown command 'FERRITE.STATUS'\r\n",
       "this is not a Ferrite node",
     ],
-    ["answers without end", `$2000000\r\n${"x".repeat(1_100_000)}`, "the reply is too large"],
+    ["sends an oversized reply", `$2000000\r\n${"x".repeat(1_100_000)}`, "the reply is too large"],
     [
-      "says nothing of use",
+      "replies in an unknown format",
       "*2\r\n$1\r\na\r\n$1\r\nb\r\n",
       "has a format that this version does not support",
     ],
-  ])("a server that %s is told apart", async (_name, answer, message) => {
+  ])("gives a specific error for a server that %s", async (_name, serverReply, message) => {
     const server = createServer((socket) => {
       socket.on("error", () => undefined);
-      if (answer !== null) socket.write(answer);
+      if (serverReply !== null) socket.write(serverReply);
     });
     await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
     onTestFinished(() => void server.close());
     const { port } = server.address() as { port: number };
     const world = new FakeWorld();
-    const timeout = answer === null ? "50" : "60000";
+    const timeout = serverReply === null ? "50" : "60000";
     expect(await run(["status", "--port", String(port), "--timeout", timeout], world)).toBe(1);
     expect(world.errors).toContain(message);
   });
@@ -290,7 +290,7 @@ describe("reading replies", () => {
         ),
   );
 
-  it("any value comes back whole, and never from a part of it", async () => {
+  it("decodes any value split at any byte, and only once it is complete", async () => {
     await fc.assert(
       fc.property(value(3), (sent) => {
         const bytes = Buffer.from(encode(sent));
@@ -316,7 +316,7 @@ describe("reading replies", () => {
     expect(encodeCommands([["AUTH", "ä"]]).toString()).toBe("*2\r\n$4\r\nAUTH\r\n$2\r\nä\r\n");
   });
 
-  it("a status is never read from anything else", async () => {
+  it("does not decode an arbitrary value as a status", async () => {
     await fc.assert(
       fc.property(value(3), (sent) => {
         expect(decodeStatus(sent)).toBeNull();

@@ -3,7 +3,7 @@ import { run } from "../../src/program.ts";
 import { wrapProse } from "../../src/terminal/command-output.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 
-describe("A command line that is wrong", () => {
+describe("An invalid command line", () => {
   it.each([
     [["user", "show"], "Run `ferrite user show --help` for usage."],
     [
@@ -14,21 +14,21 @@ describe("A command line that is wrong", () => {
       ["user", "--port", "1", "list"],
       "Put the option after the command: `ferrite user list --port ...`",
     ],
-  ])("%j is answered with the next line to type", async (args, line) => {
+  ])("%j gets a suggestion of what to type next", async (args, line) => {
     const world = new FakeWorld();
     expect(await run(args, world)).toBe(1);
     expect(world.errors).toContain(line);
   });
 
-  it("is given no place for an option that no command has", async () => {
+  it("gets no advice to move an option that no command has", async () => {
     const world = new FakeWorld();
     await run(["user", "--colour", "list"], world);
     expect(world.errors).not.toContain("Put the option after");
   });
 });
 
-describe("The text of a help", () => {
-  it("is filled to the width, with lists, examples and long words as they are", () => {
+describe("Help text", () => {
+  it("is wrapped to the width, leaving lists, examples and long words intact", () => {
     const text =
       "one two three\nfour five\n\nExamples:\n  $ ferrite a-very-long-example\nunbreakable/word";
     expect(wrapProse(text, 9)).toBe(

@@ -9,6 +9,6 @@ it.each([
   [Buffer.from("ä".repeat(80)), `"${"ä".repeat(80)}"`],
   [Buffer.from("😀".repeat(81)), `"${"😀".repeat(80)}"...`],
   [Buffer.from(`x${"😀".repeat(1000)}`), `"x${"😀".repeat(79)}"...`],
-])("A key is shown as text that drives no terminal: %j", (key, text) => {
+])("A key is quoted, escaped and truncated for the terminal: %j", (key, text) => {
   expect(keyText(key)).toBe(text);
 });

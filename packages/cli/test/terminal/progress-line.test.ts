@@ -2,17 +2,17 @@ import { describe, expect, it } from "vitest";
 import { ProgressLine, progressText } from "../../src/terminal/progress-line.ts";
 import { screenOf } from "../../src/terminal/screen.ts";
 
-describe("The line that says how far something is", () => {
+describe("The progress line", () => {
   const half = { doneBytes: 1_500_000, totalBytes: 3_000_000, note: "12 keys" };
 
-  it("has a bar, the rate and what is left when the end is known", () => {
+  it("shows a bar, the rate and the remaining time when the total is known", () => {
     expect(progressText(half, 10_000)).toBe(
       "[##########..........]  50%  1.5 MB of 3.0 MB  150 KB/s  0:10 left  12 keys",
     );
     expect(progressText({ ...half, totalBytes: null }, 1000)).toBe("1.5 MB  1.5 MB/s  12 keys");
   });
 
-  it("is drawn five times a second at most, within the terminal, and taken away", () => {
+  it("is drawn at most five times a second, fits the terminal width, and is cleared once", () => {
     const drawn: string[] = [];
     let nowMs = 0;
     const screen = { columns: 12, rows: 24, write: (text: string) => void drawn.push(text) };
@@ -26,7 +26,7 @@ describe("The line that says how far something is", () => {
   it.each([
     [{ isTTY: false }, {}],
     [{ isTTY: true }, { TERM: "dumb" }],
-  ])("is drawn nowhere but on a terminal: %j %j", (stream, environment) => {
+  ])("is drawn only on a capable terminal: %j %j", (stream, environment) => {
     const write = (): void => expect.fail("something was written");
     const screen = screenOf({ ...stream, write }, environment);
     new ProgressLine(screen).show(() => half);

@@ -2,7 +2,7 @@ import { PassThrough } from "node:stream";
 import { describe, expect, it } from "vitest";
 import { standardInput } from "../../src/terminal/standard-input.ts";
 
-/** A terminal that notes whether it shows what is typed. */
+/** A fake terminal that records its output and its switches to and from raw mode. */
 class FakeTerminal extends PassThrough {
   readonly isTTY = true;
   readonly modes: boolean[] = [];
@@ -23,7 +23,7 @@ function ask(terminal: FakeTerminal): Promise<string> {
   return standardInput(terminal, terminal.screen).readHidden("Password: ");
 }
 
-describe("a secret that is typed", () => {
+describe("a typed secret", () => {
   it.each([
     ["sesame\r", "sesame"],
     ["sesame\n", "sesame"],
@@ -34,23 +34,23 @@ describe("a secret that is typed", () => {
     ["wrong\x15right\r", "right"],
     ["abc\x04", "abc"],
     ["\r", ""],
-  ])("%j is %j", async (keys, expected) => {
+  ])("entered as %j is read as %j", async (keys, expected) => {
     const terminal = new FakeTerminal();
-    const asked = ask(terminal);
+    const pending = ask(terminal);
     for (const byte of Buffer.from(keys)) terminal.write(Buffer.from([byte]));
-    expect(await asked).toBe(expected);
+    expect(await pending).toBe(expected);
     expect(terminal.shown).toBe("Password: \n");
     expect(terminal.modes).toEqual([true, false]);
   });
 
   it("is read when it is pasted in one piece", async () => {
     const terminal = new FakeTerminal();
-    const asked = ask(terminal);
+    const pending = ask(terminal);
     terminal.write("sesame\rand more");
-    expect(await asked).toBe("sesame");
+    expect(await pending).toBe("sesame");
   });
 
-  it("can be asked for twice", async () => {
+  it("can be prompted for twice", async () => {
     const terminal = new FakeTerminal();
     const first = ask(terminal);
     terminal.write("one\r");
@@ -61,21 +61,21 @@ describe("a secret that is typed", () => {
   });
 
   it.each([["\x03"], ["abc\x03"], ["\x04"]])(
-    "%j breaks off, and the terminal shows again",
+    "is aborted by %j, which restores the terminal's echo",
     async (keys) => {
       const terminal = new FakeTerminal();
-      const asked = ask(terminal);
+      const pending = ask(terminal);
       terminal.write(keys);
-      await expect(asked).rejects.toMatchObject({ code: "interrupted" });
+      await expect(pending).rejects.toMatchObject({ code: "interrupted" });
       expect(terminal.modes).toEqual([true, false]);
     },
   );
 
-  it("a terminal that goes away breaks off", async () => {
+  it("is aborted when the terminal closes", async () => {
     const terminal = new FakeTerminal();
-    const asked = ask(terminal);
+    const pending = ask(terminal);
     terminal.end();
-    await expect(asked).rejects.toMatchObject({ code: "interrupted" });
+    await expect(pending).rejects.toMatchObject({ code: "interrupted" });
   });
 });
 

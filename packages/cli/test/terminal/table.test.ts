@@ -10,7 +10,7 @@ const COLUMNS: readonly Column<Row>[] = [
 ];
 
 describe("tables", () => {
-  it("columns are as wide as their widest cell, and colours count for nothing", () => {
+  it("make each column as wide as its widest cell, ignoring colour codes", () => {
     const lines = renderTable(
       COLUMNS,
       [
@@ -27,11 +27,11 @@ describe("tables", () => {
     ]);
   });
 
-  it("no rows leave the headings", () => {
+  it("show only the headings if there are no rows", () => {
     expect(renderTable(COLUMNS, [], PLAIN_STYLE)).toEqual(["NAME  N  STATE"]);
   });
 
-  it("what comes from elsewhere can not drive the terminal", () => {
+  it("replace control characters in cells", () => {
     const [, line] = renderTable(COLUMNS.slice(0, 2), [["a\u001b[2Jb\n", "1", ""]], PLAIN_STYLE);
     expect(line).toBe("a?[2Jb?  1");
   });
@@ -50,7 +50,7 @@ describe("a table on a narrow terminal", () => {
     [33, "A           B"],
     [21, "A"],
     [5, "A"],
-  ])("of %s columns leaves out what is extra, the last first", (width, head) => {
+  ])("of %s columns drops optional columns, starting from the right", (width, head) => {
     const lines = renderTable(columns, [0], { ...PLAIN_STYLE, columns: width });
     expect(lines[0]).toBe(head);
   });

@@ -14,9 +14,9 @@ const START = { npm_package_name: "ferrite-server", npm_lifecycle_event: "start"
 const FERRITE = { npm_package_name: "ferrite-server", npm_lifecycle_event: "ferrite" };
 const OTHER = { npm_package_name: "shop", npm_lifecycle_event: "start" };
 
-describe("A line to type", () => {
+describe("A suggested command line", () => {
   it.each([
-    ["found by its name", "/usr/bin/ferrite", {}, "ferrite"],
+    ["found on the PATH", "/usr/bin/ferrite", {}, "ferrite"],
     ["a dependency", "/app/node_modules/.bin/ferrite", OTHER, "npx ferrite"],
     [
       "fetched by npx",
@@ -27,27 +27,27 @@ describe("A line to type", () => {
     ["a built file", "/srv/packages/cli/dist/bin.js", {}, "node packages/cli/dist/bin.js"],
     ["the checkout, by npm start", "/srv/dist/bin.js", START, "npm run -s ferrite --"],
     ["the checkout, by npm run ferrite", "/srv/dist/bin.js", FERRITE, "npm run -s ferrite --"],
-  ])("begins as the program was started: %s", (_how, script, environment, start) => {
+  ])("starts with the way the program was invoked: %s", (_how, script, environment, start) => {
     expect(typedCommand(world(script, environment), ["user", "show", "it's"])).toBe(
       `${start} user show 'it'\\''s'`,
     );
   });
 
-  it("is npm start for the cluster of a checkout", () => {
+  it("is `npm start` for `ferrite dev` in a source checkout", () => {
     expect(typedCommand(world("/srv/dist/bin.js", START), ["dev"])).toBe("npm start");
     expect(typedCommand(world("/srv/dist/bin.js", FERRITE), ["dev", "--nodes", "1"])).toBe(
       "npm start -- --nodes 1",
     );
   });
 
-  it("takes the place of commands that advice names", () => {
+  it("replaces the commands quoted in advice", () => {
     const advice = "there is no `x`; `ferrite user list` shows all, `ferrite dev` starts";
     expect(withTypedCommands(world("/srv/dist/bin.js", FERRITE), advice)).toBe(
       "there is no `x`; `npm run -s ferrite -- user list` shows all, `npm start` starts",
     );
   });
 
-  it("knows the checkout by the name that its package has", () => {
+  it("recognizes a source checkout by its actual package name", () => {
     const manifest = readFileSync(new URL("../../../../package.json", import.meta.url), "utf8");
     expect(JSON.parse(manifest)).toMatchObject({ name: START.npm_package_name });
   });

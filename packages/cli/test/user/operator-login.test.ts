@@ -1,4 +1,4 @@
-/** As whom `ferrite user` acts, and where its passwords come from. */
+/** Which user `ferrite user` authenticates as, and where it gets the password. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -14,8 +14,8 @@ afterAll(async () => {
   await node.stop();
 });
 
-describe("Whom ferrite user logs in as", () => {
-  it("takes a Unix socket instead of host and port", async () => {
+describe("Connecting and authenticating with ferrite user", () => {
+  it("accepts a Unix socket instead of host and port", async () => {
     expect((await node.run(["user", "list", "--unixsocket", node.socketPath])).code).toBe(0);
     const nowhere = join(node.directory, "nothing");
     expect((await node.run(["user", "list", "--unixsocket", nowhere])).errors).toBe(
@@ -23,17 +23,17 @@ describe("Whom ferrite user logs in as", () => {
     );
   });
 
-  it("says where nobody listens", async () => {
+  it("names the address when the connection is refused", async () => {
     expect((await node.run(["user", "list", "--port", "1"])).errors).toBe(
       "ferrite: 127.0.0.1:1: connection refused",
     );
   });
 
-  it("asks for the password of --user at a terminal, or says how to give it", async () => {
+  it("prompts for the password of --user on a terminal, and otherwise explains how to supply it", async () => {
     await node.user(["set", "operator", "reset", "on", "+acl"]);
     await node.user(["passwd", "operator", "--stdin"], { piped: "pw" });
-    const asked = await node.user(["list", "--user", "operator"], { typed: ["pw"] });
-    expect(asked).toMatchObject({
+    const prompted = await node.user(["list", "--user", "operator"], { typed: ["pw"] });
+    expect(prompted).toMatchObject({
       code: 0,
       prompts: [`Password of operator on 127.0.0.1:${node.port}: `],
     });
@@ -45,7 +45,7 @@ describe("Whom ferrite user logs in as", () => {
     });
   });
 
-  it("takes it from a file, standard input, FERRITE_PASSWORD or REDISCLI_AUTH", async () => {
+  it("reads the password from a file, standard input, FERRITE_PASSWORD or REDISCLI_AUTH", async () => {
     const file = join(node.directory, "login-password");
     writeFileSync(file, "pw\n");
     const login = ["list", "--user", "operator"];
@@ -57,12 +57,12 @@ describe("Whom ferrite user logs in as", () => {
     for (const name of ["FERRITE_PASSWORD", "REDISCLI_AUTH"]) {
       expect((await node.user(login, { environment: { [name]: "pw" } })).code).toBe(0);
     }
-    // As ${FERRITE_PASSWORD:-} of a compose file leaves the one, and a shell the other.
+    // A compose file's ${FERRITE_PASSWORD:-} leaves an empty variable, and a shell may leave a trailing newline.
     const environment = { FERRITE_PASSWORD: "", REDISCLI_AUTH: "pw\n" };
     expect((await node.user(login, { environment })).code).toBe(0);
   });
 
-  it("says when the password is wrong, and does not repeat it", async () => {
+  it("reports a wrong password without echoing it", async () => {
     const environment = { FERRITE_PASSWORD: "sesame" };
     const { code, errors } = await node.user(["list", "--user", "operator"], { environment });
     expect([code, errors]).toEqual([
@@ -71,20 +71,20 @@ describe("Whom ferrite user logs in as", () => {
     ]);
   });
 
-  it("tells of quotes that may not belong to a wrong password", async () => {
+  it("suggests removing the quotes around a wrong password", async () => {
     const environment = { FERRITE_PASSWORD: '"pw"' };
     const { errors } = await node.user(["list", "--user", "operator"], { environment });
     expect(errors).toMatch(/is wrong, .*in quotes.*: remove the quotes/);
   });
 
-  it("says when a password is given and the default user has none", async () => {
+  it("reports that a password was given although the default user has none", async () => {
     const environment = { FERRITE_PASSWORD: "pw" };
     expect((await node.user(["list"], { environment })).errors).toContain(
       "the default user has no password on this node",
     );
   });
 
-  it("repeats what an operator may not do", async () => {
+  it("passes on the node's NOPERM error", async () => {
     await node.user(["set", "weak", "on", "nopass"]);
     const environment = { FERRITE_PASSWORD: "x" };
     expect((await node.user(["list", "--user", "weak"], { environment })).errors).toBe(
@@ -92,10 +92,10 @@ describe("Whom ferrite user logs in as", () => {
     );
   });
 
-  it("asks for the default user's password where it has one", async () => {
+  it("prompts for the default user's password if it has one", async () => {
     await node.user(["passwd", "default", "--stdin"], { piped: "pw" });
-    const asked = await node.user(["list"], { typed: ["pw"] });
-    expect([asked.code, asked.prompts]).toEqual([
+    const prompted = await node.user(["list"], { typed: ["pw"] });
+    expect([prompted.code, prompted.prompts]).toEqual([
       0,
       [`Password of default on 127.0.0.1:${node.port}: `],
     ]);
@@ -104,7 +104,7 @@ describe("Whom ferrite user logs in as", () => {
   });
 
   it.each(["list", "show", "set", "passwd", "explain", "delete"])(
-    "%s has a help of its own",
+    "%s has its own help",
     async (name) => {
       const { code, printed } = await node.run(["user", name, "--help"]);
       expect(code).toBe(0);

@@ -16,7 +16,7 @@ afterAll(async () => {
   await node.stop();
 });
 
-/** Logs in as `user` and asks who that is: whether the password is good. */
+/** Returns whether `user` can authenticate with this password. */
 async function canLogIn(user: string, password: string): Promise<boolean> {
   const environment = { FERRITE_PASSWORD: password };
   const { errors } = await node.user(["list", "--user", user], { environment });
@@ -25,7 +25,7 @@ async function canLogIn(user: string, password: string): Promise<boolean> {
 }
 
 describe("ferrite user set", () => {
-  it("makes a user and says so, then changes it and says that", async () => {
+  it("reports whether it created or changed a user", async () => {
     expect(await node.user(["set", "reader", "on", "~app:*", "+@read", "-mget"])).toMatchObject({
       code: 0,
       printed: ['user "reader" created'],
@@ -36,11 +36,11 @@ describe("ferrite user set", () => {
     expect(JSON.parse(printed.join("\n"))).toMatchObject({ commands: "-@all +@read -mget -get" });
   });
 
-  it("takes a rule that begins with a minus first", async () => {
+  it("accepts a first rule that begins with a minus", async () => {
     expect((await node.user(["set", "minus", "-@all"])).errors).toBe("");
   });
 
-  it("repeats what the node says of a wrong rule, and fails", async () => {
+  it("fails with the node's error for an invalid rule", async () => {
     expect(await node.user(["set", "reader", "+nonsense"])).toMatchObject({
       code: 1,
       errors:
@@ -48,25 +48,25 @@ describe("ferrite user set", () => {
     });
   });
 
-  it("takes no password from the command line, unless somebody insists", async () => {
+  it("refuses a password on the command line without --allow-password-arguments", async () => {
     for (const rule of [">sesame", "<sesame"]) {
       const refused = await node.user(["set", "reader", "on", rule]);
       expect(refused.code).toBe(1);
       expect(refused.errors).toContain("use `ferrite user passwd`");
       expect(refused.errors).not.toContain("sesame");
     }
-    const insisted = await node.user([
+    const allowed = await node.user([
       "set",
       "--allow-password-arguments",
       "insister",
       ">pw",
       "on",
     ]);
-    expect(insisted.code).toBe(0);
+    expect(allowed.code).toBe(0);
     expect(await canLogIn("insister", "pw")).toBe(true);
   });
 
-  it("refuses what is neither an option nor a rule", async () => {
+  it("refuses an argument that is neither an option nor a rule", async () => {
     const { code, errors } = await node.user(["set", "reader", "on", "--colour"]);
     expect([code, errors]).toEqual([
       1,
@@ -74,12 +74,12 @@ describe("ferrite user set", () => {
     ]);
   });
 
-  it("takes options from behind the rules", async () => {
-    const answer = await node.run(["user", "set", "late", "on", "-@all", "--port", node.port]);
-    expect(answer).toMatchObject({ code: 0, printed: ['user "late" created'], errors: "" });
+  it("accepts options after the rules", async () => {
+    const result = await node.run(["user", "set", "late", "on", "-@all", "--port", node.port]);
+    expect(result).toMatchObject({ code: 0, printed: ['user "late" created'], errors: "" });
   });
 
-  it("answers programs", async () => {
+  it("supports --json", async () => {
     const { printed } = await node.user(["set", "--json", "robot"]);
     expect(printed.map((line) => JSON.parse(line) as unknown)).toEqual([
       { name: "robot", outcome: "created" },
@@ -88,7 +88,7 @@ describe("ferrite user set", () => {
 });
 
 describe("ferrite user list", () => {
-  it("shows each user in a line", async () => {
+  it("shows one line per user", async () => {
     await node.user(["set", "listed", "on", "nopass", "~a:*", "&c", "+get"]);
     const { code, printed } = await node.user(["list"]);
     expect(code).toBe(0);
@@ -107,7 +107,7 @@ describe("ferrite user list", () => {
     );
   });
 
-  it("shortens what is long, and shows selectors and expiry when there are any", async () => {
+  it("truncates long cells, and shows selectors and expiry if any user has them", async () => {
     const patterns = Array.from({ length: 20 }, (_, index) => `~pattern${index}:*`);
     await node.user(["set", "long", ...patterns, "(+get ~b)", "(+set ~c)", "expire-in=1000"]);
     const { printed } = await node.user(["list"]);
@@ -117,7 +117,7 @@ describe("ferrite user list", () => {
     await node.user(["delete", "long"]);
   });
 
-  it("gives programs everything but the hashes", async () => {
+  it("--json includes everything except the password hashes", async () => {
     await node.user(["passwd", "--generate", "listed"]);
     const { printed } = await node.user(["ls", "--json"]);
     const users = JSON.parse(printed.join("\n")) as { name: string }[];
@@ -139,7 +139,7 @@ describe("ferrite user list", () => {
 });
 
 describe("ferrite user show", () => {
-  it("shows all of one user", async () => {
+  it("shows all details of one user", async () => {
     const rules = ["on", "~a", "+get", "(+set ~c)", "max-clients=3", "ops-per-sec=50"];
     await node.user(["set", "shown", ...rules, "expire-at=4000000000"]);
     const { code, printed } = await node.user(["show", "shown"]);
@@ -169,7 +169,7 @@ describe("ferrite user show", () => {
     });
   });
 
-  it("lets no name or pattern drive the terminal", async () => {
+  it("replaces control characters in names and patterns", async () => {
     await node.user(["set", "evil\u001b[31m", "on", "~\u0007"]);
     const listed = await node.user(["list"]);
     const shown = await node.user(["show", "evil\u001b[31m"]);
@@ -186,9 +186,9 @@ describe("ferrite user passwd", () => {
     await node.user(["set", "carol", "on"]);
   });
 
-  it("asks twice at the terminal, and does not show what is typed", async () => {
-    const answer = await node.user(["passwd", "carol"], { typed: ["öne", "öne"] });
-    expect(answer).toMatchObject({
+  it("prompts twice on a terminal, without echo", async () => {
+    const result = await node.user(["passwd", "carol"], { typed: ["öne", "öne"] });
+    expect(result).toMatchObject({
       code: 0,
       printed: ['password of "carol" changed'],
       prompts: ["New password of carol: ", "Type it again: "],
@@ -209,7 +209,7 @@ describe("ferrite user passwd", () => {
     expect(await canLogIn("carol", "before")).toBe(true);
   });
 
-  it("takes it from a file or standard input, without the line end", async () => {
+  it("reads the password from a file or standard input, and strips the line ending", async () => {
     const file = join(node.directory, "new-password");
     writeFileSync(file, "from file\r\n");
     expect((await node.user(["passwd", "carol", "--password-file", file])).code).toBe(0);
@@ -221,7 +221,7 @@ describe("ferrite user passwd", () => {
     expect(await canLogIn("carol", "from stdin")).toBe(false);
   });
 
-  it("makes one, prints it once, alone on standard output", async () => {
+  it("--generate prints the new password once, alone on standard output", async () => {
     const { printed, errors } = await node.user(["passwd", "--generate", "carol"]);
     expect(printed).toEqual([expect.stringMatching(/^[0-9a-f]{64}$/)]);
     expect(errors).toBe('The new password of "carol", shown only once:');
@@ -234,7 +234,7 @@ describe("ferrite user passwd", () => {
     });
   });
 
-  it("shows the one that it has made also when the answer is lost", async () => {
+  it("prints the generated password even if the node's reply is lost", async () => {
     const proxy = createServer((near) => {
       const far = connect({ host: "127.0.0.1", port: Number(node.port) });
       let isLost = false;
@@ -262,13 +262,13 @@ describe("ferrite user passwd", () => {
     expect(await canLogIn("carol", printed[0] ?? "")).toBe(true);
   });
 
-  it("--add keeps the old one good", async () => {
+  it("--add keeps the old password valid", async () => {
     await node.user(["passwd", "carol", "--stdin"], { piped: "old" });
     await node.user(["passwd", "carol", "--stdin", "--add"], { piped: "new" });
     expect([await canLogIn("carol", "old"), await canLogIn("carol", "new")]).toEqual([true, true]);
   });
 
-  it("makes no user", async () => {
+  it("does not create a missing user", async () => {
     expect(await node.user(["passwd", "nobody", "--generate"])).toMatchObject({
       code: 1,
       printed: [],
@@ -287,8 +287,8 @@ describe("ferrite user passwd", () => {
     [["--password-file", "/nonexistent"], "", "/nonexistent cannot be read"],
     [[], "", "there is no terminal to prompt for the new password"],
   ])("refuses %j with %j", async (options, piped, message) => {
-    const answer = await node.user(["passwd", "carol", ...options], { piped });
-    expect([answer.code, answer.errors]).toEqual([1, expect.stringContaining(message)]);
+    const result = await node.user(["passwd", "carol", ...options], { piped });
+    expect([result.code, result.errors]).toEqual([1, expect.stringContaining(message)]);
   });
 });
 
@@ -297,7 +297,7 @@ describe("ferrite user explain", () => {
     await node.user(["set", "dave", "reset", "on", "~app:*", "+@read", "-mget"]);
   });
 
-  it("says that it is allowed, and by which rules", async () => {
+  it("reports an allowed command with the rules that allow it", async () => {
     expect(await node.user(["explain", "dave", "get", "app:1"])).toMatchObject({
       code: 0,
       printed: [
@@ -308,7 +308,7 @@ describe("ferrite user explain", () => {
     });
   });
 
-  it("says what is denied, and fails", async () => {
+  it("reports the denied command or key, and exits with 1", async () => {
     const { code, printed } = await node.user(["explain", "dave", "mget", "app:1"]);
     expect([code, printed.slice(0, 2)]).toEqual([
       1,
@@ -326,30 +326,30 @@ describe("ferrite user explain", () => {
     [["--port", "PORT", "get", "--mine"], "--mine"],
     [["--port", "PORT", "--", "get", "--json"], "--json"],
     [["get", "--port", "PORT", "--", "--"], "--"],
-  ])("finds its options anywhere in %j, and the key %s", async (words, key) => {
+  ])("separates its own options in %j from the key %s", async (words, key) => {
     const args = words.map((word) => word.replace("PORT", node.port));
     const { printed, errors } = await node.run(["user", "explain", "dave", ...args]);
     expect([printed[0], errors]).toEqual([`denied: the key "${key}"`, ""]);
   });
 
   it.each([["--prot"], ["--hots=x"], ["--jsn"]])(
-    "takes %s for a slip, and asks nobody",
-    async (slip) => {
-      const answer = await node.user(["explain", "dave", "get", "app:1", slip]);
-      expect([answer.code, answer.printed]).toEqual([1, []]);
-      expect(answer.errors).toMatch(/unknown option '--\w+' \(did you mean --(port|host|json)\?\)/);
-      expect(answer.errors).toContain("Put -- before a server argument");
+    "refuses %s as a mistyped option, and suggests the right one",
+    async (typo) => {
+      const result = await node.user(["explain", "dave", "get", "app:1", typo]);
+      expect([result.code, result.printed]).toEqual([1, []]);
+      expect(result.errors).toMatch(/unknown option '--\w+' \(did you mean --(port|host|json)\?\)/);
+      expect(result.errors).toContain("Put -- before a server argument");
     },
   );
 
-  it("says that a value is missing, and shows its help from anywhere", async () => {
+  it("reports a missing option value, and accepts --help in any position", async () => {
     const { errors } = await node.run(["user", "explain", "dave", "get", "x", "--port"]);
     expect(errors).toContain("option '--port <port>' argument missing");
     const { code, printed } = await node.run(["user", "explain", "dave", "get", "--help"]);
     expect([code, printed.join("\n")]).toEqual([0, expect.stringContaining("after --")]);
   });
 
-  it("answers programs", async () => {
+  it("supports --json", async () => {
     const { code, printed } = await node.user(["explain", "--json", "dave", "get", "x"]);
     expect([code, JSON.parse(printed.join("\n"))]).toEqual([
       1,
@@ -377,7 +377,7 @@ describe("ferrite user explain", () => {
     ]);
   });
 
-  it("repeats what the node says of what it does not know", async () => {
+  it("passes on the node's error for an unknown user or command", async () => {
     expect((await node.user(["explain", "nobody", "get", "x"])).errors).toBe(
       "ferrite: User 'nobody' not found",
     );
@@ -388,7 +388,7 @@ describe("ferrite user explain", () => {
 });
 
 describe("ferrite user delete", () => {
-  it("deletes those that are there, names those that are not, and fails because of them", async () => {
+  it("deletes the existing users, and reports the missing ones with status 1", async () => {
     await node.user(["set", "gone1"]);
     await node.user(["set", "gone2"]);
     expect(await node.user(["delete", "gone1", "never", "gone2", "gone1"])).toMatchObject({
@@ -407,7 +407,7 @@ describe("ferrite user delete", () => {
     ]);
   });
 
-  it("deletes nobody together with the default user", async () => {
+  it("deletes no user if the default user is among those named", async () => {
     await node.user(["set", "kept"]);
     expect(await node.user(["delete", "kept", "default"])).toMatchObject({
       code: 1,
@@ -416,7 +416,7 @@ describe("ferrite user delete", () => {
     expect((await node.user(["show", "kept"])).code).toBe(0);
   });
 
-  it("tells a user that deletes itself that it is done", async () => {
+  it("reports success when a user deletes itself", async () => {
     await node.user(["set", "self", "on", "nopass", "+acl"]);
     const environment = { FERRITE_PASSWORD: "any" };
     expect(await node.user(["delete", "--user", "self", "self"], { environment })).toMatchObject({
@@ -426,7 +426,7 @@ describe("ferrite user delete", () => {
   });
 });
 
-it("a user whose name is no UTF-8 is listed, and can be deleted as it is shown", async () => {
+it("a user whose name is not UTF-8 is listed, and can be deleted by the displayed name", async () => {
   const address = { host: "127.0.0.1", port: Number(node.port) };
   const session = new NodeSession(address, { tls: null, timeoutMs: 60_000 });
   onTestFinished(() => session.close());
@@ -445,7 +445,7 @@ it("a user whose name is no UTF-8 is listed, and can be deleted as it is shown",
   expect(await listed()).toEqual([]);
 });
 
-it("a name that two users are shown by deletes nobody", async () => {
+it("no user is deleted if two users have the same displayed name", async () => {
   const address = { host: "127.0.0.1", port: Number(node.port) };
   const session = new NodeSession(address, { tls: null, timeoutMs: 60_000 });
   onTestFinished(() => session.close());
