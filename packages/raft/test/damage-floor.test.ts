@@ -1,14 +1,14 @@
 /**
- * A log whose end can not be read any more (R42, R58): the node keeps what its acknowledgements promised by knowing
- * where the log ended, gets the entries from the others, and is an ordinary voter again when it has them on disk.
+ * A log whose tail is corrupt (R42, R58). The node remembers where the log used to end, its "floor", so that its earlier
+ * acknowledgements stay valid. It fetches the lost entries from the others, and is an ordinary voter again once they are on disk.
  */
 import { describe, expect, test } from "vitest";
 import { EntryKind, InvariantError } from "../src/index.ts";
 import { append, appendAnswer, Bench, chunk, heartbeat, vote, voteAsked } from "./harness/bench.ts";
 import { bytesOf, ELECTION_TICKS, entriesOf, simpleConfiguration } from "./harness/options.ts";
 
-/** Had 1..20 of terms up to 4, acknowledged them, and can read 1..5 of them (terms 1, 1, 2, 2, 3). */
-function damaged(): Bench {
+/** Returns a node that acknowledged entries 1..20, with terms up to 4, and can now read only 1..5 (terms 1, 1, 2, 2, 3). */
+function corrupted(): Bench {
   return new Bench({
     id: "a",
     hardState: { term: 4, vote: "b", commit: 18 },
@@ -17,7 +17,7 @@ function damaged(): Bench {
   });
 }
 
-/** The same with nothing left at all: neither snapshot nor log. */
+/** Like `corrupted`, but the snapshot and the whole log are lost. */
 function emptied(): Bench {
   return new Bench({
     id: "a",
@@ -26,20 +26,20 @@ function emptied(): Bench {
   });
 }
 
-/** The entries 6..20 that `damaged` had: three of term 3, then term 4. */
+/** The entries 6..20 that `corrupted` lost: three of term 3, then term 4. */
 const LOST = entriesOf([3, 3, 3, 4, 4, 4, 4, 4, 4, 4, 4, 4, 4, 4, 4], 6);
 
-describe("a log damaged behind some point, while it is behind its floor", () => {
-  test("never campaigns, however long it hears nothing", () => {
-    const node = damaged();
+describe("a node with a corrupt log that has not regained its former end (the floor)", () => {
+  test("never campaigns, however long it has no leader", () => {
+    const node = corrupted();
     node.tick(20 * ELECTION_TICKS);
     expect(node.core.role()).toBe("follower");
     expect(node.sent).toEqual([]);
     expect(node.core.term()).toBe(4);
   });
 
-  test("does not campaign either when its leader asks it to, or when the link to it breaks", () => {
-    const node = damaged();
+  test("does not campaign on TimeoutNow or when the link to the leader breaks", () => {
+    const node = corrupted();
     node.step(heartbeat({ from: "b", to: "a", term: 4 }));
     node.step({ kind: "timeoutNow", from: "b", to: "a", term: 4 });
     node.core.peerUnreachable("b");
@@ -54,18 +54,18 @@ describe("a log damaged behind some point, while it is behind its floor", () => 
     { lastTerm: 4, lastIndex: 20, granted: true },
     { lastTerm: 5, lastIndex: 7, granted: true },
   ])(
-    "votes for a log that ends at $lastIndex in term $lastTerm: $granted, as the whole log would",
+    "grants a vote to a log that ends at $lastIndex in term $lastTerm: $granted, as with the intact log",
     ({ lastTerm, lastIndex, granted }) => {
       for (const kind of ["preVoteRequest", "voteRequest"] as const) {
-        const node = damaged();
+        const node = corrupted();
         node.step(voteAsked({ kind, from: "c", to: "a", term: 6, lastTerm, lastIndex }));
-        const answers = [...node.take("voteResponse"), ...node.take("preVoteResponse")];
-        expect(answers).toMatchObject([{ granted }]);
+        const responses = [...node.take("voteResponse"), ...node.take("preVoteResponse")];
+        expect(responses).toMatchObject([{ granted }]);
       }
     },
   );
 
-  test("an own log that went further counts as well: the later of both decides", () => {
+  test("compares candidates with its own log if that is ahead of the floor", () => {
     const node = new Bench({
       id: "a",
       hardState: { term: 4, vote: null, commit: 0 },
@@ -77,14 +77,14 @@ describe("a log damaged behind some point, while it is behind its floor", () => 
     expect(node.take("voteResponse")).toMatchObject([{ granted: false }]);
   });
 
-  test("starts with a commit index beyond its log, and counts as committed only what it has", () => {
-    const node = damaged();
+  test("starts with a stored commit index beyond its log, and treats only the entries it has as committed", () => {
+    const node = corrupted();
     expect(node.core.commitIndex()).toBe(5);
     expect(node.core.status().floor).toEqual({ index: 20, term: 4 });
   });
 
-  test("takes entries again, and stays behind until the last of them is on disk", () => {
-    const node = damaged();
+  test("accepts the lost entries, and keeps the floor until the last one is on disk", () => {
+    const node = corrupted();
     node.holdWrites = true;
     node.step(
       append({ from: "b", to: "a", term: 4, previousIndex: 5, previousTerm: 3, entries: LOST }),
@@ -96,8 +96,8 @@ describe("a log damaged behind some point, while it is behind its floor", () => 
     node.tickUntilCampaign();
   });
 
-  test("is not whole one entry before the floor", () => {
-    const node = damaged();
+  test("is not repaired while it is one entry short of the floor", () => {
+    const node = corrupted();
     const entries = LOST.slice(0, -1);
     node.step(append({ from: "b", to: "a", term: 4, previousIndex: 5, previousTerm: 3, entries }));
     expect(node.core.floor()).toEqual({ index: 20, term: 4 });
@@ -105,16 +105,16 @@ describe("a log damaged behind some point, while it is behind its floor", () => 
     expect(node.core.role()).toBe("follower");
   });
 
-  test("a later leader's shorter log makes it whole: the entries under the floor were never committed", () => {
-    const node = damaged();
+  test("is repaired by a later leader's shorter log, since the replaced entries were never committed", () => {
+    const node = corrupted();
     const entries = entriesOf([3, 5], 6);
     node.step(append({ from: "c", to: "a", term: 5, previousIndex: 5, previousTerm: 3, entries }));
     expect(node.core.floor()).toBeNull();
     expect(node.core.lastIndex()).toBe(7);
   });
 
-  test("a longer log of an earlier term does not", () => {
-    const node = damaged();
+  test("is not repaired by a longer log that ends in an earlier term", () => {
+    const node = corrupted();
     const entries = entriesOf(
       Array.from({ length: 25 }, () => 3),
       6,
@@ -124,7 +124,7 @@ describe("a log damaged behind some point, while it is behind its floor", () => 
     expect(node.core.floor()).toEqual({ index: 20, term: 4 });
   });
 
-  test("with nothing left it is made whole by a snapshot", () => {
+  test("is repaired by a snapshot after losing everything", () => {
     const node = emptied();
     const configuration = simpleConfiguration(["a", "b", "c"]);
     const meta = { index: 20, term: 4, configuration, sizeBytes: 3 };
@@ -135,7 +135,7 @@ describe("a log damaged behind some point, while it is behind its floor", () => 
     expect(node.core.floor()).toBeNull();
   });
 
-  test("a snapshot from before the floor is not enough", () => {
+  test("is not repaired by a snapshot from before the floor", () => {
     const node = emptied();
     const configuration = simpleConfiguration(["a", "b", "c"]);
     const meta = { index: 12, term: 4, configuration, sizeBytes: 3 };
@@ -147,8 +147,8 @@ describe("a log damaged behind some point, while it is behind its floor", () => 
     expect(node.core.role()).toBe("follower");
   });
 
-  test("a heartbeat that counts on acknowledged entries is no proof of amnesia here", () => {
-    const node = damaged();
+  test("tolerates a heartbeat that commits lost entries, which stops a node without a floor", () => {
+    const node = corrupted();
     node.step(heartbeat({ from: "b", to: "a", term: 4, commit: 19 }));
     expect(node.core.commitIndex()).toBe(5);
     expect(() =>
@@ -161,12 +161,12 @@ describe("a log damaged behind some point, while it is behind its floor", () => 
   test.each([
     { hardState: { term: 4, vote: null, commit: 21 }, floor: { index: 20, term: 4 } },
     { hardState: { term: 3, vote: null, commit: 0 }, floor: { index: 20, term: 4 } },
-  ])("a floor that contradicts the hard state stops the start: $hardState", (setup) => {
+  ])("refuses to start if the floor contradicts the hard state: $hardState", (setup) => {
     expect(() => new Bench({ id: "a", ...setup })).toThrow(InvariantError);
   });
 
-  test("goes on telling its disk how far the commit index once was", () => {
-    const node = damaged();
+  test("keeps writing its former commit index to the hard state", () => {
+    const node = corrupted();
     const entries = LOST.slice(0, 2);
     node.step(append({ from: "b", to: "a", term: 4, previousIndex: 5, previousTerm: 3, entries }));
     node.step(heartbeat({ from: "c", to: "a", term: 9 }));
@@ -174,7 +174,7 @@ describe("a log damaged behind some point, while it is behind its floor", () => 
   });
 });
 
-describe("the leader of a damaged log", () => {
+describe("the leader of a follower with a corrupt log", () => {
   function leaderWith20(): Bench {
     const leader = new Bench({ id: "b", limits: { appendBytesMax: 4096 } }).makeLeader();
     while (leader.core.lastIndex() < 20) {
@@ -194,15 +194,15 @@ describe("the leader of a damaged log", () => {
     });
   }
 
-  test("hears of it at the next heartbeat, although it has nothing to send", () => {
-    const node = damaged();
+  test("learns of the loss at the next heartbeat, even with nothing to send", () => {
+    const node = corrupted();
     node.step(heartbeat({ from: "b", to: "a", term: 4, commit: 18 }));
     expect(node.take("appendResponse")).toMatchObject([
       { success: false, lowersMatch: true, matchIndex: 5, rejectedIndex: 0 },
     ]);
   });
 
-  test("lowers what it counts on and sends from there; what is committed stays", () => {
+  test("lowers the match index and resends from there, without lowering the commit index", () => {
     const leader = leaderWith20();
     expect(leader.core.commitIndex()).toBe(20);
     leader.step(report(5));
@@ -212,7 +212,7 @@ describe("the leader of a damaged log", () => {
     expect(probe).toMatchObject({ to: "a", previousIndex: 5 });
   });
 
-  test("does not commit by an acknowledgement that damage took back", () => {
+  test("does not commit based on an acknowledgement that the follower has retracted", () => {
     const leader = leaderWith20();
     leader.holdWrites = true;
     leader.propose();
@@ -224,7 +224,7 @@ describe("the leader of a damaged log", () => {
     expect(leader.core.commitIndex()).toBe(21);
   });
 
-  test("an acknowledgement from before the damage that comes late is corrected by the next report", () => {
+  test("corrects a late acknowledgement from before the corruption at the next report", () => {
     const leader = leaderWith20();
     leader.step(report(5)).acknowledge("a", 20);
     expect(leader.core.status().progress.get("a")).toMatchObject({ matchIndex: 20 });
@@ -232,7 +232,7 @@ describe("the leader of a damaged log", () => {
     expect(leader.core.status().progress.get("a")).toMatchObject({ matchIndex: 5 });
   });
 
-  test("a report that says nothing new leaves the pipeline alone", () => {
+  test("leaves the pipeline unchanged if a report does not lower the match index", () => {
     const leader = leaderWith20();
     leader.propose().forget();
     const before = leader.core.status().progress.get("a");
@@ -241,7 +241,7 @@ describe("the leader of a damaged log", () => {
     expect(leader.take("append")).toEqual([]);
   });
 
-  test("does not hand over to it, and a single voter with a damaged log waits for repair", () => {
+  test("does not transfer leadership to it, and a single voter with a corrupt log waits for repair", () => {
     const alone = new Bench({
       id: "a",
       voters: ["a"],
@@ -259,65 +259,65 @@ describe("the leader of a damaged log", () => {
   });
 });
 
-test("a vote it gave before the damage still binds it", () => {
-  const node = damaged();
+test("a vote cast before the corruption is still binding", () => {
+  const node = corrupted();
   node.step(voteAsked({ from: "c", to: "a", term: 4, lastTerm: 4, lastIndex: 25 }));
   expect(node.take("voteResponse")).toMatchObject([{ granted: false, term: 4 }]);
   node.step(vote({ from: "c", to: "a", term: 4 }));
   expect(node.core.role()).toBe("follower");
 });
 
-describe("a floor whose index nobody could read", () => {
-  function boundless(): Bench {
+describe("a floor whose index is unknown", () => {
+  function withUnknownFloor(): Bench {
     const node = new Bench({
       id: "a",
       hardState: { term: 4, vote: "b", commit: 18 },
       entries: entriesOf([1, 1, 2, 2, 3]),
       floor: { index: Number.MAX_SAFE_INTEGER, term: 4 },
     });
-    const ends = { from: "b", to: "a", term: 4, previousIndex: 5, previousTerm: 3 } as const;
-    node.step(append({ ...ends, entries: LOST, commit: 20 }));
+    const envelope = { from: "b", to: "a", term: 4, previousIndex: 5, previousTerm: 3 } as const;
+    node.step(append({ ...envelope, entries: LOST, commit: 20 }));
     node.core.applied(20);
     return node;
   }
 
   const asked = voteAsked({ from: "c", to: "a", term: 6, lastTerm: 4, lastIndex: 20 });
 
-  test("is not reached in its term, however much comes: no vote for anybody of that term", () => {
-    const node = boundless();
+  test("is not reached by any number of entries of its term, so logs of that term get no vote", () => {
+    const node = withUnknownFloor();
     expect(node.core.floor()).not.toBeNull();
     node.tick(ELECTION_TICKS).step(asked);
     expect(node.take("voteResponse")).toMatchObject([{ granted: false }]);
   });
 
-  test("comes down to an entry of its term that the node proposed since its start", () => {
-    const node = boundless();
+  test("is lowered to a committed entry of its term that the node proposed since its start", () => {
+    const node = withUnknownFloor();
     node.core.ownEntryCommitted(20);
     expect(node.core.floor()).toBeNull();
     node.tick(ELECTION_TICKS).step(asked);
     expect(node.take("voteResponse")).toMatchObject([{ granted: true }]);
   });
 
-  test("comes down, and is reached only when that entry is on disk", () => {
-    const node = boundless();
+  test("after being lowered, is reached only when that entry is on disk", () => {
+    const node = withUnknownFloor();
     node.holdWrites = true;
     const entries = entriesOf([4], 21);
-    const ends = { from: "b", to: "a", term: 4, previousIndex: 20, previousTerm: 4 } as const;
-    node.step(append({ ...ends, entries, commit: 21 }));
+    const envelope = { from: "b", to: "a", term: 4, previousIndex: 20, previousTerm: 4 } as const;
+    node.step(append({ ...envelope, entries, commit: 21 }));
     node.core.ownEntryCommitted(21);
     expect(node.core.floor()).toEqual({ index: 21, term: 4 });
     node.persist();
     expect(node.core.floor()).toBeNull();
   });
 
-  test("does not come down to an entry of an earlier term, nor up", () => {
-    const node = boundless();
+  test("is not lowered to an entry of an earlier term, and is never raised", () => {
+    const node = withUnknownFloor();
     node.core.ownEntryCommitted(8);
     expect(node.core.floor()).toEqual({ index: Number.MAX_SAFE_INTEGER, term: 4 });
-    const known = damaged();
+    const known = corrupted();
     const entries = LOST.slice(0, 5);
-    const ends = { from: "b", to: "a", term: 4, previousIndex: 5, previousTerm: 3 } as const;
-    known.step(append({ ...ends, entries, commit: 10 }));
+    const envelope = { from: "b", to: "a", term: 4, previousIndex: 5, previousTerm: 3 } as const;
+    known.step(append({ ...envelope, entries, commit: 10 }));
     known.core.ownEntryCommitted(30);
     expect(known.core.floor()).toEqual({ index: 20, term: 4 });
   });

@@ -1,11 +1,11 @@
-/** What ready.ts promises to a driver, and what the core demands of it. */
+/** What ready.ts guarantees to a driver, and what the core requires of it. */
 import { describe, expect, test } from "vitest";
 import { committedEntriesPerReadyMax, InvariantError, RaftCore, RaftError } from "../src/index.ts";
 import { append, Bench, heartbeat, voteAsked } from "./harness/bench.ts";
 import { entriesOf, entryOf, optionsOf } from "./harness/options.ts";
 
 describe("Ready", () => {
-  test("there is nothing to do after everything was taken", () => {
+  test("nothing is pending after the Ready was taken", () => {
     const core = new RaftCore(optionsOf({ id: "a" }));
     core.ready();
     expect(core.hasReady()).toBe(false);
@@ -13,7 +13,7 @@ describe("Ready", () => {
     expect(core.hasReady()).toBe(false);
   });
 
-  test("changes of office between two Readys are told as the last of them", () => {
+  test("only the last role change between two Readys is reported", () => {
     const core = new RaftCore(optionsOf({ id: "a" }));
     core.step(heartbeat({ from: "b", to: "a", term: 1 }));
     core.step(heartbeat({ from: "c", to: "a", term: 2 }));
@@ -21,7 +21,7 @@ describe("Ready", () => {
     expect(core.ready().roleChange).toBeNull();
   });
 
-  test("a new commit index alone causes no write, but travels with the next one", () => {
+  test("a new commit index alone causes no write, but is included in the next one", () => {
     const node = new Bench({ id: "a" });
     node.step(append({ from: "b", to: "a", term: 1, entries: entriesOf([1, 1]) }));
     node.hardStates = [];
@@ -43,14 +43,14 @@ describe("Ready", () => {
     expect(node.hardStates).toEqual([{ term: 1, vote: null, commit: 2 }]);
   });
 
-  test("the written commit index never passes what is durable here", () => {
+  test("the written commit index never exceeds the locally durable index", () => {
     const node = new Bench({ id: "a" });
     node.step(append({ from: "b", to: "a", term: 1, entries: entriesOf([1, 1]), commit: 2 }));
     expect(node.core.commitIndex()).toBe(2);
     expect(node.hardStates.at(-1)?.commit).toBe(0);
   });
 
-  test("a long committed log is told in several Readys", () => {
+  test("a long committed log is delivered in several Readys", () => {
     const count = committedEntriesPerReadyMax + 10;
     const entries = entriesOf(Array<number>(count).fill(1));
     const hardState = { term: 1, vote: null, commit: count };
@@ -63,7 +63,7 @@ describe("Ready", () => {
 });
 
 describe("durability", () => {
-  test("a write that was cut away since does not count, even when its position looks the same again", () => {
+  test("a write that was truncated since does not count, even if the same index and term are written again", () => {
     const node = new Bench({ id: "a" });
     node.holdWrites = true;
     const from = (term: number, entries: readonly number[], first: number) =>
@@ -73,12 +73,12 @@ describe("durability", () => {
         term,
         previousIndex: first - 1,
         previousTerm: first === 1 ? 0 : 1,
-        entries: entries.map((entryTerm, place) => entryOf(first + place, entryTerm)),
+        entries: entries.map((entryTerm, offset) => entryOf(first + offset, entryTerm)),
       });
     node.step(from(1, [1, 1, 1], 1));
     node.step({ ...from(2, [2], 3), from: "c" });
     node.step(from(3, [1], 3));
-    // The first write is done; on the disk index 3 is still to be cut and written again.
+    // The first write is done, but index 3 still has to be truncated and rewritten on disk.
     node.core.persisted({ index: 3, term: 1 });
     expect(node.core.status().durableIndex).toBe(2);
     node.core.persisted({ index: 3, term: 2 });
@@ -87,7 +87,7 @@ describe("durability", () => {
     expect(node.core.status().durableIndex).toBe(3);
   });
 
-  test("a position whose term no longer matches, or that is told twice, is ignored", () => {
+  test("a persisted position is ignored if its term no longer matches or it is reported twice", () => {
     const node = new Bench({ id: "a", voters: ["a"] }).tick();
     node.holdWrites = true;
     node.propose();
@@ -98,7 +98,7 @@ describe("durability", () => {
     expect(node.core.commitIndex()).toBe(2);
   });
 
-  test("several writes may be confirmed by the last of them", () => {
+  test("reporting the last of several writes confirms them all", () => {
     const node = new Bench({ id: "a", voters: ["a"] }).tick();
     node.holdWrites = true;
     node.propose("1").propose("2").propose("3");
@@ -108,7 +108,7 @@ describe("durability", () => {
 });
 
 describe("restart", () => {
-  test("term, vote, log and commit come back; what was committed is told again behind the snapshot", () => {
+  test("restores term, vote, log and commit index, and redelivers the committed entries after the snapshot", () => {
     const snapshot = {
       index: 2,
       term: 1,
@@ -134,7 +134,7 @@ describe("restart", () => {
     expect(node.committed.map((entry) => entry.index)).toEqual([3, 4]);
   });
 
-  test("a commit index that lags behind the snapshot is no harm", () => {
+  test("tolerates a commit index that lags behind the snapshot", () => {
     const snapshot = {
       index: 8,
       term: 2,
@@ -145,7 +145,7 @@ describe("restart", () => {
     expect(node.core.status()).toMatchObject({ term: 2, vote: null, commitIndex: 8 });
   });
 
-  test("a disk that lost committed entries, has gaps, or terms that go back is not started from", () => {
+  test("refuses a log with missing committed entries, gaps or decreasing terms", () => {
     const start = (setup: Parameters<typeof optionsOf>[0]) => () => new RaftCore(optionsOf(setup));
     expect(
       start({ id: "a", hardState: { term: 1, vote: null, commit: 2 }, entries: entriesOf([1]) }),
@@ -157,7 +157,7 @@ describe("restart", () => {
     ).toThrow(InvariantError);
   });
 
-  test("a node without members waits for a leader to tell it", () => {
+  test("a node without a configuration never campaigns, but grants votes", () => {
     const node = new Bench({ id: "a", voters: [] }).tick(100);
     expect(node.core.role()).toBe("learner");
     node.step(voteAsked({ from: "b", to: "a", term: 1 }));
@@ -166,12 +166,12 @@ describe("restart", () => {
 });
 
 describe("what a driver must not do", () => {
-  test("applying what was not told committed stops the node", () => {
+  test("applying an entry that was not reported as committed stops the node", () => {
     const node = new Bench({ id: "a", entries: entriesOf([1]) });
     expect(() => node.core.applied(1)).toThrow(/appliedOutOfRange/);
   });
 
-  test("options out of range are refused by name", () => {
+  test("options out of range are refused with an error that names them", () => {
     const start = (limits: object) => () => new RaftCore(optionsOf({ id: "a", limits }));
     expect(start({ appendBytesMax: 0 })).toThrow(/appendBytesMax/);
     expect(start({ inflightMessagesMax: 1.5 })).toThrow(/inflightMessagesMax/);

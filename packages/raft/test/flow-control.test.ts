@@ -26,7 +26,7 @@ describe("batches and windows", () => {
     expect(sizes).toEqual([[30, 30], [30], [500], [1]]);
   });
 
-  test("no more than inflightMessagesMax appends are on their way; an acknowledgement frees them", () => {
+  test("at most inflightMessagesMax appends are in flight, and an acknowledgement frees their slots", () => {
     const leader = leaderOfThree();
     for (let count = 0; count < 7; count += 1) {
       leader.propose("x".repeat(60));
@@ -41,7 +41,7 @@ describe("batches and windows", () => {
     expect(appendsTo(leader, "b").map((message) => message.previousIndex)).toEqual([5, 6]);
   });
 
-  test("no more than inflightBytesMax bytes are on their way, but one append always fits", () => {
+  test("at most inflightBytesMax bytes are in flight, but one append always fits", () => {
     const leader = leaderOfThree({ inflightBytesMax: 100 });
     leader.propose("x".repeat(300)).propose("y");
     expect(appendsTo(leader, "b")).toHaveLength(1);
@@ -49,7 +49,7 @@ describe("batches and windows", () => {
     expect(appendsTo(leader, "b")).toMatchObject([{ previousIndex: 2 }]);
   });
 
-  test("a probe goes alone until it is answered", () => {
+  test("no further append is sent until a probe gets a response", () => {
     const leader = new Bench({ id: "a", entries: entriesOf([1, 1]) }).makeLeader().forget();
     leader.propose().propose();
     expect(appendsTo(leader, "b")).toEqual([]);
@@ -59,9 +59,9 @@ describe("batches and windows", () => {
 });
 
 describe("lost, late and repeated messages", () => {
-  test("an append lost in the pipeline is sent again after one refusal", () => {
+  test("an append lost in the pipeline is resent after one rejection", () => {
     const leader = leaderOfThree().propose("1").propose("2").propose("3").forget();
-    // The first was lost: the second does not fit.
+    // The first append was lost, so the follower rejects the second.
     leader.step(
       appendAnswer({
         from: "b",
@@ -74,7 +74,7 @@ describe("lost, late and repeated messages", () => {
       }),
     );
     expect(appendsTo(leader, "b")).toMatchObject([{ previousIndex: 1, entries: [{}, {}, {}] }]);
-    // The refusal of the third is late by now.
+    // The rejection of the third append is stale by now.
     leader.step(
       appendAnswer({
         from: "b",
@@ -89,7 +89,7 @@ describe("lost, late and repeated messages", () => {
     expect(appendsTo(leader, "b")).toEqual([]);
   });
 
-  test("a lost tail is found by the second heartbeat without progress", () => {
+  test("a lost tail is detected at the second heartbeat response without progress", () => {
     const leader = leaderOfThree().propose("1").forget();
     const answer = heartbeatAnswer({ from: "b", to: "a", term: 1 });
     leader.step(answer);
@@ -98,7 +98,7 @@ describe("lost, late and repeated messages", () => {
     expect(appendsTo(leader, "b")).toMatchObject([{ previousIndex: 2, entries: [] }]);
   });
 
-  test("a lost probe is sent again when the follower shows itself a second time", () => {
+  test("a lost probe is resent at the second heartbeat response", () => {
     const leader = new Bench({ id: "a" }).makeLeader().forget();
     leader.step(heartbeatAnswer({ from: "b", to: "a", term: 1 }));
     expect(appendsTo(leader, "b")).toEqual([]);
@@ -106,7 +106,7 @@ describe("lost, late and repeated messages", () => {
     expect(appendsTo(leader, "b")).toMatchObject([{ previousIndex: 0 }]);
   });
 
-  test("a broken link turns the pipeline into a probe that waits for a sign of life", () => {
+  test("a broken link switches the follower to probing, which waits for a heartbeat response", () => {
     const leader = leaderOfThree().propose("1").propose("2").forget();
     leader.core.peerUnreachable("b");
     leader.drain();
@@ -116,7 +116,7 @@ describe("lost, late and repeated messages", () => {
     expect(appendsTo(leader, "b")).toMatchObject([{ previousIndex: 1, entries: [{}, {}] }]);
   });
 
-  test("acknowledgements out of order or repeated never move a follower back", () => {
+  test("reordered or duplicate acknowledgements never lower a follower's match index", () => {
     const leader = leaderOfThree().propose("1").propose("2");
     leader.acknowledge("b", 3).acknowledge("b", 2).acknowledge("b", 3);
     expect(leader.core.status().progress.get("b")).toMatchObject({ matchIndex: 3, nextIndex: 4 });
@@ -137,7 +137,7 @@ describe("lost, late and repeated messages", () => {
     });
   });
 
-  test("an acknowledgement of what the leader does not have stops it", () => {
+  test("an acknowledgement beyond the leader's log stops the leader", () => {
     const leader = leaderOfThree();
     const wrong = appendAnswer({ from: "b", to: "a", term: 1, matchIndex: 99 });
     expect(() => leader.core.step(wrong)).toThrow(/matchBeyondLog/);
@@ -145,7 +145,7 @@ describe("lost, late and repeated messages", () => {
 });
 
 describe("commit pushes", () => {
-  test("followers that were not told get an empty append with the commit index, once", () => {
+  test("followers that lack the commit index get it once, in an empty append", () => {
     const leader = leaderOfThree();
     leader.propose().forget().acknowledge("b");
     leader.core.pushCommit();
@@ -160,7 +160,7 @@ describe("commit pushes", () => {
     expect(leader.take("append")).toEqual([]);
   });
 
-  test("one follower can be told alone, and an append tells it by the way", () => {
+  test("a push to one follower is piggybacked on an append with entries", () => {
     const leader = leaderOfThree();
     leader.core.pushCommit();
     leader.drain().forget();
@@ -175,7 +175,7 @@ describe("commit pushes", () => {
     ]);
   });
 
-  test("a follower that no append has told for two looks gets the commit index of the first", () => {
+  test("a commit index is pushed if no append has carried it between two overdue checks", () => {
     const leader = leaderOfThree();
     leader.core.pushCommit();
     leader.core.pushOverdueCommit();
@@ -195,7 +195,7 @@ describe("commit pushes", () => {
     expect(leader.take("append")).toEqual([]);
   });
 
-  test("as long as appends flow nobody is pushed a commit index that is not overdue", () => {
+  test("no overdue push is sent while appends carry the commit index", () => {
     const leader = leaderOfThree();
     leader.core.pushCommit();
     leader.core.pushOverdueCommit();
@@ -210,7 +210,7 @@ describe("commit pushes", () => {
     }
   });
 
-  test("a heartbeat commits no further than the follower is known to have", () => {
+  test("a heartbeat's commit index does not exceed the follower's match index", () => {
     const leader = leaderOfThree().propose().acknowledge("b").forget();
     leader.tick(2);
     const commits = leader.take("heartbeat").map((beat) => [beat.to, beat.commit]);
@@ -236,13 +236,13 @@ describe("back-pressure and memory", () => {
     expect(leader.core.propose(new Uint8Array(60)).accepted).toBe(true);
   });
 
-  test("a single proposal above the limit is taken when nothing else waits", () => {
+  test("a single proposal above the limit is accepted if nothing else is uncommitted", () => {
     const leader = leaderOfThree({ uncommittedBytesMax: 100 });
     expect(leader.core.propose(new Uint8Array(500)).accepted).toBe(true);
     expect(leader.core.propose(new Uint8Array(1)).accepted).toBe(false);
   });
 
-  test("a new leader counts what earlier terms left uncommitted", () => {
+  test("a new leader counts the uncommitted entries of earlier terms against the limit", () => {
     const leader = new Bench({
       id: "a",
       entries: entriesOf([1, 1, 1]),
@@ -253,7 +253,7 @@ describe("back-pressure and memory", () => {
     expect(leader.core.propose(new Uint8Array(2)).accepted).toBe(true);
   });
 
-  test("who follows the log gets what is applied, in parts, and is told what was forgotten", () => {
+  test("appliedEntries returns applied entries up to a byte limit, and null for compacted ones", () => {
     const leader = leaderOfThree().propose("12345").propose("6789").acknowledge("b").propose("0");
     const indexes = (after: number, bytesMax: number): readonly number[] | undefined =>
       leader.core.appliedEntries(after, bytesMax)?.map(({ index }) => index);
@@ -265,7 +265,7 @@ describe("back-pressure and memory", () => {
     expect(leader.core.appliedEntries(1, 100)).toBeNull();
   });
 
-  test("compaction forgets entries and their bytes, and never more than is applied", () => {
+  test("compaction drops entries and their bytes, but never unapplied entries", () => {
     const leader = leaderOfThree().propose("12345").propose("6789").acknowledge("b");
     expect(leader.core.logBytes()).toBe(9);
     leader.core.compact(2);
@@ -277,8 +277,8 @@ describe("back-pressure and memory", () => {
   });
 });
 
-describe("a follower that is slow or gone", () => {
-  test("stalls nobody: the others go on, its own window stays full, and nothing piles up for it", () => {
+describe("a follower that is slow or down", () => {
+  test("does not stall commits, and gets no more appends than its window allows", () => {
     const leader = new Bench({ id: "a", limits: { uncommittedBytesMax: 1 << 20 } }).makeLeader();
     leader.acknowledge("b").acknowledge("c").forget();
     let toSlow = 0;
@@ -291,7 +291,7 @@ describe("a follower that is slow or gone", () => {
     expect(leader.core.status().progress.get("c")).toMatchObject({ inflightMessages: 4 });
   });
 
-  test("while a majority is gone, what a leader takes in is bounded, and refused from there on at once", () => {
+  test("without a majority, the leader accepts a bounded amount and then refuses proposals immediately", () => {
     const uncommittedBytesMax = 10_000;
     const leader = new Bench({ id: "a", limits: { uncommittedBytesMax } }).makeLeader();
     leader.acknowledge("b").acknowledge("c");

@@ -1,14 +1,17 @@
-/** Thesis, section 6.4.1: a leader that nobody can replace for a while need not ask whether it still leads. */
+/**
+ * Thesis, section 6.4.1: a leader that cannot be replaced for a while need not confirm its leadership for reads.
+ * A "promise" is a follower's commitment not to elect another leader for an election timeout.
+ */
 import { describe, expect, test } from "vitest";
 import { enterJoint, encodeConfiguration, EntryKind, leaseLengthTicks } from "../src/index.ts";
 import { Bench, heartbeat, heartbeatAnswer, vote, voteAsked } from "./harness/bench.ts";
 import { ELECTION_TICKS, HEARTBEAT_TICKS, simpleConfiguration } from "./harness/options.ts";
 
-/** Of a disk that was in use before. */
+/** The hard state of a node that has run before. */
 const USED = { term: 1, vote: null, commit: 0 };
 const LENGTH = leaseLengthTicks(ELECTION_TICKS);
 
-/** Leads term 1, has committed its first entry, and somebody reads by lease. */
+/** Returns a leader of term 1 that has committed its first entry and wants a lease. */
 function leader(): Bench {
   const bench = new Bench({ id: "a", leases: true })
     .makeLeader()
@@ -19,7 +22,7 @@ function leader(): Bench {
   return bench;
 }
 
-/** Ticks to the next heartbeats; `peer` answers its one, and promises. Returns the tick that was asked for. */
+/** Ticks to the next heartbeats, to which `peers` respond with a promise. Returns the lease tick of the heartbeats. */
 function promise(bench: Bench, ...peers: readonly string[]): number {
   bench.forget().tick(HEARTBEAT_TICKS);
   const beats = bench.take("heartbeat");
@@ -31,7 +34,7 @@ function promise(bench: Bench, ...peers: readonly string[]): number {
   return tick;
 }
 
-/** Follows `b` in term 1 and has promised it not to elect anybody. */
+/** Returns a follower of `b` in term 1 that has promised not to elect another leader. */
 function promised(): Bench {
   const lease = { tick: 7, promiseTicks: ELECTION_TICKS };
   return new Bench({ id: "a", leases: true }).step(
@@ -40,14 +43,14 @@ function promised(): Bench {
 }
 
 describe("the leader's lease", () => {
-  test("is shorter than the promise by a fifth for clocks and by two ticks for what lies between ticks", () => {
+  test("is shorter than the promise by a fifth for clock drift and by two ticks for tick granularity", () => {
     expect(leaseLengthTicks(50)).toBe(38);
     expect(leaseLengthTicks(10)).toBe(6);
     expect(leaseLengthTicks(3)).toBe(0);
     expect(leaseLengthTicks(2)).toBe(0);
   });
 
-  test("begins when a majority has promised, and counts from when it was asked for", () => {
+  test("begins when a majority has promised, and counts from the request", () => {
     const bench = leader();
     expect(bench.core.leaseTicksLeft()).toBe(0);
     promise(bench, "b");
@@ -56,7 +59,7 @@ describe("the leader's lease", () => {
     expect(bench.core.leaseTicksLeft()).toBe(LENGTH - 1);
   });
 
-  test("counts from the sending of the heartbeat, not from its answer", () => {
+  test("counts from when the heartbeat was sent, not from its response", () => {
     const bench = leader();
     bench.tick(HEARTBEAT_TICKS);
     const tick = bench.take("heartbeat")[0]?.lease?.tick ?? 0;
@@ -64,7 +67,7 @@ describe("the leader's lease", () => {
     expect(bench.core.leaseTicksLeft()).toBe(LENGTH - 3);
   });
 
-  test("ends by itself", () => {
+  test("expires unless it is renewed", () => {
     const bench = leader();
     promise(bench, "b");
     bench.tick(LENGTH);
@@ -72,14 +75,14 @@ describe("the leader's lease", () => {
     expect(bench.core.leaseTicksLeft()).toBe(0);
   });
 
-  test("an answer without a promise is none, nor is one to a heartbeat that is yet to be sent", () => {
+  test("is not granted by a response without a promise, or with a tick in the future", () => {
     const bench = leader().tick(HEARTBEAT_TICKS);
     bench.step(heartbeatAnswer({ from: "b", to: "a", term: 1 }));
     bench.step(heartbeatAnswer({ from: "b", to: "a", term: 1, leaseTick: 1000 }));
     expect(bench.core.leaseTicksLeft()).toBe(0);
   });
 
-  test("needs a majority of five", () => {
+  test("needs promises from a majority of five voters", () => {
     const voters = ["a", "b", "c", "d", "e"];
     const bench = new Bench({ id: "a", leases: true, voters }).makeLeader();
     bench.acknowledge("b").acknowledge("c");
@@ -90,7 +93,7 @@ describe("the leader's lease", () => {
     expect(bench.core.leaseTicksLeft()).toBe(LENGTH - HEARTBEAT_TICKS);
   });
 
-  test("is not there before the first entry of the term is committed", () => {
+  test("is not valid before the first entry of the term is committed", () => {
     const bench = new Bench({ id: "a", leases: true }).makeLeader();
     bench.core.wantLease();
     promise(bench, "b", "c");
@@ -99,7 +102,7 @@ describe("the leader's lease", () => {
     expect(bench.core.leaseTicksLeft()).toBe(LENGTH);
   });
 
-  test("is void from the moment at which leadership is handed over, and for the rest of the term", () => {
+  test("is void from the start of a leadership transfer until the end of the term", () => {
     const bench = leader();
     promise(bench, "b", "c");
     bench.core.transferLeadership("b");
@@ -109,13 +112,13 @@ describe("the leader's lease", () => {
       bench.tick(HEARTBEAT_TICKS);
       bench.step(heartbeatAnswer({ from: "c", to: "a", term: 1, leaseTick: beat }));
     }
-    // Given up; but the target may hear of it only now.
+    // The transfer has timed out, but TimeoutNow may still reach the target.
     expect(bench.core.status().transferTarget).toBeNull();
     expect(bench.core.leaseTicksLeft()).toBe(0);
     expect(bench.take("heartbeat").at(-1)).not.toHaveProperty("lease");
   });
 
-  test("stays void when the handing over is called off: who was told to campaign may yet do so", () => {
+  test("stays void after a cancelled transfer, because the target may still campaign", () => {
     const bench = leader();
     promise(bench, "b", "c");
     bench.core.transferLeadership("b");
@@ -125,7 +128,7 @@ describe("the leader's lease", () => {
     expect(bench.core.leaseTicksLeft()).toBe(0);
   });
 
-  test("is there again when nobody had been told", () => {
+  test("is valid again after a transfer that was cancelled before TimeoutNow", () => {
     const bench = leader();
     bench.propose();
     promise(bench, "b", "c");
@@ -135,7 +138,7 @@ describe("the leader's lease", () => {
     expect(bench.core.leaseTicksLeft()).toBeGreaterThan(0);
   });
 
-  test("is void while it hands over to a voter that is behind, before anybody was asked to campaign", () => {
+  test("is void during a transfer to a lagging voter, even before TimeoutNow", () => {
     const bench = leader();
     bench.propose();
     promise(bench, "b", "c");
@@ -145,7 +148,7 @@ describe("the leader's lease", () => {
     expect(bench.core.leaseTicksLeft()).toBe(0);
   });
 
-  test("is void while its own change of the configuration is not committed", () => {
+  test("is void while a joint configuration is uncommitted", () => {
     const bench = leader();
     promise(bench, "b", "c");
     const target = simpleConfiguration(["a", "b", "d"]);
@@ -155,7 +158,7 @@ describe("the leader's lease", () => {
     expect(bench.core.leaseTicksLeft()).toBe(0);
   });
 
-  test("also while that is a change of one voter", () => {
+  test("is void while a single-voter change is uncommitted", () => {
     const bench = leader();
     promise(bench, "b", "c");
     const target = simpleConfiguration(["a", "b"]);
@@ -173,7 +176,7 @@ describe("the leader's lease", () => {
     expect(bench.core.leaseTicksLeft()).toBe(0);
   });
 
-  test("is asked for only while somebody reads by it", () => {
+  test("is requested only while lease reads occur", () => {
     const bench = new Bench({ id: "a", leases: true }).makeLeader().acknowledge("b").forget();
     bench.tick(HEARTBEAT_TICKS);
     expect(bench.take("heartbeat")[0]).not.toHaveProperty("lease");
@@ -184,7 +187,7 @@ describe("the leader's lease", () => {
     expect(bench.take("heartbeat").at(-1)).not.toHaveProperty("lease");
   });
 
-  test("a single voter always has it", () => {
+  test("is always valid for a single voter", () => {
     const bench = new Bench({ id: "a", leases: true, voters: ["a"] }).tick(2);
     expect(bench.core.role()).toBe("leader");
     expect(bench.core.leaseTicksLeft()).toBe(LENGTH);
@@ -196,7 +199,7 @@ describe("the leader's lease", () => {
 describe("a follower's promise", () => {
   const request = voteAsked({ from: "c", to: "a", term: 2, lastIndex: 9, lastTerm: 1 });
 
-  test("is given in the answer, and only when it was asked for", () => {
+  test("is given in the heartbeat response, and only on request", () => {
     expect(promised().take("heartbeatResponse")).toMatchObject([{ leaseTick: 7 }]);
     const other = new Bench({ id: "a", leases: true }).step(
       heartbeat({ from: "b", to: "a", term: 1 }),
@@ -204,7 +207,7 @@ describe("a follower's promise", () => {
     expect(other.take("heartbeatResponse")[0]).not.toHaveProperty("leaseTick");
   });
 
-  test("is not given for longer than it is quiet after a start", () => {
+  test("is refused if it is longer than the node's no-vote period after a restart", () => {
     const lease = { tick: 7, promiseTicks: ELECTION_TICKS + 1 };
     const node = new Bench({ id: "a", leases: true }).step(
       heartbeat({ from: "b", to: "a", term: 1, lease }),
@@ -215,7 +218,7 @@ describe("a follower's promise", () => {
     expect(node.take("voteResponse")).toMatchObject([{ granted: true }]);
   });
 
-  test("outlasts the link to the leader: it votes for nobody before it has run out", () => {
+  test("outlasts the link to the leader: no vote is granted before it expires", () => {
     const node = promised();
     node.core.peerUnreachable("b");
     node.tick(ELECTION_TICKS - 1).step({ ...request, kind: "preVoteRequest" }, request);
@@ -226,7 +229,7 @@ describe("a follower's promise", () => {
     expect(node.take("voteResponse")).toMatchObject([{ granted: true }]);
   });
 
-  test("without one a vote is given at once when the link to the leader breaks", () => {
+  test("if absent, lets the follower vote as soon as the link to the leader breaks", () => {
     const node = new Bench({ id: "a", leases: true }).step(
       heartbeat({ from: "b", to: "a", term: 1 }),
     );
@@ -235,7 +238,7 @@ describe("a follower's promise", () => {
     expect(node.take("voteResponse")).toMatchObject([{ granted: true }]);
   });
 
-  test("binds it as well: it does not campaign early, but right after", () => {
+  test("also delays the follower's own campaign until just after it expires", () => {
     const node = promised();
     node.core.peerUnreachable("b");
     node.tick(ELECTION_TICKS);
@@ -244,7 +247,7 @@ describe("a follower's promise", () => {
     expect(node.core.role()).toBe("preCandidate");
   });
 
-  test("outlasts the term: a message of a later one does not free the vote", () => {
+  test("outlasts the term: a message of a later term does not release it", () => {
     const node = promised();
     node.step(vote({ kind: "preVoteResponse", from: "c", to: "a", term: 2, granted: false }));
     expect(node.core.term()).toBe(2);
@@ -254,7 +257,7 @@ describe("a follower's promise", () => {
     expect(node.take("voteResponse")).toMatchObject([{ granted: true }]);
   });
 
-  test("does not hold against an election that the leader itself asked for", () => {
+  test("does not block an election for a leadership transfer", () => {
     const node = promised();
     node.step({ ...request, transfer: true });
     expect(node.take("voteResponse")).toMatchObject([{ granted: true }]);
@@ -262,7 +265,7 @@ describe("a follower's promise", () => {
     expect(target.core.role()).toBe("candidate");
   });
 
-  test("is kept over a restart, of which nothing else tells", () => {
+  test("is honoured after a restart, although it is not persisted", () => {
     const node = new Bench({ id: "a", leases: true, hardState: USED });
     node.tick(ELECTION_TICKS - 1).step(request);
     expect(node.take("voteResponse")).toEqual([]);
@@ -270,7 +273,7 @@ describe("a follower's promise", () => {
     expect(node.take("voteResponse")).toMatchObject([{ granted: true }]);
   });
 
-  test("is neither given nor kept without the option", () => {
+  test("is neither given nor requested when leases are disabled", () => {
     const lease = { tick: 7, promiseTicks: ELECTION_TICKS };
     const node = new Bench({ id: "a", hardState: USED });
     node.step(heartbeat({ from: "b", to: "a", term: 1, lease }));
@@ -284,18 +287,18 @@ describe("a follower's promise", () => {
     expect(off.take("heartbeat")[0]).not.toHaveProperty("lease");
   });
 
-  test("does not keep a single voter from leading at once", () => {
+  test("does not keep a single voter from leading immediately", () => {
     const node = new Bench({ id: "a", leases: true, voters: ["a"], hardState: USED }).tick();
     expect(node.core.role()).toBe("leader");
   });
 });
 
-describe("a follower that has rested", () => {
+describe("a follower whose ticks were deferred while it was idle", () => {
   const lease = { tick: 7, promiseTicks: ELECTION_TICKS };
   const beat = heartbeat({ from: "b", to: "a", term: 1, lease });
-  const RESTED_TICKS = 8;
+  const DEFERRED_TICKS = 8;
 
-  /** Whether it votes for another, one tick before its promise is over. */
+  /** Returns whether the node votes for another candidate one tick before its promise expires. */
   function votesEarly(bench: Bench): boolean {
     bench.tick(ELECTION_TICKS - 1).forget();
     const asked = voteAsked({ from: "c", to: "a", term: 2, lastIndex: 9, lastTerm: 1 });
@@ -305,11 +308,11 @@ describe("a follower that has rested", () => {
       .some(({ granted }) => granted);
   }
 
-  test("keeps its promise to the end when it is told first how long it rested, and only then", () => {
+  test("keeps its promise for the full time only if it gets the deferred ticks before the heartbeat", () => {
     const idled = new Bench({ id: "a", leases: true }).step(beat);
-    expect(idled.core.ticksUntilDue()).toBeGreaterThan(RESTED_TICKS);
-    expect(votesEarly(idled.tick(RESTED_TICKS).step(beat))).toBe(false);
-    const toldLate = new Bench({ id: "a", leases: true }).step(beat);
-    expect(votesEarly(toldLate.step(beat).tick(RESTED_TICKS))).toBe(true);
+    expect(idled.core.ticksUntilDue()).toBeGreaterThan(DEFERRED_TICKS);
+    expect(votesEarly(idled.tick(DEFERRED_TICKS).step(beat))).toBe(false);
+    const tickedLate = new Bench({ id: "a", leases: true }).step(beat);
+    expect(votesEarly(tickedLate.step(beat).tick(DEFERRED_TICKS))).toBe(true);
   });
 });

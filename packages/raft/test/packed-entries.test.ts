@@ -1,4 +1,4 @@
-/** Applied entries are packed, and whoever reads the log finds what was appended. */
+/** Applied entries are packed into shared chunks, and reading the log still returns what was appended. */
 import { expect, test } from "vitest";
 import { PACKED_BYTES_MAX } from "../src/entry-pack.ts";
 import { PACK_BYTES, PACK_ENTRIES, RaftLog } from "../src/log.ts";
@@ -8,13 +8,13 @@ import { Bench } from "./harness/bench.ts";
 
 const COUNT = 8 * PACK_ENTRIES;
 
-/** Terms end, and other kinds and empty entries stand, at all places of a pack. */
+/** Builds entries so that term changes, no-ops and empty entries occur at every position in a pack. */
 function entryAt(index: number, bytes = index % 13): Entry {
   const kind = index % 21 === 1 ? EntryKind.NoOp : EntryKind.Normal;
   return { index, term: 1 + Math.floor(index / 97), kind, data: new Uint8Array(bytes).fill(index) };
 }
 
-/** Chunks that entries reach over, spoiled when they come back and given again. */
+/** Small chunks that entries span. A returned chunk is overwritten with garbage and reused. */
 class ReusedMemory implements LogMemory {
   readonly chunkBytes = 7;
   readonly spare: Uint8Array[] = [];
@@ -46,11 +46,11 @@ function allThatCanBeRead(log: RaftLog): unknown[] {
 }
 
 test.each<[string, (log: RaftLog) => void]>([
-  ["as it is", () => undefined],
-  ["when it forgets half a pack", (log) => log.compactTo(1.5 * PACK_ENTRIES)],
-  ["when it forgets more than is packed", (log) => log.compactTo(COUNT - 9)],
-  ["when its end is cut", (log) => log.cutFrom(COUNT - 3)],
-  ["behind a snapshot", (log) => log.reset(COUNT + 7, entryAt(COUNT + 7).term)],
+  ["without changes", () => undefined],
+  ["after compacting half a pack", (log) => log.compactTo(1.5 * PACK_ENTRIES)],
+  ["after compacting more than is packed", (log) => log.compactTo(COUNT - 9)],
+  ["after truncating its tail", (log) => log.cutFrom(COUNT - 3)],
+  ["after a snapshot", (log) => log.reset(COUNT + 7, entryAt(COUNT + 7).term)],
 ])("a packed log reads like a plain one %s, and as it grows", (_, change) => {
   const entries = Array.from({ length: COUNT }, (__, at) => entryAt(at + 1));
   const [packed, plain] = [logOf(entries, new ReusedMemory()), logOf(entries)];
@@ -64,7 +64,7 @@ test.each<[string, (log: RaftLog) => void]>([
   expect(allThatCanBeRead(packed)).toEqual(allThatCanBeRead(plain));
 });
 
-test("what was read stays as it is when its chunks take other entries", () => {
+test("entries that were read stay unchanged when their chunks are reused", () => {
   const entries = Array.from({ length: COUNT }, (_, at) => entryAt(at + 1));
   const memory = new ReusedMemory();
   const log = logOf(entries, memory);
@@ -74,7 +74,7 @@ test("what was read stays as it is when its chunks take other entries", () => {
     log.append(entryAt(log.lastIndex + 1));
     log.packTo(log.lastIndex);
     log.compactTo(log.lastIndex - COUNT);
-    // One chunk may be partly forgotten, and one partly filled.
+    // One chunk may be partly compacted, and one partly filled.
     expect((memory.takenCount - 2) * memory.chunkBytes).toBeLessThan(log.dataBytes);
     expect(log.slice(log.firstIndex, log.firstIndex)).toEqual([entryAt(log.firstIndex)]);
   }
@@ -83,7 +83,7 @@ test("what was read stays as it is when its chunks take other entries", () => {
   expect(memory.takenCount).toBeLessThanOrEqual(1);
 });
 
-test("a few entries are packed once they have PACK_BYTES, and as many lie behind them", () => {
+test("a few entries are packed once they reach PACK_BYTES and as many bytes follow them", () => {
   const entries = [2, 3, 4, 5].map((index) => entryAt(index, PACK_BYTES / 2));
   const log = logOf([entryAt(1), ...entries]);
   log.compactTo(1);
@@ -107,7 +107,7 @@ test("entries above PACKED_BYTES_MAX and the latest ones are not copied", () => 
   expect(read.at(-PACK_ENTRIES)).toBe(entries.at(-PACK_ENTRIES));
 });
 
-test("a follower that has fallen behind is sent from packs what the other one was sent", () => {
+test("a lagging follower gets the same entries from packs that the other follower got", () => {
   const leader = new Bench({ id: "a" }).makeLeader().acknowledge("b").forget();
   const sentTo = (peer: string): Entry[] =>
     leader.take("append").flatMap(({ to, entries }) => (to === peer ? entries : []));

@@ -10,7 +10,7 @@ function leaderWithCommit(): Bench {
 }
 
 describe("thesis 6.4: ReadIndex at the leader", () => {
-  test("R04: a new leader answers no read before an entry of its own term is committed", () => {
+  test("R04: a new leader serves no read before an entry of its own term is committed", () => {
     const hardState = { term: 1, vote: null, commit: 1 };
     const leader = new Bench({ id: "a", entries: entriesOf([1, 1]), hardState }).makeLeader();
     leader.core.readIndex(7);
@@ -23,7 +23,7 @@ describe("thesis 6.4: ReadIndex at the leader", () => {
     expect(leader.reads).toEqual([{ requestId: 7, index: 3 }]);
   });
 
-  test("R54: a read waits until a quorum has answered a heartbeat sent after it", () => {
+  test("R54: a read waits until a quorum has responded to a heartbeat sent after it", () => {
     const leader = leaderWithCommit();
     leader.core.readIndex(1);
     leader.drain();
@@ -36,22 +36,22 @@ describe("thesis 6.4: ReadIndex at the leader", () => {
     expect(leader.reads).toEqual([{ requestId: 1, index: 1 }]);
   });
 
-  test("five voters need two answers besides the leader's own", () => {
+  test("five voters need two responses besides the leader's own", () => {
     const voters = ["a", "b", "c", "d", "e"];
     const leader = new Bench({ id: "a", voters }).makeLeader().acknowledge("b").acknowledge("c");
     leader.core.readIndex(1);
     leader.drain();
-    const answer = (from: string): void => {
+    const respond = (from: string): void => {
       leader.step(heartbeatAnswer({ from, to: "a", term: 1, readRound: 1 }));
     };
-    answer("b");
-    answer("b");
+    respond("b");
+    respond("b");
     expect(leader.reads).toEqual([]);
-    answer("e");
+    respond("e");
     expect(leader.reads).toHaveLength(1);
   });
 
-  test("the answer of a learner does not count", () => {
+  test("a learner's response does not count", () => {
     const leader = new Bench({ id: "a", voters: ["a", "b", "c"], learners: ["d"] }).makeLeader();
     leader.acknowledge("b");
     leader.core.readIndex(1);
@@ -59,7 +59,7 @@ describe("thesis 6.4: ReadIndex at the leader", () => {
     expect(leader.reads).toEqual([]);
   });
 
-  test("requests that come together share one round; a later answer confirms earlier rounds", () => {
+  test("concurrent requests share one round, and a later response confirms earlier rounds", () => {
     const leader = leaderWithCommit();
     [1, 2, 3].forEach((requestId) => leader.core.readIndex(requestId));
     leader.drain();
@@ -70,7 +70,7 @@ describe("thesis 6.4: ReadIndex at the leader", () => {
     expect(leader.reads.map((read) => read.requestId)).toEqual([1, 2, 3, 4]);
   });
 
-  test("a lost round is asked again with the next heartbeat", () => {
+  test("a lost round is repeated with the next heartbeat", () => {
     const leader = leaderWithCommit();
     leader.core.readIndex(1);
     leader.drain().forget();
@@ -78,7 +78,7 @@ describe("thesis 6.4: ReadIndex at the leader", () => {
     expect(leader.take("heartbeat").map((beat) => beat.readRound)).toEqual([1, 1]);
   });
 
-  test("no more rounds than the limit are on their way; later requests share the next one", () => {
+  test("the rounds in flight are limited, and later requests share the next round", () => {
     const leader = leaderWithCommit();
     for (let requestId = 1; requestId <= 20; requestId += 1) {
       leader.core.readIndex(requestId);
@@ -91,7 +91,7 @@ describe("thesis 6.4: ReadIndex at the leader", () => {
     expect(leader.reads).toHaveLength(20);
   });
 
-  test("R29: leadership lost while a quorum was asked fails the read", () => {
+  test("R29: a read fails if leadership is lost before a quorum confirms it", () => {
     const leader = leaderWithCommit();
     leader.core.readIndex(1);
     leader.drain();
@@ -101,7 +101,7 @@ describe("thesis 6.4: ReadIndex at the leader", () => {
     expect(leader.readsFailed).toEqual([1]);
   });
 
-  test("a single voter answers at once", () => {
+  test("a single voter confirms a read immediately", () => {
     const node = new Bench({ id: "a", voters: ["a"] }).tick();
     node.core.readIndex(1);
     node.drain();
@@ -114,7 +114,7 @@ describe("thesis 6.4: ReadIndex at a follower", () => {
     return new Bench({ id: "a" }).step(heartbeat({ from: "b", to: "a", term: 1 })).forget();
   }
 
-  test("a follower asks the leader and reads at the index it names", () => {
+  test("a follower asks the leader and reads at the returned index", () => {
     const node = follower();
     node.core.readIndex(5);
     node.drain();
@@ -131,21 +131,21 @@ describe("thesis 6.4: ReadIndex at a follower", () => {
     expect(leader.take("readIndexResponse")).toMatchObject([{ to: "c", requestId: 5, index: 1 }]);
   });
 
-  test("without a leader it fails at once", () => {
+  test("a read fails immediately without a leader", () => {
     const node = new Bench({ id: "a" });
     node.core.readIndex(1);
     node.drain();
     expect(node.readsFailed).toEqual([1]);
   });
 
-  test("R54: a change of leader or term fails what waits, instead of letting it wait for ever", () => {
+  test("R54: a change of leader or term fails pending reads", () => {
     const node = follower();
     node.core.readIndex(1);
     node.drain().step(heartbeat({ from: "c", to: "a", term: 2 }));
     expect(node.readsFailed).toEqual([1]);
   });
 
-  test("a lost answer fails after an election timeout", () => {
+  test("a read whose response is lost fails after an election timeout", () => {
     const node = follower();
     node.core.readIndex(1);
     node.drain();
@@ -157,14 +157,14 @@ describe("thesis 6.4: ReadIndex at a follower", () => {
     expect(node.readsFailed).toEqual([1]);
   });
 
-  test("a leader that steps down tells those who asked", () => {
+  test("a leader that steps down refuses the followers' pending requests", () => {
     const leader = leaderWithCommit();
     leader.step({ kind: "readIndexRequest", from: "c", to: "a", term: 1, requestId: 5 });
     leader.step(appendAnswer({ from: "b", to: "a", term: 3, success: false }));
     expect(leader.take("readIndexResponse")).toMatchObject([{ to: "c", requestId: 5, index: 0 }]);
   });
 
-  test("a request that reaches a node which does not lead is refused", () => {
+  test("a node that is not the leader refuses a request", () => {
     const node = follower();
     node.step({ kind: "readIndexRequest", from: "c", to: "a", term: 1, requestId: 5 });
     expect(node.take("readIndexResponse")).toMatchObject([{ to: "c", requestId: 5, index: 0 }]);

@@ -1,4 +1,4 @@
-/** Raft paper, section 5.2: leader election; with pre-vote, which asks first (thesis 9.6). */
+/** Raft paper, section 5.2: leader election, with pre-vote (thesis 9.6). */
 import { describe, expect, test } from "vitest";
 import { encodeConfiguration, EntryKind } from "../src/index.ts";
 import { append, Bench, heartbeat, vote, voteAsked } from "./harness/bench.ts";
@@ -15,7 +15,7 @@ function candidate(voters: readonly string[] = ["a", "b", "c"]): Bench {
 }
 
 describe("paper 5.2: leader election", () => {
-  test("a follower stays one as long as it hears from a leader", () => {
+  test("a follower stays a follower as long as it hears from a leader", () => {
     const node = new Bench({ id: "a" });
     for (let round = 0; round < 10; round += 1) {
       node.step(heartbeat({ from: "b", to: "a", term: 1 })).tick(ELECTION_TICKS - 1);
@@ -59,7 +59,7 @@ describe("paper 5.2: leader election", () => {
     expect(node.hardStates.at(-1)).toMatchObject({ term: 1, vote: "a" });
   });
 
-  test.each([3, 10])("a node alone is elected when a write takes %i election timeouts", (slow) => {
+  test.each([3, 10])("a single voter is elected even if a write takes %i election timeouts", (slow) => {
     const node = new Bench({ id: "a", voters: ["a"] });
     node.holdWrites = true;
     node.tickUntilCampaign();
@@ -69,7 +69,7 @@ describe("paper 5.2: leader election", () => {
     expect(node.core.role()).toBe("leader");
   });
 
-  test("a candidate whose vote has come in time gives the next one a single timeout again", () => {
+  test("a candidate's timeout returns to normal once its own vote is persisted in time", () => {
     const node = new Bench({ id: "a" });
     const campaign = (): void => {
       node.step(vote({ kind: "preVoteResponse", from: "b", to: "a", term: node.core.term() + 1 }));
@@ -86,7 +86,7 @@ describe("paper 5.2: leader election", () => {
     expect(node.tick(2 * ELECTION_TICKS).core.role()).toBe("preCandidate");
   });
 
-  test("a candidate whose vote never reaches the disk waits ever longer for it, up to a limit", () => {
+  test("a candidate whose vote never reaches the disk doubles its timeout, up to a limit", () => {
     const node = new Bench({ id: "a", voters: ["a"] });
     node.holdWrites = true;
     node.tickUntilCampaign();
@@ -114,7 +114,7 @@ describe("paper 5.2: leader election", () => {
     expect(node.core.role()).toBe(role);
   });
 
-  test("a majority of refusals ends the candidacy", () => {
+  test("a majority of rejections ends the candidacy", () => {
     const node = candidate();
     node.step(vote({ from: "b", to: "a", term: 1, granted: false }));
     expect(node.core.role()).toBe("candidate");
@@ -133,7 +133,7 @@ describe("paper 5.2: leader election", () => {
     expect(granted).toContainEqual(["c", false]);
   });
 
-  test("the same candidate that asks again is told the same", () => {
+  test("a repeated request from the same candidate is granted again", () => {
     const node = new Bench({ id: "a" });
     node.step(
       voteAsked({ from: "b", to: "a", term: 1 }),
@@ -142,7 +142,7 @@ describe("paper 5.2: leader election", () => {
     expect(node.take("voteResponse")).toMatchObject([{ granted: true }, { granted: true }]);
   });
 
-  test("a vote is on disk before the answer leaves, and is remembered over a restart", () => {
+  test("a vote is on disk before the response is sent, and survives a restart", () => {
     const node = new Bench({ id: "a" });
     node.holdWrites = true;
     node.step(voteAsked({ from: "b", to: "a", term: 1 }));
@@ -165,7 +165,7 @@ describe("paper 5.2: leader election", () => {
     expect(node.core.status()).toMatchObject({ role: "follower", term: 1, leader: "b" });
   });
 
-  test("a candidate refuses a leader of an older term and goes on", () => {
+  test("a candidate rejects a leader of an older term and stays a candidate", () => {
     const node = candidate();
     node.step(append({ from: "b", to: "a", term: 0 }));
     expect(node.core.role()).toBe("candidate");
@@ -197,7 +197,7 @@ describe("paper 5.2: leader election", () => {
     expect(drawn.size).toBe(ELECTION_TICKS);
   });
 
-  test("nodes that share a seed by mistake still time out apart", () => {
+  test("nodes that share a seed by mistake still have different timeouts", () => {
     const ticksOf = (id: string): number => {
       const node = new Bench({ id, seed: 1 });
       let ticks = 0;
@@ -225,7 +225,7 @@ describe("paper 5.2: leader election", () => {
   test.each([
     { log: ["a", "b"], bootstrap: ["a"], role: "follower" },
     { log: ["a"], bootstrap: ["a", "b"], role: "leader" },
-  ])("after a restart its log says whether $log are others to wait for", (given) => {
+  ])("after a restart, the voters in the log ($log) decide whether it can lead alone", (given) => {
     const data = encodeConfiguration(simpleConfiguration(given.log));
     const node = new Bench({
       id: "a",
@@ -239,7 +239,7 @@ describe("paper 5.2: leader election", () => {
 });
 
 describe("thesis 9.6: pre-vote", () => {
-  test("asking changes neither term nor vote, of nobody", () => {
+  test("a pre-vote changes no node's term or vote", () => {
     const node = new Bench({ id: "a" }).tickUntilCampaign();
     expect(node.core.status()).toMatchObject({ role: "preCandidate", term: 0, vote: null });
     const voter = new Bench({ id: "b" });
@@ -249,13 +249,13 @@ describe("thesis 9.6: pre-vote", () => {
     expect(voter.hardStates).toEqual([]);
   });
 
-  test("a node that was cut off does not depose the leader when it is back (term unchanged)", () => {
-    const lonely = new Bench({ id: "a", hardState: { term: 3, vote: null, commit: 0 } });
-    lonely.tick(20 * ELECTION_TICKS);
-    expect(lonely.core.term()).toBe(3);
+  test("a partitioned node keeps its term, so it cannot depose the leader when it returns", () => {
+    const partitioned = new Bench({ id: "a", hardState: { term: 3, vote: null, commit: 0 } });
+    partitioned.tick(20 * ELECTION_TICKS);
+    expect(partitioned.core.term()).toBe(3);
   });
 
-  test("it is refused to a log that is behind", () => {
+  test("a pre-vote is refused for a term that is not above the voter's", () => {
     const voter = new Bench({
       id: "a",
       hardState: { term: 4, vote: null, commit: 0 },
@@ -278,7 +278,7 @@ describe("thesis 9.6: pre-vote", () => {
     expect(other.take("preVoteResponse")).toMatchObject([{ granted: true }]);
   });
 
-  test("late answers to an earlier question do not count", () => {
+  test("a pre-vote response for another term does not count", () => {
     const node = new Bench({ id: "a", hardState: { term: 2, vote: null, commit: 0 } });
     node.tickUntilCampaign();
     node.step(vote({ kind: "preVoteResponse", from: "b", to: "a", term: 4 }));

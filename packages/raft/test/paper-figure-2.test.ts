@@ -1,4 +1,4 @@
-/** The rules of figures 2 and 13 of the paper, and sentences of its sections 6 and 7, that no other file has a test for. */
+/** The rules in figures 2 and 13 and sections 6 and 7 of the paper that no other file tests. */
 import { describe, expect, test } from "vitest";
 import { encodeConfiguration, enterJoint, EntryKind } from "../src/index.ts";
 import {
@@ -26,7 +26,7 @@ describe("figure 2, state", () => {
     });
   });
 
-  test("a new leader assumes that all have its whole log, and knows of nothing that they have", () => {
+  test("a new leader initializes nextIndex to its last index + 1 and matchIndex to 0", () => {
     const leader = new Bench({ id: "a", entries: entriesOf([1, 1, 1]) }).makeLeader();
     for (const peer of ["b", "c"]) {
       expect(leader.core.status().progress.get(peer)).toMatchObject({
@@ -36,7 +36,7 @@ describe("figure 2, state", () => {
     }
   });
 
-  test("state of an earlier leadership is gone: it is reinitialised after an election", () => {
+  test("leader state is reinitialised after each election", () => {
     const leader = new Bench({ id: "a" }).makeLeader().acknowledge("b").acknowledge("c");
     leader.step(heartbeat({ from: "b", to: "a", term: 2 })).tick(3 * ELECTION_TICKS);
     leader.makeLeader();
@@ -60,7 +60,7 @@ describe("figure 2, rules for servers", () => {
     expect(leader.take("append").map(({ to, term }) => `${to} ${term}`)).toEqual(["b 1", "c 1"]);
   });
 
-  test("heartbeats repeat while nothing is proposed, so that nobody else campaigns", () => {
+  test("an idle leader repeats its heartbeats, so that no follower campaigns", () => {
     const leader = new Bench({ id: "a" }).makeLeader();
     const follower = new Bench({ id: "b" });
     follower.step(...leader.take("append").filter(({ to }) => to === "b"));
@@ -77,14 +77,14 @@ describe("figure 2, rules for servers", () => {
     expect(leader.core.role()).toBe("leader");
   });
 
-  test("granting a vote puts the own election off by a whole timeout", () => {
+  test("granting a vote resets the election timer", () => {
     const node = new Bench({ id: "a" }).tick(ELECTION_TICKS - 1);
     node.step(voteAsked({ from: "b", to: "a", term: 1 }));
     node.tick(ELECTION_TICKS - 1);
     expect(node.core.role()).toBe("follower");
   });
 
-  test("refusing one does not", () => {
+  test("refusing a vote does not reset the election timer", () => {
     const entries = entriesOf([1, 1]);
     const usual = new Bench({ id: "a", entries });
     const asked = new Bench({ id: "a", entries });
@@ -122,7 +122,7 @@ describe("figure 2, rules for servers", () => {
     expect(leader.core.status().progress.get("b")).toMatchObject({ matchIndex: 4, nextIndex: 5 });
   });
 
-  test("a majority of matchIndex at or above N of the current term commits N: not one voter less", () => {
+  test("index N of the current term commits only when a majority has matchIndex >= N", () => {
     const leader = new Bench({ id: "a", voters: ["a", "b", "c", "d", "e"] }).makeLeader();
     leader.propose().acknowledge("b", 2);
     expect(leader.core.commitIndex()).toBe(0);
@@ -163,13 +163,13 @@ describe("section 6, joint consensus", () => {
     }
   });
 
-  test("a server of neither has no say", () => {
+  test("a server in neither configuration does not count towards a commit", () => {
     const leader = joint().acknowledge("b").acknowledge("c");
     leader.acknowledge("stranger").acknowledge("other");
     expect(leader.core.commitIndex()).toBe(1);
   });
 
-  test("the new configuration alone decides once it is the simple one", () => {
+  test("only the new configuration counts after the joint phase", () => {
     const leader = joint().acknowledge("b", 2).acknowledge("d", 2);
     expect(leader.core.status().configuration).toEqual(TARGET);
     leader.acknowledge("b", 3).acknowledge("c", 3);
@@ -182,14 +182,14 @@ describe("section 6, joint consensus", () => {
 describe("section 7, InstallSnapshot (figure 13)", () => {
   const META = { index: 5, term: 1, configuration: OLD, sizeBytes: 3 };
 
-  test("rule 1: a part from an outdated term is refused with the current one, and nothing is kept", () => {
+  test("rule 1: a chunk from a stale term is rejected with the current term and is not stored", () => {
     const node = new Bench({ id: "a", hardState: { term: 3, vote: null, commit: 0 } });
     node.step(chunk({ from: "b", to: "a", term: 2, meta: META, done: true, data: bytesOf("abc") }));
     expect(node.chunks).toEqual([]);
     expect(node.take("appendResponse")).toMatchObject([{ term: 3, success: false }]);
   });
 
-  test("it is a word of the leader: it raises the term and puts elections off", () => {
+  test("a chunk counts as contact from the leader: it raises the term and resets the election timer", () => {
     const node = new Bench({ id: "a" }).tick(ELECTION_TICKS - 1);
     node.step(chunk({ from: "b", to: "a", term: 2, meta: META, data: bytesOf("a") }));
     node.tick(ELECTION_TICKS - 1);

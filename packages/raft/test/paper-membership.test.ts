@@ -38,7 +38,7 @@ describe("paper 6 and thesis 4: membership", () => {
     expect(leader.core.commitIndex()).toBe(2);
   });
 
-  test("a configuration that is cut from the log is rolled back", () => {
+  test("a configuration that is truncated from the log is rolled back", () => {
     const node = new Bench({ id: "a" });
     const data = encodeConfiguration(simpleConfiguration(["a", "b", "c", "d"]));
     node.step(
@@ -64,7 +64,7 @@ describe("paper 6 and thesis 4: membership", () => {
     expect(node.core.status().configuration).toEqual(OLD);
   });
 
-  test("no change is taken before the leader has committed an entry of its term (the 2015 bug)", () => {
+  test("no change is accepted before the leader has committed an entry of its term (the 2015 bug)", () => {
     const leader = new Bench({ id: "a" }).makeLeader();
     expect(propose(leader, simpleConfiguration(["a", "b"]))).toMatchObject({
       accepted: false,
@@ -80,7 +80,7 @@ describe("paper 6 and thesis 4: membership", () => {
     });
   });
 
-  test("more than one voter at a time needs a joint configuration", () => {
+  test("changing more than one voter at a time needs a joint configuration", () => {
     const leader = readyLeader();
     expect(() => propose(leader, simpleConfiguration(["a", "d", "e"]))).toThrow(RaftError);
     expect(leader.core.lastIndex()).toBe(1);
@@ -154,7 +154,7 @@ describe("paper 6 and thesis 4: membership", () => {
     expect(leader.core.commitIndex()).toBe(1);
   });
 
-  test("thesis 4.2.2: a leaving voter may campaign until its leaving is committed", () => {
+  test("thesis 4.2.2: a leaving voter may campaign until its removal is committed", () => {
     const data = encodeConfiguration(simpleConfiguration(["b", "c"]));
     const entry = { index: 1, term: 1, kind: EntryKind.Configuration, data };
     const leaving = new Bench({ id: "a", entries: [entry] });
@@ -180,13 +180,13 @@ describe("paper 6 and thesis 4: membership", () => {
     expect(learner.sent).toEqual([]);
   });
 
-  test("a learner answers a vote request, as its own configuration may be the old one", () => {
+  test("a learner responds to a vote request, as its own configuration may be outdated", () => {
     const learner = new Bench({ id: "d", voters: ["a", "b", "c"], learners: ["d"] });
     learner.step(voteAsked({ from: "a", to: "d", term: 1 }));
     expect(learner.take("voteResponse")).toMatchObject([{ granted: true }]);
   });
 
-  test("R17: messages of and about nodes that nobody knows are harmless", () => {
+  test("R17: messages from and about unknown nodes are harmless", () => {
     const leader = readyLeader();
     leader.step(
       heartbeatAnswer({ from: "stranger", to: "a", term: 1, readRound: 3 }),
@@ -215,7 +215,7 @@ describe("paper 6 and thesis 4: membership", () => {
     expect(fresh.core.status()).toMatchObject({ role: "learner", configuration: OLD });
   });
 
-  test("reads that waited for voters who left are answered by those who stay", () => {
+  test("pending reads are confirmed by the remaining voters after a removal", () => {
     const leader = readyLeader(["a", "b"]);
     leader.core.readIndex(1);
     leader.drain();
@@ -224,7 +224,7 @@ describe("paper 6 and thesis 4: membership", () => {
     expect(leader.reads).toEqual([{ requestId: 1, index: 1 }]);
   });
 
-  test("configurations survive encoding, and what they are not is refused", () => {
+  test("configurations survive encoding, and malformed bytes are refused", () => {
     const joint = enterJoint(OLD, simpleConfiguration(["a", "d"], ["b", "x"]));
     expect(decodeConfiguration(encodeConfiguration(joint))).toEqual(joint);
     const bytes = encodeConfiguration(OLD);
@@ -243,7 +243,7 @@ describe("paper 6 and thesis 4: membership", () => {
     { name: "an id above 255 bytes", configuration: simpleConfiguration(["x".repeat(256)]) },
     {
       name: "more than 255 voters",
-      configuration: simpleConfiguration(Array.from({ length: 256 }, (_, place) => `n${place}`)),
+      configuration: simpleConfiguration(Array.from({ length: 256 }, (_, position) => `n${position}`)),
     },
     {
       name: "a future learner that is not leaving",

@@ -38,7 +38,7 @@ describe("paper 5.3: log replication", () => {
     expect(ready.messages).toHaveLength(2);
   });
 
-  test("the leader's appends leave before its own disk write is done", () => {
+  test("the leader sends appends before its own disk write is done", () => {
     const leader = new Bench({ id: "a" }).makeLeader().acknowledge("b").acknowledge("c").forget();
     leader.holdWrites = true;
     leader.propose();
@@ -67,7 +67,7 @@ describe("paper 5.3: log replication", () => {
     expect(leader.core.commitIndex()).toBe(2);
   });
 
-  test("followers that have it commit it even without the leader's disk", () => {
+  test("a majority of followers commits an entry before the leader has persisted it", () => {
     const leader = new Bench({ id: "a" }).makeLeader();
     leader.holdWrites = true;
     leader.propose();
@@ -76,7 +76,7 @@ describe("paper 5.3: log replication", () => {
     expect(leader.committed.map((entry) => entry.index)).toEqual([1, 2]);
   });
 
-  test("committed entries are handed out in log order, each once", () => {
+  test("committed entries are delivered in log order, each once", () => {
     const leader = new Bench({ id: "a" }).makeLeader();
     leader
       .propose("1")
@@ -88,7 +88,7 @@ describe("paper 5.3: log replication", () => {
     expect(leader.committed.map((entry) => entry.index)).toEqual([1, 2, 3, 4]);
   });
 
-  test("the leader tells the commit index with its appends, and followers apply up to it", () => {
+  test("appends carry the commit index, and followers apply up to it", () => {
     const node = follower([]);
     node.step(append({ from: "b", to: "a", term: 1, entries: entriesOf([1, 1, 1]), commit: 2 }));
     expect(node.committed.map((entry) => entry.index)).toEqual([1, 2]);
@@ -98,7 +98,7 @@ describe("paper 5.3: log replication", () => {
     expect(node.core.commitIndex()).toBe(3);
   });
 
-  test("a follower commits no further than the entries the message vouches for", () => {
+  test("a follower commits no further than the last entry that the append matches", () => {
     const node = follower([1, 1, 1]);
     node.step(
       append({ from: "b", to: "a", term: 2, previousIndex: 1, previousTerm: 1, commit: 3 }),
@@ -128,7 +128,7 @@ describe("paper 5.3: log replication", () => {
     expect(node.take("appendResponse")).toMatchObject([{ success: true, matchIndex: 2 }]);
   });
 
-  test("acknowledgements to one leader are joined into the one that says most", () => {
+  test("acknowledgements to one leader are merged into the one with the highest index", () => {
     const node = follower([]);
     node.core.step(append({ from: "b", to: "a", term: 1, entries: entriesOf([1]) }));
     node.core.step(
@@ -154,7 +154,7 @@ describe("paper 5.3: log replication", () => {
     { name: "d", terms: [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 7, 7] },
     { name: "e", terms: [1, 1, 1, 4, 4, 4, 4] },
     { name: "f", terms: [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3] },
-  ])("the leader brings the log of figure 7 ($name) to agree with its own", ({ terms }) => {
+  ])("the leader makes the log of figure 7 ($name) match its own", ({ terms }) => {
     const leader = new Bench({
       id: "b",
       entries: entriesOf(leaderTerms),
@@ -170,7 +170,7 @@ describe("paper 5.3: log replication", () => {
     expect(leader.core.status().progress.get("a")?.matchIndex).toBe(11);
   });
 
-  test("a refusal skips a whole run of conflicting terms (end of 5.3)", () => {
+  test("a rejection skips a whole run of conflicting terms (end of 5.3)", () => {
     const node = follower([1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3], 0, 7);
     node.step(append({ from: "b", to: "a", term: 8, previousIndex: 10, previousTerm: 6 }));
     expect(node.take("appendResponse")).toMatchObject([{ hintIndex: 10, hintTerm: 3 }]);
@@ -191,11 +191,11 @@ describe("paper 5.3: log replication", () => {
         hintTerm: 3,
       }),
     );
-    // Nothing of the leader's log behind index 3 has a term of 3 or less.
+    // No entry after index 3 in the leader's log has a term of 3 or less.
     expect(leader.take("append")).toMatchObject([{ previousIndex: 3, previousTerm: 1 }]);
   });
 
-  test("entries that agree are kept: a late, shorter append does not cut the log", () => {
+  test("matching entries are kept: a late, shorter append does not truncate the log", () => {
     const node = follower([]);
     node.step(append({ from: "b", to: "a", term: 1, entries: entriesOf([1, 1, 1]) }));
     node.step(append({ from: "b", to: "a", term: 1, entries: entriesOf([1]) }));
@@ -217,13 +217,13 @@ describe("paper 5.3: log replication", () => {
     expect(logOf(node, [1, 2, 2, 2])).toEqual([1, 3]);
   });
 
-  test("an append that begins below the commit index is answered with the commit index", () => {
+  test("an append that begins below the commit index is acknowledged with the commit index", () => {
     const node = follower([1, 1, 1], 3, 1);
     node.step(append({ from: "b", to: "a", term: 1, previousIndex: 1, previousTerm: 1 }));
     expect(node.take("appendResponse")).toMatchObject([{ success: true, matchIndex: 3 }]);
   });
 
-  test("R13: a leader that contradicts a committed entry stops the node instead of being believed", () => {
+  test("R13: an append that contradicts a committed entry stops the node", () => {
     for (const previousIndex of [1, 2]) {
       const node = follower([1, 1, 1], 2, 1);
       const contradiction = append({ from: "b", to: "a", term: 2, previousIndex, previousTerm: 2 });
@@ -232,7 +232,7 @@ describe("paper 5.3: log replication", () => {
     }
   });
 
-  test("R13: an append that conflicts behind the commit index after a restart is an ordinary conflict", () => {
+  test("R13: an append that conflicts above the commit index after a restart is an ordinary conflict", () => {
     const node = follower([1, 1, 1], 1, 1);
     node.step(
       append({
@@ -247,11 +247,11 @@ describe("paper 5.3: log replication", () => {
     expect(logOf(node, [1, 1, 1])).toEqual([1, 1, 2]);
   });
 
-  test("a heartbeat that commits what this node does not have proves that it lost acknowledged entries", () => {
+  test("a heartbeat that commits beyond the log stops the node, which must have lost acknowledged entries", () => {
     const node = follower([1, 1, 1], 0, 1);
     const beat = heartbeat({ from: "b", to: "a", term: 1, commit: 4 });
     expect(() => node.core.step(beat)).toThrow(InvariantError);
-    // An operator reads it, who has put an older copy of the disk in place.
+    // This message is for an operator who has restored an older copy of the disk.
     expect(() => node.core.step(beat)).toThrow(/Start it with an empty data directory$/);
   });
 

@@ -1,4 +1,4 @@
-/** Raft paper, figure 2 "rules for servers" and section 5.1: terms and offices. */
+/** Raft paper, figure 2 "rules for servers" and section 5.1: terms and roles. */
 import { describe, expect, test } from "vitest";
 import { append, appendAnswer, Bench, heartbeat, vote, voteAsked } from "./harness/bench.ts";
 import { entriesOf } from "./harness/options.ts";
@@ -11,7 +11,7 @@ describe("paper 5.1: terms", () => {
   });
 
   test.each(["follower", "candidate", "leader"] as const)(
-    "a %s that sees a larger term takes it and becomes a follower",
+    "a %s that sees a higher term adopts it and becomes a follower",
     (role) => {
       const node = new Bench({ id: "a" });
       if (role === "leader") {
@@ -53,28 +53,28 @@ describe("paper 5.1: terms", () => {
     expect(node.core.leader()).toBeNull();
   });
 
-  test("a leader that is told of a larger term by an answer steps down", () => {
+  test("a leader steps down when a response has a higher term", () => {
     const leader = new Bench({ id: "a" }).makeLeader();
     leader.step(appendAnswer({ from: "b", to: "a", term: 4, success: false }));
     expect(leader.core.role()).toBe("follower");
     expect(leader.core.term()).toBe(4);
   });
 
-  test("an answer of an outdated term changes nothing", () => {
+  test("a response from a stale term changes nothing", () => {
     const leader = new Bench({ id: "a", hardState: { term: 4, vote: null, commit: 0 } });
     leader.makeLeader();
     leader.step(appendAnswer({ from: "b", to: "a", term: 4, matchIndex: 1 }));
     expect(leader.core.commitIndex()).toBe(0);
   });
 
-  test("the term survives a restart and never goes back (R17: messages before anything else)", () => {
+  test("the term survives a restart and never decreases (R17: even if messages arrive first)", () => {
     const node = new Bench({ id: "a", hardState: { term: 7, vote: "b", commit: 0 } });
     node.step(vote({ from: "c", to: "a", term: 6 }), append({ from: "c", to: "a", term: 6 }));
     expect(node.core.term()).toBe(7);
     expect(node.core.status().vote).toBe("b");
   });
 
-  test("a message addressed to another node is not acted on", () => {
+  test("a message addressed to another node is ignored", () => {
     const node = new Bench({ id: "a" });
     node.step(append({ from: "b", to: "c", term: 9 }));
     expect(node.core.term()).toBe(0);

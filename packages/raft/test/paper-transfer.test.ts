@@ -8,7 +8,7 @@ function leaderOfThree(): Bench {
 }
 
 describe("thesis 3.10: leadership transfer", () => {
-  test("a target that has everything is told to campaign at once", () => {
+  test("an up-to-date target gets TimeoutNow immediately", () => {
     const leader = leaderOfThree();
     expect(leader.core.transferLeadership("c")).toBe(true);
     leader.drain();
@@ -24,7 +24,7 @@ describe("thesis 3.10: leadership transfer", () => {
     expect(leader.take("timeoutNow")).toMatchObject([{ to: "c" }]);
   });
 
-  test("R51: proposals are refused meanwhile, so that the target can catch up", () => {
+  test("R51: proposals are refused during a transfer, so that the target can catch up", () => {
     const leader = leaderOfThree();
     leader.core.transferLeadership("c");
     expect(leader.core.propose(bytesOf("x"))).toEqual({
@@ -34,7 +34,7 @@ describe("thesis 3.10: leadership transfer", () => {
     });
   });
 
-  test("it is given up after an election timeout, and the leader goes on", () => {
+  test("a transfer is aborted after an election timeout, and the leader continues", () => {
     const leader = leaderOfThree();
     leader.core.transferLeadership("c");
     for (let tick = 0; tick < ELECTION_TICKS; tick += 1) {
@@ -52,19 +52,19 @@ describe("thesis 3.10: leadership transfer", () => {
     expect(leader.core.status().transferTarget).toBe("c");
   });
 
-  test.each(["a", "d", "nobody"])("it is refused for %s, who can not take over", (target) => {
+  test.each(["a", "d", "nobody"])("a transfer to %s is refused, because it cannot take over", (target) => {
     const leader = new Bench({ id: "a", voters: ["a", "b", "c"], learners: ["d"] }).makeLeader();
     leader.acknowledge("d");
     expect(leader.core.transferLeadership(target)).toBe(false);
     expect(leader.core.status().transferTarget).toBeNull();
   });
 
-  test("a lone voter has nobody to hand over to, and a follower nothing", () => {
+  test("a transfer is refused by a single voter and by a follower", () => {
     expect(new Bench({ id: "a", voters: ["a"] }).tick().core.transferLeadership()).toBe(false);
     expect(new Bench({ id: "a" }).core.transferLeadership()).toBe(false);
   });
 
-  test("a lost TimeoutNow is sent again when the target shows itself", () => {
+  test("a lost TimeoutNow is resent at the target's next heartbeat response", () => {
     const leader = leaderOfThree();
     leader.core.transferLeadership("c");
     leader.drain().forget();
@@ -72,7 +72,7 @@ describe("thesis 3.10: leadership transfer", () => {
     expect(leader.take("timeoutNow")).toHaveLength(1);
   });
 
-  test("the target skips the pre-vote, and voters do not let loyalty stand in the way", () => {
+  test("the target skips the pre-vote, and voters grant their vote despite a live leader", () => {
     const target = new Bench({ id: "c" }).step(heartbeat({ from: "a", to: "c", term: 1 })).forget();
     target.step({ kind: "timeoutNow", from: "a", to: "c", term: 1 });
     const requests = target.take("voteRequest");
@@ -85,7 +85,7 @@ describe("thesis 3.10: leadership transfer", () => {
     expect(voter.take("voteResponse")).toMatchObject([{ granted: true, term: 2 }]);
   });
 
-  test("R51: a learner that is told to campaign does not", () => {
+  test("R51: a learner ignores TimeoutNow", () => {
     const learner = new Bench({ id: "d", voters: ["a", "b", "c"], learners: ["d"] });
     learner.step(append({ from: "a", to: "d", term: 1 }));
     learner.step({ kind: "timeoutNow", from: "a", to: "d", term: 1 });
@@ -93,7 +93,7 @@ describe("thesis 3.10: leadership transfer", () => {
     expect(learner.take("voteRequest")).toEqual([]);
   });
 
-  test("a leader that steps down by order asks its best follower to take over", () => {
+  test("stepDown sends TimeoutNow to the most caught-up follower", () => {
     const leader = leaderOfThree().propose().acknowledge("c", 2);
     leader.core.stepDown();
     leader.drain();
@@ -105,7 +105,7 @@ describe("thesis 3.10: leadership transfer", () => {
 });
 
 describe("thesis 4.2.3: disruptive servers", () => {
-  test("a node that heard a live leader neither votes nor takes the term of a candidate", () => {
+  test("a node that recently heard from a leader neither votes nor adopts a candidate's term", () => {
     const voter = new Bench({ id: "a" }).step(heartbeat({ from: "b", to: "a", term: 1 })).forget();
     voter.tick(ELECTION_TICKS - 1);
     voter.step(voteAsked({ from: "c", to: "a", term: 9 }));
@@ -118,7 +118,7 @@ describe("thesis 4.2.3: disruptive servers", () => {
     expect(voter.take("voteResponse")).toMatchObject([{ granted: true, term: 9 }]);
   });
 
-  test("a leader is not deposed by a candidate that its followers do not want", () => {
+  test("a leader is not deposed by a vote request with a higher term", () => {
     const leader = leaderOfThree();
     leader.step(voteAsked({ from: "c", to: "a", term: 9, lastIndex: 99, lastTerm: 9 }));
     expect(leader.core.status()).toMatchObject({ role: "leader", term: 1 });
@@ -136,7 +136,7 @@ describe("thesis 4.2.3: disruptive servers", () => {
     });
   });
 
-  test("a leader that hears a bare majority stays; a learner's voice does not count", () => {
+  test("a leader stays while a bare majority responds, and a learner's response does not count", () => {
     const voters = ["a", "b", "c", "d", "e"];
     const leader = new Bench({ id: "a", voters, learners: ["x"] }).makeLeader();
     for (let tick = 0; tick < 3 * ELECTION_TICKS; tick += 1) {
@@ -151,7 +151,7 @@ describe("thesis 4.2.3: disruptive servers", () => {
     expect(leader.core.role()).toBe("follower");
   });
 
-  test("a broken link to the leader ends loyalty and starts an election within a few ticks", () => {
+  test("a follower whose link to the leader breaks forgets the leader and campaigns within a few ticks", () => {
     for (let seed = 0; seed < 30; seed += 1) {
       const node = new Bench({ id: "a", seed }).step(heartbeat({ from: "b", to: "a", term: 1 }));
       node.forget().core.peerUnreachable("c");
@@ -165,7 +165,7 @@ describe("thesis 4.2.3: disruptive servers", () => {
     }
   });
 
-  test("a leader that is heard again after a broken link is followed as before", () => {
+  test("a follower resumes following if it hears from the leader again after a broken link", () => {
     const node = new Bench({ id: "a" }).step(heartbeat({ from: "b", to: "a", term: 1 }));
     node.core.peerUnreachable("b");
     node.drain().step(heartbeat({ from: "b", to: "a", term: 1 }));

@@ -1,4 +1,4 @@
-/** Who leads rather: a wish that decides who campaigns first and who is handed leadership, and never who may lead. */
+/** Election priorities. They decide which node campaigns first and which is the target of a transfer, but never which may lead. */
 import { describe, expect, test } from "vitest";
 import { enterJoint, encodeConfiguration, EntryKind } from "../src/index.ts";
 import { Bench, heartbeat, heartbeatAnswer } from "./harness/bench.ts";
@@ -8,7 +8,7 @@ function prioritiesOf(given: Readonly<Record<string, number>>): ReadonlyMap<stri
   return new Map(Object.entries(given));
 }
 
-/** Ticks until it campaigns, with nobody to hear. */
+/** Returns the number of ticks until the node campaigns without any input. */
 function ticksToCampaign(node: Bench): number {
   for (let tick = 1; tick < 20 * ELECTION_TICKS; tick += 1) {
     node.tick();
@@ -19,14 +19,14 @@ function ticksToCampaign(node: Bench): number {
   throw new Error("never");
 }
 
-function patience(priorities: Readonly<Record<string, number>>): number {
+function extraDelay(priorities: Readonly<Record<string, number>>): number {
   const usual = ticksToCampaign(new Bench({ id: "a" }));
   const node = new Bench({ id: "a" });
   node.core.setPriorities(prioritiesOf(priorities));
   return ticksToCampaign(node) - usual;
 }
 
-describe("who campaigns first", () => {
+describe("the campaign delay by priority", () => {
   test.each([
     { priorities: {}, waits: 0 },
     { priorities: { a: 50 }, waits: 0 },
@@ -36,24 +36,24 @@ describe("who campaigns first", () => {
     { priorities: { a: 0 }, waits: 6 + 2 * ELECTION_TICKS },
     { priorities: { a: 0, b: 0, c: 0 }, waits: 0 },
     { priorities: { a: 40, b: 40, c: 40, stranger: 90 }, waits: 0 },
-  ])("with $priorities it waits $waits ticks longer", ({ priorities, waits }) => {
-    expect(patience(priorities)).toBe(waits);
+  ])("with $priorities, node a waits $waits ticks longer", ({ priorities, waits }) => {
+    expect(extraDelay(priorities)).toBe(waits);
   });
 
-  test("after the leader's link broke the waits are short, so that failover stays quick", () => {
-    const hurried = (priority: number): number => {
+  test("is short after the link to the leader breaks, so that failover stays fast", () => {
+    const failoverTicks = (priority: number): number => {
       const node = new Bench({ id: "a", limits: { electionTimeoutTicks: 50 } });
       node.step(heartbeat({ from: "b", to: "a", term: 1 }));
       node.core.setPriorities(prioritiesOf({ a: priority }));
       node.core.peerUnreachable("b");
       return ticksToCampaign(node);
     };
-    expect(hurried(50)).toBeLessThanOrEqual(4);
-    expect(hurried(40)).toBe(hurried(50) + 2 * 4);
-    expect(hurried(0)).toBe(hurried(40) + 25);
+    expect(failoverTicks(50)).toBeLessThanOrEqual(4);
+    expect(failoverTicks(40)).toBe(failoverTicks(50) + 2 * 4);
+    expect(failoverTicks(0)).toBe(failoverTicks(40) + 25);
   });
 
-  test("it votes for a lower one all the same: a wish must not cost a leader", () => {
+  test("does not keep a node from voting for a candidate with a lower priority", () => {
     const node = new Bench({ id: "a" });
     node.core.setPriorities(prioritiesOf({ a: 90, b: 0, c: 0 }));
     node.step({
@@ -78,7 +78,7 @@ describe("a leader of lower priority", () => {
     return bench.makeLeader().acknowledge("b").acknowledge("c").forget();
   }
 
-  /** Time passes with everybody there. */
+  /** Ticks while both followers respond to heartbeats. */
   function run(bench: Bench, ticks: number): void {
     for (let tick = 0; tick < ticks; tick += 1) {
       bench.tick();
@@ -88,7 +88,7 @@ describe("a leader of lower priority", () => {
     }
   }
 
-  test("hands over to a caught-up voter of a higher one, after a while", () => {
+  test("transfers leadership to a caught-up voter with a higher priority after a delay", () => {
     const bench = leader({ c: 80, b: 70 });
     run(bench, WAIT - 1);
     expect(bench.take("timeoutNow")).toEqual([]);
@@ -97,7 +97,7 @@ describe("a leader of lower priority", () => {
   });
 
   test.each([{}, { a: 50, b: 50 }, { a: 60, b: 55 }, { x: 99 }])(
-    "stays when nobody's is higher: %o",
+    "stays if no voter has a higher priority: %o",
     (priorities) => {
       const bench = leader(priorities);
       run(bench, 5 * WAIT);
@@ -105,23 +105,23 @@ describe("a leader of lower priority", () => {
     },
   );
 
-  test("does not when the other lacks what is committed, or is not heard of", () => {
+  test("does not transfer to a voter that lacks committed entries or does not respond", () => {
     const bench = leader({ c: 80 });
     bench.propose().acknowledge("b");
     for (let tick = 0; tick < 2 * WAIT; tick += 1) {
       run(bench, 1);
-      // Not even begun: that would hold writes for nothing.
+      // The transfer must not even start, because it would block writes for nothing.
       expect(bench.core.status().transferTarget).toBeNull();
     }
-    const deaf = leader({ c: 80 });
+    const withSilentTarget = leader({ c: 80 });
     for (let tick = 0; tick < 2 * WAIT; tick += 1) {
-      deaf.tick().step(heartbeatAnswer({ from: "b", to: "a", term: 1 }));
+      withSilentTarget.tick().step(heartbeatAnswer({ from: "b", to: "a", term: 1 }));
     }
-    expect(deaf.take("timeoutNow")).toEqual([]);
-    expect(deaf.core.role()).toBe("leader");
+    expect(withSilentTarget.take("timeoutNow")).toEqual([]);
+    expect(withSilentTarget.core.role()).toBe("leader");
   });
 
-  test("does not in the middle of a change of the configuration", () => {
+  test("does not transfer during a configuration change", () => {
     const bench = leader({ c: 80 });
     const target = simpleConfiguration(["a", "b", "c", "d", "e"]);
     const joint = enterJoint(bench.core.status().configuration, target);
@@ -131,7 +131,7 @@ describe("a leader of lower priority", () => {
     expect(bench.take("timeoutNow")).toEqual([]);
   });
 
-  test("tries again when it fails, more rarely each time, and takes proposals in between", () => {
+  test("retries a failed transfer with exponential backoff, and accepts proposals in between", () => {
     const bench = leader({ c: 80 });
     const attempts: number[] = [];
     let underWay = false;
@@ -143,13 +143,13 @@ describe("a leader of lower priority", () => {
       }
       underWay = now;
     }
-    const waits = attempts.slice(1).map((at, place) => at - (attempts[place] ?? 0));
+    const waits = attempts.slice(1).map((at, position) => at - (attempts[position] ?? 0));
     expect(waits.slice(0, 3)).toEqual([2 * WAIT, 4 * WAIT, 8 * WAIT]);
     expect(bench.core.status().transferTarget).toBeNull();
     bench.propose();
   });
 
-  test("priorities that change are acted on without a new election", () => {
+  test("reacts to changed priorities without a new election", () => {
     const bench = leader({});
     run(bench, WAIT / 2);
     bench.core.setPriorities(prioritiesOf({ b: 51 }));
@@ -158,8 +158,8 @@ describe("a leader of lower priority", () => {
   });
 });
 
-describe("handing over without a target", () => {
-  test("of equally caught-up voters the one of the highest priority takes over, never one of 0", () => {
+describe("a leadership transfer without a target", () => {
+  test("chooses the highest priority among equally caught-up voters", () => {
     const bench = new Bench({ id: "a", voters: ["a", "b", "c", "d"] }).makeLeader();
     bench.core.setPriorities(prioritiesOf({ b: 0, c: 60, d: 70 }));
     bench.acknowledge("b").acknowledge("c").acknowledge("d");
@@ -167,7 +167,7 @@ describe("handing over without a target", () => {
     expect(bench.core.status().transferTarget).toBe("d");
   });
 
-  test("one of 0 does not even when its log is longer, as long as another has all that is committed", () => {
+  test("avoids priority 0 despite a longer log, if another voter has all committed entries", () => {
     const bench = new Bench({ id: "a", voters: ["a", "b", "c", "d", "e"] }).makeLeader();
     bench.core.setPriorities(prioritiesOf({ b: 0 }));
     bench.acknowledge("b").acknowledge("c").propose().acknowledge("b", 2);
@@ -176,7 +176,7 @@ describe("handing over without a target", () => {
     expect(bench.core.status().transferTarget).toBe("c");
   });
 
-  test("a longer log goes before a higher priority", () => {
+  test("prefers a longer log to a higher priority", () => {
     const bench = new Bench({ id: "a" }).makeLeader();
     bench.core.setPriorities(prioritiesOf({ b: 60, c: 70 }));
     bench.acknowledge("b").acknowledge("c").propose().acknowledge("b", 2);
@@ -184,7 +184,7 @@ describe("handing over without a target", () => {
     expect(bench.core.status().transferTarget).toBe("b");
   });
 
-  test("one of priority 0 takes over when no other has all that is committed", () => {
+  test("chooses priority 0 if no other voter has all committed entries", () => {
     const bench = new Bench({ id: "a" }).makeLeader();
     bench.core.setPriorities(prioritiesOf({ b: 0 }));
     bench.acknowledge("b").acknowledge("c").propose().acknowledge("b", 2);
@@ -192,7 +192,7 @@ describe("handing over without a target", () => {
     expect(bench.core.status().transferTarget).toBe("b");
   });
 
-  test("can be called off: proposals are taken again at once", () => {
+  test("can be cancelled, after which proposals are accepted immediately", () => {
     const bench = new Bench({ id: "a" }).makeLeader().acknowledge("b").propose();
     bench.core.transferLeadership("b");
     expect(bench.core.cancelTransfer()).toBe(true);

@@ -1,4 +1,4 @@
-/** The small pure parts against twins too simple to be wrong. */
+/** Property tests of the small pure modules against simple reference models. */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
@@ -22,8 +22,8 @@ function joint(voters: readonly string[], votersOutgoing: readonly string[]): Co
   return { voters, votersOutgoing, learners: [], learnersNext: [] };
 }
 
-/** Counts, for every candidate value, who has reached it: the definition, without a shortcut. */
-function dumbMajorityIndex(voters: readonly string[], values: Record<string, number>): number {
+/** The majority index by definition: for every candidate value, counts the voters that have reached it. */
+function naiveMajorityIndex(voters: readonly string[], values: Record<string, number>): number {
   let best = 0;
   for (let candidate = 0; candidate <= 6; candidate += 1) {
     const count = voters.filter((voter) => (values[voter] ?? 0) >= candidate).length;
@@ -39,7 +39,7 @@ describe("quorum arithmetic", () => {
     await fc.assert(
       fc.property(someNodes, reached, (voters, values) => {
         const index = majorityIndex(voters, (voter) => values[voter] ?? 0);
-        expect(index).toBe(dumbMajorityIndex(voters, values));
+        expect(index).toBe(naiveMajorityIndex(voters, values));
       }),
     );
   });
@@ -48,25 +48,25 @@ describe("quorum arithmetic", () => {
     await fc.assert(
       fc.property(someNodes, someNodes, reached, (voters, outgoing, values) => {
         const halves = [voters, ...(outgoing.length > 0 ? [outgoing] : [])];
-        const expected = Math.min(...halves.map((half) => dumbMajorityIndex(half, values)));
+        const expected = Math.min(...halves.map((half) => naiveMajorityIndex(half, values)));
         expect(quorumIndex(joint(voters, outgoing), (voter) => values[voter] ?? 0)).toBe(expected);
       }),
     );
   });
 
-  test("an election is won, lost or open exactly when no further answer can change that", async () => {
-    const answers = fc.dictionary(fc.constantFrom<string>("a", "b", "c", "d"), fc.boolean());
+  test("an election is won or lost exactly when no further response can change the outcome", async () => {
+    const responses = fc.dictionary(fc.constantFrom<string>("a", "b", "c", "d"), fc.boolean());
     const few = fc.subarray(["a", "b", "c", "d"], { minLength: 1 });
     await fc.assert(
-      fc.property(few, fc.oneof(few, fc.constant([])), answers, (voters, outgoing, given) => {
+      fc.property(few, fc.oneof(few, fc.constant([])), responses, (voters, outgoing, given) => {
         const configuration = joint(voters, outgoing);
         const wins = (votes: Record<string, boolean>): boolean =>
           isQuorum(configuration, (voter) => votes[voter] ?? false);
-        // Every way in which those who are silent could still answer.
+        // Every combination of responses that the remaining voters could still give.
         const silent = ["a", "b", "c", "d"].filter((id) => given[id] === undefined);
         const futures = Array.from({ length: 2 ** silent.length }, (_, bits) => ({
           ...given,
-          ...Object.fromEntries(silent.map((id, place) => [id, ((bits >> place) & 1) === 1])),
+          ...Object.fromEntries(silent.map((id, position) => [id, ((bits >> position) & 1) === 1])),
         }));
         const outcome = voteOutcome(configuration, new Map(Object.entries(given)));
         const expected = futures.every(wins) ? "won" : futures.some(wins) ? "pending" : "lost";
@@ -88,7 +88,7 @@ describe("quorum arithmetic", () => {
     );
   });
 
-  test("a joint configuration's quorums meet those of both simple ones", async () => {
+  test("a joint configuration's quorums intersect those of both simple configurations", async () => {
     const some = fc.subarray(NAMES, { minLength: 1 });
     await fc.assert(
       fc.property(some, some, some, some, (before, after, one, other) => {
@@ -113,7 +113,7 @@ describe("configuration bytes", () => {
       learnersNext: [],
     }));
 
-  test("decode takes back what encode wrote, also joint", async () => {
+  test("round-trip through encode and decode, including joint configurations", async () => {
     await fc.assert(
       fc.property(target, target, (before, after) => {
         const during = enterJoint(before, after);
@@ -126,7 +126,7 @@ describe("configuration bytes", () => {
     );
   });
 
-  test("arbitrary bytes are decoded or refused with a code, never anything else", async () => {
+  test("that are arbitrary are decoded or refused as configurationMalformed", async () => {
     await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         let code: unknown = "configurationMalformed";
@@ -148,12 +148,12 @@ describe("the log in memory", () => {
 
   function logOf(list: readonly number[], compacted: number): RaftLog {
     const log = new RaftLog({ index: 0, term: 0 });
-    list.forEach((term, place) => log.append(entryOf(place + 1, term)));
+    list.forEach((term, position) => log.append(entryOf(position + 1, term)));
     log.compactTo(Math.min(compacted, list.length));
     return log;
   }
 
-  test("the back-off point is the last position with a small enough term, as a plain search finds it", async () => {
+  test("the back-off point is the last position with a small enough term, as a linear search finds it", async () => {
     await fc.assert(
       fc.property(terms, fc.nat(30), fc.nat(35), fc.nat(6), (list, compacted, index, term) => {
         const log = logOf(list, compacted);
@@ -168,7 +168,7 @@ describe("the log in memory", () => {
     );
   });
 
-  test("appending, cutting and compacting keep indices, terms and byte counts right", async () => {
+  test("appending, truncating and compacting keep indices, terms and byte counts correct", async () => {
     const action = fc.record({
       kind: fc.constantFrom("append", "cut", "compact"),
       amount: fc.nat(6),
@@ -176,26 +176,26 @@ describe("the log in memory", () => {
     await fc.assert(
       fc.property(fc.array(action, { maxLength: 60 }), (actions) => {
         const log = new RaftLog({ index: 3, term: 1 });
-        let twin: number[] = [];
+        let model: number[] = [];
         let start = 3;
         for (const { kind, amount } of actions) {
           if (kind === "append") {
             for (let count = 0; count < amount; count += 1) {
-              log.append(entryOf(start + twin.length + 1, 1, "x".repeat(count)));
-              twin.push(count);
+              log.append(entryOf(start + model.length + 1, 1, "x".repeat(count)));
+              model.push(count);
             }
-          } else if (kind === "cut" && amount > 0 && twin.length >= amount) {
-            log.cutFrom(start + twin.length - amount + 1);
-            twin = twin.slice(0, twin.length - amount);
+          } else if (kind === "cut" && amount > 0 && model.length >= amount) {
+            log.cutFrom(start + model.length - amount + 1);
+            model = model.slice(0, model.length - amount);
           } else if (kind === "compact") {
-            const count = Math.min(amount, twin.length);
+            const count = Math.min(amount, model.length);
             log.compactTo(start + count);
-            twin = twin.slice(count);
+            model = model.slice(count);
             start += count;
           }
           expect(log.firstIndex).toBe(start + 1);
-          expect(log.lastIndex).toBe(start + twin.length);
-          expect(log.dataBytes).toBe(twin.reduce((sum, size) => sum + size, 0));
+          expect(log.lastIndex).toBe(start + model.length);
+          expect(log.dataBytes).toBe(model.reduce((sum, size) => sum + size, 0));
           expect(log.termAt(start)).toBe(1);
           expect(log.termAt(start - 1)).toBeNull();
         }
@@ -208,7 +208,7 @@ describe("the log in memory", () => {
     await fc.assert(
       fc.property(sizes, fc.nat(60), fc.nat(19), (list, bytesMax, skip) => {
         const log = new RaftLog({ index: 0, term: 0 });
-        list.forEach((size, place) => log.append(entryOf(place + 1, 1, "x".repeat(size))));
+        list.forEach((size, position) => log.append(entryOf(position + 1, 1, "x".repeat(size))));
         const from = Math.min(skip, list.length - 1) + 1;
         const taken = log.sliceBytes(from, bytesMax).map((entry) => entry.data.length);
         const rest = list.slice(from - 1);
@@ -222,26 +222,26 @@ describe("the log in memory", () => {
   });
 });
 
-describe("the window of appends on their way", () => {
+describe("the window of appends in flight", () => {
   test("it behaves like a plain list", async () => {
     const action = fc.record({ add: fc.boolean(), bytes: fc.nat(50), free: fc.nat(3) });
     await fc.assert(
       fc.property(fc.array(action, { maxLength: 80 }), (actions) => {
         const window = new Inflights({ messagesMax: 3, bytesMax: 100 });
-        let twin: { readonly index: number; readonly bytes: number }[] = [];
+        let model: { readonly index: number; readonly bytes: number }[] = [];
         let index = 0;
         for (const { add, bytes, free } of actions) {
           if (add && !window.isFull()) {
             index += 1;
             window.add(index, bytes);
-            twin.push({ index, bytes });
+            model.push({ index, bytes });
           } else {
             window.freeTo(index - free);
-            twin = twin.filter((one) => one.index > index - free);
+            model = model.filter((one) => one.index > index - free);
           }
-          const twinBytes = twin.reduce((sum, one) => sum + one.bytes, 0);
-          expect([window.count, window.bytes]).toEqual([twin.length, twinBytes]);
-          expect(window.isFull()).toBe(twin.length >= 3 || twinBytes >= 100);
+          const modelBytes = model.reduce((sum, one) => sum + one.bytes, 0);
+          expect([window.count, window.bytes]).toEqual([model.length, modelBytes]);
+          expect(window.isFull()).toBe(model.length >= 3 || modelBytes >= 100);
         }
       }),
     );

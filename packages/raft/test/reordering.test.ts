@@ -1,4 +1,4 @@
-/** Appends that overtake each other, and probes that may miss: what a bad order must not cost. */
+/** Reordered appends, and probes that may be rejected, must not cause much retransmission. */
 import { describe, expect, test } from "vitest";
 import { probeBytesMax } from "../src/replicator.ts";
 import { append, appendAnswer, Bench, heartbeat, heartbeatAnswer } from "./harness/bench.ts";
@@ -7,11 +7,11 @@ import { TestPrng } from "./harness/prng.ts";
 import { TestNode, type NodeEvents } from "./harness/test-node.ts";
 import type { AppendRequest, Message } from "../src/index.ts";
 
-/** The append of `b` in term 1 that carries entry `index`, of some size. */
+/** Returns the append from `b` in term 1 that carries entry `index`. */
 function appendOf(index: number, text = "x"): AppendRequest {
   const previousTerm = index === 1 ? 0 : 1;
-  const ends = { from: "b", to: "a", term: 1, previousIndex: index - 1, previousTerm } as const;
-  return append({ ...ends, entries: [entryOf(index, 1, text)] });
+  const envelope = { from: "b", to: "a", term: 1, previousIndex: index - 1, previousTerm } as const;
+  return append({ ...envelope, entries: [entryOf(index, 1, text)] });
 }
 
 /** An append without entries at the end of the leader's log. */
@@ -19,14 +19,14 @@ function emptyAt(previousIndex: number): AppendRequest {
   return append({ from: "b", to: "a", term: 1, previousIndex, previousTerm: 1 });
 }
 
-/** Follows `b`, whose first entry it has. */
+/** Returns a follower of `b` that has the first entry. */
 function follower(limits: { inflightMessagesMax?: number; inflightBytesMax?: number } = {}): Bench {
   const node = new Bench({ id: "a", limits: { inflightMessagesMax: 8, ...limits } });
   return node.step(appendOf(1)).forget();
 }
 
-describe("an append that comes before those it follows", () => {
-  test("is kept, and acknowledged with them", () => {
+describe("an append that arrives before its predecessors", () => {
+  test("is buffered, and acknowledged together with them", () => {
     const node = follower().step(appendOf(4), appendOf(3));
     expect(node.take("appendResponse")).toEqual([]);
     node.step(appendOf(2));
@@ -34,20 +34,20 @@ describe("an append that comes before those it follows", () => {
     expect(node.take("appendResponse").at(-1)).toMatchObject({ success: true, matchIndex: 4 });
   });
 
-  test("is refused at once when nothing of this leader has fitted yet: then the logs may differ", () => {
+  test("is rejected immediately if no append of this leader has matched yet, since the logs may differ", () => {
     const node = new Bench({ id: "a", entries: [entryOf(1, 1)] });
     node.step(append({ ...appendOf(4), term: 2 }));
     expect(node.take("appendResponse")).toMatchObject([{ success: false, rejectedIndex: 3 }]);
   });
 
-  test("is forgotten with the term in which it was sent", () => {
+  test("is discarded when the term changes", () => {
     const node = follower().step(appendOf(3));
-    const ends = { from: "c", to: "a", term: 2, previousIndex: 1, previousTerm: 1 } as const;
-    node.step(append({ ...ends, entries: [entryOf(2, 2)] }));
+    const envelope = { from: "c", to: "a", term: 2, previousIndex: 1, previousTerm: 1 } as const;
+    node.step(append({ ...envelope, entries: [entryOf(2, 2)] }));
     expect(node.core.lastIndex()).toBe(2);
   });
 
-  test("is refused beyond three quarters of the window: what is missing is lost by then", () => {
+  test("is rejected beyond three quarters of the window, since the missing append must be lost", () => {
     const node = follower();
     for (let index = 3; index < 9; index += 1) {
       node.step(appendOf(index));
@@ -59,7 +59,7 @@ describe("an append that comes before those it follows", () => {
     expect(node.core.lastIndex()).toBe(8);
   });
 
-  test("is refused beyond the bytes of the window", () => {
+  test("is rejected beyond the window's byte limit", () => {
     const node = follower({ inflightBytesMax: 100 });
     node.step(appendOf(3, "x".repeat(60)));
     expect(node.take("appendResponse")).toEqual([]);
@@ -67,7 +67,7 @@ describe("an append that comes before those it follows", () => {
     expect(node.take("appendResponse")).toMatchObject([{ success: false }]);
   });
 
-  test("and comes again is kept once", () => {
+  test("is buffered only once if it is duplicated", () => {
     const node = follower();
     for (let time = 0; time < 50; time += 1) {
       node.step(appendOf(3));
@@ -75,7 +75,7 @@ describe("an append that comes before those it follows", () => {
     expect(node.take("appendResponse")).toEqual([]);
   });
 
-  test("without entries is passed over while others still come, and refused when none did since a heartbeat", () => {
+  test("is ignored if it is empty, but rejected if no other append has arrived since the last heartbeat", () => {
     const node = follower().step(emptyAt(7));
     expect(node.take("appendResponse")).toEqual([]);
     node.step(heartbeat({ from: "b", to: "a", term: 1 }), emptyAt(7));
@@ -92,20 +92,20 @@ describe("a probe", () => {
     return bench.step(heartbeatAnswer({ from: "b", to: "a", term: 1 }));
   }
 
-  test("carries no entry above its limit, and the entry follows when it fits", () => {
+  test("omits an entry above probeBytesMax, which is sent once the probe matches", () => {
     const bench = leader(probeBytesMax + 1);
     expect(bench.take("append")).toMatchObject([{ to: "b", previousIndex: 1, entries: [] }]);
     bench.step(appendAnswer({ from: "b", to: "a", term: 1, matchIndex: 1 }));
     expect(bench.take("append")[0]?.entries.map((entry) => entry.index)).toEqual([2]);
   });
 
-  test("carries what is small: one round trip less", () => {
+  test("carries a small entry, which saves a round trip", () => {
     const bench = leader(probeBytesMax);
     expect(bench.take("append")[0]?.entries.map((entry) => entry.index)).toEqual([2]);
   });
 });
 
-/** Three nodes on a virtual clock; everything to and from `c` takes a random time. */
+/** Three nodes on a virtual clock. Every message to or from `c` has a random delay. */
 class JitteryNetwork implements NodeEvents {
   readonly nodes: readonly TestNode[];
   readonly #prng: TestPrng;
@@ -175,7 +175,7 @@ test.each([
   { window: 64, appendsMax: 2000, msMax: 1000 },
   { window: 4, appendsMax: 700, msMax: 6000 },
 ])(
-  "a backlog of 500 appends comes over a network that reorders without a storm (window $window)",
+  "a backlog of 500 appends crosses a reordering network without a retransmission storm (window $window)",
   ({ window, appendsMax, msMax }) => {
     for (const seed of [1, 2, 3]) {
       const network = new JitteryNetwork({ seed, jitterMs: 20, window });

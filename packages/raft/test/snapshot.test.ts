@@ -10,22 +10,22 @@ function metaAt(index: number, sizeBytes = 100): SnapshotMeta {
   return { index, term: 1, configuration: CONFIGURATION, sizeBytes };
 }
 
-/** Leads with a log that begins behind index 5, and has just learned that "c" is behind that. */
+/** Returns a leader that has compacted its log up to index 5 and has just learned that "c" needs earlier entries. */
 function leaderThatNeedsSnapshot(): Bench {
   const leader = new Bench({ id: "a", entries: entriesOf([1, 1, 1, 1, 1, 1]) }).makeLeader();
   leader.acknowledge("b");
   leader.core.compact(5);
   leader.forget();
-  leader.step(refusal(leader));
+  leader.step(rejection(leader));
   return leader;
 }
 
-function refusal(leader: Bench) {
+function rejection(leader: Bench) {
   const rejectedIndex = (leader.core.status().progress.get("c")?.nextIndex ?? 0) - 1;
   return appendAnswer({ from: "c", to: "a", term: 2, success: false, rejectedIndex });
 }
 
-function answer(leader: Bench, nextOffsetBytes: number, installed = false, index = 5): void {
+function respond(leader: Bench, nextOffsetBytes: number, installed = false, index = 5): void {
   leader.step({
     kind: "snapshotResponse",
     from: "c",
@@ -37,8 +37,8 @@ function answer(leader: Bench, nextOffsetBytes: number, installed = false, index
   });
 }
 
-/** Time passes while the follower answers heartbeats, but nothing else. */
-function waitWithSignsOfLife(leader: Bench, ticks: number): void {
+/** Ticks while the followers respond to heartbeats but send nothing else. */
+function tickWithHeartbeats(leader: Bench, ticks: number): void {
   for (let tick = 0; tick < ticks; tick += 1) {
     leader.step(heartbeatAnswer({ from: "b", to: "a", term: 2 }));
     leader.step(heartbeatAnswer({ from: "c", to: "a", term: 2 })).tick();
@@ -46,17 +46,17 @@ function waitWithSignsOfLife(leader: Bench, ticks: number): void {
 }
 
 describe("sending a snapshot", () => {
-  test("a follower that needs what the log has forgotten gets a snapshot, asked for once", () => {
+  test("a snapshot is requested once for a follower that needs compacted entries", () => {
     const leader = leaderThatNeedsSnapshot();
     expect(leader.wanted).toEqual([{ to: "c", minimumIndex: 5 }]);
     leader.propose();
-    waitWithSignsOfLife(leader, 3);
+    tickWithHeartbeats(leader, 3);
     expect(leader.wanted).toHaveLength(1);
     expect(leader.take("append").filter((message) => message.to === "c")).toEqual([]);
     expect(leader.core.status().progress.get("c")?.state).toBe("snapshot");
   });
 
-  test("a silent follower gets none prepared before it shows itself", () => {
+  test("no snapshot is requested for a follower that does not respond", () => {
     const leader = new Bench({ id: "a", entries: entriesOf([1, 1, 1, 1, 1, 1]) }).makeLeader();
     leader.acknowledge("b");
     leader.core.compact(5);
@@ -68,7 +68,7 @@ describe("sending a snapshot", () => {
     expect(leader.wanted).toEqual([]);
   });
 
-  test("a small window of chunks is on its way, with the last one marked", () => {
+  test("a small window of chunks is in flight, and the last chunk is marked", () => {
     const leader = leaderThatNeedsSnapshot();
     leader.core.snapshotAvailable("c", metaAt(5));
     leader.drain();
@@ -76,7 +76,7 @@ describe("sending a snapshot", () => {
     expect(first.map((part) => part.offsetBytes)).toEqual([0, 16, 32, 48]);
     expect(first).toHaveLength(snapshotChunksInFlightMax);
     expect(first.every((part) => part.lengthBytes === 16 && !part.done)).toBe(true);
-    answer(leader, 64);
+    respond(leader, 64);
     const rest = leader.take("snapshotChunk");
     expect(rest.map((part) => [part.offsetBytes, part.lengthBytes, part.done])).toEqual([
       [64, 16, false],
@@ -94,11 +94,11 @@ describe("sending a snapshot", () => {
     ]);
   });
 
-  test("when it is installed, replication goes on behind it", () => {
+  test("replication resumes after the snapshot once it is installed", () => {
     const leader = leaderThatNeedsSnapshot();
     leader.core.snapshotAvailable("c", metaAt(5));
     leader.drain().forget();
-    answer(leader, 100, true);
+    respond(leader, 100, true);
     expect(leader.core.status().progress.get("c")).toMatchObject({ state: "probe", matchIndex: 5 });
     expect(leader.take("append")).toMatchObject([{ to: "c", previousIndex: 5, previousTerm: 1 }]);
     leader.step(appendAnswer({ from: "c", to: "a", term: 2, matchIndex: 7 }));
@@ -108,33 +108,33 @@ describe("sending a snapshot", () => {
     });
   });
 
-  test("late and repeated answers neither rewind nor repeat the transfer", () => {
+  test("late and duplicate responses neither rewind nor repeat the transfer", () => {
     const leader = leaderThatNeedsSnapshot();
     leader.core.snapshotAvailable("c", metaAt(5));
     leader.drain();
-    answer(leader, 48);
+    respond(leader, 48);
     leader.forget();
-    answer(leader, 16);
-    answer(leader, 48);
-    answer(leader, 96, false, 4);
+    respond(leader, 16);
+    respond(leader, 48);
+    respond(leader, 96, false, 4);
     expect(leader.take("snapshotChunk")).toEqual([]);
   });
 
-  test("a stall sends again what is not known to have arrived", () => {
+  test("a stalled transfer resends the unacknowledged chunks", () => {
     const leader = leaderThatNeedsSnapshot();
     leader.core.snapshotAvailable("c", metaAt(5));
     leader.drain();
-    answer(leader, 16);
+    respond(leader, 16);
     leader.forget();
-    waitWithSignsOfLife(leader, ELECTION_TICKS);
+    tickWithHeartbeats(leader, ELECTION_TICKS);
     expect(leader.take("snapshotChunk").map((part) => part.offsetBytes)).toEqual([16, 32, 48, 64]);
   });
 
-  test("after a lost link it is resumed where it was, when the follower shows itself", () => {
+  test("after a broken link, the transfer resumes at its offset once the follower responds", () => {
     const leader = leaderThatNeedsSnapshot();
     leader.core.snapshotAvailable("c", metaAt(5));
     leader.drain();
-    answer(leader, 32);
+    respond(leader, 32);
     leader.core.peerUnreachable("c");
     leader.forget().tick(3);
     expect(leader.take("snapshotChunk")).toEqual([]);
@@ -143,7 +143,7 @@ describe("sending a snapshot", () => {
     expect(leader.wanted).toHaveLength(1);
   });
 
-  test("it never takes more than its window, however long it is, and stalls nobody else", () => {
+  test("a long transfer stays within its window and does not stall commits", () => {
     const leader = leaderThatNeedsSnapshot();
     leader.core.snapshotAvailable("c", metaAt(5, 100_000));
     leader.drain();
@@ -153,56 +153,56 @@ describe("sending a snapshot", () => {
       const index = leader.core.lastIndex() + 1;
       leader.propose().acknowledge("b");
       expect(leader.core.commitIndex()).toBe(index);
-      answer(leader, offset);
+      respond(leader, offset);
     }
   });
 
-  test("a follower that was restarted gets it from the offset it asks for", () => {
+  test("a restarted follower gets the snapshot from the offset that it requests", () => {
     const leader = leaderThatNeedsSnapshot();
     leader.core.snapshotAvailable("c", metaAt(5));
     leader.drain();
-    answer(leader, 64);
+    respond(leader, 64);
     leader.forget();
     leader.core.peerUnreachable("c");
-    answer(leader, 0);
+    respond(leader, 0);
     expect(leader.take("snapshotChunk").map((part) => part.offsetBytes)).toEqual([0, 16, 32, 48]);
   });
 
-  test("a lost word of the end is asked for again with the last chunk", () => {
+  test("the last chunk is resent if the confirmation of the installation is lost", () => {
     const leader = leaderThatNeedsSnapshot();
     leader.core.snapshotAvailable("c", metaAt(5, 20));
     leader.drain();
-    answer(leader, 20);
+    respond(leader, 20);
     leader.forget();
-    waitWithSignsOfLife(leader, ELECTION_TICKS);
+    tickWithHeartbeats(leader, ELECTION_TICKS);
     expect(leader.take("snapshotChunk")).toMatchObject([{ done: true }]);
   });
 
-  test("when there is none the driver is asked again, with growing pauses", () => {
+  test("an unavailable snapshot is requested from the driver again, with exponential backoff", () => {
     const leader = leaderThatNeedsSnapshot();
     leader.core.snapshotUnavailable("c");
     leader.core.snapshotUnavailable("c");
-    waitWithSignsOfLife(leader, ELECTION_TICKS - 1);
+    tickWithHeartbeats(leader, ELECTION_TICKS - 1);
     expect(leader.wanted).toHaveLength(1);
-    waitWithSignsOfLife(leader, 1);
+    tickWithHeartbeats(leader, 1);
     expect(leader.wanted).toHaveLength(2);
     leader.core.snapshotUnavailable("c");
-    waitWithSignsOfLife(leader, 2 * ELECTION_TICKS - 1);
+    tickWithHeartbeats(leader, 2 * ELECTION_TICKS - 1);
     expect(leader.wanted).toHaveLength(2);
-    waitWithSignsOfLife(leader, 1);
+    tickWithHeartbeats(leader, 1);
     expect(leader.wanted).toHaveLength(3);
   });
 
-  test("one that is older than the log by now is not sent", () => {
+  test("a snapshot that ends before the start of the log is not sent", () => {
     const leader = leaderThatNeedsSnapshot();
     leader.core.snapshotAvailable("c", metaAt(4));
     leader.drain();
     expect(leader.take("snapshotChunk")).toEqual([]);
-    waitWithSignsOfLife(leader, ELECTION_TICKS);
+    tickWithHeartbeats(leader, ELECTION_TICKS);
     expect(leader.wanted).toHaveLength(2);
   });
 
-  test("another node's file is named in every chunk, and none that is older is offered after it", () => {
+  test("every chunk of another node's file names its source, and no older snapshot is sent afterwards", () => {
     const leader = leaderThatNeedsSnapshot();
     const source = { node: "b", incarnation: 7 };
     leader.core.snapshotAvailable("c", metaAt(9), source);
@@ -211,18 +211,18 @@ describe("sending a snapshot", () => {
       Array.from({ length: snapshotChunksInFlightMax }, () => source),
     );
     leader.core.snapshotUnavailable("c");
-    waitWithSignsOfLife(leader, ELECTION_TICKS);
+    tickWithHeartbeats(leader, ELECTION_TICKS);
     expect(leader.wanted.at(-1)).toEqual({ to: "c", minimumIndex: 9 });
     leader.core.snapshotAvailable("c", metaAt(8));
     leader.drain();
     expect(leader.forget().take("snapshotChunk")).toEqual([]);
-    waitWithSignsOfLife(leader, 8 * ELECTION_TICKS);
+    tickWithHeartbeats(leader, 8 * ELECTION_TICKS);
     leader.core.snapshotAvailable("c", metaAt(9));
     leader.drain();
     expect(leader.take("snapshotChunk")[0]).toMatchObject({ offsetBytes: 0, source: null });
   });
 
-  test("a follower that catches up otherwise needs it no more", () => {
+  test("the transfer is dropped if the follower catches up by other means", () => {
     const leader = leaderThatNeedsSnapshot();
     leader.step(appendAnswer({ from: "c", to: "a", term: 2, matchIndex: 6 }));
     expect(leader.core.status().progress.get("c")?.state).toBe("probe");
@@ -242,7 +242,7 @@ describe("receiving a snapshot", () => {
       done,
     });
 
-  test("chunks are handed on in order and once, and answered when they are stored", () => {
+  test("chunks reach the driver in order and once, and are acknowledged when they are stored", () => {
     const node = new Bench({ id: "a" }).step(part(0, "abc"), part(0, "abc"));
     expect(node.chunks.map((one) => one.offsetBytes)).toEqual([0]);
     node.forget().core.snapshotChunkStored(metaAt(9, 6), 3);
@@ -252,13 +252,13 @@ describe("receiving a snapshot", () => {
     ]);
   });
 
-  test("a gap is answered with what is there, and nothing is handed on", () => {
+  test("a chunk after a gap is dropped, and the response has the expected offset", () => {
     const node = new Bench({ id: "a" }).step(part(3, "def", true));
     expect(node.chunks).toEqual([]);
     expect(node.take("snapshotResponse")).toMatchObject([{ nextOffsetBytes: 0 }]);
   });
 
-  test("installing resets log, commit, applied and configuration", () => {
+  test("installing resets the log, commit index, applied index and configuration", () => {
     const node = new Bench({ id: "a", entries: entriesOf([1, 1]) });
     const configuration = simpleConfiguration(["b", "c"], ["a"]);
     const meta = { ...metaAt(9, 6), configuration };
@@ -278,7 +278,7 @@ describe("receiving a snapshot", () => {
     expect(node.take("appendResponse")).toMatchObject([{ success: true, matchIndex: 9 }]);
   });
 
-  test("between the last chunk and its installation nothing is appended, voted for by campaign, or committed", () => {
+  test("between the last chunk and the installation, the node neither appends nor campaigns", () => {
     const node = new Bench({ id: "a" }).step(part(0, "abcdef", true)).forget();
     node.step(append({ from: "b", to: "a", term: 1, entries: entriesOf([1]), commit: 1 }));
     expect(node.core.lastIndex()).toBe(0);
@@ -287,7 +287,7 @@ describe("receiving a snapshot", () => {
     expect(node.core.role()).toBe("follower");
   });
 
-  test("a snapshot at or below the commit index is answered as installed", () => {
+  test("a snapshot at or below the commit index is acknowledged as installed", () => {
     const hardState = { term: 1, vote: null, commit: 9 };
     const node = new Bench({ id: "a", entries: entriesOf(Array<number>(9).fill(1)), hardState });
     node.step(part(0, "abc"));
@@ -296,14 +296,14 @@ describe("receiving a snapshot", () => {
     expect(node.take("appendResponse")).toMatchObject([{ success: true, matchIndex: 9 }]);
   });
 
-  test("a snapshot whose position is in the log commits up to it and keeps the entries behind it", () => {
+  test("a snapshot whose position is in the log commits up to it and keeps the later entries", () => {
     const node = new Bench({ id: "a", entries: entriesOf(Array<number>(12).fill(1)) });
     node.step(part(0, "abc"));
     expect(node.core.status()).toMatchObject({ commitIndex: 9, lastIndex: 12 });
     expect(node.take("snapshotResponse")).toMatchObject([{ installed: true }]);
   });
 
-  test("the parts of another leader's snapshot do not continue the first one's", () => {
+  test("chunks from another leader do not continue the first leader's transfer", () => {
     const node = new Bench({ id: "a" }).step(part(0, "abc"));
     node.step({ ...part(3, "def", true), from: "c", term: 2 });
     expect(node.chunks).toHaveLength(1);
@@ -312,9 +312,9 @@ describe("receiving a snapshot", () => {
 
   test.each([
     ["another node's file", { node: "d", incarnation: 1 }],
-    ["the file of another life", { node: "c", incarnation: 2 }],
+    ["the file of another incarnation", { node: "c", incarnation: 2 }],
     ["the leader's own file", null],
-  ])("%s of the same position does not continue the first one", (_what, source) => {
+  ])("%s at the same position does not continue the first transfer", (_what, source) => {
     const first = { node: "c", incarnation: 1 };
     const node = new Bench({ id: "a" }).step({ ...part(0, "abc"), source: first });
     node.core.snapshotChunkStored(metaAt(9, 6), 3);
@@ -326,7 +326,7 @@ describe("receiving a snapshot", () => {
     expect(node.chunks.map((one) => one.offsetBytes)).toEqual([0, 0, 3]);
   });
 
-  test("a driver that finds the whole damaged can have it sent again", () => {
+  test("a driver that finds the complete snapshot corrupt can have it resent", () => {
     const node = new Bench({ id: "a" }).step(part(0, "abcdef", true)).forget();
     node.core.snapshotChunkStored(metaAt(9, 6), 0);
     node.drain();
@@ -335,7 +335,7 @@ describe("receiving a snapshot", () => {
     expect(node.chunks).toHaveLength(2);
   });
 
-  test("installing what was not handed out as a whole stops the node", () => {
+  test("installing an incomplete snapshot stops the node", () => {
     const node = new Bench({ id: "a" }).step(part(0, "abc"));
     expect(() => node.core.snapshotInstalled(metaAt(9, 6))).toThrow(/installWithoutSnapshot/);
   });

@@ -1,10 +1,10 @@
-/** A follower that no majority needs is sent several entries at a time, and nobody who waits for it notices. */
+/** Appends to a follower that the quorum does not need are batched, without delaying any client of that follower. */
 import { describe, expect, test } from "vitest";
 import { waitingBytesMax } from "../src/spare-followers.ts";
 import { Bench, heartbeatAnswer } from "./harness/bench.ts";
 import type { CoreSetup } from "./harness/options.ts";
 
-/** "a" leads, both followers have all there is, and "c" may miss two entries. */
+/** Returns the leader "a" with two up-to-date followers. Up to two entries may be held back from "c". */
 function leaderOfThree(setup: Partial<CoreSetup> = {}): Bench {
   const limits = {
     waitingEntriesMax: 2,
@@ -16,14 +16,14 @@ function leaderOfThree(setup: Partial<CoreSetup> = {}): Bench {
   return leader.acknowledge("b").acknowledge("c").forget();
 }
 
-/** How many entries each append to `peer` had. */
+/** Returns the number of entries in each append to `peer`. */
 function sentTo(leader: Bench, peer: string): readonly number[] {
   const appends = leader.take("append");
   return appends.filter(({ to }) => to === peer).map(({ entries }) => entries.length);
 }
 
-describe("a follower without whom there is a majority", () => {
-  test("is sent entries when there are more than may wait, all in one append", () => {
+describe("a follower that the quorum does not need", () => {
+  test("gets the held entries in one append once there are more than waitingEntriesMax", () => {
     const leader = leaderOfThree().propose().propose();
     expect(sentTo(leader, "c")).toEqual([]);
     leader.propose();
@@ -39,7 +39,7 @@ describe("a follower without whom there is a majority", () => {
     expect(sentTo(leader, "c")).toEqual([1]);
   });
 
-  test("finds the entries that it waits for when the log forgets", () => {
+  test("keeps its held entries from being compacted", () => {
     const leader = leaderOfThree().propose().acknowledge("b").propose().acknowledge("b");
     leader.core.compact(leader.core.commitIndex());
     expect(leader.core.status().firstIndex).toBe(2);
@@ -48,7 +48,7 @@ describe("a follower without whom there is a majority", () => {
     expect(leader.core.status().firstIndex).toBe(leader.core.commitIndex() + 1);
   });
 
-  test("has all at once when somebody there waits", () => {
+  test("gets all held entries immediately for a commit push, a read or a leadership transfer", () => {
     const leader = leaderOfThree().propose();
     leader.core.pushCommit("c");
     expect(sentTo(leader.drain(), "c")).toEqual([1]);
@@ -59,7 +59,7 @@ describe("a follower without whom there is a majority", () => {
     expect(sentTo(leader.drain(), "c")).toEqual([1]);
   });
 
-  test("takes the place of one that does not answer", () => {
+  test("replaces a quorum follower that does not respond", () => {
     const leader = leaderOfThree().propose().tick().propose().tick();
     leader.acknowledge("c").forget();
     expect(leader.core.commitIndex()).toBe(leader.core.lastIndex());
@@ -77,17 +77,17 @@ describe("a follower without whom there is a majority", () => {
   });
 });
 
-describe("nobody waits", () => {
+describe("entries are not held back", () => {
   test.each<[string, () => Bench]>([
-    ["for a leader whose own disk is late", () => lateDisk()],
-    ["who is to lead rather", () => withPriority("c")],
-    ["who learns", () => leaderOfThree({ voters: ["a", "b"], learners: ["c"] })],
-    ["where the option is not set", () => leaderOfThree({ limits: {} })],
+    ["while the leader's own disk lags", () => lateDisk()],
+    ["from a follower with a higher priority", () => withPriority("c")],
+    ["from a learner", () => leaderOfThree({ voters: ["a", "b"], learners: ["c"] })],
+    ["if the option is not set", () => leaderOfThree({ limits: {} })],
   ])("%s", (_, make) => {
     expect(sentTo(make().propose(), "c")).toEqual([1]);
   });
 
-  test("for more than 64 KiB", () => {
+  test("beyond 64 KiB", () => {
     const leader = leaderOfThree().propose("x".repeat(waitingBytesMax));
     expect(sentTo(leader, "c")).toEqual([]);
     leader.propose("x");
@@ -104,7 +104,7 @@ function withPriority(id: string): Bench {
 function lateDisk(): Bench {
   const leader = leaderOfThree();
   leader.holdWrites = true;
-  // Both followers have what the leader's disk has not.
+  // Both followers have an entry that is not yet on the leader's disk.
   leader.propose().tick(2).acknowledge("b").acknowledge("c");
   return leader.step(heartbeatAnswer({ from: "c", to: "a", term: 1 })).forget();
 }

@@ -1,4 +1,4 @@
-/** A leader whose driver reads again what was compacted. */
+/** A leader whose driver reads compacted entries back from disk. */
 import { describe, expect, it } from "vitest";
 import { ForgottenTerms, forgottenTermsMax } from "../src/forgotten-terms.ts";
 import { RaftLog } from "../src/log.ts";
@@ -8,7 +8,7 @@ import { entriesOf, entryOf, simpleConfiguration } from "./harness/options.ts";
 const ENTRIES = entriesOf([1, 1, 1, 3, 3, 3, 3, 3, 3]);
 const FROM_FOUR = { to: "c", index: 4 };
 
-/** It has forgotten `ENTRIES`, of which c has three, and others of term 2 behind them. */
+/** Returns a leader that has compacted `ENTRIES`. Follower c has the first three, followed by conflicting entries of term 2. */
 function leaderOfLagging(): Bench {
   const bench = new Bench({ id: "a", entries: ENTRIES, limits: { readsStoredEntries: true } });
   bench.makeLeader().acknowledge("b").core.compact(ENTRIES.length);
@@ -20,8 +20,8 @@ function leaderOfLagging(): Bench {
   return bench;
 }
 
-describe("a follower behind the log in memory", () => {
-  it("is sent what the driver reads, then the rest", () => {
+describe("a follower that needs entries from before the in-memory log", () => {
+  it("gets the entries that the driver reads from disk, then the rest", () => {
     const bench = leaderOfLagging();
     bench.core.entriesRead(FROM_FOUR, ENTRIES.slice(3));
     expect(bench.drain().take("append")).toMatchObject([
@@ -31,7 +31,7 @@ describe("a follower behind the log in memory", () => {
     expect([bench.wanted, bench.entriesWanted]).toEqual([[], []]);
   });
 
-  it("has one read under way, and none while its window is full", () => {
+  it("has one disk read in progress at a time, and none while its window is full", () => {
     const bench = leaderOfLagging().propose();
     for (const index of [4, 5, 6, 7]) {
       bench.core.entriesRead({ to: "c", index }, [entryOf(index, 3)]);
@@ -52,7 +52,7 @@ describe("a follower behind the log in memory", () => {
     expect(bench.wanted).toEqual([{ to: "c", minimumIndex: 9 }]);
   });
 
-  it("gets that also when more was forgotten while it was taken", () => {
+  it("gets that snapshot even if more was compacted while it was taken", () => {
     const bench = leaderOfLagging();
     bench.core.entriesRead(FROM_FOUR, []);
     bench.drain().core.compact(10);
@@ -61,7 +61,7 @@ describe("a follower behind the log in memory", () => {
     expect(bench.drain().take("snapshotChunk")).toHaveLength(1);
   });
 
-  it("is not sent what was read before its link broke", () => {
+  it("does not get entries that were requested before its link broke", () => {
     const bench = leaderOfLagging();
     bench.core.peerUnreachable("c");
     bench.core.entriesRead(FROM_FOUR, ENTRIES.slice(3));
@@ -70,7 +70,7 @@ describe("a follower behind the log in memory", () => {
   });
 });
 
-describe("forgotten terms", () => {
+describe("the terms of compacted entries", () => {
   const START = { index: 2, term: 1 };
 
   function logOf(terms: readonly number[]): RaftLog {
@@ -81,7 +81,7 @@ describe("forgotten terms", () => {
     return log;
   }
 
-  it.each([1, 2, 3, 6])("answer as the log did that was forgotten %i entries at a time", (step) => {
+  it.each([1, 2, 3, 6])("match the original log when it is compacted %i entries at a time", (step) => {
     const log = logOf([1, 2, 2, 2, 4, 5]);
     const forgotten = new ForgottenTerms(START);
     for (let index = START.index + step; index <= log.lastIndex; index += step) {
@@ -97,7 +97,7 @@ describe("forgotten terms", () => {
     }
   });
 
-  it("are forgottenTermsMax at most", () => {
+  it("are limited to forgottenTermsMax", () => {
     const log = logOf(Array.from({ length: forgottenTermsMax + 2 }, (_, at) => at + 2));
     const forgotten = new ForgottenTerms(START);
     forgotten.keep(log, log.lastIndex);

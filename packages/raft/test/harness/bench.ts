@@ -126,7 +126,7 @@ export class Bench {
     return this;
   }
 
-  /** Ticks until it asks for (pre-)votes; fails if it never does. */
+  /** Ticks until the node campaigns, and throws if it never does. */
   tickUntilCampaign(): this {
     for (let tick = 0; tick < 2 * ELECTION_TICKS; tick += 1) {
       this.tick();
@@ -137,7 +137,7 @@ export class Bench {
     throw new Error(`${this.id} did not campaign within two election timeouts`);
   }
 
-  /** Campaigns and is given every vote it asks for. */
+  /** Makes the node campaign and grants every vote that it requests. */
   makeLeader(): this {
     this.tickUntilCampaign();
     for (const request of this.take("preVoteRequest")) {

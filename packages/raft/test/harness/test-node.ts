@@ -18,7 +18,7 @@ import { bytesOf, textOf } from "./options.ts";
 /** With `readsStoredEntries`, a follower that lacks more entries gets a snapshot. */
 const STORED_ENTRIES_MAX = 20;
 
-/** Ways to break the driver's contract on purpose: each must be caught by the invariants. */
+/** Deliberate violations of the driver's contract. The invariants must catch each one. */
 export type Canary =
   | "forgetVoteAtRestart"
   | "acknowledgeBeforePersist"

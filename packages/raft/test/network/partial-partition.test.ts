@@ -1,6 +1,6 @@
 /**
- * R34: links that fail in one direction only. For every set of cut links among three nodes (64 of them, and 5,000 of the
- * 2^20 of five) in which some majority can still talk both ways, the cluster must settle on one leader and keep it.
+ * R34: links that fail in one direction only. For every set of cut links among three nodes (64 sets), and for up to 5,000 of the 2^20
+ * sets among five, the cluster must elect one leader and keep it if some majority is still connected in both directions.
  */
 import { describe, expect, test } from "vitest";
 import { atDepth } from "../../../../test/depth.ts";
@@ -52,7 +52,7 @@ class CutNetwork implements NodeEvents {
     }
   }
 
-  /** Who leads, with whose majority in contact: id and term, or null. */
+  /** Returns the ID and term of the leader with the highest term, or null. */
   leader(): string | null {
     const leaders = this.nodes
       .filter((node) => node.core.role() === "leader")
@@ -67,11 +67,11 @@ function directedLinks(names: readonly string[]): readonly (readonly [string, st
   );
 }
 
-/** Is there a majority of nodes of which every two can talk both ways? */
+/** Returns whether some majority of nodes is fully connected in both directions. */
 function hasConnectedMajority(names: readonly string[], cut: ReadonlySet<string>): boolean {
   const majority = Math.floor(names.length / 2) + 1;
   return Array.from({ length: 2 ** names.length }, (_, bits) =>
-    names.filter((_name, place) => ((bits >> place) & 1) === 1),
+    names.filter((_name, position) => ((bits >> position) & 1) === 1),
   ).some(
     (group) =>
       group.length >= majority &&
@@ -79,16 +79,16 @@ function hasConnectedMajority(names: readonly string[], cut: ReadonlySet<string>
   );
 }
 
-/** Leads whoever it is after a while, the same all the time after that? */
+/** Returns whether a leader is elected after a while and then stays in place. */
 function settles(names: readonly string[], cut: ReadonlySet<string>, seed: number): boolean {
-  // Every second run the cut meets a cluster with a leader and a log, the other runs a fresh one.
-  let whole = seed % 2 === 0;
-  const network = new CutNetwork(names, (from, to) => !whole && cut.has(`${from}>${to}`), seed);
+  // With an even seed, the links are cut after the cluster has a leader and a log. Otherwise they are cut from the start.
+  let isIntact = seed % 2 === 0;
+  const network = new CutNetwork(names, (from, to) => !isIntact && cut.has(`${from}>${to}`), seed);
   for (let tick = 0; tick < 40; tick += 1) {
     network.tick();
     network.nodes.forEach((node) => node.core.propose(new Uint8Array(1)));
   }
-  whole = false;
+  isIntact = false;
   for (let tick = 0; tick < 400; tick += 1) {
     network.tick();
   }
@@ -110,7 +110,7 @@ describe("R34: one-way link failures", () => {
     for (let bits = 0; bits < 2 ** links.length; bits += 1) {
       const cut = new Set(
         links
-          .filter((_, place) => ((bits >> place) & 1) === 1)
+          .filter((_, position) => ((bits >> position) & 1) === 1)
           .map(([from, to]) => `${from}>${to}`),
       );
       if (!hasConnectedMajority(names, cut)) {
@@ -121,7 +121,7 @@ describe("R34: one-way link failures", () => {
         expect(settles(names, cut, seed), `cut ${[...cut].join(" ")}, seed ${seed}`).toBe(true);
       }
     }
-    // Each of the three pairs whole: 3 * 16 sets, less those counted twice or thrice.
+    // Each of the three pairs is connected in 16 sets. Subtract the sets that are counted more than once.
     expect(tried).toBe(3 * 16 - 3 * 4 + 1);
   });
 
@@ -134,7 +134,7 @@ describe("R34: one-way link failures", () => {
       const prng = new TestPrng(34);
       const tried = new Set<string>();
       while (tried.size < atDepth(250, 5000)) {
-        // Half of them drawn evenly from all that there are, half with fewer cuts, which those hardly show.
+        // Half of the sets are drawn uniformly. The other half have fewer cuts, which uniform draws rarely produce.
         const percent = tried.size % 2 === 0 ? 50 : 5 + prng.below(40);
         const cut = new Set(
           links.filter(() => prng.chance(percent)).map(([from, to]) => `${from}>${to}`),

@@ -7,10 +7,10 @@ import { InvariantBroken } from "./observer.ts";
 import type { NetworkSetup, Outcome } from "./network-setup.ts";
 import { RandomNetwork } from "./random-network.ts";
 
-/** Runs per kind of network; `RAFT_SEEDS=5000` looks harder. */
+/** Runs per kind of network. Set `RAFT_SEEDS=5000` for a deeper search. */
 const SEEDS = Number(process.env["RAFT_SEEDS"] ?? scaled(150));
 
-/** Faults, then calm: safety is checked at every step, and in the end all members must have the same state. */
+/** Runs with faults, then without. Safety is checked at every step, and all members must end with the same state. */
 function run(setup: NetworkSetup): Outcome {
   const network = new RandomNetwork(setup);
   network.runFaults(setup.steps);
@@ -20,7 +20,7 @@ function run(setup: NetworkSetup): Outcome {
     network.runCalm(10);
     accepted = network.proposeAtLeader();
   }
-  expect(accepted, "a leader takes a proposal after healing").toBe(true);
+  expect(accepted, "a leader accepts a proposal after healing").toBe(true);
   network.runCalm(120);
   const leader = network.leader();
   const readsBefore = network.readsConfirmed;
@@ -69,7 +69,7 @@ function runSeeds(setup: Omit<NetworkSetup, "seed">, seeds: number): Outcome {
 }
 
 /** Runs seeds until one fails. A defect counts as found only by an invariant, of the test or of the core itself. */
-function whatStops(setup: Omit<NetworkSetup, "seed">, seeds: number): string {
+function firstFailure(setup: Omit<NetworkSetup, "seed">, seeds: number): string {
   try {
     runSeeds(setup, seeds);
   } catch (error) {
@@ -81,24 +81,24 @@ function whatStops(setup: Omit<NetworkSetup, "seed">, seeds: number): string {
   return "nothing";
 }
 
-describe("a random bad network", () => {
+describe("a network with random faults", () => {
   test.each([
     { nodes: 3, steps: 3000 },
     { nodes: 5, steps: 5000 },
   ])("keeps the five invariants of figure 3 and converges with $nodes nodes", (setup) => {
     const total = runSeeds(setup, SEEDS);
-    // The walk must have been somewhere: elections, commits, reads and snapshots in every run on average.
+    // Guards against vacuous runs: they must include elections, commits, reads and snapshots.
     expect(total.term).toBeGreaterThan(SEEDS);
     expect(total.commitIndex).toBeGreaterThan(10 * SEEDS);
     expect(total.readsConfirmed).toBeGreaterThan(SEEDS);
     expect(total.snapshotsInstalled).toBeGreaterThan(0);
   });
 
-  test("does not let a leader rest that hears no majority of a new configuration", () => {
+  test("does not let a leader defer ticks while it lacks a majority of a new configuration", () => {
     expect(() => run({ seed: 218, nodes: 5, steps: 5000, membershipChanges: true })).not.toThrow();
   });
 
-  test("keeps them while members come and go by joint consensus", () => {
+  test("keeps the invariants during membership changes by joint consensus", () => {
     const total = runSeeds({ nodes: 5, steps: 5000, membershipChanges: true }, SEEDS);
     expect(total.commitIndex).toBeGreaterThan(10 * SEEDS);
   });
@@ -107,7 +107,7 @@ describe("a random bad network", () => {
     { nodes: 3, steps: 3000 },
     { nodes: 5, steps: 5000 },
   ])(
-    "keeps them while ends of logs become unreadable on a minority of $nodes (R42, R58)",
+    "keeps the invariants while log tails are corrupted on a minority of $nodes nodes (R42, R58)",
     (setup) => {
       const total = runSeeds({ ...setup, damage: true }, SEEDS);
       expect(total.logsDamaged).toBeGreaterThan(2 * SEEDS);
@@ -119,29 +119,29 @@ describe("a random bad network", () => {
     { nodes: 3, steps: 3000 },
     { nodes: 5, steps: 5000, membershipChanges: true },
     { nodes: 5, steps: 5000, storm: true },
-  ])("has a lease only where all is known that is committed: %o", (setup) => {
+  ])("gives a lease only to a node that knows every committed entry: %o", (setup) => {
     const total = runSeeds({ ...setup, leases: true }, SEEDS);
     expect(total.leasesSeen).toBeGreaterThan(10 * SEEDS);
   });
 
-  test("catches a driver that forgets where a damaged log ended (R58)", () => {
+  test("catches a driver that forgets where a corrupt log ended (R58)", () => {
     const setup = { nodes: 3, steps: 3000, damage: true, storm: true } as const;
-    expect(whatStops({ ...setup, canary: "forgetFloorAtRestart" }, 500)).toBe("an invariant");
+    expect(firstFailure({ ...setup, canary: "forgetFloorAtRestart" }, 500)).toBe("an invariant");
   });
 
   test.each<Canary>(["forgetVoteAtRestart", "acknowledgeBeforePersist", "loseLogTailAtRestart"])(
-    "catches a driver that does this: %s",
+    "catches a driver with the bug %s",
     (canary) => {
-      expect(whatStops({ nodes: 3, steps: 3000, canary, storm: true }, 1500)).toBe("an invariant");
+      expect(firstFailure({ nodes: 3, steps: 3000, canary, storm: true }, 1500)).toBe("an invariant");
     },
   );
 
   test("catches a core that commits entries of earlier terms by counting (figure 8)", () => {
-    const mend = breakCommitRule();
+    const restoreCommitRule = breakCommitRule();
     try {
-      expect(whatStops({ nodes: 3, steps: 3000, storm: true }, 500)).toBe("an invariant");
+      expect(firstFailure({ nodes: 3, steps: 3000, storm: true }, 500)).toBe("an invariant");
     } finally {
-      mend();
+      restoreCommitRule();
     }
   });
 

@@ -5,7 +5,7 @@
  *   command line
  *   command line
  *   ----
- *   everything that came of it
+ *   the recorded output
  *   (an empty line ends the block)
  */
 import { commands } from "./commands/index.ts";
@@ -23,12 +23,12 @@ function replayBlock(world: TraceWorld, block: string): string {
   const lines = block.split("\n").filter((line) => line !== "");
   const end = lines.indexOf("----");
   const given = end === -1 ? lines : lines.slice(0, end);
-  const orders = given.filter((line) => !line.startsWith("#"));
-  if (orders.length === 0) {
+  const commandLines = given.filter((line) => !line.startsWith("#"));
+  if (commandLines.length === 0) {
     return given.join("\n");
   }
-  for (const order of orders) {
-    const { name, ...line } = parseCommandLine(order);
+  for (const commandLine of commandLines) {
+    const { name, ...line } = parseCommandLine(commandLine);
     const command = commands.get(name);
     if (command === undefined) {
       throw new Error(`"${name}" is not a command`);

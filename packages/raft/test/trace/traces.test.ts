@@ -1,6 +1,6 @@
 /**
- * Plays testdata/*.txt and compares everything that happens with what the file says. `REWRITE=1` writes what happens
- * into the files: commit the difference only if you understand what caused it and want it.
+ * Replays testdata/*.txt and compares the output with the recorded one. `REWRITE=1` records the actual output. Commit the difference
+ * only if you understand its cause and intend it.
  */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { expect, test } from "vitest";
@@ -9,11 +9,11 @@ import { replay } from "./trace-file.ts";
 const folder = new URL("../testdata/", import.meta.url);
 const files = readdirSync(folder).filter((name) => name.endsWith(".txt"));
 
-test("there are traces to play", () => {
+test("there are traces to replay", () => {
   expect(files.length).toBeGreaterThanOrEqual(8);
 });
 
-test.each(files)("%s happens as it is written", (name) => {
+test.each(files)("%s produces its recorded output", (name) => {
   const file = new URL(name, folder);
   const text = readFileSync(file, "utf8");
   const played = replay(text);
@@ -24,7 +24,7 @@ test.each(files)("%s happens as it is written", (name) => {
   expect(played).toBe(text);
 });
 
-test("a trace that says something else than what happens is caught", () => {
+test("a replay replaces wrong recorded output with the actual output", () => {
   const played = replay("# One voter.\nnodes a\ntick a\n----\nnothing happens\n");
   expect(played).not.toContain("nothing happens");
   expect(played).toContain("a becomes leader in term 1");

@@ -5,7 +5,7 @@ import type { Invariant } from "../observer.ts";
 import type { TestNode } from "../../harness/test-node.ts";
 
 export class StateMachineSafety implements Invariant {
-  /** The state after each index, as the first node that got there had it. */
+  /** The state after each index, as recorded from the first node to reach it. */
   readonly #states = new Map<number, string>();
 
   applied(node: TestNode, entry: Entry): void {

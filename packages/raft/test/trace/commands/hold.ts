@@ -1,4 +1,4 @@
-/** Disk writes of a node wait from now on. `hold a`. */
+/** Holds a node's disk writes until `persist`. `hold a`. */
 import { wordAt, type Command } from "../command.ts";
 
 export const hold: Command = (world, line) => {

@@ -1,4 +1,4 @@
-/** All links work again. `mend`. */
+/** Restores all links. `mend`. */
 import type { Command } from "../command.ts";
 
 export const mend: Command = (world) => {
