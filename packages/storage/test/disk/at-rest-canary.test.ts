@@ -15,7 +15,7 @@ const canary = "canary-4e1b0c7d-in-the-clear";
 const vote = "canary-voter-91";
 const contents: Uint8Array = Buffer.from(`${canary} `.repeat(50));
 
-/** Log with a value, a vote and a large write, snapshot, one being written, sealed file; then all bytes on the disk. */
+/** Writes a log (values, votes and a large write), a snapshot, an unfinished snapshot and a sealed file. Returns all bytes on disk. */
 async function bytesOnDisk(encryption: AtRestKeys | null): Promise<Buffer> {
   const home = mkdtempSync(`${tmpdir()}/ferrite-canary-`);
   try {
@@ -52,8 +52,8 @@ async function bytesOnDisk(encryption: AtRestKeys | null): Promise<Buffer> {
   }
 }
 
-describe("what an encrypted data directory shows", () => {
-  it("S40: no value, no vote and no key is in any file of it", async () => {
+describe("an encrypted data directory", () => {
+  it("S40: contains no plaintext value, vote or encryption key in any file", async () => {
     const bytes = await bytesOnDisk(atRestKeys);
     expect(bytes.length).toBeGreaterThan(900_000);
     expect(bytes.includes(canary)).toBe(false);
@@ -61,7 +61,7 @@ describe("what an encrypted data directory shows", () => {
     expect(bytes.includes(Buffer.from(atRestKeys.current.bytes))).toBe(false);
   });
 
-  it("canary: without encryption both are found", async () => {
+  it("control: without encryption, the value and the vote are found", async () => {
     const bytes = await bytesOnDisk(null);
     expect(bytes.includes(canary)).toBe(true);
     expect(bytes.includes(vote)).toBe(true);

@@ -38,7 +38,7 @@ function contentsOf(disk: FaultFileSystem): Map<string, Buffer> {
   );
 }
 
-/** The error of opening; fails when a byte of the disk was changed on the way. */
+/** Returns the error from opening the log, and asserts that no byte on disk changed. */
 function refusal(disk: FaultFileSystem, encryption: AtRestKeys | null = atRestKeys): StorageError {
   const before = contentsOf(disk);
   const error = storageErrorOf(() => open(disk, { encryption }));
@@ -46,15 +46,15 @@ function refusal(disk: FaultFileSystem, encryption: AtRestKeys | null = atRestKe
   return error;
 }
 
-/** What opening a log gives after `change`, which somebody made to segment 1. */
+/** Applies `change` to a copy of segment 1, and returns the error from opening the log. */
 function afterChange(disk: FaultFileSystem, change: (segment: Uint8Array) => void): StorageError {
   const copy = disk.copy();
   change(copy.contents(segmentPath(1)));
   return refusal(copy);
 }
 
-describe("an encrypted log that somebody changed", () => {
-  it("S40: names the first of two segments that changed places, also when names and numbers were made to fit", () => {
+describe("an encrypted log that was tampered with", () => {
+  it("S40: is refused at the first of two swapped segments, even with forged names and numbers", () => {
     const disk = writtenLog();
     const [one, two] = [1, 2].map((number) => disk.contents(segmentPath(number)).slice());
     const renamed = disk.copy();
@@ -71,7 +71,7 @@ describe("an encrypted log that somebody changed", () => {
     expect(error.message).toContain("made for another node or for another file");
   });
 
-  it("S40: names the first of two records that changed places, also when headers and checksums were made to fit", () => {
+  it("S40: is refused at the first of two swapped records, even with forged headers and checksums", () => {
     const disk = writtenLog();
     const [first, second, third] = recordsOf(disk.contents(segmentPath(1)));
     const extent = second - first;
@@ -83,7 +83,7 @@ describe("an encrypted log that somebody changed", () => {
     };
     const whole = afterChange(disk, (segment) => swap(segment, 0, extent));
     expect(whole).toMatchObject({ code: "damaged", offsetBytes: first });
-    // The bodies alone, and with them what the nonce is made of, under headers that fit their places.
+    // Swaps only the bodies and their nonce bytes, under headers that match their positions.
     for (const from of [64, 48]) {
       const error = afterChange(disk, (segment) => {
         swap(segment, from, 56 - from);
@@ -95,7 +95,7 @@ describe("an encrypted log that somebody changed", () => {
     }
   });
 
-  it("S40: takes no older vote in the place of a newer one", () => {
+  it("S40: is refused if an older vote replaces a newer one", () => {
     const disk = writtenLog();
     const [first, , third] = recordsOf(disk.contents(segmentPath(1)));
     const error = afterChange(disk, (segment) => {
@@ -108,12 +108,12 @@ describe("an encrypted log that somebody changed", () => {
     expect(error.message).toContain("Log record 3 does not open");
   });
 
-  it("S40: refuses a changed bit in every byte of a record, with right checksums", () => {
+  it("S40: is refused for a flipped bit in any byte of a record, even with valid checksums", () => {
     const disk = writtenLog(2);
     const [first, second] = recordsOf(disk.contents(segmentPath(1)));
     const bodyEnd = first + 64 + viewOf(disk.contents(segmentPath(1))).getUint32(first + 28, true);
     for (let at = first; at < bodyEnd; at += 1) {
-      // Magic, checksums and end mark say nothing; a wrong one is a broken record, not a forged one.
+      // Skips the magic, checksums and end mark. They carry no data, and a wrong one is corruption, not forgery.
       const offset = at - first;
       const isFrame = offset < 4 || (offset >= 40 && offset < 44) || (offset >= 56 && offset < 64);
       if (!isFrame) {
@@ -130,11 +130,11 @@ describe("an encrypted log that somebody changed", () => {
     expect(second).toBeGreaterThan(bodyEnd);
   });
 
-  it("S40: refuses a changed bit in every byte of a segment's header, with a right checksum", () => {
+  it("S40: is refused for a flipped bit in any used byte of a segment header, even with a valid checksum", () => {
     const disk = writtenLog(2);
     for (let at = 0; at < 504; at += 1) {
       if (at >= 440 || (at >= 274 && at < 280)) {
-        // Nothing is read from there.
+        // These bytes are unused.
         continue;
       }
       const isFreeSlot = at >= keySlotAt(1) && at < keySlotAt(2);
@@ -146,7 +146,7 @@ describe("an encrypted log that somebody changed", () => {
         restampSlot(segment, keySlotAt(0));
       }
       if (isFreeSlot || (at >= keySlotAt(0) + 68 && at < keySlotAt(1))) {
-        // A checksum of a slot that is right again; a free slot that a crash left half written.
+        // Harmless: a slot checksum that was recomputed, or a free slot, which a crash may leave half written.
         expect(openEncrypted(copy).recovered.entries).toHaveLength(2);
         continue;
       }
@@ -160,7 +160,7 @@ describe("an encrypted log that somebody changed", () => {
     }
   });
 
-  it("S40: reports a flipped bit in every byte of a small segment, or it harms nothing", () => {
+  it("S40: either reports a flipped bit anywhere in a small segment or returns the same entries", () => {
     const disk = new FaultFileSystem();
     const { log } = openEncrypted(disk);
     log.append({ hardState: hardState(3), entries: entries(1, 2, 3, 100) });
@@ -188,7 +188,7 @@ describe("an encrypted log that somebody changed", () => {
     expect(reported).toBeGreaterThan(1300);
   });
 
-  it("S40: refuses an old copy of a segment that was put back over the newer one", () => {
+  it("S40: is refused if an old copy of a segment replaces the newer one", () => {
     const disk = new FaultFileSystem();
     const { log } = openEncrypted(disk);
     const copies: { number: number; bytes: Uint8Array }[] = [];
@@ -213,7 +213,7 @@ describe("an encrypted log that somebody changed", () => {
     expect(refused).toBeGreaterThan(2);
   });
 
-  it("S40: refuses a segment of another history of the same node under the same number", () => {
+  it("S40: is refused if a segment comes from another log of the same node", () => {
     const disk = writtenLog();
     const other = writtenLog();
     disk.put(segmentPath(2), other.contents(segmentPath(2)));
@@ -221,7 +221,7 @@ describe("an encrypted log that somebody changed", () => {
     expect(error).toMatchObject({ code: "damaged", file: segmentPath(2) });
   });
 
-  it("S40: refuses an encrypted record in a plain segment and a plain record in an encrypted one", () => {
+  it("S40: is refused for an encrypted record in a plaintext segment, and vice versa", () => {
     const both = keysOf(1, { acceptsPlainFiles: true });
     for (const encryption of [null, both]) {
       const disk = writtenLog(2, encryption);
@@ -253,7 +253,7 @@ describe("an encrypted log and the keys it is opened with", () => {
     expect(storageErrorOf(() => open(disk, options)).message).toContain("made for another node");
   });
 
-  it("S40: says what to do when there are no keys, the key is missing, or it is another one", () => {
+  it("S40: gives a specific error for no keys, a missing key and a wrong key", () => {
     const disk = writtenLog();
     const cases = [
       { keys: null, code: "encrypted", text: "started without encryption at rest" },
@@ -274,7 +274,7 @@ describe("an encrypted log and the keys it is opened with", () => {
     expect(openEncrypted(disk).recovered.entries).toHaveLength(10);
   });
 
-  it("S40: refuses a key of another length and an id that can not be stored", () => {
+  it("S40: refuses a key with the wrong length or an out-of-range ID", () => {
     const code = (keys: AtRestKeys): string =>
       storageErrorOf(() => open(new FaultFileSystem(), { encryption: keys })).code;
     const bytes = new Uint8Array(32);
@@ -287,7 +287,7 @@ describe("an encrypted log and the keys it is opened with", () => {
     expect(open(new FaultFileSystem(), { encryption: longest }).recovered.entries).toEqual([]);
   });
 
-  it("S40: refuses a plain segment when only encrypted ones are accepted", () => {
+  it("S40: refuses a plaintext segment when only encrypted ones are accepted", () => {
     const error = refusal(writtenLog(10, null));
     expect(error).toMatchObject({ code: "notEncrypted", file: segmentPath(1) });
     expect(error.message).toContain("Nothing was changed");
@@ -296,7 +296,7 @@ describe("an encrypted log and the keys it is opened with", () => {
     expect(refusal(mixed).code).toBe("notEncrypted");
   });
 
-  it("S40: goes on encrypted behind plain segments while those are accepted", () => {
+  it("S40: continues with encrypted segments after plaintext ones, while those are accepted", () => {
     const disk = writtenLog(6, null);
     const before = contentsOf(disk);
     const keys = keysOf(1, { acceptsPlainFiles: true });
@@ -307,7 +307,7 @@ describe("an encrypted log and the keys it is opened with", () => {
     log.sync();
     expect(log.segmentCount).toBe(segments + 1);
     log.close();
-    // The plain segments got a seal and nothing else.
+    // The plaintext segments are unchanged except for their seal record.
     for (const [name, bytes] of before) {
       const now = disk.contents(`${directory}/${name}`);
       const content = bytes.findLastIndex((byte) => byte !== 0) + 1;
@@ -323,7 +323,7 @@ describe("an encrypted log and the keys it is opened with", () => {
     expect(plain(strict.recovered.entries)).toEqual(plain(entries(7, 1, 7, 600)));
   });
 
-  it("S40: writes no plain record, also when there is no room for the first encrypted segment", () => {
+  it("S40: writes no plaintext record, even if the disk is too full for the first encrypted segment", () => {
     const disk = writtenLog(1, null);
     const { log } = open(disk, { encryption: keysOf(1, { acceptsPlainFiles: true }) });
     const before = contentsOf(disk);
@@ -339,7 +339,7 @@ describe("an encrypted log and the keys it is opened with", () => {
 });
 
 describe("the keys of a log that is being written", () => {
-  it("S40: makes the next segment with the new node key, and reads all of them with both", () => {
+  it("S40: encrypts the next segment with a new node key, and needs both keys to read the log", () => {
     const disk = new FaultFileSystem();
     const { log } = openEncrypted(disk);
     const write = (index: number): void => {
@@ -368,7 +368,7 @@ describe("the keys of a log that is being written", () => {
     expect(open(disk, { encryption: keysOf(2) }).recovered.entries).toHaveLength(written);
   });
 
-  it("rolls without any write, also twice and without keys, and leaves empty segments that are read", () => {
+  it("rolls to a new segment without any write, with or without keys, and reads the empty segments back", () => {
     for (const encryption of [null, atRestKeys]) {
       const disk = new FaultFileSystem();
       const { log } = open(disk, { encryption });

@@ -1,7 +1,7 @@
 /**
- * Somebody with access to the disk, who knows the format and has no key: changes an encrypted log at random and makes
- * every checksum right again. It is refused with nothing changed, or gives a state the log once had at its end: what
- * can be taken from it is the last writes, put into it nothing.
+ * An attacker with access to the disk, who knows the format but has no key, changes an encrypted log at random and recomputes every
+ * checksum. The log must either be refused with its files unchanged, or open in a state that it once had. So the attacker can remove
+ * the last writes, but cannot add anything.
  */
 import { isDeepStrictEqual } from "node:util";
 import { expect, it } from "vitest";
@@ -34,14 +34,14 @@ function knownLog(): { readonly disk: FaultFileSystem; readonly states: State[] 
   return { disk, states };
 }
 
-/** One change somewhere in the files. */
+/** Makes one random change to the files. */
 function mutate(disk: FaultFileSystem, random: SeededRandom): void {
   const paths = disk.list(directory).map((name) => `${directory}/${name}`);
   const pick = (): string => paths[random.between(0, paths.length - 1)];
   const target = disk.contents(pick());
   const source = disk.contents(pick());
-  const place = (): number => 64 * random.between(0, 40) + (random.chance(0.3) ? 48 : 0);
-  const at = place();
+  const randomOffset = (): number => 64 * random.between(0, 40) + (random.chance(0.3) ? 48 : 0);
+  const at = randomOffset();
   const length = [1, 8, 16, 64, 128, 512, 1024][random.between(0, 6)];
   switch (random.between(0, 4)) {
     case 0:
@@ -54,7 +54,7 @@ function mutate(disk: FaultFileSystem, random: SeededRandom): void {
       target.set(source.slice(at, at + length), at);
       return;
     case 3: {
-      const from = place();
+      const from = randomOffset();
       target.set(source.slice(from, from + length), at);
       return;
     }
@@ -63,7 +63,7 @@ function mutate(disk: FaultFileSystem, random: SeededRandom): void {
   }
 }
 
-/** As far as the records can be told apart. */
+/** Recomputes all checksums, as far as the record boundaries can still be found. */
 function restampAll(disk: FaultFileSystem): void {
   for (const name of disk.list(directory)) {
     const segment = disk.contents(`${directory}/${name}`);
@@ -83,7 +83,7 @@ function restampAll(disk: FaultFileSystem): void {
   }
 }
 
-it("S40: no change without the key puts anything into an encrypted log, whatever checksums it has", () => {
+it("S40: no change made without the key adds data to an encrypted log, even with valid checksums", () => {
   const { disk, states } = knownLog();
   const random = new SeededRandom(20_260_101);
   let refused = 0;
@@ -117,7 +117,7 @@ it("S40: no change without the key puts anything into an encrypted log, whatever
       refused += 1;
     }
   }
-  // Else the changes would be harmless, and the test prove nothing.
+  // If most changes were harmless, the test would prove nothing.
   expect(refused).toBeGreaterThan(rounds / 2);
   expect(shortened).toBeLessThan(rounds / 10);
 });

@@ -5,10 +5,10 @@ import { FaultFileSystem } from "./fault-file-system.ts";
 import { atRestKeys, entries, hardState, open, segmentPath } from "./log-fixtures.ts";
 import { SeededRandom } from "./seeded-random.ts";
 
-/** Notes every encrypted record on its way to the disk, whether it arrives or not. */
+/** Records every encrypted record that is written, whether or not it becomes durable. */
 class NonceWatch implements FileSystem {
   readonly #disk: FaultFileSystem;
-  /** Data key (by its wrapping) and nonce; the bytes under it. */
+  /** Maps each pair of wrapped data key and nonce to the ciphertext written with it. */
   readonly seen: Map<string, string> = new Map();
   readonly reused: string[] = [];
   records = 0;
@@ -53,7 +53,7 @@ class NonceWatch implements FileSystem {
   syncDirectory = (directory: string): void => this.#disk.syncDirectory(directory);
 }
 
-/** A second record that a crash cuts off, or not, and another one in its place or behind it. */
+/** Crashes while the second record is written, which may or may not tear it, then writes another record in its place or after it. */
 function rewriteAfterCrash(seed: number, randomBytes: (count: number) => Uint8Array) {
   const disk = new FaultFileSystem();
   const watch = new NonceWatch(disk);
@@ -61,7 +61,7 @@ function rewriteAfterCrash(seed: number, randomBytes: (count: number) => Uint8Ar
   const { log } = open(watch, options);
   log.append({ hardState: hardState(1), entries: entries(1, 1, 1, 300) });
   log.sync();
-  // It is written and never synced; the machine loses some of it.
+  // The record is written but never synced, so the crash may lose part of it.
   disk.stepsLeft = 1;
   log.append({ hardState: hardState(2), entries: entries(2, 1, 1, 1500) });
   expect(() => log.sync()).toThrow("cannot be written any more");
@@ -75,7 +75,7 @@ function rewriteAfterCrash(seed: number, randomBytes: (count: number) => Uint8Ar
 }
 
 describe("nonces of log records", () => {
-  it("S40: none is used twice, also when a cut-off record's place is written again under its sequence", () => {
+  it("S40: are never reused, even when a torn record is overwritten with the same sequence number", () => {
     const random = new SeededRandom(7);
     let cut = 0;
     for (let seed = 0; seed < 60; seed += 1) {
@@ -88,7 +88,7 @@ describe("nonces of log records", () => {
     expect(cut).toBeGreaterThan(10);
   });
 
-  it("canary: a nonce that is used twice is found", () => {
+  it("control: the test detects a reused nonce", () => {
     const reused = Array.from({ length: 20 }, (_, seed) => {
       const { watch, isCut } = rewriteAfterCrash(seed, (count) => new Uint8Array(count).fill(5));
       expect(watch.reused.length).toBe(isCut ? 1 : 0);
@@ -97,7 +97,7 @@ describe("nonces of log records", () => {
     expect(reused).toContain(1);
   });
 
-  it("S40: the simulator's random numbers give the same bytes each time, others different ones", () => {
+  it("S40: give the same file bytes for the same simulator seed, and different bytes for another", () => {
     const contents = (seed: number): string => {
       const random = new SeededRandom(seed);
       const disk = new FaultFileSystem();

@@ -49,7 +49,7 @@ function refusal(
   return error;
 }
 
-/** Where the parts of an encrypted snapshot are. */
+/** Returns the offsets of the parts of an encrypted snapshot. */
 function partsOf(bytes: Uint8Array) {
   const bodyAt = 512 + viewOf(bytes).getUint32(16, true);
   const checksumsAt = bodyAt + bodyBytes;
@@ -58,7 +58,7 @@ function partsOf(bytes: Uint8Array) {
   return { bodyAt, checksumsAt, tagsAt, endTagAt, trailerAt: endTagAt + 16 };
 }
 
-/** Makes the checksums of header, blocks and trailer right: what needs no key. */
+/** Recomputes the checksums of the header, blocks and trailer, which need no key. */
 function restamp(bytes: Uint8Array): void {
   const view = viewOf(bytes);
   const { bodyAt, checksumsAt, trailerAt } = partsOf(bytes);
@@ -75,8 +75,8 @@ function restamp(bytes: Uint8Array): void {
   view.setUint32(trailerAt + 24, crc32(bytes.subarray(trailerAt, trailerAt + 24)), true);
 }
 
-describe("an encrypted snapshot that somebody changed", () => {
-  it("the checksums made right here are those of the format", async () => {
+describe("an encrypted snapshot that was tampered with", () => {
+  it("control: the test's recomputed checksums match those of an intact file", async () => {
     const { disk, path } = await stored();
     const bytes = disk.contents(path);
     const before = bytes.slice();
@@ -84,7 +84,7 @@ describe("an encrypted snapshot that somebody changed", () => {
     expect(Buffer.from(bytes).equals(before)).toBe(true);
   });
 
-  it("S40: is refused when two blocks changed places, with or without their tags", async () => {
+  it("S40: is refused if two blocks are swapped, with or without their tags", async () => {
     const { disk, path } = await stored();
     for (const withTags of [false, true]) {
       const copy = disk.copy();
@@ -106,7 +106,7 @@ describe("an encrypted snapshot that somebody changed", () => {
     }
   });
 
-  it("S40: is refused when its last block is cut off and the end made to fit", async () => {
+  it("S40: is refused if its last block is removed and the trailer is forged to match", async () => {
     const { disk, path } = await stored();
     const bytes = disk.contents(path);
     const { bodyAt, checksumsAt, tagsAt, endTagAt, trailerAt } = partsOf(bytes);
@@ -130,12 +130,12 @@ describe("an encrypted snapshot that somebody changed", () => {
     expect(error.message).toContain("The end of this snapshot does not open");
   });
 
-  it("S40: is refused with a changed bit in every byte of its header, meta and end, and in its blocks", async () => {
+  it("S40: is refused for a flipped bit in its header, metadata, trailer or blocks", async () => {
     const { disk, path } = await stored();
     const length = disk.contents(path).length;
     const { bodyAt, checksumsAt, trailerAt } = partsOf(disk.contents(path));
     const free = (at: number): boolean =>
-      // The other key slot, unused parts of the sector, and what `restamp` makes right again.
+      // The second key slot, the unused parts of the sector, and the checksum that `restamp` recomputes.
       (at >= 128 && at < 280) || (at >= 348 && at < 512) || (at >= 124 && at < 128);
     for (let at = 0; at < length; at += at < bodyAt || at >= checksumsAt ? 1 : 9_973) {
       const isStamp =
@@ -158,7 +158,7 @@ describe("an encrypted snapshot that somebody changed", () => {
     }
   });
 
-  it("S40: is refused under another name, for another node and with another snapshot's parts", async () => {
+  it("S40: is refused under another name, for another node, and with another snapshot's blocks", async () => {
     const { disk, path } = await stored();
     const renamed = disk.copy();
     const newer = path.replace("00020-", "00021-");
@@ -174,7 +174,7 @@ describe("an encrypted snapshot that somebody changed", () => {
     expect(refusal(disk, path).message).toContain("does not open with the key of its file");
   });
 
-  it("S40: gives no byte of a block that was changed after the start", async () => {
+  it("S40: returns no byte of a block that was changed after the store was opened", async () => {
     const { disk, path } = await stored();
     const opened = openOn(disk);
     const bytes = disk.contents(path);
@@ -191,7 +191,7 @@ describe("an encrypted snapshot that somebody changed", () => {
 });
 
 describe("an encrypted snapshot and the keys it is opened with", () => {
-  it("S40: says what to do when there are no keys, the key is missing, or it is another one", async () => {
+  it("S40: gives a specific error for no keys, a missing key and a wrong key", async () => {
     const { disk, path } = await stored();
     expect(refusal(disk, path, { encryption: null }).code).toBe("encrypted");
     const missing = { ...keysOf(2), older: [] };
@@ -201,7 +201,7 @@ describe("an encrypted snapshot and the keys it is opened with", () => {
     expect(openOn(disk).latest()?.index).toBe(20);
   });
 
-  it("S40: is taken plain only while plain files are accepted", async () => {
+  it("S40: may be plaintext only while plaintext files are accepted", async () => {
     const { disk, path } = await stored(null);
     expect(refusal(disk, path).code).toBe("notEncrypted");
     const encryption = keysOf(1, { acceptsPlainFiles: true });
@@ -216,7 +216,7 @@ describe("an encrypted snapshot and the keys it is opened with", () => {
     expect(again.equals(Buffer.from(body))).toBe(true);
   });
 
-  it("S40: is read without an error while it is written anew, with another key, under its name", async () => {
+  it("S40: stays readable while it is rewritten under the same name with another key", async () => {
     const { disk } = await stored(null);
     const opened = openOn(disk, { encryption: keysOf(1, { acceptsPlainFiles: true }) });
     const range = { offsetBytes: 300_000, lengthBytes: 100 };
@@ -228,7 +228,7 @@ describe("an encrypted snapshot and the keys it is opened with", () => {
         const bytes = await read(opened, metaAt(20), range);
         expect(bytes.equals(Buffer.from(body.subarray(300_000, 300_100)))).toBe(true);
         reads += 1;
-        // Another step of the copy than the time before falls between the steps of the next read.
+        // Varies which step of the rewrite falls between the steps of the next read.
         for (let steps = 0; steps < reads % 3; steps += 1) {
           await new Promise((resolve) => setImmediate(resolve));
         }
@@ -241,7 +241,7 @@ describe("an encrypted snapshot and the keys it is opened with", () => {
     expect(whole.equals(Buffer.from(body))).toBe(true);
   });
 
-  it("answers every read while two write it anew at once", async () => {
+  it("completes every read while two writers rewrite it concurrently", async () => {
     const { disk } = await stored();
     for (let seed = 1; seed <= 500; seed += 1) {
       const random = new SeededRandom(seed);
@@ -273,7 +273,7 @@ describe("an encrypted snapshot and the keys it is opened with", () => {
     }
   });
 
-  it("S40: is made with the newest key after a rotation, and both are read", async () => {
+  it("S40: is written with the newest key after a rotation, and the older snapshot stays readable", async () => {
     const { disk, path } = await stored();
     const opened = openOn(disk);
     opened.useKeys(keysOf(2));

@@ -152,7 +152,7 @@ describe("a write", () => {
     }
   });
 
-  it("goes in slices and syncs on the way, and a long encrypted read goes in steps", async () => {
+  it("is split into slices with intermediate syncs, and a long encrypted read is split into steps", async () => {
     const { disk, store } = await filled(0, { encryption: keysOf(1) });
     const stored = sample(1, snapshotSyncBytes + 1);
     await write(store, stored);
@@ -204,7 +204,7 @@ describe("reads", () => {
     expect(disk.opens).toBe(3);
   });
 
-  it("finish when the store is closed under them, or a file before them is missing", async () => {
+  it("finish when the store is closed meanwhile, or an earlier read finds its file missing", async () => {
     const { disk, store, all } = await filled(3, { openFilesMax: 1 });
     const missing = read(store, sample(9, 1));
     const reading = holdsAll(store, all);
@@ -226,7 +226,7 @@ describe("reads", () => {
     await write(store, sample(21, 300));
   });
 
-  it("of idle background reads are closed for a blocking read, and the other way round", async () => {
+  it("close idle background descriptors for a blocking read, and vice versa", async () => {
     const { disk, store, all } = await filled(3);
     disk.descriptorsMax = 1;
     const { segment, bytes } = all[1];
@@ -235,7 +235,7 @@ describe("reads", () => {
     expect(await holds(store, all[2])).toBe(true);
   });
 
-  it("survive a rotation that ends while the header is on its way", async () => {
+  it("survive a key rotation that completes while the header is being read", async () => {
     const { disk, store, all } = await filled(1, { encryption: keysOf(1) });
     disk.afterRead = () => {
       rewrapFile(disk, `${directory}/${coldFileName(all[0].segment)}`, keysOf(2, 1));

@@ -105,7 +105,7 @@ describe.each([
     }
   });
 
-  it("fail to read where they are truncated, swapped or missing", async () => {
+  it("fail to read if they are truncated, swapped or missing", async () => {
     const { open, pathOf } = world({ encryption });
     const store = open();
     const all = [1, 2, 3, 4].map((id) => sample(id, 40_000));
@@ -286,7 +286,7 @@ describe("the keys of files of cold values", () => {
     expect(await holds(open({ encryption: keysOf(2) }), stored)).toBe(true);
   });
 
-  it("are reported as needed until the changes that began with them have ended", async () => {
+  it("are reported as needed until the writes that began with them have finished", async () => {
     const store = world({ encryption: keysOf(1) }).open();
     const [earlier, later] = [sample(1, 300), sample(2, 300)];
     const writing = write(store, earlier);
@@ -301,7 +301,7 @@ describe("the keys of files of cold values", () => {
   });
 });
 
-describe("rewriting a plain file of cold values", () => {
+describe("rewriting a plaintext file of cold values", () => {
   const encryption = { ...keysOf(1), acceptsPlainFiles: true };
 
   it("encrypts it while it is being read", async () => {

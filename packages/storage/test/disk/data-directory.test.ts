@@ -19,7 +19,7 @@ async function withDirectory(test: (directory: string) => Promise<void> | void):
 
 const source = new URL("../../src/disk/files/data-directory.ts", import.meta.url).href;
 
-/** A program that takes the lock, says so, and stays. */
+/** Returns a program that takes the lock, prints its PID and keeps running. */
 function holdingProgram(directory: string): string {
   return (
     `import { lockDataDirectory } from ${JSON.stringify(source)};` +
@@ -28,7 +28,7 @@ function holdingProgram(directory: string): string {
 }
 
 describe("the lock of a data directory", () => {
-  it("makes the directory for its owner only, and names the owner to a second one", () =>
+  it("creates the directory with mode 700, and refuses a second lock with the holder's PID", () =>
     withDirectory((directory) => {
       const lock = lockDataDirectory(directory);
       expect(statSync(directory).mode & 0o777).toBe(0o700);
@@ -42,7 +42,7 @@ describe("the lock of a data directory", () => {
       expect(readdirSync(directory)).toEqual([]);
     }));
 
-  it("is taken over from a process that is gone", () =>
+  it("is taken over from a process that has exited", () =>
     withDirectory(async (directory) => {
       const child = spawn(process.execPath, ["-e", ""]);
       const { pid } = child;
@@ -55,7 +55,7 @@ describe("the lock of a data directory", () => {
       lock.release();
     }));
 
-  it("is taken over when the process id is in use again by another process", () =>
+  it("is taken over when another process has reused the holder's PID", () =>
     withDirectory((directory) => {
       lockDataDirectory(directory).release();
       writeFileSync(`${directory}/lock`, `${process.pid} 1 another-boot`);
@@ -64,7 +64,7 @@ describe("the lock of a data directory", () => {
       lock.release();
     }));
 
-  it("stands against a living other process, and is taken right after its kill", () =>
+  it("is refused while another process holds it, and is available right after that process is killed", () =>
     withDirectory(async (directory) => {
       const words = ["--input-type=module", "-e", holdingProgram(directory)];
       const child = spawn(process.execPath, words, { stdio: ["ignore", "pipe", "inherit"] });
@@ -73,16 +73,16 @@ describe("the lock of a data directory", () => {
       expect(error.message).toContain(`process ${child.pid}`);
       expect(error.message).toContain("Stop that process");
       child.kill("SIGKILL");
-      // Elsewhere a process is not seen to end before its parent has heard of it.
+      // On other platforms, a process counts as running until its parent has reaped it.
       if (process.platform !== "linux") await once(child, "exit");
       lockDataDirectory(directory).release();
     }));
 
   it.skipIf(process.platform !== "linux")(
-    "is taken over from a process that has ended and that nobody asks for its exit code",
+    "is taken over from a zombie process",
     () =>
       withDirectory(async (directory) => {
-        // The shell becomes a program that never waits for the child it was given.
+        // The shell execs a program that never reaps the child.
         const script = '"$0" --input-type=module -e "$1" & exec sleep 60';
         const parent = spawn("sh", ["-c", script, process.execPath, holdingProgram(directory)], {
           stdio: ["ignore", "pipe", "inherit"],
@@ -111,10 +111,10 @@ describe("the lock of a data directory", () => {
 
 const hasPython = spawnSync("python3", ["-c", "import ctypes"]).status === 0;
 
-/** Only a program that can end one thread alone shows this state at will: Node.js can not. */
-describe.skipIf(process.platform !== "linux" || !hasPython)("an owner that is ending", () => {
-  /** Its first thread is gone; another one stays until half a second after it was sent a byte. */
-  async function endingOwner(directory: string): Promise<ChildProcessWithoutNullStreams> {
+/** This state needs a program that can exit only its main thread, which Node.js cannot do. */
+describe.skipIf(process.platform !== "linux" || !hasPython)("a lock holder that is exiting", () => {
+  /** Starts a process whose main thread has exited. Another thread runs until half a second after it receives a byte. */
+  async function exitingOwner(directory: string): Promise<ChildProcessWithoutNullStreams> {
     const child = spawn("python3", [
       "-c",
       "import ctypes, os, threading, time\n" +
@@ -129,9 +129,9 @@ describe.skipIf(process.platform !== "linux" || !hasPython)("an owner that is en
     return child;
   }
 
-  it("is waited for by who takes the lock", () =>
+  it("is awaited by lockDataDirectory", () =>
     withDirectory(async (directory) => {
-      const child = await endingOwner(directory);
+      const child = await exitingOwner(directory);
       await new Promise((written) => child.stdin.write("x", written));
       const lock = lockDataDirectory(directory);
       expect(readdirSync(`/proc/${child.pid}/task`)).toHaveLength(1);
@@ -139,16 +139,16 @@ describe.skipIf(process.platform !== "linux" || !hasPython)("an owner that is en
       lock.release();
     }));
 
-  it("is waited for by who asks whether a node runs", () =>
+  it("is awaited by dataDirectoryOwner", () =>
     withDirectory(async (directory) => {
-      const child = await endingOwner(directory);
+      const child = await exitingOwner(directory);
       await new Promise((written) => child.stdin.write("x", written));
       expect(dataDirectoryOwner(directory)).toBeNull();
     }));
 
-  it("keeps the lock when a thread of it outlasts the wait, and the refusal says why", () =>
+  it("keeps the lock if one of its threads outlasts the wait, and the error says so", () =>
     withDirectory(async (directory) => {
-      const child = await endingOwner(directory);
+      const child = await exitingOwner(directory);
       const error = storageErrorOf(() => lockDataDirectory(directory, 50));
       expect(error.code).toBe("directoryLocked");
       expect(error.message).toContain(`process ${child.pid}`);
@@ -158,7 +158,7 @@ describe.skipIf(process.platform !== "linux" || !hasPython)("an owner that is en
 
 describe("a new data directory", () => {
   it.skipIf(process.platform !== "linux")(
-    "has its own name, and those of its new parents, made durable in the directories above",
+    "is made durable by syncing its parent and every newly created ancestor",
     () =>
       withDirectory((directory) => {
         const script = `

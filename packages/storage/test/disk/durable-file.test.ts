@@ -37,7 +37,7 @@ describe("a file that is written durably", () => {
     expect(seen.size).toBe(2);
   });
 
-  it("keeps the old contents when there is no room", () => {
+  it("keeps the old contents when the disk is full", () => {
     const disk = new FaultFileSystem();
     writeFileDurably(disk, path, bytes("old"));
     disk.capacityBytes = disk.usedBytes();

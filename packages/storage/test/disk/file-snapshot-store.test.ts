@@ -59,7 +59,7 @@ for (const { mode, encryption } of modes) {
 describe.each(modes)("on a $mode disk", ({ encryption }) => {
   const openOn = openerIn(encryption);
 
-  /** A disk with two snapshots, the newer one of more than one block. */
+  /** Returns a disk with two snapshots, of which the newer has more than one block. */
   async function twoSnapshots(): Promise<{ disk: FaultFileSystem; newest: string }> {
     const disk = new FaultFileSystem();
     const opened = openOn(disk);
@@ -71,7 +71,7 @@ describe.each(modes)("on a $mode disk", ({ encryption }) => {
   describe("a large snapshot", () => {
     const half = new Uint8Array(snapshotSyncBytes / 2);
 
-    it("is synced while it is written, so that no sync of the log waits for all of it", async () => {
+    it("is synced while it is written, so that no log sync waits for all of it", async () => {
       const disk = new FaultFileSystem();
       const sink = openOn(disk).create(metaAt(10));
       const syncs = [];
@@ -83,7 +83,7 @@ describe.each(modes)("on a $mode disk", ({ encryption }) => {
       expect([...syncs, disk.fileSyncs]).toEqual([0, 0, 1, 1, 2, 3]);
     });
 
-    it("does not count when one of those syncs failed, though the next one would pass", async () => {
+    it("is discarded if an intermediate sync fails, even if the next one would succeed", async () => {
       const disk = new FaultFileSystem();
       const opened = openOn(disk);
       const sink = opened.create(metaAt(10));
@@ -96,13 +96,13 @@ describe.each(modes)("on a $mode disk", ({ encryption }) => {
     });
   });
 
-  describe("a damaged snapshot", () => {
-    it("R16: is never passed over, at whatever byte it was changed", async () => {
+  describe("a corrupt snapshot", () => {
+    it("R16: is reported, never skipped, whichever byte is changed", async () => {
       const { disk, newest } = await twoSnapshots();
       const length = disk.contents(newest).length;
       for (let at = 0; at < length; at += at < 800 || at > length - 100 ? 1 : 9_973) {
         if (encryption !== null && at >= freeKeySlot.start && at < freeKeySlot.end) {
-          // As a crash leaves it when it interrupts `rewrapFile`: the other slot is in force.
+          // A crash during `rewrapFile` can leave this slot corrupt. The other slot is the valid one.
           continue;
         }
         const copy = disk.copy();
@@ -115,7 +115,7 @@ describe.each(modes)("on a $mode disk", ({ encryption }) => {
       }
     });
 
-    it("R16: is never passed over, at whatever byte it ends", async () => {
+    it("R16: is reported, never skipped, wherever it is truncated", async () => {
       const { disk, newest } = await twoSnapshots();
       const whole = disk.contents(newest);
       for (
@@ -131,7 +131,7 @@ describe.each(modes)("on a $mode disk", ({ encryption }) => {
       }
     });
 
-    it("is noticed when it is read, too, before its bytes go anywhere", async () => {
+    it("is also detected on a read, before the corrupt bytes are returned", async () => {
       const { disk, newest } = await twoSnapshots();
       const opened = openOn(disk);
       const bytes = disk.contents(newest);
@@ -144,7 +144,7 @@ describe.each(modes)("on a $mode disk", ({ encryption }) => {
       ).rejects.toMatchObject({ code: "damaged", file: newest });
     });
 
-    it("is refused when it belongs to another cluster, another group or another name", async () => {
+    it("is refused if it belongs to another cluster or group, or has the wrong name", async () => {
       const { disk, newest } = await twoSnapshots();
       const code = (action: () => unknown): string => storageErrorOf(action).code;
       expect(code(() => openOn(disk, { ...owner, clusterId: "other" }))).toBe("foreignCluster");
@@ -155,7 +155,7 @@ describe.each(modes)("on a $mode disk", ({ encryption }) => {
   });
 
   describe("a crash while a snapshot is taken", () => {
-    it("R16: leaves the old snapshot or the whole new one, at every step", async () => {
+    it("R16: leaves the old snapshot or the complete new one, at every step", async () => {
       const outcomes: Set<number> = new Set();
       for (let seed = 0; seed < 20; seed += 1) {
         for (let steps = 0; steps < 14; steps += 1) {
@@ -182,7 +182,7 @@ describe.each(modes)("on a $mode disk", ({ encryption }) => {
       expect([...outcomes].toSorted((a, b) => a - b)).toEqual([10, 20]);
     });
 
-    it("R16: keeps what a restart has found, when only the process had crashed and power is lost later", async () => {
+    it("R16: keeps the snapshot found after a process crash, even if power is lost later", async () => {
       for (let seed = 0; seed < 20; seed += 1) {
         for (let steps = 0; steps < 14; steps += 1) {
           const disk = new FaultFileSystem();
@@ -216,7 +216,7 @@ describe.each(modes)("on a $mode disk", ({ encryption }) => {
       expect(disk.list(directory)).toHaveLength(1);
     });
 
-    it("reports a failed sync and does not count the snapshot", async () => {
+    it("reports a failed sync and discards the snapshot", async () => {
       const disk = new FaultFileSystem();
       const opened = openOn(disk);
       disk.failSyncs = true;
@@ -231,7 +231,7 @@ function openerIn(encryption: AtRestKeys | null): typeof openOn {
 }
 
 describe("the snapshot store's limits", () => {
-  it("refuses a description that is too long", () => {
+  it("refuses metadata that is too long", () => {
     const meta = metaAt(1);
     const configuration = {
       ...meta.configuration,
@@ -242,7 +242,7 @@ describe("the snapshot store's limits", () => {
     expect(error.message).toContain(String(snapshotMetaBytesMax));
   });
 
-  it("does not write through a symbolic link that waits under the temporary name", async () => {
+  it("does not write through a symbolic link at the temporary file name", async () => {
     const home = mkdtempSync(`${tmpdir()}/ferrite-snapshots-`);
     try {
       const opened = await FileSnapshotStore.open({ ...owner, directory: `${home}/snapshots` });
@@ -260,7 +260,7 @@ describe("the snapshot store's limits", () => {
     }
   });
 
-  it("names a snapshot that can not be read at all", () => {
+  it("names an empty snapshot file in the error", () => {
     const disk = new FaultFileSystem();
     const path = `${directory}/snapshot-00000000000000000007-00000000000000000003`;
     disk.put(path, new Uint8Array(0));

@@ -23,7 +23,7 @@ import { sectorBytes } from "../../src/disk/formats/segment-format.ts";
 const freedBytes = 2 * removalSliceBytes + 100;
 const sizeBytes = sectorBytes + freedBytes;
 
-/** A file of more than two slices in a folder of its own; `sizeNow` tells of it also when it has no name. */
+/** Creates a file of more than two slices in its own folder. `sizeNow` returns its size even after it is unlinked. */
 function largeFile(): { home: string; path: string; sizeNow: () => number } {
   const home = mkdtempSync(`${tmpdir()}/ferrite-removal-`);
   const path = `${home}/large`;
@@ -50,21 +50,21 @@ describe.each([
   { how: "through the thread pool", remove: removeGradually },
   { how: "between writes", remove: removeBetweenWrites },
 ])("a file that is removed $how", ({ remove }) => {
-  it("is cut down to its last slice before it is let go", async () => {
+  it("is truncated to its last slice before it is closed", async () => {
     const { home, path, sizeNow } = largeFile();
     await remove(path);
     expect(readdirSync(home)).toEqual([]);
     expect(sizeNow()).toBe(sectorBytes + 100);
   });
 
-  it("keeps its first sector for somebody who has it open", async () => {
+  it("keeps its first sector for a reader that has it open", async () => {
     const { path, sizeNow } = largeFile();
     truncateSync(path, removalSliceBytes + 100);
     await remove(path);
     expect(sizeNow()).toBeGreaterThanOrEqual(sectorBytes);
   });
 
-  it("stays whole under another name", async () => {
+  it("stays intact if it has another hard link", async () => {
     const { home, path } = largeFile();
     linkSync(path, `${home}/kept`);
     await remove(path);
@@ -72,7 +72,7 @@ describe.each([
     expect(statSync(`${home}/kept`).size).toBe(sizeBytes);
   });
 
-  it("is not the file that a symbolic link leads to", async () => {
+  it("leaves its target intact if it is a symbolic link", async () => {
     const { home, path, sizeNow } = largeFile();
     symlinkSync(path, `${home}/link`);
     await remove(`${home}/link`);
@@ -80,13 +80,13 @@ describe.each([
     expect(sizeNow()).toBe(sizeBytes);
   });
 
-  it("has to be there", async () => {
+  it("fails with ENOENT if it does not exist", async () => {
     await expect(remove(`${largeFile().home}/absent`)).rejects.toMatchObject({ code: "ENOENT" });
   });
 });
 
 describe("a removal between writes", () => {
-  it("takes the name at once, and no more room than it is told", () => {
+  it("unlinks the file immediately, and frees no more space than requested", () => {
     const { home, path, sizeNow } = largeFile();
     const removal = new GradualRemoval();
     removal.remove(path);
@@ -97,7 +97,7 @@ describe("a removal between writes", () => {
     expect(removal.free(Infinity)).toBe(0);
   });
 
-  it("holds one file: the one before is let go", () => {
+  it("handles one file at a time, and releases the previous one", () => {
     const [first, second] = [largeFile(), largeFile()];
     const removal = new GradualRemoval();
     removal.remove(first.path);

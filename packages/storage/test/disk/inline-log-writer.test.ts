@@ -27,7 +27,7 @@ for (const { mode, encryption } of modes) {
   });
 }
 
-/** A clock that stands still until it is moved. */
+/** A clock that only moves when the test advances it. */
 class VirtualTime {
   readonly #tasks: { readonly atMs: number; readonly run: () => void }[] = [];
   nowMs = 0;
@@ -53,19 +53,19 @@ class VirtualTime {
 
 function start(disk: FaultFileSystem) {
   const time = new VirtualTime();
-  const told: string[] = [];
+  const reported: string[] = [];
   const events: LogWriterEvents = {
-    onFailure: (error) => told.push(`failure ${"code" in error ? String(error.code) : ""}`),
-    onSpace: (lacks) => told.push(lacks === null ? "room" : "full"),
+    onFailure: (error) => reported.push(`failure ${"code" in error ? String(error.code) : ""}`),
+    onSpace: (lacks) => reported.push(lacks === null ? "room" : "full"),
   };
   const { log } = open(disk);
-  return { time, told, writer: new InlineLogWriter(log, events, time.schedule) };
+  return { time, told: reported, writer: new InlineLogWriter(log, events, time.schedule) };
 }
 
 describe("a full disk under the inline log writer", () => {
-  it("O19: is told once; writes wait in order and go on when there is room", () => {
+  it("O19: is reported once, and writes wait and then continue in order when space is free", () => {
     const disk = new FaultFileSystem();
-    const { time, told, writer } = start(disk);
+    const { time, told: reported, writer } = start(disk);
     disk.capacityBytes = disk.usedBytes();
     const done: number[] = [];
     for (let index = 1; index <= 30; index += 1) {
@@ -75,35 +75,35 @@ describe("a full disk under the inline log writer", () => {
       time.advance(1);
     }
     const before = done.length;
-    expect(told).toEqual(["full"]);
+    expect(reported).toEqual(["full"]);
     expect(before).toBeGreaterThan(3);
     expect(before).toBeLessThan(12);
     time.advance(5000);
     expect(done).toHaveLength(before);
     disk.capacityBytes = Infinity;
     time.advance(250);
-    expect(told).toEqual(["full", "room"]);
+    expect(reported).toEqual(["full", "room"]);
     expect(done).toEqual(Array.from({ length: 30 }, (_, i) => i + 1));
     expect(plain(open(disk).recovered.entries)).toEqual(plain(entries(1, 30, 1, 300)));
   });
 
-  it("O19: is told while the segment still has room, so that a vote can be stored on a full disk", () => {
+  it("O19: is reported while the segment still has space, so that a vote can still be stored", () => {
     const disk = new FaultFileSystem();
-    const { time, told, writer } = start(disk);
+    const { time, told: reported, writer } = start(disk);
     disk.capacityBytes = disk.usedBytes();
     let durable = 0;
     writer.submit({ hardState: null, entries: entries(1, 1, 1, 2500) }, () => (durable += 1));
     time.advance(1);
-    expect(told).toEqual(["full"]);
+    expect(reported).toEqual(["full"]);
     writer.submit({ hardState: hardState(8), entries: [] }, () => (durable += 1));
     time.advance(1);
     expect(durable).toBe(2);
     expect(open(disk.copy()).recovered.hardState).toEqual(hardState(8));
   });
 
-  it("finds the room that compaction makes", () => {
+  it("resumes writing when compaction frees space", () => {
     const disk = new FaultFileSystem();
-    const { time, told, writer } = start(disk);
+    const { time, told: reported, writer } = start(disk);
     for (let index = 1; index <= 20; index += 1) {
       writer.submit({ hardState: null, entries: entries(index, 1, 1, 900) }, () => undefined);
       time.advance(1);
@@ -118,10 +118,10 @@ describe("a full disk under the inline log writer", () => {
     writer.compact(18);
     time.advance(250);
     expect(durable).toBe(10);
-    expect(told.at(-1)).toBe("room");
+    expect(reported.at(-1)).toBe("room");
   });
 
-  it("closes although there is no room for what was submitted last, which is not acknowledged", () => {
+  it("does not block close, and writes that do not fit are not acknowledged", () => {
     const disk = new FaultFileSystem();
     const { time, writer } = start(disk);
     disk.capacityBytes = disk.usedBytes();
@@ -140,9 +140,9 @@ describe("a full disk under the inline log writer", () => {
 });
 
 describe("a failing disk under the inline log writer", () => {
-  it("R50: a failed sync is told once and never tried again", () => {
+  it("R50: a failed sync is reported once and never retried", () => {
     const disk = new FaultFileSystem();
-    const { time, told, writer } = start(disk);
+    const { time, told: reported, writer } = start(disk);
     let durable = 0;
     writer.submit({ hardState: null, entries: entries(1, 1) }, () => (durable += 1));
     time.advance(1);
@@ -153,7 +153,7 @@ describe("a failing disk under the inline log writer", () => {
     const syncs = disk.fileSyncs;
     writer.submit({ hardState: null, entries: entries(3, 1) }, () => (durable += 1));
     time.advance(1000);
-    expect(told).toEqual(["failure deviceFailed"]);
+    expect(reported).toEqual(["failure deviceFailed"]);
     expect(durable).toBe(1);
     expect(disk.fileSyncs).toBe(syncs);
   });

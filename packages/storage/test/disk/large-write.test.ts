@@ -8,7 +8,7 @@ import {
 import { prepareWrite, putWrite } from "../../src/disk/writer/write-codec.ts";
 import { entries, hardState } from "./log-fixtures.ts";
 
-it("pieces of any size make the bytes of the write, and nothing before the last", () => {
+it("pieces of any size join to the original write, which is returned only with the last piece", () => {
   const joiner = new PieceJoiner();
   for (let pieceBytesMax = 9; pieceBytesMax < 300; pieceBytesMax += 1) {
     const write = prepareWrite({

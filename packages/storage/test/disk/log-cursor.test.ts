@@ -31,7 +31,7 @@ const history = fc.array(
 describe.each(modes)("a cursor in a log, $mode", ({ encryption }) => {
   const open = openerOf(encryption);
 
-  function scene(options: Partial<LogOptions> = {}) {
+  function setUp(options: Partial<LogOptions> = {}) {
     const disk = new FaultFileSystem();
     const { log } = open(disk, options);
     const steps: (() => void)[] = [];
@@ -47,12 +47,12 @@ describe.each(modes)("a cursor in a log, $mode", ({ encryption }) => {
     const ofModel: TermLookup = (index) => model[index - 1]?.term ?? null;
     const cursorAt = (index: number, termAt = ofModel) => new FileLogCursor(files, index, termAt);
     const next = (cursor: LogCursor, bytesMax = 1000): readonly Entry[] => {
-      const answers: (Error | readonly Entry[])[] = [];
-      cursor.read(bytesMax, (error, found) => answers.push(error ?? found));
+      const results: (Error | readonly Entry[])[] = [];
+      cursor.read(bytesMax, (error, found) => results.push(error ?? found));
       while (steps.length > 0) steps.shift()!();
-      expect(answers).toHaveLength(1);
-      if (answers[0] instanceof Error) throw answers[0];
-      return answers[0];
+      expect(results).toHaveLength(1);
+      if (results[0] instanceof Error) throw results[0];
+      return results[0];
     };
     const rest = (cursor: LogCursor): readonly Entry[] => {
       const found = next(cursor);
@@ -61,11 +61,11 @@ describe.each(modes)("a cursor in a log, $mode", ({ encryption }) => {
     return { disk, log, model, write, cursorAt, next, rest };
   }
 
-  it("finds what counts from any index on, also what recovery has left, and nothing that was replaced", async () => {
+  it("returns the current entries from any index, including those that recovery left on disk, and no overwritten ones", async () => {
     let leftCount = 0;
     await fc.assert(
       fc.property(history, fc.nat(), (writes, from) => {
-        const { disk, log, model, write, cursorAt, rest } = scene();
+        const { disk, log, model, write, cursorAt, rest } = setUp();
         let [term, commit] = [1, 0];
         for (const { count, replaced, commits } of writes) {
           if (commits) commit = Math.max(commit, model.length - 3);
@@ -90,8 +90,8 @@ describe.each(modes)("a cursor in a log, $mode", ({ encryption }) => {
     expect(leftCount).toBeGreaterThan(100);
   });
 
-  it("follows the writer through segments and a change of keys", () => {
-    const { log, write, cursorAt, next } = scene();
+  it("follows the writer across segments and a key change", () => {
+    const { log, write, cursorAt, next } = setUp();
     const cursor = cursorAt(1);
     for (let index = 1; index < 60; index += 1) {
       if (index === 30) log.useKeys(keysBehind(encryption));
@@ -101,8 +101,8 @@ describe.each(modes)("a cursor in a log, $mode", ({ encryption }) => {
     expect(log.segmentCount).toBeGreaterThan(3);
   });
 
-  it("gives what fits, or one entry, also across and beyond cursorBlockBytes", () => {
-    const { write, cursorAt, next } = scene({ segmentBytes: 4 * cursorBlockBytes });
+  it("returns the entries that fit, or at least one, even across and beyond cursorBlockBytes", () => {
+    const { write, cursorAt, next } = setUp({ segmentBytes: 4 * cursorBlockBytes });
     const sizes = [0.9, 0.6, 0.6, 1.1].map((share) => Math.floor(share * cursorBlockBytes));
     write(entries(1, 3, 1, 400));
     for (const [at, size] of sizes.entries()) {
@@ -113,8 +113,8 @@ describe.each(modes)("a cursor in a log, $mode", ({ encryption }) => {
     expect(found).toEqual([[400, 400], [400], ...sizes.map((size) => [size])]);
   });
 
-  it("finds nothing in segments that are removed, before or meanwhile", () => {
-    const { log, write, cursorAt, next, rest } = scene();
+  it("returns nothing from segments that are removed before or while it reads", () => {
+    const { log, write, cursorAt, next, rest } = setUp();
     for (let index = 1; index <= 60; index += 1) write(entries(index, 1, 1, 300));
     const begun = cursorAt(1);
     next(begun);
@@ -124,16 +124,16 @@ describe.each(modes)("a cursor in a log, $mode", ({ encryption }) => {
     expect(rest(cursorAt(51))).toHaveLength(10);
   });
 
-  it("tells of a record with right checksums that holds no entries", () => {
-    const { log, cursorAt, next } = scene();
+  it("reports a record with valid checksums whose entries cannot be parsed", () => {
+    const { log, cursorAt, next } = setUp();
     const bytes = new Uint8Array(40).fill(0xff);
     log.appendEncoded(null, { firstIndex: 1, count: 1, lastTerm: 1, bytes });
     log.sync();
     expect(() => next(cursorAt(1, () => 1))).toThrow(/cannot be told apart/);
   });
 
-  it("passes a broken seal, as recovery does", () => {
-    const { disk, log, model, write, cursorAt, rest } = scene();
+  it("skips a corrupt seal, as recovery does", () => {
+    const { disk, log, model, write, cursorAt, rest } = setUp();
     for (let index = 1; index <= 20; index += 1) write(entries(index, 1, 1, 300));
     expect(log.segmentCount).toBeGreaterThan(1);
     log.close();
@@ -145,8 +145,8 @@ describe.each(modes)("a cursor in a log, $mode", ({ encryption }) => {
     expect(plain(rest(cursorAt(1)))).toEqual(plain(model));
   });
 
-  it("tells of a damaged record, and gives nothing of it", () => {
-    const { disk, write, cursorAt, next } = scene();
+  it("reports a corrupt record, and returns none of its entries", () => {
+    const { disk, write, cursorAt, next } = setUp();
     write(entries(1, 1, 1, 300));
     write(entries(2, 1, 1, 1000));
     disk.open(segmentPath(1), "readWrite").write(new Uint8Array(8).fill(0xab), 1500);

@@ -17,10 +17,10 @@ import {
 } from "./log-fixtures.ts";
 import { SeededRandom } from "./seeded-random.ts";
 
-describe.each(modes)("a damaged $mode log", ({ encryption }) => {
+describe.each(modes)("a corrupt $mode log", ({ encryption }) => {
   const open = openerOf(encryption);
 
-  /** A log of a few segments, all of it synced; the last record reaches over several sectors. */
+  /** Returns a fully synced log of a few segments, whose last record spans several sectors. */
   function syncedLog(): { disk: FaultFileSystem; count: number } {
     const disk = new FaultFileSystem();
     const { log } = open(disk);
@@ -43,14 +43,14 @@ describe.each(modes)("a damaged $mode log", ({ encryption }) => {
     );
   }
 
-  /** Opens a damaged copy. */
-  function openDamaged(
+  /** Opens a corrupted copy of the disk. */
+  function openCorrupted(
     disk: FaultFileSystem,
     path: string,
-    damage: (bytes: Uint8Array) => void,
+    corrupt: (bytes: Uint8Array) => void,
   ): { error: StorageError | null; found: unknown[]; filesChanged: boolean } {
     const copy = disk.copy();
-    damage(copy.contents(path));
+    corrupt(copy.contents(path));
     const before = contentsOf(copy);
     try {
       return { error: null, found: plain(open(copy).recovered.entries), filesChanged: true };
@@ -62,20 +62,20 @@ describe.each(modes)("a damaged $mode log", ({ encryption }) => {
     }
   }
 
-  it("R58: a changed byte anywhere in a synced log is reported, or harms nothing; no entry is ever cut off", () => {
+  it("R58: a changed byte anywhere in a synced log is reported or harmless, and never drops an entry silently", () => {
     const { disk, count } = syncedLog();
-    const whole = plain(open(disk.copy()).recovered.entries);
-    expect(whole).toHaveLength(count);
+    const intact = plain(open(disk.copy()).recovered.entries);
+    expect(intact).toHaveLength(count);
     const paths = disk.list(directory).map((name) => `${directory}/${name}`);
     expect(paths.length).toBeGreaterThan(3);
     let reported = 0;
     for (const path of paths) {
       for (let at = 0; at < disk.contents(path).length; at += at < 2500 ? 7 : 37) {
         const mask = [0x01, 0x80, 0xff][at % 3];
-        const { error, found, filesChanged } = openDamaged(disk, path, (bytes) => {
+        const { error, found, filesChanged } = openCorrupted(disk, path, (bytes) => {
           bytes[at] = bytes[at] ^ mask;
         });
-        const isHarmless = error === null && isDeepStrictEqual(found, whole);
+        const isHarmless = error === null && isDeepStrictEqual(found, intact);
         const isReported =
           error !== null &&
           !filesChanged &&
@@ -87,16 +87,16 @@ describe.each(modes)("a damaged $mode log", ({ encryption }) => {
     expect(reported).toBeGreaterThan(500);
   });
 
-  it("R58: a lost sector of a record that others follow is reported with its offset", () => {
+  it("R58: a lost sector in a record before the last is reported with its offset", () => {
     const { disk } = syncedLog();
-    const { error } = openDamaged(disk, segmentPath(1), (bytes) => {
+    const { error } = openCorrupted(disk, segmentPath(1), (bytes) => {
       bytes.fill(0, 512, 1024);
     });
     expect(error?.code).toBe("damaged");
     expect(error?.offsetBytes).toBe(512);
   });
 
-  it("R58: a record of the last segment that lost its beginning is reported when a later record is whole", () => {
+  it("R58: a record with a lost header in the last segment is reported if a later record is intact", () => {
     const disk = new FaultFileSystem();
     const { log } = open(disk);
     log.append({ hardState: null, entries: entries(1, 1) });
@@ -115,7 +115,7 @@ describe.each(modes)("a damaged $mode log", ({ encryption }) => {
     expect(error.message).toContain("a later record is intact");
   });
 
-  it("takes a last record with a missing sector for a write that a crash cut off", () => {
+  it("treats a last record with a missing sector as a torn write", () => {
     const disk = new FaultFileSystem();
     const { log } = open(disk);
     log.append({ hardState: null, entries: entries(1, 1, 1, 100) });
@@ -130,7 +130,7 @@ describe.each(modes)("a damaged $mode log", ({ encryption }) => {
     expect(recovered.tornTailBytes).toBeGreaterThan(1000);
   });
 
-  it("R14: cuts a last record that ends at any byte, and never reads its rest again", () => {
+  it("R14: truncates a last record that is torn at any byte, and never reads its remains again", () => {
     const disk = new FaultFileSystem();
     const { log } = open(disk);
     log.append({ hardState: hardState(1), entries: entries(1, 3) });
@@ -145,11 +145,11 @@ describe.each(modes)("a damaged $mode log", ({ encryption }) => {
       const copy = disk.copy();
       copy.contents(segmentPath(1)).fill(0, cut);
       const again = open(copy);
-      // Without its end mark, but with all of its body, it may count as whole.
-      const isWhole = cut > end - 64 && again.recovered.entries.length === 6;
-      expect(again.recovered.entries).toHaveLength(isWhole ? 6 : 3);
-      expect(again.recovered.hardState).toEqual(hardState(isWhole ? 2 : 1));
-      // A short record where the long torn one was: what lay behind it must not come back.
+      // A record with its complete body but without its end mark may count as intact.
+      const isIntact = cut > end - 64 && again.recovered.entries.length === 6;
+      expect(again.recovered.entries).toHaveLength(isIntact ? 6 : 3);
+      expect(again.recovered.hardState).toEqual(hardState(isIntact ? 2 : 1));
+      // Writes a short record over the long torn one, whose remains must not reappear.
       again.log.append({ hardState: null, entries: entries(4, 1, 3) });
       again.log.sync();
       const last = open(copy).recovered;
@@ -158,12 +158,12 @@ describe.each(modes)("a damaged $mode log", ({ encryption }) => {
     }
   });
 
-  it("R23: keeps what it once recovered, also when only the process had crashed and power is lost later", () => {
+  it("R23: keeps the entries recovered after a process crash, even if power is lost later", () => {
     for (let seed = 0; seed < 40; seed += 1) {
       const disk = new FaultFileSystem();
       const { log } = open(disk);
       log.append({ hardState: hardState(1), entries: entries(1, 2, 1, 600) });
-      // The write happens, its sync does not: the process ends between them.
+      // The process crashes between the write and its sync.
       disk.stepsLeft = 1;
       expect(storageErrorOf(() => log.sync()).code).toBe("deviceFailed");
       disk.stepsLeft = null;
@@ -189,7 +189,7 @@ describe.each(modes)("a damaged $mode log", ({ encryption }) => {
     expect(open(disk, { after: { index: 103, term: 2 } }).recovered.entries).toHaveLength(2);
   });
 
-  it("R10: comes up at every step of a reset that a crash interrupts", () => {
+  it("R10: opens after a crash at any step of a reset", () => {
     let finished = false;
     for (let steps = 0; !finished; steps += 1) {
       const disk = new FaultFileSystem();
@@ -215,7 +215,7 @@ describe.each(modes)("a damaged $mode log", ({ encryption }) => {
     }
   });
 
-  it("drops a log of another history than the snapshot's, and one that ends before it", () => {
+  it("discards a log that conflicts with the snapshot or ends before it", () => {
     const disk = new FaultFileSystem();
     const { log } = open(disk);
     log.append({ hardState: hardState(3), entries: entries(1, 10, 2) });
@@ -236,7 +236,7 @@ describe.each(modes)("a damaged $mode log", ({ encryption }) => {
     expect(open(disk.copy(), { after: { index: 5, term: 2 } }).recovered.entries).toHaveLength(5);
   });
 
-  it("names a segment that is missing: in the middle, at the end, or the whole log", () => {
+  it("reports missing segments in the middle, at the end, or everywhere", () => {
     const { disk } = syncedLog();
     const last = disk.list(directory).length;
     const middle = disk.copy();
@@ -255,13 +255,13 @@ describe.each(modes)("a damaged $mode log", ({ encryption }) => {
     );
   });
 
-  it("refuses a first segment that is missing while the snapshot does not cover it", () => {
+  it("refuses a missing first segment that the snapshot does not cover", () => {
     const { disk } = syncedLog();
     disk.discard(segmentPath(1));
     expect(storageErrorOf(() => open(disk)).code).toBe("logGap");
   });
 
-  it("refuses files of another cluster, another group, another place and a later version", () => {
+  it("refuses files of another cluster or group, under the wrong name, or of a later version", () => {
     const { disk } = syncedLog();
     const code = (action: () => unknown): string => storageErrorOf(action).code;
     const foreign = storageErrorOf(() => open(disk.copy(), { clusterId: "another" }));
@@ -278,19 +278,19 @@ describe.each(modes)("a damaged $mode log", ({ encryption }) => {
     expect(error.offsetBytes).toBe(segmentHeaderBytes);
   });
 
-  it("reports a segment that became shorter", () => {
+  it("reports a truncated segment", () => {
     const { disk } = syncedLog();
     disk.put(segmentPath(1), disk.contents(segmentPath(1)).slice(0, 3000));
     expect(storageErrorOf(() => open(disk)).code).toBe("damaged");
   });
 
-  it("does not take bytes that a client wrote for a record", () => {
+  it("does not mistake a client's value for a record", () => {
     const disk = new FaultFileSystem();
     const { log } = open(disk);
     log.append({ hardState: null, entries: entries(1, 1) });
     log.sync();
     const start = contentEnd(disk.contents(segmentPath(1)));
-    // A value full of records as they would look without the salt, one for each place it may land at.
+    // A value full of records that are valid except for the salt, one for each offset at which it may be stored.
     const data = new Uint8Array(1600);
     for (let at = 0; at + 128 <= data.length; at += 64) {
       finishRecord(data.subarray(at, at + 128), {
@@ -318,7 +318,7 @@ function contentEnd(bytes: Uint8Array): number {
   return bytes.findLastIndex((byte) => byte !== 0) + 1;
 }
 
-/** Turns the first record into one of version 2 with a right checksum, as a later program would write it. */
+/** Turns the first record into version 2 with a valid checksum, as a later release would write it. */
 function laterRecordVersion(bytes: Uint8Array): void {
   const at = segmentHeaderBytes;
   const view = new DataView(bytes.buffer, bytes.byteOffset);

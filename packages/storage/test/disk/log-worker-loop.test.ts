@@ -20,7 +20,7 @@ import {
 
 const voteFile = "/data/votes";
 
-/** A disk on which each removed file takes `fileBytes` until they are given back. */
+/** A disk on which each removed file occupies `fileBytes` until they are freed. */
 class SlowDisk extends FaultFileSystem implements UnlinkedSpace {
   fileBytes = 0;
   leftBytes = 0;
@@ -41,7 +41,7 @@ class SlowDisk extends FaultFileSystem implements UnlinkedSpace {
   }
 }
 
-/** The worker's loop on this thread: what it shall do is in the ring before it runs. */
+/** Runs the worker's loop on this thread. Its requests are put into the ring beforehand. */
 class Bench {
   readonly disk: SlowDisk = new SlowDisk();
   readonly ring: LogRing = LogRing.create(65_536);
@@ -109,7 +109,7 @@ class Bench {
 }
 
 describe("the loop of the log's worker thread", () => {
-  it("makes everything that waits durable together", () => {
+  it("makes all pending writes durable with one sync", () => {
     const bench = new Bench();
     for (let index = 1; index <= 20; index += 1) {
       bench.write(index, 1);
@@ -122,7 +122,7 @@ describe("the loop of the log's worker thread", () => {
     expect(open(bench.disk).recovered.entries).toHaveLength(20);
   });
 
-  it("O19: tells once that the disk is full, tries again by itself, and loses nothing", () => {
+  it("O19: reports a full disk once, retries on its own, and loses nothing", () => {
     const bench = new Bench();
     bench.disk.capacityBytes = bench.disk.usedBytes();
     bench.onSpace = (full) => {
@@ -141,7 +141,7 @@ describe("the loop of the log's worker thread", () => {
     expect(recovered.hardState).toEqual(hardState(20));
   });
 
-  it("answers, and keeps votes, while writes wait for room; those do not take the votes back", () => {
+  it("serves urgent requests and stores votes while writes wait for space, and those writes do not undo the votes", () => {
     const bench = new Bench({ voteFile });
     bench.disk.capacityBytes = bench.disk.usedBytes();
     for (let index = 1; index <= 20; index += 1) {
@@ -156,7 +156,7 @@ describe("the loop of the log's worker thread", () => {
     };
     bench.onAnswer = (id) => {
       if (id === 2) {
-        // Until then nothing has room. With it the writes go on, and bring the votes of before.
+        // The disk was full until now. The waiting writes continue, and they carry older votes.
         bench.disk.capacityBytes = Infinity;
       }
     };
@@ -166,7 +166,7 @@ describe("the loop of the log's worker thread", () => {
     expect(open(bench.disk, { voteFile }).recovered.hardState).toMatchObject(vote);
   });
 
-  it("finds the room that compaction makes while writes wait", () => {
+  it("resumes waiting writes when compaction frees space", () => {
     const bench = new Bench();
     for (let index = 1; index <= 12; index += 1) {
       bench.write(index, 900);
@@ -188,7 +188,7 @@ describe("the loop of the log's worker thread", () => {
   describe("a compaction of two segments of two slices each", () => {
     const slice = removalSliceBytes;
 
-    /** Tells each amount that is given back, in slices; `then` is called after each with how many there were. */
+    /** Records each amount that is freed, in slices, and then calls `then` with the number of frees so far. */
     function compacting(then: (bench: Bench, count: number) => void): Bench {
       const bench = new Bench();
       for (let index = 1; index <= 9; index += 1) {
@@ -205,7 +205,7 @@ describe("the loop of the log's worker thread", () => {
       return bench;
     }
 
-    it("lets a write pass between two slices, and goes on when none comes", () => {
+    it("serves a write between two slices, and continues when no write is pending", () => {
       const bench = compacting((running, count) => {
         if (count === 1) {
           expect(running.disk.exists(segmentPath(2))).toBe(true);
@@ -226,7 +226,7 @@ describe("the loop of the log's worker thread", () => {
       ]);
     });
 
-    it("gives back what was written besides the slice", () => {
+    it("frees as many bytes as were written, in addition to the slice", () => {
       const bench = compacting((running, count) => {
         if (count === 1) {
           expect(slice - running.disk.leftBytes).toBeGreaterThan(9 * 900);
@@ -237,7 +237,7 @@ describe("the loop of the log's worker thread", () => {
       expect(bench.told).toEqual(["done 9", "freed 1", "done 10", "freed 1", "freed 2"]);
     });
 
-    it("gives back all at once before it calls the disk full", () => {
+    it("frees all remaining space before it reports a full disk", () => {
       const bench = compacting((running, count) => {
         if (count === 1) {
           running.disk.capacityBytes = running.disk.usedBytes();
@@ -252,7 +252,7 @@ describe("the loop of the log's worker thread", () => {
     });
   });
 
-  it("closes on a full disk without acknowledging what has no room", () => {
+  it("closes on a full disk without acknowledging the writes that do not fit", () => {
     const bench = new Bench();
     bench.disk.capacityBytes = bench.disk.usedBytes();
     for (let index = 1; index <= 20; index += 1) {
@@ -264,7 +264,7 @@ describe("the loop of the log's worker thread", () => {
     expect(bench.told).toEqual(["full"]);
   });
 
-  it("S40: rolls while no write comes, and tells it; on a full disk it waits for room as writes do", () => {
+  it("S40: rolls to a new segment without a write and reports it, waiting for space on a full disk", () => {
     const bench = new Bench();
     bench.disk.capacityBytes = bench.disk.usedBytes();
     bench.onSpace = (full) => {
@@ -285,7 +285,7 @@ describe("the loop of the log's worker thread", () => {
     expect(bench.disk.contents(segmentPath(2))[280]).toBe(1);
   });
 
-  it("R50: ends with the error when a sync fails", () => {
+  it("R50: exits with the error when a sync fails", () => {
     const bench = new Bench();
     bench.write(1, 20);
     bench.close();
@@ -297,7 +297,7 @@ describe("the loop of the log's worker thread", () => {
 });
 
 describe("the ring to the log's worker thread", () => {
-  it("keeps messages whole and in order over its end and over the end of its counters", () => {
+  it("keeps messages intact and in order when the buffer and its counters wrap around", () => {
     const ring = LogRing.create(65_536);
     const payloadBytes = 15_001;
     let put = 0;
@@ -327,7 +327,7 @@ describe("the ring to the log's worker thread", () => {
     expect(put - taken).toBeGreaterThanOrEqual(2);
   });
 
-  it("is full when a message does not fit, and empty when all were taken", () => {
+  it("is full when a message does not fit, and empty when all messages are consumed", () => {
     const ring = LogRing.create(4096);
     expect(ring.isEmpty()).toBe(true);
     expect(ring.claim(MessageKind.write, ring.payloadBytesMax)).not.toBe(-1);

@@ -92,7 +92,7 @@ export function logWriterSuite(name: string, makeHome: () => WriterHome): void {
         await closed(writer);
       }));
 
-    it("calls onDurable never before it returned from submit", () =>
+    it("never calls onDurable before submit has returned", () =>
       withHome(async (home) => {
         const { writer } = await home.open(noEvents);
         let returned = false;
@@ -115,7 +115,7 @@ export function logWriterSuite(name: string, makeHome: () => WriterHome): void {
         await closed(again.writer);
       }));
 
-    it("takes an empty write, in order", () =>
+    it("completes an empty write in order", () =>
       withHome(async (home) => {
         const { writer } = await home.open(noEvents);
         const order: string[] = [];
@@ -142,7 +142,7 @@ export function logWriterSuite(name: string, makeHome: () => WriterHome): void {
         await closed(writer);
       }));
 
-    it("cuts the log where a later write begins inside it", () =>
+    it("truncates the log when a later write begins inside it", () =>
       withHome(async (home) => {
         const { writer } = await home.open(noEvents);
         writer.submit({ hardState: null, entries: entries(1, 9, 1) }, () => undefined);
@@ -170,7 +170,7 @@ export function logWriterSuite(name: string, makeHome: () => WriterHome): void {
         await closed(again.writer);
       }));
 
-    it("carries out a reset in its place among the writes", () =>
+    it("performs a reset in order with the writes", () =>
       withHome(async (home) => {
         const { writer } = await home.open(noEvents);
         const order: string[] = [];
@@ -207,7 +207,7 @@ export function logWriterSuite(name: string, makeHome: () => WriterHome): void {
         await closed(again.writer);
       }));
 
-    it("makes durable what was submitted before close, and refuses what comes after", () =>
+    it("makes writes before close durable, and refuses writes after it", () =>
       withHome(async (home) => {
         const { writer } = await home.open(noEvents);
         let durable = 0;
@@ -223,16 +223,16 @@ export function logWriterSuite(name: string, makeHome: () => WriterHome): void {
         expect(home.recoverNow().entries).toHaveLength(50);
       }));
 
-    it("S40: rolls into a new segment without holding writes up, and tells each roll once", () =>
+    it("S40: rolls to a new segment without blocking writes, and reports each roll once", () =>
       withHome(async (home) => {
         const { writer } = await home.open(noEvents);
         await submitted(writer, 1, 3);
         const before = home.segmentCount();
-        const told: string[] = [];
+        const reported: string[] = [];
         const rolled = new Promise<void>((resolve) => {
-          writer.roll(() => told.push("first"));
+          writer.roll(() => reported.push("first"));
           writer.roll(() => {
-            told.push("second");
+            reported.push("second");
             resolve();
           });
         });
@@ -242,7 +242,7 @@ export function logWriterSuite(name: string, makeHome: () => WriterHome): void {
         const segments = home.segmentCount();
         await new Promise<void>((resolve) => writer.roll(resolve));
         expect(home.segmentCount()).toBeGreaterThan(segments);
-        expect(told).toEqual(["first", "second"]);
+        expect(reported).toEqual(["first", "second"]);
         await submitted(writer, 24, 1);
         await closed(writer);
         const again = await home.open(noEvents);
@@ -274,7 +274,7 @@ export function logWriterSuite(name: string, makeHome: () => WriterHome): void {
         expect(onDisk.includes("entry 2 of term 1")).toBe(false);
       }));
 
-    it("stops at a write that leaves a gap: told once, and nothing behind it becomes durable", () =>
+    it("stops at a write that leaves a gap, reports it once, and makes no later write durable", () =>
       withHome(async (home) => {
         const failures: Error[] = [];
         const failed = Promise.withResolvers<void>();

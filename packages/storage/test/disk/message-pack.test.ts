@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { decodeMessagePack, encodeMessagePack } from "../../src/disk/formats/message-pack.ts";
 import { decodeSnapshotMeta, encodeSnapshotMeta } from "../../src/disk/formats/snapshot-meta.ts";
 
-/** Headers of snapshots as the first versions wrote them, with another encoder: maps always have two bytes of length. */
+/** Snapshot headers as the first releases wrote them, with an encoder that always gives maps a two-byte length. */
 const EARLIER_HEADER =
   "3gAGpmZvcm1hdAOoc2Vzc2lvbnORk9kkMDAwMDAwMDAtMDAwMC00MDAwLTgwMDAtMDAwMDAwMDAwMDAxy0HwAAAAAAAAB6Z0aW1lTXPLQnmziyyv" +
   "sACldXNlcnPeAASmZm9ybWF0AahyZXZpc2lvbgKmbmV4dElkAqV1c2Vyc5KSANkidXNlciBkZWZhdWx0IG9uIG5vcGFzcyB+KiAmKiArQGFsbJIB" +
@@ -14,7 +14,7 @@ const EARLIER_META =
   "bGVhcm5lcnNOZXh0kA==";
 
 describe("MessagePack", () => {
-  it("of earlier versions is read as they meant it", () => {
+  it("from earlier releases decodes to the same values", () => {
     const id = "00000000-0000-4000-8000-000000000001";
     expect(decodeMessagePack(Buffer.from(EARLIER_HEADER, "base64"))).toStrictEqual({
       format: 3,
@@ -44,7 +44,7 @@ describe("MessagePack", () => {
     });
   });
 
-  it("describes a snapshot of earlier versions", () => {
+  it("decodes the snapshot metadata of earlier releases", () => {
     const meta = decodeSnapshotMeta(Buffer.from(EARLIER_META, "base64"));
     expect(meta).toEqual({
       index: 5_000_000_000,
@@ -60,13 +60,13 @@ describe("MessagePack", () => {
     expect(decodeSnapshotMeta(encodeSnapshotMeta(meta!))).toEqual(meta);
   });
 
-  it("has no 64-bit integers, which every version would read as bigints", () => {
+  it("encodes large integers as floats, because 64-bit integers would be read as bigints", () => {
     const large = encodeMessagePack([2 ** 32 - 1, 2 ** 32, -(2 ** 40)]);
     expect([large[1], large[6], large[15]]).toEqual([0xce, 0xcb, 0xcb]);
     expect(decodeMessagePack(large)).toEqual([2 ** 32 - 1, 2 ** 32, -(2 ** 40)]);
   });
 
-  it("that claims an array longer than itself is refused", () => {
+  it("is refused if an array's length exceeds the data", () => {
     expect(() => decodeMessagePack(Buffer.from("ddffffffff01", "hex"))).toThrow(
       /end of MessagePack data/,
     );

@@ -12,8 +12,8 @@ function withDirectory(test: (directory: string, fileSystem: NodeFileSystem) => 
   }
 }
 
-describe("the machine's file system", () => {
-  it("reserves zeros up to a size, and goes on from where a reservation stopped", () =>
+describe("the real file system", () => {
+  it("reserves zeros up to a size, and extends an earlier reservation", () =>
     withDirectory((home, fileSystem) => {
       const handle = fileSystem.open(`${home}/file`, "create");
       handle.write(Uint8Array.of(7, 8), 0);
@@ -52,10 +52,10 @@ describe("the machine's file system", () => {
       ).toBe("ENOSPC");
     }));
 
-  it("takes for absent only what is not there, and never what can not be looked at", () =>
+  it("reports a path as absent only if it does not exist, and throws if it cannot be checked", () =>
     withDirectory((home, fileSystem) => {
       expect(fileSystem.exists(`${home}/missing`)).toBe(false);
-      // Links in a circle: the name is there, and nobody can say what is behind it.
+      // A symbolic link loop: the name exists, although it cannot be resolved.
       symlinkSync("circle", `${home}/circle`);
       expect(fileSystem.exists(`${home}/circle`)).toBe(true);
       writeFileSync(`${home}/file`, "");
@@ -63,7 +63,7 @@ describe("the machine's file system", () => {
       expect(() => fileSystem.exists(`${home}/${"x".repeat(300)}`)).toThrow("ENAMETOOLONG");
     }));
 
-  it("makes directories and files for their owner only", () =>
+  it("creates directories and files that only their owner can access", () =>
     withDirectory((home, fileSystem) => {
       fileSystem.makeDirectory(`${home}/a/b`);
       fileSystem.open(`${home}/a/b/file`, "create").close();

@@ -1,4 +1,4 @@
-/** A log in a process that may have few open files, all of which are taken by others. */
+/** A log in a process that has run out of file descriptors. */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -8,7 +8,7 @@ const OPEN_FILES_MAX = 64;
 const SEGMENTS = 12;
 const source = new URL("../../src/disk/writer/worker-log-writer.ts", import.meta.url).href;
 
-/** Takes every open file there is, again after each write, until the log says that it has none; then gives them back. */
+/** Takes every free descriptor after each write until the log reports that it has none, then releases them. */
 const program = `
   import { closeSync, openSync } from "node:fs";
   const { openLog } = await import(${JSON.stringify(source)});
@@ -51,7 +51,7 @@ const program = `
 `;
 
 it.skipIf(process.platform === "win32")(
-  "the log goes on with the open files that are kept for it, then waits for others, and loses nothing",
+  "the log continues with its reserved descriptors, then waits for free ones, and loses nothing",
   () => {
     const home = mkdtempSync(`${tmpdir()}/ferrite-open-files-`);
     try {

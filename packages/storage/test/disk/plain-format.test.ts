@@ -5,10 +5,10 @@ import { FaultFileSystem } from "./fault-file-system.ts";
 import { directory, entries, hardState, open } from "./log-fixtures.ts";
 import { commit, metaAt } from "./snapshot-store-suite.ts";
 
-/** SHA-256 over names and bytes, made by the version before encryption at rest. */
+/** The SHA-256 of all file names and contents, recorded with the version before encryption at rest. */
 const expectedHash = "5aa3fb23a92a017b2e6d897f3f939d9a24814182bf42b98b31f7d50d5ab78df5";
 
-it("S40: without encryption every byte of log and snapshot is what it was before there was any", async () => {
+it("S40: without encryption, the log and snapshot are byte-identical to the format before encryption at rest", async () => {
   const disk = new FaultFileSystem();
   const { log } = open(disk);
   for (let index = 1; index <= 12; index += 1) {

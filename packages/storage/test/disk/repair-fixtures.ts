@@ -46,14 +46,14 @@ export interface OpenedDisk {
 }
 
 /** Opens the snapshots and then the log, as a node does. Throws `StorageError`. */
-export function openDisk(disk: FaultFileSystem, places: RepairPaths): OpenedDisk {
+export function openDisk(disk: FaultFileSystem, paths: RepairPaths): OpenedDisk {
   const store = FileSystemSnapshotStore.open(disk, {
-    ...places.snapshots,
+    ...paths.snapshots,
     schedule: (run) => run(),
   });
   const latest = store.latest();
   const after = { index: latest?.index ?? 0, term: latest?.term ?? 0 };
-  return { ...SegmentedLog.open(disk, { ...places.log, after }), after };
+  return { ...SegmentedLog.open(disk, { ...paths.log, after }), after };
 }
 
 export interface Start {
@@ -63,30 +63,30 @@ export interface Start {
 }
 
 /** Starts as a node does: it finishes any earlier repair and repairs new corruption. */
-export function startRepairing(disk: FaultFileSystem, places: RepairPaths): Start {
-  openRepair(disk, places);
+export function startRepairing(disk: FaultFileSystem, paths: RepairPaths): Start {
+  openRepair(disk, paths);
   let plan: RepairPlan | null = null;
   try {
-    const opened = openDisk(disk, places);
-    return { opened, owed: openRepair(disk, places), plan };
+    const opened = openDisk(disk, paths);
+    return { opened, owed: openRepair(disk, paths), plan };
   } catch (error) {
     if (!(error instanceof StorageError) || !isDamage(error)) {
       throw error;
     }
-    plan = planRepair(disk, places, error);
+    plan = planRepair(disk, paths, error);
   }
   if (plan.kept === null) {
     return { opened: null, owed: null, plan };
   }
-  carryOutRepair(disk, places, { ...plan, kept: plan.kept satisfies KeptLog });
-  const opened = openDisk(disk, places);
-  return { opened, owed: openRepair(disk, places), plan };
+  carryOutRepair(disk, paths, { ...plan, kept: plan.kept satisfies KeptLog });
+  const opened = openDisk(disk, paths);
+  return { opened, owed: openRepair(disk, paths), plan };
 }
 
 /** Writes a snapshot of a few blocks at a position. */
-export function writeSnapshot(disk: FaultFileSystem, places: RepairPaths, at: LogPosition): void {
+export function writeSnapshot(disk: FaultFileSystem, paths: RepairPaths, at: LogPosition): void {
   const store = FileSystemSnapshotStore.open(disk, {
-    ...places.snapshots,
+    ...paths.snapshots,
     schedule: (run) => run(),
   });
   const sink = store.create(metaAt(at.index, at.term));
@@ -106,10 +106,10 @@ const nodes = ["node-a", "node-b", "node-c"];
  */
 export function liveThrough(
   disk: FaultFileSystem,
-  places: RepairPaths,
+  paths: RepairPaths,
   random: SeededRandom,
 ): History {
-  let { log } = openDisk(disk, places);
+  let { log } = openDisk(disk, paths);
   const history: History = { entries: [], hardState: null, after: { index: 0, term: 0 } };
   let term = 0;
   let commit = 0;
@@ -131,11 +131,11 @@ export function liveThrough(
       write([], { term, vote, commit });
     } else if (random.chance(0.08)) {
       log.close();
-      ({ log } = openDisk(disk, places));
+      ({ log } = openDisk(disk, paths));
     } else if (random.chance(0.1) && commit > history.after.index) {
       const at = history.entries[commit - 1];
       history.after = { index: at.index, term: at.term };
-      writeSnapshot(disk, places, history.after);
+      writeSnapshot(disk, paths, history.after);
       if (random.chance(0.7)) {
         log.compact(at.index);
       }

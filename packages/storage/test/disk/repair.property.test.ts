@@ -1,6 +1,6 @@
 /**
- * Any damage to any history (R42, R58): what a repaired node keeps is true, what it owes is enough, its vote is the one
- * it gave, and no byte is deleted. The histories are random and everything in them was acknowledged.
+ * Random corruption of random histories, in which every write was acknowledged (R42, R58). A repaired node keeps only correct entries,
+ * records a floor (the log position it must regain) that covers all it lost, keeps its vote, and deletes no data.
  */
 import type { LogPosition } from "@ferrite/raft";
 import { describe, expect, it } from "vitest";
@@ -23,10 +23,10 @@ import { SeededRandom } from "./seeded-random.ts";
 const rounds = Number(process.env["FERRITE_REPAIR_ROUNDS"] ?? scaled(60));
 const crashRounds = scaled(12);
 
-type Damager = (disk: FaultFileSystem, random: SeededRandom) => string;
+type Corrupter = (disk: FaultFileSystem, random: SeededRandom) => string;
 
-/** Files that hold something, the vote file left alone. */
-function damageable(disk: FaultFileSystem): string[] {
+/** Returns the non-empty log and snapshot files. The vote file is excluded. */
+function dataFiles(disk: FaultFileSystem): string[] {
   return ["/data/log", snapshotDirectory]
     .flatMap((directory) => disk.list(directory).map((name) => `${directory}/${name}`))
     .filter((path) => disk.contents(path).some((byte) => byte !== 0));
@@ -40,9 +40,9 @@ function writtenBytes(bytes: Uint8Array): number {
   return bytes.findLastIndex((byte) => byte !== 0) + 1;
 }
 
-const damagers: Record<string, Damager> = {
+const corrupters: Record<string, Corrupter> = {
   "a bit flips": (disk, random) => {
-    const path = pick(random, damageable(disk));
+    const path = pick(random, dataFiles(disk));
     const bytes = disk.contents(path);
     const at = random.between(0, writtenBytes(bytes) - 1);
     bytes[at] ^= 1 << random.between(0, 7);
@@ -50,33 +50,33 @@ const damagers: Record<string, Damager> = {
   },
   "several bits flip": (disk, random) =>
     Array.from({ length: random.between(2, 5) }, () =>
-      damagers["a bit flips"](disk, random),
+      corrupters["a bit flips"](disk, random),
     ).join(),
   "a stretch is overwritten": (disk, random) => {
-    const path = pick(random, damageable(disk));
+    const path = pick(random, dataFiles(disk));
     const bytes = disk.contents(path);
     const at = random.between(0, writtenBytes(bytes) - 1);
     bytes.set(random.bytes(Math.min(random.between(1, 700), bytes.length - at)), at);
     return `from ${at} of ${path}`;
   },
   "a file becomes shorter": (disk, random) => {
-    const path = pick(random, damageable(disk));
+    const path = pick(random, dataFiles(disk));
     const bytes = disk.contents(path);
     const keep = random.between(0, Math.min(bytes.length - 1, writtenBytes(bytes)));
     disk.put(path, bytes.slice(0, keep));
     return `${path} cut to ${keep}`;
   },
   "two files change places": (disk, random) => {
-    const [a, b] = [pick(random, damageable(disk)), pick(random, damageable(disk))];
+    const [a, b] = [pick(random, dataFiles(disk)), pick(random, dataFiles(disk))];
     const [bytesOfA, bytesOfB] = [disk.contents(a).slice(), disk.contents(b).slice()];
     disk.put(a, bytesOfB);
     disk.put(b, bytesOfA);
     return `${a} and ${b} swapped`;
   },
   "a segment or snapshot is gone": (disk, random) => {
-    const paths = damageable(disk);
+    const paths = dataFiles(disk);
     const segments = paths.filter((path) => path.endsWith(".log"));
-    // That a whole log is gone is known from elsewhere: nothing of it is left to tell.
+    // Never deletes the only segment: the loss of a whole log leaves no trace here and is detected elsewhere.
     const path = pick(
       random,
       segments.length > 1 ? paths : paths.filter((each) => each !== segments[0]),
@@ -88,7 +88,7 @@ const damagers: Record<string, Damager> = {
     return `${path} gone`;
   },
   "a write went to another place of its file": (disk, random) => {
-    const path = pick(random, damageable(disk));
+    const path = pick(random, dataFiles(disk));
     const bytes = disk.contents(path);
     const sectors = Math.ceil(writtenBytes(bytes) / 512);
     const [from, to] = [random.between(0, sectors - 1) * 512, random.between(0, sectors - 1) * 512];
@@ -101,8 +101,8 @@ function isAtLeast(a: LogPosition, b: LogPosition): boolean {
   return a.term > b.term || (a.term === b.term && a.index >= b.index);
 }
 
-/** What must be true of a start on a damaged disk, or a sentence about what is not. */
-function wrongWith(start: Start, history: History): string | null {
+/** Checks a start on a corrupt disk. Returns a description of the violation, or null. */
+function violationOf(start: Start, history: History): string | null {
   const { opened, owed } = start;
   if (opened === null) {
     return null;
@@ -130,9 +130,9 @@ function wrongWith(start: Start, history: History): string | null {
   }
   const last = history.entries.at(-1);
   const end = entries.at(-1) ?? after;
-  const isWhole = last === undefined || isAtLeast(end, last);
+  const isComplete = last === undefined || isAtLeast(end, last);
   if (
-    isWhole ||
+    isComplete ||
     (owed !== null && owed.floor !== null && owed.floor !== "lost" && isAtLeast(owed.floor, last))
   ) {
     return null;
@@ -140,7 +140,7 @@ function wrongWith(start: Start, history: History): string | null {
   return `it ends at ${end.index}/${end.term}, owes ${JSON.stringify(owed?.floor)}, and once ended at ${last.index}/${last.term}`;
 }
 
-/** Bytes of every file that no file holds any more. */
+/** Returns the data files whose former contents are no longer in any file. */
 function lostFiles(before: ReadonlyMap<string, string>, disk: FaultFileSystem): string[] {
   const after = new Set(filesOf(disk).values());
   const isData = (path: string): boolean => /\.log|snapshot-/.test(path);
@@ -161,33 +161,33 @@ function filesOf(disk: FaultFileSystem): Map<string, string> {
 }
 
 describe.each(modes)("on a $mode disk", ({ encryption }) => {
-  describe.each(Object.keys(damagers))("%s", (name) => {
+  describe.each(Object.keys(corrupters))("%s", (name) => {
     it.each([
       ["with a vote file", true],
-      ["without one, as in a directory from before", false],
+      ["without a vote file, as in an older directory", false],
     ])(
-      "a repaired node keeps what is true and owes what is missing, %s (R42, R58)",
+      "a repaired node keeps only correct entries and records what it lost, %s (R42, R58)",
       (_, hasVotes) => {
         const counts = { whole: 0, repaired: 0, uncertain: 0 };
         for (let seed = 1; seed <= rounds; seed += 1) {
           const random = new SeededRandom(seed);
-          const places = placesWith(encryption, hasVotes);
+          const repairPaths = placesWith(encryption, hasVotes);
           const disk = new FaultFileSystem();
-          const history = liveThrough(disk, places, random);
-          const what = damagers[name](disk, random);
+          const history = liveThrough(disk, repairPaths, random);
+          const corruption = corrupters[name](disk, random);
           const before = filesOf(disk);
-          const start = startRepairing(disk, places);
-          const wrong = wrongWith(start, history);
-          expect(wrong === null ? null : `seed ${seed}, ${what}: ${wrong}`).toBeNull();
+          const start = startRepairing(disk, repairPaths);
+          const violation = violationOf(start, history);
+          expect(violation === null ? null : `seed ${seed}, ${corruption}: ${violation}`).toBeNull();
           if (start.plan !== null) {
-            expect(lostFiles(before, disk), `seed ${seed}, ${what}`).toEqual([]);
-            // Repaired once, it is whole, and owes the same at the next start.
+            expect(lostFiles(before, disk), `seed ${seed}, ${corruption}`).toEqual([]);
+            // After one repair, the next start needs no repair and has the same floor.
             if (start.opened !== null) {
               start.opened.log.close();
-              const again = startRepairing(disk, places);
-              expect(again.plan, `seed ${seed}, ${what}: repaired twice`).toBeNull();
+              const again = startRepairing(disk, repairPaths);
+              expect(again.plan, `seed ${seed}, ${corruption}: repaired twice`).toBeNull();
               expect(again.owed?.floor).toEqual(start.owed?.floor);
-              expect(wrongWith(again, history)).toBeNull();
+              expect(violationOf(again, history)).toBeNull();
             }
           }
           counts[
@@ -195,7 +195,7 @@ describe.each(modes)("on a $mode disk", ({ encryption }) => {
           ] += 1;
         }
         expect(counts.repaired).toBeGreaterThan(rounds / 20);
-        // With both slots of the vote file whole there is always something to go on with.
+        // With both slots of the vote file intact, a repair is always possible.
         if (hasVotes) {
           expect(counts.uncertain).toBe(0);
         }
@@ -206,43 +206,43 @@ describe.each(modes)("on a $mode disk", ({ encryption }) => {
   it("a crash at any step of a repair leaves a disk that is repaired at the next start (R16)", () => {
     for (let seed = 1; seed <= crashRounds; seed += 1) {
       const random = new SeededRandom(seed);
-      const places = placesWith(encryption);
+      const repairPaths = placesWith(encryption);
       const whole = new FaultFileSystem();
-      const history = liveThrough(whole, places, random);
-      const name = pick(random, Object.keys(damagers));
-      const what = damagers[name](whole, random);
-      if (startRepairing(whole.copy(), places).plan === null) {
+      const history = liveThrough(whole, repairPaths, random);
+      const name = pick(random, Object.keys(corrupters));
+      const corruption = corrupters[name](whole, random);
+      if (startRepairing(whole.copy(), repairPaths).plan === null) {
         continue;
       }
       for (let steps = 0, isOver = false; !isOver; steps += 1) {
         const disk = whole.copy();
         disk.stepsLeft = steps;
-        isOver = !stops(disk, places);
+        isOver = !stops(disk, repairPaths);
         disk.crash(random);
-        const start = startRepairing(disk, places);
-        const wrong = wrongWith(start, history);
+        const start = startRepairing(disk, repairPaths);
+        const violation = violationOf(start, history);
         expect(
-          wrong === null ? null : `seed ${seed}, ${what}, crash at ${steps}: ${wrong}`,
+          violation === null ? null : `seed ${seed}, ${corruption}, crash at ${steps}: ${violation}`,
         ).toBeNull();
-        expect(start.opened, `seed ${seed}, ${what}, crash at ${steps}`).not.toBeNull();
+        expect(start.opened, `seed ${seed}, ${corruption}, crash at ${steps}`).not.toBeNull();
       }
     }
   });
 
-  it("is certain of a vote by one whole slot, and not when both and the end of the log are damaged (R58)", () => {
-    const places = placesWith(encryption);
+  it("recovers the vote from one intact slot, but not if both slots and the log's tail are corrupt (R58)", () => {
+    const repairPaths = placesWith(encryption);
     const disk = new FaultFileSystem();
-    const history = liveThrough(disk, places, new SeededRandom(7));
+    const history = liveThrough(disk, repairPaths, new SeededRandom(7));
     for (const damagedSlots of [[0], [1], [0, 1]]) {
       const copy = disk.copy();
       for (const slot of damagedSlots) {
         copy.contents(voteFile)[slot * 512 + 20] ^= 4;
       }
-      copy.contents(damageable(copy).findLast((path) => path.endsWith(".log"))!)[3] ^= 4;
+      copy.contents(dataFiles(copy).findLast((path) => path.endsWith(".log"))!)[3] ^= 4;
       const before = filesOf(copy);
-      const start = startRepairing(copy, places);
+      const start = startRepairing(copy, repairPaths);
       expect(start.plan?.damages.length).toBeGreaterThan(0);
-      expect(wrongWith(start, history)).toBeNull();
+      expect(violationOf(start, history)).toBeNull();
       if (damagedSlots.length === 1) {
         expect(start.opened).not.toBeNull();
       } else {
@@ -253,10 +253,10 @@ describe.each(modes)("on a $mode disk", ({ encryption }) => {
   });
 });
 
-/** Whether the machine stopped before the start was over. */
-function stops(disk: FaultFileSystem, places: RepairPaths): boolean {
+/** Returns whether the simulated machine stopped before the start completed. */
+function stops(disk: FaultFileSystem, repairPaths: RepairPaths): boolean {
   try {
-    startRepairing(disk, places).opened?.log.close();
+    startRepairing(disk, repairPaths).opened?.log.close();
     return false;
   } catch (error) {
     const cause = error instanceof StorageError ? error.cause : error;

@@ -20,7 +20,7 @@ import { bodyOf, metaAt, read, store } from "./snapshot-store-suite.ts";
 const snapshotDirectory = "/data/snapshots";
 const sealedPath = "/data/users.acl";
 const sealedFile = { kind: "acl", name: "users.acl", clusterId: null };
-const places = {
+const paths = {
   logDirectory: directory,
   snapshotDirectory,
   sealedFiles: [sealedPath, "/data/none"],
@@ -36,8 +36,8 @@ function openStore(disk: FaultFileSystem, encryption: AtRestKeys | null): FileSy
   });
 }
 
-/** A log of three segments, a snapshot and a sealed file; and a reserved segment that holds nothing. */
-async function everything(encryption: AtRestKeys | null): Promise<FaultFileSystem> {
+/** Returns a disk with a log of three segments, an empty reserved segment, a snapshot and a sealed file. */
+async function diskWithAllFiles(encryption: AtRestKeys | null): Promise<FaultFileSystem> {
   const disk = new FaultFileSystem();
   const { log } = open(disk, { encryption });
   for (let index = 1; index <= 9; index += 1) {
@@ -66,10 +66,10 @@ async function checkReadable(disk: FaultFileSystem, keys: AtRestKeys): Promise<v
   expect(new TextDecoder().decode(opened)).toBe("user ann");
 }
 
-describe("wrapping data keys anew", () => {
+describe("rewrapping data keys", () => {
   it("S40: makes an older node key unnecessary, and changes nothing but the key slots", async () => {
-    const disk = await everything(atRestKeys);
-    const { files } = atRestInventory(disk, places);
+    const disk = await diskWithAllFiles(atRestKeys);
+    const { files } = atRestInventory(disk, paths);
     expect(files.map((file) => file.kind)).toEqual(["log", "log", "log", "snapshot", "sealed"]);
     for (const file of files) {
       const before = disk.contents(file.path).slice();
@@ -80,14 +80,14 @@ describe("wrapping data keys anew", () => {
       expect(Math.min(...changed)).toBeGreaterThanOrEqual(280);
       expect(Math.max(...changed)).toBeLessThan(424);
     }
-    expect(atRestInventory(disk, places).nodeKeyIds).toEqual([2]);
+    expect(atRestInventory(disk, paths).nodeKeyIds).toEqual([2]);
     await checkReadable(disk, { ...keysOf(2), older: [] });
     expect(storageErrorOf(() => open(disk, { encryption: atRestKeys })).code).toBe("missingKey");
   });
 
   it("S40: a crash at any step leaves a file that opens, and the next call finishes", async () => {
-    const whole = await everything(atRestKeys);
-    const left: Set<string> = new Set();
+    const whole = await diskWithAllFiles(atRestKeys);
+    const outcomes: Set<string> = new Set();
     for (const path of [segmentPath(2), sealedPath]) {
       for (let seed = 0; seed < 30; seed += 1) {
         for (let steps = 0; steps < 4; steps += 1) {
@@ -96,17 +96,17 @@ describe("wrapping data keys anew", () => {
           expect(() => rewrapFile(disk, path, keysOf(2))).toThrow("STOPPED");
           disk.crash(new SeededRandom(seed));
           await checkReadable(disk, keysOf(2));
-          left.add(rewrapFile(disk, path, keysOf(2)));
+          outcomes.add(rewrapFile(disk, path, keysOf(2)));
           await checkReadable(disk, keysOf(2));
-          const file = atRestInventory(disk, places).files.find((each) => each.path === path);
+          const file = atRestInventory(disk, paths).files.find((each) => each.path === path);
           expect(file?.nodeKeyIds).toEqual([2]);
         }
       }
     }
-    expect([...left].toSorted()).toEqual(["current", "rewrapped"]);
+    expect([...outcomes].toSorted()).toEqual(["current", "rewrapped"]);
   });
 
-  it("S40: may be done to the segment that is being written", async () => {
+  it("S40: works on the segment that is being written", async () => {
     const disk = new FaultFileSystem();
     const { log } = open(disk, { encryption: atRestKeys });
     const write = (index: number): void => {
@@ -121,8 +121,8 @@ describe("wrapping data keys anew", () => {
     expect(open(disk, { encryption: only }).recovered.entries).toHaveLength(2);
   });
 
-  it("S40: refuses what it has no key for, and says what is plain, unused or gone", async () => {
-    const disk = await everything(atRestKeys);
+  it("S40: refuses a file without its key, and reports plaintext, unused and missing files", async () => {
+    const disk = await diskWithAllFiles(atRestKeys);
     const before = disk.contents(segmentPath(1)).slice();
     const missing = { ...keysOf(2), older: [] };
     const error = storageErrorOf(() => rewrapFile(disk, segmentPath(1), missing));
@@ -132,23 +132,23 @@ describe("wrapping data keys anew", () => {
     expect(Buffer.from(disk.contents(segmentPath(1))).equals(before)).toBe(true);
     expect(rewrapFile(disk, segmentPath(4), keysOf(2))).toBe("unused");
     expect(rewrapFile(disk, segmentPath(9), keysOf(2))).toBe("gone");
-    const plain = await everything(null);
+    const plain = await diskWithAllFiles(null);
     expect(rewrapFile(plain, segmentPath(1), keysOf(2))).toBe("plain");
     expect(rewrapFile(plain, sealedPath, keysOf(2))).toBe("plain");
   });
 });
 
-describe("the inventory of what is encrypted", () => {
+describe("the inventory of encrypted files", () => {
   it("S40: counts plain and encrypted files and names the node keys in use", async () => {
-    const plain = atRestInventory(await everything(null), places);
+    const plain = atRestInventory(await diskWithAllFiles(null), paths);
     expect(plain.plain.files).toBe(5);
     expect(plain.encrypted).toEqual({ files: 0, bytes: 0 });
     expect(plain.nodeKeyIds).toEqual([]);
-    const disk = await everything(atRestKeys);
+    const disk = await diskWithAllFiles(atRestKeys);
     rewrapFile(disk, segmentPath(2), keysOf(2));
-    const mixed = (await everything(null)).contents(segmentPath(1));
+    const mixed = (await diskWithAllFiles(null)).contents(segmentPath(1));
     disk.put(segmentPath(1), mixed);
-    const { files, ...totals } = atRestInventory(disk, places);
+    const { files, ...totals } = atRestInventory(disk, paths);
     expect(totals.plain).toEqual({ files: 1, bytes: 4096 });
     expect(totals.encrypted.files).toBe(4);
     const sizes = files.slice(1).map((file) => disk.contents(file.path).length);
@@ -163,14 +163,14 @@ describe("the inventory of what is encrypted", () => {
     });
   });
 
-  it("S40: sees a snapshot that is being written, and finds nothing in an empty directory", async () => {
+  it("S40: includes a snapshot that is being written, and is empty for an empty directory", async () => {
     const disk = new FaultFileSystem();
-    const empty = atRestInventory(disk, places);
+    const empty = atRestInventory(disk, paths);
     expect(empty.files).toEqual([]);
     const opened = openStore(disk, atRestKeys);
     const sink = opened.create(metaAt(7));
     await new Promise<void>((resolve) => sink.write(bodyOf(1, 10), () => resolve()));
-    const [file] = atRestInventory(disk, places).files;
+    const [file] = atRestInventory(disk, paths).files;
     expect(file).toMatchObject({ kind: "snapshot", encrypted: true, nodeKeyIds: [1] });
     expect(rewrapFile(disk, file.path, keysOf(2))).toBe("rewrapped");
     await new Promise((resolve) => sink.commit(resolve));

@@ -25,7 +25,7 @@ function openSealed(
 }
 
 describe("sealed files", () => {
-  it("S40: hold their contents for who has the key, and show nothing of them", () => {
+  it("S40: open with the key, and contain no plaintext", () => {
     const sealed = sealBytes(atRestKeys, file, contents);
     expect(isSealed(sealed)).toBe(true);
     expect(Buffer.from(sealed).includes("opensesame")).toBe(false);
@@ -48,12 +48,12 @@ describe("sealed files", () => {
     expect(error(() => openSealed(sealed, {}, node)).message).toContain("made for another node");
   });
 
-  it("S40: made before there was a cluster open afterwards, too", () => {
+  it("S40: still open if they were written before the cluster was formed", () => {
     const sealed = sealBytes(atRestKeys, { ...file, clusterId: null }, contents);
     expect(openSealed(sealed)).toBe(openSealed(sealed, { clusterId: null }));
   });
 
-  it("S40: say what to do when there are no keys, the key is missing, or it is another one", () => {
+  it("S40: give a specific error for no keys, a missing key and a wrong key", () => {
     const sealed = sealBytes(atRestKeys, file, contents);
     const code = (keys: AtRestKeys | null): string => {
       const error = storageErrorOf(() => openSealed(sealed, {}, keys));
@@ -65,7 +65,7 @@ describe("sealed files", () => {
     expect(code(keysOf(1, { current: { id: 1, bytes: new Uint8Array(32) } }))).toBe("wrongKey");
   });
 
-  it("S40: plain contents are taken while they are accepted, and only then", () => {
+  it("S40: may be plaintext only while plaintext files are accepted", () => {
     const plain = new TextEncoder().encode("user default on");
     expect(openSealed(plain, {}, null)).toBe("user default on");
     expect(openSealed(plain, {}, keysOf(1, { acceptsPlainFiles: true }))).toBe("user default on");
@@ -73,7 +73,7 @@ describe("sealed files", () => {
     expect(error).toMatchObject({ code: "notEncrypted", file: path });
   });
 
-  it("S40: are refused at whatever byte they were changed or cut", () => {
+  it("S40: are refused if changed or truncated at any byte", () => {
     const sealed = sealBytes(atRestKeys, file, contents);
     for (let at = 0; at < sealed.length; at += 1) {
       const isFreeSlot = at >= 352 && at < 424;
@@ -82,7 +82,7 @@ describe("sealed files", () => {
       if (isFreeSlot) {
         expect(openSealed(changed)).toBe(openSealed(sealed));
       } else {
-        // Without its magic it is no sealed file, and a plain one is not taken.
+        // Without its magic, the file counts as plaintext, which is not accepted.
         const expected = at < 8 ? "notEncrypted" : "damaged";
         expect(storageErrorOf(() => openSealed(changed)).code, `byte ${at}`).toBe(expected);
       }

@@ -17,12 +17,12 @@ import {
 import type { ModelState } from "./log-model.ts";
 import { SeededRandom } from "./seeded-random.ts";
 
-/** One life of a log under random work and crashes, checked against the model. */
+/** One run of a log under random operations and crashes, checked against the model. */
 class Run {
   readonly #random: SeededRandom;
   readonly #disk: FaultFileSystem = new FaultFileSystem();
   #log: SegmentedLog;
-  /** States that a crash may leave: the first is durable. */
+  /** The states that a crash may leave. The first is the durable one. */
   #possible: ModelState[] = [emptyState];
   #snapshot = { index: 0, term: 0 };
   #term = 1;
@@ -63,7 +63,7 @@ class Run {
     } else if (dice < 0.95) {
       this.#crash();
     } else {
-      // The machine will stop somewhere in the next operations on the disk.
+      // The machine will stop during one of the next disk operations.
       this.#disk.stepsLeft ??= this.#random.between(0, 6);
     }
   }
@@ -115,7 +115,7 @@ class Run {
       index: this.#snapshot.index + this.#random.between(1, 30),
       term: this.#term,
     };
-    // The snapshot is durable before the log is told: from here on a restart begins with it.
+    // The snapshot is durable before the log is reset, so from here on a restart begins with it.
     this.#snapshot = position;
     this.#possible.push(reset(this.#newest(), position));
     this.#log.reset(position);
@@ -133,7 +133,7 @@ class Run {
     }
   }
 
-  /** Power is lost; or the process alone ends, and what it wrote stays in memory until power is lost later. */
+  /** Either loses power, or crashes only the process, whose writes stay in the page cache until a later power loss. */
   #crash(): void {
     this.crashes += 1;
     if (this.#random.chance(0.6)) {
@@ -152,7 +152,7 @@ class Run {
     this.#possible = [isVoidBehind(state, this.#snapshot) ? reset(state, this.#snapshot) : state];
   }
 
-  /** Crashes in the middle of recovery, too. */
+  /** Reopens the log, and may also crash during recovery. */
   #reopen() {
     for (;;) {
       this.#disk.stepsLeft = this.#random.chance(0.2) ? this.#random.between(0, 8) : null;
@@ -174,8 +174,8 @@ class Run {
   }
 }
 
-describe.each(modes)("a $mode segmented log under random work and crashes", ({ encryption }) => {
-  it("R14, R22: recovers what was synced, and of what was on its way a prefix in order", async () => {
+describe.each(modes)("a $mode segmented log under random operations and crashes", ({ encryption }) => {
+  it("R14, R22: recovers all synced writes, and a prefix of the unsynced ones", async () => {
     let crashes = 0;
     let tornTails = 0;
     await assert(

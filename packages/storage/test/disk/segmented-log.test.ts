@@ -28,7 +28,7 @@ describe.each(modes)("a segmented log, $mode", ({ encryption }) => {
     expect(recovered).toEqual({ hardState: null, entries: [], tornTailBytes: 0 });
   });
 
-  it("gives back entries of every kind, and the hard state, after a restart", () => {
+  it("recovers entries of every kind, and the hard state, after a restart", () => {
     const disk = new FaultFileSystem();
     const { log } = open(disk);
     const written = [
@@ -64,7 +64,7 @@ describe.each(modes)("a segmented log, $mode", ({ encryption }) => {
     expect(open(disk).recovered.entries).toHaveLength(50);
   });
 
-  it("begins with a small segment, and makes each twice as large until the size that is set", () => {
+  it("starts with a small segment, and doubles the size up to the configured one", () => {
     const disk = new FaultFileSystem();
     const { log } = open(disk, { segmentBytes: firstSegmentBytes * 3 });
     for (let rolls = 0; rolls < 3; rolls += 1) {
@@ -87,7 +87,7 @@ describe.each(modes)("a segmented log, $mode", ({ encryption }) => {
     expect(recovered.hardState).toEqual(hardState(1));
   });
 
-  it("lets the later of two entries with one index win, also over a restart", () => {
+  it("keeps the later of two entries with the same index, also after a restart", () => {
     const disk = new FaultFileSystem();
     const { log } = open(disk);
     log.append({ hardState: null, entries: entries(1, 10, 1) });
@@ -103,7 +103,7 @@ describe.each(modes)("a segmented log, $mode", ({ encryption }) => {
     expect(plain(open(disk).recovered.entries)).toEqual(plain([...expected, ...entries(6, 1, 2)]));
   });
 
-  it("lets the later one win when both are made durable by one sync", () => {
+  it("keeps the later entry if one sync makes both durable", () => {
     const disk = new FaultFileSystem();
     const { log } = open(disk);
     log.append({ hardState: null, entries: entries(1, 10, 1) });
@@ -115,7 +115,7 @@ describe.each(modes)("a segmented log, $mode", ({ encryption }) => {
     expect(recovered.hardState).toEqual(hardState(2));
   });
 
-  it("goes on in as many segments as it needs", () => {
+  it("grows into as many segments as it needs", () => {
     const disk = new FaultFileSystem();
     const { log } = open(disk);
     for (let index = 1; index <= 200; index += 1) {
@@ -129,7 +129,7 @@ describe.each(modes)("a segmented log, $mode", ({ encryption }) => {
     expect(plain(recovered.entries)).toEqual(plain(entries(1, 200, 1, 300)));
   });
 
-  it("gives a write larger than a segment one of its own size", () => {
+  it("gives a write that exceeds the segment size a segment sized to fit it", () => {
     const disk = new FaultFileSystem();
     const { log } = open(disk);
     const large = entries(2, 1, 1, 50_000);
@@ -143,7 +143,7 @@ describe.each(modes)("a segmented log, $mode", ({ encryption }) => {
     expect(plain(recovered.entries)).toEqual(plain([...entries(1, 1), ...large, ...entries(3, 1)]));
   });
 
-  it("removes only segments that hold nothing behind the snapshot", () => {
+  it("removes only segments that have no entry after the snapshot", () => {
     const disk = new FaultFileSystem();
     const { log } = open(disk);
     for (let index = 1; index <= 100; index += 1) {
@@ -175,7 +175,7 @@ describe.each(modes)("a segmented log, $mode", ({ encryption }) => {
     expect(recovered.entries).toEqual([]);
   });
 
-  it("begins anew behind a received snapshot", () => {
+  it("restarts after a received snapshot", () => {
     const disk = new FaultFileSystem();
     const { log } = open(disk);
     log.append({ hardState: hardState(2), entries: entries(1, 20, 1, 300) });
@@ -189,7 +189,7 @@ describe.each(modes)("a segmented log, $mode", ({ encryption }) => {
     expect(plain(recovered.entries)).toEqual(plain(entries(501, 2, 4)));
   });
 
-  it("refuses an entry that would leave a gap, and goes on", () => {
+  it("refuses an entry that would leave a gap, and stays usable", () => {
     const disk = new FaultFileSystem();
     const { log } = open(disk);
     log.append({ hardState: null, entries: entries(1, 2) });
@@ -201,7 +201,7 @@ describe.each(modes)("a segmented log, $mode", ({ encryption }) => {
     expect(open(disk).recovered.entries).toHaveLength(3);
   });
 
-  it("reserves the next segment before it is needed, in slices that follow the writes", () => {
+  it("reserves the next segment ahead of time, in slices between writes", () => {
     const disk = new FaultFileSystem();
     const segmentBytes = 4 * 1024 * 1024;
     const { log } = open(disk, { segmentBytes });
@@ -218,7 +218,7 @@ describe.each(modes)("a segmented log, $mode", ({ encryption }) => {
     expect(steps).toBeGreaterThan(5);
   });
 
-  it("keeps up with large writes: none waits for the next segment", () => {
+  it("reserves the next segment fast enough that large writes do not wait for it", () => {
     const disk = new FaultFileSystem();
     const { log } = open(disk, { segmentBytes: 4 * firstSegmentBytes });
     for (let index = 1; index <= 4; index += 1) {
@@ -230,7 +230,7 @@ describe.each(modes)("a segmented log, $mode", ({ encryption }) => {
     expect(disk.open(segmentPath(2), "read").sizeBytes()).toBe(2 * firstSegmentBytes);
   });
 
-  it("reserves no more than the largest slice behind one write", () => {
+  it("reserves at most reserveSliceBytesMax after one write", () => {
     const disk = new FaultFileSystem();
     const { log } = open(disk, { segmentBytes: 4 * firstSegmentBytes });
     log.append({ hardState: null, entries: entries(1, 1, 1, 7_000_000) });
@@ -239,7 +239,7 @@ describe.each(modes)("a segmented log, $mode", ({ encryption }) => {
     expect(disk.open(segmentPath(3), "read").sizeBytes()).toBe(reserveSliceBytesMax);
   });
 
-  it("fails for good when a sync fails", () => {
+  it("fails permanently when a sync fails", () => {
     const disk = new FaultFileSystem();
     const { log } = open(disk);
     log.append({ hardState: null, entries: entries(1, 1) });
@@ -250,7 +250,7 @@ describe.each(modes)("a segmented log, $mode", ({ encryption }) => {
     expect(storageErrorOf(() => log.append({ hardState: null, entries: [] })).code).toBe("closed");
   });
 
-  it("waits for room without losing or reordering anything", () => {
+  it("waits for disk space without losing or reordering writes", () => {
     const disk = new FaultFileSystem();
     const { log } = open(disk);
     disk.capacityBytes = disk.usedBytes();
@@ -276,7 +276,7 @@ describe.each(modes)("a segmented log, $mode", ({ encryption }) => {
     expect(recovered.hardState).toEqual(hardState(index - 1));
   });
 
-  it("can not be made on a full disk, says so, and can be made later", () => {
+  it("cannot be created on a full disk, but can be once there is space", () => {
     const disk = new FaultFileSystem();
     disk.capacityBytes = 1000;
     expect(storageErrorOf(() => open(disk)).code).toBe("noSpace");
@@ -284,7 +284,7 @@ describe.each(modes)("a segmented log, $mode", ({ encryption }) => {
     expect(open(disk).recovered.entries).toEqual([]);
   });
 
-  it("refuses what is beyond its limits", () => {
+  it("refuses segment sizes, cluster IDs and node IDs beyond its limits", () => {
     const code = (action: () => unknown): string => storageErrorOf(action).code;
     const disk = new FaultFileSystem();
     expect(code(() => open(disk, { segmentBytes: segmentBytesMin - 1 }))).toBe("limitExceeded");

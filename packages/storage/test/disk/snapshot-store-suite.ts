@@ -75,7 +75,7 @@ export function snapshotStoreSuite(name: string, makeHome: () => StoreHome): voi
         expect((await home.open()).latest()).toBeNull();
       }));
 
-    it("gives back a snapshot written in pieces, whole and in any range, also after a restart", () =>
+    it("reads back a snapshot written in pieces, in full and in any range, also after a restart", () =>
       withHome(async (home) => {
         const body = bodyOf(1, 700_001);
         const first = await home.open();
@@ -105,30 +105,30 @@ export function snapshotStoreSuite(name: string, makeHome: () => StoreHome): voi
         }
       }));
 
-    it("answers reads in the order in which they were asked for, however long each takes", () =>
+    it("completes reads in request order, however long each takes", () =>
       withHome(async (home) => {
         const opened = await home.open();
         await store(opened, metaAt(42), bodyOf(1, 700_001));
-        // The third needs no disk, and the fourth fails at once.
-        const asked = [
+        // The third read needs no disk access, and the fourth fails immediately.
+        const requests = [
           [metaAt(42), 700_001],
           [metaAt(42), 1],
           [metaAt(42), 0],
           [metaAt(41), 1],
           [metaAt(42), 5],
         ] as const;
-        const answers: (number | "error")[] = [];
+        const results: (number | "error")[] = [];
         await new Promise<void>((resolve) => {
-          for (const [meta, lengthBytes] of asked) {
+          for (const [meta, lengthBytes] of requests) {
             opened.read(meta, { offsetBytes: 0, lengthBytes }, (error, bytes) => {
-              if (answers.push(error === null ? bytes.length : "error") === asked.length) resolve();
+              if (results.push(error === null ? bytes.length : "error") === requests.length) resolve();
             });
           }
         });
-        expect(answers).toEqual([700_001, 1, 0, "error", 5]);
+        expect(results).toEqual([700_001, 1, 0, "error", 5]);
       }));
 
-    it("needs no bytes again that it has called written", () =>
+    it("lets the caller reuse a buffer once its write has completed", () =>
       withHome(async (home) => {
         const body = bodyOf(1, 600_000);
         const first = await home.open();
@@ -151,7 +151,7 @@ export function snapshotStoreSuite(name: string, makeHome: () => StoreHome): voi
         expect((await home.open()).latest()).toEqual({ ...metaAt(1), sizeBytes: 0 });
       }));
 
-    it("names the newest by index, whatever the order they were written in", () =>
+    it("reports the highest index as the latest, whatever the write order", () =>
       withHome(async (home) => {
         const first = await home.open();
         await store(first, metaAt(900), bodyOf(1, 10));
@@ -161,7 +161,7 @@ export function snapshotStoreSuite(name: string, makeHome: () => StoreHome): voi
         expect((await home.open()).latest()?.index).toBe(1200);
       }));
 
-    it("leaves nothing behind when a snapshot is given up", () =>
+    it("leaves no file behind when a snapshot is aborted", () =>
       withHome(async (home) => {
         const first = await home.open();
         const sink = first.create(metaAt(5));
@@ -173,12 +173,12 @@ export function snapshotStoreSuite(name: string, makeHome: () => StoreHome): voi
         expect(() => sink.write(bodyOf(1, 1), () => undefined)).toThrow("already finished");
       }));
 
-    it("can write the same snapshot again after giving it up", () =>
+    it("can write the same snapshot again after aborting it", () =>
       withHome(async (home) => {
         const first = await home.open();
-        const given = first.create(metaAt(5));
-        given.write(bodyOf(1, 100), () => undefined);
-        given.abort();
+        const aborted = first.create(metaAt(5));
+        aborted.write(bodyOf(1, 100), () => undefined);
+        aborted.abort();
         await store(first, metaAt(5), bodyOf(2, 300));
         const bytes = await read(first, metaAt(5), { offsetBytes: 0, lengthBytes: 1000 });
         expect(bytes.equals(Buffer.from(bodyOf(2, 300)))).toBe(true);
@@ -208,7 +208,7 @@ export function snapshotStoreSuite(name: string, makeHome: () => StoreHome): voi
         expect(home.files()).toHaveLength(2);
       }));
 
-    it("keeps one that is held, however often others are removed", () =>
+    it("keeps a held snapshot through any number of prunes", () =>
       withHome(async (home) => {
         const kept = await home.open();
         await store(kept, metaAt(1), bodyOf(1, 100));

@@ -55,7 +55,7 @@ function writeRecords(fileSystem: ObservedFileSystem, count: number, sizeBytes: 
 }
 
 describe("the space of log segments", () => {
-  it("is only allocated for large records, so that their bytes are written once", () => {
+  it("is allocated without zeroing for large records, so that their bytes are written once", () => {
     expect(writeRecords(new ObservedFileSystem(), 40, 600_000)).toBeLessThan(1.15);
   });
 

@@ -30,7 +30,7 @@ describe.each(modes)("the vote file on a $mode disk", ({ encryption }) => {
     return disk;
   }
 
-  it("tells the newest vote, and writes nothing when it is told the same again", () => {
+  it("returns the newest vote, and writes nothing when the same vote is stored again", () => {
     const disk = withVotes([
       { term: 1, vote: "a" },
       { term: 2, vote: null },
@@ -43,7 +43,7 @@ describe.each(modes)("the vote file on a $mode disk", ({ encryption }) => {
     expect(disk.fileSyncs).toBe(before);
   });
 
-  it("R58: a changed byte anywhere in it takes no vote", () => {
+  it("R58: keeps the vote if any one byte is changed", () => {
     const disk = withVotes([
       { term: 1, vote: "a" },
       { term: 5, vote: "c" },
@@ -57,7 +57,7 @@ describe.each(modes)("the vote file on a $mode disk", ({ encryption }) => {
     }
   });
 
-  it("R16: a crash while it is written leaves the old vote or the new one, whatever arrived", () => {
+  it("R16: a crash during a write leaves the old vote or the new one", () => {
     for (let seed = 1; seed <= 200; seed += 1) {
       const crash = new SeededRandom(seed);
       const disk = withVotes([{ term: 3, vote: "a" }]);
@@ -71,7 +71,7 @@ describe.each(modes)("the vote file on a $mode disk", ({ encryption }) => {
     }
   });
 
-  it("R16: a crash while a damaged slot is healed never leaves both broken", () => {
+  it("R16: a crash while a corrupt slot is repaired never leaves both slots corrupt", () => {
     for (let seed = 1; seed <= 200; seed += 1) {
       const crash = new SeededRandom(seed);
       const disk = withVotes([{ term: 3, vote: "a" }]);
@@ -87,7 +87,7 @@ describe.each(modes)("the vote file on a $mode disk", ({ encryption }) => {
     }
   });
 
-  it("takes the later of two slots when an old one was put back", () => {
+  it("uses the later of two slots if an old one was restored", () => {
     const disk = withVotes([{ term: 3, vote: "a" }]);
     const old = disk.contents(path).slice(0, 512);
     const file = VoteFile.resume(disk, options);
@@ -96,7 +96,7 @@ describe.each(modes)("the vote file on a $mode disk", ({ encryption }) => {
     expect(readVotes(disk, options).vote).toEqual({ term: 9, vote: "b" });
   });
 
-  it("is refused by another cluster and by a program that does not know its version", () => {
+  it("is refused by another cluster or group", () => {
     const disk = withVotes([{ term: 3, vote: "a" }]);
     const codeOf = (other: Partial<VoteFileOptions>): string =>
       storageErrorOf(() => readVotes(disk, { ...options, ...other })).code;
@@ -104,7 +104,7 @@ describe.each(modes)("the vote file on a $mode disk", ({ encryption }) => {
     expect(codeOf({ groupId: 4 })).toBe("foreignGroup");
   });
 
-  it("keeps a vote that a crash kept from the log, and the log goes on with it", () => {
+  it("keeps a vote that a crash kept out of the log, and the reopened log adopts it", () => {
     const disk = new FaultFileSystem();
     const { log } = open(disk, { encryption, voteFile: path });
     log.append({ entries: entries(1, 2), hardState: { term: 1, vote: "a", commit: 0 } });
@@ -119,7 +119,7 @@ describe.each(modes)("the vote file on a $mode disk", ({ encryption }) => {
     expect(again.recovered.entries).toHaveLength(2);
   });
 
-  it("is made for a directory from before it, with what the log says", () => {
+  it("is created from the log's vote in a directory that predates it", () => {
     const disk = new FaultFileSystem();
     const before = open(disk, { encryption });
     before.log.append({ entries: [], hardState: { term: 6, vote: "c", commit: 0 } });
@@ -129,7 +129,7 @@ describe.each(modes)("the vote file on a $mode disk", ({ encryption }) => {
     expect(readVotes(disk, options).vote).toEqual({ term: 6, vote: "c" });
   });
 
-  it("refuses a start when it holds a vote and there is no log", () => {
+  it("prevents a start if it holds a vote and there is no log", () => {
     const disk = withVotes([{ term: 3, vote: "a" }]);
     const error = storageErrorOf(() => open(disk, { encryption, voteFile: path }));
     expect(error.code).toBe("segmentMissing");
@@ -146,7 +146,7 @@ describe("the vote file and its keys", () => {
     randomBytes: (length) => new Uint8Array(length).fill(length),
   });
 
-  it("opens with the current key alone after a change of keys", () => {
+  it("opens with only the current key after a key change", () => {
     const disk = new FaultFileSystem();
     const { log } = open(disk, { encryption: keysOf(1), voteFile: path });
     log.append({ entries: [], hardState: { term: 2, vote: "a", commit: 0 } });
@@ -158,7 +158,7 @@ describe("the vote file and its keys", () => {
     expect(storageErrorOf(() => readVotes(disk, options(keysOf(1)))).code).toBe("missingKey");
   });
 
-  it("is encrypted at the next opening once encryption is on, and a plain one is refused after that", () => {
+  it("is encrypted at the next open once encryption is enabled, and a plaintext copy is then refused", () => {
     const disk = new FaultFileSystem();
     const { log } = open(disk, { voteFile: path });
     log.append({ entries: [], hardState: { term: 2, vote: "a", commit: 0 } });

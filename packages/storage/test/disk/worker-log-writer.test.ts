@@ -31,7 +31,7 @@ function optionsIn(home: string, encryption: AtRestKeys | null = null) {
   return { directory, clusterId: "c", groupId: 0, segmentBytes, ringBytes: 65_536, encryption };
 }
 
-/** Reads the log while its writer runs: on a copy, because opening may cut a tail. */
+/** Recovers a copy of the log while its writer runs, because opening the original could truncate its tail. */
 function recoverCopy(home: string, encryption: AtRestKeys | null) {
   const copy = temporaryDirectory();
   try {
@@ -89,7 +89,7 @@ async function withLog(
 }
 
 describe("the log's worker thread", () => {
-  it("takes more than its ring holds, and single writes larger than the ring", () =>
+  it("accepts more data than its ring holds, and single writes larger than the ring", () =>
     withLog(async (home) => {
       const { writer } = await openLog(optionsIn(home), noEvents);
       const all = [];
@@ -107,7 +107,7 @@ describe("the log's worker thread", () => {
       await closed(again.writer);
     }));
 
-  it("keeps nothing of a write when it ends between its pieces, and goes on from the one before", () =>
+  it("keeps no part of a write if it is terminated between pieces, and resumes from the previous write", () =>
     withLog(async (home, events) => {
       const { writer } = await openLog(optionsIn(home), events);
       const before = entries(1, 1);
@@ -115,7 +115,7 @@ describe("the log's worker thread", () => {
       const large = { hardState: hardState(2), entries: entries(2, 20, 2, 50_000) };
       let isDurable = false;
       writer.submit(large, () => (isDurable = true));
-      // The worker takes what has fitted into the ring; this thread stands still, and so adds nothing.
+      // Blocks this thread, so that the worker gets only the pieces that already fit into the ring.
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200);
       await writer.terminate();
       expect(isDurable).toBe(false);
@@ -127,25 +127,25 @@ describe("the log's worker thread", () => {
       expect(plain(recoverCopy(home, null).entries)).toEqual(plain([...before, ...large.entries]));
     }));
 
-  it("says once that a write in many pieces is durable, and not before it is", () =>
+  it("acknowledges a write of many pieces once, and only when it is durable", () =>
     withLog(async (home, events) => {
       const { writer } = await openLog(optionsIn(home), events);
       const written = entries(1, 1, 1, 1_000_000);
-      const ends: Promise<void>[] = [];
+      const terminations: Promise<void>[] = [];
       await new Promise<void>((resolve) => {
         writer.submit({ hardState: hardState(1), entries: written }, () => {
-          ends.push(writer.terminate());
+          terminations.push(writer.terminate());
           resolve();
         });
       });
-      await Promise.all(ends);
-      expect(ends).toHaveLength(1);
+      await Promise.all(terminations);
+      expect(terminations).toHaveLength(1);
       const again = await openLog(optionsIn(home), noEvents);
       expect(plain(again.recovered.entries)).toEqual(plain(written));
       await closed(again.writer);
     }));
 
-  it("a worker that ends unexpectedly is told once; what was acknowledged is there", () =>
+  it("reports an unexpected exit once, and loses no acknowledged write", () =>
     withLog(async (home, events) => {
       const failed = Promise.withResolvers<void>();
       const { writer } = await openLog(optionsIn(home), {
@@ -184,7 +184,7 @@ describe("the log's worker thread", () => {
       ).rejects.toMatchObject({ code: "foreignCluster" });
     }));
 
-  it("gives files to their owner only", () =>
+  it("creates files that only their owner can access", () =>
     withLog(async (home) => {
       const { writer } = await openLog(optionsIn(home), noEvents);
       await submitted(writer, 1, 1);

@@ -12,12 +12,12 @@ beforeEach(() => {
   access = new AccessClock(counting);
 });
 
-describe("when a key was used last", () => {
-  it("is known to the second, and not at all after a snapshot", () => {
+describe("a key's last access time (LRU)", () => {
+  it("has a resolution of one second, and is unknown after a restore from a snapshot", () => {
     const clock = access.use(access.begin(NOW_MS), NOW_MS + 5000);
     expect(access.idleSeconds(clock, NOW_MS + 12_000)).toBe(7);
     expect(access.staleness(clock, NOW_MS + 12_000)).toBe(7);
-    // Reads go by the leader's clock, which another leader may have set back.
+    // Reads use the leader's clock, which may go back when the leader changes.
     expect(access.staleness(clock, NOW_MS)).toBe(0);
     expect([access.idleSeconds(0, NOW_MS), access.staleness(0, NOW_MS)]).toEqual([
       0,
@@ -26,7 +26,7 @@ describe("when a key was used last", () => {
   });
 });
 
-it("takes over how a key was used before it came, in the terms of now", () => {
+it("converts an imported idle time or frequency to the current clock and policy", () => {
   const use = { idleSeconds: 1000, frequency: 100 };
   expect(access.idleSeconds(access.brought(use, NOW_MS), NOW_MS)).toBe(1000);
   const ages = { idleSeconds: 2 ** 53, frequency: null };
@@ -36,7 +36,7 @@ it("takes over how a key was used before it came, in the terms of now", () => {
   expect(access.frequency(access.brought(ages, NOW_MS), NOW_MS)).toBe(5);
 });
 
-describe("how often a key is used", () => {
+describe("a key's access frequency (LFU)", () => {
   beforeEach(() => {
     access.countsUses = true;
   });
@@ -47,7 +47,7 @@ describe("how often a key is used", () => {
     return access.frequency(clock, NOW_MS);
   }
 
-  // As redis.conf has them for lfu-log-factor; the counter goes by chance.
+  // The expected values are from redis.conf's table for lfu-log-factor. They are ranges because the counter is probabilistic.
   it.each([
     { logFactor: 0, uses: 100, from: 105, to: 105 },
     { logFactor: 1, uses: 1000, from: 40, to: 60 },
@@ -55,14 +55,14 @@ describe("how often a key is used", () => {
     { logFactor: 10, uses: 1000, from: 14, to: 24 },
     { logFactor: 10, uses: 100_000, from: 125, to: 160 },
     { logFactor: 10, uses: 1_000_000, from: 255, to: 255 },
-  ])("$uses uses with a factor of $logFactor", ({ logFactor, uses, from, to }) => {
+  ])("is in the expected range after $uses uses with a factor of $logFactor", ({ logFactor, uses, from, to }) => {
     counting.logFactor = logFactor;
     const frequency = after(uses);
     expect(frequency).toBeGreaterThanOrEqual(from);
     expect(frequency).toBeLessThanOrEqual(to);
   });
 
-  it("begins at 5 and falls with time, as lfu-decay-time says", () => {
+  it("starts at 5 and decays according to lfu-decay-time", () => {
     const clock = access.begin(NOW_MS);
     const then = (minutes: number): number => access.frequency(clock, NOW_MS + minutes * MINUTE_MS);
     expect([0, 3, 9].map(then)).toEqual([5, 2, 0]);
@@ -73,7 +73,7 @@ describe("how often a key is used", () => {
   });
 });
 
-it("after a change of the policy keys count as not used, until they are", () => {
+it("after a switch between LRU and LFU, keys count as unused until their next access", () => {
   const timed = access.begin(NOW_MS);
   access.countsUses = true;
   expect(access.frequency(timed, NOW_MS)).toBe(0);

@@ -13,13 +13,13 @@ function isInteger(text: string): boolean {
 }
 
 describe("the integer encoding", () => {
-  it("is told for every 64-bit integer as Redis prints it", () => {
+  it("is reported for every 64-bit integer in Redis's canonical form", () => {
     for (const number of [0n, 1n, -1n, 10n, 100n, MAX, MAX - 1n, MIN, MIN + 1n, 10n ** 18n]) {
       expect([number, isInteger(number.toString())]).toEqual([number, true]);
     }
   });
 
-  it("is not told for any other text", () => {
+  it("is not reported for any other text", () => {
     const others = [
       "",
       "-",
@@ -49,7 +49,7 @@ describe("the integer encoding", () => {
     }
   });
 
-  it("agrees with printing and reading the number, for numbers around the limits", async () => {
+  it("applies exactly to the 64-bit range, for numbers around its limits", async () => {
     const numbers = fc.oneof(
       fc.bigInt({ min: MIN - 1000n, max: MIN + 1000n }),
       fc.bigInt({ min: MAX - 1000n, max: MAX + 1000n }),

@@ -15,7 +15,7 @@ import { removeText, setText } from "./twin.ts";
 
 const DIRT = 0xa5;
 
-/** The other thread at its worst: it writes over all that it was given, at the last moment. */
+/** The worst case for the pre-faulting thread: it overwrites every chunk that it was given, as late as possible. */
 class LateThread {
   readonly waiting: (() => void)[] = [];
 
@@ -47,17 +47,17 @@ describe("the supply of chunks", () => {
     expect(thread.waiting).toEqual([]);
   });
 
-  it("tells what is never touched of its newest region", () => {
+  it("reports the untouched bytes of its newest region", () => {
     const before = untouchedBytes();
     const { thread, supply } = supplyWith(SINGLE_CHUNKS_MAX + REGION_CHUNKS + 1);
     const cutBytes = (): number => REGION_CHUNKS * CHUNK_BYTES - (untouchedBytes() - before);
-    // One that the thread has, besides those that are taken.
+    // The thread holds one chunk besides those that were taken.
     expect(cutBytes()).toBe(2 * CHUNK_BYTES);
     thread.work();
     expect(cutBytes()).toBe(CHUNK_BYTES + supply.readyBytes);
   });
 
-  it("gives touched chunks while the thread keeps up, from one region to the next", () => {
+  it("returns pre-faulted chunks while the thread keeps up, across regions", () => {
     const { thread, supply } = supplyWith(SINGLE_CHUNKS_MAX + 1);
     for (let taken = 0; taken < 2 * REGION_CHUNKS; taken += 1) {
       thread.work();
@@ -65,13 +65,13 @@ describe("the supply of chunks", () => {
     }
   });
 
-  it("goes on without a thread that hangs, and gives it no more to do", () => {
+  it("continues if the thread hangs, and gives it no more work", () => {
     const { thread, chunks } = supplyWith(2 * REGION_CHUNKS);
     expect(new Set(chunks.map(({ length }) => length))).toEqual(new Set([CHUNK_BYTES]));
     expect(thread.waiting).toHaveLength(1);
   });
 
-  it("uses what was given back before it takes new memory", () => {
+  it("reuses returned chunks before it takes new memory", () => {
     const { supply, chunks } = supplyWith(SINGLE_CHUNKS_MAX + 3);
     supply.giveBack(chunks[SINGLE_CHUNKS_MAX]);
     expect(supply.take()).toBe(chunks[SINGLE_CHUNKS_MAX]);
@@ -81,13 +81,13 @@ describe("the supply of chunks", () => {
     [KEPT_CHUNKS_MAX, true],
     [KEPT_CHUNKS_MAX + 1, false],
   ])("keeps an empty region of which %d chunks were used: %s", (used, isKept) => {
-    // One more is with the thread.
+    // The thread holds one more chunk.
     const { supply, chunks } = supplyWith(SINGLE_CHUNKS_MAX + used - 1);
     for (const chunk of chunks.slice(SINGLE_CHUNKS_MAX)) supply.giveBack(chunk);
     expect(supply.take().buffer === chunks.at(-1)!.buffer).toBe(isKept);
   });
 
-  it("lets nobody else write to a chunk that is taken, and keeps little once all are back", async () => {
+  it("never lets the thread write to a chunk in use, and keeps little memory once all are returned", async () => {
     const step = fc.tuple(fc.constantFrom("take", "giveBack", "work"), fc.nat(REGION_CHUNKS));
     const property = fc.property(fc.array(step, { maxLength: 15, size: "max" }), (steps) => {
       const { thread, supply } = supplyWith(0);
@@ -116,7 +116,7 @@ describe("the supply of chunks", () => {
   });
 });
 
-it("a keyspace holds and counts the same, wherever its chunks come from", () => {
+it("a keyspace has the same contents and accounting with or without pre-faulted chunks", () => {
   const thread = new LateThread();
   const [plain, supplied] = [undefined, thread.touch].map((touchMemory) => {
     const keyspace = new Keyspace({ hashSeed: 7, touchMemory });

@@ -69,7 +69,7 @@ function spill(keyspace: Keyspace, key: string, value: string): void {
 }
 
 describe("a keyspace with cold values", () => {
-  it("holds what a Map would, and so do its snapshot and its streamed hash", async () => {
+  it("matches a Map model, and so do its snapshot and its streamed hash", async () => {
     const property = fc.property(steps, steps, steps, (before, duringSnapshot, duringHash) => {
       const coldValues = new CheckedValues();
       const keyspace = new Keyspace({ hashSeed: 7, coldValues });
@@ -91,13 +91,13 @@ describe("a keyspace with cold values", () => {
       expect(copy.cold.segments.digest()).toBe(digest);
       expect(copy.sizes.totalBytes).toBe(totalBytes);
 
-      const whole = keyspace.stateHash();
+      const expectedHash = keyspace.stateHash();
       const walk = beginStateHash(keyspace);
       let isDone = false;
       const slice = (): boolean => (isDone ||= walk.step({ slots: 3, bytes: 2000 }));
       runSteps(pair, duringHash, slice);
       while (!slice());
-      expect(walk.hex()).toBe(whole);
+      expect(walk.hex()).toBe(expectedHash);
     });
     await fc.assert(property, { numRuns: scaled(60) });
   });
@@ -121,7 +121,7 @@ describe("a keyspace with cold values", () => {
     expect(refs().map((ref) => String(valueOf(keyspace, ref)))).toEqual(["v0", "v4000", "v7980"]);
   });
 
-  it("moves only values and keys within the limits", () => {
+  it("spills only values and keys within the size limits", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     const isEligible = (keyBytes: number, valueBytes: number): boolean =>
       keyspace.cold.isEligible(setText(keyspace, "k".repeat(keyBytes), "v".repeat(valueBytes)));
@@ -134,7 +134,7 @@ describe("a keyspace with cold values", () => {
     keyspace.checkInvariants();
   });
 
-  it("seals a segment before it would exceed its size, and gives a larger value its own", () => {
+  it("seals a segment before it would exceed its size, and gives a larger value its own segment", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     for (const [at, bytes] of [3000, 1097, 10_000, 4095, 1, 7].entries()) {
       spill(keyspace, `k${at}`, "v".repeat(bytes));
@@ -153,7 +153,7 @@ describe("a snapshot with cold values", () => {
   const record = source.cold.segments.record()!;
   const [[id, sizeBytes, checksum]] = record.sealed;
 
-  /** The snapshot with other numbers at the start of the stub of "open": its length, segment and offset. */
+  /** Returns the snapshot with the first numbers in the stub of "open" replaced: its length, segment and offset. */
   function withStub(...numbers: number[]): Buffer {
     const changed = Buffer.from(bytes);
     numbers.forEach((number, at) =>
@@ -168,7 +168,7 @@ describe("a snapshot with cold values", () => {
 
   it.each([
     ["is empty", [0]],
-    ["ends behind its segment", [300, 2, 1]],
+    ["ends beyond its segment", [300, 2, 1]],
     ["names an unknown segment", [300, 3]],
   ])("is refused if a stub %s", (_name, numbers) => {
     expect(() => restored(record, withStub(...numbers))).toThrow(
@@ -200,7 +200,7 @@ describe("a snapshot with cold values", () => {
   });
 
   it.each<[string, unknown]>([
-    ["IDs that do not rise", { ...record, sealed: [...record.sealed, ...record.sealed] }],
+    ["IDs that do not increase", { ...record, sealed: [...record.sealed, ...record.sealed] }],
     ["an empty segment", { ...record, sealed: [[id, 0, 0]] }],
     ["a fractional size", { ...record, sealed: [[id, 0.5, 0]] }],
     ["an open segment among the sealed ones", { ...record, openId: id }],

@@ -24,8 +24,8 @@ function small(): Keyspace {
   return new Keyspace({ hashSeed: 7, chunksMax: CHUNKS_MAX });
 }
 
-/** One key in every slab is left of what filled the memory. */
-function scattered(): Keyspace {
+/** Fills the memory, then removes all but about one key per slab. */
+function fragmented(): Keyspace {
   const keyspace = small();
   let count = 0;
   while (keyspace.reservedBytes < (CHUNKS_MAX - 1) * CHUNK_BYTES) {
@@ -38,9 +38,9 @@ function scattered(): Keyspace {
   return keyspace;
 }
 
-describe("entries that lie scattered", () => {
-  it("are gathered when memory runs short, so that as much fits as into an empty keyspace", () => {
-    const keyspace = scattered();
+describe("fragmented entries", () => {
+  it("are compacted when memory runs short, so that as much fits as in an empty keyspace", () => {
+    const keyspace = fragmented();
     const kept = keyspace.size;
     expect(keyspace.blockBytes).toBeLessThan(keyspace.blockBytesMax / 20);
     let added = 0;
@@ -58,7 +58,7 @@ describe("entries that lie scattered", () => {
     }
   });
 
-  it("are not touched while there is room", () => {
+  it("are not moved while there is free memory", () => {
     const keyspace = small();
     setText(keyspace, "a", "1");
     const found = findText(keyspace, "a", 0);
@@ -66,8 +66,8 @@ describe("entries that lie scattered", () => {
     expect(findText(keyspace, "a", 0)).toBe(found);
   });
 
-  it("are in a snapshot once, as they were when it began, though they are moved while it is taken", () => {
-    const keyspace = scattered();
+  it("appear once and unchanged in a snapshot, even if they are moved while it is taken", () => {
+    const keyspace = fragmented();
     const before = keyspace.stateHash();
     const snapshot = keyspace.beginSnapshot();
     const out = new CollectedBytes();
@@ -90,7 +90,7 @@ describe("entries that lie scattered", () => {
   });
 });
 
-describe("with room for all", () => {
+describe("compaction without memory pressure", () => {
   const valueFor = (number: number, length: number): string => `${number}`.padEnd(length, "v");
 
   function filled(count: number, length: number): Keyspace {
@@ -110,7 +110,7 @@ describe("with room for all", () => {
     }
   }
 
-  it("values of another size take the memory of those that go, though some stay in each slab", () => {
+  it("values of another size reuse the memory of removed ones, even if some remain in each slab", () => {
     const keyspace = filled(40_000, 1000);
     const before = keyspace.reservedBytes;
     for (let number = 0; number < 40_000; number++) {
@@ -125,8 +125,8 @@ describe("with room for all", () => {
   it.each([
     ["oldest first", (turn: number) => turn],
     ["newest first", (turn: number) => 19_999 - turn],
-    ["here and there", (turn: number) => (turn * 7919) % 20_000],
-  ])("memory is given back when most keys go, %s", (_, numberOf) => {
+    ["in scattered order", (turn: number) => (turn * 7919) % 20_000],
+  ])("memory is released when most keys are removed, %s", (_, numberOf) => {
     const keyspace = filled(20_000, 8000);
     for (let turn = 0; turn < 20_000; turn++) {
       keyspace.makeRoom();
@@ -139,9 +139,9 @@ describe("with room for all", () => {
 
   it.each([
     ["slabs", 4000, 8000, COMPACTED_SLABS_MAX],
-    // Each has 341 blocks in use: the fourth passes MOVED_BLOCKS_MAX.
+    // Each slab has 341 blocks in use, so the fourth exceeds MOVED_BLOCKS_MAX.
     ["blocks", 250_000, 60, 4],
-  ])("one command waits for a limited number of %s", (_, count, length, slabsMax) => {
+  ])("one command compacts a limited number of %s", (_, count, length, slabsMax) => {
     const keyspace = filled(count, length);
     for (let number = 0; number < count; number += 2) removeText(keyspace, `old:${number}`);
     const before = keyspace.usedBytes;
@@ -149,17 +149,17 @@ describe("with room for all", () => {
     expect(Math.round((before - keyspace.usedBytes) / SLAB_BYTES)).toBe(slabsMax);
   });
 
-  it.each([0, 500])("many writes of %i bytes wait for moves in proportion to that", (length) => {
+  it.each([0, 500])("writes of %i bytes cause compaction work in proportion to their size", (length) => {
     const keyspace = filled(100_000, 1000);
     const kept = Array.from({ length: 50_000 }, (_, half) => `old:${2 * half + 1}`);
     for (let number = 0; number < 100_000; number += 2) removeText(keyspace, `old:${number}`);
-    const places = kept.map((key) => findText(keyspace, key, 0));
+    const refs = kept.map((key) => findText(keyspace, key, 0));
     const before = keyspace.blockBytes;
     for (let number = 0; number < 2000; number++) {
       keyspace.makeRoom();
       setText(keyspace, `new:${number}`, "n".repeat(length));
     }
-    const moved = kept.filter((key, at) => findText(keyspace, key, 0) !== places[at]);
+    const moved = kept.filter((key, at) => findText(keyspace, key, 0) !== refs[at]);
     const movedBytes = (moved.length / kept.length) * before;
     const earnedBytes =
       2000 * EARNED_PER_WRITE_BYTES + (keyspace.blockBytes - before) * EARNED_PER_BYTE;
@@ -168,7 +168,7 @@ describe("with room for all", () => {
   });
 });
 
-it("up to blockBytesMax everything fits, whatever came and went before", async () => {
+it("everything up to blockBytesMax fits, whatever was added and removed before", async () => {
   const step = fc.record({
     length: fc.oneof(fc.integer({ min: 0, max: 60 }), fc.integer({ min: 0, max: 16_000 })),
     count: fc.integer({ min: 1, max: 3000 }),

@@ -5,25 +5,25 @@ import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { CollectedBytes, finish, restored, snapshotOf } from "./snapshot-taking.ts";
 import { findText, keyOf, setText, textRange } from "./twin.ts";
 
-it("what is asked of a small database does not look at all keys of a large one", () => {
+it("operations on a small database do not scan all keys of a large one", () => {
   const keyspace = new Keyspace({ hashSeed: 7 });
   for (let number = 0; number < 20_000; number += 1) {
     setText(keyspace, `key:${number}`, "x", { expireAtMs: 5000 });
   }
   keyspace.database = 1;
   setText(keyspace, "key", "x", { expireAtMs: 5000 });
-  const looks = vi.spyOn(EntryStore.prototype, "databaseOf");
+  const lookups = vi.spyOn(EntryStore.prototype, "databaseOf");
   expect([0, 5000]).toContain(keyspace.averageTtlMs(0, 1));
-  expect(looks.mock.calls.length).toBeLessThan(10_000);
-  looks.mockClear();
+  expect(lookups.mock.calls.length).toBeLessThan(10_000);
+  lookups.mockClear();
   keyspace.database = 2;
   keyspace.clearDatabase();
-  expect(looks).not.toHaveBeenCalled();
-  looks.mockRestore();
+  expect(lookups).not.toHaveBeenCalled();
+  lookups.mockRestore();
   expect(keyspace.size).toBe(20_001);
 });
 
-it("clears a database beside another one, also while a snapshot of both is taken", () => {
+it("clears one database and keeps another, also while a snapshot is taken", () => {
   const keyspace = new Keyspace({ hashSeed: 7 });
   for (let number = 0; number < 10_000; number += 1) {
     for (const database of [0, 1]) {
@@ -32,7 +32,7 @@ it("clears a database beside another one, also while a snapshot of both is taken
       setText(keyspace, `key:${number}`, `value ${database}`, { expireAtMs });
     }
   }
-  // One with pages of its own.
+  // A set that is large enough to have pages.
   keyspace.sets.edit(textRange("large"), 0, 0);
   for (let number = 0; number < 2000; number += 1) {
     keyspace.sets.add(textRange(`member:${number}`));
@@ -53,7 +53,7 @@ it("clears a database beside another one, also while a snapshot of both is taken
   expect(restored(snapshotOf(keyspace)).stateHash()).toBe(keyspace.stateHash());
 });
 
-it("a random key is the same one after a snapshot, also when databases were exchanged", () => {
+it("RANDOMKEY picks the same keys after a restore, even if databases were swapped", () => {
   const keyspace = new Keyspace({ hashSeed: 7 });
   for (const database of [0, 1]) {
     keyspace.database = database;
@@ -72,7 +72,7 @@ it("a random key is the same one after a snapshot, also when databases were exch
   expect(drawnThere).toEqual(drawn);
 });
 
-it("exchanges databases with the deadlines of their fields while a snapshot is taken", () => {
+it("swaps databases with their field expiry times while a snapshot is taken", () => {
   const keyspace = new Keyspace({ hashSeed: 7 });
   const { hashes } = keyspace;
   const databases = [0, 1, 2];
@@ -118,7 +118,7 @@ function lazilyFlushed(count: number, flushes: number): Keyspace {
   return keyspace;
 }
 
-it.each([1, 16, 17])("hides the keys of %i lazy flushes at once", (flushes) => {
+it.each([1, 16, 17])("hides the keys of %i lazy flushes immediately", (flushes) => {
   const keyspace = lazilyFlushed(10, flushes);
   expect([keyspace.size, keyspace.volatileSize, keyspace.sizeOf(1)]).toEqual([10, 10, 0]);
   expect(findText(keyspace, "key:1", 0)).toBe(0);
@@ -162,7 +162,7 @@ it("frees lazily flushed keys in the same small steps after a restore", () => {
   expect(keyspace.blockBytes).toBe(lazilyFlushed(3 * FREED_KEYS_PER_STEP, 0).blockBytes);
 });
 
-it("knows whether any field expires, after each change of that", () => {
+it("tracks whether any hash field has an expiry, through restores, swaps and flushes", () => {
   const keyspace = lazilyFlushed(10, 1);
   const { hashes } = keyspace;
   expect(hashes.haveDeadlines).toBe(false);

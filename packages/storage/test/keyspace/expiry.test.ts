@@ -37,7 +37,7 @@ describe("expiry", () => {
     expect(keyspace.volatileSize).toBe(0);
   });
 
-  it("does not let a key that is set again keep an expiry that has passed", () => {
+  it("KEEPTTL does not keep an expiry that has passed", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     setText(keyspace, "a", "1", { expireAtMs: 1000 });
     const ref = setText(keyspace, "a", "2", { expireAtMs: -1, nowMs: 1001 });
@@ -47,7 +47,7 @@ describe("expiry", () => {
     expect(keyspace.expireAtMs(kept)).toBe(1000);
   });
 
-  it("collects in rotation, never looking at more than it may and never returning more", () => {
+  it("collects expired keys round-robin, within the limits on examined and returned keys", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     for (let number = 0; number < 10_000; number += 1) {
       setText(keyspace, `key:${number}`, "x", { expireAtMs: 5000 });
@@ -55,18 +55,18 @@ describe("expiry", () => {
     expect(collect(keyspace, 9000, { limit: 10, examineMax: 1000 })).toHaveLength(10);
     expect(collect(keyspace, 9000, { limit: 1000, examineMax: 10 })).toHaveLength(10);
     expect(collect(keyspace, 9000, { limit: 0, examineMax: 10 })).toHaveLength(0);
-    const met = new Set<string>();
+    const seen = new Set<string>();
     for (let call = 0; call < 100; call += 1) {
       for (const key of collect(keyspace, 9000, { limit: 100, examineMax: 100 })) {
-        expect(met.has(key)).toBe(false);
-        met.add(key);
+        expect(seen.has(key)).toBe(false);
+        seen.add(key);
       }
     }
-    expect(met.size).toBe(10_000);
+    expect(seen.size).toBe(10_000);
     expect(collect(keyspace, 5000, ALL)).toEqual([]);
   });
 
-  it("looks at keys with an expiry only", () => {
+  it("examines only keys with an expiry", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     for (let number = 0; number < 1000; number += 1) {
       setText(keyspace, `key:${number}`, "x");
@@ -75,7 +75,7 @@ describe("expiry", () => {
     expect(collect(keyspace, 11, { limit: 10, examineMax: 1 })).toEqual(["volatile"]);
   });
 
-  it("finds all that expired after keys were removed, persisted and given other expiries", () => {
+  it("finds all expired keys after others were removed, persisted or given a new expiry", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     for (let number = 0; number < 9000; number += 1) {
       setText(keyspace, `key:${number}`, "x", { expireAtMs: 1000 });
@@ -110,7 +110,7 @@ describe("expiry", () => {
     keyspace.checkInvariants();
   });
 
-  it("refuses an expiry that is no point in time", () => {
+  it("refuses an invalid expiry time", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     const ref = setText(keyspace, "a", "1");
     const bad = expect.objectContaining({ code: "BAD_EXPIRY" });
@@ -121,7 +121,7 @@ describe("expiry", () => {
     keyspace.checkInvariants();
   });
 
-  it("averages the remaining life of living keys", () => {
+  it("averages the TTL of unexpired keys", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     expect(keyspace.averageTtlMs(0, 0)).toBe(0);
     for (let number = 0; number < 2000; number += 1) {

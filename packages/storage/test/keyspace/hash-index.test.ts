@@ -57,13 +57,13 @@ class Numbered {
 
 interface Shape {
   readonly hashOf: (number: number) => number;
-  /** Collisions make each step a walk over all, so there are fewer keys where all collide. */
+  /** The number of keys. It is smaller where all keys collide, because each operation then scans them all. */
   readonly count: number;
 }
 
 const SHAPES: Record<string, Shape> = {
   "all the same": { hashOf: () => 12_345, count: 600 },
-  "all the greatest": { hashOf: () => HASH_END - 1, count: 1200 },
+  "all the maximum": { hashOf: () => HASH_END - 1, count: 1200 },
   "all 0": { hashOf: () => 0, count: 600 },
   "of three values": { hashOf: (number) => [0, 7, HASH_END - 1][number % 3], count: 1500 },
   "next to each other": { hashOf: (number) => 1_000_000 + number, count: 5000 },
@@ -80,7 +80,7 @@ const SHAPES: Record<string, Shape> = {
 
 describe("the index", () => {
   for (const [name, { hashOf, count }] of Object.entries(SHAPES)) {
-    it(`finds and forgets keys whose hashes are ${name}`, () => {
+    it(`finds and removes keys whose hashes are ${name}`, () => {
       const numbered = new Numbered(hashOf);
       const baseline = numbered.index.usedBytes;
       for (let number = 0; number < count; number += 1) {
@@ -102,7 +102,7 @@ describe("the index", () => {
     });
   }
 
-  it("keeps its memory near eleven bytes a key, up and down", () => {
+  it("uses about 11 bytes per key while it grows and shrinks", () => {
     const hasher = new KeyHasher(1);
     const bytes = Buffer.alloc(4);
     const numbered = new Numbered((number) => {
@@ -125,7 +125,7 @@ describe("the index", () => {
     numbered.check();
   });
 
-  it("walks in hash order and goes on exactly where it stopped", async () => {
+  it("walks in hash order and resumes exactly where it stopped", async () => {
     const shape = fc.record({
       hashes: fc.uniqueArray(fc.integer({ min: 0, max: HASH_END - 1 }), { maxLength: 400 }),
       slots: fc.integer({ min: 1, max: 100 }),
@@ -137,23 +137,23 @@ describe("the index", () => {
         for (const number of hashes.keys()) {
           numbered.add(number);
         }
-        const met: number[] = [];
+        const visited: number[] = [];
         let from = 0;
         while (from < HASH_END) {
           const next = numbered.index.walk(from, slots, (_, hash) => {
-            met.push(hash);
-            return met.length % stopEvery !== 0;
+            visited.push(hash);
+            return visited.length % stopEvery !== 0;
           });
           expect(next).toBeGreaterThan(from);
           from = next;
         }
-        expect(met).toEqual(hashes.toSorted((left, right) => left - right));
+        expect(visited).toEqual(hashes.toSorted((left, right) => left - right));
       }),
       { numRuns: scaled(60) },
     );
   });
 
-  it("notices a slot out of order (canary of its own check)", () => {
+  it("control: its invariant check detects a slot with the wrong hash", () => {
     const numbered = new Numbered((number) => number * 1000);
     for (let number = 0; number < 100; number += 1) {
       numbered.add(number);
@@ -167,7 +167,7 @@ describe("the index", () => {
 });
 
 describe("the hash of keys", () => {
-  it("depends on every byte, the length and the seed, and not on where the key lies", () => {
+  it("depends on every byte, the length and the seed, but not on the key's offset", () => {
     const one = new KeyHasher(1);
     const hashes = new Set<number>();
     for (let length = 0; length < 20; length += 1) {
@@ -211,7 +211,7 @@ describe("RANDOMKEY", () => {
     };
   }
 
-  it("gives every key the same chance", () => {
+  it("picks every key with the same probability", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     for (let number = 0; number < 100; number += 1) {
       setText(keyspace, `key:${number}`, "x");
@@ -227,7 +227,7 @@ describe("RANDOMKEY", () => {
     expect(Math.max(...picked.values())).toBeLessThan(620);
   });
 
-  it("picks the same on a node that was restored, by the same numbers", () => {
+  it("picks the same keys on a restored node, given the same random numbers", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     for (let number = 0; number < 3000; number += 1) {
       setText(keyspace, `key:${number}`, "x");
@@ -242,7 +242,7 @@ describe("RANDOMKEY", () => {
     }
   });
 
-  it("finds the living among the expired, and nothing where nothing lives", () => {
+  it("finds the one live key among expired ones, and nothing if all have expired", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     expect(keyspace.randomKey(sequence(), 0)).toBe(0);
     for (let number = 0; number < 1000; number += 1) {

@@ -1,4 +1,4 @@
-/** Hashes against Maps: the same is done to both, with small limits, so that many become large. */
+/** Applies the same operations to hashes and to Maps. The limits are small, so that many hashes become trees. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../test/depth.ts";
@@ -8,7 +8,7 @@ import { findText, keyOf, range, removeText, setText, textRange } from "./twin.t
 
 const NOW_MS = 1_800_000_000_000;
 
-/** By name: the value, and when the field expires, 0 for never. */
+/** Maps each field to its value and its expiry time, or 0 for none. */
 type Fields = Map<string, { readonly value: string; readonly deadlineMs: number }>;
 
 class Pair {
@@ -77,12 +77,12 @@ class Pair {
     this.nowMs += ms;
   }
 
-  /** As the leader's entries do. */
+  /** Removes expired fields, as the leader's expiry entries do. */
   sweep(): void {
     const { hashes } = this.keyspace;
     const due: number[] = [];
     hashes.visitDue(this.nowMs, Infinity, (ref) => due.push(ref));
-    // References are void after a change.
+    // A change invalidates references, so the keys are read first.
     const keys = due.map((ref) => keyOf(this.keyspace, ref));
     for (const key of keys) {
       hashes.sweep(findText(this.keyspace, key, this.nowMs), this.nowMs);
@@ -112,7 +112,7 @@ class Pair {
     this.twin.delete(key);
   }
 
-  /** Goes on with a keyspace that was restored from a snapshot. */
+  /** Continues with a keyspace restored from a snapshot. */
   restore(): void {
     const hash = this.keyspace.stateHash();
     this.keyspace = restored(snapshotOf(this.keyspace));
@@ -124,7 +124,7 @@ class Pair {
     this.keyspace.makeRoom();
     this.keyspace.checkInvariants();
     this.#forgetExpired();
-    // Fields that have expired are there at first, and nobody sees them.
+    // Before the sweep, expired fields are still stored but invisible.
     for (const [key, fields] of this.twin) this.#expectSameHash(key, fields);
     this.sweep();
     this.keyspace.checkInvariants();
@@ -223,7 +223,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 );
 
 describe("Hashes", () => {
-  it("hold what Maps would, whatever is done to them", async () => {
+  it("match a Map model under any operations", async () => {
     await fc.assert(
       fc.property(fc.array(step, { maxLength: 200, size: "max" }), (steps) => {
         const pair = new Pair();
@@ -237,7 +237,7 @@ describe("Hashes", () => {
     );
   });
 
-  it("are walked by cursors that meet whoever stays exactly once, while others come and go", () => {
+  it("are scanned with each lasting field returned exactly once, while others are added and removed", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     const { hashes } = keyspace;
     const put = (name: string): void => {
@@ -245,20 +245,20 @@ describe("Hashes", () => {
       hashes.put(range(Buffer.from(name)), range(Buffer.from("v")));
     };
     for (let n = 0; n < 600; n += 1) put(`stays:${n}`);
-    const met: string[] = [];
+    const visited: string[] = [];
     let cursor = 0;
-    let comes = 0;
+    let added = 0;
     do {
       hashes.open(findText(keyspace, "h", NOW_MS), NOW_MS);
       cursor = hashes.scan(cursor, 10, () => {
-        met.push(hashes.buffer.toString("latin1", hashes.fieldStart, hashes.fieldEnd));
+        visited.push(hashes.buffer.toString("latin1", hashes.fieldStart, hashes.fieldEnd));
       });
-      for (let n = 0; n < 20; n += 1) put(`comes:${(comes += 1)}`);
+      for (let n = 0; n < 20; n += 1) put(`comes:${(added += 1)}`);
       hashes.edit(textRange("h"), findText(keyspace, "h", NOW_MS), NOW_MS);
-      const gone = Buffer.from(`comes:${comes - 5}`);
+      const gone = Buffer.from(`comes:${added - 5}`);
       hashes.delete(gone, 0, gone.length);
     } while (cursor !== 0);
-    const stayed = met.filter((name) => name.startsWith("stays"));
+    const stayed = visited.filter((name) => name.startsWith("stays"));
     expect(stayed).toHaveLength(600);
     expect(new Set(stayed).size).toBe(600);
   });

@@ -13,7 +13,7 @@ const COLLIDING = {
     buffer.subarray(start, end).reduce((sum, byte) => (sum * 31 + byte) % 701, 0) * 3_000_000,
 };
 
-it("finds exactly the living keys of each group, whatever changes during and after its build", async () => {
+it("finds exactly the live keys of each group, whatever changes during and after its build", async () => {
   const actions = fc.array(fc.noBias(fc.tuple(fc.nat(99), fc.nat(1500))), {
     maxLength: 300,
     size: "max",
@@ -52,7 +52,7 @@ it("finds exactly the living keys of each group, whatever changes during and aft
   );
 });
 
-it("takes less than 10 bytes for each key, and gives them back", () => {
+it("uses less than 10 bytes per key, and frees them when the keys are removed", () => {
   const count = 100_000;
   const keyspace = new Keyspace({ hashSeed: 1 });
   const groups = keyspace.groupKeys(groupOf);

@@ -23,8 +23,8 @@ function fetched({ prefetcher }: Keyspace, keys: readonly Buffer[]): number {
   return prefetcher.fetch();
 }
 
-describe("fetching keys ahead", () => {
-  it("comes to the entry of each key that is there, and to no other", () => {
+describe("prefetching keys", () => {
+  it("reaches the entry of each existing key, and no other", () => {
     const keys = keysOf(20_000);
     const keyspace = keyspaceWith(keys);
     for (let at = 0; at < keys.length; at += 20) {
@@ -33,7 +33,7 @@ describe("fetching keys ahead", () => {
     expect(fetched(keyspace, keysOf(20, "absent"))).toBe(0);
   });
 
-  it("is no use of a key, and changes nothing", () => {
+  it("does not count as an access, and changes nothing", () => {
     const keys = keysOf(10);
     const keyspace = keyspaceWith(keys);
     const before = keyspace.stateHash();
@@ -43,7 +43,7 @@ describe("fetching keys ahead", () => {
     expect(keyspace.stateHash()).toBe(before);
   });
 
-  it("leaves out keys beyond its number, and long ones", () => {
+  it("skips long keys, and keys beyond PREFETCHED_KEYS_MAX", () => {
     const keys = keysOf(PREFETCHED_KEYS_MAX + 1);
     const long = [Buffer.alloc(128, "k"), Buffer.alloc(129, "k")];
     const keyspace = keyspaceWith([...keys, ...long]);
@@ -51,7 +51,7 @@ describe("fetching keys ahead", () => {
     expect(fetched(keyspace, long)).toBe(1);
   });
 
-  it("looks into the keyspace as it is when it fetches", () => {
+  it("uses the keyspace as it is at the time of the fetch", () => {
     const [key] = keysOf(1);
     const keyspace = keyspaceWith([key]);
     keyspace.prefetcher.add(key, 0, key.length);
@@ -59,7 +59,7 @@ describe("fetching keys ahead", () => {
     expect(keyspace.prefetcher.fetch()).toBe(0);
   });
 
-  it("is of no use among few keys", () => {
+  it("is reported as not worthwhile for a small keyspace", () => {
     expect(keyspaceWith(keysOf(PREFETCHED_KEYSPACE_MIN - 1)).prefetcher.isOfUse).toBe(false);
     expect(keyspaceWith(keysOf(PREFETCHED_KEYSPACE_MIN)).prefetcher.isOfUse).toBe(true);
   });

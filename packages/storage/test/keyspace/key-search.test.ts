@@ -1,4 +1,4 @@
-/** Keys that begin alike are found at their place, whatever stands behind them in their page. */
+/** Keys with a common prefix are found at their rank, whatever bytes follow them in their page. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../test/depth.ts";
@@ -9,7 +9,7 @@ import { checkTree } from "../../src/keyspace/pages/tree-check.ts";
 import { TreeRoot } from "../../src/keyspace/pages/tree-root.ts";
 import { range } from "./twin.ts";
 
-/** Those at which an order with and without a sign, and a key and its filling, differ. */
+/** Bytes at which signed and unsigned order differ, or a key and its zero padding could be confused. */
 const edgeBytes = fc.array(fc.constantFrom(0, 1, 0x7f, 0x80, 0xff), { maxLength: 5 });
 const edges = fc.oneof(
   { weight: 40, arbitrary: edgeBytes },
@@ -19,12 +19,12 @@ const valueBytes = fc.oneof(
   { weight: 40, arbitrary: fc.nat(3) },
   { weight: 1, arbitrary: fc.constantFrom(247, 248, 20_000) },
 );
-/** Around the ends of words, of all words, and of what one byte tells the length of. */
+/** Prefix lengths around the word boundaries, the end of the last word, and the limit of a one-byte length. */
 const sharedBytes = fc.constantFrom(1, 3, 4, 6, 8, 14, 21, 24, 244);
 
-describe("Keys that begin alike", () => {
+describe("Keys with a common prefix", () => {
   it.each(["key", "pair"] as const)(
-    "are found at their ranks in a tree of each %s",
+    "are found at their ranks in a tree of %s elements",
     async (element) => {
       const lengths = { minLength: 50, maxLength: 400, size: "max" } as const;
       const added = fc.array(fc.tuple(edges, valueBytes), lengths);
@@ -43,12 +43,12 @@ describe("Keys that begin alike", () => {
             tree.put(root, range(keyOf(rest)), value);
           }
           checkTree(pages, tree.shape, root);
-          const there = [...new Set(pairs.map(([rest]) => keyOf(rest).toString("hex")))];
+          const stored = [...new Set(pairs.map(([rest]) => keyOf(rest).toString("hex")))];
           const sought = [...pairs.map(([rest]) => rest), ...others].map(keyOf);
           const found = sought.map((key) => [tree.find(root, key, 0, key.length), tree.at.rank]);
           const expected = sought
             .map((key) => key.toString("hex"))
-            .map((key) => [there.includes(key), there.filter((other) => other < key).length]);
+            .map((key) => [stored.includes(key), stored.filter((other) => other < key).length]);
           expect(found).toEqual(expected);
         }),
         { numRuns: scaled(30) },
@@ -56,12 +56,12 @@ describe("Keys that begin alike", () => {
     },
   );
 
-  it("are also passed where their words would reach beyond the Buffer", () => {
+  it("are also skipped correctly where a word read would overrun the Buffer", () => {
     const pages = new Pages({});
     const { entries } = pages.live.store;
     const count = 3000;
     const bytes = Buffer.from("\u0007stream1".repeat(count), "latin1");
-    // A page of this size has a Buffer of its own, which ends with the last key.
+    // A page of this size has its own Buffer, which ends with the last key.
     const page = pages.find(pages.make(bytes.length));
     entries.writeValue(page, bytes, 0, bytes.length);
     const search = new KeySearch();

@@ -23,12 +23,12 @@ function run(steps: readonly Operation[], keyspace: Keyspace): void {
 const sequences = fc.array(operations, { maxLength: 150, size: "max" });
 
 describe("the keyspace", () => {
-  it("answers and holds what a Map would, whatever is done to it", async () => {
+  it("matches a Map model under any operations", async () => {
     const property = fc.property(sequences, (steps) => run(steps, new Keyspace({ hashSeed: 7 })));
     await fc.assert(property, { numRuns: scaled(60) });
   });
 
-  it("does so when keys collide all the time", async () => {
+  it("matches the model when most keys have colliding hashes", async () => {
     const hasher = { hash: (_: Uint8Array, start: number, end: number) => (end - start) % 3 };
     const few = fc.array(
       operations.filter((operation) => operation.kind !== "grow"),
@@ -38,7 +38,7 @@ describe("the keyspace", () => {
     await fc.assert(property, { numRuns: scaled(40) });
   });
 
-  it("would be caught if it forgot to remove (canary)", () => {
+  it("control: the test detects a removal that leaves the index unchanged", () => {
     const remove = vi.spyOn(HashIndex.prototype, "remove").mockImplementation(() => undefined);
     try {
       expect(() =>

@@ -1,4 +1,4 @@
-/** Lists against arrays: the same is done to both, and they are compared; now and then the keyspace is restored from its own snapshot. */
+/** Applies the same operations to lists and to arrays, and compares them. Sometimes the keyspace is restored from its own snapshot. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../test/depth.ts";
@@ -55,19 +55,19 @@ class Pair {
   remove(at: number, count: number): void {
     if (this.elements.length === 0) return;
     const rank = at % this.elements.length;
-    const there = Math.min(count, this.elements.length - rank);
-    expect(this.keyspace.lists.remove(this.ref, rank, there)).toBe(this.ref);
-    this.elements.splice(rank, there);
+    const removable = Math.min(count, this.elements.length - rank);
+    expect(this.keyspace.lists.remove(this.ref, rank, removable)).toBe(this.ref);
+    this.elements.splice(rank, removable);
   }
 
   removeEqual(value: string, limit: number, isBackward: boolean): void {
     if (this.elements.length === 0) return;
     const { lists } = this.keyspace;
     const removed = lists.removeEqual(this.ref, textRange(value), limit, isBackward);
-    const places = this.elements.flatMap((element, place) => (element === value ? [place] : []));
-    const gone = new Set(isBackward ? places.slice(-limit) : places.slice(0, limit));
+    const positions = this.elements.flatMap((element, position) => (element === value ? [position] : []));
+    const gone = new Set(isBackward ? positions.slice(-limit) : positions.slice(0, limit));
     expect(removed).toBe(gone.size);
-    this.elements = this.elements.filter((_, place) => !gone.has(place));
+    this.elements = this.elements.filter((_, position) => !gone.has(position));
   }
 
   restore(): void {
@@ -104,7 +104,7 @@ class Pair {
   #expectFound(value: string): void {
     const { elements } = this;
     const { length } = elements;
-    const places = elements.flatMap((element, place) => (element === value ? [place] : []));
+    const positions = elements.flatMap((element, position) => (element === value ? [position] : []));
     for (const isBackward of [false, true]) {
       const found: number[] = [];
       const where = { rank: isBackward ? length - 1 : 0, count: length, isBackward };
@@ -112,7 +112,7 @@ class Pair {
         found.push(rank);
         return true;
       });
-      expect(found).toEqual(isBackward ? places.toReversed() : places);
+      expect(found).toEqual(isBackward ? positions.toReversed() : positions);
     }
   }
 }
@@ -133,7 +133,7 @@ const value = fc.oneof(
   { weight: 2, arbitrary: fc.integer({ min: 200, max: 3000 }).map((n) => "x".repeat(n)) },
   { weight: 1, arbitrary: fc.constant("y".repeat(70_000)) },
 );
-const place = fc.nat({ max: 2000 });
+const position = fc.nat({ max: 2000 });
 const side = fc.constantFrom<ListSide>("start", "end");
 
 type Step = (pair: Pair) => void;
@@ -156,7 +156,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
   {
     weight: 5,
-    arbitrary: fc.tuple(place, value).map(
+    arbitrary: fc.tuple(position, value).map(
       ([at, v]) =>
         (pair: Pair) =>
           pair.insert(at, v),
@@ -164,7 +164,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
   {
     weight: 5,
-    arbitrary: fc.tuple(place, value).map(
+    arbitrary: fc.tuple(position, value).map(
       ([at, v]) =>
         (pair: Pair) =>
           pair.replace(at, v),
@@ -172,7 +172,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
   {
     weight: 6,
-    arbitrary: fc.tuple(place, fc.oneof(fc.nat({ max: 3 }), place)).map(
+    arbitrary: fc.tuple(position, fc.oneof(fc.nat({ max: 3 }), position)).map(
       ([at, count]) =>
         (pair: Pair) =>
           pair.remove(at, count),
@@ -190,7 +190,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 );
 
 describe("A list", () => {
-  it("holds what an array does, packed and in pages", async () => {
+  it("matches an array model, packed and in pages", async () => {
     await fc.assert(
       fc.property(
         fc.constantFrom(-1, -2, -5, 128),
@@ -215,7 +215,7 @@ describe("A list", () => {
     [-2, 2166],
     [-5, 16_342],
     [128, 2166],
-  ])("has pages as long as %d of list-max-listpack-size says", (listPackedSize, leafBytes) => {
+  ])("sizes its pages according to list-max-listpack-size %d", (listPackedSize, leafBytes) => {
     const live = new LiveEntries(new KeyHasher(7), {});
     const pages = new Pages({});
     const limits = { ...defaultCollectionLimits(), listPackedSize };
@@ -226,12 +226,12 @@ describe("A list", () => {
     for (let n = 0; n < count; n += 1) writer.bulkRange(element, 0, element.length);
     writer.end();
     const full = Math.ceil(count / Math.floor(leafBytes / (element.length + 1)));
-    // There are a few inner pages, and the books.
+    // Allows for a few inner pages and the metadata page.
     expect(pages.count).toBeGreaterThanOrEqual(full);
     expect(pages.count).toBeLessThan(full * 1.05 + 3);
   });
 
-  it.each(["", "element:"])("takes little memory for numbers behind '%s'", (stem) => {
+  it.each(["", "element:"])("uses little memory for numbers with the prefix '%s'", (stem) => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     const writer = keyspace.lists.writer.beginNew(textRange(KEY), "end", NOW_MS);
     for (let n = 0; n < 100_000; n += 1) {
@@ -239,7 +239,7 @@ describe("A list", () => {
       writer.bulkRange(buffer, start, end);
     }
     writer.end();
-    // Redis 7.0 takes 5 and 16 for each.
+    // Redis 7.0 uses 5 and 16 bytes per element.
     expect(keyspace.blockBytes / 100_000).toBeLessThan(stem === "" ? 4.1 : 5.1);
   });
 });

@@ -16,8 +16,8 @@ const added = fc.array(
 );
 
 function contentsOf(list: MemberList): [member: string, score: number, value: string][] {
-  return Array.from({ length: list.count }, (_, place) => {
-    const { buffer, start, end, score, value } = list.seek(place);
+  return Array.from({ length: list.count }, (_, position) => {
+    const { buffer, start, end, score, value } = list.seek(position);
     const text = value.buffer.toString("latin1", value.start, value.end);
     return [buffer.toString("latin1", start, end), score, text];
   });
@@ -27,7 +27,7 @@ function compare<T>(left: T, right: T): number {
   return Number(left > right) - Number(left < right);
 }
 
-it("A list of members has each once, as they came, by score, and by hash", async () => {
+it("A member list has each member once, in insertion order or sorted by score or hash", async () => {
   await fc.assert(
     fc.property(added, (members) => {
       const list = new MemberList(poorHasher);

@@ -36,7 +36,7 @@ describe("size classes", () => {
 });
 
 describe("the arena", () => {
-  it("never hands out overlapping blocks and takes all memory back", async () => {
+  it("never allocates overlapping blocks, and frees all memory", async () => {
     const step = fc.record({
       size: fc.oneof(
         fc.integer({ min: 1, max: 200 }),
@@ -55,7 +55,7 @@ describe("the arena", () => {
             expect(blocks.has(address)).toBe(false);
             blocks.set(address, size);
           }
-          const victims = [...blocks].filter((_, place) => place % 4 < free);
+          const victims = [...blocks].filter((_, position) => position % 4 < free);
           for (const [address, bytes] of victims) {
             arena.free(address, bytes);
             blocks.delete(address);
@@ -73,7 +73,7 @@ describe("the arena", () => {
     );
   });
 
-  it("notices a block freed twice or with a foreign size (canary of its books)", () => {
+  it("control: detects a double free and a free with the wrong size", () => {
     const arena = new Arena();
     const one = arena.allocate(100);
     const blocks = new Map([[one, 100]]);
@@ -86,7 +86,7 @@ describe("the arena", () => {
     );
   });
 
-  it("says so when it has no address left, and goes on when there is room again", () => {
+  it("throws ARENA_FULL when it is full, and works again after a free", () => {
     const arena = new Arena({ chunksMax: 2 });
     const addresses: number[] = [];
     const fill = (): void => {
@@ -121,7 +121,7 @@ function expectDisjoint(blocks: ReadonlyMap<number, number>): void {
 }
 
 describe("memory of the keyspace", () => {
-  it("is back where it began when all keys are gone, of whatever sizes they were", () => {
+  it("returns to its initial size when all keys are removed, whatever their sizes", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     const lengthOf = (number: number): number =>
       number % 50 === 0 ? 20_000 + number : (number * 37) % 700;
@@ -145,7 +145,7 @@ describe("memory of the keyspace", () => {
     expect(keyspace.usedBytes).toBe(EMPTY_BYTES);
   });
 
-  it("is used again after deletes: writing the same amount over and over does not add up", () => {
+  it("is reused after deletes, so repeated writes of the same amount do not accumulate", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     const peaks: number[] = [];
     for (let round = 0; round < 6; round += 1) {
@@ -160,7 +160,7 @@ describe("memory of the keyspace", () => {
     expect(Math.max(...peaks)).toBeLessThan(Math.min(...peaks) * 1.1);
   });
 
-  it("is at most 110 bytes for a key of 16 and a value of 64", () => {
+  it("is at most 110 bytes for a 16-byte key with a 64-byte value", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     const count = 60_000;
     for (let number = 0; number < count; number += 1) {
@@ -169,7 +169,7 @@ describe("memory of the keyspace", () => {
     expect(keyspace.usedBytes / count).toBeLessThan(110);
   });
 
-  it("of an entry covers its bytes, also for long ones", () => {
+  it("reported for an entry covers its value, also a long one", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     for (const length of [0, 64, 5000, 16_384, 1_000_000]) {
       const bytes = keyspace.entryBytes(setText(keyspace, "key", "v".repeat(length)));
@@ -178,7 +178,7 @@ describe("memory of the keyspace", () => {
     }
   });
 
-  it("leaves room when a long value grows, so that appending is not copying it each time", () => {
+  it("has spare capacity for a growing value, so that an append does not copy it each time", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     let ref = setText(keyspace, "log", "v".repeat(100_000));
     let moves = 0;
@@ -194,7 +194,7 @@ describe("memory of the keyspace", () => {
 });
 
 describe("limits of the keyspace", () => {
-  it("refuses keys and values beyond 512 MiB and stays as it was", () => {
+  it("refuses keys and values beyond 512 MiB, and changes nothing", () => {
     const keyspace = new Keyspace({ hashSeed: 7 }, { hash: () => 5 });
     const ref = setText(keyspace, "a", "1");
     const tooLong = expect.objectContaining({ code: "TOO_LONG" });
@@ -209,7 +209,7 @@ describe("limits of the keyspace", () => {
     expect(valueOf(keyspace, findText(keyspace, "a", 0)).toString()).toBe("1");
   });
 
-  it("stops at an entry of a type it does not know", () => {
+  it("throws on an entry of an unknown type", () => {
     const entries = new EntryStore();
     const fields = { database: 0, typeByte: 3, epoch: 1, accessClock: 2, expireAtMs: 0 };
     const ref = entries.create(fields, Buffer.from("k"), 0, 1, 0);

@@ -6,10 +6,10 @@ import { restored, snapshotOf } from "./snapshot-taking.ts";
 import { textRange } from "./twin.ts";
 
 const NOW_MS = 1_800_000_000_000;
-/** Given to no page, as they are counted from 1. */
+/** An ID that no page has, because IDs count up from 1. */
 const UNUSED_ID = Buffer.from("feffffffffff", "hex");
 
-/** A hash of which fields expire has trees of its own, and a place in one that all such hashes share. */
+/** Builds two hashes with expiring fields. Each has its own trees, and an entry in the calendar tree that they share. */
 function withExpiringFields(): Keyspace {
   const keyspace = new Keyspace({ hashSeed: 7 });
   for (const key of ["one", "other"]) {
@@ -23,21 +23,21 @@ function withExpiringFields(): Keyspace {
   return keyspace;
 }
 
-/** Where the number of each page stands, found by the bytes before and behind it. */
-function placesOfPages(snapshot: Buffer): number[] {
-  const places: number[] = [];
+/** Returns the offset of each page's ID in the snapshot, by searching for the page's bytes. */
+function pageIdOffsets(snapshot: Buffer): number[] {
+  const offsets: number[] = [];
   const reader = new SnapshotReader({
     onStart: () => undefined,
     onEnd: () => undefined,
     isKnownType: () => true,
     onRecord({ isPage, buffer, keyStart, valueEnd }) {
-      if (isPage) places.push(snapshot.indexOf(buffer.subarray(keyStart, valueEnd)));
+      if (isPage) offsets.push(snapshot.indexOf(buffer.subarray(keyStart, valueEnd)));
       return true;
     },
   });
   reader.write(snapshot);
   reader.end();
-  return places;
+  return offsets;
 }
 
 function deadlinesOf(keyspace: Keyspace): Record<string, number> {
@@ -52,9 +52,9 @@ function deadlinesOf(keyspace: Keyspace): Record<string, number> {
 
 describe("A snapshot from which a page is missing", () => {
   const snapshot = snapshotOf(withExpiringFields());
-  const outcomes = placesOfPages(snapshot).map((place) => {
+  const outcomes = pageIdOffsets(snapshot).map((offset) => {
     const damaged = Buffer.from(snapshot);
-    expect(UNUSED_ID.copy(damaged, place)).toBe(PAGE_ID_BYTES);
+    expect(UNUSED_ID.copy(damaged, offset)).toBe(PAGE_ID_BYTES);
     const keyspace = new Keyspace({ hashSeed: 7 });
     const lost: string[] = [];
     const session = keyspace.restore({ onInvalid: ({ name }) => lost.push(String(name)) });
@@ -74,10 +74,10 @@ describe("A snapshot from which a page is missing", () => {
     }
   });
 
-  it("loads whole if the page was the metadata page or one of the calendar's two", () => {
-    const whole = outcomes.filter(({ lost }) => lost.length === 0);
-    expect(whole).toHaveLength(3);
-    for (const { damaged } of whole) expect(restored(damaged).size).toBe(2);
+  it("loads completely if it was the metadata page or one of the two calendar pages", () => {
+    const complete = outcomes.filter(({ lost }) => lost.length === 0);
+    expect(complete).toHaveLength(3);
+    for (const { damaged } of complete) expect(restored(damaged).size).toBe(2);
   });
 
   it("is refused with the name of the key, unless the caller accepts the loss", () => {

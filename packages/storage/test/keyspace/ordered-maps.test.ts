@@ -9,7 +9,7 @@ function fill(map: OrderedMap, from: number, to: number): void {
   for (let at = from; at < to; at++) map.set(keyAt(at), Buffer.from(`value ${at}`));
 }
 
-it("Small maps count their own part of a host's memory, and return it when they are closed", () => {
+it("Small maps account for their share of a host's memory, and free it when they are closed", () => {
   const host = new OrderedMaps();
   const [kept, closed] = [new OrderedMaps(host), new OrderedMaps(host)];
   const map = kept.newMap(PAIRS);

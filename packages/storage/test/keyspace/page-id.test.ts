@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
 import { PAGE_ID_BYTES, readPageId, writePageId } from "../../src/keyspace/pages/page-id.ts";
 
-describe("The number of a page", () => {
+describe("A page ID", () => {
   it.each([0, 1, 2 ** 31 - 1, 2 ** 31, 2 ** 32 - 1, 2 ** 32, 2 ** 32 + 2 ** 31, 2 ** 48 - 1])(
-    "is 48 bits, lowest byte first: %d",
+    "is stored as 48 bits, little-endian: %d",
     (id) => {
       const bytes = Buffer.alloc(PAGE_ID_BYTES, 0xaa);
       writePageId(bytes, 0, id);

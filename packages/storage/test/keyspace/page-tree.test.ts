@@ -1,4 +1,4 @@
-/** Trees of pages against arrays: the same is done to both, and they are compared. */
+/** Applies the same operations to page trees and to arrays, and compares them. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../test/depth.ts";
@@ -16,13 +16,13 @@ import { TreeWalk, type TreeElement } from "../../src/keyspace/pages/tree-walk.t
 import type { TreeShape } from "../../src/keyspace/pages/tree-shape.ts";
 import { range } from "./twin.ts";
 
-/** Short, so that few elements make a high tree. */
+/** Small leaves, so that few elements make a tall tree. */
 const LEAF_BYTES_MAX = 40;
 
 class Pair {
   readonly pages = new Pages({});
   readonly tree: PageTree;
-  /** The same, when its elements stand where they were put. */
+  /** The same tree as `tree` if its elements are ordered by position instead of by key. */
   readonly rows: RowTree;
   readonly root = new TreeRoot();
   readonly shape: TreeShape;
@@ -37,41 +37,41 @@ class Pair {
   put(key: Buffer, value: Buffer): void {
     const isPair = this.shape.element === "pair";
     const added = this.tree.put(this.root, range(key), isPair ? range(value) : null);
-    const there = this.elements.find((element) => element.key.equals(key));
-    expect(added).toBe(there === undefined);
-    if (there !== undefined) there.value = value;
+    const existing = this.elements.find((element) => element.key.equals(key));
+    expect(added).toBe(existing === undefined);
+    if (existing !== undefined) existing.value = value;
     else {
-      const place = this.elements.findIndex((element) => element.key.compare(key) > 0);
-      this.elements.splice(place === -1 ? this.elements.length : place, 0, { key, value });
+      const position = this.elements.findIndex((element) => element.key.compare(key) > 0);
+      this.elements.splice(position === -1 ? this.elements.length : position, 0, { key, value });
     }
   }
 
   delete(key: Buffer): void {
-    const place = this.elements.findIndex((element) => element.key.equals(key));
-    expect(this.tree.delete(this.root, key, 0, key.length)).toBe(place >= 0);
-    if (place >= 0) this.elements.splice(place, 1);
+    const position = this.elements.findIndex((element) => element.key.equals(key));
+    expect(this.tree.delete(this.root, key, 0, key.length)).toBe(position >= 0);
+    if (position >= 0) this.elements.splice(position, 1);
   }
 
   insertAt(rank: number, value: Buffer): void {
-    const place = rank % (this.elements.length + 1);
-    this.rows.insert(this.root, place, rowOf(value));
-    this.elements.splice(place, 0, { key: value, value });
+    const position = rank % (this.elements.length + 1);
+    this.rows.insert(this.root, position, rowOf(value));
+    this.elements.splice(position, 0, { key: value, value });
   }
 
   replaceAt(rank: number, value: Buffer): void {
     if (this.elements.length === 0) return;
-    const place = rank % this.elements.length;
-    this.rows.replaceAt(this.root, place, rowOf(value));
-    this.elements[place] = { key: value, value };
+    const position = rank % this.elements.length;
+    this.rows.replaceAt(this.root, position, rowOf(value));
+    this.elements[position] = { key: value, value };
   }
 
   remove(rank: number, count: number): void {
-    const place = rank % (this.elements.length + 1);
-    this.tree.remove(this.root, place, count);
-    this.elements.splice(place, count);
+    const position = rank % (this.elements.length + 1);
+    this.tree.remove(this.root, position, count);
+    this.elements.splice(position, count);
   }
 
-  /** By the tree that makes the changes, which remembers where it last found the end. */
+  /** Checks the last element through the tree that makes the changes, because it caches the path to its end. */
   expectLast(): void {
     const last = this.elements.at(-1);
     if (last === undefined) return;
@@ -97,7 +97,7 @@ class Pair {
     this.pages.live.store.checkInvariants((ref) => this.pages.live.hashOf(ref));
   }
 
-  /** A key that lies just behind an element, also the last of its leaf, leads to the next one, and that to the one after it. */
+  /** Seeking a key just after an element, even the last of a leaf, finds the next element, and `next` finds the one after that. */
   #expectBehindEach(): void {
     const { tree, root, elements } = this;
     const isAt = (isThere: boolean, rank: number): boolean =>
@@ -134,7 +134,7 @@ class Pair {
   }
 }
 
-/** An element as it lies in a leaf. */
+/** Encodes an element as it is stored in a leaf. */
 function rowOf(value: Buffer): Row {
   const buffer = Buffer.alloc(prefixBytes(value.length) + value.length);
   value.copy(buffer, writePrefix(buffer, 0, value.length));
@@ -148,10 +148,10 @@ const bytes = fc.oneof(
   { weight: 1, arbitrary: fc.integer({ min: 240, max: 700 }).map((n) => Buffer.alloc(n, n)) },
   { weight: 1, arbitrary: fc.integer({ min: 16_000, max: 70_000 }).map((n) => Buffer.alloc(n, n)) },
 );
-const place = fc.nat({ max: 1000 });
+const position = fc.nat({ max: 1000 });
 
 type Step = (pair: Pair) => void;
-const remove = fc.tuple(place, fc.oneof(fc.nat({ max: 3 }), place));
+const remove = fc.tuple(position, fc.oneof(fc.nat({ max: 3 }), position));
 const anywhere: readonly fc.WeightedArbitrary<Step>[] = [
   {
     weight: 2,
@@ -178,7 +178,7 @@ const keyed = fc.oneof(
 const listed = fc.oneof(
   {
     weight: 30,
-    arbitrary: fc.tuple(fc.oneof(place, fc.constant(0)), bytes).map(
+    arbitrary: fc.tuple(fc.oneof(position, fc.constant(0)), bytes).map(
       ([rank, value]) =>
         (pair: Pair) =>
           pair.insertAt(rank, value),
@@ -190,7 +190,7 @@ const listed = fc.oneof(
   },
   {
     weight: 8,
-    arbitrary: fc.tuple(place, bytes).map(
+    arbitrary: fc.tuple(position, bytes).map(
       ([rank, value]) =>
         (pair: Pair) =>
           pair.replaceAt(rank, value),
@@ -218,9 +218,9 @@ async function run(element: TreeShape["element"], steps: fc.Arbitrary<Step>): Pr
 }
 
 describe("A tree of pages", () => {
-  it("holds pairs in the order of their keys", async () => await run("pair", keyed));
-  it("holds keys in their order", async () => await run("key", keyed));
-  it("holds values where they were put", async () => await run("value", listed));
+  it("keeps pairs sorted by key", async () => await run("pair", keyed));
+  it("keeps keys sorted", async () => await run("key", keyed));
+  it("keeps values at their positions", async () => await run("value", listed));
 
   it("keeps its pages full when it grows at one end", () => {
     for (const atStart of [true, false]) {
@@ -229,7 +229,7 @@ describe("A tree of pages", () => {
       for (let n = 0; n < 1000; n += 1) {
         pair.rows.insert(pair.root, atStart ? 0 : n, rowOf(value));
       }
-      // Four of ten bytes fit a leaf.
+      // Four elements of ten bytes fit into a leaf.
       const leaves = checkTree(pair.pages, pair.shape, pair.root);
       expect(leaves).toBeLessThan(250 * 1.1);
     }
@@ -252,17 +252,17 @@ describe("A tree of pages", () => {
     pair.expectLast();
   });
 
-  it("says about how much memory it takes", () => {
+  it("estimates its memory use within a tenth", () => {
     const pair = new Pair("pair", 1000);
     for (let n = 0; n < 2000; n += 1) pair.put(Buffer.from(`${n}`), Buffer.alloc(n % 30));
     const { entries, index } = pair.pages.live.store;
     const usedBytes = entries.arena.blockBytes + index.usedBytes;
-    const said = treeBytes(pair.pages, pair.shape, pair.root, heldBytes);
-    expect(said).toBeGreaterThan(usedBytes * 0.9);
-    expect(said).toBeLessThan(usedBytes * 1.1);
+    const estimate = treeBytes(pair.pages, pair.shape, pair.root, heldBytes);
+    expect(estimate).toBeGreaterThan(usedBytes * 0.9);
+    expect(estimate).toBeLessThan(usedBytes * 1.1);
   });
 
-  it("is copied with pages of its own", () => {
+  it("is copied into separate pages", () => {
     const pair = new Pair("pair");
     for (let n = 0; n < 300; n += 1) pair.put(Buffer.from(`${n}`), Buffer.from(`${n * n}`));
     const copy = new TreeRoot();

@@ -1,4 +1,4 @@
-/** Strings that lie one behind the other are passed by their number, however many of them are equally long. */
+/** Skipping a given number of consecutive length-prefixed strings, including runs of equal length. */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { scaled } from "../../../../test/depth.ts";
@@ -16,7 +16,7 @@ function plain(length: number): Buffer {
   return bytes;
 }
 
-/** Of each kind of prefix several: long ones begin with the same byte whatever their length is. */
+/** Several strings for each kind of prefix. Long strings begin with the same byte whatever their length. */
 const STRINGS: readonly Buffer[] = [
   ...[0, 1, 2, 247, 248, 249, 65_535, 65_536, 65_537].map(plain),
   ...Array.from(DIGITS_MARKED_BYTES, (bytes, at) => Buffer.alloc(1 + bytes, DIGITS_MARK_MIN + at)),
@@ -30,11 +30,11 @@ it("finds where each string of a row begins, and where the last one ends", async
         Array.from({ length }, () => STRINGS[kind]),
       );
       const row = Buffer.concat(strings);
-      const places = [0];
-      for (const { length } of strings) places.push(places.at(-1)! + length);
-      for (const [first, start] of places.entries()) {
-        const behind = places.slice(first);
-        expect(behind.map((_, count) => passStrings(row, start, count))).toEqual(behind);
+      const offsets = [0];
+      for (const { length } of strings) offsets.push(offsets.at(-1)! + length);
+      for (const [first, start] of offsets.entries()) {
+        const following = offsets.slice(first);
+        expect(following.map((_, count) => passStrings(row, start, count))).toEqual(following);
       }
     }),
     { numRuns: scaled(300) },

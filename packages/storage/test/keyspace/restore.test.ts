@@ -47,7 +47,7 @@ function record(
 
 const END = Buffer.from([255]);
 
-/** Checks all but the message, which it returns: nothing is left of the attempt. */
+/** Restores from the bytes, checks that the attempt leaves nothing behind, and returns the error message. */
 function refusal(bytes: Buffer): string {
   const keyspace = new Keyspace({ hashSeed: 7 });
   const restore = keyspace.restore();
@@ -67,7 +67,7 @@ function refusal(bytes: Buffer): string {
 }
 
 describe("restore", () => {
-  it("reads what a snapshot wrote, cut anywhere", async () => {
+  it("reads a snapshot that is split into chunks of any size", async () => {
     const keyspace = example();
     const bytes = snapshotOf(keyspace);
     const cuts = fc.array(fc.integer({ min: 1, max: 20_000 }), { minLength: 1, maxLength: 20 });
@@ -83,7 +83,7 @@ describe("restore", () => {
     expect(restored(bytes, [1]).stateHash()).toBe(keyspace.stateHash());
   });
 
-  it("takes no more memory than the same keys set one by one, within a tenth", () => {
+  it("uses at most a tenth more memory than setting the same keys one by one", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     for (let number = 0; number < 30_000; number += 1) {
       setText(keyspace, `key:${number}`, "some value");
@@ -93,7 +93,7 @@ describe("restore", () => {
     copy.checkInvariants();
   });
 
-  it("refuses a snapshot that is cut off, at whatever byte", () => {
+  it("refuses a snapshot that is truncated at any byte", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     setText(keyspace, "a", "1");
     setText(keyspace, "b", "2", { expireAtMs: 7 });
@@ -114,7 +114,7 @@ describe("restore", () => {
     expect(() => session.write(Buffer.concat([key, END]))).toThrow("a key twice");
   });
 
-  it("names what is wrong", () => {
+  it("gives a specific error for each kind of malformed snapshot", () => {
     const key = record("a", "1");
     const wrong: [Buffer, RegExp][] = [
       [Buffer.from("REDIS0011xxx"), /does not begin as one/u],
@@ -148,7 +148,7 @@ describe("restore", () => {
     expect(refusal(longValue)).toContain(`a value of ${VALUE_BYTES_MAX + 1} bytes`);
   });
 
-  it("takes memory for what has arrived, not for what is announced", () => {
+  it("allocates memory for the bytes received, not for the announced lengths", () => {
     const bytes = Buffer.concat([start(2 ** 50), record("a", "1")]);
     bytes.writeUInt32LE(VALUE_BYTES_MAX, START_BYTES + 6);
     const keyspace = new Keyspace({ hashSeed: 7 });
@@ -159,14 +159,14 @@ describe("restore", () => {
     for (let sent = 0; sent < 16; sent += 1) {
       restore.write(piece);
     }
-    // 1 MiB of the value came; it is gathered in a buffer of twice that, after smaller ones of the same sum; the index
-    // got ready for at most 16,384 segments.
+    // 1 MiB of the value has arrived. It is in a 2 MiB buffer, after smaller buffers that total the same. The index is presized for at
+    // most 16,384 segments.
     expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(24 * 1024 * 1024);
     expect(keyspace.usedBytes).toBeLessThan(12 * 1024 * 1024);
     expect(() => restore.end()).toThrow(KeyspaceError);
   });
 
-  it("survives damaged and hostile bytes with a typed error, or reads something valid (S28)", async () => {
+  it("throws a typed error or restores a valid state from corrupt and hostile bytes (S28)", async () => {
     const bytes = snapshotOf(example());
     const damage = fc.array(
       fc.record({
@@ -205,7 +205,7 @@ describe("restore", () => {
     expect(refused).toBeGreaterThan(30);
   });
 
-  it("is for an empty keyspace that is not being snapshotted", () => {
+  it("needs an empty keyspace with no running snapshot", () => {
     const keyspace = example();
     const notEmpty = expect.objectContaining({ code: "RESTORE_NOT_EMPTY" });
     expect(() => keyspace.restore()).toThrow(notEmpty);
@@ -216,7 +216,7 @@ describe("restore", () => {
     expect(() => keyspace.restore()).not.toThrow();
   });
 
-  it("takes nothing more once it has failed or ended", () => {
+  it("refuses input once it has failed or ended", () => {
     const closed = expect.objectContaining({ code: "RESTORE_CLOSED" });
     const failed = new Keyspace({ hashSeed: 7 }).restore();
     expect(() => failed.write(Buffer.from("not a snapshot"))).toThrow(KeyspaceError);
@@ -228,14 +228,14 @@ describe("restore", () => {
     expect(() => ended.write(END)).toThrow(closed);
   });
 
-  it("gives entries that were never idle here", () => {
+  it("resets the idle time of all entries", () => {
     const copy = restored(snapshotOf(example()));
     copy.forEach(0, (ref) => expect(copy.idleSeconds(ref, 1_800_000_000_000)).toBe(0));
   });
 });
 
 describe("the state hash", () => {
-  it("is equal for equal contents, whatever order and history made them", async () => {
+  it("is equal for equal contents, whatever the order of writes", async () => {
     const numbers = fc.uniqueArray(fc.integer({ min: 0, max: 500 }), { minLength: 1 });
     await fc.assert(
       fc.property(numbers, fc.array(fc.integer({ min: 501, max: 900 })), (kept, gone) => {
@@ -258,7 +258,7 @@ describe("the state hash", () => {
     );
   });
 
-  it("differs when a key, a value, an expiry or the border between key and value does", () => {
+  it("changes with a key, a value, an expiry, or the boundary between key and value", () => {
     const contents: [string, string, number][] = [
       ["key", "value", 0],
       ["key", "valuE", 0],

@@ -6,23 +6,23 @@ import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { restored, snapshotOf } from "./snapshot-taking.ts";
 import { keyOf, removeText, setText } from "./twin.ts";
 
-/** Calls `between` after each call of SCAN; returns how often each key was met. */
+/** Calls `between` after each SCAN call. Returns how often each key was visited. */
 function scanAll(
   keyspace: Keyspace,
   options: { readonly count: number; readonly between?: (call: number) => void },
 ): Map<string, number> {
-  const met = new Map<string, number>();
+  const visits = new Map<string, number>();
   let cursor = 0n;
   let calls = 0;
   do {
     cursor = keyspace.scan(cursor, options.count, 0, (ref) => {
       const key = keyOf(keyspace, ref);
-      met.set(key, (met.get(key) ?? 0) + 1);
+      visits.set(key, (visits.get(key) ?? 0) + 1);
     });
     calls += 1;
     options.between?.(calls);
   } while (cursor !== 0n && calls < 1_000_000);
-  return met;
+  return visits;
 }
 
 function filled(count: number): Keyspace {
@@ -34,16 +34,16 @@ function filled(count: number): Keyspace {
 }
 
 describe("SCAN", () => {
-  it("meets every key once when nothing changes, whatever the count", () => {
+  it("returns every key once when nothing changes, whatever the count", () => {
     const keyspace = filled(5000);
     for (const count of [1, 2, 10, 999, 100_000]) {
-      const met = scanAll(keyspace, { count });
-      expect(met.size).toBe(5000);
-      expect(Math.max(...met.values())).toBe(1);
+      const visits = scanAll(keyspace, { count });
+      expect(visits.size).toBe(5000);
+      expect(Math.max(...visits.values())).toBe(1);
     }
   });
 
-  it("meets every key that is there from start to end, while the index grows and shrinks", async () => {
+  it("returns every key that exists throughout exactly once, while the index grows and shrinks", async () => {
     const change = fc.record({
       at: fc.integer({ min: 1, max: 60 }),
       add: fc.boolean(),
@@ -77,17 +77,17 @@ describe("SCAN", () => {
             }
           }
         };
-        const met = scanAll(keyspace, { count, between });
-        const stableMet = [...met].filter(([key]) => key.startsWith("stable:"));
-        expect(stableMet).toHaveLength(stable);
-        expect(stableMet.filter(([, times]) => times !== 1)).toEqual([]);
+        const visits = scanAll(keyspace, { count, between });
+        const stableVisits = [...visits].filter(([key]) => key.startsWith("stable:"));
+        expect(stableVisits).toHaveLength(stable);
+        expect(stableVisits.filter(([, times]) => times !== 1)).toEqual([]);
         keyspace.checkInvariants();
       }),
       { numRuns: scaled(25) },
     );
   });
 
-  it("would be caught if a cursor skipped (canary)", () => {
+  it("control: the test detects a cursor that skips keys", () => {
     const keyspace = filled(500);
     const scan = keyspace.scan.bind(keyspace);
     keyspace.scan = (cursor, count, nowMs, visit) => {
@@ -105,7 +105,7 @@ describe("SCAN", () => {
     expect(visited).toBeLessThan(105);
   });
 
-  it("goes the same way on a node that was restored as on one that replayed", () => {
+  it("returns the same keys and cursors on a restored node as on the original", () => {
     const keyspace = filled(4000);
     for (let number = 0; number < 3500; number += 1) {
       removeText(keyspace, `stable:${number}`);
@@ -122,7 +122,7 @@ describe("SCAN", () => {
     } while (cursor !== 0n);
   });
 
-  it("ends at a cursor that was never handed out, and takes any 64-bit number", () => {
+  it("accepts any 64-bit cursor, and ends at one that is out of range", () => {
     const keyspace = filled(100);
     for (const cursor of [BigInt(HASH_END), 2n ** 63n, 2n ** 64n - 1n, -1n]) {
       expect(keyspace.scan(cursor, 10, 0, () => expect.unreachable())).toBe(0n);
@@ -141,7 +141,7 @@ describe("SCAN", () => {
     expect(keyspace.scan(cursor, 10, 0, () => expect.unreachable())).toBe(0n);
   });
 
-  it("leaves out what has expired, without removing it", () => {
+  it("skips expired keys without removing them", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     for (let number = 0; number < 100; number += 1) {
       setText(keyspace, `key:${number}`, "x", { expireAtMs: 1000 + (number % 2) * 1000 });

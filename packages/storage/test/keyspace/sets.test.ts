@@ -1,4 +1,4 @@
-/** Sets against those of JavaScript: the same is done to both, with members that make them change how they are kept. */
+/** Applies the same operations to sets and to JavaScript Sets, with members that trigger changes of encoding. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../test/depth.ts";
@@ -24,40 +24,40 @@ class Pair {
 
   add(key: string, members: readonly string[]): void {
     this.#edit(key);
-    const there = this.twin.get(key) ?? new Set<string>();
+    const model = this.twin.get(key) ?? new Set<string>();
     for (const member of members) {
-      expect(this.keyspace.sets.add(textRange(member))).toBe(!there.has(member));
-      there.add(member);
+      expect(this.keyspace.sets.add(textRange(member))).toBe(!model.has(member));
+      model.add(member);
     }
-    this.twin.set(key, there);
+    this.twin.set(key, model);
   }
 
   delete(key: string, members: readonly string[]): void {
     this.#edit(key);
-    const there = this.twin.get(key);
+    const model = this.twin.get(key);
     for (const member of members) {
       const { buffer, start, end } = textRange(member);
-      expect(this.keyspace.sets.delete(buffer, start, end)).toBe(there?.delete(member) ?? false);
+      expect(this.keyspace.sets.delete(buffer, start, end)).toBe(model?.delete(member) ?? false);
     }
-    if (there?.size === 0) this.twin.delete(key);
+    if (model?.size === 0) this.twin.delete(key);
   }
 
   deleteAt(key: string, rank: number): void {
-    const there = this.twin.get(key);
-    if (there === undefined) return;
-    const place = rank % there.size;
+    const model = this.twin.get(key);
+    if (model === undefined) return;
+    const position = rank % model.size;
     const reader = this.keyspace.sets.open(findText(this.keyspace, key, NOW_MS));
-    reader.seek(place);
+    reader.seek(position);
     const member = textOf(reader);
-    there.delete(member);
+    model.delete(member);
     this.#edit(key);
     const taken: string[] = [];
-    const left = this.keyspace.sets.deleteAt(place, {
+    const left = this.keyspace.sets.deleteAt(position, {
       bulkRange: (buffer, start, end) => taken.push(buffer.toString("latin1", start, end)),
     });
     expect(taken).toEqual([member]);
-    expect(left !== 0).toBe(there.size > 0);
-    if (there.size === 0) this.twin.delete(key);
+    expect(left !== 0).toBe(model.size > 0);
+    if (model.size === 0) this.twin.delete(key);
   }
 
   copy(from: string, to: string): void {
@@ -71,7 +71,7 @@ class Pair {
     expect(removeText(this.keyspace, key, NOW_MS)).toBe(this.twin.delete(key));
   }
 
-  /** Goes on with a keyspace that was restored from a snapshot. */
+  /** Continues with a keyspace restored from a snapshot. */
   restore(): void {
     const hash = this.keyspace.stateHash();
     this.keyspace = restored(snapshotOf(this.keyspace));
@@ -122,9 +122,9 @@ class Pair {
   #expectSameCommon(left: string, right: string): void {
     const { sets } = this.keyspace;
     const walked = sets.open(findText(this.keyspace, left, NOW_MS), 0);
-    const asked = sets.open(findText(this.keyspace, right, NOW_MS), 1);
+    const probed = sets.open(findText(this.keyspace, right, NOW_MS), 1);
     const common: string[] = [];
-    while (walked.next()) if (asked.hasThatOf(walked)) common.push(textOf(walked));
+    while (walked.next()) if (probed.hasThatOf(walked)) common.push(textOf(walked));
     const [ours, theirs] = [this.twin.get(left)!, this.twin.get(right)!];
     expect(new Set(common)).toEqual(new Set([...ours].filter((name) => theirs.has(name))));
     const shared = readShared(this.keyspace, left, right);
@@ -132,7 +132,7 @@ class Pair {
   }
 }
 
-/** What two large sets have in common; null where they are not walked side by side. */
+/** Returns the intersection of two large sets, or null if they cannot be walked side by side. */
 function readShared(keyspace: Keyspace, left: string, right: string): string[] | null {
   const one = keyspace.sets.open(findText(keyspace, left, NOW_MS), 0);
   const other = keyspace.sets.open(findText(keyspace, right, NOW_MS), 1);
@@ -166,7 +166,7 @@ const text = fc.oneof(
     arbitrary: fc.constantFrom("", "007", "-0", "9223372036854775808", "\x00\xff", "x".repeat(65)),
   },
 );
-/** Sets of integers alone, and others. */
+/** Either only integers, or only text. */
 const members = fc.oneof(
   { weight: 20, arbitrary: fc.array(integer, { minLength: 1, maxLength: 8 }) },
   { weight: 4, arbitrary: fc.array(text, { minLength: 1, maxLength: 60 }) },
@@ -195,7 +195,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 );
 
 describe("Sets", () => {
-  it("hold what those of JavaScript would, whatever is done to them", async () => {
+  it("match a JavaScript Set model under any operations", async () => {
     const seen = new Set<string>();
     await fc.assert(
       fc.property(fc.array(step, { maxLength: 100, size: "max" }), (steps) => {
@@ -209,15 +209,15 @@ describe("Sets", () => {
           seen.add(`${pair.keyspace.sets.encodingName(ref)} ${pair.keyspace.valueLength(ref)}`);
         });
       }),
-      // A member that is too long to be packed: chance alone brings a tree nearly always, and not always.
+      // A member that is too long to be packed guarantees a tree, which random steps almost always produce, but not always.
       { numRuns: 40, examples: [[[(pair: Pair) => pair.add("a", ["x".repeat(65)])]]] },
     );
     expect([...seen].some((set) => set.startsWith("intset"))).toBe(true);
-    // The root of a tree.
+    // A value of 13 bytes is the root of a tree.
     expect(seen).toContain("hashtable 13");
   });
 
-  it("have in common what both have, also where members have the same hash", async () => {
+  it("intersect correctly, even if members have the same hash", async () => {
     const numbers = fc.uniqueArray(fc.nat({ max: 300 }), { minLength: 130, maxLength: 200 });
     const hashes = fc.constantFrom(1, 3, 200, 2 ** 31);
     await fc.assert(
@@ -245,7 +245,7 @@ describe("Sets", () => {
 
 type Hash = (bytes: Uint8Array, start: number, end: number) => number;
 
-/** Keys that are no numbers have hashes of their own. */
+/** Wraps a hash function so that non-numeric keys get their own hashes. */
 function named(hash: Hash): Hash {
   return (bytes, start, end) => (bytes[start] > 0x39 ? bytes[start] : hash(bytes, start, end));
 }

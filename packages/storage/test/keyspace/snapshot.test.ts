@@ -26,7 +26,7 @@ const scripts = fc.record({
   ),
 });
 
-/** Takes a snapshot while `during` happens and compares what it holds with the state at its beginning. */
+/** Takes a snapshot while `during` runs, and compares its contents with the state at its start. */
 function run(script: { before: readonly Operation[]; during: readonly Step[] }): void {
   const pair = { keyspace: new Keyspace({ hashSeed: 7 }), twin: new Twin(), nowMs: START_MS };
   for (const operation of script.before) {
@@ -50,7 +50,7 @@ function run(script: { before: readonly Operation[]; during: readonly Step[] }):
   expect(copy.stateHash()).toBe(hashThen);
   pair.keyspace.checkInvariants();
   expectSame(pair.keyspace, pair.twin);
-  // The next one sees all that happened, so no entry was left with a wrong epoch.
+  // The next snapshot has all changes, so no entry was left with a wrong epoch.
   expectSame(restored(snapshotOf(pair.keyspace)), pair.twin);
 }
 
@@ -63,11 +63,11 @@ function filled(count: number): Keyspace {
 }
 
 describe("a snapshot", () => {
-  it("holds the state of its beginning, byte for byte, whatever is written meanwhile", async () => {
+  it("holds the state at its start, byte for byte, whatever is written meanwhile", async () => {
     await fc.assert(fc.property(scripts, run), { numRuns: scaled(50) });
   });
 
-  it("would be caught if a write did not save the old image (canary)", () => {
+  it("control: the test detects a write that does not save the old image", () => {
     const mustSave = vi.spyOn(SnapshotWriter.prototype, "mustSave").mockReturnValue(false);
     const script = {
       before: [{ kind: "grow", count: 100, first: 0 } as const],
@@ -81,7 +81,7 @@ describe("a snapshot", () => {
     run(script);
   });
 
-  it("would be caught if it took in a key made after its beginning (canary)", () => {
+  it("control: the test detects a key that was created after the start", () => {
     const keyspace = filled(10);
     const snapshot = keyspace.beginSnapshot();
     const ref = setText(keyspace, "new", "x");
@@ -91,7 +91,7 @@ describe("a snapshot", () => {
     expect(() => finish(snapshot, out)).toThrow(/misses or repeats/u);
   });
 
-  it("goes on with the old state after a clear, and lets it go at the end", () => {
+  it("continues with the old state after a clear, and frees that state at the end", () => {
     const keyspace = filled(5000);
     const hashThen = keyspace.stateHash();
     const usedBefore = keyspace.usedBytes;
@@ -107,7 +107,7 @@ describe("a snapshot", () => {
     expect(keyspace.usedBytes).toBe(new Keyspace({ hashSeed: 7 }).usedBytes);
   });
 
-  it("takes no more bytes and slots in a slice than it is given, but for one entry", () => {
+  it("exceeds a slice's byte and slot budget by at most one entry", () => {
     const keyspace = filled(3000);
     const snapshot = keyspace.beginSnapshot();
     const out = new CollectedBytes();
@@ -158,7 +158,7 @@ describe("a snapshot", () => {
     expect(copy.size).toBe(0);
   });
 
-  it("is one at a time; cancelling lets the next one begin", () => {
+  it("runs one at a time, and cancelling it lets the next one begin", () => {
     const keyspace = filled(100);
     const snapshot = keyspace.beginSnapshot();
     expect(() => keyspace.beginSnapshot()).toThrow(
@@ -172,7 +172,7 @@ describe("a snapshot", () => {
     expect(restored(snapshotOf(keyspace)).stateHash()).toBe(keyspace.stateHash());
   });
 
-  it("is whole after 70,000 cancelled ones, when epochs come round again", () => {
+  it("is complete after 70,000 cancelled snapshots have wrapped the epoch counter", () => {
     const keyspace = filled(20);
     for (let number = 0; number < 70_000; number += 1) {
       keyspace.beginSnapshot().cancel();
@@ -190,7 +190,7 @@ describe("a snapshot", () => {
   });
 });
 
-it("a long value is overwritten in place by one of its length, unless a snapshot holds it", () => {
+it("a long value is overwritten in place by one of the same length, unless a snapshot needs it", () => {
   const keyspace = new Keyspace({ hashSeed: 7 });
   const set = (letter: string, length = 100_000): Buffer =>
     keyspace.valueBuffer(setText(keyspace, "key", letter.repeat(length)));

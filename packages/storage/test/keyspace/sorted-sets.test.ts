@@ -1,4 +1,4 @@
-/** Sorted sets against plain arrays: the same is done to both, and they are compared. */
+/** Applies the same operations to sorted sets and to plain arrays, and compares them. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../test/depth.ts";
@@ -30,10 +30,10 @@ class Pair {
     const { sortedSets } = this.keyspace;
     const { buffer, start, end } = textRange(member);
     const ref = this.ref === 0 ? sortedSets.make(textRange("z"), 0) : this.ref;
-    const there = this.members.find((scored) => scored.member === member);
-    expect(sortedSets.find(ref, buffer, start, end)).toBe(there?.score ?? NaN);
+    const existing = this.members.find((scored) => scored.member === member);
+    expect(sortedSets.find(ref, buffer, start, end)).toBe(existing?.score ?? NaN);
     sortedSets.put(ref, score);
-    this.members = this.members.filter((scored) => scored !== there);
+    this.members = this.members.filter((scored) => scored !== existing);
     this.members.push({ member, score: score + 0 });
     this.members.sort(compare);
   }
@@ -42,14 +42,14 @@ class Pair {
     if (this.ref === 0) return;
     const { sortedSets } = this.keyspace;
     const { buffer, start, end } = textRange(member);
-    const place = this.members.findIndex((scored) => scored.member === member);
+    const position = this.members.findIndex((scored) => scored.member === member);
     const score = sortedSets.find(this.ref, buffer, start, end);
-    expect(Number.isNaN(score)).toBe(place === -1);
-    if (place === -1) return;
-    expect(sortedSets.rankOfFound(this.ref)).toBe(place);
+    expect(Number.isNaN(score)).toBe(position === -1);
+    if (position === -1) return;
+    expect(sortedSets.rankOfFound(this.ref)).toBe(position);
     sortedSets.find(this.ref, buffer, start, end);
     sortedSets.removeFound(this.ref);
-    this.members.splice(place, 1);
+    this.members.splice(position, 1);
   }
 
   removeRange(start: number, count: number): void {
@@ -60,9 +60,9 @@ class Pair {
     this.members.splice(from, to - from);
   }
 
-  takeAt(place: number): void {
+  takeAt(position: number): void {
     if (this.members.length < 2) return;
-    const rank = place % this.members.length;
+    const rank = position % this.members.length;
     let member = "";
     const score = this.keyspace.sortedSets.takeAt(this.ref, rank, {
       bulkRange: (buffer, start, end) => (member += buffer.toString("latin1", start, end)),
@@ -70,7 +70,7 @@ class Pair {
     expect([{ member, score }]).toEqual(this.members.splice(rank, 1));
   }
 
-  /** Goes on with a keyspace that was restored from a snapshot. */
+  /** Continues with a keyspace restored from a snapshot. */
   restore(): void {
     const hash = this.keyspace.stateHash();
     this.keyspace = restored(snapshotOf(this.keyspace));
@@ -181,7 +181,7 @@ const steps: fc.Arbitrary<Step> = fc.oneof(
 );
 
 describe("A sorted set", () => {
-  it("holds what an ordered array holds, packed and in pages", async () => {
+  it("matches a sorted array model, packed and in pages", async () => {
     await fc.assert(
       fc.property(fc.array(steps, { maxLength: 250, size: "max" }), (chosen) => {
         const pair = new Pair();
@@ -195,7 +195,7 @@ describe("A sorted set", () => {
     );
   });
 
-  it("stays packed up to its limits, and never goes back", () => {
+  it("stays packed up to its limits, and never becomes packed again", () => {
     const pair = new Pair();
     for (let n = 0; n < LIMITS.sortedSetPackedEntriesMax; n += 1) pair.put(`m${n}`, n);
     expect(pair.keyspace.sortedSets.isPacked(pair.ref)).toBe(true);
@@ -206,7 +206,7 @@ describe("A sorted set", () => {
     pair.expectSame();
   });
 
-  it("has scores whose bytes are in the order of the numbers", async () => {
+  it("encodes scores so that byte order equals numeric order", async () => {
     const bytesOf = (score: number): Buffer => {
       const bytes = Buffer.alloc(8);
       writeScore(bytes, 0, score);

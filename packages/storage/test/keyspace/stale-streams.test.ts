@@ -1,4 +1,4 @@
-/** Snapshots of versions in which XTRIM did not write the head of a stream when it had taken only a row of deleted entries. */
+/** Snapshots from releases in which XTRIM did not write a stream's head if it removed only a row of deleted entries. */
 import { describe, expect, it } from "vitest";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { StreamId } from "../../src/keyspace/values/stream/stream-id.ts";
@@ -25,7 +25,7 @@ function fill({ streams }: Keyspace, key: string, rows: number, value = "v"): vo
   streams.close();
 }
 
-/** Empties the row of this number, with all before it, and takes it away. */
+/** Empties the given row and all earlier ones, then removes it. `isWritten` says whether the head is written afterwards. */
 function trim(keyspace: Keyspace, key: string, row: number, isWritten: boolean): void {
   const { streams } = keyspace;
   const before = (time: number): number =>
@@ -38,7 +38,7 @@ function trim(keyspace: Keyspace, key: string, row: number, isWritten: boolean):
   if (isWritten) streams.close();
 }
 
-function expectMended(prepare: (keyspace: Keyspace, isWritten: boolean) => void): void {
+function expectRepaired(prepare: (keyspace: Keyspace, isWritten: boolean) => void): void {
   const [stale, right] = [empty(), empty()];
   prepare(stale, false);
   prepare(right, true);
@@ -47,10 +47,10 @@ function expectMended(prepare: (keyspace: Keyspace, isWritten: boolean) => void)
 }
 
 describe("A stream whose head was not written", () => {
-  it("is restored as if it had been, whichever row it was and whatever became of the trees", () => {
+  it("is repaired by a restore, for any trimmed row and any size of tree", () => {
     for (const rows of [1, 2, 3, 80]) {
       for (let row = 1; row <= rows; row += 1) {
-        expectMended((keyspace, isWritten) => {
+        expectRepaired((keyspace, isWritten) => {
           fill(keyspace, "s", rows);
           trim(keyspace, "s", row, isWritten);
         });
@@ -58,8 +58,8 @@ describe("A stream whose head was not written", () => {
     }
   });
 
-  it("gets its own pages, beside streams with the same ids and others that are stale", () => {
-    expectMended((keyspace, isWritten) => {
+  it("is matched with its own pages, among streams with the same IDs and other stale streams", () => {
+    expectRepaired((keyspace, isWritten) => {
       fill(keyspace, "alike", 2, "a");
       fill(keyspace, "s", 2);
       fill(keyspace, "longer", 3, "l");
@@ -68,7 +68,7 @@ describe("A stream whose head was not written", () => {
     });
   });
 
-  it("is refused when it might get those of another", () => {
+  it("is refused if its pages cannot be distinguished from another stream's", () => {
     const keyspace = empty();
     for (const key of ["a", "b"]) {
       fill(keyspace, key, 2, key);

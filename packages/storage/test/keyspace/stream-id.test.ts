@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { StreamId } from "../../src/keyspace/values/stream/stream-id.ts";
 
 const MAX = 2n ** 64n - 1n;
-/** Rising, on both sides of the sign and of the end of each word. */
+/** Ascending values on both sides of the sign bit and of the boundary of each 32-bit word. */
 const HALVES = [
   0n,
   1n,
@@ -19,20 +19,20 @@ const IDS = HALVES.flatMap((time) =>
   }),
 );
 
-it("orders ids as numbers without a sign", () => {
-  for (const [place, { id }] of IDS.entries()) {
+it("orders IDs as unsigned numbers", () => {
+  for (const [position, { id }] of IDS.entries()) {
     const orders = IDS.map((other) => Math.sign(id.compare(other.id)));
-    expect(orders).toEqual(IDS.map((_, other) => Math.sign(place - other)));
+    expect(orders).toEqual(IDS.map((_, other) => Math.sign(position - other)));
   }
 });
 
-it("knows the first id, and the last of a millisecond", () => {
-  for (const [place, { id, number }] of IDS.entries()) {
-    expect([id.isFirst, id.isLastOfTime]).toEqual([place === 0, number === MAX]);
+it("recognizes the first ID, and the last ID of a millisecond", () => {
+  for (const [position, { id, number }] of IDS.entries()) {
+    expect([id.isFirst, id.isLastOfTime]).toEqual([position === 0, number === MAX]);
   }
 });
 
-it("writes and reads the bytes of an id at any place", () => {
+it("writes and reads the bytes of an ID at an unaligned offset", () => {
   const words = new DataView(new ArrayBuffer(20));
   for (const { id } of IDS) {
     id.writeWordsTo(words, 3);

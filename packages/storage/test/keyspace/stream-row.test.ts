@@ -1,4 +1,4 @@
-/** Entries that a reader passes without reading them, against reading each. */
+/** Compares skipping entries without decoding them with reading each entry. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../test/depth.ts";
@@ -6,7 +6,7 @@ import { RowWriter } from "../../src/keyspace/values/stream/row-writer.ts";
 import { STREAM_ID_BYTES, StreamId } from "../../src/keyspace/values/stream/stream-id.ts";
 import { RowReader } from "../../src/keyspace/values/stream/stream-row.ts";
 
-/** Near the places at which an id needs one more byte. */
+/** Values near the points at which an ID needs one more byte. */
 const half = fc
   .tuple(fc.constantFrom(0n, 0xfen, 0xfffen, 0x1_0000_00fen, 2n ** 64n - 4n), fc.bigInt(0n, 3n))
   .map(([base, more]) => base + more);
@@ -23,7 +23,7 @@ const anyEntry = fc.record({
 });
 type Entry = typeof anyEntry extends fc.Arbitrary<infer Made> ? Made : never;
 
-/** Mostly in order; XSETID lets a row be in any. */
+/** Mostly sorted, although XSETID allows a row in any order. */
 const anyRow = fc
   .tuple(fc.array(anyEntry, { minLength: 1, maxLength: 12 }), fc.nat(3))
   .map(([entries, dice]) =>
@@ -57,12 +57,12 @@ function rest(reader: RowReader): string[] {
 }
 
 function from(entries: readonly Entry[], stays: (entry: Entry) => boolean): string[] {
-  const place = entries.findIndex(stays);
-  return place < 0 ? [] : entries.slice(place).map(({ id }) => id.buffer.toString("hex"));
+  const position = entries.findIndex(stays);
+  return position < 0 ? [] : entries.slice(position).map(({ id }) => id.buffer.toString("hex"));
 }
 
 describe("The reader of a row", () => {
-  it("passes the entries before an id, and no other", async () => {
+  it("skips exactly the entries before an ID", async () => {
     const property = fc.property(anyRow, anyId, (entries, id) => {
       const reader = opened(entries);
       reader.passBefore(id);
@@ -71,7 +71,7 @@ describe("The reader of a row", () => {
     await fc.assert(property, { numRuns: scaled(2000) });
   });
 
-  it("passes the deleted entries at its start, and no other", async () => {
+  it("skips exactly the deleted entries at its start", async () => {
     const property = fc.property(anyRow, (entries) => {
       const reader = opened(entries);
       reader.passDeleted();

@@ -24,12 +24,12 @@ function filled(random: SeededRandom, count: number): Keyspace {
   return keyspace;
 }
 
-describe("the hash of a keyspace in slices (R32)", () => {
-  it("is the hash of the whole at the moment it began, however it is written to meanwhile", () => {
+describe("the state hash computed in slices (R32)", () => {
+  it("equals the full hash at its start, whatever is written meanwhile", () => {
     for (let seed = 1; seed <= 10; seed += 1) {
       const random = new SeededRandom(seed);
       const keyspace = filled(random, random.between(0, 900));
-      const whole = keyspace.stateHash();
+      const expectedHash = keyspace.stateHash();
       const walk = beginStateHash(keyspace);
       let slices = 0;
       while (!walk.step({ slots: random.between(1, 40), bytes: random.between(1, 4000) })) {
@@ -43,12 +43,12 @@ describe("the hash of a keyspace in slices (R32)", () => {
           }
         }
       }
-      expect(walk.hex(), `seed ${seed}, ${slices} slices`).toBe(whole);
+      expect(walk.hex(), `seed ${seed}, ${slices} slices`).toBe(expectedHash);
       expect(keyspace.isWalked).toBe(false);
     }
   });
 
-  it("differs when one bit of one value is another one", () => {
+  it("differs if one bit of one value is flipped", () => {
     const keyspace = filled(new SeededRandom(5), 300);
     const before = keyspace.stateHash();
     const key = Buffer.from("key 7");
@@ -56,12 +56,12 @@ describe("the hash of a keyspace in slices (R32)", () => {
     keyspace.valueBuffer(ref)[keyspace.valueStart(ref)] ^= 1;
     const walk = beginStateHash(keyspace);
     while (!walk.step({ slots: 100, bytes: 10_000 })) {
-      // another slice
+      // Step until the hash is complete.
     }
     expect(walk.hex()).not.toBe(before);
   });
 
-  it("gives the keyspace free when it is given up", () => {
+  it("blocks snapshots until it is cancelled", () => {
     const keyspace = filled(new SeededRandom(6), 300);
     const walk = beginStateHash(keyspace);
     walk.step({ slots: 10, bytes: 1000 });

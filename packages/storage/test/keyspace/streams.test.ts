@@ -1,4 +1,4 @@
-/** Streams against arrays: the same is done to both, with short rows, so that few entries fill many. */
+/** Applies the same operations to streams and to arrays. Rows are short, so that few entries fill many of them. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../test/depth.ts";
@@ -71,7 +71,7 @@ class Pair {
   append(step: number, strings: readonly string[]): void {
     this.#time += step;
     const buffers = strings.map((text) => Buffer.from(text));
-    const ends = buffers.map((_, place) => Buffer.concat(buffers.slice(0, place + 1)).length);
+    const ends = buffers.map((_, position) => Buffer.concat(buffers.slice(0, position + 1)).length);
     const starts = [0, ...ends.slice(0, -1)];
     const source = { buffer: Buffer.concat(buffers), starts, ends };
     const streams = this.#open();
@@ -81,12 +81,12 @@ class Pair {
     this.added += 1;
   }
 
-  #pick(place: number): number {
-    return this.entries.length === 0 ? 0 : this.entries[place % this.entries.length].time;
+  #pick(position: number): number {
+    return this.entries.length === 0 ? 0 : this.entries[position % this.entries.length].time;
   }
 
-  delete(place: number): void {
-    const time = this.#pick(place);
+  delete(position: number): void {
+    const time = this.#pick(position);
     const streams = this.#open();
     const isThere = this.entries.some((entry) => entry.time === time);
     expect(streams.rows.delete(idOf(time))).toBe(isThere);
@@ -94,9 +94,9 @@ class Pair {
     this.entries = this.entries.filter((entry) => entry.time !== time);
   }
 
-  trim(place: number, isById: boolean): void {
-    const lengthMax = place % (this.entries.length + 1);
-    const time = this.#pick(place);
+  trim(position: number, isById: boolean): void {
+    const lengthMax = position % (this.entries.length + 1);
+    const time = this.#pick(position);
     const streams = this.#open();
     const trimmed = streams.rows.trim({
       lengthMax: isById ? Infinity : lengthMax,
@@ -112,8 +112,8 @@ class Pair {
     this.entries = left;
   }
 
-  deliver(place: number, consumer: string): void {
-    const time = this.#pick(place);
+  deliver(position: number, consumer: string): void {
+    const time = this.#pick(position);
     const { deliveries } = this.pending.get(time) ?? { deliveries: 0 };
     const streams = this.#open();
     streams.group.see(textRange(consumer), NOW_MS);
@@ -124,8 +124,8 @@ class Pair {
     this.pending.set(time, { consumer, deliveries: deliveries + 200 });
   }
 
-  acknowledge(place: number): void {
-    const time = [...this.pending.keys()][place % (this.pending.size + 1)] ?? 0;
+  acknowledge(position: number): void {
+    const time = [...this.pending.keys()][position % (this.pending.size + 1)] ?? 0;
     const streams = this.#open();
     expect(streams.group.acknowledge(idOf(time))).toBe(this.pending.delete(time));
     this.#close(streams);
@@ -142,7 +142,7 @@ class Pair {
     }
   }
 
-  /** Goes on with a copy, and lets what it was copied from go. */
+  /** Copies the stream, then replaces the original with the copy. */
   copy(): void {
     const copied = this.keyspace.copyTo(
       findText(this.keyspace, KEY, NOW_MS),
@@ -153,7 +153,7 @@ class Pair {
     this.keyspace.moveTo(copied, textRange(KEY), NOW_MS);
   }
 
-  /** A snapshot that goes on while the stream changes; the second call ends it. */
+  /** Starts a snapshot that runs while the stream changes. The next call finishes and checks it. */
   snapshot(): void {
     if (this.#running === null) {
       const hash = this.keyspace.stateHash();
@@ -168,7 +168,7 @@ class Pair {
     expect(restored(finish(snapshot, out)).stateHash()).toBe(hash);
   }
 
-  /** Goes on with a keyspace that was restored from a snapshot. */
+  /** Continues with a keyspace restored from a snapshot. */
   restore(): void {
     if (this.#running !== null) this.snapshot();
     const hash = this.keyspace.stateHash();
@@ -185,11 +185,11 @@ class Pair {
     expect(timeOf(head.firstId)).toBe(this.entries[0]?.time ?? 0);
     expect(this.#read("next")).toEqual(this.entries);
     expect(this.#read("previous")).toEqual(this.entries.toReversed());
-    for (const [place, { time }] of this.entries.entries()) {
+    for (const [position, { time }] of this.entries.entries()) {
       expect(range.count(idOf(time), new StreamId().toLast(), 7)).toBe(
-        Math.min(this.entries.length - place, 7),
+        Math.min(this.entries.length - position, 7),
       );
-      expect(range.count(new StreamId(), idOf(time), Infinity)).toBe(place + 1);
+      expect(range.count(new StreamId(), idOf(time), Infinity)).toBe(position + 1);
     }
     expect(group.record.pending.count).toBe(this.pending.size);
     for (const [time, { consumer, deliveries }] of this.pending) {
@@ -238,7 +238,7 @@ class Pair {
   }
 }
 
-/** Entries of the stream in a snapshot; null when it is refused. */
+/** Returns the number of stream entries in a snapshot, or null if the snapshot is refused. */
 function tryToRead(snapshot: Buffer): number | null {
   let keyspace: Keyspace;
   try {
@@ -264,9 +264,9 @@ function tryToRead(snapshot: Buffer): number | null {
   return head.length;
 }
 
-const place = fc.nat({ max: 1000 });
+const position = fc.nat({ max: 1000 });
 const consumer = fc.constantFrom("a", "b", "c");
-/** On both sides of the lengths that a stem and its digits may have. */
+/** Values on both sides of the length limits for a shared prefix (stem) and its digits. */
 const stemmed = fc
   .tuple(
     fc.constantFrom("job", "job", "job", "jo", "jobs", "s".repeat(40), "s".repeat(41)),
@@ -295,10 +295,10 @@ const steps: fc.Arbitrary<Step> = fc.oneof(
           pair.append(step, texts),
     ),
   },
-  { weight: 8, arbitrary: place.map((at) => (pair: Pair) => pair.delete(at)) },
+  { weight: 8, arbitrary: position.map((at) => (pair: Pair) => pair.delete(at)) },
   {
     weight: 2,
-    arbitrary: fc.tuple(place, fc.boolean()).map(
+    arbitrary: fc.tuple(position, fc.boolean()).map(
       ([at, isById]) =>
         (pair: Pair) =>
           pair.trim(at, isById),
@@ -306,13 +306,13 @@ const steps: fc.Arbitrary<Step> = fc.oneof(
   },
   {
     weight: 15,
-    arbitrary: fc.tuple(place, consumer).map(
+    arbitrary: fc.tuple(position, consumer).map(
       ([at, name]) =>
         (pair: Pair) =>
           pair.deliver(at, name),
     ),
   },
-  { weight: 6, arbitrary: place.map((at) => (pair: Pair) => pair.acknowledge(at)) },
+  { weight: 6, arbitrary: position.map((at) => (pair: Pair) => pair.acknowledge(at)) },
   { weight: 1, arbitrary: consumer.map((name) => (pair: Pair) => pair.deleteConsumer(name)) },
   { weight: 1, arbitrary: fc.constant((pair: Pair) => pair.copy()) },
   { weight: 1, arbitrary: fc.constant((pair: Pair) => pair.restore()) },
@@ -320,7 +320,7 @@ const steps: fc.Arbitrary<Step> = fc.oneof(
 );
 
 describe("Streams", () => {
-  it("hold entries and what groups have not acknowledged", async () => {
+  it("match an array model in their entries and their groups' pending entries", async () => {
     await fc.assert(
       fc.property(fc.array(steps, { maxLength: 250, size: "max" }), (chosen) => {
         const pair = new Pair();
@@ -334,7 +334,7 @@ describe("Streams", () => {
     );
   });
 
-  it("are refused or can be read when a byte of a snapshot was changed", () => {
+  it("are either refused or readable after a bit flip in a snapshot", () => {
     const pair = new Pair();
     for (let n = 0; n < 12; n += 1)
       pair.append(1, n % 5 === 0 ? ["other", "x", "y", "z"] : ["f", "12", "g", "job:1"]);

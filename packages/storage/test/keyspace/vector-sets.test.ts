@@ -44,7 +44,7 @@ function textRange(text: string): ByteRange {
   return { buffer: Buffer.from(text), start: 0, end: text.length };
 }
 
-/** A set under the key "v", and what should be in it by name, in the order of age. */
+/** A vector set under the key "v", and a model of its elements by name, oldest first. */
 class Pair {
   readonly keyspace = new Keyspace({ hashSeed: 7 });
   readonly twin = new Map<string, Element>();
@@ -82,7 +82,7 @@ function refOf(keyspace: Keyspace, key: string): EntryRef {
   return keyspace.find(Buffer.from(key), 0, key.length, NOW_MS);
 }
 
-/** What the set under a key has, by age. */
+/** Returns the elements of the set under a key, oldest first. */
 function contentsOf(keyspace: Keyspace, key = "v"): readonly (readonly [string, Element])[] {
   const { vectorSets } = keyspace;
   const ref = refOf(keyspace, key);
@@ -108,7 +108,7 @@ function contentsOf(keyspace: Keyspace, key = "v"): readonly (readonly [string, 
 }
 
 describe("A vector set", () => {
-  it("holds what was put into it, by age, by name, and after a snapshot that was taken meanwhile", async () => {
+  it("matches a Map model in content and insertion order, and so does a concurrent snapshot", async () => {
     const scripts = fc.tuple(
       fc.array(steps, { maxLength: 150, size: "max" }),
       fc.array(steps, { maxLength: 80, size: "max" }),
@@ -144,7 +144,7 @@ describe("A vector set", () => {
     return pair;
   }
 
-  it("has a number of its own, also when it is copied, and keeps it under another name", () => {
+  it("has a unique ID, which changes on a copy and is kept on a rename", () => {
     const { keyspace } = filled();
     const { vectorSets } = keyspace;
     const uidOf = (key: string): number => {
@@ -164,7 +164,7 @@ describe("A vector set", () => {
     expect(keyspace.blockBytes).toBeLessThan(1000);
   });
 
-  it("gives an element that changes its vector another id, and lets a walk begin at any", () => {
+  it("gives an element a new ID when its vector changes, and can be iterated from any ID", () => {
     const { keyspace } = filled();
     const { vectorSets } = keyspace;
     const name = textRange("element 7");
@@ -183,7 +183,7 @@ describe("A vector set", () => {
     expect(vectorSets.next()).toBe(false);
   });
 
-  it("is refused by a restore when a name leads to another element", () => {
+  it("is refused by a restore if a name points to another element", () => {
     const { keyspace } = filled();
     const bytes = Buffer.concat([snapshotOf(keyspace)].flat());
     const at = bytes.lastIndexOf("element 7");
