@@ -1,8 +1,8 @@
 /**
- * Micro benchmark of the check: `node --conditions=@ferrite/source packages/acl/bench/check.ts [checks]`.
+ * Microbenchmark of the ACL check: `node --conditions=@ferrite/source packages/acl/bench/check.ts [checks]`.
  *
- * Prints ns per check and bytes allocated per check, as the median of rounds that alternate between the users, and the
- * time to compile a user and to restore a table. Numbers of a shared machine: compare runs that alternate.
+ * Prints the nanoseconds per check (the median of rounds that alternate between the users), the bytes allocated per check, and the time
+ * to compile a user and to restore a table. On a shared machine, compare only interleaved runs.
  */
 import { performance } from "node:perf_hooks";
 import { KeyAccess } from "../src/access-request.ts";
@@ -20,7 +20,7 @@ function print(text: string): void {
   process.stdout.write(`${text}\n`);
 }
 
-/** As many commands as Redis has, sub-commands counted. */
+/** Builds a catalogue with as many commands as Redis has, including subcommands. */
 function catalogue(): CommandCatalogue {
   const commands = Array.from({ length: COMMANDS }, (_, id): CommandEntry => {
     const categories = [id % 3 === 0 ? "read" : "write", id % 5 === 0 ? "slow" : "fast"];

@@ -1,7 +1,7 @@
 /**
- * Micro benchmark of apply, the part of a write that every node does: `node --conditions=@ferrite/source
- * packages/node/bench/apply.ts [commands]`, as `set,zadd`. Prints processor time, which says the same on a busy machine.
- * Nobody waits for answers, as on all nodes but one.
+ * Microbenchmark of applying writes, which every node does:
+ * `node --conditions=@ferrite/source packages/node/bench/apply.ts [commands]`, where commands is a list such as `set,zadd`.
+ * Prints CPU time, which is comparable on a busy machine. No client waits for replies, as on every node except the client's.
  */
 import { EntryKind, type Entry } from "@ferrite/raft";
 import { createCommandTable } from "../src/engine/commands/all-commands.ts";
@@ -20,13 +20,13 @@ import { encodeInternalWrite, InternalWrite } from "../src/engine/state-machine/
 import { StateMachine } from "../src/engine/state-machine/state-machine.ts";
 import { sha1 } from "../src/platform/os/sha1.ts";
 
-/** As many as 50 clients have on their way at once, about. */
+/** Roughly the batch size that 50 concurrent clients produce. */
 const BATCH_COMMANDS = 25;
 const ROUND_COMMANDS = 20_000;
 const ROUNDS = 5;
-/** Until V8 has compiled what they run, and collections are large. */
-const UNCOUNTED_ROUNDS = 3;
-/** More than all rounds take out. */
+/** Warm-up rounds, until V8 has compiled the code and the collections are large. */
+const WARM_UP_ROUNDS = 3;
+/** More elements than all rounds remove. */
 const FILLED_ELEMENTS = 250_000;
 const DIGITS = 12;
 const TIME_MS = 1_800_000_000_000;
@@ -35,14 +35,14 @@ const VALUE = "x".repeat(64);
 const SCRIPT =
   "local old = redis.call('GET', KEYS[1]) redis.call('SET', KEYS[1], ARGV[1]) return old";
 
-/** The digits of a number in `below` take the place of `{n}`. */
+/** A workload. `{n}` is replaced with a random number less than `below`. */
 interface Load {
   readonly words: readonly string[];
   readonly below: number;
-  /** Comes before each, and waits for what that brings: the time is the mean of both. */
+  /** A blocking command that precedes each command and waits for its data. The reported time is the mean of both. */
   readonly waiter?: readonly string[];
   readonly prepare?: readonly string[];
-  /** Gives the command what it takes: runs before, with the numbers in their order. */
+  /** Creates the elements that the command consumes. It runs beforehand, with ascending numbers. */
   readonly fill?: readonly string[];
 }
 
@@ -102,7 +102,7 @@ function request(words: readonly string[]): Buffer {
   );
 }
 
-/** A request whose number is written anew each time. */
+/** A reusable request whose number is overwritten for each use. */
 class Requests {
   readonly #bytes: Buffer;
   readonly #places: readonly number[];
@@ -116,8 +116,8 @@ class Requests {
   }
 
   with(number: number): Buffer {
-    for (const place of this.#places) {
-      for (let at = place + DIGITS - 1, rest = number; at >= place; at -= 1) {
+    for (const offset of this.#places) {
+      for (let at = offset + DIGITS - 1, rest = number; at >= offset; at -= 1) {
         this.#bytes[at] = 0x30 + (rest % 10);
         rest = Math.floor(rest / 10);
       }
@@ -128,7 +128,7 @@ class Requests {
 
 const builder = new BatchBuilder(BatchKind.Commands);
 
-/** The first entry: a new cluster has the highest feature level. */
+/** Returns the first log entry, which raises a new cluster to the highest feature level. */
 function raisingEntry(): Entry {
   const batch = new BatchBuilder(BatchKind.Raise);
   const record = encodeInternalWrite(InternalWrite.RaiseLevel, [`${FEATURE_LEVEL_MAX}`, "0.0.0"]);
@@ -174,7 +174,7 @@ class Applied {
     }
   }
 
-  /** Microseconds for one command. */
+  /** Runs one round and returns the microseconds per command. */
   run(): number {
     const first = this.#machine.appliedIndex + 1;
     const entries = Array.from({ length: ROUND_COMMANDS / BATCH_COMMANDS }, (_, at) =>
@@ -208,7 +208,7 @@ const median = (times: readonly number[]): number =>
 const names = process.argv[2]?.split(",") ?? Object.keys(LOADS);
 const machines = names.map((name) => new Applied(LOADS[name]));
 const times = names.map((): number[] => []);
-for (let round = -UNCOUNTED_ROUNDS; round < ROUNDS; round += 1) {
+for (let round = -WARM_UP_ROUNDS; round < ROUNDS; round += 1) {
   for (const [at, machine] of machines.entries()) {
     const time = machine.run();
     if (round >= 0) times[at].push(time);

@@ -1,6 +1,7 @@
 /**
- * Micro benchmark of reads with long answers, from the arguments to the bytes that a socket is given: `node --conditions=@ferrite/source
- * packages/node/bench/read.ts [reads]`, as `hgetall,zrange`. Prints the time of the fastest round, which others disturbed least.
+ * Microbenchmark of reads with long replies, from the arguments to the bytes for the socket:
+ * `node --conditions=@ferrite/source packages/node/bench/read.ts [reads]`, where reads is a list such as `hgetall,zrange`.
+ * Prints the time of the fastest round, which other processes disturbed least.
  */
 import { Keyspace } from "@ferrite/storage";
 import { createCommandTable } from "../src/engine/commands/all-commands.ts";
@@ -37,7 +38,7 @@ const table = createCommandTable();
 const keyspace = new Keyspace({ hashSeed: 1 });
 const reply = new RespReply();
 
-/** What runs the command once. */
+/** Returns a function that runs the command once. */
 function prepare(words: readonly string[]): () => void {
   const argv = new Argv();
   argv.reset(Buffer.from(words.join("")));

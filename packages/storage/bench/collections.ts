@@ -1,7 +1,7 @@
 /**
- * Micro benchmark of large collections: `node --conditions=@ferrite/source packages/storage/bench/collections.ts [elements]`.
+ * Microbenchmark of large collections: `node --conditions=@ferrite/source packages/storage/bench/collections.ts [elements]`.
  *
- * Members of 20 bytes in random order, fields with values of 64 bytes. Prints ns per operation. Compare runs that alternate.
+ * Uses 20-byte members in random order, and 64-byte hash values. Prints ns per operation. Compare only interleaved runs.
  */
 import { performance } from "node:perf_hooks";
 import { Keyspace } from "../src/keyspace/keyspace.ts";

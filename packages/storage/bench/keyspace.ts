@@ -1,9 +1,9 @@
 /**
- * Micro benchmark of the keyspace: `node --conditions=@ferrite/source packages/storage/bench/keyspace.ts [keys]`.
+ * Microbenchmark of the keyspace: `node --conditions=@ferrite/source packages/storage/bench/keyspace.ts [keys]`.
  *
- * 16-byte keys, 64-byte values, random order. Prints ns per operation, bytes per key, the longest gaps of ticks of 50
- * operations without and with a snapshot running, the longest snapshot slice, and the time of a restore. Numbers of one
- * run on a shared machine: compare runs that alternate.
+ * Uses 16-byte keys and 64-byte values in random order. Prints ns per operation, bytes per key, the duration of a tick of 50 operations
+ * with and without a running snapshot, the duration of a snapshot slice, and the restore time. On a shared machine, compare only
+ * interleaved runs.
  */
 import { performance } from "node:perf_hooks";
 import { Keyspace } from "../src/keyspace/keyspace.ts";
@@ -65,7 +65,7 @@ function percentile(sorted: Float64Array, part: number): string {
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * part))].toFixed(3);
 }
 
-/** Mixed ticks: 45 % get, 45 % overwrite, 5 % delete, 5 % set; a slice of `snapshot` in each when there is one. */
+/** Runs ticks of mixed operations: 45 % get, 50 % set, 5 % delete. With `withSnapshot`, each tick also writes a snapshot slice. */
 function ticks(keyspace: Keyspace, withSnapshot: boolean): void {
   const gaps = new Float64Array(TICKS);
   const slices: number[] = [];
@@ -133,7 +133,7 @@ function restoreTime(keyspace: Keyspace): void {
   const snapshot = keyspace.beginSnapshot();
   const snapshotStartMs = performance.now();
   while (!snapshot.step(out, { slots: 1000, bytes: Infinity })) {
-    // The whole of it in one go.
+    // Writes the whole snapshot without pausing.
   }
   const snapshotMs = performance.now() - snapshotStartMs;
   print(`${"snapshot in one go".padEnd(28)} ${snapshotMs.toFixed(0).padStart(6)} ms`);

@@ -1,10 +1,9 @@
 /**
- * What encryption at rest costs the log: `node --conditions=@ferrite/source packages/storage/bench/log-encryption.ts`.
+ * The cost of encryption at rest for the log: `node --conditions=@ferrite/source packages/storage/bench/log-encryption.ts`.
  *
- * For records of several sizes: write, fdatasync and all, with and without encryption, in turns on one disk, of each
- * the best turn (a shared machine has worse ones); and the same without the disk (a file system that does nothing),
- * which shows the processor's share. Prints MB/s, and the throughput with encryption as a part of that without. The last table is that of the
- * writer on its worker thread with 64 writes on their way, as a node uses it.
+ * For several record sizes, prints MB/s with and without encryption, and their ratio. The two modes alternate and the best run of each
+ * counts, because a shared machine is noisy. There are three tables: a no-op file system, which shows the CPU cost; a real disk with
+ * one fdatasync per record; and the worker thread with 64 writes in flight, as a node uses it.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -26,7 +25,7 @@ const keys: AtRestKeys = {
 const home = mkdtempSync(`${tmpdir()}/ferrite-bench-`);
 let directories = 0;
 
-/** Takes everything and keeps nothing. */
+/** A file system that discards every write. */
 class NoDisk implements FileSystem {
   readonly #handle: FileHandle = {
     write: () => undefined,
@@ -61,7 +60,7 @@ function entryOf(index: number, data: Uint8Array) {
   return { hardState: null, entries: [{ index, term: 1, kind: 0 as const, data }] };
 }
 
-/** Seconds for `count` records, one sync each. */
+/** Returns the seconds for `count` records, with one sync each. */
 function measureLog(
   fileSystem: FileSystem,
   encryption: AtRestKeys | null,

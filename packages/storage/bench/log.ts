@@ -1,9 +1,9 @@
 /**
  * Latency of the log: `node --conditions=@ferrite/source packages/storage/bench/log.ts [entryBytes]`.
  *
- * Prints, in ms: write and fdatasync on this thread (the floor), a round trip to the log's worker thread and back with
- * 1, 8 and 64 writes on their way, what a `submit` costs the calling thread, and the time of recovery. The disk of a
- * shared machine drifts: compare the lines of one run.
+ * Prints, in ms: a write and fdatasync on this thread (the lower bound), a round trip to the log's worker thread with 1, 8 and 64
+ * writes in flight, the cost of `submit` on the calling thread, and the recovery time. Disk speed varies on a shared machine, so
+ * compare only the lines of one run.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
