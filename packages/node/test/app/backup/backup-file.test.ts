@@ -1,4 +1,4 @@
-/** Files that are no backup, or a forged one. */
+/** Reading invalid, forged and corrupt backup files. */
 import { randomBytes } from "node:crypto";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
@@ -36,7 +36,7 @@ async function* zeros(megabytes: number): AsyncGenerator<Buffer> {
   }
 }
 
-it("gives out no more than its header says, whatever it unpacks to", async () => {
+it("yields no more bytes than the header declares, even if the body decompresses to more", async () => {
   const written = writeBackup(FACTS, { pieces: zeros(64), secret: null });
   const backup = await openBackup("forged", written);
   let readBytes = 0;
@@ -47,7 +47,7 @@ it("gives out no more than its header says, whatever it unpacks to", async () =>
   expect(readBytes).toBeLessThanOrEqual(FACTS.sizeBytes);
 });
 
-it("with a header that says nothing is damaged", async () => {
+it("rejects a file with a null header as corrupt", async () => {
   const length = Buffer.from([4, 0, 0, 0]);
   const pieces = async function* (): AsyncGenerator<Buffer> {
     yield await Promise.resolve(Buffer.concat([BACKUP_MAGIC, length, Buffer.from("null")]));
@@ -55,7 +55,7 @@ it("with a header that says nothing is damaged", async () => {
   await expect(openBackup("empty", pieces())).rejects.toMatchObject({ code: "DAMAGED" });
 });
 
-it("that can not be read says why, and is not taken for another file", async () => {
+it("passes on a read error instead of reporting a wrong file type", async () => {
   const failure = new Error("the store does not answer");
   const pieces = async function* (): AsyncGenerator<Buffer> {
     yield await Promise.reject<Buffer>(failure);

@@ -7,10 +7,10 @@ import { finishSwap } from "../../../src/app/backup/swap-files.ts";
 import { isHalfRecovered } from "../../../src/app/startup/identity/half-recovered.ts";
 
 const PARTS = ["genesis.json", "identity.json", "log", "snapshots", "votes"];
-/** Each part goes aside and comes in, and `repair` goes aside. */
+/** Two renames per part (old one out, new one in), and one that moves `repair` aside. */
 const RENAMES = 2 * PARTS.length + 1;
 
-class EndingFileSystem extends NodeFileSystem {
+class CrashingFileSystem extends NodeFileSystem {
   renamesLeft = Infinity;
 
   override rename(from: string, to: string): void {
@@ -34,14 +34,14 @@ function filesIn(directory: string): readonly string[] {
 }
 
 it.each(Array.from({ length: RENAMES }, (_, count) => count))(
-  "an exchange that has ended after %i renames is finished",
+  "resumes a swap that crashed after %i renames",
   (count) => {
     const directory = mkdtempSync(join(tmpdir(), "ferrite-exchange-"));
     onTestFinished(() => rmSync(directory, { recursive: true }));
     fill(directory, [...PARTS, "repair"], "old");
     fill(join(directory, "before-recovery-1"), PARTS, "older");
     fill(join(directory, "recovered"), PARTS, "new");
-    const fileSystem = new EndingFileSystem();
+    const fileSystem = new CrashingFileSystem();
     fileSystem.renamesLeft = count;
     expect(() => finishSwap(fileSystem, directory)).toThrow("the process ends");
     expect(isHalfRecovered(fileSystem, directory)).toBe(true);
@@ -61,7 +61,7 @@ it.each(Array.from({ length: 2 * PARTS.length + 1 }, (_, count) => count))(
     fill(directory, PARTS, "old");
     fill(join(directory, "recovered"), PARTS, "new");
     fill(join(directory, "recovered/cold"), ["segment"], "new");
-    const fileSystem = new EndingFileSystem();
+    const fileSystem = new CrashingFileSystem();
     fileSystem.renamesLeft = count;
     expect(() => finishSwap(fileSystem, directory)).toThrow("the process ends");
     finishSwap(fileSystem, directory);

@@ -39,7 +39,7 @@ function raise(machine: StateMachine): void {
   );
 }
 
-/** Runs a write, and returns its answer. */
+/** Runs a write and returns its reply. */
 function run(machine: StateMachine, ...words: readonly string[]): string {
   const builder = new BatchBuilder(BatchKind.Commands);
   const bytes = Buffer.from(request(...words));
@@ -70,7 +70,7 @@ function run(machine: StateMachine, ...words: readonly string[]): string {
   return reply.takePending().toString();
 }
 
-it("Large collections of another cluster are found by their members", async () => {
+it("member lookups work in large collections that were loaded from another cluster", async () => {
   const members = Array.from({ length: 1000 }, (_, at) => `member ${at}`);
   const source = emptyState(OLD_CLUSTER, CONFIGURATION);
   raise(source);

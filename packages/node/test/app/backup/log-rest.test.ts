@@ -69,7 +69,7 @@ it.each([
   [3, 1, "ab", 3],
   [3, 3, "abcd", 1],
   [4, 1, "abcde", 0],
-])("before %i.%i the log has made %s, and %i writes are behind", (index, at, value, behind) => {
+])("replaying up to entry %i, command %i gives %s, with %i later writes", (index, at, value, behind) => {
   const place = { index, command: at };
   const machine = emptyState(CLUSTER, CONFIGURATION);
   replay(machine, entriesBefore(LOG, place), expect.unreachable);
@@ -91,11 +91,11 @@ it.each([
   [[], 1, 1, "after its snapshot, this data directory has no entries, not 1"],
   [LOG, 3, 4, "entry 3 has no command 4: it has 3"],
   [LOG, 2, 1, "entry 2 has no command 1: it has 0"],
-])("a place that is not there is refused (%#)", (entries, index, at, message) => {
+])("rejects a log position that does not exist (%#)", (entries, index, at, message) => {
   expect(() => entriesBefore(entries, { index, command: at })).toThrow(message);
 });
 
-it("a command that throws is told with its index, and what is behind it is applied", () => {
+it("reports a command that throws with its index, and applies the later commands", () => {
   vi.spyOn(incr, "run").mockImplementation(() => {
     throw new TypeError("planted\n\u001B[2J");
   });
@@ -123,7 +123,7 @@ it.each([
   ["exec", transaction(append("secret"))],
   [null, encodeInternalWrite(InternalWrite.RaiseLevel, ["secret"])],
   [null, command("secret")],
-])("a command is told by its name, %s, and by none of its words", (name, record) => {
+])("reports a command's name (%s), but none of its arguments", (name, record) => {
   const { users } = emptyState(CLUSTER, CONFIGURATION);
   const rest = restOfLog([batch(1, [record], 7)], { index: 1, command: 1 }, users);
   expect(rest).toMatchObject({ name, user: null });
@@ -131,7 +131,7 @@ it.each([
 });
 
 describe("A command that takes too long", () => {
-  /** More than a busy machine stands still. */
+  /** Longer than a busy machine stalls. */
   const TIMEOUT_MS = 3000;
   const sleep = (durationMs: number): Buffer => command("SLEEP", `${durationMs}`);
 
@@ -157,7 +157,7 @@ describe("A command that takes too long", () => {
     });
   }
 
-  it("is found in the middle of an entry, behind others that take as long together", () => {
+  it("is found in the middle of an entry, after commands that only exceed the timeout in total", () => {
     const slowish = Array.from({ length: 8 }, () => sleep(TIMEOUT_MS / 7));
     const entries = [...LOG, batch(6, [...slowish, append("g"), sleep(Infinity), append("h")])];
     const machine = machineThatSleeps();
@@ -168,7 +168,7 @@ describe("A command that takes too long", () => {
     expect(valueIn(machine)).toBe("abcdefg");
   });
 
-  it("is not found where there is none", () => {
+  it("is not reported if all commands are fast", () => {
     const machine = machineThatSleeps();
     expect(findSlowCommand(machine, LOG, 60_000, expect.unreachable)).toBeNull();
     expect([machine.appliedIndex, valueIn(machine)]).toEqual([5, "abcdef"]);

@@ -26,7 +26,7 @@ function part(id: number, changes: object = {}, aclRevision = 5): ShardFacts {
   };
 }
 
-it("Snapshots fit together if the others are no newer than the first shard's", () => {
+it("accepts a set of snapshots in which none is newer than the first shard's", () => {
   const older = { map: { ...MAP, revision: 6 }, incoming: { moveId: 2, phase: "owned" } };
   expect(shardSetProblem([part(0), part(1, older, 4)])).toBeNull();
 });

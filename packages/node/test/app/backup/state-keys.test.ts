@@ -43,7 +43,7 @@ async function read(bytes: Buffer, pieceBytes: number): Promise<readonly object[
   return keys.toSorted((one, other) => one.name.compare(other.name));
 }
 
-it("Keys come out of a state that is cut anywhere, and not out of one that ends early", async () => {
+it("reads the keys of a state in chunks of any size, and rejects a truncated state", async () => {
   const bytes = state();
   for (let pieceBytes = 1; pieceBytes <= bytes.length; pieceBytes++) {
     expect(await read(bytes, pieceBytes)).toMatchObject([

@@ -57,7 +57,7 @@ it("serves one download at a time", async () => {
   await expect(download()).resolves.toBeUndefined();
 });
 
-it("sends the length first to a client that does not read marks", async () => {
+it("sends the length first to a client that does not support EOF markers", async () => {
   const { download, text } = prepared();
   await download(true, false);
   const [, length, file] = /^\$(\d+)\r\n(REDIS00.*)$/s.exec(text())!;
@@ -73,7 +73,7 @@ it("refuses without enough memory, and releases the snapshot", async () => {
 it.each([
   ["stopped reading", Infinity, true],
   ["lost its permission", 0, false],
-])("fails without the final mark if the client has %s", async (cause, waitingBytes, isWanted) => {
+])("fails without the final EOF marker if the client has %s", async (cause, waitingBytes, isWanted) => {
   const { download, text } = prepared({ stallMsMax: 10 }, waitingBytes);
   await expect(download(isWanted)).rejects.toThrow(cause);
   expect(text()).toMatch(/^\$EOF:\w{40}\r\n$/);

@@ -1,15 +1,15 @@
-/** Probes are answered while the disk is read, if that takes long (O01). */
+/** A node responds to health probes while a slow start reads the disk (O01). */
 import { pino } from "pino";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { withStartupProbes } from "../../../src/app/startup/wiring/node-http.ts";
 
-/** After this the port is opened. */
+/** The delay before the probe port opens. */
 const PROBES_AFTER_MS = 1_000;
-let happened: string[];
+let events: string[];
 
 beforeEach(() => {
   vi.useFakeTimers();
-  happened = [];
+  events = [];
 });
 afterEach(() => {
   vi.useRealTimers();
@@ -19,31 +19,31 @@ async function read(tookMs: number, openError?: Error): Promise<string> {
   const work = new Promise<string>((resolve) => setTimeout(resolve, tookMs, "read"));
   const answer = withStartupProbes(work, {
     open: () => {
-      happened.push("open");
+      events.push("open");
       if (openError !== undefined) return Promise.reject(openError);
       return Promise.resolve({
         close: () => {
-          happened.push("closed");
+          events.push("closed");
           return Promise.resolve();
         },
       });
     },
-    logger: pino({ level: "warn" }, { write: () => void happened.push("warned") }),
+    logger: pino({ level: "warn" }, { write: () => void events.push("warned") }),
   });
   await vi.advanceTimersByTimeAsync(tookMs);
   return await answer;
 }
 
-it("O01 opens no port for a short start, and closes it before a long one goes on", async () => {
+it("O01 opens the probe port only during a slow start, and closes it before the start continues", async () => {
   expect(await read(PROBES_AFTER_MS - 1)).toBe("read");
   await vi.advanceTimersByTimeAsync(10 * PROBES_AFTER_MS);
-  expect(happened).toEqual([]);
+  expect(events).toEqual([]);
   expect(await read(PROBES_AFTER_MS + 1)).toBe("read");
   await vi.advanceTimersByTimeAsync(10 * PROBES_AFTER_MS);
-  expect(happened).toEqual(["open", "closed"]);
+  expect(events).toEqual(["open", "closed"]);
 });
 
-it("O01 goes on without the port", async () => {
+it("O01 warns and continues if the probe port cannot be opened", async () => {
   expect(await read(PROBES_AFTER_MS + 1, new Error("taken"))).toBe("read");
-  expect(happened).toEqual(["open", "warned"]);
+  expect(events).toEqual(["open", "warned"]);
 });

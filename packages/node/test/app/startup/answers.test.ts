@@ -1,4 +1,4 @@
-/** The index of answers on a node that really runs. */
+/** The semantic cache's index on a running node. */
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { Agent, request, type IncomingMessage } from "node:http";
@@ -40,7 +40,7 @@ afterEach(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-it("is read after a start, before anybody asks", async () => {
+it("loads the index after a restart, before the first query", async () => {
   const client = await RawClient.connect(Number(node.addresses.resp[0].split(":").at(-1)));
   const value = replyBytes([1, 0]).toString("latin1");
   const words = ["SET", "answer:gpt-4:::1", value];
@@ -54,7 +54,7 @@ it("is read after a start, before anybody asks", async () => {
   while ((await indexed()) !== 1) await new Promise((resolve) => setImmediate(resolve));
 });
 
-it("is asked over as many connections as is set now, and over none for long while the node is drained", async () => {
+it("applies a new http-connections-max at once, and ends keep-alive for queries while the node is drained", async () => {
   const agent = new Agent({ keepAlive: true });
   onTestFinished(() => agent.destroy());
   const post = async (path: string, via: Agent | false): Promise<IncomingMessage> => {

@@ -1,11 +1,11 @@
-/** A leader that ends: another node takes over first, if one can (O10). */
+/** A leader that shuts down first transfers leadership, if it can (O10). */
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import type { Replica } from "../../../src/cluster/replica/replica.ts";
 import { Draining } from "../../../src/app/startup/shutdown/draining.ts";
 
 const ELECTION_TIMEOUT_MS = 500;
 
-/** Leads until `leader` is another; counts how often it was asked to hand over. */
+/** Leads until `leader` changes, and counts the requests to transfer leadership. */
 class FakeReplica {
   readonly nodeId = "n1";
   leader: string | null = "n1";
@@ -37,7 +37,7 @@ function handOver(electionTimeoutMs = ELECTION_TIMEOUT_MS): void {
   });
 }
 
-it("O10 waits until another node leads, through the election", async () => {
+it("O10 waits through the election until another node is leader", async () => {
   handOver();
   await vi.advanceTimersByTimeAsync(20);
   replica.leader = null;
@@ -49,7 +49,7 @@ it("O10 waits until another node leads, through the election", async () => {
   expect(isOver).toBe(true);
 });
 
-it("O10 asks again while it still leads, for two election timeouts", async () => {
+it("O10 retries the transfer for two election timeouts", async () => {
   handOver();
   await vi.advanceTimersByTimeAsync(2 * ELECTION_TIMEOUT_MS - 10);
   expect(isOver).toBe(false);
@@ -58,7 +58,7 @@ it("O10 asks again while it still leads, for two election timeouts", async () =>
   expect(isOver).toBe(true);
 });
 
-it("O10 waits for 8 s at most, and not at all when nobody can take over", async () => {
+it("O10 waits at most 8 s, and not at all if no node can take over", async () => {
   handOver(60_000);
   await vi.advanceTimersByTimeAsync(7_990);
   expect(isOver).toBe(false);

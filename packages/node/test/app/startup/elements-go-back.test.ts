@@ -11,7 +11,7 @@ function owing(refusal: string | null = null) {
   return { mayOweElements: true, service: { writeRefusal: () => refusal } };
 }
 
-it("a node that stops waits until it owes nothing", async () => {
+it("a stopping node waits until the elements popped for disconnected clients are pushed back", async () => {
   const replica = owing();
   const areBack = waitForReturnedElements(replica);
   await vi.advanceTimersByTimeAsync(GIVE_BACK_TIMEOUT_MS - 100);
@@ -20,12 +20,12 @@ it("a node that stops waits until it owes nothing", async () => {
   expect(await areBack).toBe(true);
 });
 
-it("gives up in the end (limit: GIVE_BACK_TIMEOUT_MS)", async () => {
+it("gives up after GIVE_BACK_TIMEOUT_MS", async () => {
   const areBack = waitForReturnedElements(owing());
   await vi.advanceTimersByTimeAsync(GIVE_BACK_TIMEOUT_MS + 10);
   expect(await areBack).toBe(false);
 });
 
-it("does not wait when it can not write", async () => {
+it("does not wait if it cannot write", async () => {
   expect(await waitForReturnedElements(owing("CLUSTERDOWN no leader"))).toBe(false);
 });

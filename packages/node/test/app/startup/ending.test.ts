@@ -1,4 +1,4 @@
-/** How a node comes to its end, whatever its parts do. */
+/** A node shuts down even if its components hang or throw. */
 import { pino, type Logger } from "pino";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { Draining } from "../../../src/app/startup/shutdown/draining.ts";
@@ -37,7 +37,7 @@ function hang(): Promise<void> {
 }
 
 describe("a node that is asked to stop", () => {
-  it("is not ready at once, serves for its delay, and closes its parts in reverse", async () => {
+  it("drains at once, keeps serving for the shutdown delay, and closes its components in reverse order", async () => {
     parts.add("clients", () => void closed.push("clients"));
     const node = ending(DELAY_MS);
     const stopped = node.stop();
@@ -51,7 +51,7 @@ describe("a node that is asked to stop", () => {
     expect(await node.ended).toBeNull();
   });
 
-  it("does not wait for its delay when it fails meanwhile", async () => {
+  it("skips the rest of the delay if it fails meanwhile", async () => {
     const node = ending(DELAY_MS);
     const stopped = node.stop();
     const error = new Error("the disk is gone");
@@ -62,7 +62,7 @@ describe("a node that is asked to stop", () => {
     expect(vi.getTimerCount()).toBe(1);
   });
 
-  it("leaves a part that does not close in time, and says so", async () => {
+  it("abandons and logs a component that does not close in time", async () => {
     parts.add("clients", hang);
     parts.add("thrower", () => Promise.reject(new Error("no")));
     parts.add("patient", hang, PART_CLOSE_TIMEOUT_MS * 2);
@@ -83,7 +83,7 @@ describe("a node that is asked to stop", () => {
 });
 
 describe("a node that fails", () => {
-  it("has ended after 25 s, whatever does not close", async () => {
+  it("stops after 25 s, however many components hang", async () => {
     for (const name of ["a", "b", "c", "d", "e", "f"]) parts.add(name, hang);
     const node = ending();
     const error = new Error("the disk is gone");

@@ -1,4 +1,4 @@
-/** A node that really runs, with little memory: what clients see of evictions, in Redis' words. */
+/** Eviction as clients see it, on a running node with little memory. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -26,7 +26,7 @@ beforeEach(async () => {
     bind: "127.0.0.1",
     maxmemory: "4mb",
     "maxmemory-policy": "allkeys-lfu",
-    // Else a count is one less when the minute ends between a write and a look at it.
+    // Otherwise a counter decays if a minute ends between a write and the check.
     "lfu-decay-time": "0",
   };
   const flags = Object.entries(given).map(([name, value]) => ({ name, value, flag: `--${name}` }));
@@ -41,7 +41,7 @@ afterEach(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-/** All in one pipeline. Replies that are not OK. */
+/** Sends the writes in one pipeline, and returns the replies that are not OK. */
 async function write(from: number, count: number): Promise<readonly string[]> {
   const writes = Array.from({ length: count }, (_, at) =>
     request("SET", `key:${from + at}`, VALUE),
@@ -57,9 +57,9 @@ async function evictedKeys(): Promise<number> {
   return Number(/evicted_keys:(\d+)/.exec(text)?.[1]);
 }
 
-it("takes all writes under a policy for all keys, and stays within maxmemory", async () => {
+it("accepts all writes under an allkeys policy, and stays within maxmemory", async () => {
   expect(await write(0, 8_000)).toEqual([]);
-  // Some more go when the last writes are answered.
+  // Eviction continues after the last writes are acknowledged.
   const { keyspace } = node.replica;
   await until(() => keyspace.dataBytes <= (4 - 1 / 8) * MEBIBYTE);
   expect(keyspace.size).toBeGreaterThan(2500);
@@ -71,7 +71,7 @@ it("takes all writes under a policy for all keys, and stays within maxmemory", a
   );
 });
 
-it("takes reads for no uses after CLIENT NO-TOUCH, but for TOUCH", async () => {
+it("counts only TOUCH as an access after CLIENT NO-TOUCH", async () => {
   const frequency = (): Promise<string> => client.ask("OBJECT", "FREQ", "key");
   await client.ask("SET", "key", "1");
   expect(await client.ask("CLIENT", "NO-TOUCH", "ON")).toBe("+OK\r\n");
@@ -79,17 +79,17 @@ it("takes reads for no uses after CLIENT NO-TOUCH, but for TOUCH", async () => {
   expect(await frequency()).toBe(":5\r\n");
   await client.ask("TOUCH", "key");
   expect(await frequency()).toBe(":6\r\n");
-  // 5 and less grow for certain; the reads of a connection that has not said it are uses again.
+  // Reads count again after NO-TOUCH OFF. A counter of 5 or less always increments.
   await client.ask("CLIENT", "NO-TOUCH", "OFF");
   await client.ask("SET", "other", "1");
   await client.ask("GET", "other");
   expect(await client.ask("OBJECT", "FREQ", "other")).toBe(":6\r\n");
 });
 
-it("refuses what needs memory when nothing can be evicted, and goes on when something can", async () => {
+it("replies OOM while nothing can be evicted, and accepts writes again once keys can be", async () => {
   expect(await client.ask("CONFIG", "SET", "maxmemory-policy", "volatile-lru")).toBe("+OK\r\n");
   const refused = new Set(await write(0, 8_000));
-  // What is on its way when the limit is reached is written still.
+  // Writes that are in flight when the limit is reached still succeed.
   for (let at = 0; refused.size === 0 && at < 3; at++) {
     for (const reply of await write(20_000 + at, 1)) refused.add(reply);
   }

@@ -4,7 +4,7 @@ import { FailStop } from "../../../src/app/startup/shutdown/fail-stop.ts";
 
 const DEFECT = new Error("a broken invariant");
 
-/** A replica that throws at payloads, and notes what else it is told. */
+/** A replica that throws on every payload and records all other events. */
 function faultyReplica(): { reported: string[]; events: Parameters<FailStop["events"]>[0] } {
   const reported: string[] = [];
   return {
@@ -19,7 +19,7 @@ function faultyReplica(): { reported: string[]; events: Parameters<FailStop["eve
   };
 }
 
-/** A log that keeps its answers back. */
+/** A log that holds back its completion callbacks. */
 function slowLog(): { answers: (() => void)[]; writer: LogWriter } {
   const answers: (() => void)[] = [];
   return {
@@ -35,7 +35,7 @@ function slowLog(): { answers: (() => void)[]; writer: LogWriter } {
 }
 
 describe("a call into the replica that throws", () => {
-  it("does not reach the caller, and is told once", () => {
+  it("does not throw to the caller, and is reported once", () => {
     const failures: Error[] = [];
     const failStop = new FailStop((error) => failures.push(error));
     const { events } = faultyReplica();
@@ -46,7 +46,7 @@ describe("a call into the replica that throws", () => {
     expect(failures).toEqual([DEFECT]);
   });
 
-  it("is the last one: neither links, timers nor the disk reach the replica again", () => {
+  it("blocks all later calls from the network, timers and disk", () => {
     const failStop = new FailStop(() => undefined);
     const { reported, events } = faultyReplica();
     const { answers, writer } = slowLog();
@@ -65,7 +65,7 @@ describe("a call into the replica that throws", () => {
     expect(reported).toEqual(["connected a", "durable"]);
   });
 
-  it("leaves calls that do not throw alone", () => {
+  it("does not affect calls that do not throw", () => {
     const failures: Error[] = [];
     const failStop = new FailStop((error) => failures.push(error));
     const calls: number[] = [];

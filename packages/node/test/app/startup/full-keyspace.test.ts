@@ -1,4 +1,4 @@
-/** A node that really runs, with a keyspace as small as tests can fill: its end is met at the edge and never in apply. */
+/** A running node with a keyspace small enough to fill. Writes are refused with OOM before apply can run out of space. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -9,7 +9,7 @@ import { startNode } from "../../../src/app/startup/start-node.ts";
 import { RawClient, request } from "../../server/redis/support/raw-client.ts";
 
 const KEYSPACE_CHUNKS_MAX = 16;
-/** They fit into one batch. */
+/** This many copies fit into one batch. */
 const FIRST_COPIES = 100;
 const FULL = /^-OOM the keyspace is full/;
 
@@ -39,7 +39,7 @@ afterEach(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-/** Writes until it is refused; how many keys there are. */
+/** Writes until a write is refused, and returns the number of keys. */
 async function fill(): Promise<number> {
   const value = "v".repeat(16_000);
   for (let made = 0; ;) {
@@ -57,7 +57,7 @@ async function fill(): Promise<number> {
   }
 }
 
-it("refuses writes that need room in a full keyspace, and takes those that make some", async () => {
+it("refuses writes that need memory in a full keyspace, and accepts deletes", async () => {
   const count = await fill();
   expect(count).toBeGreaterThan(400);
   expect(await client.ask("APPEND", "key:0", "x")).toMatch(FULL);
@@ -69,7 +69,7 @@ it("refuses writes that need room in a full keyspace, and takes those that make 
   expect(await client.ask("SET", "key:0", "v")).toBe("+OK\r\n");
 });
 
-it("lets no more into the log than can be applied, however much is sent at once", async () => {
+it("runs only the writes that fit, however many are pipelined", async () => {
   expect(await client.ask("SETRANGE", "source", "15999", "v")).toBe(":16000\r\n");
   const copies = Array.from({ length: 5000 }, (_, at) => request("COPY", "source", `copy:${at}`));
   let made = 0;
@@ -84,7 +84,7 @@ it("lets no more into the log than can be applied, however much is sent at once"
   client.write(copies.slice(0, FIRST_COPIES).join(""));
   await count(FIRST_COPIES);
   expect(made).toBe(FIRST_COPIES);
-  // Far more than the memory holds, and perhaps in one batch: as many run as fit.
+  // Far more than fits, possibly in one batch.
   client.write(copies.slice(FIRST_COPIES).join(""));
   await count(copies.length - FIRST_COPIES);
   expect([...answers]).toEqual(["-OOM"]);

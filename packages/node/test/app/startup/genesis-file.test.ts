@@ -29,22 +29,22 @@ function loadAs(id: string, formerIds: readonly string[] = []): ReturnType<typeo
 }
 
 describe("genesis.json", () => {
-  it("is not there before a cluster was formed, and is what was formed afterwards", () => {
+  it("is absent before the cluster is formed, and is read back afterwards", () => {
     expect(load()).toBeNull();
     persistGenesis(new NodeFileSystem(), directory, GENESIS, IDENTITY);
     expect(load()).toEqual(GENESIS);
   });
 
-  it("of a node that joined later does not list it, and says whose it is (O07)", () => {
+  it("records which node it belongs to, also for a later joiner that it does not list (O07)", () => {
     persistGenesis(new NodeFileSystem(), directory, GENESIS, { id: JOINED, name: "node4" });
     expect(loadAs(JOINED)).toEqual(GENESIS);
-    // A copy that is put beside another node's data is noticed, also by a member that it lists.
+    // A copy in another node's directory is detected, even if the file lists that node as a member.
     expect(load).toThrow(/is not the file of this node .* copied from another node/);
     expect(() => loadAs(RENEWED)).toThrow(/copied from another node/);
     expect(loadAs(RENEWED, [JOINED])).toEqual(GENESIS);
   });
 
-  it("of an earlier version, which listed every node, is understood, and is not for others", () => {
+  it("is accepted in the older format only by a node that it lists", () => {
     writeFileSync(join(directory, "genesis.json"), JSON.stringify({ format: 1, ...GENESIS }));
     expect(load()).toEqual(GENESIS);
     expect(() => loadAs(JOINED)).toThrow(/copied from another node/);
@@ -53,7 +53,7 @@ describe("genesis.json", () => {
   it.each([
     "log/00000000000000000001.log",
     "snapshots/snapshot-00000000000000000007-00000000000000000001",
-  ])("is missed when %s is there: no other cluster is formed over it (O06)", (part) => {
+  ])("is required if %s exists, so that no new cluster is formed over old data (O06)", (part) => {
     const path = join(directory, part);
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, "");

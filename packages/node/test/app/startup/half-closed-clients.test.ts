@@ -1,8 +1,8 @@
-/** Clients that send all they have and close their side, as `nc -N` does. */
+/** Clients that send their requests and then half-close the socket, as `nc -N` does. */
 import { expect, it } from "vitest";
 import { clientsOfLoneNode } from "./lone-node.ts";
 
-const TAKING_TIME = [
+const SLOW_COMMANDS = [
   "ACL SETUSER one on >first +@all ~*",
   "ACL SETUSER two on >second +@all ~*",
   "AUTH one first",
@@ -21,18 +21,18 @@ const BLOCKING = [
   "FERRITE.AUDIT FOLLOW 1000000 300000",
 ];
 
-it("commands that take time are answered, and what follows them runs", async () => {
-  const clients = await clientsOfLoneNode(TAKING_TIME.length);
+it("replies to slow commands, and runs the commands after them", async () => {
+  const clients = await clientsOfLoneNode(SLOW_COMMANDS.length);
   for (const [at, client] of clients.entries()) {
-    client.send(TAKING_TIME[at], "INCR n");
+    client.send(SLOW_COMMANDS[at], "INCR n");
     client.socket.end();
-    expect(await client.rest(), TAKING_TIME[at]).toMatch(
+    expect(await client.rest(), SLOW_COMMANDS[at]).toMatch(
       new RegExp(`^[^-].*\r\n:${at + 1}\r\n$`, "s"),
     );
   }
 });
 
-it("who is blocked is closed, and what follows does not run", async () => {
+it("closes a blocked client without running its later commands", async () => {
   const [other, ...clients] = await clientsOfLoneNode(1 + BLOCKING.length);
   await other.ask("SET", "n", "0");
   for (const [at, client] of clients.entries()) {
@@ -43,7 +43,7 @@ it("who is blocked is closed, and what follows does not run", async () => {
   expect(await other.ask("INCR", "n")).toBe(":1\r\n");
 });
 
-it("a blocking write that finds what it could not give back is answered", async () => {
+it("replies to a blocking write that succeeds at once and cannot be undone", async () => {
   const answers = {
     "BLMOVE list taken LEFT LEFT 0": "first",
     "BRPOPLPUSH list taken 0": "last",
@@ -61,10 +61,10 @@ it("a blocking write that finds what it could not give back is answered", async 
   }
 });
 
-it("what BLPOP finds for a client that may be gone goes back", async () => {
+it("pushes back the element that BLPOP popped for a client that may have disconnected", async () => {
   const [other, client] = await clientsOfLoneNode(2);
   await other.ask("RPUSH", "list", "a");
-  // Behind a commit and a hash the end of the client is known.
+  // The commit and the password hash take long enough for the node to see the half-close.
   client.send("ACL SETUSER one >first", "BLPOP list 0");
   client.socket.end();
   expect(await client.rest()).toBe("+OK\r\n");

@@ -42,7 +42,7 @@ const SEGMENT = "log/00000000000000000001.log";
 const SNAPSHOT = "snapshots/snapshot-00000000000000000007-00000000000000000001";
 
 describe("identity.json", () => {
-  it("O05: is made once, and its incarnation rises with every start", () => {
+  it("O05: is created once, and its incarnation rises with every start", () => {
     const first = load();
     expect(first.isNew).toBe(true);
     first.logBegun();
@@ -54,7 +54,7 @@ describe("identity.json", () => {
   });
 
   it.each(["genesis.json", SEGMENT, SNAPSHOT])(
-    "is not made anew while %s is there: that would be a stranger with another's data",
+    "is not recreated while %s exists, which would give old data a new identity",
     (path) => {
       put(path, "{}");
       const before = filesOf();
@@ -65,7 +65,7 @@ describe("identity.json", () => {
     },
   );
 
-  it("a log that was begun and is gone is refused, and nothing is written", () => {
+  it("refuses to start, and writes nothing, if the log that it recorded is missing", () => {
     load().logBegun();
     const before = filesOf();
     const refusal = refusalOf(load);
@@ -76,7 +76,7 @@ describe("identity.json", () => {
     expect(load().isNew).toBe(false);
   });
 
-  it("is renewed for a disk that can not be trusted: another id, a higher incarnation, the old id kept (O07)", () => {
+  it("is renewed for an untrusted disk with a new ID and a higher incarnation, and keeps the old ID (O07)", () => {
     const first = load();
     first.logBegun();
     const renewed = renewIdentity(new NodeFileSystem(), directory);
@@ -84,7 +84,7 @@ describe("identity.json", () => {
     expect(renewed.identity.id).not.toBe(first.identity.id);
     expect(renewed.formerIds).toEqual([first.identity.id]);
     expect(renewed.incarnation).toBeGreaterThan(first.incarnation);
-    // Nothing is owed to the new id: it starts without a log, and with the log that it then begins.
+    // The new ID has no log yet, so it starts without one. Once it has begun a log, the log is required.
     const again = load();
     expect(again.identity).toEqual(renewed.identity);
     expect(again.formerIds).toEqual([first.identity.id]);
@@ -94,7 +94,7 @@ describe("identity.json", () => {
     expect(load().identity).toEqual(renewed.identity);
   });
 
-  it("keeps only the last of the ids that were given up", () => {
+  it("keeps only the 64 most recent former IDs", () => {
     load();
     const ids: string[] = [];
     for (let round = 0; round < 70; round++) {
@@ -104,19 +104,19 @@ describe("identity.json", () => {
     expect(load().formerIds).toEqual(ids.slice(-64));
   });
 
-  it("can not be renewed when it is not there", () => {
+  it("cannot be renewed if it is missing", () => {
     expect(refusalOf(() => renewIdentity(new NodeFileSystem(), directory)).code).toBe(
       "MISSING_FILE",
     );
     expect(readdirSync(directory)).toEqual([]);
   });
 
-  it("a crash before the first log was begun leaves a node that starts", () => {
+  it("allows a start after a crash before the first log was created", () => {
     const first = load();
     expect(load().identity).toEqual(first.identity);
   });
 
-  it("of an earlier version, which did not remember its log, is understood and remembers from then on", () => {
+  it("is accepted in the older format without a log marker, and records the log from then on", () => {
     put("identity.json", JSON.stringify({ format: 1, id: ID, name: "node1", incarnation: 3 }));
     put(SEGMENT);
     expect(load().identity.id).toBe(ID);
@@ -124,7 +124,7 @@ describe("identity.json", () => {
     expect(refusalOf(load).code).toBe("MISSING_FILE");
   });
 
-  it("is the same after an editor has saved it in another form, and no text is named as the cause", () => {
+  it("is accepted with a BOM and CRLF line endings, and a null byte is reported as such", () => {
     const first = load();
     const text = readFileSync(join(directory, "identity.json"), "utf8");
     put("identity.json", `\ufeff${text.replaceAll("\n", "\r\n")}`);
@@ -133,7 +133,7 @@ describe("identity.json", () => {
     expect(refusalOf(load).message).toMatch(/identity\.json cannot be read: it holds a null byte/);
   });
 
-  it("other files in the directories are no log and no snapshot", () => {
+  it("ignores unrelated files in the log and snapshot directories", () => {
     put("log/notes.txt");
     put("snapshots/snapshot-00000000000000000007-00000000000000000001.1.tmp");
     expect(load().isNew).toBe(true);

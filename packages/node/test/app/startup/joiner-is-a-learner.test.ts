@@ -31,7 +31,7 @@ function coreOf(id: string): RaftCore {
   return new RaftCore(options);
 }
 
-/** Carries out what the core wants, with a disk that is done at once. */
+/** Handles every Ready with a disk that syncs instantly, and returns the messages sent. */
 function sent(core: RaftCore): Message[] {
   const messages: Message[] = [];
   while (core.hasReady()) {
@@ -47,7 +47,7 @@ function sent(core: RaftCore): Message[] {
   return messages;
 }
 
-/** Lets time pass and gives what the node said meanwhile. */
+/** Ticks the core and returns the messages that it sent. */
 function afterTicks(core: RaftCore, ticks: number): Message[] {
   const messages: Message[] = [];
   for (let tick = 0; tick < ticks; tick++) {
@@ -57,23 +57,23 @@ function afterTicks(core: RaftCore, ticks: number): Message[] {
   return messages;
 }
 
-describe("O07: a node that joins, with the genesis of its cluster and a disk that this does not name", () => {
-  it("is a learner that never campaigns, however long it hears nobody", () => {
+describe("O07: a joining node whose ID is not in the cluster's genesis", () => {
+  it("is a learner that never campaigns, even without contact to a leader", () => {
     const joiner = coreOf("d");
     expect(afterTicks(joiner, 1000)).toEqual([]);
     expect([joiner.role(), joiner.term()]).toEqual(["learner", 0]);
   });
 
-  it("on a new disk of a founder's name counts no more than under any other name", () => {
+  it("is also a learner if it replaces a founder's disk", () => {
     const renewed = coreOf("c2");
     expect(afterTicks(renewed, 1000)).toEqual([]);
     expect(renewed.role()).toBe("learner");
   });
 
-  it("can not make a leader with its vote: who asks it counts the voters it knows only", () => {
+  it("cannot elect a leader, because a candidate counts only known voters", () => {
     const founder = coreOf("a");
     const joiner = coreOf("d");
-    // The founder campaigns: first it asks the others whether it should.
+    // The founder starts its campaign with a pre-vote.
     const asked = afterTicks(founder, 25).find(({ kind }) => kind === "preVoteRequest");
     expect(asked).toBeDefined();
     const answers: Message[] = [];

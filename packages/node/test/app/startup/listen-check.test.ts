@@ -1,4 +1,4 @@
-/** A node that can not listen somewhere says so before it does anything else. */
+/** A node that cannot listen on an address reports this before it does anything else. */
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
@@ -42,7 +42,7 @@ const PEER_TLS = {
 };
 
 describe("Before a node starts", () => {
-  it("everything that is in its way is named at once, with ports that are free", async () => {
+  it("all ports and sockets in use are reported together, with free ports as suggestions", async () => {
     const [port, httpPort, tlsPort, peerPort] = [
       await taken({ host: "127.0.0.1" }),
       await taken({ host: "127.0.0.1" }),
@@ -82,7 +82,7 @@ describe("Before a node starts", () => {
     });
   });
 
-  it("no other port is offered where other nodes know it", async () => {
+  it("no other peer port is suggested if the peer list names it", async () => {
     const peerPort = await taken({ host: "127.0.0.1" });
     const peers = `box=127.0.0.1:${peerPort},other=127.0.0.1:1`;
     await expect(checkListening(config({ peers, ...PEER_TLS }))).rejects.toMatchObject({
@@ -90,12 +90,12 @@ describe("Before a node starts", () => {
     });
   });
 
-  it("an address of another machine is named with the setting that asks for it", async () => {
+  it("a non-local address is reported with the name of its setting", async () => {
     const checked = checkListening(config({ port: 1025, bind: "192.0.2.1" }));
     await expect(checked).rejects.toThrow(/^bind: this machine has no address 192\.0\.2\.1$/);
   });
 
-  it("nothing is written when it can not start", async () => {
+  it("nothing is written if it cannot listen", async () => {
     const dir = join(temporaryDirectory(), "data");
     const port = await taken({ host: "127.0.0.1" });
     await expect(startNode({ config: config({ dir, port }) })).rejects.toMatchObject({

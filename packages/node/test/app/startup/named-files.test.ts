@@ -1,4 +1,4 @@
-/** Settings that name files and ports, as only a node that starts shows them. */
+/** Settings for files and ports whose effect shows only when a node starts. */
 import { randomBytes } from "node:crypto";
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -26,7 +26,7 @@ async function start(
   return node;
 }
 
-/** What has to be said as well for the setting to be used. */
+/** The other settings that are needed for this one to take effect. */
 function companions(world: CredentialWorld, name: string): Record<string, string> {
   const [cert, key, ca] = ["node.crt", "node.key", "ca.crt"].map((file) => world.path(file));
   const [prefix = ""] = /^(?:peer-)?tls-/.exec(name) ?? [];
@@ -49,13 +49,13 @@ function companions(world: CredentialWorld, name: string): Record<string, string
   return { ...atRest, ...vault, ...token };
 }
 
-describe("a file that a setting names and that is not there", () => {
-  // One is made by the node, the others may come while it runs.
+describe("a missing file that a setting names", () => {
+  // The node creates the socket, and the other files may appear while it runs.
   const later = ["unixsocket", "seeds-file", "first-shard-file"];
   const names = PATH_FIELDS.map((field) => SETTINGS[field].name);
 
   it.each(names.filter((name) => !later.includes(name)))(
-    "stops the start by name: %s",
+    "fails the start with its path: %s",
     async (name) => {
       const world = new CredentialWorld();
       const values = { ...companions(world, name), "tls-port": "auto", [name]: NOWHERE };
@@ -65,8 +65,8 @@ describe("a file that a setting names and that is not there", () => {
   );
 });
 
-describe("files as Kubernetes mounts them, behind links", () => {
-  it("are read: the first users, the key at rest and the tokens", async () => {
+describe("files behind symlinks, as Kubernetes mounts them", () => {
+  it("are read for the ACL file, the encryption key and the tokens", async () => {
     const world = new CredentialWorld();
     const mounted = (name: string, text: string): string => {
       const folder = join(world.directory, name);
@@ -93,8 +93,8 @@ describe("files as Kubernetes mounts them, behind links", () => {
   });
 });
 
-describe("port 0 with a port for TLS", () => {
-  it("opens no other, and INFO tells of that one", async () => {
+describe("port 0 with a TLS port", () => {
+  it("opens no plaintext port, and INFO reports the TLS port", async () => {
     const world = new CredentialWorld();
     const tls = { ...companions(world, "tls-cert-file"), "tls-auth-clients": "no" };
     const node = await start(world, { ...tls, port: "0", "tls-port": "auto" });

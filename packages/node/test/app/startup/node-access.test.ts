@@ -1,4 +1,4 @@
-/** A node that really runs, alone: what depends on more than one of its parts. */
+/** Access control that involves several components, on a running single node. */
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -25,7 +25,7 @@ afterEach(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-/** Null: the setting has its default. */
+/** A null value leaves the setting at its default. */
 async function start(settings: Readonly<Record<string, string | null>> = {}): Promise<NodeHandle> {
   const given = {
     dir: join(directory, "data"),
@@ -63,7 +63,7 @@ describe("a node that starts", () => {
     expect(await second.ask("AUTH", "two")).toBe("+OK\r\n");
   });
 
-  it("does not start with an ACL file that it does not understand, and names the line (D6, F64)", async () => {
+  it("refuses an invalid ACL file, and names the line (D6, F64)", async () => {
     const file = join(directory, "users.conf");
     writeFileSync(file, "user default on nopass ~* &* +@all\nuser bob on +@nonsense\n", {
       mode: 0o600,
@@ -71,7 +71,7 @@ describe("a node that starts", () => {
     await expect(start({ aclfile: file })).rejects.toThrow(`${file}:2: '+@nonsense'`);
   });
 
-  it("writes its ACL file by itself when told to (F61)", async () => {
+  it("saves its ACL file automatically with acl-auto-save (F61)", async () => {
     const client = await connect(await start({ "acl-auto-save": "yes" }));
     expect(await client.ask("ACL", "SETUSER", "alice", "on", ">pw", "+get")).toBe("+OK\r\n");
     const file = join(directory, "data", "acl.conf");
@@ -89,7 +89,7 @@ describe("a node that starts", () => {
     expect(saved()).toBe(true);
   });
 
-  it("is reached over its Unix socket, whose file only its owner may use", async () => {
+  it("listens on a Unix socket that only its owner may use", async () => {
     const path = join(directory, "ferrite.sock");
     await start({ unixsocket: path });
     const client = await RawClient.connectTo(path);
@@ -99,7 +99,7 @@ describe("a node that starts", () => {
     expect(statSync(path).mode & 0o777).toBe(0o700);
   });
 
-  it("closes who does not log in in time, but not who waits for his password to be checked (S23)", async () => {
+  it("closes a client that does not authenticate in time, but not one that did (S23)", async () => {
     const node = await start({ requirepass: "one", "auth-timeout-ms": "3000" });
     const silent = await connect(node);
     const known = await connect(node);
@@ -108,7 +108,7 @@ describe("a node that starts", () => {
     expect(await known.ask("PING")).toBe("+PONG\r\n");
   });
 
-  it("stores a password of before with 600,000 iterations when its user logs in", async () => {
+  it("rehashes an older password hash with 600,000 iterations at login", async () => {
     const client = await connect(await start({ "password-hash-iterations": null }));
     const before = storedPassword("one", 100_000);
     expect(await client.ask("ACL", "SETUSER", "alice", "on", `#${before}`)).toBe("+OK\r\n");
@@ -122,13 +122,13 @@ describe("a node that starts", () => {
     expect(list).not.toContain(before);
   });
 
-  it("hashes a password anew when the policy has become more expensive", async () => {
+  it("rehashes a password at login after password-hash-iterations was raised", async () => {
     const client = await connect(await start({ requirepass: "one" }));
     expect(await client.ask("AUTH", "one")).toBe("+OK\r\n");
     expect(await client.ask("ACL", "LIST")).toContain("#pbkdf2-sha256$1000$");
     await client.ask("CONFIG", "SET", "password-hash-iterations", "2000");
     expect(await client.ask("AUTH", "one")).toBe("+OK\r\n");
-    // The hashing thread does this when nothing else waits.
+    // The hashing thread rehashes when it is idle.
     let list = "";
     while (!list.includes("$2000$")) {
       list = await client.ask("ACL", "LIST");
@@ -141,7 +141,7 @@ describe("a node that starts", () => {
 });
 
 describe("acl-new-commands (S10)", () => {
-  it("is the cluster's: it is agreed, kept over a restart, and shown as it was agreed", async () => {
+  it("is cluster-wide, survives a restart, and is shown by CONFIG GET", async () => {
     const first = await start();
     const client = await connect(first);
     const shown = "*2\r\n$16\r\nacl-new-commands\r\n$4\r\ndeny\r\n";
@@ -159,7 +159,7 @@ describe("acl-new-commands (S10)", () => {
     expect(await second.ask("SET", "a", "1")).toBe("+OK\r\n");
   });
 
-  it("of the configuration counts in a cluster that has agreed on nothing yet", async () => {
+  it("comes from the configuration until the cluster has a committed value", async () => {
     const client = await connect(await start({ "acl-new-commands": "deny" }));
     expect(await client.ask("CONFIG", "GET", "acl-new-commands")).toContain("deny");
     expect(await client.ask("CONFIG", "SET", "acl-new-commands", "allow")).toBe("+OK\r\n");

@@ -35,7 +35,7 @@ class NodeWorld extends CredentialWorld {
     return opened;
   }
 
-  /** What CONFIG SET does. */
+  /** Applies the configuration as CONFIG SET does. */
   async set(certificates: NodeCertificates, next: NodeConfig): Promise<string | null> {
     const problem = await certificates.prepare(next);
     if (problem === null) certificates.applyConfig(next);
@@ -44,7 +44,7 @@ class NodeWorld extends CredentialWorld {
 }
 
 describe("The certificates of a node", () => {
-  it("are none without files, and only for clients in a cluster of one", async () => {
+  it("are absent without files, and serve only clients on a single node", async () => {
     const world = new NodeWorld();
     const none = await world.certificates(
       world.config({ "tls-cert-file": "", "tls-key-file": "", "tls-ca-cert-file": "" }),
@@ -60,7 +60,7 @@ describe("The certificates of a node", () => {
     expect(alone.health().map(({ use }) => use)).toEqual(["clients"]);
   });
 
-  it("are those of clients for peers too, unless these have their own", async () => {
+  it("are shared by clients and peers, unless peers have their own", async () => {
     const world = new NodeWorld();
     const shared = await world.certificates(world.clustered());
     expect(shared.health().map(({ use, serial }) => [use, serial])).toEqual([
@@ -77,7 +77,7 @@ describe("The certificates of a node", () => {
     expect(BigInt(`0x${own.peers?.current().certificate.serialNumber}`)).toBe(peer.serial);
   });
 
-  it("stop the start when those for peers are not a node's, by the name of the setting to mend", async () => {
+  it("fail the start if they are unfit for peers, and the error names the setting", async () => {
     const world = new NodeWorld();
     world.writePair(makeCertificate({ issuer: world.authority }));
     await expect(world.certificates(world.clustered())).rejects.toThrow(
@@ -90,7 +90,7 @@ describe("The certificates of a node", () => {
     await expect(world.certificates(config)).rejects.toThrow(/^peer-tls-cert-file /);
   });
 
-  it("keep to peer-allowed-san, also when it is changed", async () => {
+  it("must match peer-allowed-san, also when that setting changes", async () => {
     const world = new NodeWorld();
     world.writePair(makeNode("n1.ferrite.example", world.authority));
     await expect(world.certificates(world.clustered())).rejects.toThrow(/is not this node's/);
@@ -102,7 +102,7 @@ describe("The certificates of a node", () => {
     expect(await world.set(certificates, named)).toBeNull();
   });
 
-  it("can not be given to or taken from a node that runs", async () => {
+  it("cannot be added to or removed from a running node", async () => {
     const world = new NodeWorld();
     const bare = { "tls-cert-file": "", "tls-key-file": "", "tls-ca-cert-file": "" };
     const without = await world.certificates(world.config(bare));
@@ -111,7 +111,7 @@ describe("The certificates of a node", () => {
     expect(await certificates.prepare(world.config(bare))).toMatch(/cannot be removed from/);
   });
 
-  it("are all or none with CONFIG SET: what one use refuses does not serve the other", async () => {
+  it("change atomically with CONFIG SET: a certificate that is refused for peers is not used for clients", async () => {
     const world = new NodeWorld();
     const certificates = await world.certificates(world.clustered());
     const before = certificates.clients?.current();
@@ -124,10 +124,10 @@ describe("The certificates of a node", () => {
     expect(certificates.clients?.current()).toBe(before);
   });
 
-  it("tell the trail what happened, also what did before there was one", async () => {
+  it("report their events to the audit log, including those from before it was attached", async () => {
     const world = new NodeWorld();
-    const ofAYear = { fromMs: Date.now() - 360 * DAY_MS, untilMs: Date.now() + 5 * DAY_MS };
-    world.writePair(makeNode(NODE_NAME, world.authority, ofAYear));
+    const oneYearValidity = { fromMs: Date.now() - 360 * DAY_MS, untilMs: Date.now() + 5 * DAY_MS };
+    world.writePair(makeNode(NODE_NAME, world.authority, oneYearValidity));
     const certificates = await world.certificates(world.config());
     certificates.attachAudit({ record: (event) => void world.trail.push(event) });
     world.writePair(makeNode(NODE_NAME, world.authority));
@@ -139,7 +139,7 @@ describe("The certificates of a node", () => {
       ["certificate", "certificate.expiring"],
       ["certificate", "certificate.reloaded"],
       ["certificate", "certificate.refused"],
-      // Leaf and authority, at 7 days, at a twentieth of their 91, and at 1 day.
+      // For both the certificate and its CA: 7 days, a twentieth of the 91-day lifetime, and 1 day before expiry.
       ...Array.from({ length: 6 }, () => ["certificate", "certificate.expiring"]),
       ["certificate", "certificate.expired"],
       ["certificate", "certificate.expired"],
@@ -151,7 +151,7 @@ describe("The certificates of a node", () => {
     expect(JSON.stringify(world.trail)).not.toContain("PRIVATE KEY");
   });
 
-  it("are warned of in readiness without a path or a name in it", async () => {
+  it("produce readiness warnings that contain no paths or names", async () => {
     const world = new NodeWorld();
     const certificates = await world.certificates(world.config());
     expect(certificates.warnings()).toEqual([]);

@@ -25,7 +25,7 @@ function open(fileSystem = new NodeFileSystem(), clusterId = "cluster"): Progres
 }
 
 /** A fatal error in the second command of the entry. */
-async function dieOnce(): Promise<void> {
+async function crashOnce(): Promise<void> {
   const recorder = open();
   await recorder.started;
   recorder.commandStarts(ENTRY, 1);
@@ -35,8 +35,8 @@ async function dieOnce(): Promise<void> {
   await expect.poll(() => readFileSync(file, "utf8")).toContain('"running":{');
 }
 
-it("remembers finished commands and deaths, but only for the same cluster", async () => {
-  await dieOnce();
+it("remembers finished commands and crashes, but only for the same cluster", async () => {
+  await crashOnce();
   const recorder = open();
   await recorder.started;
   await recorder.close();
@@ -74,7 +74,7 @@ it("pauses while idle, and samples again from the next command", async () => {
 });
 
 it("stops tracing commands when its time is used up", async () => {
-  await dieOnce();
+  await crashOnce();
   const recorder = open();
   await recorder.started;
   let nowMs = 0;
@@ -86,7 +86,7 @@ it("stops tracing commands when its time is used up", async () => {
 });
 
 it("waits only once for a stalled disk, and closes without it", async () => {
-  await dieOnce();
+  await crashOnce();
   // The worker blocks when it opens a pipe that has no reader.
   const fileSystem = new NodeFileSystem();
   vi.spyOn(fileSystem, "open").mockReturnValue(new NodeFileSystem().open(file, "read"));

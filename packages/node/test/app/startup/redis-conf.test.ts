@@ -1,4 +1,4 @@
-/** What a node makes of those lines of a redis.conf that are no settings: users, and other names of commands. */
+/** The redis.conf directives that are not settings: `user` and `rename-command`. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -41,7 +41,7 @@ async function connect(node: NodeHandle): Promise<RawClient> {
 }
 
 describe("user lines", () => {
-  it("are the first users of a cluster, with the default user as Redis leaves it", async () => {
+  it("create a cluster's initial users, and leave the default user as Redis does", async () => {
     const client = await connect(
       await start('requirepass main\nuser "sch\u00f6n" on >hush ~shop:* +get +set\n'),
     );
@@ -55,7 +55,7 @@ describe("user lines", () => {
     expect(list).not.toContain("hush");
   });
 
-  it("begin with nothing, also for the default user", async () => {
+  it("start from no permissions, also for the default user", async () => {
     const client = await connect(await start("user default on nopass +ping +acl|whoami\n"));
     expect(await client.ask("GET", "a")).toMatch(/^-NOPERM/);
     expect(await client.ask("PING")).toBe("+PONG\r\n");
@@ -68,13 +68,13 @@ describe("user lines", () => {
       "requirepass x\nuser default on nopass",
       /redis\.conf:7: user default: needs no password here/,
     ],
-  ])("that are wrong stop the start: %j", async (lines, message) => {
+  ])("fail the start if they are invalid: %j", async (lines, message) => {
     await expect(start(lines)).rejects.toThrow(message);
   });
 });
 
-describe("an aclfile that is not there", () => {
-  it("stops the start by name, and does not leave the node open", async () => {
+describe("a missing aclfile", () => {
+  it("fails the start with its path, instead of leaving the node unprotected", async () => {
     await expect(start("aclfile users.acl")).rejects.toThrow(
       `aclfile ${directory}/data/users.acl does not exist`,
     );
@@ -82,7 +82,7 @@ describe("an aclfile that is not there", () => {
 });
 
 describe("rename-command", () => {
-  it("gives commands other names or none for clients, also to those that go into the log", async () => {
+  it("renames or disables commands for clients, including writes", async () => {
     const node = await start(
       'rename-command FLUSHALL ""\nrename-command SET "Put-It"\nrename-command CONFIG b840\nrename-command EVAL ""\n',
     );
@@ -125,7 +125,7 @@ describe("rename-command", () => {
     ["rename-command FLUSHAL x", 'no such command (did you mean "flushall"?)'],
     ["rename-command GET set", "another command has its new name"],
     ["rename-command CONFIG|GET x", "only a top-level command can be renamed"],
-  ])("that is mistyped stops the start: %s", async (line, message) => {
+  ])("fails the start if it is invalid: %s", async (line, message) => {
     await expect(start(line)).rejects.toThrow(message);
   });
 });

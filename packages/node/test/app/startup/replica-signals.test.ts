@@ -6,7 +6,7 @@ import {
   ReplicaSignals,
 } from "../../../src/app/startup/boot/replica-signals.ts";
 
-it("warns of elements that may be lost once for each cause, and then how often it has not (limit: GIVE_BACK_LOG_INTERVAL_MS)", () => {
+it("warns of possibly lost elements once per cause and GIVE_BACK_LOG_INTERVAL_MS, with the number of suppressed warnings", () => {
   const lines: unknown[] = [];
   const destination = { write: (line: string) => void lines.push(JSON.parse(line)) };
   let nowMs = 0;

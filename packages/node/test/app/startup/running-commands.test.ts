@@ -1,4 +1,4 @@
-/** SAVE, SHUTDOWN and what else reaches from a client to the node itself, on one that really runs. */
+/** SAVE, SHUTDOWN and other commands that act on the node itself, on a running node. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -46,7 +46,7 @@ afterEach(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-it("SAVE has a snapshot on the disk when it answers, BGSAVE soon after, and LASTSAVE moves on", async () => {
+it("SAVE writes a snapshot before it replies, BGSAVE soon after, and LASTSAVE does not go back", async () => {
   await start();
   await client.ask("SET", "k", "v");
   const before = Number((await client.ask("LASTSAVE")).slice(1));
@@ -68,7 +68,7 @@ it("SAVE has a snapshot on the disk when it answers, BGSAVE soon after, and LAST
   expect(await client.ask("DEBUG", "RELOAD")).toBe("+OK\r\n");
 });
 
-it("SLOWLOG has a command that waits when it is answered, with the time of its own work", async () => {
+it("SLOWLOG records a blocking command when it replies, without the time it was blocked", async () => {
   await start({ "slowlog-log-slower-than": "0" });
   const waiting = await connect();
   const id = (await waiting.ask("CLIENT", "ID")).slice(1, -2);
@@ -98,13 +98,13 @@ it("SLOWLOG has a command that waits when it is answered, with the time of its o
     const [microseconds, ...more] = await logged();
     expect(more).toEqual([]);
     expect(microseconds).toBeGreaterThan(0);
-    // Its own work may take long on a busy machine, but is what is left without the waiting.
+    // The execution may be slow on a busy machine, but cannot exceed the total time minus the blocked time.
     expect(microseconds / 1000).toBeLessThan(allMs - waitedMs);
   }
   waiting.destroy();
 });
 
-it("ROLE, SLOWLOG and the time of writes tell of a real node", async () => {
+it("ROLE, SLOWLOG, command statistics and LATENCY report real values", async () => {
   await start({ "slowlog-log-slower-than": "0", "latency-monitor-threshold": "1" });
   await client.ask("SET", "k", "v");
   expect(await client.ask("ROLE")).toMatch(/^\*3\r\n\$6\r\nmaster\r\n:\d+\r\n\*0\r\n$/);
@@ -114,7 +114,7 @@ it("ROLE, SLOWLOG and the time of writes tell of a real node", async () => {
   const startedAtMs = performance.now();
   expect(await client.ask("LATENCY", "RESET")).toMatch(/^:\d+\r\n$/);
   await client.ask("DEBUG", "SLEEP", "0.02");
-  // A busy machine wakes it late, but nothing took longer than all of it.
+  // A busy machine may oversleep, but no command took longer than the total.
   const tookMs = performance.now() - startedAtMs;
   const history = await client.ask("LATENCY", "HISTORY", "command");
   const slowestMs = Number(/:\d{10}\r\n:(\d+)\r\n$/.exec(history)?.[1]);
@@ -122,7 +122,7 @@ it("ROLE, SLOWLOG and the time of writes tell of a real node", async () => {
   expect(slowestMs).toBeLessThanOrEqual(tookMs);
 });
 
-it("MONITOR shows scripts before their commands, and EXEC behind those of a transaction", async () => {
+it("MONITOR shows a script before its commands, and EXEC after the transaction's commands", async () => {
   await start();
   const monitor = await connect();
   await monitor.ask("MONITOR");
@@ -151,7 +151,7 @@ it("MONITOR shows scripts before their commands, and EXEC behind those of a tran
   monitor.destroy();
 });
 
-it("MONITOR shows in which database a script is", async () => {
+it("MONITOR shows the database that a script has selected", async () => {
   await start();
   const monitor = await connect();
   await monitor.ask("MONITOR");
@@ -165,7 +165,7 @@ it("MONITOR shows in which database a script is", async () => {
   monitor.destroy();
 });
 
-it("DEBUG leaves the transaction that it is in where it was", async () => {
+it("DEBUG does not change the selected database of its transaction", async () => {
   await start();
   for (const debug of ["DEBUG DIGEST", "DEBUG DIGEST-VALUE k", "DEBUG OBJECT k"]) {
     for (const request of ["SELECT 3", "SET k v", "MULTI", debug, "SET after 1", "EXEC"]) {
@@ -175,11 +175,11 @@ it("DEBUG leaves the transaction that it is in where it was", async () => {
   }
 });
 
-it("keys whose time is up stay in the way when DEBUG SET-ACTIVE-EXPIRE says so", async () => {
+it("expired keys are not deleted after DEBUG SET-ACTIVE-EXPIRE 0", async () => {
   await start();
   await client.ask("DEBUG", "SET-ACTIVE-EXPIRE", "0");
   await client.ask("SET", "k", "v", "PX", "1");
-  // Longer than it takes until such keys are looked for.
+  // Longer than the interval of active expiry.
   await new Promise((resolve) => setTimeout(resolve, 250));
   expect(await client.ask("EXISTS", "k")).toBe(":0\r\n");
   expect(await client.ask("DBSIZE")).toBe(":1\r\n");
@@ -187,7 +187,7 @@ it("keys whose time is up stay in the way when DEBUG SET-ACTIVE-EXPIRE says so",
   await until(() => node.replica.keyspace.size === 0);
 });
 
-it("SHUTDOWN ends the node without an error, and with a snapshot if one is wanted", async () => {
+it("SHUTDOWN SAVE writes a snapshot and stops the node without an error", async () => {
   await start();
   await client.ask("SET", "k", "v");
   const other = await connect();
@@ -199,7 +199,7 @@ it("SHUTDOWN ends the node without an error, and with a snapshot if one is wante
   await other.closed;
 });
 
-it("SHUTDOWN leaves time to take it back, and NOW does not", async () => {
+it("SHUTDOWN can be aborted during the shutdown delay, which NOW skips", async () => {
   await start({ "shutdown-delay-ms": "60000" });
   const other = await connect();
   client.send("SHUTDOWN");

@@ -1,4 +1,4 @@
-/** What a node logs when it serves is true for whoever reads the line and sends a command at once. */
+/** Once a node logs that it is ready, a command sent immediately must succeed. */
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { connect } from "node:net";
@@ -14,8 +14,8 @@ import { request } from "../../server/redis/support/raw-client.ts";
 
 const LINE = "Ready to accept connections";
 
-/** A logger whose reader is told each text. */
-function heard(listener: (text: string) => void): Logger {
+/** A logger that passes each message to `listener`. */
+function listeningLogger(listener: (text: string) => void): Logger {
   return pino(
     {},
     { write: (line) => listener((JSON.parse(line) as { readonly msg: string }).msg) },
@@ -30,7 +30,7 @@ async function ask(path: string, ...words: readonly string[]): Promise<string> {
   return answer.toString();
 }
 
-it("answers reads and writes from the line on, also after a restart", async () => {
+it("serves reads and writes as soon as it logs that it is ready, also after a restart", async () => {
   const directory = mkdtempSync(join(tmpdir(), "ferrite-serving-"));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   const path = join(directory, "socket");
@@ -40,7 +40,7 @@ it("answers reads and writes from the line on, also after a restart", async () =
   const { config } = parseConfig({ flags }, host);
   const start = async (...words: readonly string[]): Promise<string> => {
     const answer = Promise.withResolvers<string>();
-    const logger = heard((text) => {
+    const logger = listeningLogger((text) => {
       if (text === LINE) ask(path, ...words).then(answer.resolve, answer.reject);
     });
     const node: NodeHandle = await startNode({ config, logger });
@@ -54,12 +54,12 @@ it("answers reads and writes from the line on, also after a restart", async () =
   expect(await start("GET", "greeting")).toBe("$5\r\nagain\r\n");
 });
 
-it("waits for what clients would be refused for, and says it once", async () => {
+it("logs the line once, when it no longer refuses clients", async () => {
   vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
   onTestFinished(() => void vi.useRealTimers());
   const lines: string[] = [];
   let refusal: string | null = "LOADING";
-  const logger = heard((text) => lines.push(text));
+  const logger = listeningLogger((text) => lines.push(text));
   announceServing({ booted: Promise.resolve(null), refusal: () => refusal, logger });
   await vi.advanceTimersByTimeAsync(1000);
   expect(lines).toEqual([]);

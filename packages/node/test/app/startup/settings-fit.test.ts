@@ -14,7 +14,7 @@ const SETTINGS = {
 
 type Now = "alone" | "restored" | "with others";
 
-/** Of the node "a". */
+/** Runs the startup checks for node "a". */
 function start(founders: string, now: Now, settings: keyof typeof SETTINGS): void {
   const members = founders
     .split(",")

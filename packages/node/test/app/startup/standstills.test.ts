@@ -4,7 +4,7 @@ import { StallLogger } from "../../../src/app/startup/boot/stall-logger.ts";
 function watched(): { lines: object[]; ring(lateMs: number, workedMs: number): void } {
   const lines: object[] = [];
   const clocks = { nowMs: 0, processorMs: 5000 };
-  const standstills = new StallLogger({
+  const stallLogger = new StallLogger({
     logger: { warn: (facts: unknown, text?: string) => void lines.push({ facts, text }) },
     electionTimeoutMs: 500,
     monotonicMs: () => clocks.nowMs,
@@ -15,13 +15,13 @@ function watched(): { lines: object[]; ring(lateMs: number, workedMs: number): v
     ring(lateMs, workedMs) {
       clocks.nowMs += 10 + lateMs;
       clocks.processorMs += workedMs;
-      standstills.fired(lateMs);
+      stallLogger.fired(lateMs);
     },
   };
 }
 
-describe("a node that stands still", () => {
-  it("says so from half an election timeout on", () => {
+describe("a node whose event loop stalls", () => {
+  it("logs stalls of half an election timeout or more", () => {
     const node = watched();
     node.ring(249, 249);
     expect(node.lines).toEqual([]);
@@ -30,7 +30,7 @@ describe("a node that stands still", () => {
     expect(JSON.stringify(node.lines)).toContain("on this node's own work");
   });
 
-  it("blames the machine when it has not worked meanwhile, however busy it was before", () => {
+  it("blames the operating system if it used little CPU time during the stall, however busy it was before", () => {
     const node = watched();
     for (let tick = 0; tick < 100; tick++) node.ring(0, 10);
     node.ring(400, 10);
@@ -38,7 +38,7 @@ describe("a node that stands still", () => {
     expect(JSON.stringify(node.lines)).toContain("the operating system did not run the process");
   });
 
-  it("tells each cause once in ten seconds, and then how often it has not", () => {
+  it("logs each cause once in ten seconds, with the number of suppressed warnings", () => {
     const node = watched();
     for (let count = 0; count < 11; count++) node.ring(1000, 1000);
     node.ring(1000, 0);

@@ -19,7 +19,7 @@ function start(): {
   return { progress, reported, logged, pass: (ms) => void (nowMs += ms) };
 }
 
-it("O01 says what a start does and how far it is: at once to who asks, each second to who listens, every 5 s in the log", () => {
+it("O01 reports the startup step and its progress: on request, every second to the listener, and every 5 s in the log", () => {
   const { progress, reported, logged, pass } = start();
   expect(progress.problem).toBe("starting");
   progress.begins("restoring the snapshot");
@@ -46,7 +46,7 @@ it("O01 says what a start does and how far it is: at once to who asks, each seco
   );
 });
 
-it("O01 is over once, whatever comes from other nodes later", () => {
+it("O01 reports the end of the start once, and ignores later steps", () => {
   const { progress, reported } = start();
   progress.begins("applying the log");
   progress.ends();

@@ -1,4 +1,4 @@
-/** A defect is planted in some commands: in the middle of their answers they read behind a buffer. */
+/** Some commands get an injected bug: they read past the end of a buffer halfway through their reply. */
 import { beforeEach, expect, it, vi } from "vitest";
 import { clientId } from "../../../src/engine/commands/connection/client-identity.ts";
 import { blpop, lpop } from "../../../src/engine/commands/list/pop-commands.ts";
@@ -18,7 +18,7 @@ beforeEach(() => {
   vi.spyOn(blpop.waits!, "serve").mockImplementation(defect);
 });
 
-it("a write that throws ends its connection, and the node goes on", async () => {
+it("a write that throws closes its connection, and the node keeps running", async () => {
   const [client, other] = await clientsOfLoneNode(2);
   client.send("LPOP l 3", "ECHO later", "ECHO later");
   expect(await client.rest()).not.toContain("later");
@@ -39,13 +39,13 @@ it("undoes a transaction or script in which a write throws, and keeps the connec
 
 it.each([
   ["a read", ["LLEN l"], 0],
-  ["a read behind a write", ["INCR n", "LLEN l"], 1],
-  ["a read that is not answered", ["CLIENT REPLY SKIP", "LLEN l"], 0],
+  ["a read after a write", ["INCR n", "LLEN l"], 1],
+  ["a read whose reply is skipped", ["CLIENT REPLY SKIP", "LLEN l"], 0],
   ["a read in a transaction", ["MULTI", "INCR n", "LLEN l", "INCR n", "EXEC"], 2],
   ["a script that reads", ["EVAL_RO return(redis.call('LLEN','l')) 0"], 0],
-  ["a command of the connection", ["CLIENT ID"], 0],
+  ["a connection command", ["CLIENT ID"], 0],
 ])(
-  "%s that throws ends its connection, and committed writes stay",
+  "%s that throws closes its connection, and committed writes are kept",
   async (_what, requests, count) => {
     const [client, other] = await clientsOfLoneNode(2);
     await client.ask("SCRIPT", "LOAD", "return(redis.call('LLEN','l'))");
@@ -57,7 +57,7 @@ it.each([
   },
 );
 
-it("a blocked command that throws ends its own connection, not that of the client who woke it", async () => {
+it("a blocked command that throws closes its own connection, not that of the client that unblocked it", async () => {
   const [taker, giver] = await clientsOfLoneNode(2);
   taker.send("BLPOP l 0", "ECHO later", "ECHO later");
   await expect.poll(() => giver.ask("INFO", "clients")).toContain("blocked_clients:1");

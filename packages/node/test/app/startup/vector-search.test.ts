@@ -1,9 +1,9 @@
-/** Searches of a large vector set on a node that really runs, with its thread. */
+/** Searches of a large vector set on a running node, with its worker thread. */
 import { beforeEach, expect, it } from "vitest";
 import { type RawClient, request } from "../../server/redis/support/raw-client.ts";
 import { clientsOfLoneNode } from "./lone-node.ts";
 
-/** More than are looked at at once. */
+/** Too many to be searched synchronously. */
 const ELEMENTS = 6000;
 
 let client: RawClient;
@@ -17,7 +17,7 @@ function add(x: number, y: number, name: string): string {
   return request("VADD", "set", "VALUES", "2", String(x), String(y), name, "NOQUANT");
 }
 
-it("are answered in their places, and find what was written before and not behind them", async () => {
+it("replies to searches in pipeline order, and they see earlier writes but not later ones", async () => {
   const elements = Array.from({ length: ELEMENTS }, (_, place) => {
     const angle = 0.1 + (3 * place) / ELEMENTS;
     return add(Math.cos(angle), Math.sin(angle), `e${place}`);
@@ -55,7 +55,7 @@ it("are answered in their places, and find what was written before and not behin
   ];
   for (const reply of expected) expect(await client.reply()).toBe(reply);
 
-  // A client that leaves while it waits is no trouble for others.
+  // A client that disconnects during a search does not affect others.
   other.write(search.repeat(3));
   expect(await other.reply()).toBe(first);
   other.destroy();

@@ -1,8 +1,8 @@
-/** What clients that cache are told of keys that they wait for. */
+/** Client-side caching invalidations for blocked clients. */
 import { expect, it } from "vitest";
 import { clientsOfLoneNode } from "./lone-node.ts";
 
-it("a client that waits hears that the keys it has read changed, and then gets its answer", async () => {
+it("a blocked client gets the invalidation of its tracked key before its reply", async () => {
   const [writer, reader, taker] = await clientsOfLoneNode(3);
   for (const client of [reader, taker]) {
     await client.ask("HELLO", "3");
@@ -18,7 +18,7 @@ it("a client that waits hears that the keys it has read changed, and then gets i
   await writer.ask("RPUSH", "l", "x");
   expect(await taker.reply()).toBe(">2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\nl\r\n");
   expect(await taker.reply()).toBe("*2\r\n$1\r\nl\r\n$1\r\nx\r\n");
-  // What others bring is not its own change.
+  // NOLOOP does not suppress it, because another client made the change.
   await taker.ask("CLIENT", "TRACKING", "OFF");
   await taker.ask("CLIENT", "TRACKING", "ON", "NOLOOP");
   taker.send("LLEN l", "BLPOP l 0");

@@ -1,8 +1,8 @@
-/** What a client waits for is not given to a user who may not read it any more. */
+/** A blocked client gets no data that its user may no longer read. */
 import { expect, it } from "vitest";
 import { clientsOfLoneNode } from "./lone-node.ts";
 
-it("XREAD BLOCK is refused when the rights ended while it waited, and served when they are as before", async () => {
+it("XREAD BLOCK is refused if the permission was revoked while it was blocked, and served otherwise", async () => {
   const [admin, bob, eve] = await clientsOfLoneNode(3);
   for (const name of ["bob", "eve"]) {
     expect(await admin.ask("ACL", "SETUSER", name, "on", "nopass", "~s", "+xread")).toBe("+OK\r\n");
