@@ -32,11 +32,11 @@ const VAULT = {
 };
 
 describe("the settings of encryption at rest", () => {
-  it("are off unless somebody asks for it", () => {
+  it("are off by default", () => {
     expect(parse({}).config).toMatchObject({ atRestEncryption: false, atRestKeyFile: null });
   });
 
-  it("need exactly one place for the key-encryption key (S40)", () => {
+  it("need exactly one source for the key-encryption key (S40)", () => {
     expect(problemsOf({ "at-rest-encryption": "yes" })).toMatch(
       /needs a key-encryption key: set one of at-rest-key-file, at-rest-key or at-rest-vault-address/,
     );
@@ -46,14 +46,14 @@ describe("the settings of encryption at rest", () => {
     expect(problemsOf({ "at-rest-encryption": "yes", "at-rest-key": KEY })).toBe("");
   });
 
-  it("make paths absolute and take the slash off Vault's address", () => {
+  it("make paths absolute and remove the trailing slash from Vault's address", () => {
     const { config } = parse({ "at-rest-encryption": "yes", ...VAULT });
     expect(config.atRestVaultTokenFile).toBe("/srv/app/token");
     expect(config.atRestVaultAddress).toBe("https://vault.example.org:8200");
     expect(parse({ "at-rest-key-file": "kek" }).config.atRestKeyFile).toBe("/srv/app/kek");
   });
 
-  it("refuse a Vault that is reached in plain text, but for one on this machine", () => {
+  it("refuse a plain HTTP address for Vault, except on loopback", () => {
     const plain = (address: string): string =>
       problemsOf({ ...VAULT, "at-rest-vault-address": address });
     expect(plain("http://vault.example.org:8200")).toMatch(/must begin with https:/);
@@ -64,7 +64,7 @@ describe("the settings of encryption at rest", () => {
     expect(plain("ftp://vault")).toMatch(/must be an address/);
   });
 
-  it("refuse names in Vault that lead elsewhere", () => {
+  it("refuse Vault key names that would alter the request path", () => {
     for (const name of ["../sys/seal", "a/../../b", "a?b", "a%2fb", "a b"]) {
       expect(problemsOf({ ...VAULT, "at-rest-vault-transit-key": name }), name).toMatch(/must be/);
     }
@@ -72,7 +72,7 @@ describe("the settings of encryption at rest", () => {
     expect(config.atRestVaultMount).toBe("team-a/transit");
   });
 
-  it("miss what belongs to Vault, and say what is of no use without it", () => {
+  it("report missing Vault settings, and Vault settings without an address", () => {
     expect(problemsOf({ "at-rest-vault-address": "https://vault" })).toBe(
       "at-rest-vault-transit-key: is missing: at-rest-vault-address needs it\n" +
         "at-rest-vault-token-file: is missing: at-rest-vault-address needs it",
@@ -82,7 +82,7 @@ describe("the settings of encryption at rest", () => {
     );
   });
 
-  it("warn when there is a key and nothing is encrypted with it", () => {
+  it("warn if a key is set but encryption is off", () => {
     expect(parse({ "at-rest-key-file": "kek" }).warnings.join()).toMatch(
       /at-rest-encryption is no: nothing is encrypted/,
     );
@@ -90,7 +90,7 @@ describe("the settings of encryption at rest", () => {
     expect(parse(both).warnings.join()).not.toMatch(/encrypted/);
   });
 
-  it("never repeat a key, neither in a refusal nor in CONFIG GET", () => {
+  it("never reveal the key in an error or in CONFIG GET", () => {
     const wrong = `${KEY.slice(0, -4)}!!!!`;
     const said = problemsOf({ "at-rest-encryption": "yes", "at-rest-key": wrong });
     expect(said).toMatch(/32 bytes in base64/);
@@ -99,7 +99,7 @@ describe("the settings of encryption at rest", () => {
     expect(new Settings(config).get("at-rest-key")).toBe("(redacted)");
   });
 
-  it("let the place of the key change while the node runs, not whether it encrypts", () => {
+  it("allow changing the key's source at runtime, but not turning encryption off", () => {
     const settings = new Settings(
       parse({ "at-rest-encryption": "yes", "at-rest-key-file": "kek" }).config,
     );

@@ -29,7 +29,7 @@ function refusalOf(values: Readonly<Record<string, string>>): string {
 }
 
 describe("seeds", () => {
-  it("are addresses, and names of SRV records where there is no port", () => {
+  it("are host:port addresses, or SRV record names if they have no port", () => {
     const text = "10.0.0.1:16379,[::1]:1 ferrite.example.org:16379,_peer._tcp.ferrite.svc";
     const { seeds } = configOf({ seeds: text });
     expect(seeds).toEqual([
@@ -49,13 +49,13 @@ describe("seeds", () => {
     "http://a.b",
     "10.0.0",
     "a..b",
-  ])("are refused by name when they are neither: %s", (seed) => {
+  ])("are refused if they are neither an address nor an SRV name: %s", (seed) => {
     expect(refusalOf({ seeds: `a:1,${seed}` })).toContain(
       `"${seed}" is neither host:port nor an SRV record name`,
     );
   });
 
-  it("are at most 16, as many DNS servers at most 8, which are addresses", () => {
+  it("are limited to 16, and seeds-dns-servers to 8 IP addresses", () => {
     const list = (count: number): string =>
       Array.from({ length: count }, (_, i) => `10.0.0.${i}:1`).join(",");
     expect(configOf({ seeds: list(16) }).seeds).toHaveLength(16);
@@ -72,17 +72,17 @@ describe("seeds", () => {
   });
 });
 
-describe("who forms the cluster", () => {
+describe("the set of founders", () => {
   const foundersWith = (values: Readonly<Record<string, string>>) => foundersOf(configOf(values));
   const seeds = "ferrite.example.org:16379";
 
-  it("is the node itself, with its peers", () => {
+  it("is the node and its peers", () => {
     expect(foundersWith({})).toEqual(["ferrite-0"]);
     expect(foundersWith({ peers: "b=h:2,a=h:1" })).toEqual(["a", "b", "ferrite-0"]);
     expect(foundersWith({ peers: "b=h:2", seeds })).toEqual(["b", "ferrite-0"]);
   });
 
-  it("is nobody for a node that knows seeds alone", () => {
+  it("is unknown to a node that has only seeds", () => {
     expect(foundersWith({ seeds })).toBeNull();
     expect(foundersWith({ "seeds-file": "/seeds" })).toBeNull();
   });
@@ -93,21 +93,21 @@ describe("who forms the cluster", () => {
     ["ferrite-1.ferrite.shop.svc", [0, 1, 2].map((i) => `ferrite-${i}.ferrite.shop.svc`)],
     ["db10", ["db0", "db1", "db2"]],
     ["db02", ["db00", "db01", "db02"]],
-  ])("follows from a number and the name of any of them: %s", (name, founders) => {
+  ])("is derived from a member count and the node's name: %s", (name, founders) => {
     expect(foundersWith({ "node-name": name, seeds, "expected-members": "3" })).toEqual(founders);
   });
 
-  it("is who is named, whatever peers says", () => {
+  it("is the list in expected-members, regardless of peers", () => {
     const named = { "expected-members": "oslo,bergen", peers: "tromso=h:1" };
     expect(foundersWith(named)).toEqual(["bergen", "oslo"]);
   });
 
-  it("is refused where it could not be the same on all nodes, or they could not meet", () => {
+  it("is refused if the nodes could disagree on it or could not find each other", () => {
     expect(refusalOf({ "node-name": "oslo", seeds, "expected-members": "3" })).toMatch(
       /"oslo" does not end in an ordinal: list the names/,
     );
     expect(refusalOf({ "expected-members": "3" })).toContain("needs seeds or peers");
-    // One node with an empty disk would be a second cluster at once.
+    // With one expected member, a node with an empty disk would form a second cluster.
     expect(refusalOf({ seeds, "expected-members": "1" })).toContain("between 2 and 16");
     expect(refusalOf({ seeds, "expected-members": "17" })).toContain("between 2 and 16");
     expect(refusalOf({ seeds, "expected-members": "a" })).toContain("2 to 16 names");
@@ -121,7 +121,7 @@ describe("who forms the cluster", () => {
 describe("join-token", () => {
   const TOKEN = "0123456789abcdef";
 
-  it("has at least 16 characters, and is in no answer and no error", async () => {
+  it("needs at least 16 characters, and appears in no reply or error", async () => {
     expect(refusalOf({ "join-token": TOKEN.slice(1) })).toMatch(/at least 16 characters/);
     expect(refusalOf({ "join-token": TOKEN.slice(1) })).not.toContain(TOKEN.slice(1));
     const settings = new Settings(configOf({ "join-token": TOKEN }));

@@ -6,7 +6,7 @@ import { listedNames, SETTING_FIELDS } from "../../src/config/schema.ts";
 const PAGE = new URL("../../../../docs/reference/configuration.md", import.meta.url);
 
 describe("docs/reference/configuration.md", () => {
-  it("is what the table of settings says (`pnpm pages` writes it anew)", () => {
+  it("matches the settings table (`pnpm pages` regenerates it)", () => {
     const wanted = configurationMarkdown();
     if (process.env["REWRITE"] === "1") writeFileSync(PAGE, wanted);
     expect(readFileSync(PAGE, "utf8")).toBe(wanted);

@@ -5,8 +5,8 @@ import { configOf, file, flags, refusalOf, warningsOf } from "./support/given.ts
 
 const TLS = "tls-cert-file /c\ntls-key-file /k\ntls-ca-cert-file /a\n";
 
-describe("a variable that is set and says nothing", () => {
-  it.each(["", " ", "\r\n", '""', "''", '" "'])("is as good as none: %j", (empty) => {
+describe("an empty value", () => {
+  it.each(["", " ", "\r\n", '""', "''", '" "'])("counts as unset in a variable: %j", (empty) => {
     const names = SETTING_FIELDS.map((field) => environmentName(SETTINGS[field].name));
     const environment = Object.fromEntries(
       [...names, "TLS_CERT_FILE"].map((name) => [name, empty]),
@@ -18,7 +18,7 @@ describe("a variable that is set and says nothing", () => {
     expect(plainVariable(environment, "TLS_CERT_FILE")).toBeUndefined();
   });
 
-  it("as a flag takes no lock away that the file has", () => {
+  it("is refused in a flag if it would erase a security setting from the file", () => {
     const given = file(`requirepass x\n${TLS}aclfile users.acl`);
     for (const name of ["requirepass", "tls-cert-file", "tls-ca-cert-file", "aclfile"]) {
       expect(refusalOf({ file: given, flags: flags({ [name]: "" }) })).toContain(
@@ -29,7 +29,7 @@ describe("a variable that is set and says nothing", () => {
   });
 });
 
-describe("what env files and shells leave in a variable", () => {
+describe("quotes and whitespace that env files and shells leave in a variable", () => {
   it.each([
     ["FERRITE_DIR", '"/srv/data"', { dataDir: "/srv/data" }],
     ["FERRITE_DIR", "'/srv/data'\r", { dataDir: "/srv/data" }],
@@ -44,7 +44,7 @@ describe("what env files and shells leave in a variable", () => {
   });
 
   it.each(["requirepass", "auth-token"])(
-    "quotes around a secret that is set with it are asked about, and never become a part of it: %s",
+    "quotes around a secret are refused, and never become part of it: %s",
     (name) => {
       const variable = `FERRITE_${name.toUpperCase().replace("-", "_")}`;
       const refusal = refusalOf({ environment: { [variable]: '"hush"' } });
@@ -53,22 +53,22 @@ describe("what env files and shells leave in a variable", () => {
     },
   );
 
-  it("quotes around a secret that others have as well are left, with a warning", () => {
+  it("quotes around a secret that other nodes share are kept, with a warning", () => {
     const warnings = warningsOf({ environment: { FERRITE_CLUSTER_TOKEN: "'hush'" } });
     expect(warnings).toMatch(/^FERRITE_CLUSTER_TOKEN .*quotes/);
     expect(warnings).not.toContain("hush");
   });
 
-  it("bytes that are no UTF-8 are refused", () => {
+  it("invalid UTF-8 is refused", () => {
     expect(refusalOf({ environment: { FERRITE_REQUIREPASS: "sch\ufffdn" } })).toBe(
       "FERRITE_REQUIREPASS: requirepass: the variable is not UTF-8",
     );
   });
 });
 
-describe("a variable that is nearly one of ours", () => {
+describe("a variable whose name resembles a Ferrite setting", () => {
   it.each(["ferrite_requirepass", "\ufeffFERRITE_REQUIREPASS", "FERRITE-REQUIREPASS"])(
-    "%j stops the start: whoever set it wants a password",
+    "%j fails the start, because a password was intended",
     (variable) => {
       expect(refusalOf({ environment: { [variable]: "x" } })).toBe(
         "FERRITE_REQUIREPASS: is spelled differently in the environment, so it would be ignored",
@@ -76,11 +76,11 @@ describe("a variable that is nearly one of ours", () => {
     },
   );
 
-  it("is none when it only begins alike in small letters", () => {
+  it("is ignored if only its lowercase prefix matches", () => {
     expect(configOf({ environment: { ferrite_home: "/opt" } })).toEqual(configOf({}));
   });
 
-  it("may be one of Redis' settings, which mean what they mean in a file", () => {
+  it("may be a Redis setting, which is handled as in a file", () => {
     expect(warningsOf({ environment: { FERRITE_APPENDONLY: "no" } })).toContain(
       "FERRITE_APPENDONLY: appendonly stays yes",
     );

@@ -28,7 +28,7 @@ describe("node-address", () => {
     });
   });
 
-  it("yields to the specific settings", () => {
+  it("is overridden by the specific settings", () => {
     const specific = "tls-bind 10.2.0.1\nclient-announce nat:7000\npeer-announce nat:7001";
     expect(configOf(`node-address 10.0.0.1\n${TLS}${specific}`)).toMatchObject({
       peerAnnounce: "nat:7001",

@@ -75,7 +75,7 @@ describe("sources of settings", () => {
     parse({ file: file(given.map(([name, text]) => `${name} "${text}"`).join("\n")) });
   });
 
-  it("TLS_CERT_FILE and its siblings are used for clients and peers, and our own variables are stronger", () => {
+  it("TLS_CERT_FILE and related variables apply to clients and peers, and FERRITE_ variables override them", () => {
     const environment = { TLS_CERT_FILE: "/c", TLS_KEY_FILE: "/k", TLS_CA_FILE: "/a" };
     const { config } = parse({ environment: { ...environment, FERRITE_PEERS: "n2=h:1" } });
     const files = {
@@ -97,7 +97,7 @@ describe("sources of settings", () => {
     expect(withFile.config.tlsCertFile).toBe("/c");
   });
 
-  it("variables that Kubernetes makes for a service called ferrite are not taken for settings", () => {
+  it("ignores the variables that Kubernetes sets for a service named ferrite", () => {
     const environment = {
       FERRITE_PORT: "tcp://10.0.0.1:6379",
       FERRITE_SERVICE_HOST: "10.0.0.1",
@@ -109,17 +109,17 @@ describe("sources of settings", () => {
     expect(parse({ environment: { FERRITE_PORT: "7000" } }).config.port).toBe(7000);
   });
 
-  it("the last of several lines for one directive counts, and names ignore case", () => {
+  it("the last line of a repeated directive wins, and names are case-insensitive", () => {
     expect(parse({ file: file("port 1\nPORT 7000") }).config.port).toBe(7000);
   });
 
-  it("lines of a redis.conf that say what is so anyway are accepted", () => {
+  it("accepts redis.conf lines that match Ferrite's fixed behaviour", () => {
     const content = 'save ""\nappendonly yes\nappendfsync always\ndatabases 1\nDaemonize NO\n';
     expect(parse({ file: file(content) }).config).toEqual(parse({}).config);
   });
 });
 
-describe("refused settings name their source and what to do", () => {
+describe("errors name the setting's source and the fix", () => {
   it.each<[string, ConfigSources, string]>([
     [
       "a word for a number",
@@ -142,7 +142,7 @@ describe("refused settings name their source and what to do", () => {
       `ferrite.conf:1: replica-serve-stale-data: argument must be 'yes' or 'no' (got "maybe")`,
     ],
     [
-      "a word that is not one of some",
+      "an unknown enum value",
       { flags: flags({ loglevel: "loud" }) },
       `--loglevel: loglevel: argument(s) must be one of the following: trace, debug, info, warn, error (got "loud")`,
     ],
@@ -152,12 +152,12 @@ describe("refused settings name their source and what to do", () => {
       `ferrite.conf:2: unknown directive "prot" (did you mean "port"?)`,
     ],
     [
-      "a name with a word too many in front",
+      "a name with an extra prefix",
       { file: file("data-dir /srv") },
       `ferrite.conf:1: unknown directive "data-dir" (did you mean "dir"?)`,
     ],
     [
-      "an unknown directive like no other",
+      "an unsupported Redis directive",
       { file: file("loadmodule /x.so") },
       "ferrite.conf:1: loadmodule: Ferrite cannot load modules; remove the line if nothing " +
         "depends on it",
@@ -173,14 +173,14 @@ describe("refused settings name their source and what to do", () => {
       `--set prt=1: unknown setting "prt" (did you mean "port"?)`,
     ],
     [
-      "quotes that do not end",
+      "an unclosed quote",
       { file: file('requirepass "abc') },
       `ferrite.conf:1: unbalanced quotes`,
     ],
     ["no value", { file: file("port") }, `ferrite.conf:1: port: takes one value, got 0`],
     ["too many values", { file: file("port 1 2") }, `ferrite.conf:1: port: takes one value, got 2`],
     [
-      "a Redis setting that is always the same",
+      "a fixed Redis setting",
       { file: file("cluster-enabled yes") },
       "ferrite.conf:1: cluster-enabled is always no: sharding is configured with shards, " +
         "shard-id and first-shard; CONFIG GET then shows yes",
@@ -209,7 +209,7 @@ describe("refused settings name their source and what to do", () => {
     expect(errorOf(sources)).toBe(message);
   });
 
-  it("all problems are told at once", () => {
+  it("reports all problems at once", () => {
     expect(errorOf({ file: file("prot 1\nport x\nreplicaof h 6379") }).split("\n")).toHaveLength(3);
   });
 
@@ -225,7 +225,7 @@ describe("refused settings name their source and what to do", () => {
   });
 });
 
-describe("settings that must fit together", () => {
+describe("settings that depend on each other", () => {
   it("a node without peers needs nothing else", () => {
     const { config, warnings } = parse({});
     expect(config).toMatchObject({
@@ -239,7 +239,7 @@ describe("settings that must fit together", () => {
     expect(warnings).toEqual([]);
   });
 
-  it("peers without certificates are refused with what is missing and how to make it", () => {
+  it("peers without certificates are refused, and the error names the missing files and how to create them", () => {
     expect(errorOf({ flags: flags({ "node-name": "n1", peers: "n2=h:1" }) })).toBe(
       "--peers: peers: are set, and nodes connect to each other only over mutual TLS; missing: " +
         "peer-tls-cert-file, peer-tls-key-file, peer-tls-ca-cert-file. Create certificates with " +
@@ -270,7 +270,7 @@ describe("settings that must fit together", () => {
     });
   });
 
-  it("all nodes can share one list of peers: a node's own entry says where it listens", () => {
+  it("all nodes can share one peer list, because a node takes its address from its own entry", () => {
     const { config } = parse({
       flags: flags({ "node-name": "n2", peers: "n1=a:7001,n2=b:7002,n3=c:7003", ...TLS }),
     });
@@ -285,7 +285,7 @@ describe("settings that must fit together", () => {
     );
   });
 
-  it("TLS that was asked for and can not be is refused, and never silently absent", () => {
+  it("TLS settings that cannot take effect are refused, not ignored", () => {
     expect(errorOf({ flags: flags({ "tls-port": "6380" }) })).toContain(
       "tls-port: needs tls-cert-file",
     );
@@ -306,7 +306,7 @@ describe("settings that must fit together", () => {
     expect(errorOf({ flags: flags(users) })).toContain("needs client certificates");
   });
 
-  it("the peer port follows the port, also when a free one is asked for", () => {
+  it("the peer port is derived from the port, also for an ephemeral port", () => {
     expect(parse({ flags: flags({ port: "7000" }) }).config.peerPort).toBe(17000);
     expect(parse({ flags: flags({ port: "0" }) }).config.peerPort).toBe(0);
     expect(parse({ flags: flags({ port: "60000" }) }).config.peerPort).toBe(0);
@@ -315,7 +315,7 @@ describe("settings that must fit together", () => {
     );
   });
 
-  it("the peer port's interface is found out at the start unless peer-bind names it", () => {
+  it("the peer port's interface is chosen at startup unless peer-bind is set", () => {
     const peers = "box=10.0.0.5:7100,b=10.0.0.6:7100";
     const { config } = parse({ flags: flags({ "node-name": "box", peers, ...TLS }) });
     expect(config.peerBind).toBeNull();
@@ -332,7 +332,7 @@ describe("settings that must fit together", () => {
     expect(warnings).toEqual([]);
   });
 
-  it("an open port is worth a warning when protected mode is off and there is no password", () => {
+  it("warns of a public port without protected mode or a password", () => {
     const open = { bind: "*", "protected-mode": "no" };
     expect(parse({ flags: flags(open) }).warnings.join()).toContain("without a password");
     expect(parse({ flags: flags({ ...open, requirepass: "x" }) }).warnings).toEqual([]);
@@ -341,7 +341,7 @@ describe("settings that must fit together", () => {
 
   it.each<[string, Record<string, string>, string]>([
     [
-      "an election before three heartbeats",
+      "an election timeout below three heartbeats",
       { "heartbeat-interval-ms": "200" },
       "default: election-timeout-ms: must be at least 3 times heartbeat-interval-ms, that is 600",
     ],
@@ -356,7 +356,7 @@ describe("settings that must fit together", () => {
       { "client-query-buffer-limit": "1mb" },
       "--client-query-buffer-limit: client-query-buffer-limit: must be at least proto-max-bulk-len",
     ],
-    ["one port for two things", { port: "8080" }, "default: http-port: is the same as port (8080)"],
+    ["one port for RESP and HTTP", { port: "8080" }, "default: http-port: is the same as port (8080)"],
     [
       "one port for peers and clients",
       { port: "7000", "peer-port": "7000", peers: "b=h:1", ...TLS },
@@ -373,7 +373,7 @@ describe("settings that must fit together", () => {
       "--peers: peers: b has this node's own address 127.0.0.1:16379",
     ],
     [
-      "a peer whose port nobody knows",
+      "a peer with port 0",
       { peers: "b=h:0", ...TLS },
       "--peers: peers: b has port 0; the port of a peer must be known",
     ],
@@ -381,7 +381,7 @@ describe("settings that must fit together", () => {
     expect(errorOf({ flags: flags(values) })).toBe(message);
   });
 
-  it("logs are pretty on a terminal and JSON otherwise, unless asked", () => {
+  it("logs default to pretty on a terminal and JSON otherwise", () => {
     const terminal = { ...HOST, isTerminal: true };
     expect(parse({}).config.logFormat).toBe("json");
     expect(parse({}, terminal).config.logFormat).toBe("pretty");
@@ -390,7 +390,7 @@ describe("settings that must fit together", () => {
     );
   });
 
-  it("a host name that can not be a node name is replaced", () => {
+  it("a host name that is not a valid node name is replaced", () => {
     expect(parse({}, { ...HOST, hostname: "my machine" }).config.nodeName).toBe("ferrite");
   });
 

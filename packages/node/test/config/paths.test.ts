@@ -10,11 +10,11 @@ function hostWith(...files: readonly string[]): HostFacts {
   return { ...AT_HOME, exists: (path) => files.includes(path) };
 }
 
-/** Alone in the configuration a setting may be refused for other reasons: its path is looked at all the same. */
+/** Set on its own, a setting may be refused for other reasons too, but its path is still checked. */
 const NAMES = PATH_FIELDS.map((field) => [SETTINGS[field].name, field] as const);
 
 describe("every setting that names a file", () => {
-  it("is known as one", () => {
+  it("is listed in PATH_FIELDS", () => {
     expect(NAMES.map(([name]) => name)).toEqual(
       Object.values(SETTINGS)
         .map(({ name }) => name)
@@ -22,7 +22,7 @@ describe("every setting that names a file", () => {
     );
   });
 
-  it.each(NAMES)("%s is in no directory called ~, $HOME or with quotes", (name) => {
+  it.each(NAMES)("%s refuses an unexpanded ~ or $HOME, quotes and line breaks", (name) => {
     for (const text of ["~/x", "~ada/x"]) {
       expect(refusalOf({ flags: flags({ [name]: text }) })).toContain(`${name}: `);
     }
@@ -44,7 +44,7 @@ describe("a path", () => {
     expect(configOf({ flags: flags({ dir: text }) }, AT_HOME).dataDir).toBe(path);
   });
 
-  it("of a file counts from dir, as in Redis, and else from where the node was started", () => {
+  it("from a file is relative to dir, as in Redis, and falls back to the working directory", () => {
     const given = { file: file("dir data\naclfile users.acl\nunixsocket s") };
     expect(configOf(given)).toMatchObject({
       dataDir: "/srv/node/data",
@@ -56,7 +56,7 @@ describe("a path", () => {
     expect(configOf(given, both).aclFile).toBe("/srv/node/data/users.acl");
   });
 
-  it("of a flag or a variable counts from where the node was started, and else from dir", () => {
+  it("from a flag or variable is relative to the working directory, and falls back to dir", () => {
     const given = {
       file: file("dir data"),
       flags: flags({ aclfile: "users.acl" }),
@@ -70,7 +70,7 @@ describe("a path", () => {
     expect(configOf(given, inDir).aclFile).toBe("/srv/node/data/users.acl");
   });
 
-  it("without a dir is where the node was started: nobody looks for files in a directory he did not choose", () => {
+  it("is relative to the working directory if dir is not set", () => {
     expect(configOf({ file: file("aclfile users.acl") }).aclFile).toBe("/srv/node/users.acl");
   });
 });

@@ -12,20 +12,20 @@ const PEER_TLS = {
 
 describe("a port", () => {
   it.each<[string, Record<string, string>, Record<string, number | null>]>([
-    ["is none for 0", { port: "0", ...TLS }, { port: null, tlsPort: 6380 }],
-    ["is none for no", { port: "no", unixsocket: "/s" }, { port: null }],
-    ["is a free one for auto", { port: "auto", ...TLS }, { port: 0 }],
-    ["for TLS is none for 0", { "tls-port": "0", ...TLS }, { port: 6379, tlsPort: null }],
-    ["for HTTP is none for no", { "http-port": "no" }, { httpPort: null }],
-    ["for HTTP is a free one for 0", { "http-port": "0" }, { httpPort: 0 }],
-    ["for HTTP is a free one for auto", { "http-port": "AUTO" }, { httpPort: 0 }],
+    ["is disabled by 0", { port: "0", ...TLS }, { port: null, tlsPort: 6380 }],
+    ["is disabled by no", { port: "no", unixsocket: "/s" }, { port: null }],
+    ["is ephemeral for auto", { port: "auto", ...TLS }, { port: 0 }],
+    ["for TLS is disabled by 0", { "tls-port": "0", ...TLS }, { port: 6379, tlsPort: null }],
+    ["for HTTP is disabled by no", { "http-port": "no" }, { httpPort: null }],
+    ["for HTTP is ephemeral for 0", { "http-port": "0" }, { httpPort: 0 }],
+    ["for HTTP is ephemeral for auto", { "http-port": "AUTO" }, { httpPort: 0 }],
     [
-      "is a free one for 0 where nobody could get in otherwise",
+      "is ephemeral for 0 if clients have no other way to connect",
       { port: "0" },
       { port: 0, peerPort: 0 },
     ],
     [
-      "for peers follows that for TLS without a plain one",
+      "for peers is derived from the TLS port if there is no plaintext port",
       { port: "0", ...TLS },
       { peerPort: 16380 },
     ],
@@ -33,11 +33,11 @@ describe("a port", () => {
     expect(configOf({ flags: flags(given) })).toMatchObject(ports);
   });
 
-  it("for peers is a free one for 0", () => {
+  it("for peers is ephemeral for 0", () => {
     expect(configOf({ flags: flags({ "peer-port": "0", ...PEER_TLS }) }).peerPort).toBe(0);
   });
 
-  it("for peers is none for no: nobody can join, and a node with peers is refused", () => {
+  it("for peers is disabled by no, which is refused on a node with peers", () => {
     const alone = configOf({ flags: flags({ "peer-port": "no", ...PEER_TLS }) });
     expect(alone.peerPort).toBeNull();
     expect(peerTlsFiles(alone)).toBeNull();
@@ -47,7 +47,7 @@ describe("a port", () => {
     );
   });
 
-  it("that is none clashes with no other", () => {
+  it("that is disabled conflicts with no other", () => {
     const none = { port: "0", "http-port": "no", "peer-port": "no", unixsocket: "/s" };
     expect(configOf({ flags: flags(none) }).port).toBeNull();
   });
@@ -63,7 +63,7 @@ describe("a port", () => {
     expect(Object.fromEntries(settings.match(Object.keys(shown)))).toEqual(shown);
   });
 
-  it("clients are told the port that there is", () => {
+  it("the TLS port is announced if the plaintext port is disabled", () => {
     const given = { port: "0", "tls-bind": "10.0.0.1", ...TLS };
     expect(configOf({ flags: flags(given) }).clientAnnounce).toBe("10.0.0.1:6380");
   });

@@ -14,7 +14,7 @@ function failure(name: string, problem: string): string {
   return `ERR CONFIG SET failed (possibly related to argument '${name}') - ${problem}`;
 }
 
-describe("CONFIG SET answers as Redis 7.0 does", () => {
+describe("CONFIG SET replies as Redis 7.0 does", () => {
   it.each<[string, [string, string][], string]>([
     [
       "an unknown name",
@@ -22,12 +22,12 @@ describe("CONFIG SET answers as Redis 7.0 does", () => {
       "ERR Unknown option or number of arguments for CONFIG SET - 'nosuch'",
     ],
     [
-      "a name with a zero byte behind it",
+      "a name with a trailing zero byte",
       [["timeout\x00", "1"]],
       "ERR Unknown option or number of arguments for CONFIG SET - 'timeout\x00'",
     ],
     [
-      "an unknown name behind a good one",
+      "an unknown name after a valid one",
       [
         ["maxclients", "5"],
         ["no", "2"],
@@ -45,7 +45,7 @@ describe("CONFIG SET answers as Redis 7.0 does", () => {
       failure("timeout", "argument couldn't be parsed into an integer"),
     ],
     [
-      "a number with a blank",
+      "a number with a space",
       [["timeout", " 5"]],
       failure("timeout", "argument couldn't be parsed into an integer"),
     ],
@@ -78,7 +78,7 @@ describe("CONFIG SET answers as Redis 7.0 does", () => {
       failure("MaxClients", "duplicate parameter"),
     ],
     [
-      "bytes that are none",
+      "an invalid memory value",
       [["proto-max-bulk-len", "12xx"]],
       failure("proto-max-bulk-len", "argument must be a memory value"),
     ],
@@ -93,7 +93,7 @@ describe("CONFIG SET answers as Redis 7.0 does", () => {
       failure("maxmemory", "argument must be a memory value"),
     ],
     [
-      "a word that is not one of some",
+      "an unknown enum value",
       [["loglevel", "loud"]],
       failure(
         "loglevel",
@@ -101,12 +101,12 @@ describe("CONFIG SET answers as Redis 7.0 does", () => {
       ),
     ],
     [
-      "what can not change",
+      "an immutable Redis setting",
       [["databases", "5"]],
       failure("databases", "can't set immutable config"),
     ],
     [
-      "our own that can not change",
+      "an immutable Ferrite setting",
       [["heartbeat-interval-ms", "9"]],
       failure("heartbeat-interval-ms", "can't set immutable config"),
     ],
@@ -119,7 +119,7 @@ describe("CONFIG SET answers as Redis 7.0 does", () => {
       ),
     ],
     [
-      "a limit for nobody",
+      "a limit for an unknown client class",
       [["client-output-buffer-limit", "foo 1 2 3"]],
       failure(
         "client-output-buffer-limit",
@@ -127,7 +127,7 @@ describe("CONFIG SET answers as Redis 7.0 does", () => {
       ),
     ],
     [
-      "a limit that is no number",
+      "a negative limit",
       [["client-output-buffer-limit", "normal 1mb -2 3"]],
       failure(
         "client-output-buffer-limit",
@@ -141,7 +141,7 @@ describe("CONFIG SET answers as Redis 7.0 does", () => {
     expect(settings.current()).toBe(before);
   });
 
-  it("changes nothing when one of several is wrong", () => {
+  it("changes nothing if one of several values is invalid", () => {
     const settings = new Settings(configWith());
     expect(
       settings.set([
@@ -152,7 +152,7 @@ describe("CONFIG SET answers as Redis 7.0 does", () => {
     expect(settings.get("timeout")).toBe("0");
   });
 
-  it("refuses values that do not fit the others, and takes them when changed together", () => {
+  it("refuses a value that conflicts with another setting, and accepts both changed together", () => {
     const settings = new Settings(configWith({ "peer-frame-bytes-max": "1gb" }));
     expect(settings.set([["proto-max-bulk-len", "500mb"]])).toBe(
       failure(
@@ -179,7 +179,7 @@ describe("CONFIG SET answers as Redis 7.0 does", () => {
     );
   });
 
-  it("settings of Redis that never change here accept what they are and explain the rest", () => {
+  it("fixed Redis settings accept their current value, and explain why others are refused", () => {
     const settings = new Settings(configWith());
     expect(
       settings.set([
@@ -199,7 +199,7 @@ describe("CONFIG SET answers as Redis 7.0 does", () => {
 });
 
 describe("live changes", () => {
-  it("listeners get the new configuration and what changed, once, and nothing when all stays as it was", () => {
+  it("listeners get the new configuration and the changed fields once, and nothing if no value changed", () => {
     const settings = new Settings(configWith());
     const seen: [number, string[]][] = [];
     const stop = settings.onChange((config, changed) =>
@@ -252,7 +252,7 @@ describe("live changes", () => {
 });
 
 describe("CONFIG GET", () => {
-  it("answers what tools ask for", () => {
+  it("returns the settings that Redis tools ask for", () => {
     const settings = new Settings(configWith({ bind: "127.0.0.1 -::1" }));
     expect(settings.match(["save", "appendonly", "databases", "maxmemory-policy", "bind"])).toEqual(
       [
@@ -265,7 +265,7 @@ describe("CONFIG GET", () => {
     );
   });
 
-  it("an exact name is answered in the spelling asked, once, and an unknown one not at all", () => {
+  it("returns an exact name once in the requested spelling, and omits unknown names", () => {
     const settings = new Settings(configWith());
     expect(settings.match(["MaxClients", "maxclients", "nosuch", "maxclient?"])).toEqual([
       ["MaxClients", "10000"],
@@ -283,7 +283,7 @@ describe("CONFIG GET", () => {
     expect(settings.match(["*"]).length).toBeGreaterThan(40);
   });
 
-  it("a password is never shown, only that there is one", () => {
+  it("shows a password only as redacted", () => {
     const settings = new Settings(configWith({ requirepass: "hush", "cluster-token": "hush" }));
     expect(settings.match(["requirepass"])).toEqual([["requirepass", "(redacted)"]]);
     expect(settings.current().requirepass).toBe("hush");
@@ -298,7 +298,7 @@ describe("CONFIG GET", () => {
 });
 
 describe("the settings logged at start", () => {
-  it("are those that are not at their defaults, and what was derived", () => {
+  it("are the non-default and derived ones", () => {
     expect(changedSettings(configWith({ port: "7000", maxmemory: "1gb", timeout: "0" }))).toEqual({
       "node-name": "box",
       dir: "/w/ferrite-data",
@@ -333,8 +333,8 @@ describe("glob patterns", () => {
     expect(nameMatcher(pattern)(name)).toBe(matches);
   });
 
-  it("a pattern made to be slow is not", () => {
-    // Of this thread alone, as the machine may have much else to do.
+  it("matches a pathological pattern quickly", () => {
+    // Measures this thread's CPU time, because the machine may be busy.
     const before = process.threadCpuUsage();
     expect(nameMatcher("*a".repeat(200) + "b")("a".repeat(400))).toBe(false);
     const { user, system } = process.threadCpuUsage(before);
@@ -342,10 +342,10 @@ describe("glob patterns", () => {
   });
 });
 
-describe("A setting that takes time to be looked at", () => {
+describe("A setting with an asynchronous check", () => {
   const tls = { "tls-cert-file": "/a.crt", "tls-key-file": "/a.key" };
 
-  it("is asked about before it is changed, with the configuration that would be", async () => {
+  it("is checked against the new configuration before it changes", async () => {
     const settings = new Settings(configWith(tls));
     const asked: unknown[] = [];
     settings.checkBefore(["tlsCertFile"], (next, changed) => {
@@ -363,7 +363,7 @@ describe("A setting that takes time to be looked at", () => {
     expect(settings.get("tls-cert-file")).toBe("/a.crt");
   });
 
-  it("needs no waiting when it stays as it is, is another one, or is refused anyway", () => {
+  it("skips the check if it is unchanged, or another or an unknown setting is set", () => {
     const settings = new Settings(configWith(tls));
     settings.checkBefore(["tlsCertFile"], () => Promise.resolve("never asked"));
     expect(settings.prepare([["maxclients", "7"]])).toBeNull();

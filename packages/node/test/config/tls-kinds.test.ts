@@ -8,7 +8,7 @@ import {
 
 describe("tls-ciphers", () => {
   it.each(["", "ECDHE+AESGCM", "ECDHE-RSA-AES128-GCM-SHA256:!aNULL", "HIGH !NULL !MD5"])(
-    "takes %j",
+    "accepts %j",
     (text) => {
       expect(cipherList.parse(text)).toMatchObject({ ok: true });
     },
@@ -29,7 +29,7 @@ describe("tls-ciphers", () => {
 });
 
 describe("tls-ciphersuites", () => {
-  it("takes names with colons or blanks between them and prints them with colons", () => {
+  it("accepts names separated by spaces, and prints them with colons", () => {
     expect(ciphersuiteList.parse("TLS_AES_128_GCM_SHA256 TLS_AES_256_GCM_SHA384")).toEqual({
       ok: true,
       value: "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384",
@@ -42,7 +42,7 @@ describe("tls-ciphersuites", () => {
 });
 
 describe("tls-auth-clients-user-map", () => {
-  it("reads names and prefixes, with the last = before the user, and prints them as they were", () => {
+  it("parses names and prefixes, splits at the last =, and prints them unchanged", () => {
     const text = "spiffe://prod/reporting=reader spiffe://prod/ops/*=operator O=x=y";
     const parsed = certificateUserMap.parse(text);
     expect(parsed).toEqual({
@@ -70,7 +70,7 @@ describe("tls-auth-clients-user-map", () => {
 });
 
 describe("peer-allowed-san", () => {
-  it("takes patterns of DNS and URI names", () => {
+  it("accepts patterns of DNS and URI names", () => {
     const patterns = ["*.ferrite.local", "spiffe://example.org/*/{name}"];
     expect(sanPatterns.parse(patterns.join(", "))).toEqual({ ok: true, value: patterns });
     expect(sanPatterns.parse("")).toEqual({ ok: true, value: [] });

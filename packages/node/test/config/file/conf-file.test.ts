@@ -28,7 +28,7 @@ describe("the redis.conf syntax", () => {
     expect(splitWords(line)).toEqual(words);
   });
 
-  it("comments, blank lines, carriage returns and a byte order mark are passed over", () => {
+  it("skips comments, blank lines, carriage returns and a byte order mark", () => {
     const lines = readLines("\uFEFF# head\r\n\r\n   \n  # more\nport 1\r\ndir x");
     expect([...lines]).toMatchObject([
       { name: "port", words: [{ text: "1" }], line: 5 },
@@ -36,7 +36,7 @@ describe("the redis.conf syntax", () => {
     ]);
   });
 
-  it("a bad line is told with its number and hides no other", () => {
+  it("reports an invalid line with its number, and reads the other lines", () => {
     expect([...readLines('port 1\nx "y\ndir z')]).toMatchObject([
       { name: "port", line: 1 },
       { problem: "unbalanced quotes", line: 2 },
@@ -44,7 +44,7 @@ describe("the redis.conf syntax", () => {
     ]);
   });
 
-  it("any text at all is read without an exception and every line number is real", async () => {
+  it("reads arbitrary text without throwing, and reports only existing line numbers", async () => {
     const piece = fc.oneof(
       fc.constantFrom('"', "'", "\\", "\\x", "\n", "\r", " ", "#", "port"),
       fc.string({ unit: "binary", maxLength: 8 }),
@@ -59,7 +59,7 @@ describe("the redis.conf syntax", () => {
     );
   });
 
-  it("words come back as they were, escaped byte by byte or as they are written here", async () => {
+  it("words round-trip, whether escaped byte by byte or written by joinWords", async () => {
     const escape = (word: string): string => {
       const bytes = [...Buffer.from(word, "utf8")];
       return `"${bytes.map((byte) => `\\x${byte.toString(16).padStart(2, "0")}`).join("")}"`;

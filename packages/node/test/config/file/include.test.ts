@@ -34,7 +34,7 @@ function refused(name = "main.conf"): string {
 }
 
 describe("include", () => {
-  it("reads the other file in the place of its line: what comes last counts", () => {
+  it("reads the included file at the position of the directive, and the last value wins", () => {
     write({
       "main.conf": "port 1\ninclude other.conf\ntimeout 3",
       "other.conf": "port 2\ntimeout 2",
@@ -42,7 +42,7 @@ describe("include", () => {
     expect(read()).toMatchObject({ port: 2, idleTimeoutSeconds: 3 });
   });
 
-  it("takes files by pattern in the order of their names, and none when there is none", () => {
+  it("includes the files that match a pattern in name order, and accepts no matches", () => {
     write({
       "main.conf": "include conf.d/*.conf\ninclude nothing/*.conf\ninclude conf.d/[!a-c]*",
       "conf.d/b.conf": "port 2",
@@ -55,7 +55,7 @@ describe("include", () => {
     expect(read()).toMatchObject({ port: 2, idleTimeoutSeconds: 7 });
   });
 
-  it("looks in dir from its line on, as Redis does, then where the node was started and beside the file", () => {
+  it("searches dir once it is set, as Redis does, then the working directory and the including file's directory", () => {
     write({
       "etc/main.conf":
         "include a.conf\ndir data\ninclude a.conf\ninclude beside.conf\ninclude ~/h.conf",
@@ -68,14 +68,14 @@ describe("include", () => {
     expect(read("etc/main.conf")).toMatchObject(all);
   });
 
-  it("names the included file and its line when something is wrong there", () => {
+  it("names the included file and line in an error", () => {
     write({ "main.conf": "include a.conf", "a.conf": "\nprot 1" });
     expect(refused()).toBe('a.conf:2: unknown directive "prot" (did you mean "port"?)');
   });
 
   it.each<[string, Record<string, string | Buffer>, string]>([
     [
-      "is not there",
+      "is missing",
       { "main.conf": "include a.conf" },
       "main.conf:1: include: a.conf cannot be read: it does not exist",
     ],
@@ -89,19 +89,19 @@ describe("include", () => {
       { "main.conf": "include a.conf", "a.conf": "include main.conf" },
       "main.conf would include itself",
     ],
-    ["is two", { "main.conf": "include a.conf b.conf" }, "include: takes one path, got 2"],
-  ])("stops the start when the file %s", (_name, files, words) => {
+    ["is given as two paths", { "main.conf": "include a.conf b.conf" }, "include: takes one path, got 2"],
+  ])("fails the start if the file %s", (_name, files, words) => {
     write(files);
     expect(refused()).toContain(words);
   });
 
-  it("notices a file that includes itself by another name", () => {
+  it("detects a file that includes itself through a symlink", () => {
     write({ "main.conf": "include link.conf" });
     symlinkSync(join(directory, "main.conf"), join(directory, "link.conf"));
     expect(refused()).toContain("link.conf would include itself");
   });
 
-  it("goes 16 files deep and no deeper", () => {
+  it("nests at most 16 levels deep", () => {
     const chain = (length: number): Record<string, string> =>
       Object.fromEntries(
         Array.from({ length }, (_, index) => [
@@ -116,15 +116,15 @@ describe("include", () => {
   });
 });
 
-describe("the file of settings", () => {
-  it("is read in any form that editors of Windows save", () => {
+describe("the configuration file", () => {
+  it("is read in the encodings that Windows editors save", () => {
     const text = "\ufeffmaxclients 777\r\nrequirepass sch\u00f6n\r\n";
     write({ "main.conf": Buffer.from(text, "utf16le"), "utf8.conf": text });
     expect(read()).toMatchObject({ maxClients: 777, requirepass: "schön" });
     expect(read("utf8.conf")).toMatchObject({ maxClients: 777, requirepass: "schön" });
   });
 
-  it("is refused by name when it is not there or in an old encoding", () => {
+  it("is refused with its name if it is missing or in a legacy encoding", () => {
     write({ "main.conf": Buffer.from("requirepass sch\u00f6n-hush", "latin1") });
     expect(() => read("none.conf")).toThrow(ConfigError);
     expect(() => read("none.conf")).toThrow(/^none\.conf: configuration file: .*does not exist/);

@@ -5,7 +5,7 @@ import { configOf, file, refusalOf, warningsOf } from "../support/given.ts";
 
 const TLS = "tls-cert-file /c\ntls-key-file /k\ntls-ca-cert-file /a\n";
 
-describe("a comment behind a value", () => {
+describe("a comment after a value", () => {
   it.each([
     ["timeout 5 # seconds", { idleTimeoutSeconds: 5 }],
     ["timeout 5 #seconds", { idleTimeoutSeconds: 5 }],
@@ -19,13 +19,13 @@ describe("a comment behind a value", () => {
     expect(configOf({ file: file(content) })).toMatchObject(config);
   });
 
-  it("is asked about where it could be a part of a secret", () => {
+  it("is refused if it could be part of a secret", () => {
     const refusal = refusalOf({ file: file("requirepass hush # mine") });
     expect(refusal).toContain("requirepass: the # could be part of the secret");
     expect(refusal).not.toContain("hush");
   });
 
-  it("is told of when the value in front of it is refused", () => {
+  it("is mentioned in the error if the value before it is invalid", () => {
     expect(refusalOf({ file: file("timeout # 5 s\nport x # 5") })).toBe(
       "ferrite.conf:1: timeout: takes one value, got 3\n" +
         'ferrite.conf:2: port: argument couldn\'t be parsed into an integer (got "x") (what ' +
@@ -35,7 +35,7 @@ describe("a comment behind a value", () => {
 });
 
 describe("a directive on several lines", () => {
-  it("adds up where it does in Redis: each class of clients keeps its limit", () => {
+  it("accumulates where it does in Redis: each client class keeps its limit", () => {
     const content =
       "client-output-buffer-limit normal 11mb 5mb 9\nclient-output-buffer-limit replica 222mb 64mb 60\n" +
       "client-output-buffer-limit pubsub 33mb 8mb 60\nclient-output-buffer-limit normal 12mb 6mb 10\n";
@@ -50,14 +50,14 @@ describe("a directive on several lines", () => {
     );
   });
 
-  it("is the last one elsewhere, and a list that was parted is told of", () => {
+  it("otherwise uses the last line, and warns if that replaces a list", () => {
     expect(warningsOf({ file: file("bind 127.0.0.1\nport 1\nport 2\nbind ::1") })).toBe(
       "ferrite.conf:4: bind replaces the value from ferrite.conf:1 instead of adding to it",
     );
   });
 });
 
-describe("what a word processor or a web page has made of a line", () => {
+describe("a line mangled by a word processor or a web page", () => {
   it.each([
     ["requirepass=hush", 'directive "requirepass" is followed by "=", not by a space'],
     ["requirepass: hush", 'directive "requirepass" is followed by ":", not by a space'],
@@ -66,20 +66,20 @@ describe("what a word processor or a web page has made of a line", () => {
     ["requirepass \u2018hush\u2019", "the line uses typographic quotation marks"],
     ["requirepass hush\u200b", "contains an invisible character (U+200B)"],
     ["requirepass hush\u00a0", "contains an invisible character (U+00A0)"],
-  ])("%j is refused, and not repeated", (content, words) => {
+  ])("%j is refused without revealing the value", (content, words) => {
     const refusal = refusalOf({ file: file(content) });
     expect(refusal).toContain(words);
     expect(refusal).not.toContain("hush");
   });
 
-  it("is taken as it is in quotes", () => {
+  it("is accepted literally in quotes", () => {
     expect(configOf({ file: file('requirepass "a\u00a0b"') }).requirepass).toBe("a\u00a0b");
   });
 });
 
-describe("a secret that is the name of a variable", () => {
+describe("a secret that is an unexpanded variable reference", () => {
   it.each(["${REDIS_PASSWORD}", "$(PASSWORD)", "$REDIS_PASSWORD", "{{ .Values.password }}"])(
-    "%s is refused: everybody could know it",
+    "%s is refused, because it is guessable",
     (text) => {
       const refusal = "requirepass: is a variable reference that was not expanded";
       expect(refusalOf({ file: file(`requirepass "${text}"`) })).toBe(`ferrite.conf:1: ${refusal}`);
@@ -87,28 +87,28 @@ describe("a secret that is the name of a variable", () => {
     },
   );
 
-  it.each(["$ecret", "a${b}", "$1$abc", "{}"])("%s is one like any other", (text) => {
+  it.each(["$ecret", "a${b}", "$1$abc", "{}"])("%s is an ordinary password", (text) => {
     expect(configOf({ file: file(`requirepass ${text}`) }).requirepass).toBe(text);
   });
 });
 
-describe("a file that says nothing", () => {
-  it("is told of, as its password may be missing", () => {
+describe("an empty configuration file", () => {
+  it("causes a warning, because a password may be missing", () => {
     expect(warningsOf({ file: file("\n\n") })).toContain(
       "ferrite.conf: the configuration file is empty",
     );
   });
 });
 
-describe("bytes of a password", () => {
-  it("are those that Redis reads: two escapes make one character of UTF-8", () => {
+describe("byte escapes in a password", () => {
+  it("are read as in Redis: two escapes form one UTF-8 character", () => {
     const content = String.raw`requirepass "\xc3\xa4-pass"`;
     expect(configOf({ file: file(content) }).requirepass).toBe("ä-pass");
     expect(refusalOf({ file: file(String.raw`requirepass "\xe4"`) })).toContain("not valid UTF-8");
   });
 });
 
-describe("names with blanks in tls-auth-clients-user-map", () => {
+describe("names with spaces in tls-auth-clients-user-map", () => {
   const users = { tlsAuthClientsUserMap: [{ name: "Ada King", isPrefix: false, user: "ada" }] };
 
   it.each([
@@ -118,7 +118,7 @@ describe("names with blanks in tls-auth-clients-user-map", () => {
     expect(configOf({ file: file(content) })).toMatchObject(users);
   });
 
-  it("are read by CONFIG SET and from a variable in the same way, and shown so", () => {
+  it("are parsed and printed the same way for CONFIG SET and variables", () => {
     const text = '"Ada King=ada" "O=x y *=ops" a=b';
     const parsed = certificateUserMap.parse(text);
     expect(parsed.ok && certificateUserMap.print(parsed.value)).toBe(text);
@@ -126,12 +126,12 @@ describe("names with blanks in tls-auth-clients-user-map", () => {
     expect(configOf({ environment }).tlsAuthClientsUserMap).toHaveLength(3);
   });
 
-  it("may stand in quotes within the quotes of the whole list", () => {
+  it("may be quoted inside a quoted list", () => {
     const content = String.raw`tls-auth-clients-user-map "\"Ada King=ada\" a=b"`;
     expect(configOf({ file: file(content) }).tlsAuthClientsUserMap).toHaveLength(2);
   });
 
-  it("do not change what a list in one pair of quotes means", () => {
+  it("do not change the meaning of a list in one pair of quotes", () => {
     const content = 'tls-auth-clients-user-map "a=b c*=d"';
     expect(configOf({ file: file(content) }).tlsAuthClientsUserMap).toEqual([
       { name: "a", isPrefix: false, user: "b" },
@@ -141,7 +141,7 @@ describe("names with blanks in tls-auth-clients-user-map", () => {
 });
 
 describe("an address to listen on", () => {
-  it.each(["bind", "tls-bind", "peer-bind", "http-bind"])("%s has no port", (name) => {
+  it.each(["bind", "tls-bind", "peer-bind", "http-bind"])("%s refuses an address with a port", (name) => {
     for (const [text, host] of [
       ["127.0.0.1:6379", "127.0.0.1"],
       ["[::1]:6379", "::1"],
@@ -154,7 +154,7 @@ describe("an address to listen on", () => {
   });
 
   it.each(["0", "127.1", "10.0.0", "256.0.0.1", "0x7f000001", "a b"])(
-    "%s is none, though the system would take it for one",
+    "refuses %s, although the operating system might accept it",
     (text) => {
       expect(refusalOf({ file: file(`http-bind "${text}"`) })).toContain(
         "not an address to listen on",
@@ -162,7 +162,7 @@ describe("an address to listen on", () => {
     },
   );
 
-  it.each(["127.0.0.1", "::1", "fe80::1%eth0", "localhost", "db-1.example.org"])("%s", (text) => {
+  it.each(["127.0.0.1", "::1", "fe80::1%eth0", "localhost", "db-1.example.org"])("accepts %s", (text) => {
     expect(configOf({ file: file(`http-bind ${text}`) }).httpBind).toBe(text);
   });
 });

@@ -1,12 +1,12 @@
 /**
- * Files of settings that were written for Redis: those that Debian and the sources of 7.0, 7.2 and 8.8 ship, told here by their
- * directives and values, and what `CONFIG GET *` of a 7.0 answers.
+ * Configuration files written for Redis: the directives that Debian and the sources of 7.0, 7.2 and 8.8 ship, and the output of `CONFIG
+ * GET *` in 7.0.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { configOf, file, flags, HOST, refusalOf, warningsOf } from "../support/given.ts";
 
-/** What stands in all of them without a # in front. */
+/** The uncommented directives that all of these files share. */
 const SHIPPED = `
 bind 127.0.0.1 -::1
 protected-mode yes
@@ -88,7 +88,7 @@ logfile /var/log/redis/redis-server.log
 dir /var/lib/redis
 `;
 
-/** `CONFIG GET *` of a Redis 7.0.15 that was told nothing, but for what is in SHIPPED: a dump of it as a file loads too. */
+/** `CONFIG GET *` of an unconfigured Redis 7.0.15, without the directives in SHIPPED. It must load as a file too. */
 const DEFAULTS = `
 acl-pubsub-default resetchannels|active-defrag-cycle-max 25|active-defrag-cycle-min 1
 active-defrag-ignore-bytes 104857600|active-defrag-max-scan-fields 1000|active-expire-effort 1
@@ -124,14 +124,14 @@ unixsocketperm 0|zset-max-ziplist-entries 128|zset-max-ziplist-value 64
 
 const MEBIBYTE = 1024 ** 2;
 
-describe("a redis.conf that nobody has changed", () => {
+describe("a stock redis.conf", () => {
   it.each([
     ["of Redis 7.0", SHIPPED, "/srv/node"],
     ["of Redis 7.2", SHIPPED + ONLY_IN_7_2, "/srv/node"],
     ["of Redis 8.8", SHIPPED + ONLY_IN_7_2 + ONLY_IN_8_8, "/srv/node"],
     ["of Debian", SHIPPED + DEBIAN, "/var/lib/redis"],
     ["with every default of Redis written out", SHIPPED + DEFAULTS, "/srv/node"],
-  ])("%s loads, and is used where it means something", (_name, content, dataDir) => {
+  ])("%s loads, and its relevant settings apply", (_name, content, dataDir) => {
     const config = configOf({ file: file(content) });
     expect(config).toMatchObject({
       port: 6379,
@@ -153,7 +153,7 @@ describe("a redis.conf that nobody has changed", () => {
     );
   });
 
-  it("names once what means nothing here, with the setting that does the job", () => {
+  it("warns once of each ignored directive, and names Ferrite's equivalent", () => {
     const warnings = warningsOf({ file: file(SHIPPED + DEBIAN + SHIPPED) });
     for (const name of ["pidfile", "hz", "daemonize", "appendonly", "tcp-backlog"]) {
       expect(warnings.match(new RegExp(`(?<![\\w-])${name}(?![\\w-])`, "g")), name).toHaveLength(1);
@@ -163,14 +163,14 @@ describe("a redis.conf that nobody has changed", () => {
     expect(warnings).not.toContain("client-output-buffer-limit");
   });
 
-  it.runIf(existsSync("/etc/redis/redis.conf"))("as it is installed on this machine loads", () => {
+  it.runIf(existsSync("/etc/redis/redis.conf"))("loads as installed on this machine", () => {
     const content = readFileSync("/etc/redis/redis.conf", "utf8");
     expect(configOf({ file: file(content) }).port).toBe(6379);
   });
 });
 
-describe("a redis.conf that people have changed", () => {
-  it("is used in what it says: sizes as Redis has them, users, other names of commands", () => {
+describe("a customized redis.conf", () => {
+  it("applies sizes in Redis units, users and renamed commands", () => {
     const content = `${SHIPPED}
 proto-max-bulk-len 512mb
 save 900 1
@@ -215,19 +215,19 @@ unixsocketperm 0770`;
     ["rename-command FLUSHALL", "rename-command: takes a command and its new name"],
     ["user", "user: takes a name and its rules"],
     ["user a on\naclfile /u", "remove one of them"],
-  ])("is refused where passing over would make the node another one: %s", (line, words) => {
+  ])("is refused if ignoring a directive would change the node's behaviour: %s", (line, words) => {
     const refusal = refusalOf({ file: file(SHIPPED + line) });
     expect(refusal).toContain(words);
     expect(refusal).not.toContain("hush");
   });
 
-  it("tells of data of Redis that are where the node's will be", () => {
+  it("warns of Redis data files in the data directory", () => {
     const host = { ...HOST, exists: (path: string) => path === "/var/lib/redis/dump.rdb" };
     const warnings = warningsOf({ file: file(SHIPPED + DEBIAN) }, host);
     expect(warnings).toContain("/var/lib/redis/dump.rdb is a Redis data file and is not loaded");
   });
 
-  it("finds its replicas to write in the majority", () => {
+  it("accepts min-replicas-to-write only if the quorum satisfies it", () => {
     const peers = {
       peers: "b=b:1,c=c:1",
       "peer-tls-cert-file": "/c",
