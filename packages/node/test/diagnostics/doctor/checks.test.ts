@@ -1,4 +1,4 @@
-/** What each check says of a node, with what to type. */
+/** The result of each doctor check, and the command that it suggests. */
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { hashDigestSync, fastDigest } from "@ferrite/acl";
@@ -18,8 +18,8 @@ import { running, stopped, usersWith } from "./support/checked.ts";
 const GIBIBYTE = 1024 ** 3;
 const PASSWORD = `#${hashDigestSync(fastDigest(Buffer.from("pw")), { iterations: 1000, salt: Buffer.alloc(16) })}`;
 
-describe("reads", () => {
-  it("of a cluster that has kept session come with the command that switches it", () => {
+describe("the read consistency checks", () => {
+  it("suggest the command that switches a cluster from session to lease reads", () => {
     const live = { defaultConsistency: "session" };
     const result = found(serviceChecks(running({}, live)), "read-consistency");
     expect(result.command).toBe("redis-cli config set default-read-consistency lease");
@@ -28,7 +28,7 @@ describe("reads", () => {
     }
   });
 
-  it("of a member whose lease is suspended are a warning that names it", () => {
+  it("warn of a member whose lease is suspended, and name it", () => {
     const result = found(serviceChecks(running({}, { suspendedHolders: ["far"] })), "read-leases");
     expect([result.state, result.symptom]).toEqual(["warning", expect.stringContaining("far")]);
   });
@@ -44,7 +44,7 @@ describe("memory", () => {
   const container = { bytes: 4 * GIBIBYTE, isOfGroup: true };
   const heap = GIBIBYTE;
 
-  it("is an error when maxmemory lets the node grow until the kernel ends it", () => {
+  it("is an error if maxmemory lets the node grow until the kernel kills it", () => {
     expect(memoryCheck(running({ maxmemory: "4gb" }), container, heap)).toMatchObject({
       state: "error",
       command: "redis-cli config set maxmemory 3056mb",
@@ -52,7 +52,7 @@ describe("memory", () => {
     expect(memoryCheck(running({ maxmemory: "3712mb" }), container, heap).state).toBe("good");
   });
 
-  it("asks for a maxmemory in a container, and on a machine only when much of it is taken", () => {
+  it("asks for maxmemory in a container, and outside one only if much memory is used", () => {
     expect(memoryCheck(running(), container, heap).state).toBe("warning");
     const machine = { ...container, isOfGroup: false };
     expect(memoryCheck(running(), machine, heap).state).toBe("good");
@@ -60,7 +60,7 @@ describe("memory", () => {
     expect(memoryCheck(full, machine, heap).state).toBe("warning");
   });
 
-  it("warns of a node that takes nearly all there is, though its maxmemory would fit", () => {
+  it("warns if the node uses nearly all memory, although maxmemory would fit", () => {
     const taking = (gibibytes: number) => {
       const live = { usedBytes: 2 * GIBIBYTE, residentBytes: gibibytes * GIBIBYTE };
       return memoryCheck(running({ maxmemory: "2gb" }, live), container, heap);
@@ -79,7 +79,7 @@ describe("memory", () => {
   });
 });
 
-it("open files: an error when the last ones are taken, a warning when they bound maxclients", () => {
+it("open files: an error near the limit, and a warning if the limit constrains maxclients", () => {
   const node = running({ maxclients: "100" });
   expect(openFilesCheck(node, { max: 4096, count: 60 }).state).toBe("good");
   expect(openFilesCheck(node, { max: 238, count: 60 }).state).toBe("warning");
@@ -87,7 +87,7 @@ it("open files: an error when the last ones are taken, a warning when they bound
   expect(openFilesCheck(node, { max: null, count: null }).state).toBe("unknown");
 });
 
-it("settings that work against each other are named with the line that ends it", () => {
+it("reports conflicting settings with the fix", () => {
   expect(settingChecks(running())).toMatchObject([{ state: "good" }]);
   const slow = running({ "election-timeout-ms": "5000", "acl-max-staleness-ms": "6000" });
   expect(settingChecks(slow).map(({ command }) => command)).toEqual([
@@ -114,7 +114,7 @@ it("warns of a loopback peer address if the seeds are on other machines", () => 
   expect(stateWith({ seeds: "127.0.0.1:16479" })).toBe("good");
 });
 
-it("a name that leads nowhere, a disk that hangs and a clock that was set are found together", async () => {
+it("reports an unresolvable name, a stalled disk and a clock step together", async () => {
   const names = await DnsServer.start();
   onTestFinished(() => names.close());
   const settings = {
@@ -145,12 +145,12 @@ it.each([
   [7_200_000, "the cluster's time is 7200.0 s ahead of this node's clock"],
   [-10_001, "the cluster's time is 10.0 s behind this node's clock"],
   [10_000, undefined],
-])("a time of the cluster that is %i ms off", (clockOffsetMs, symptom) => {
+])("checks a cluster time that is off by %i ms", (clockOffsetMs, symptom) => {
   const results = machineChecks(running({}, { clockOffsetMs }));
   expect(results.find(({ check }) => check === "cluster-time")?.symptom).toBe(symptom);
 });
 
-it("answers that can not be searched by meaning are an error, and others nothing to speak of", () => {
+it("reports the semantic cache only if it cannot search, as an error", () => {
   expect(serviceChecks(running()).filter(({ check }) => check === "answers")).toEqual([]);
   const results = serviceChecks(running({}, { answersRefusal: "the thread was lost 3 times" }));
   expect(found(results, "answers")).toMatchObject({
@@ -159,7 +159,7 @@ it("answers that can not be searched by meaning are an error, and others nothing
   });
 });
 
-it("what only a running node can know is unknown of a stopped one, and never good", async () => {
+it("checks that need a running node are unknown for a stopped one, never good", async () => {
   const results = await checkNode(
     stopped({ dir: join(tmpdir(), "not", "there", "yet") }),
     "health",
@@ -171,7 +171,7 @@ it("what only a running node can know is unknown of a stopped one, and never goo
 });
 
 describe("the checklist for production", () => {
-  it("has an error for each door that is open to others", async () => {
+  it("has an error for each kind of unprotected access", async () => {
     const node = running(
       {
         bind: "0.0.0.0",
@@ -190,14 +190,14 @@ describe("the checklist for production", () => {
     expect(JSON.stringify(results)).not.toContain("tttt");
   });
 
-  it("knows that the console takes passwords over plain HTTP, also where no token is set", async () => {
+  it("warns that the console accepts passwords over plain HTTP, even without a token", async () => {
     const node = stopped({ "http-bind": "0.0.0.0" });
     expect(found(await checkNode(node, "security"), "http").state).toBe("warning");
     const strict = { ...node, config: { ...node.config, requireTls: true } };
     expect(found(await checkNode(strict, "security"), "http").state).toBe("good");
   });
 
-  it("keeps the name of a user a word in what it gives to type", async () => {
+  it("shell-quotes a user name in the suggested command", async () => {
     const users = usersWith({ "o'neil;$(id)": "on nopass" });
     const results = await checkNode(running({}, { users }), "security");
     expect(results.find(({ check }) => check === "users-open")?.command).toBe(
@@ -210,7 +210,7 @@ describe("the checklist for production", () => {
     ["%W~*", "manual"],
     ["~shop:* (~** +get)", "manual"],
     ["%R~shop:*", "good"],
-  ])("says of an application with %s: %s", async (keys, state) => {
+  ])("rates an application user with %s as %s", async (keys, state) => {
     const users = usersWith({});
     const rules = keys.split(/ (?=\()/);
     expect(users.setUser("app", ["on", PASSWORD, "+@read", ...rules], 0).ok).toBe(true);
@@ -218,7 +218,7 @@ describe("the checklist for production", () => {
     expect(results.find(({ check }) => check === "users-applications")?.state).toBe(state);
   });
 
-  it("is content with what the checklist asks for, and names what a person has to look at", async () => {
+  it("passes a node that follows the checklist, and lists the manual checks", async () => {
     const users = usersWith({
       default: "off",
       admin: `on ${PASSWORD} ~* &* +@all`,
@@ -228,7 +228,7 @@ describe("the checklist for production", () => {
     const settings = { "acl-new-commands": "deny", "audit-stdout": "yes", dir: "/srv/ferrite" };
     const results = await checkNode(running(settings, { users }), "security");
     const open = results.filter(({ state }) => state === "warning" || state === "error");
-    // Tests run as whoever runs them.
+    // The tests may run as root.
     const expected = process.getuid?.() === 0 ? ["at-rest", "process-user"] : ["at-rest"];
     expect(open.map(({ check }) => check)).toEqual(expected);
     expect(results.filter(({ state }) => state === "manual").map(({ check }) => check)).toEqual([

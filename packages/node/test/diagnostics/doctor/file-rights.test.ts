@@ -1,4 +1,4 @@
-/** Which files the doctor wants kept from others on the machine. */
+/** Which files the doctor reports if other users can read them. */
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
@@ -10,8 +10,8 @@ import { parseConfig } from "../../../src/config/parse-config.ts";
 
 const TOKEN = "t".repeat(32);
 
-/** Everybody can read these files. Returns those that are complained of. */
-async function complainedOf(
+/** Writes world-readable files, and returns those that the doctor reports. */
+async function reportedFiles(
   files: Readonly<Record<string, string>>,
   changed: (directory: string) => Partial<NodeConfig> = () => ({}),
 ): Promise<string[]> {
@@ -40,16 +40,16 @@ it.each([
   ['requirepass ""', []],
   ["user admin on ~* +@all\ncluster-token shop", []],
   [`# auth-token ${TOKEN}\ntimeout 5`, []],
-])("settings with %j: %j", async (line, files) => {
-  expect(await complainedOf({ "main.conf": line })).toEqual(files);
+])("a configuration with %j reports %j", async (line, files) => {
+  expect(await reportedFiles({ "main.conf": line })).toEqual(files);
 });
 
-it("of files that include others, the one with the secret", async () => {
+it("reports only the included file that holds the secret", async () => {
   const files = { "main.conf": "include more.conf", "more.conf": `auth-token ${TOKEN}` };
-  expect(await complainedOf(files)).toEqual(["more.conf"]);
+  expect(await reportedFiles(files)).toEqual(["more.conf"]);
 });
 
-it.each(["atRestVaultTokenFile", "auditSyslogKeyFile", "tlsKeyFile"])("%s", async (field) => {
+it.each(["atRestVaultTokenFile", "auditSyslogKeyFile", "tlsKeyFile"])("reports the file named by %s", async (field) => {
   const named = (directory: string) => ({ [field]: join(directory, "secret") });
-  expect(await complainedOf({ secret: "x" }, named)).toEqual(["secret"]);
+  expect(await reportedFiles({ secret: "x" }, named)).toEqual(["secret"]);
 });

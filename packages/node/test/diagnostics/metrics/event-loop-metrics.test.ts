@@ -4,7 +4,7 @@ import { registerEventLoopMetrics } from "../../../src/diagnostics/metrics/event
 import { registerProcessMetrics } from "../../../src/diagnostics/metrics/process-metrics.ts";
 
 const BLOCKED_MS = 80;
-/** The next look comes at some moment while the loop is held up, or before. */
+/** The next sample is due at some point before or while the loop is blocked. */
 const FOUND_MS_MIN = 40;
 
 async function lags(registry: Registry): Promise<ReadonlyMap<string, number>> {
@@ -12,15 +12,15 @@ async function lags(registry: Registry): Promise<ReadonlyMap<string, number>> {
   return new Map(metrics.map(({ name, values }) => [name, values[0]?.value ?? 0]));
 }
 
-function holdUp(durationMs: number): void {
+function blockLoop(durationMs: number): void {
   const endsAtMs = performance.now() + durationMs;
   while (performance.now() < endsAtMs);
 }
 
-it("tells how long what was due had to wait, since the last scrape", async () => {
+it("reports the event loop lag since the last scrape", async () => {
   const registry = new Registry();
   registerEventLoopMetrics(registry);
-  holdUp(BLOCKED_MS);
+  blockLoop(BLOCKED_MS);
   await new Promise((resolve) => setTimeout(resolve, 1));
   const askedAtMs = performance.now();
   const found = await lags(registry);
@@ -30,13 +30,13 @@ it("tells how long what was due had to wait, since the last scrape", async () =>
   const p99S = found.get("ferrite_nodejs_eventloop_lag_p99_seconds") ?? 0;
   expect(p99S / maxS).toBeCloseTo(1, 2);
   expect(found.get("ferrite_nodejs_eventloop_lag_seconds")).toBeLessThanOrEqual(tookS);
-  // The machine may hold the loop up as well, but not each time.
+  // A busy machine may stall the loop too, but not before every scrape.
   await expect
     .poll(async () => (await lags(registry)).get("ferrite_nodejs_eventloop_lag_max_seconds"))
     .toBeLessThan(maxS);
 });
 
-it("takes the place of what prom-client names so", async () => {
+it("replaces the prom-client metrics of the same names", async () => {
   const registry = new Registry();
   registerProcessMetrics(registry, { version: "1" });
   const names = [...(await lags(registry)).keys()];

@@ -47,7 +47,7 @@ async function scrape(source: GossipMetricsSource): Promise<readonly string[]> {
   return (await registry.metrics()).split("\n");
 }
 
-it("tells whether gossip works, what it costs, and who is missed", async () => {
+it("reports gossip's status, traffic and suspected members", async () => {
   expect(await scrape(WORKING)).toEqual(
     expect.arrayContaining([
       "ferrite_gossip_up 1",
@@ -64,7 +64,7 @@ it("tells whether gossip works, what it costs, and who is missed", async () => {
   );
 });
 
-it("is down without a port, and when nobody hears the node", async () => {
+it("reports gossip as down without a port, or if no peer receives its messages", async () => {
   const closed = await scrape({ ...WORKING, address: null, report: null });
   expect(closed).toContain("ferrite_gossip_up 0");
   expect(closed).toContain("ferrite_gossip_received_messages_total 0");

@@ -8,7 +8,7 @@ import {
 import { registerMetrics } from "../../../src/diagnostics/metrics/metric.ts";
 import { latencyMetrics } from "../../../src/diagnostics/metrics/server-metrics.ts";
 
-it("counts durations in ranges that end where they say, and each of a batch", async () => {
+it("counts durations in buckets with inclusive upper bounds, once per write of a batch", async () => {
   const writes = new DurationCounts();
   writes.add(0.001, 3);
   writes.add(0.001_01);
@@ -36,7 +36,7 @@ async function scrapeDisk(space: DiskMetricsSource["space"], isShort = false): P
   return await registry.metrics();
 }
 
-it("tells the room on the disk, and whether the log lacks it", async () => {
+it("reports free disk space, and whether it is too low for the log", async () => {
   const text = await scrapeDisk(() => Promise.resolve({ freeBytes: 7, sizeBytes: 90 }), true);
   expect(text).toContain("\nferrite_disk_free_bytes 7\n");
   expect(text).toContain("\nferrite_disk_size_bytes 90\n");
@@ -44,8 +44,8 @@ it("tells the room on the disk, and whether the log lacks it", async () => {
 });
 
 it.each([
-  ["can not be asked", () => Promise.reject(new Error("EIO"))],
-  ["does not answer", () => new Promise<never>(() => undefined)],
+  ["returns an error", () => Promise.reject(new Error("EIO"))],
+  ["hangs", () => new Promise<never>(() => undefined)],
 ])("shows the other metrics when the disk %s", async (_what, space) => {
   const text = await scrapeDisk(space);
   expect(text).toContain("\nferrite_disk_short 0");
