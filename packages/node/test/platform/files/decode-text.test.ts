@@ -23,22 +23,22 @@ function problemOf(work: () => unknown): TextFileError {
   throw new Error("it was taken");
 }
 
-describe("The same text comes out of every form that editors and shells save", () => {
+describe("Decodes the same text from every format that editors and shells save", () => {
   test.each<[string, Buffer]>([
     ["UTF-8", Buffer.from(TEXT)],
-    ["UTF-8 with a mark (Notepad, Excel)", Buffer.from(`\ufeff${TEXT}`)],
+    ["UTF-8 with a BOM (Notepad, Excel)", Buffer.from(`\ufeff${TEXT}`)],
     ["Windows line ends", Buffer.from(TEXT.replaceAll("\n", "\r\n"))],
     ["line ends of old Macs", Buffer.from(TEXT.replaceAll("\n", "\r"))],
-    ["UTF-16LE with a mark (> of PowerShell)", Buffer.from(`\ufeff${TEXT}`, "utf16le")],
+    ["UTF-16LE with a BOM (PowerShell's >)", Buffer.from(`\ufeff${TEXT}`, "utf16le")],
     [
       "the same with Windows line ends",
       Buffer.from(`\ufeff${TEXT}`.replaceAll("\n", "\r\n"), "utf16le"),
     ],
-    ["UTF-16BE with a mark", utf16be(`\ufeff${TEXT}`)],
-    ["UTF-16LE without a mark", Buffer.from(TEXT, "utf16le")],
-    ["UTF-16BE without a mark", utf16be(TEXT)],
+    ["UTF-16BE with a BOM", utf16be(`\ufeff${TEXT}`)],
+    ["UTF-16LE without a BOM", Buffer.from(TEXT, "utf16le")],
+    ["UTF-16BE without a BOM", utf16be(TEXT)],
     [
-      "two files joined, each with its mark",
+      "two files joined, each with a BOM",
       Buffer.from(`\ufeff${TEXT.replace("\n", "\r\n\ufeff")}`),
     ],
     ["joined by copy a+b of Windows", Buffer.from(`${TEXT}\x1a`)],
@@ -48,20 +48,20 @@ describe("The same text comes out of every form that editors and shells save", (
   });
 });
 
-describe("What is no text, or in an encoding that would be guessed at, is refused by its name", () => {
+describe("Refuses binary files and ambiguous encodings, and names the format", () => {
   test.each<[string, Buffer, string, number | null]>([
     ["Windows-1252", Buffer.from(`a 1\r\n${TEXT}`, "latin1"), "line 2 is in Windows-1252", 2],
     ["UTF-32", Buffer.concat([Buffer.from("fffe0000", "hex"), utf32("a b")]), "UTF-32", null],
-    ["UTF-32 without a mark", utf32(TEXT), "UTF-32", null],
+    ["UTF-32 without a BOM", utf32(TEXT), "UTF-32", null],
     ["a null byte", Buffer.from("a 1\nb 2\0\nc 3\n"), "null byte in line 2", 2],
     [
-      "UTF-16 behind another text (>> of PowerShell)",
+      "UTF-16 appended to UTF-8 (PowerShell's >>)",
       Buffer.concat([Buffer.from(`${TEXT}${TEXT}${TEXT}`), Buffer.from("port 1\r\n", "utf16le")]),
       "null byte in line 7",
       7,
     ],
     [
-      "UTF-16 that is cut off",
+      "truncated UTF-16",
       Buffer.from(`\ufeff${TEXT}`, "utf16le").subarray(0, -1),
       "truncated",
       null,

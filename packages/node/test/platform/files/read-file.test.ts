@@ -27,7 +27,7 @@ function file(name: string, content: string | Buffer): string {
   return path;
 }
 
-/** Both ways to read give the same error, whose text is returned. */
+/** Checks that the async and sync reads give the same error, and returns its text. */
 async function refusal(path: string, options: ReadOptions = OPTIONS): Promise<string> {
   const late = await readFileBytes(path, options).then(
     () => "it was read",
@@ -43,7 +43,7 @@ async function refusal(path: string, options: ReadOptions = OPTIONS): Promise<st
   return late;
 }
 
-test("A file is read whole, with its permissions", async () => {
+test("A file is read completely, with its permissions", async () => {
   const path = file("a", "x".repeat(100));
   chmodSync(path, 0o640);
   const expected = { bytes: Buffer.from("x".repeat(100)), mode: 0o640 };
@@ -51,21 +51,21 @@ test("A file is read whole, with its permissions", async () => {
   expect(readFileBytesSync(path, OPTIONS)).toEqual(expected);
 });
 
-test("Its text has plain line ends", async () => {
+test("Line endings are normalized and the byte order mark is removed", async () => {
   const path = file("b", "\ufeffone\r\ntwo\r\n");
   expect(await readTextFile(path, OPTIONS)).toBe("one\ntwo\n");
   expect(readTextFileSync(path, OPTIONS)).toBe("one\ntwo\n");
 });
 
-describe("What can not be read is told with its name, the reason and what to do", () => {
-  test("a file that is not there", async () => {
+describe("A read error names the file, the reason and the fix", () => {
+  test("a missing file", async () => {
     const path = join(directory, "users.acl");
     expect(await refusal(path)).toContain(
       `${path} cannot be read: it does not exist; correct the path`,
     );
   });
 
-  test("one to which Notepad gave another name", async () => {
+  test("a file to whose name Notepad added .txt", async () => {
     const path = file("node.conf.txt", "").replace(/\.txt$/, "");
     expect(await refusal(path)).toContain(`${path}.txt is there: rename it`);
   });
@@ -80,13 +80,13 @@ describe("What can not be read is told with its name, the reason and what to do"
     );
   });
 
-  test("a pipe, which is taken only where it is asked for", async () => {
+  test("a pipe, unless the caller accepts pipes", async () => {
     const pipe = join(directory, "pipe");
     execFileSync("mkfifo", [pipe]);
     expect(await refusal(pipe)).toContain("it is not a regular file");
   });
 
-  test("the name is the one that the caller has for it", async () => {
+  test("the error uses the caller's name for the file", async () => {
     const path = join(directory, "none");
     const name = `tls-cert-file ${path}`;
     expect(await refusal(path, { ...OPTIONS, name })).toContain(`${name} cannot be read`);

@@ -20,7 +20,7 @@ const source = fileURLToPath(
   new URL("../../../src/platform/files/replace-file.ts", import.meta.url),
 );
 
-/** Runs `script` in a namespace of its own, where `directory` is a disk that can only be read. Null where that is not allowed. */
+/** Runs `script` in a mount namespace in which `directory` is read-only. Returns null if namespaces are not allowed. */
 function withReadOnlyDisk(directory: string, script: string): string | null {
   const mount = `mount -t tmpfs -o ro ferrite-test "${directory}" && exec "${process.execPath}" --input-type=module -e "$SCRIPT"`;
   try {
@@ -33,7 +33,7 @@ function withReadOnlyDisk(directory: string, script: string): string | null {
 }
 
 describe("Replacing a file", () => {
-  test("(F50) makes it for its owner alone, and leaves nothing else behind", async () => {
+  test("(F50) creates it with owner-only permissions, and leaves no temporary file", async () => {
     const directory = temporaryDirectory();
     const path = join(directory, "acl.conf");
     await replaceFile(path, Buffer.from("one"));
@@ -42,7 +42,7 @@ describe("Replacing a file", () => {
     expect(readdirSync(directory)).toEqual(["acl.conf"]);
   });
 
-  test("(F50) overwrites, and takes rights away that the old file gave", async () => {
+  test("(F50) overwrites it, and drops the old file's wider permissions", async () => {
     const path = join(temporaryDirectory(), "acl.conf");
     writeFileSync(path, "something longer");
     chmodSync(path, 0o666);
@@ -51,14 +51,14 @@ describe("Replacing a file", () => {
     expect(statSync(path).mode & 0o777).toBe(0o600);
   });
 
-  test("(F50) makes the directory, for its owner alone", async () => {
+  test("(F50) creates the directory with owner-only permissions", async () => {
     const directory = join(temporaryDirectory(), "a", "b");
     await replaceFile(join(directory, "acl.conf"), Buffer.from("three"));
     expect(readFileSync(join(directory, "acl.conf"), "utf8")).toBe("three");
     expect(statSync(directory).mode & 0o777).toBe(0o700);
   });
 
-  test("(F62) writers at the same time leave one of their files, whole", async () => {
+  test("(F62) concurrent writers leave one complete file", async () => {
     const directory = temporaryDirectory();
     const path = join(directory, "acl.conf");
     const texts = Array.from({ length: 20 }, (_, index) => String(index).repeat(20_000));
@@ -67,7 +67,7 @@ describe("Replacing a file", () => {
     expect(readdirSync(directory)).toEqual(["acl.conf"]);
   });
 
-  test("a symbolic link is left as it is", async () => {
+  test("refuses to replace a symbolic link", async () => {
     const directory = temporaryDirectory();
     const path = join(directory, "acl.conf");
     const target = join(directory, "target");
@@ -91,7 +91,7 @@ describe("Replacing a file", () => {
     expect(readdirSync(directory)).toEqual(["acl.conf"]);
   });
 
-  test.skipIf(isRoot)("(F60) a directory that may not be written is a clear error", async () => {
+  test.skipIf(isRoot)("(F60) an unwritable directory gives a clear error", async () => {
     const directory = temporaryDirectory();
     chmodSync(directory, 0o500);
     const path = join(directory, "acl.conf");
@@ -100,7 +100,7 @@ describe("Replacing a file", () => {
     );
   });
 
-  test("(F60) a disk that can only be read is a clear error", ({ skip }) => {
+  test("(F60) a read-only file system gives a clear error", ({ skip }) => {
     const directory = temporaryDirectory();
     const path = join(directory, "acl.conf");
     const script = `
@@ -112,7 +112,7 @@ describe("Replacing a file", () => {
     return undefined;
   });
 
-  test("(F60) a file system that takes nothing is a clear error", async () => {
+  test("(F60) a path under /proc or a device gives a clear error", async () => {
     await expect(replaceFile("/proc/ferrite/acl.conf", Buffer.from("x"))).rejects.toMatchObject({
       code: "FILE_NOT_WRITTEN",
       message: expect.stringContaining("/proc/ferrite/acl.conf is not written: "),

@@ -7,10 +7,10 @@ const FILE = "/run/secrets/password";
 describe("A secret is the same however its file was saved", () => {
   test.each<[string, string, BufferEncoding]>([
     ["without a line end", SECRET, "utf8"],
-    ["with one", `${SECRET}\n`, "utf8"],
-    ["with that of Windows", `${SECRET}\r\n`, "utf8"],
-    ["with empty lines behind it", `${SECRET}\n\n  \n`, "utf8"],
-    ["with that of old Macs", `${SECRET}\r`, "utf8"],
+    ["with LF", `${SECRET}\n`, "utf8"],
+    ["with CRLF", `${SECRET}\r\n`, "utf8"],
+    ["with trailing empty lines", `${SECRET}\n\n  \n`, "utf8"],
+    ["with CR", `${SECRET}\r`, "utf8"],
     ["with a byte order mark", `\ufeff${SECRET}\r\n`, "utf8"],
     ["in UTF-16", `\ufeff${SECRET}\r\n`, "utf16le"],
   ])("%s", (_form, text, encoding) => {
@@ -20,7 +20,7 @@ describe("A secret is the same however its file was saved", () => {
   });
 });
 
-test("A secret may begin as archives and documents do", () => {
+test("A secret may begin with the magic bytes of an archive or document", () => {
   for (const secret of ["BZhx8Qm4", "PKcs12", "%PDF-ish", "7z", "Rar!", "0\u0301", "<htm"]) {
     expect(readNewSecret(Buffer.from(`${secret}\n`), FILE)).toBe(secret);
   }
@@ -31,7 +31,7 @@ describe("A file that holds no secret is refused", () => {
     ["an empty one", "", "is empty"],
     ["a line end only", "\r\n", "is empty"],
     ["an empty first line", `\n${SECRET}\n`, "more than one line"],
-    ["blanks", " \t \n", "only whitespace"],
+    ["whitespace", " \t \n", "only whitespace"],
     ["two lines", `${SECRET}\nmore\n`, "more than one line"],
   ])("%s", (_form, text, reason) => {
     const bytes = Buffer.from(text);
@@ -41,11 +41,11 @@ describe("A file that holds no secret is refused", () => {
   });
 });
 
-describe("What was most likely not meant is refused in a new secret and told of an old one", () => {
+describe("A likely mistake is refused in a new secret, and causes a warning in an existing one", () => {
   test.each([
     ["quotes", `"${SECRET}"`, "quotes"],
     ["quotes of a word processor", `\u201c${SECRET}\u201d`, "quotes"],
-    ["the blank of `echo secret > file`", `${SECRET} `, "space"],
+    ["the trailing space from `echo secret > file`", `${SECRET} `, "space"],
     ["a tab of a spreadsheet", `bob\t${SECRET}`, "tab"],
     ["an escape of a terminal", `\x1b[200~${SECRET}`, "control character"],
     ["a zero-width space of a web page", `s3cret\u200bwörd`, "invisible"],
@@ -59,7 +59,7 @@ describe("What was most likely not meant is refused in a new secret and told of 
     expect(refused).not.toThrow("s3cret");
   });
 
-  test("Quotes within a secret are its own", () => {
+  test("Quotes inside a secret are part of it", () => {
     expect(readNewSecret(Buffer.from(`it's "so"\n`), FILE)).toBe(`it's "so"`);
   });
 });

@@ -22,7 +22,7 @@ import {
 
 const LINE = `${"x".repeat(1023)}\n`;
 const PIPE_BYTES = 64 * 1024;
-/** On a machine that has much else to do. */
+/** Allows for a busy machine. */
 const SOON = { timeout: 60_000 };
 
 let directory: string;
@@ -31,7 +31,7 @@ let writer: number;
 let output: LineOutput;
 let lostBefore: number;
 
-/** A real pipe that does not block, as Node.js makes that of a process. */
+/** A real non-blocking pipe, like the stdout pipe of a Node.js process. */
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), "ferrite-line-output-"));
   const pipe = join(directory, "pipe");
@@ -52,7 +52,7 @@ function closeReader(): void {
   reader = -1;
 }
 
-/** What lies in the pipe. */
+/** Drains the pipe and returns its contents. */
 function readAll(): string {
   const buffer = Buffer.alloc(PIPE_BYTES);
   let text = "";
@@ -67,14 +67,14 @@ function readAll(): string {
   return text;
 }
 
-describe("lines of a log", () => {
+describe("log lines", () => {
   it("are written at once, in order", () => {
     output.write("one\n");
     output.write("two\n");
     expect(readAll()).toBe("one\ntwo\n");
   });
 
-  it("wait for a reader that stands still, whole and in order, and hold up nobody meanwhile", async () => {
+  it("are queued intact and in order while the reader stalls, without blocking the writer", async () => {
     const lines = Array.from({ length: 200 }, (_, at) => `${at} ${LINE}`);
     for (const line of lines) output.write(line);
     let text = "";
@@ -86,7 +86,7 @@ describe("lines of a log", () => {
     expect(lostLogLines()).toBe(lostBefore);
   });
 
-  it("are lost when more of them wait than the queue takes, and that is told at their place", async () => {
+  it("are dropped when the queue is full, and a notice marks the gap", async () => {
     const count = (LINE_QUEUE_BYTES_MAX + PIPE_BYTES) / LINE.length;
     for (let line = 0; line < count + 10; line++) output.write(LINE);
     const lost = lostLogLines() - lostBefore;
@@ -101,7 +101,7 @@ describe("lines of a log", () => {
     }, SOON);
   });
 
-  it("are lost without a reader, counted, and go on with the next one", async () => {
+  it("are dropped and counted without a reader, and resume with the next reader", async () => {
     closeReader();
     for (let line = 0; line < 3; line++) output.write("nobody hears this\n");
     expect(lostLogLines()).toBe(lostBefore + 3);
@@ -115,7 +115,7 @@ describe("lines of a log", () => {
     expect(lostLogLines()).toBe(lostBefore + 3);
   });
 
-  it("stay with the caller who wants to know of them", async () => {
+  it("sent with deliver report errors to the caller, and are not counted as lost", async () => {
     await output.deliver(Buffer.from("kept\n"));
     expect(readAll()).toBe("kept\n");
     closeReader();
@@ -123,7 +123,7 @@ describe("lines of a log", () => {
     expect(lostLogLines()).toBe(lostBefore);
   });
 
-  it("can be waited for, but not for ever", async () => {
+  it("can be flushed with a timeout", async () => {
     for (let line = 0; line < 100; line++) output.write(LINE);
     const sinceMs = performance.now();
     await output.flush(20);
@@ -134,7 +134,7 @@ describe("lines of a log", () => {
   });
 });
 
-describe("lines of a log in a file", () => {
+describe("log lines to a file", () => {
   const lines = Array.from({ length: 3000 }, (_, at) => `${at}\n`);
   let file: string;
   let descriptor: number;
@@ -145,13 +145,13 @@ describe("lines of a log in a file", () => {
   });
   afterEach(() => closeSync(descriptor));
 
-  it("are written whole and in order, by another thread: its disk may not answer", async () => {
+  it("are written intact and in order, by another thread because the disk may stall", async () => {
     for (const line of lines) output.write(line);
     await output.flush(60_000);
     expect(readFileSync(file, "utf8")).toBe(lines.join(""));
   });
 
-  it("are there, once each, when the process ends in the same step", async () => {
+  it("are each written once if the process exits in the same tick", async () => {
     for (const line of lines) output.write(line);
     output.finish();
     const written = (): string[] => readFileSync(file, "utf8").split("\n").slice(0, -1);
@@ -160,7 +160,7 @@ describe("lines of a log in a file", () => {
   });
 });
 
-it("leaves Node.js able to find a module behind a link, when the output is a pipe", () => {
+it("does not break module resolution through symlinks when the output is a pipe", () => {
   const folder = realpathSync(directory);
   const source = new URL("../../../src/platform/logging/line-output.ts", import.meta.url).href;
   writeFileSync(join(folder, "real.mjs"), "");

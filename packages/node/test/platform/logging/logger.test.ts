@@ -15,7 +15,7 @@ describe("the logger", () => {
     expect(new Date(String(line["time"])).getTime()).toBeGreaterThan(0);
   });
 
-  it("says nothing below its level", () => {
+  it("logs nothing below its level", () => {
     const destination = capture();
     createLogger({ level: "warn", nodeName: "n1", destination }).info("hello");
     expect(destination.lines).toEqual([]);

@@ -5,14 +5,14 @@ import {
   machineTime,
 } from "../../../src/platform/os/continuous-clock.ts";
 
-/** What is lost of the first suspension: both readings of the clock since boot are cut. */
+/** The error in measuring the first suspension: both readings of the boot clock are rounded down. */
 const LOST_MS_MAX = 2 * BOOT_CLOCK_STEP_MS;
 const MINUTE_MS = 60_000;
 
 let runningMs: number;
 let sleptMs: number;
 let wallSetMs: number;
-let bootLooks: number;
+let bootClockReads: number;
 let suspensions: number[];
 let clock: ContinuousClock;
 
@@ -26,27 +26,27 @@ beforeEach(() => {
       wallMs: () => Math.floor(wallSetMs + runningMs + sleptMs),
       runningMs: () => runningMs,
       sinceBootMs: () => {
-        bootLooks++;
+        bootClockReads++;
         const sinceBootMs = 987_654 + runningMs + sleptMs;
         return sinceBootMs - (sinceBootMs % BOOT_CLOCK_STEP_MS);
       },
     },
     (ms) => void suspensions.push(ms),
   );
-  bootLooks = 0;
+  bootClockReads = 0;
 });
 
 describe("the continuous clock", () => {
-  it("goes as the monotonic clock does while the machine is awake, and never asks for the time since boot", () => {
+  it("follows the monotonic clock while the machine is awake, and never reads the boot clock", () => {
     for (let look = 0; look < 1000; look++) {
       runningMs += 7.3;
       expect(clock.checkedMs()).toBe(runningMs);
       expect(clock.monotonicMs()).toBe(runningMs);
     }
-    expect(bootLooks).toBe(0);
+    expect(bootClockReads).toBe(0);
   });
 
-  it("counts each suspension as soon as it is looked at, and at most two steps too little in all", () => {
+  it("counts each suspension at the next check, with a total error of at most two boot clock steps", () => {
     for (let night = 1; night <= 5; night++) {
       sleptMs += MINUTE_MS;
       const missingMs = runningMs + sleptMs - clock.checkedMs();
@@ -59,7 +59,7 @@ describe("the continuous clock", () => {
     expect(suspensions[0]).toBeCloseTo(MINUTE_MS, -2);
   });
 
-  it("does not follow a wall clock that is set, ahead or back", () => {
+  it("ignores wall clock steps in either direction", () => {
     for (const jumpMs of [3_600_000, -7_200_000, 40]) {
       wallSetMs += jumpMs;
       expect(clock.checkedMs()).toBe(runningMs);
@@ -68,14 +68,14 @@ describe("the continuous clock", () => {
     expect(clock.nowMs()).toBe(Math.floor(wallSetMs + runningMs));
   });
 
-  it("tells a suspension from a wall clock that is set in the same moment", () => {
+  it("distinguishes a suspension from a simultaneous wall clock step", () => {
     sleptMs += MINUTE_MS;
     wallSetMs += 3_600_000;
     expect(clock.checkedMs() - runningMs).toBeCloseTo(MINUTE_MS, -2);
   });
 
-  it("has sources on this machine that agree on how time passes", async () => {
-    // The process may stand still between two readings, so the running clock is read around the others.
+  it("uses real clock sources that agree on the elapsed time", async () => {
+    // The process may stall between two readings, so the running clock is read before and after the others.
     const read = (): number[] => [
       machineTime.runningMs(),
       machineTime.sinceBootMs(),

@@ -1,10 +1,10 @@
 /** Event loops whose clocks count reads, so that a time slice ends at the same step on any machine. */
 import { eventLoop, type EventLoop, type LoopTimer } from "../../../src/platform/os/event-loop.ts";
 
-/** Each clock read takes `lookMs`. Immediates and timers are real. */
-export function countedLoop(lookMs = 1 / 256): EventLoop {
-  let looks = 0;
-  return { ...eventLoop, nowMs: () => ++looks * lookMs };
+/** Each clock read takes `readMs`. Immediates and timers are real. */
+export function countedLoop(readMs = 1 / 256): EventLoop {
+  let reads = 0;
+  return { ...eventLoop, nowMs: () => ++reads * readMs };
 }
 
 /** Each clock read takes a millisecond, and timers fire only in `pass`. */

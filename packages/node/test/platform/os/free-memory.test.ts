@@ -8,7 +8,7 @@ const BUFFERS = 4096;
 const BUFFER_BYTES = 32 * 1024;
 
 it.runIf(header.glibcVersionRuntime !== undefined)(
-  "returns the pages of freed buffers that lie between lasting ones",
+  "releases the pages of freed buffers that lie between live ones",
   () => {
     const buffers = Array.from({ length: BUFFERS }, (): Buffer | null =>
       Buffer.alloc(BUFFER_BYTES, 1),

@@ -8,36 +8,36 @@ import {
 
 const GARBAGE = GARBAGE_BYTES_MIN;
 
-/** The moments, counted from 0, at whose end a collection begins. */
-function collections(overheads: readonly number[], busyMoments: readonly number[] = []): number[] {
+/** Returns the zero-based intervals at whose end a collection begins. */
+function collections(overheads: readonly number[], busyIntervals: readonly number[] = []): number[] {
   const watch = new IdleWatch(0);
-  return overheads.flatMap((overheadBytes, moment) => {
-    const utilization = busyMoments.includes(moment) ? IDLE_UTILIZATION : 0;
-    return watch.isCollectionDue({ utilization, overheadBytes }) ? [moment] : [];
+  return overheads.flatMap((overheadBytes, interval) => {
+    const utilization = busyIntervals.includes(interval) ? IDLE_UTILIZATION : 0;
+    return watch.isCollectionDue({ utilization, overheadBytes }) ? [interval] : [];
   });
 }
 
 const steady = (bytes: number, count: number): number[] => Array<number>(count).fill(bytes);
 
-describe("A collection at rest", () => {
-  it("comes two quiet moments after the overhead has grown, and once if it frees nothing", () => {
+describe("An idle garbage collection", () => {
+  it("runs two idle intervals after the overhead grew, and only once if it frees nothing", () => {
     expect(collections(steady(GARBAGE, 20))).toEqual([2]);
   });
 
-  it("does not come for less", () => {
+  it("does not run below the garbage threshold", () => {
     expect(collections(steady(GARBAGE - 1, 20))).toEqual([]);
   });
 
-  it("waits while the loop works", () => {
+  it("waits while the event loop is busy", () => {
     expect(collections(steady(GARBAGE, 10), [2, 4, 6])).toEqual([8]);
   });
 
-  it("waits while more is added, however little work that takes", () => {
-    const growing = Array.from({ length: 30 }, (_, moment) => (moment + 1) * IDLE_GROWTH_BYTES);
+  it("waits while memory keeps growing, even if the loop is nearly idle", () => {
+    const growing = Array.from({ length: 30 }, (_, interval) => (interval + 1) * IDLE_GROWTH_BYTES);
     expect(collections([...growing, ...steady(growing.at(-1)!, 3)])).toEqual([31]);
   });
 
-  it("comes again for what is added to what it left", () => {
+  it("runs again when new garbage accumulates", () => {
     expect(collections([...steady(10 * GARBAGE, 3), 0, ...steady(GARBAGE, 3)])).toEqual([2, 6]);
   });
 });

@@ -1,4 +1,4 @@
-/** Who is in the way of a node, and that a trial changes nothing. */
+/** Finding the process that holds a port or socket, and test binds without side effects. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -38,8 +38,8 @@ function wanted(port: number, ...hosts: string[]): Parameters<typeof listenProbl
   return { port, hosts, optionalHosts: [], ipv6Only: true };
 }
 
-describe("A trial to listen", () => {
-  it("succeeds on a port that is free, as often as it is made", async () => {
+describe("A test bind", () => {
+  it("succeeds repeatedly on a free port", async () => {
     const port = await listening({ host: OWN_ADDRESS });
     await cleanups.pop()?.();
     for (let time = 0; time < 3; time++) {
@@ -47,8 +47,8 @@ describe("A trial to listen", () => {
     }
   });
 
-  // An address where nobody else listens: a port that is free on ::1 may be somebody's on 127.0.0.1.
-  it.each([OWN_ADDRESS, "::1"])("names the address of %s that is taken", async (host) => {
+  // Uses an address that no other process uses: a port that is free on ::1 may be in use on 127.0.0.1.
+  it.each([OWN_ADDRESS, "::1"])("reports the address in use: %s", async (host) => {
     const port = await listening({ host });
     const problem = await listenProblem(wanted(port, OWN_ADDRESS, "::1"));
     expect(problem).toMatchObject({ code: "EADDRINUSE", host, port });
@@ -56,7 +56,7 @@ describe("A trial to listen", () => {
     expect(free).toBeGreaterThan(port + 1);
   });
 
-  it("does without addresses that a machine may lack, and without no others", async () => {
+  it("tolerates only optional addresses being unavailable", async () => {
     expect(mayLack("::1", "EADDRNOTAVAIL", false)).toBe(true);
     expect(mayLack("192.0.2.1", "EADDRNOTAVAIL", true)).toBe(true);
     expect(mayLack("::1", "EADDRINUSE", true)).toBe(false);
@@ -66,12 +66,12 @@ describe("A trial to listen", () => {
     });
   });
 
-  it("finds no port above the last one", async () => {
+  it("finds no free port above 65535", async () => {
     expect(await nextFreePort(wanted(65_535, "127.0.0.1"), new Set())).toBeNull();
   });
 });
 
-describe("Who listens", () => {
+describe("The process that holds a port", () => {
   it.each(["127.0.0.1", "::1", "0.0.0.0", "::"])("is found on %s", async (host) => {
     const port = await listening({ host });
     const asked = host.includes(":") ? "::1" : "127.0.0.1";
@@ -81,13 +81,13 @@ describe("Who listens", () => {
     });
   });
 
-  it("is nobody on a port that is free", async () => {
+  it("is null for a free port", async () => {
     const port = await listening({ host: "127.0.0.1" });
     await cleanups.pop()?.();
     expect(portHolder("127.0.0.1", port)).toBeNull();
   });
 
-  it("is another process by the script it runs, and never by its arguments", async () => {
+  it("is described by its script, never by its arguments", async () => {
     const script = join(folder(), "shop.cjs");
     const code =
       "require('net').createServer().listen(0, function () { console.log(this.address().port) })";
@@ -110,7 +110,7 @@ describe("Who listens", () => {
     );
   });
 
-  it("is told as far as it is known", () => {
+  it("is described with as much detail as is known", () => {
     const unknown = { pid: null, program: null, user: null };
     expect(describeHolder(null)).toBe("another program");
     expect(describeHolder(unknown)).toBe("another program");
@@ -119,8 +119,8 @@ describe("Who listens", () => {
   });
 });
 
-describe("The place of a Unix socket", () => {
-  it("is free, or taken by a process that is named", async () => {
+describe("The path of a Unix socket", () => {
+  it("is reported as free, or with the process that listens on it", async () => {
     const path = join(folder(), "a socket");
     expect(await socketPathState(path)).toBe("free");
     await listening({ path });

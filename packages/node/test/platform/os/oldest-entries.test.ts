@@ -2,7 +2,7 @@ import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { OldestEntries } from "../../../src/platform/os/oldest-entries.ts";
 
-it("names the first key of a map, whatever is deleted, set again or cleared", async () => {
+it("returns the first key of a map after any deletes, sets and clears", async () => {
   const step = fc.tuple(fc.constantFrom("set", "set", "delete", "evict", "clear"), fc.nat(12));
   await fc.assert(
     fc.property(fc.array(step, { minLength: 50 }), (steps) => {
@@ -18,7 +18,7 @@ it("names the first key of a map, whatever is deleted, set again or cleared", as
   );
 });
 
-it("goes on behind those that it has taken at once", () => {
+it("returns all keys in order across several prefetched batches", () => {
   const keys = Array.from({ length: 3000 }, (_, key) => key);
   const map = new Map(keys.map((key) => [key, {}]));
   const oldest = new OldestEntries(map);

@@ -1,19 +1,19 @@
 import { describe, expect, it, vi } from "vitest";
 import { everyInterval, msToSharedWake } from "../../../src/platform/os/shared-wakes.ts";
 
-describe("work that comes again and again", () => {
-  it("comes at full intervals of the clock, whenever it was planned", () => {
+describe("periodic work", () => {
+  it("runs at multiples of its interval, whenever it was scheduled", () => {
     expect(msToSharedWake(250, 1000)).toBe(250);
     expect(msToSharedWake(250, 1100)).toBe(150);
     expect(msToSharedWake(500, 1100)).toBe(400);
   });
 
-  it("does not come twice when a timer is a little early", () => {
+  it("does not run twice if a timer fires slightly early", () => {
     expect(msToSharedWake(250, 1249.5)).toBe(250.5);
     expect(msToSharedWake(250, 1251)).toBe(249);
   });
 
-  it("ends when it is told to", async () => {
+  it("stops when cancelled", async () => {
     let calls = 0;
     await new Promise<void>((resolve) => {
       const end = everyInterval(5, () => {
@@ -27,7 +27,7 @@ describe("work that comes again and again", () => {
     expect(calls).toBe(3);
   });
 
-  it("goes on where an earlier user had a clock that a test made up", async () => {
+  it("still runs if an earlier caller used fake timers", async () => {
     vi.useFakeTimers();
     const endEarlier = everyInterval(7, () => {});
     vi.useRealTimers();
@@ -40,7 +40,7 @@ describe("work that comes again and again", () => {
     endEarlier();
   });
 
-  it("is not kept from the others by one that ends", async () => {
+  it("keeps running when other work on the same interval is cancelled", async () => {
     const calls: string[] = [];
     await new Promise<void>((resolve) => {
       const endFirst = everyInterval(6, () => {

@@ -11,7 +11,7 @@ function temporaryDirectory(): string {
   return directory;
 }
 
-it("measures how long the disk takes, and leaves nothing behind", async () => {
+it("measures the disk's sync latency, and leaves no files", async () => {
   const directory = temporaryDirectory();
   const trial = await trySync(directory);
   expect(trial?.syncs).toBeGreaterThan(0);
@@ -20,12 +20,12 @@ it("measures how long the disk takes, and leaves nothing behind", async () => {
   expect(readdirSync(directory)).toEqual([]);
 });
 
-it("does not wait for a disk beyond its time, and fails where there can be no file", async () => {
+it("gives up at its timeout, and fails if it cannot create a file", async () => {
   expect(await trySync(temporaryDirectory(), 0)).toBeNull();
   await expect(trySync("/proc/ferrite")).rejects.toMatchObject({ code: "ENOENT" });
 });
 
-it("tells by what the clock was set, and not that the machine slept or that reading takes time", () => {
+it("measures wall clock steps, and ignores suspensions and small read delays", () => {
   const time = { wall: 1_700_000_000_000, boot: 50_000 };
   const steps = new ClockSteps({ wallMs: () => time.wall, sinceBootMs: () => time.boot });
   const pass = (durationMs: number): void => {

@@ -18,20 +18,20 @@ async function failureOf(work: Promise<unknown>): Promise<CertificateError> {
 }
 
 describe("A start (S33)", () => {
-  it.each(MATRIX)("fails with $what, and says so", async ({ code, says, spoil, files }) => {
+  it.each(MATRIX)("fails with $what, and reports the cause", async ({ code, says, spoil, files }) => {
     const world = new CredentialWorld();
     const given = files?.(world) ?? world.files;
     spoil(world);
     const error = await failureOf(world.open("peers", { files: given }));
     expect(error.code).toBe(code);
     expect(error.message).toMatch(says);
-    // Setting and file stand in it, so that nobody has to search.
+    // The message names the setting and the file.
     expect(error.message).toMatch(/peer-tls-[a-z-]+ /);
     expect(error.message).toContain(world.directory);
     expect(error.message).not.toContain("correct horse");
   });
 
-  it("says everything that is wrong at once", async () => {
+  it("reports all problems at once", async () => {
     const world = new CredentialWorld();
     world.write("node.crt", "");
     world.write("ca.crt", "");
@@ -43,7 +43,7 @@ describe("A start (S33)", () => {
 });
 
 describe("A reload (S33)", () => {
-  // These paths are wrong from the start, or would be noticed only there.
+  // This path is invalid from the start, so no reload can be tested with it.
   const reloadable = MATRIX.filter(({ what }) => !what.startsWith("a file where a directory"));
 
   it.each(reloadable)("keeps the old pair with $what, and raises the alarm once", async (bad) => {
@@ -54,7 +54,7 @@ describe("A reload (S33)", () => {
     const before = credentials.current();
     bad.spoil(world);
 
-    const outcome = await outlastPauses(world, credentials.reload("file"));
+    const outcome = await skipPauses(world, credentials.reload("file"));
     expect(outcome).toMatchObject({ result: "refused" });
     expect(credentials.current()).toBe(before);
     const { refused, reloads } = credentials.health();
@@ -63,14 +63,14 @@ describe("A reload (S33)", () => {
     expect(world.eventsOf("refused")).toHaveLength(1);
     expect(world.alarms).toHaveLength(1);
 
-    await outlastPauses(world, credentials.reload("interval"));
+    await skipPauses(world, credentials.reload("interval"));
     expect(world.eventsOf("refused")).toHaveLength(1);
     expect(world.alarms).toHaveLength(1);
   });
 });
 
-/** Lets the pauses between the attempts pass as soon as they are begun. */
-async function outlastPauses<T>(world: CredentialWorld, work: Promise<T>): Promise<T> {
+/** Advances the clock past each retry pause as soon as it begins. */
+async function skipPauses<T>(world: CredentialWorld, work: Promise<T>): Promise<T> {
   let isDone = false;
   const done = work.finally(() => {
     isDone = true;

@@ -74,7 +74,7 @@ export const BAD_FILES: readonly BadFiles[] = [
     },
   },
   {
-    what: "a certificate that is cut off",
+    what: "a truncated certificate",
     code: "malformedCertificate",
     says: /truncated/,
     spoil(world) {
@@ -84,14 +84,14 @@ export const BAD_FILES: readonly BadFiles[] = [
     },
   },
   {
-    what: "a certificate that is damaged inside",
+    what: "a corrupt certificate",
     code: "malformedCertificate",
     says: /corrupt/,
     spoil: (world) =>
       world.write("node.crt", "-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n"),
   },
   {
-    what: "a key that is cut off",
+    what: "a truncated key",
     code: "malformedKey",
     says: /truncated/,
     spoil(world) {
@@ -124,13 +124,13 @@ export const BAD_FILES: readonly BadFiles[] = [
     spoil: (world) => world.write("node.key", ""),
   },
   {
-    what: "a certificate that is not there",
+    what: "a missing certificate",
     code: "missingFile",
     says: /does not exist/,
     spoil: (world) => rmSync(world.path("node.crt")),
   },
   {
-    what: "authorities that are not there",
+    what: "a missing CA file",
     code: "missingFile",
     says: /does not exist/,
     spoil: (world) => rmSync(world.path("ca.crt")),
@@ -188,13 +188,13 @@ export const BAD_FILES: readonly BadFiles[] = [
     spoil: certificate({ dnsNames: ["n2"] }),
   },
   {
-    what: "a certificate of another authority",
+    what: "a certificate from another CA",
     code: "untrusted",
     says: /does not chain to a CA in/,
     spoil: (world) => world.writePair(makeNode(NODE_NAME, makeAuthority("Another"))),
   },
   {
-    what: "a certificate of another authority of the same name",
+    what: "a certificate from another CA of the same name",
     code: "untrusted",
     says: /does not chain to a CA in/,
     spoil: (world) => world.writePair(makeNode(NODE_NAME, makeAuthority("Test authority"))),
@@ -216,13 +216,13 @@ export const BAD_FILES: readonly BadFiles[] = [
     },
   },
   {
-    what: "an authority that is none",
+    what: "a CA certificate that is not a CA",
     code: "badAuthority",
     says: /is not a CA/,
     spoil: (world) => world.write("ca.crt", makeCertificate().pem),
   },
   {
-    what: "authorities below one that has ended",
+    what: "a CA whose issuer has expired",
     code: "badAuthority",
     says: /"CN=Below" together with its issuing CA, which has expired: renew that CA, or leave it out/,
     spoil: (world) => {
@@ -231,14 +231,14 @@ export const BAD_FILES: readonly BadFiles[] = [
     },
   },
   {
-    what: "authorities that have all ended",
+    what: "only expired CAs",
     code: "badAuthority",
     says: /only CA certificates that have expired/,
     spoil: (world) =>
       world.write("ca.crt", makeAuthority("Old", { untilMs: world.clock.nowMs() - 1000 }).pem),
   },
   {
-    what: "authorities that are cut off",
+    what: "a truncated CA file",
     code: "malformedCertificate",
     says: /truncated/,
     spoil: (world) => world.write("ca.crt", world.authority.pem.slice(0, -40)),
@@ -260,7 +260,7 @@ export const BAD_FILES: readonly BadFiles[] = [
     },
   },
   {
-    what: "a revocation list that is none",
+    what: "a CRL file without a CRL",
     code: "badRevocationList",
     says: /holds no revocation list/,
     spoil: (world) => world.write("list.crl", world.authority.pem),

@@ -33,7 +33,7 @@ function namesOfAlternatives(...names: readonly Buffer[]): ReturnType<typeof cer
 }
 
 describe("The names of a certificate (S30)", () => {
-  it("are those of its DER, each kind in its order", () => {
+  it("are read from its DER, in order within each kind", () => {
     const made = makeCertificate({
       subject: sequence(
         set(attribute(ORGANIZATION, utf8("Ferrite"))),
@@ -55,12 +55,12 @@ describe("The names of a certificate (S30)", () => {
     });
   });
 
-  it("are none where it has none: an empty subject, no further names", () => {
+  it("are empty for an empty subject without alternative names", () => {
     const none = { commonNames: [], dnsNames: [], uris: [], emails: [] };
     expect(namesOfSubject()).toEqual(none);
   });
 
-  it("are all of them when there are several common names: who uses them has to choose none", () => {
+  it("include every common name if there are several", () => {
     const twice = namesOfSubject(
       set(attribute(COMMON_NAME, utf8("admin"))),
       set(attribute(COMMON_NAME, utf8("app"))),
@@ -68,7 +68,7 @@ describe("The names of a certificate (S30)", () => {
     expect(twice).toMatchObject({ commonNames: ["admin", "app"] });
   });
 
-  it("keep what only looks like a separator inside of one name (CVE-2021-44532)", () => {
+  it("are not split at a separator inside a name (CVE-2021-44532)", () => {
     expect(namesOfAlternatives(dnsName("a.example, DNS:admin.example"))).toMatchObject({
       dnsNames: ["a.example, DNS:admin.example"],
     });
@@ -97,26 +97,26 @@ describe("The names of a certificate (S30)", () => {
     ["a zero byte in a PrintableString", printable("admin\0x")],
     ["a zero character in a BMPString", der(0x1e, utf16("admin\0"))],
     ["a line end", utf8("admin\nCN=other")],
-    ["a character that turns text around", utf8("nimda‮")],
+    ["a right-to-left override", utf8("nimda‮")],
     ["an invisible character", utf8("ad​min")],
-    ["a TeletexString, whose bytes mean different things", der(0x14, Buffer.from("admin"))],
-    ["characters that a PrintableString can not have", printable("ad_min*")],
-    ["bytes that are no UTF-8", der(0x0c, Buffer.from([0x61, 0xe9, 0x62]))],
-    ["UTF-8 that is longer than needed", der(0x0c, Buffer.from([0xc1, 0xa1]))],
+    ["a TeletexString, whose encoding is ambiguous", der(0x14, Buffer.from("admin"))],
+    ["characters that are invalid in a PrintableString", printable("ad_min*")],
+    ["invalid UTF-8", der(0x0c, Buffer.from([0x61, 0xe9, 0x62]))],
+    ["overlong UTF-8", der(0x0c, Buffer.from([0xc1, 0xa1]))],
     ["half a character of a BMPString", der(0x1e, Buffer.from([0, 0x61, 0]))],
-    ["half of a pair in a BMPString", der(0x1e, Buffer.from([0xd8, 0x00]))],
-    ["a number that is no character", der(0x1c, Buffer.from([0x7f, 0, 0, 0]))],
+    ["a lone surrogate in a BMPString", der(0x1e, Buffer.from([0xd8, 0x00]))],
+    ["an invalid code point", der(0x1c, Buffer.from([0x7f, 0, 0, 0]))],
     ["part of a character of a UniversalString", der(0x1c, Buffer.from([0, 0, 0x61]))],
     ["bytes above ASCII in an IA5String", der(0x16, Buffer.from([0x61, 0xe9]))],
-    ["nothing in it", utf8("")],
+    ["an empty value", utf8("")],
     ["too many bytes", utf8("a".repeat(NAME_BYTES_MAX + 1))],
-    ["a value that is no string", der(0x02, Buffer.from([1]))],
+    ["a value that is not a string", der(0x02, Buffer.from([1]))],
   ];
   it.each(refused)("are malformed with %s in the common name", (_what, value) => {
     expect(namesOfValue(value)).toMatchObject({ malformed: true });
   });
 
-  it("may be as long as the limit, and as many", () => {
+  it("may reach the limits of length and count", () => {
     expect(namesOfValue(utf8("a".repeat(NAME_BYTES_MAX)))).toMatchObject({
       commonNames: ["a".repeat(NAME_BYTES_MAX)],
     });
@@ -126,7 +126,7 @@ describe("The names of a certificate (S30)", () => {
     expect(many(NAMES_MAX + 1)).toMatchObject({ malformed: true });
   });
 
-  it("are malformed when the common name shares its part with something else (CVE-2021-44533)", () => {
+  it("are malformed if the common name is part of a multi-valued RDN (CVE-2021-44533)", () => {
     const shared = namesOfSubject(
       set(attribute(COMMON_NAME, utf8("app")), attribute(ORGANIZATION, utf8("x"))),
     );
@@ -137,7 +137,7 @@ describe("The names of a certificate (S30)", () => {
     expect(twoInOne).toMatchObject({ malformed: true });
   });
 
-  it("do not mind parts of several values without a common name", () => {
+  it("allow a multi-valued RDN without a common name", () => {
     const names = namesOfSubject(
       set(attribute(ORGANIZATION, utf8("x")), attribute("2.5.4.11", utf8("y"))),
       set(attribute(COMMON_NAME, utf8("app"))),
@@ -148,15 +148,15 @@ describe("The names of a certificate (S30)", () => {
   const badAlternatives: readonly (readonly [string, Buffer])[] = [
     ["a zero byte", dnsName("admin.example\0.evil.example")],
     ["bytes above ASCII", dnsName("admin\xe9.example")],
-    ["nothing in it", dnsName("")],
+    ["an empty value", dnsName("")],
     ["a line end", uri("spiffe://a\r\nb")],
     ["too many bytes", email("a".repeat(NAME_BYTES_MAX + 1))],
   ];
-  it.each(badAlternatives)("are malformed with %s in a further name", (_what, name) => {
+  it.each(badAlternatives)("are malformed with %s in an alternative name", (_what, name) => {
     expect(namesOfAlternatives(name)).toMatchObject({ malformed: true });
   });
 
-  it("are malformed when the extension is there twice, or is no list", () => {
+  it("are malformed if the SAN extension is duplicated or is not a sequence", () => {
     const names = sequence(dnsName("a.example"));
     const twice = makeCertificate({
       alternativeNames: names,

@@ -24,10 +24,10 @@ function verify(
   chain: readonly Made[],
   authorities: readonly Made[] = [root],
   usage: ChainUsage = "client",
-  memory: ChainCache = new ChainCache(),
+  cache: ChainCache = new ChainCache(),
 ): CertificateRefusal | null {
-  const lists = new RevocationLists([], "accept", memory);
-  const anchors = new TrustAnchors(authorities.map(x509), lists, memory);
+  const lists = new RevocationLists([], "accept", cache);
+  const anchors = new TrustAnchors(authorities.map(x509), lists, cache);
   return verifyChain(anchors, chain.map(x509), usage, Date.now());
 }
 
@@ -41,7 +41,7 @@ function client(issuer: Made, usages: readonly string[] | undefined = [CLIENT_AU
 }
 
 describe("A chain", () => {
-  it("is good when it leads to an authority, directly or over others, in any order", () => {
+  it("is valid if it leads to a trusted CA, directly or through intermediates in any order", () => {
     const middle = makeAuthority("Middle", { issuer: root });
     const low = makeAuthority("Low", { issuer: middle });
     expect(verify([client(root)])).toBeNull();
@@ -51,7 +51,7 @@ describe("A chain", () => {
     expect(verify([leaf, middle, low, root])).toBeNull();
   });
 
-  it("ends at an intermediate authority where that is the one that is trusted", () => {
+  it("may end at a trusted intermediate CA", () => {
     const middle = makeAuthority("Middle", { issuer: root });
     const leaf = client(middle);
     expect(verify([leaf], [middle])).toBeNull();
@@ -62,7 +62,7 @@ describe("A chain", () => {
     });
   });
 
-  it("ends at the one above it where both are: its lists count for the one below", () => {
+  it("continues to the root if both the root and an intermediate are trusted", () => {
     const old = makeAuthority("Old", { untilMs: Date.now() - 1000 });
     const middle = makeAuthority("Middle", { issuer: root });
     expect(verify([client(middle)], [root, middle])).toBeNull();
@@ -70,34 +70,34 @@ describe("A chain", () => {
     expect(verify([client(below)], [old, below])).toMatchObject({ reason: "expired" });
   });
 
-  it("is found by its leaf alone once it was seen whole: a resumed session brings no more (S35)", () => {
-    const memory = new ChainCache();
+  it("is completed from the cache if only its leaf is presented, as on a resumed session (S35)", () => {
+    const cache = new ChainCache();
     const middle = makeAuthority("Middle", { issuer: root });
     const leaf = client(middle);
-    expect(verify([leaf], [root], "client", memory)).toMatchObject({ reason: "untrusted" });
-    expect(verify([leaf, middle], [root], "client", memory)).toBeNull();
-    expect(verify([leaf], [root], "client", memory)).toBeNull();
+    expect(verify([leaf], [root], "client", cache)).toMatchObject({ reason: "untrusted" });
+    expect(verify([leaf, middle], [root], "client", cache)).toBeNull();
+    expect(verify([leaf], [root], "client", cache)).toBeNull();
   });
 
-  it("is missing when nothing was shown", () => {
+  it("is reported as missing if no certificate was presented", () => {
     expect(verify([])).toMatchObject({ reason: "missing" });
   });
 
-  it("is refused without the authority, or with one that only has its name", () => {
+  it("is refused without a trusted CA, or with an impostor of the same name", () => {
     const impostor = makeAuthority("Root");
     expect(verify([client(impostor)])).toMatchObject({ reason: "untrusted" });
     expect(verify([client(impostor), impostor])).toMatchObject({ reason: "untrusted" });
     expect(verify([client(root)], [])).toMatchObject({ reason: "untrusted" });
   });
 
-  it("is refused when a client signs another one", () => {
+  it("is refused if an issuer may not sign certificates", () => {
     const signer = client(root);
     expect(verify([client(signer), signer])).toMatchObject({ reason: "untrusted" });
     const marked = makeAuthority("No signing", { issuer: root, authority: { keyUsage: 0x02 } });
     expect(verify([client(marked), marked])).toMatchObject({ reason: "untrusted" });
   });
 
-  it("keeps to the number of authorities that one may have below it", () => {
+  it("obeys a CA's path length constraint", () => {
     const narrow = makeAuthority("Narrow", { authority: { pathLength: 0 } });
     const middle = makeAuthority("Middle", { issuer: narrow });
     expect(verify([client(narrow)], [narrow])).toBeNull();
@@ -107,13 +107,13 @@ describe("A chain", () => {
     });
   });
 
-  it("does not count authorities that changed their key there (RFC 5280, 6.1.4)", () => {
+  it("does not count self-issued CAs towards the path length (RFC 5280, 6.1.4)", () => {
     const before = makeAuthority("Renewed", { authority: { pathLength: 0 } });
     const after = makeAuthority("Renewed", { issuer: before });
     expect(verify([client(after), after], [before])).toBeNull();
   });
 
-  it("is refused beyond so many certificates", () => {
+  it("is refused if it is longer than CHAIN_LENGTH_MAX", () => {
     const chain: Made[] = [];
     for (let count = 0; count < CHAIN_LENGTH_MAX; count++) {
       chain.unshift(makeAuthority(`Level ${count}`, { issuer: chain[0] ?? root }));
@@ -123,7 +123,7 @@ describe("A chain", () => {
     expect(verify([client(chain[0] ?? root), ...chain])).toMatchObject({ reason: "untrusted" });
   });
 
-  it("is refused when any of its certificates has ended, or has not begun", () => {
+  it("is refused if any certificate is expired or not yet valid", () => {
     const past = Date.now() - 1000;
     const future = Date.now() + DAY_MS;
     expect(verify([makeNode("n", root, { untilMs: past })])).toMatchObject({ reason: "expired" });
@@ -136,14 +136,14 @@ describe("A chain", () => {
     expect(verify([client(old)], [old])).toMatchObject({ reason: "expired" });
   });
 
-  it("takes another way where one has ended: authorities are renewed with their key", () => {
+  it("uses a renewed CA certificate with the same key instead of an expired one", () => {
     const old = makeAuthority("Middle", { issuer: root, untilMs: Date.now() - 1000 });
     const renewed = makeAuthority("Middle", { issuer: root, keys: old.keys });
     expect(verify([client(old), old, renewed])).toBeNull();
     expect(verify([client(old), renewed, old])).toBeNull();
   });
 
-  it("is for its use: a client can not be a server, nor open the peer port (S31)", () => {
+  it("obeys extended key usage: a client certificate is not valid for a server or a peer (S31)", () => {
     const one = client(root);
     expect(verify([one], [root], "client")).toBeNull();
     expect(verify([one], [root], "server")).toMatchObject({ reason: "wrongUse" });
@@ -152,25 +152,25 @@ describe("A chain", () => {
     expect(verify([makeNode("n", root)], [root], "both")).toBeNull();
   });
 
-  it("may be for everything where it says nothing, as with OpenSSL; not so for nodes (S31)", () => {
+  it("without extended key usage is valid for clients and servers, as in OpenSSL, but not for peers (S31)", () => {
     const open = makeCertificate({ issuer: root });
     expect(verify([open], [root], "client")).toBeNull();
     expect(verify([open], [root], "server")).toBeNull();
     expect(verify([open], [root], "both")).toMatchObject({ reason: "wrongUse" });
   });
 
-  it("does not count the use that stands for any: OpenSSL does not either", () => {
+  it("ignores anyExtendedKeyUsage, as OpenSSL does", () => {
     expect(verify([client(root, ["2.5.29.37.0"])])).toMatchObject({ reason: "wrongUse" });
   });
 
-  it("keeps to what an authority is for", () => {
+  it("obeys the extended key usage of its CAs", () => {
     const servers = makeAuthority("Servers only", { issuer: root, usages: [SERVER_AUTH] });
     const leaf = makeNode("n", servers);
     expect(verify([leaf, servers], [root], "server")).toBeNull();
     expect(verify([leaf, servers], [root], "client")).toMatchObject({ reason: "wrongUse" });
   });
 
-  it("is malformed with an extension that is there twice", () => {
+  it("is malformed with a duplicate extension", () => {
     const twice = makeCertificate({
       issuer: root,
       dnsNames: ["a"],
@@ -179,7 +179,7 @@ describe("A chain", () => {
     expect(verify([twice])).toMatchObject({ reason: "malformed" });
   });
 
-  it("may begin with a certificate without a subject, as those of SPIFFE do; one without an issuer leads nowhere (S30)", () => {
+  it("may have a leaf with an empty subject, as in SPIFFE, unless it is self-signed (S30)", () => {
     const nameless = makeCertificate({ subject: sequence(), issuer: root, usages: [CLIENT_AUTH] });
     expect(verify([nameless])).toBeNull();
     const alone = makeCertificate({ subject: sequence(), usages: [CLIENT_AUTH] });
@@ -188,7 +188,7 @@ describe("A chain", () => {
     expect(verify([ended])).toMatchObject({ reason: "expired" });
   });
 
-  it("is refused over an authority whose key can not be read, and nothing is thrown (S30)", () => {
+  it("is refused, without throwing, if a CA's key cannot be parsed (S30)", () => {
     const middle = makeAuthority("Middle", { issuer: root });
     const curve = Buffer.from("06082a8648ce3d030107", "hex");
     const der = Buffer.from(middle.der);
@@ -199,7 +199,7 @@ describe("A chain", () => {
     expect(verify([broken])).toMatchObject({ reason: "untrusted" });
   });
 
-  it("does not go around in circles", () => {
+  it("is refused if its issuers form a cycle", () => {
     const a = makeAuthority("A");
     const b = makeAuthority("B", { issuer: a });
     const aAgain = makeAuthority("A", { issuer: b, keys: a.keys });

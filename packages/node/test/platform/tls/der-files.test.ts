@@ -3,18 +3,18 @@ import { derBlocks } from "../../../src/platform/tls/der-files.ts";
 import { octets, sequence } from "./der-maker.ts";
 
 it.each(["", "\n", "\r\n", "\x1a"])(
-  "blocks followed by %j are whole, whatever byte they end in",
-  (behind) => {
+  "reads complete blocks followed by %j, whatever their last byte is",
+  (trailer) => {
     for (let last = 0; last < 256; last++) {
       const block = sequence(octets(Buffer.of(last, last)));
-      const file = Buffer.concat([block, Buffer.from(behind)]);
+      const file = Buffer.concat([block, Buffer.from(trailer)]);
       expect(derBlocks(file)?.map(({ der }) => der)).toEqual([block]);
       expect(derBlocks(Buffer.concat([file, file]))?.map(({ der }) => der)).toEqual([block, block]);
     }
   },
 );
 
-it("what is cut off, empty or followed by something else is none", () => {
+it("rejects a file that is truncated, empty or has trailing data", () => {
   const block = sequence(octets(Buffer.from("abc")));
   const followed = Buffer.concat([block, Buffer.from("\nx")]);
   for (const file of [block.subarray(0, -1), followed, Buffer.from("\n"), Buffer.alloc(0)]) {

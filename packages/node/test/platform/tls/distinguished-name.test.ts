@@ -17,7 +17,7 @@ const common = (value: Buffer): Buffer => sequence(set(attribute(COMMON_NAME, va
 const parts = (...values: readonly (readonly [string, Buffer])[]): Buffer =>
   sequence(...values.map(([type, value]) => set(attribute(type, value))));
 
-/** Groups: names within one are the same, those of two are not. */
+/** Names in the same group are equal. Names in different groups are not. */
 const NAMES: readonly (readonly Buffer[])[] = [
   [
     common(utf8("Example Root")),
@@ -31,12 +31,12 @@ const NAMES: readonly (readonly Buffer[])[] = [
   ],
   [common(utf8("ExampleRoot"))],
   [common(utf8("Example Root 2"))],
-  // Only ASCII letters have a small form here.
+  // Only ASCII letters are case-folded.
   [common(utf8("Ürö")), common(teletex("Ürö")), common(bmp("ÜRö"))],
   [common(utf8("ürö"))],
-  // A space that does not break is none of those that are brought together.
+  // A non-breaking space is not collapsed like other whitespace.
   [common(utf8("Ürö\u00a0"))],
-  // Digits of a string of digits are left as they are.
+  // A NumericString is not normalized.
   [common(numeric("12 34"))],
   [common(numeric("12  34"))],
   [common(utf8("12 34")), common(printable("12  34"))],
@@ -47,18 +47,18 @@ const NAMES: readonly (readonly Buffer[])[] = [
     parts([ORGANIZATION, printable("a")], [COMMON_NAME, ia5("b")]),
   ],
   [parts([COMMON_NAME, utf8("B")], [ORGANIZATION, utf8("A")])],
-  // One part with two values is not two parts.
+  // One RDN with two values differs from two RDNs.
   [
     sequence(set(attribute(COMMON_NAME, utf8("B")), attribute(ORGANIZATION, utf8("A")))),
     sequence(set(attribute(COMMON_NAME, printable("b")), attribute(ORGANIZATION, ia5("a")))),
   ],
   [parts([DOMAIN, ia5("example")], [DOMAIN, ia5("org")])],
-  // What separates in the form that is compared, inside of a value.
+  // A value that contains the separator of the comparable form.
   [common(utf8('A",550403="B'))],
   [parts([COMMON_NAME, utf8("A")], [COMMON_NAME, utf8("B")])],
 ];
 
-describe("Two names", () => {
+describe("Two distinguished names", () => {
   const keys = ecKeys();
   const all = NAMES.flatMap((group, index) => group.map((name) => ({ name, index })));
   const named = all.map(({ name, index }) => {
@@ -66,7 +66,7 @@ describe("Two names", () => {
     return { name, index, made, certificate: new X509Certificate(made.der) };
   });
 
-  it("are the same whatever program wrote them, and only then", () => {
+  it("are equal exactly if they are in the same group", () => {
     for (const one of all) {
       for (const other of all) {
         const isSame = comparableName(one.name) === comparableName(other.name);
@@ -79,7 +79,7 @@ describe("Two names", () => {
     }
   });
 
-  it("are the same for OpenSSL, too", () => {
+  it("are compared the same way by OpenSSL", () => {
     for (const issuer of named) {
       for (const { certificate, index } of named) {
         expect([index, certificate.checkIssued(issuer.certificate), issuer.index]).toEqual([
@@ -91,7 +91,7 @@ describe("Two names", () => {
     }
   });
 
-  it("make a certificate self-issued when they are its own", () => {
+  it("make a certificate self-issued if its subject and issuer are equal", () => {
     const issuer = makeCertificate({ subject: common(printable("EXAMPLE  root")), keys });
     const renewed = makeCertificate({ subject: common(utf8("Example Root")), issuer });
     const other = makeCertificate({ subject: common(utf8("Example Root 2")), issuer });

@@ -5,8 +5,8 @@ import { CredentialWorld, NODE_NAME } from "./credential-world.ts";
 
 const nowMs = Date.now();
 
-describe("A look at a set of files", () => {
-  it("says what they are when they are good", async () => {
+describe("Inspecting a set of TLS files", () => {
+  it("describes valid files", async () => {
     const world = new CredentialWorld();
     const crlFile = world.write("list.crl", makeList(world.authority, { revoked: [1n, 2n] }));
     const files = { ...world.files, crlFile };
@@ -27,7 +27,7 @@ describe("A look at a set of files", () => {
     });
   });
 
-  it("says everything that is wrong with them", async () => {
+  it("reports every problem", async () => {
     const world = new CredentialWorld();
     const usages = [CLIENT_AUTH];
     world.writePair(makeNode("n2", world.authority, { usages, untilMs: nowMs - 1000 }));
@@ -42,7 +42,7 @@ describe("A look at a set of files", () => {
     expect(found.chain).toHaveLength(1);
   });
 
-  it("says so when they can not be read", async () => {
+  it("reports a missing file", async () => {
     const world = new CredentialWorld();
     const files = { ...world.files, certFile: "/nowhere/x.crt" };
     const found = await inspectCredentials(files, "clients", { nowMs });

@@ -23,7 +23,7 @@ describe("A key", () => {
     ["of Ed25519 in PKCS #8", edKeys, "pkcs8"],
   ];
 
-  it.each(forms)("%s serves", async (_what, make, type) => {
+  it.each(forms)("%s is accepted", async (_what, make, type) => {
     const world = new CredentialWorld();
     const keys = make();
     world.writePair(makeNode(NODE_NAME, world.authority, { keys }));
@@ -35,7 +35,7 @@ describe("A key", () => {
     ["PKCS #8", "pkcs8"],
     ["OpenSSL's old form", "sec1"],
   ] as const)(
-    "that is encrypted in %s is opened with the first line of a file",
+    "that is encrypted in %s is decrypted with the first line of the passphrase file",
     async (_, type) => {
       const world = new CredentialWorld();
       const made = makeNode(NODE_NAME, world.authority);
@@ -51,12 +51,12 @@ describe("A key", () => {
       const credentials = await world.open("peers", {
         files: { ...world.files, keyPassphraseFile },
       });
-      // Whoever makes a context of it needs no passphrase any more.
+      // The TLS context options hold the decrypted key.
       expect(credentials.current().contextOptions.key).toContain("BEGIN PRIVATE KEY");
     },
   );
 
-  it("may be in one file with its certificate and the chain above it", async () => {
+  it("may share a file with its certificate and chain", async () => {
     const world = new CredentialWorld();
     const middle = makeAuthority("Middle", { issuer: world.authority });
     const made = makeNode(NODE_NAME, middle);
@@ -68,8 +68,8 @@ describe("A key", () => {
   });
 });
 
-describe("Authorities", () => {
-  it("are those of a file and of all files of a directory, each once", async () => {
+describe("CA certificates", () => {
+  it("are loaded from a file and a directory, without duplicates", async () => {
     const world = new CredentialWorld();
     const others = ["one", "two"].map((name) => makeAuthority(name));
     mkdirSync(world.path("authorities"));
@@ -83,7 +83,7 @@ describe("Authorities", () => {
     expect(credentials.health().authoritiesUntilMs).toHaveLength(4);
   });
 
-  it("are all those of a file that begins with 0, as DER does", async () => {
+  it("are all loaded from a PEM file that begins with 0, as DER does", async () => {
     const world = new CredentialWorld();
     const other = makeAuthority("Other");
     world.write("ca.crt", `0 s:CN = Other\n${other.pem}1 s:CN = Ours\n${world.authority.pem}`);
@@ -91,13 +91,13 @@ describe("Authorities", () => {
     expect(credentials.health().authoritiesUntilMs).toHaveLength(2);
   });
 
-  it("may lie in a directory among other things, which are passed over and told", async () => {
+  it("may share a directory with other files, which are skipped with a warning", async () => {
     const world = new CredentialWorld();
     mkdirSync(world.path("authorities"));
     const files = { ...world.files, caFile: null, caDirectory: world.path("authorities") };
     const leaf = makeCertificate();
     world.write("authorities/snakeoil.pem", leaf.pem);
-    // With no authority at all nobody would be asked for a certificate.
+    // Without any CA, clients would not be asked for a certificate.
     await expect(world.open("clients", { files })).rejects.toMatchObject({
       code: "badAuthority",
       message: expect.stringContaining("snakeoil.pem") as string,
@@ -113,7 +113,7 @@ describe("Authorities", () => {
     ]);
   });
 
-  it("are refused when a file of the directory is damaged, by the name of that file", async () => {
+  it("are refused if a file in the directory is corrupt, and the error names it", async () => {
     const world = new CredentialWorld();
     mkdirSync(world.path("authorities"));
     world.write("authorities/bad.pem", world.authority.pem.slice(0, 200));
@@ -121,7 +121,7 @@ describe("Authorities", () => {
     await expect(world.open("peers", { files })).rejects.toThrow(/authorities\/bad.pem/);
   });
 
-  it("are refused when the directory is empty, too full, or a file", async () => {
+  it("are refused if the directory is missing, empty, too large or a file", async () => {
     const world = new CredentialWorld();
     const files = { ...world.files, caDirectory: world.path("authorities") };
     await expect(world.open("peers", { files })).rejects.toMatchObject({ code: "missingFile" });
@@ -139,7 +139,7 @@ describe("Authorities", () => {
     });
   });
 
-  it("may be many", async () => {
+  it("may number in the hundreds", async () => {
     const world = new CredentialWorld();
     const keys = ecKeys();
     const many = Array.from({ length: 300 }, (_, i) => makeAuthority(`Authority ${i}`, { keys }));

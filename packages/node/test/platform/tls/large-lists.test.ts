@@ -20,7 +20,7 @@ const COUNT = 20_000;
 const REASON = reasonCode(4);
 const LAST = FIRST_OF_MANY + BigInt(COUNT - 1);
 
-/** A node whose list is of a size that a thread reads. */
+/** A node whose revocation list is large enough to be parsed in a worker thread. */
 class ListedWorld extends CredentialWorld {
   readonly withList: CredentialWorld["files"] = { ...this.files, crlFile: this.path("list.crl") };
 
@@ -30,7 +30,7 @@ class ListedWorld extends CredentialWorld {
     this.write("list.crl", list);
   }
 
-  /** One that is read at once. */
+  /** Opens the credentials with a list that is small enough to be parsed inline. */
   async openWithSmall(options: ListOptions = {}): ReturnType<CredentialWorld["open"]> {
     this.write("list.crl", makeList(this.authority, { ...options, number: 1 }));
     return await this.open("peers", { files: this.withList });
@@ -40,18 +40,18 @@ class ListedWorld extends CredentialWorld {
 const cpuMs = ({ user, system }: NodeJS.CpuUsage): number => (user + system) / 1000;
 
 describe("A revocation list of many certificates with reasons (S35)", () => {
-  it("is read beside the event loop", async () => {
+  it("is parsed off the event loop", async () => {
     const world = new ListedWorld();
     const credentials = await world.openWithSmall();
     world.publish({ entries: manyEntries(COUNT, REASON), number: 2 });
     const [own, all] = [process.threadCpuUsage(), process.cpuUsage()];
     expect(await credentials.reload("file")).toMatchObject({ result: "changed" });
     const share = cpuMs(process.threadCpuUsage(own)) / cpuMs(process.cpuUsage(all));
-    // Nearly all of the work was the event loop's where it read the list itself.
+    // If the event loop parsed the list, its share of the CPU time would be close to 1.
     expect(share).toBeLessThan(0.6);
   });
 
-  it("lets nobody in who was revoked, while the next one is read", async () => {
+  it("keeps rejecting revoked certificates while its successor is parsed", async () => {
     const world = new ListedWorld();
     const revoked = makeNode("revoked", world.authority, { serial: LAST });
     const next = makeNode("next", world.authority, { serial: LAST + 1n });
@@ -61,7 +61,7 @@ describe("A revocation list of many certificates with reasons (S35)", () => {
       credentials.current().verify([new X509Certificate(der)], "both", Date.now())?.reason;
     expect([revoked, next, good].map(reasonFor)).toEqual(["revoked", undefined, undefined]);
 
-    // In DER, beside a small one.
+    // In DER, together with a small list.
     const entries = manyEntries(COUNT + 1, REASON);
     const lists = [
       makeListDer(world.authority, { entries, number: 2 }),
@@ -70,17 +70,17 @@ describe("A revocation list of many certificates with reasons (S35)", () => {
     world.write("list.crl", Buffer.concat(lists));
     const { generation } = credentials.current();
     const reload = credentials.reload("file");
-    let looks = 0;
-    for (; credentials.current().generation === generation; looks++) {
+    let checks = 0;
+    for (; credentials.current().generation === generation; checks++) {
       expect(reasonFor(revoked)).toBe("revoked");
       await setImmediate();
     }
     expect(await reload).toMatchObject({ result: "changed" });
-    expect(looks).toBeGreaterThan(10);
+    expect(checks).toBeGreaterThan(10);
     expect([revoked, next, good].map(reasonFor)).toEqual(["revoked", "revoked", undefined]);
   });
 
-  it("is refused for one entry that is not understood, with the reason", async () => {
+  it("is refused for a single unsupported entry, with the reason", async () => {
     const world = new ListedWorld();
     const unknown = extension("1.2.3.4", sequence(), true);
     const entries = [manyEntries(COUNT, REASON), manyEntries(1, unknown)];

@@ -25,14 +25,14 @@ const root = makeAuthority("Root");
 const x509 = ({ der }: Made): X509Certificate => new X509Certificate(der);
 
 function verify(chain: readonly Made[]): string | null {
-  const memory = new ChainCache();
-  const lists = new RevocationLists([], "accept", memory);
-  const anchors = new TrustAnchors([x509(root)], lists, memory);
+  const cache = new ChainCache();
+  const lists = new RevocationLists([], "accept", cache);
+  const anchors = new TrustAnchors([x509(root)], lists, cache);
   return verifyChain(anchors, chain.map(x509), "client", Date.now())?.reason ?? null;
 }
 
-describe("The limits of what is read", () => {
-  it("are larger for authorities and revocation lists than for one certificate", async () => {
+describe("The limits on TLS files", () => {
+  it("are specific to CA files and revocation lists", async () => {
     const world = new CredentialWorld();
     const asked = new Map<string, number>();
     const { files } = world.ports;
@@ -52,7 +52,7 @@ describe("The limits of what is read", () => {
     });
   });
 
-  it("hold for the number of certificates in a file", () => {
+  it("cap the number of certificates in a file", () => {
     const file = (count: number) => ({
       setting: "tls-ca-cert-file",
       path: "/ca.crt",
@@ -67,7 +67,7 @@ describe("The limits of what is read", () => {
     );
   });
 
-  it("hold for links that lead to a file", () => {
+  it("cap the number of symlinks that are followed", () => {
     const world = new CredentialWorld();
     for (let count = 1; count <= LINKS_MAX + 1; count++) {
       const target = count === 1 ? "node.crt" : `link-${count - 1}`;
@@ -78,13 +78,13 @@ describe("The limits of what is read", () => {
       return names === "all" ? -1 : (names?.size ?? 0);
     };
     expect(namesFor(LINKS_MAX)).toBe(LINKS_MAX + 1);
-    // The last one is not followed any more.
+    // The link beyond the limit is not followed.
     expect(namesFor(LINKS_MAX + 1)).toBe(LINKS_MAX + 1);
   });
 });
 
-describe("The limits of what others send", () => {
-  it("end with the certificates that are looked at", () => {
+describe("The limits on presented chains", () => {
+  it("ignore certificates beyond PRESENTED_MAX", () => {
     const middle = makeAuthority("Middle", { issuer: root });
     const leaf = makeNode("leaf", middle);
     const noise = Array.from({ length: PRESENTED_MAX }, () => leaf);
@@ -92,47 +92,47 @@ describe("The limits of what others send", () => {
     expect(verify([leaf, ...noise, middle])).toBe("untrusted");
   });
 
-  it("end a search that goes around among many of one name", () => {
+  it("stop the path search among many CAs of the same name", () => {
     const keys = root.keys;
     const crowd = Array.from({ length: PRESENTED_MAX - 2 }, () =>
       makeAuthority("Crowd", { issuer: makeAuthority("Crowd", { keys }), keys }),
     );
     const leaf = makeNode("leaf", crowd[0] ?? root);
-    // Of this thread alone, as the machine may have much else to do.
+    // Measures this thread's CPU time, because the machine may be busy.
     const before = process.threadCpuUsage();
     expect(verify([leaf, ...crowd])).toBe("untrusted");
-    // All ways through thirty certificates would take longer than the world has been there.
+    // Trying every path through thirty certificates would never finish.
     const { user, system } = process.threadCpuUsage(before);
     expect((user + system) / 1000).toBeLessThan(2000);
     expect(CHAIN_STEPS_MAX).toBeLessThan(1000);
   });
 
-  it("let the memory forget what was not asked for the longest", () => {
-    const memory = new ChainCache();
+  it("evict the least recently used intermediate from the cache", () => {
+    const cache = new ChainCache();
     const certificate = (fingerprint256: string, { der }: Made): X509Certificate =>
       ({ fingerprint256, raw: der }) as X509Certificate;
     const others = makeAuthority("Other");
-    memory.rememberIntermediate(certificate("first", root));
-    memory.rememberIntermediate(certificate("second", makeAuthority("Second")));
+    cache.rememberIntermediate(certificate("first", root));
+    cache.rememberIntermediate(certificate("second", makeAuthority("Second")));
     for (let index = 1; index < REMEMBERED_MAX; index++) {
-      memory.rememberIntermediate(certificate(`${index}`, others));
+      cache.rememberIntermediate(certificate(`${index}`, others));
     }
-    expect(memory.intermediatesNamed(comparableName(nameOf("Root")))).toEqual([]);
-    expect(memory.intermediatesNamed(comparableName(nameOf("second")))).toHaveLength(1);
+    expect(cache.intermediatesNamed(comparableName(nameOf("Root")))).toEqual([]);
+    expect(cache.intermediatesNamed(comparableName(nameOf("second")))).toHaveLength(1);
   });
 });
 
-describe("A certificate that has to prove itself (S33)", () => {
+describe("The test handshake for a certificate (S33)", () => {
   const node = makeNode("n1", root);
   const contextOptions = { cert: node.pem, key: node.keyPem, ca: root.pem };
 
-  it("does so when the other side is shown it", async () => {
+  it("succeeds if the expected certificate is presented", async () => {
     const proof = { contextOptions, certificate: x509(node) };
     expect(await proveByHandshake({ ...proof, isMutual: true })).toBeNull();
     expect(await proveByHandshake({ ...proof, isMutual: false })).toBeNull();
   });
 
-  it("fails when another one is shown, when it is not trusted, and when no context can be made", async () => {
+  it("fails for another certificate, an untrusted one, or a mismatched key", async () => {
     const certificate = x509(makeNode("n1", root));
     expect(await proveByHandshake({ contextOptions, certificate, isMutual: false })).toBe(
       "another certificate than the one in the file was presented",

@@ -1,4 +1,4 @@
-/** For which names an authority may sign: the same verdicts as those of `openssl verify`. */
+/** Name constraints give the same results as `openssl verify`. */
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -41,7 +41,7 @@ const subject = (name: Buffer): Leaf => ({ subject: name });
 
 const CASES: readonly (readonly [string, Buffer, readonly Leaf[]])[] = [
   [
-    "machines",
+    "DNS names",
     constraints([dns("example.org")]),
     [
       names(dns("example.org")),
@@ -56,18 +56,18 @@ const CASES: readonly (readonly [string, Buffer, readonly Leaf[]])[] = [
     ],
   ],
   [
-    "machines below a name",
+    "subdomains only",
     constraints([dns(".example.org")]),
     [names(dns("example.org")), names(dns("a.example.org")), names(dns("example.com"))],
   ],
   [
-    "what is excluded",
+    "an excluded subtree",
     constraints([dns("example.org")], [dns("secret.example.org")]),
     [names(dns("a.example.org")), names(dns("a.secret.example.org"))],
   ],
-  ["no machine at all", constraints([], [dns("")]), [names(dns("a")), names(uri("http://a/"))]],
+  ["all DNS names excluded", constraints([], [dns("")]), [names(dns("a")), names(uri("http://a/"))]],
   [
-    "mailboxes",
+    "email addresses",
     constraints([email("alice@example.org"), email("example.com"), email(".example.net")]),
     [
       names(email("alice@EXAMPLE.org")),
@@ -82,7 +82,7 @@ const CASES: readonly (readonly [string, Buffer, readonly Leaf[]])[] = [
     ],
   ],
   [
-    "resources",
+    "URIs",
     constraints([uri("example.org"), uri(".example.com")]),
     [
       names(uri("spiffe://example.org/ferrite/n1")),
@@ -94,7 +94,7 @@ const CASES: readonly (readonly [string, Buffer, readonly Leaf[]])[] = [
     ],
   ],
   [
-    "addresses",
+    "IP addresses",
     constraints([ip(10, 1, 0, 0, 255, 255, 0, 0)]),
     [
       names(ip(10, 1, 2, 3)),
@@ -113,11 +113,11 @@ const CASES: readonly (readonly [string, Buffer, readonly Leaf[]])[] = [
       { subject: inside("Example", person), names: [directory(inside("Other"))] },
     ],
   ],
-  ["what can not be compared", constraints([registered]), [names(registered), names(dns("a"))]],
+  ["an unsupported name type", constraints([registered]), [names(registered), names(dns("a"))]],
 ];
 
-describe("An authority that may sign for some names only", () => {
-  it.each(CASES)("%s: as OpenSSL judges it", (_what, value, leaves) => {
+describe("A CA with name constraints", () => {
+  it.each(CASES)("%s: agrees with OpenSSL", (_what, value, leaves) => {
     const root = makeAuthority("Root");
     const middle = makeAuthority("Middle", {
       issuer: root,

@@ -14,9 +14,9 @@ import { makeAuthority, makeList, makeNode, type Made } from "./certificate-make
 import { CredentialWorld } from "./credential-world.ts";
 import { memoryOfHandshakes } from "./handshake-memory.ts";
 
-describe("What the other side has shown", () => {
+describe("The chain that a client presented", () => {
   it.each(["TLSv1.2", "TLSv1.3"] as const)(
-    "is verified also on a resumed session of %s, over an intermediate authority (S35)",
+    "is verified on a resumed %s session too, through an intermediate CA (S35)",
     async (version) => {
       const world = new CredentialWorld();
       const crlFile = world.write("list.crl", makeList(world.authority));
@@ -63,7 +63,7 @@ describe("What the other side has shown", () => {
     },
   );
 
-  it("is nothing when it was not asked", async () => {
+  it("is empty if no certificate was requested", async () => {
     const world = new CredentialWorld();
     const credentials = await world.open("clients");
     const server = createServer(credentials.current().contextOptions);
@@ -79,21 +79,21 @@ describe("What the other side has shown", () => {
     serverSide.destroy();
   });
 
-  it("is found whole when an authority was sent twice, as it was and renewed", async () => {
+  it("is valid if it contains both an expired CA and its renewal", async () => {
     const world = new CredentialWorld();
     const credentials = await world.open("clients");
     const old = makeAuthority("Middle", { issuer: world.authority, untilMs: Date.now() - 1000 });
     const renewed = makeAuthority("Middle", { issuer: world.authority, keys: old.keys });
     const client = makeNode("client", renewed);
-    const [first, second] = await shown(credentials, client, [old, renewed], 2);
+    const [first, second] = await acceptedSockets(credentials, client, [old, renewed], 2);
     expect(evaluate(first, credentials)).toMatchObject({ refusal: null, chain: { length: 3 } });
     expect(evaluate(second, credentials).refusal).toBeNull();
     for (const socket of [first, second]) socket.destroy();
   });
 
-  it("is not kept when the connection is gone", async () => {
+  it("is not leaked after the connection closes", async () => {
     const [count, certificateBytes] = [100, 80_000];
-    // A certificate that is kept takes six times its bytes, every time. Now and then a process grows by as much for itself.
+    // A leaked certificate always takes six times its size. A process sometimes grows that much by itself, hence the retries.
     const limitBytes = count * certificateBytes * 2;
     const grownBytes: number[] = [];
     while (grownBytes.length < 4 && !grownBytes.some((bytes) => bytes < limitBytes)) {
@@ -109,8 +109,8 @@ function evaluate(socket: TLSSocket, credentials: LiveCredentials): VerifiedChai
   );
 }
 
-/** The server's side of connections whose client has shown `client` and `above`. */
-async function shown(
+/** Returns the server side of connections whose client presented `client` and `above`. */
+async function acceptedSockets(
   credentials: LiveCredentials,
   client: Made,
   above: readonly Made[],
@@ -148,7 +148,7 @@ interface Dial {
   readonly session?: Buffer;
 }
 
-/** Stays connected until the end of the test. Its ticket, null for one that was resumed. */
+/** Stays connected until the test ends. Returns the session ticket, or null for a resumed session. */
 async function handshake({ version, ...options }: Dial): Promise<Buffer | null> {
   const socket = connect({
     ...options,

@@ -1,4 +1,4 @@
-/** Revocation lists as others write them, judged here and by `openssl verify -crl_check`. */
+/** Revocation lists from other tools, verified by Ferrite and by `openssl verify -crl_check`. */
 import { X509Certificate } from "node:crypto";
 import { describe, expect, it } from "vitest";
 import { CertificateError } from "../../../src/platform/tls/errors.ts";
@@ -44,7 +44,7 @@ function withEntry(extensions: Buffer): string {
   return makeList(root, { revoked: [{ serial: leaf.serial, extensions }] });
 }
 
-/** What a node says that has only this list, and refuses where it knows none (tls-crl-stale). */
+/** The verdict of a node that has only this list, and refuses certificates without a usable list (tls-crl-stale). */
 async function verdict(list: string | Buffer): Promise<ListVerdict> {
   const world = new CredentialWorld(root);
   const files = { ...world.files, crlFile: world.write("ca.crl", list) };
@@ -61,10 +61,10 @@ async function verdict(list: string | Buffer): Promise<ListVerdict> {
 }
 
 const CASES: readonly (readonly [string, ListVerdict, string])[] = [
-  ["with the authority's name as it is", "revoked", makeList(root, { revoked: [leaf.serial] })],
+  ["with the CA's exact name", "revoked", makeList(root, { revoked: [leaf.serial] })],
   ["that does not name the certificate", "good", makeList(root, { revoked: [1n] })],
   [
-    "with the name in strings of another kind, as Go writes it",
+    "with the name in another string type, as Go writes it",
     "revoked",
     makeList(root, {
       revoked: [leaf.serial],
@@ -80,7 +80,7 @@ const CASES: readonly (readonly [string, ListVerdict, string])[] = [
     }),
   ],
   [
-    "of an authority with nearly the same name",
+    "of a CA with nearly the same name",
     "refused",
     makeList(root, {
       revoked: [leaf.serial],
@@ -88,22 +88,22 @@ const CASES: readonly (readonly [string, ListVerdict, string])[] = [
     }),
   ],
   ["with a reason", "revoked", withEntry(reasonCode(1))],
-  ["with the reason that takes a certificate off again", "good", withEntry(reasonCode(8))],
+  ["with the reason removeFromCRL", "good", withEntry(reasonCode(8))],
   [
-    "with a critical extension in an entry that nobody knows",
+    "with an unknown critical extension in an entry",
     "refused",
     withEntry(extension("1.2.3.4", sequence(), true)),
   ],
   ["with two reasons", "revoked", withEntry(Buffer.concat([reasonCode(1), reasonCode(8)]))],
 ];
 
-/** Releases of OpenSSL differ in whether they take it for a whole list. */
+/** A delta list that is not marked critical. OpenSSL releases differ in whether they treat it as a full list. */
 const UNMARKED_CHANGES = makeList(root, {
   number: 2,
   extensions: [extension("2.5.29.27", integer(1))],
 });
 
-/** OpenSSL can read these, and who is on them for another authority is good for it. */
+/** Indirect lists. OpenSSL accepts them, and ignores entries that belong to another CA. */
 const INDIRECT: readonly (readonly [string, string])[] = [true, false].map((isCritical) => {
   const issuer = sequence(der(0xa4, nameOf("Other")));
   return [`${isCritical}`, withEntry(extension("2.5.29.29", issuer, isCritical))];
@@ -119,24 +119,24 @@ const NUMBERS: readonly bigint[] = [
   2n ** 160n - 1n,
 ];
 
-describe("A revocation list that others wrote (S35)", () => {
+describe("A revocation list from another tool (S35)", () => {
   it.each(CASES)("%s: %s", async (_name, expected, list) => {
     expect(await verdict(list)).toBe(expected);
   });
 
-  it.skipIf(!hasOpenssl).each(CASES)("%s: %s, says OpenSSL, too", (_name, expected, list) => {
+  it.skipIf(!hasOpenssl).each(CASES)("%s: %s in OpenSSL too", (_name, expected, list) => {
     expect(opensslVerdict(root, leaf, list)).toBe(expected);
   });
 
-  it("is refused when it has only the changes since another, though not marked as critical", async () => {
+  it("is refused if it is a delta list, even if that is not marked critical", async () => {
     expect(await verdict(UNMARKED_CHANGES)).toBe("refused");
   });
 
-  it.each(INDIRECT)("is refused with certificates of others, critical: %s", async (_name, list) => {
+  it.each(INDIRECT)("is refused if it is an indirect list (critical: %s)", async (_name, list) => {
     expect(await verdict(list)).toBe("refused");
   });
 
-  it.each(NUMBERS)("tells its number, of up to twenty bytes: %s", async (number) => {
+  it.each(NUMBERS)("reports its CRL number of up to twenty bytes: %s", async (number) => {
     const list = makeList(root, { number, nextUpdateMs: Date.now() - 1000 });
     const world = new CredentialWorld(root);
     await world.open("peers", { files: { ...world.files, crlFile: world.write("ca.crl", list) } });
@@ -145,7 +145,7 @@ describe("A revocation list that others wrote (S35)", () => {
     if (hasOpenssl) expect(opensslListNumber(list)).toBe(number);
   });
 
-  it("is the newer one of two from the same moment by a long number, too", async () => {
+  it("wins over a list of the same date by its higher number, also beyond 64 bits", async () => {
     const thisUpdateMs = Date.now() - DAY_MS;
     const [before, after] = [2n ** 64n, 2n ** 64n + 1n];
     const lists = [

@@ -58,7 +58,7 @@ function refusalOf(lists: string | Buffer): string {
 }
 
 describe("A revocation list (S35)", () => {
-  it("refuses whom it names, and nobody else", () => {
+  it("rejects only the certificates that it lists", () => {
     const bad = makeNode("bad", root);
     const good = makeNode("good", root);
     const list = makeList(root, { revoked: [bad.serial, 77n] });
@@ -66,7 +66,7 @@ describe("A revocation list (S35)", () => {
     expect(check(list, [good])).toBeNull();
   });
 
-  it("is read from PEM and DER, several in one file, with numbers of any length", () => {
+  it("is read from PEM and DER, several per file, with serial numbers of any length", () => {
     const bad = makeNode("bad", root, { serial: 0xff00112233445566778899aabbccddeen });
     const small = makeNode("small", root, { serial: 5n });
     const options = { revoked: [bad.serial, small.serial] };
@@ -77,28 +77,28 @@ describe("A revocation list (S35)", () => {
     expect(check(both, [small])).toMatchObject({ reason: "revoked" });
   });
 
-  it("is looked at for every link: a revoked authority takes along those below it", () => {
+  it("is checked along the whole chain, so revoking a CA revokes its certificates", () => {
     const middle = makeAuthority("Middle", { issuer: root });
     const leaf = makeNode("leaf", middle);
     const list = makeList(root, { revoked: [middle.serial] });
     expect(check(list, [leaf, middle])).toMatchObject({ reason: "revoked" });
   });
 
-  it("of an authority that only others send counts for its certificates", () => {
+  it("applies even if its CA is only presented by the client", () => {
     const middle = makeAuthority("Middle", { issuer: root });
     const leaf = makeNode("leaf", middle);
     const list = makeList(middle, { revoked: [leaf.serial] });
     expect(check(list, [leaf, middle])).toMatchObject({ reason: "revoked" });
   });
 
-  it("of one authority says nothing about another's certificate of the same number", () => {
+  it("does not affect another CA's certificate with the same serial number", () => {
     const other = makeAuthority("Other");
     const list = makeList(other, { revoked: [1234n] });
     const leaf = makeNode("leaf", root, { serial: 1234n });
     expect(check(list, [leaf], "accept", [root, other])).toBeNull();
   });
 
-  it("counts only with the signature of its authority's key", () => {
+  it("is ignored unless it is signed with its CA's key", () => {
     const leaf = makeNode("leaf", root);
     const forged = makeList(root, { revoked: [leaf.serial], keys: ecKeys() });
     expect(check(forged, [leaf])).toBeNull();
@@ -116,13 +116,13 @@ describe("A revocation list (S35)", () => {
     }
   });
 
-  it("does not count when its authority may not sign lists", () => {
+  it("is ignored if its CA may not sign lists", () => {
     const mute = makeAuthority("Mute", { authority: { keyUsage: 0x04 } });
     const leaf = makeNode("leaf", mute);
     expect(check(makeList(mute, { revoked: [leaf.serial] }), [leaf], "accept", [mute])).toBeNull();
   });
 
-  it("is replaced by a newer one of the same authority, by its date, then by its number", () => {
+  it("is superseded by a newer list of the same CA, by date and then by number", () => {
     const leaf = makeNode("leaf", root);
     const nowMs = Date.now();
     const list = (thisUpdateMs: number, number: number, isRevoked: boolean): string =>
@@ -134,7 +134,7 @@ describe("A revocation list (S35)", () => {
     expect(check(sameMoment, [leaf])).toMatchObject({ reason: "revoked" });
   });
 
-  it("that is out of date counts as it is, or refuses everybody: tls-crl-stale", () => {
+  it("that is stale is still used, or rejects all certificates, depending on tls-crl-stale", () => {
     const good = makeNode("good", root);
     const bad = makeNode("bad", root);
     const stale = makeList(root, {
@@ -152,7 +152,7 @@ describe("A revocation list (S35)", () => {
     expect(check(open, [good], "refuse")).toBeNull();
   });
 
-  it("that is missing for one of several authorities lets its certificates in, or not", () => {
+  it("that is missing for a CA rejects that CA's certificates only with tls-crl-stale refuse", () => {
     const other = makeAuthority("Other");
     const leaf = makeNode("leaf", other);
     const authorities = [root, other];
@@ -162,7 +162,7 @@ describe("A revocation list (S35)", () => {
     });
   });
 
-  it("takes a certificate off again with the reason removeFromCRL", () => {
+  it("reinstates a certificate with the reason removeFromCRL", () => {
     const leaf = makeNode("leaf", root);
     const withReason = (code: number): string =>
       makeList(root, { revoked: [{ serial: leaf.serial, extensions: reasonCode(code) }] });
@@ -170,7 +170,7 @@ describe("A revocation list (S35)", () => {
     expect(check(withReason(1), [leaf])).toMatchObject({ reason: "revoked" });
   });
 
-  it("that is about more or less than all of one authority is refused, not half honoured", () => {
+  it("is refused if it is a scoped, delta or indirect list", () => {
     const scope = extension("2.5.29.28", sequence(), true);
     expect(refusalOf(makeList(root, { extensions: [scope] }))).toMatch(
       /critical extension 2.5.29.28/,
@@ -184,12 +184,12 @@ describe("A revocation list (S35)", () => {
     expect(refusalOf(indirect)).toMatch(/an indirect list, with certificates of other CAs/);
   });
 
-  it("with a signature that can be forged is refused", () => {
+  it("is refused if it is signed with SHA-1", () => {
     const old = makeAuthority("Old", { keys: rsaKeys(2048) });
     expect(refusalOf(makeList(old, { algorithm: ALGORITHMS.rsaSha1 }))).toMatch(/SHA-1/);
   });
 
-  it("that is cut off, changed or none is refused", () => {
+  it("is refused if it is truncated, corrupt, not a list, or one of too many", () => {
     const list = makeList(root, { revoked: [1n] });
     const whole = makeListDer(root, { revoked: [1n] });
     expect(refusalOf(list.slice(0, -30))).toMatch(/^badRevocationList: .*truncated/);
@@ -206,7 +206,7 @@ describe("The revocation lists of a node (S35)", () => {
     crlFile: world.path("list.crl"),
   });
 
-  it("refuse from the moment that they are read again", async () => {
+  it("take effect as soon as they are reloaded", async () => {
     const world = new CredentialWorld();
     const peer = makeNode("n2", world.authority);
     world.write("list.crl", makeList(world.authority));
@@ -223,7 +223,7 @@ describe("The revocation lists of a node (S35)", () => {
     expect(changes).toEqual([[{ identity: false, trust: false, revocations: true }, "revoked"]]);
   });
 
-  it("are not taken when nobody of the authorities has signed them", async () => {
+  it("are refused if no trusted CA has signed them", async () => {
     const world = new CredentialWorld();
     world.write("list.crl", makeList(world.authority, { keys: ecKeys() }));
     await expect(world.open("peers", { files: withList(world) })).rejects.toMatchObject({
@@ -231,7 +231,7 @@ describe("The revocation lists of a node (S35)", () => {
     });
   });
 
-  it("are an alarm in health when out of date or missing, and come to their end once", async () => {
+  it("cause a health warning if stale or missing, and report their expiry once", async () => {
     const world = new CredentialWorld();
     const other = makeAuthority("Other");
     world.write("ca.crt", world.authority.pem + other.pem);

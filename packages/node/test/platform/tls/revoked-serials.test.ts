@@ -10,7 +10,7 @@ const DATE = time(0);
 const entry = (serial: Buffer, ...others: readonly Buffer[]): Buffer =>
   sequence(der(0x02, serial), DATE, ...others);
 
-/** Numbers of 1 to 20 bytes, the same in each run; some begin with zeros, and short ones come twice. */
+/** Deterministic serial numbers of 1 to 20 bytes. Some have leading zeros, and short ones repeat. */
 function numbers(name: string): readonly Buffer[] {
   return Array.from({ length: 2000 }, (_, index) => {
     const bytes = createHash("sha256").update(`${name} ${index}`).digest();
@@ -19,8 +19,8 @@ function numbers(name: string): readonly Buffer[] {
   });
 }
 
-describe("The numbers of a revocation list", () => {
-  it("are those that were put in, and no others", () => {
+describe("The serial numbers of a revocation list", () => {
+  it("are exactly those of its entries", () => {
     const revoked = numbers("revoked");
     const known = new Set(revoked.map(serialText));
     const serials = readRevokedSerials(Buffer.concat(revoked.map((each) => entry(each))));
@@ -30,7 +30,7 @@ describe("The numbers of a revocation list", () => {
     }
   });
 
-  it("may be none", () => {
+  it("may be empty", () => {
     const serials = readRevokedSerials(Buffer.alloc(0));
     expect([serials.count, isRevoked(serials, "\x01"), isRevoked(serials, "")]).toEqual([
       0,
@@ -39,7 +39,7 @@ describe("The numbers of a revocation list", () => {
     ]);
   });
 
-  it("are refused as a whole when an entry is none, or longer than a number can be", () => {
+  it("are all refused if one entry is malformed or too long", () => {
     const good = entry(Buffer.from([1]), sequence(reasonCode(1)));
     for (const bad of [
       good.subarray(0, -1),

@@ -46,19 +46,19 @@ describe("a pattern of peer-allowed-san", () => {
     expect(matches(pattern, name)).toBe(expected);
   });
 
-  it("is not matched by a wildcard in the certificate, which would be every node's (S31)", () => {
+  it("does not match a wildcard in the certificate, which would fit every node (S31)", () => {
     expect(matches("*.ferrite.local", dns("*.ferrite.local"))).toBe(false);
     expect(matches("spiffe://example.org/*", uri("spiffe://example.org/*"))).toBe(false);
   });
 
-  it("is not widened by a name that a peer makes up for itself (S32)", () => {
+  it("is not widened by a node name that a peer chooses (S32)", () => {
     for (const name of ["*", "*.ferrite", "", "a/b", "a b", "$&", "{name}"]) {
       expect(matches("{name}.ferrite.local", dns("node-2.ferrite.local"), name)).toBe(false);
     }
     expect(matches("{name}.ferrite.local", dns("{name}.ferrite.local"), "$&")).toBe(false);
   });
 
-  it("is not matched by a name with a piece that is not plain", async () => {
+  it("does not match a label with a separator or special character", async () => {
     await fc.assert(
       fc.property(
         fc.string(),
@@ -71,14 +71,14 @@ describe("a pattern of peer-allowed-san", () => {
     );
   });
 
-  it("says whose it is only with a placeholder", () => {
+  it("identifies a node only if it has the {name} placeholder", () => {
     expect(isAnonymous("*.ferrite.local")).toBe(true);
     expect(isAnonymous("{name}.ferrite.local")).toBe(false);
   });
 });
 
-describe("the one way to write a name", () => {
-  it("makes one of what differs in case only where case does not count", () => {
+describe("the canonical form of a name", () => {
+  it("lowercases only the case-insensitive parts", () => {
     expect(canonicalName(dns("A.B"))).toBe("dns:a.b");
     expect(canonicalName(uri("SPIFFE://A.b/C"))).toBe("uri:spiffe://a.b/C");
     expect(canonicalName(uri("spiffe://a.b"))).toBe("uri:spiffe://a.b");

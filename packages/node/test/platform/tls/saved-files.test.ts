@@ -1,4 +1,4 @@
-/** Files of certificates as editors, mail programs, shells and container tools leave them. */
+/** Certificate files as editors, mail programs, shells and container tools save them. */
 import { describe, expect, it } from "vitest";
 import { CertificateError } from "../../../src/platform/tls/errors.ts";
 import { der, identifier, integer, octets, sequence } from "./der-maker.ts";
@@ -25,17 +25,17 @@ const FORMS: readonly (readonly [string, Rewrite])[] = [
   ["with the line ends of old Macs", (pem) => pem.replaceAll("\n", "\r")],
   ["in UTF-16, as > of PowerShell writes it", (pem) => utf16(pem.replaceAll("\n", "\r\n"))],
   ["in UTF-16BE", (pem) => utf16(pem).swap16()],
-  ["behind text that begins with 0", (pem) => `0 s:CN = node1\n   i:CN = ca\n${pem}`],
-  ["behind text in Windows-1252", (pem) => Buffer.from(`Autorit\xe9 de test\n${pem}`, "latin1")],
-  ["with text behind it", (pem) => `${pem}\nBag Attributes\n    friendlyName: node1\n`],
-  ["with blanks at the ends of its lines", (pem) => pem.replaceAll("\n", "  \t\n")],
+  ["after text that begins with 0", (pem) => `0 s:CN = node1\n   i:CN = ca\n${pem}`],
+  ["after text in Windows-1252", (pem) => Buffer.from(`Autorit\xe9 de test\n${pem}`, "latin1")],
+  ["with trailing text", (pem) => `${pem}\nBag Attributes\n    friendlyName: node1\n`],
+  ["with trailing whitespace", (pem) => pem.replaceAll("\n", "  \t\n")],
   ["indented, as in YAML", (pem) => `tls.crt: |\n${pem.replaceAll(/^/gm, "    ")}`],
   ["on one line, as an unquoted variable gives it", (pem) => pem.replaceAll("\n", " ")],
   [String.raw`with \n written out, as env files have it`, (pem) => JSON.stringify(pem)],
   [String.raw`with \r\n written out`, (pem) => JSON.stringify(pem.replaceAll("\n", "\r\n"))],
 ];
 
-describe("Certificate, key, authorities and lists serve", () => {
+describe("Certificates, keys, CAs and revocation lists are accepted", () => {
   it.each(FORMS)("%s", async (_form, rewrite) => {
     const world = new CredentialWorld();
     const other = makeAuthority("Another");
@@ -89,7 +89,7 @@ describe("A TRUSTED CERTIFICATE of OpenSSL", () => {
   it.each([
     ["without settings", Buffer.alloc(0)],
     ["with a name", aux(alias)],
-  ])("%s is an authority like any other, and told of", async (_what, settings) => {
+  ])("%s is accepted as a CA, with a warning", async (_what, settings) => {
     const world = new CredentialWorld();
     const trusted = block("TRUSTED CERTIFICATE", Buffer.concat([world.authority.der, settings]));
     world.write("ca.crt", makeAuthority("Another").pem + trusted);
@@ -101,7 +101,7 @@ describe("A TRUSTED CERTIFICATE of OpenSSL", () => {
     expect(world.alarms).toHaveLength(1);
   });
 
-  it("with uses that it is trusted or rejected for is refused by name", async () => {
+  it("is refused if it has trust or reject settings, and the error names it", async () => {
     const world = new CredentialWorld();
     const serverAuth = identifier("1.3.6.1.5.5.7.3.1");
     for (const settings of [aux(sequence(serverAuth)), aux(der(0xa0, serverAuth), alias)]) {
@@ -114,7 +114,7 @@ describe("A TRUSTED CERTIFICATE of OpenSSL", () => {
   });
 });
 
-describe("Another kind of file is called what it is, with the command that helps", () => {
+describe("A file of the wrong type is identified, with the command that converts it", () => {
   const pkcs7 = sequence(identifier("1.2.840.113549.1.7.2"), der(0xa0, sequence()));
   const padding = octets(Buffer.alloc(300));
   const pkcs12 = sequence(integer(3), sequence(identifier("1.2.840.113549.1.7.1"), padding));
@@ -128,7 +128,7 @@ describe("Another kind of file is called what it is, with the command that helps
   it.each<[string, "node.crt" | "node.key" | "ca.crt", string | Buffer, RegExp]>([
     ["PKCS#12 as certificate", "node.crt", pkcs12, /PKCS#12 .*openssl pkcs12 -in .* -nokeys/],
     ["PKCS#12 as key", "node.key", pkcs12, /PKCS#12 .*openssl pkcs12 -in .* -nocerts -nodes/],
-    ["PKCS#12 as authorities", "ca.crt", pkcs12, /PKCS#12 .*openssl pkcs12 -in .* -cacerts/],
+    ["PKCS#12 as CA file", "ca.crt", pkcs12, /PKCS#12 .*openssl pkcs12 -in .* -cacerts/],
     ["PKCS#7", "node.crt", block("PKCS7", pkcs7), /pkcs7\): .*openssl pkcs7 -in .* -print_certs/],
     ["PKCS#7 in DER", "node.crt", pkcs7, /pkcs7\): .*openssl pkcs7 -inform der -in/],
     ["a Java key store", "node.crt", jks, /Java key store .*keytool -importkeystore/],
@@ -143,7 +143,7 @@ describe("Another kind of file is called what it is, with the command that helps
       /base64-encoded .*base64 -d/,
     ],
     ["text", "node.crt", "see the wiki\n", /holds no certificate in PEM form/],
-    ["DER that is cut off", "node.crt", Buffer.from("3082012030820100a003", "hex"), /truncated/],
+    ["truncated DER", "node.crt", Buffer.from("3082012030820100a003", "hex"), /truncated/],
     [
       "dashes of a word processor",
       "node.crt",
@@ -159,7 +159,7 @@ describe("Another kind of file is called what it is, with the command that helps
     expect(String(error)).toContain(world.path(name));
   });
 
-  it("certificate and key that are swapped", async () => {
+  it("a swapped certificate and key", async () => {
     const world = new CredentialWorld();
     const files = { ...world.files, certFile: world.files.keyFile, keyFile: world.files.certFile };
     const error = await world.open("peers", { files }).catch((reason: unknown) => reason);
@@ -169,7 +169,7 @@ describe("Another kind of file is called what it is, with the command that helps
     ]);
   });
 
-  it("a collection of certificates between authorities, which would be missing", async () => {
+  it("a PKCS#7 bundle among CAs, whose certificates would be skipped", async () => {
     const world = new CredentialWorld();
     world.write("ca.crt", world.authority.pem + block("PKCS7", pkcs7));
     await expect(world.open()).rejects.toThrow(/openssl pkcs7/);
@@ -177,7 +177,7 @@ describe("Another kind of file is called what it is, with the command that helps
 });
 
 describe("A passphrase", () => {
-  it("that does not fit is asked about what seems not to belong to it, and not told", async () => {
+  it("that is wrong and in quotes gives a hint, and is not revealed", async () => {
     const world = new CredentialWorld();
     const made = makeNode(NODE_NAME, world.authority);
     const passphrase = "correct horse";
@@ -201,11 +201,11 @@ describe("A passphrase", () => {
   });
 });
 
-describe("A chain without the certificate in the middle", () => {
+describe("A chain without its intermediate certificate", () => {
   const root = makeAuthority("Root");
   const middle = makeAuthority("Middle", { issuer: root });
 
-  it("is told of when it begins to serve, with the name that is missing", async () => {
+  it("causes a warning on load that names the missing CA", async () => {
     const world = new CredentialWorld();
     world.write("ca.crt", root.pem);
     world.writePair(makeNode(NODE_NAME, middle));
@@ -219,14 +219,14 @@ describe("A chain without the certificate in the middle", () => {
     expect(world.alarms).toHaveLength(1);
   });
 
-  it("is whole with that certificate among the authorities: OpenSSL adds it", async () => {
+  it("is complete if the intermediate is in the CA file, because OpenSSL adds it", async () => {
     const world = new CredentialWorld();
     world.write("ca.crt", root.pem + middle.pem);
     world.writePair(makeNode(NODE_NAME, middle));
     expect((await world.open("clients")).health().warnings).toEqual([]);
   });
 
-  it("keeps a node from its peers, and the name is in the error", async () => {
+  it("is refused for peers, and the error names the missing CA", async () => {
     const world = new CredentialWorld();
     world.write("ca.crt", root.pem);
     world.writePair(makeNode(NODE_NAME, middle));

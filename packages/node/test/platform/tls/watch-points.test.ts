@@ -32,7 +32,7 @@ function pointsOf(...paths: readonly string[]): Record<string, readonly string[]
   return Object.fromEntries(points) as Record<string, readonly string[] | "all">;
 }
 
-/** As the kubelet lays out a secret. */
+/** Writes a secret in the kubelet's layout. */
 function kubernetesSecret(files: Readonly<Record<string, string>>, generation: string): void {
   mkdirSync(join(root, generation));
   for (const [name, text] of Object.entries(files))
@@ -41,14 +41,14 @@ function kubernetesSecret(files: Readonly<Record<string, string>>, generation: s
   renameSync(join(root, "..data_tmp"), join(root, "..data"));
 }
 
-describe("Where a path can change", () => {
-  it("is its directory, for a file and for one that is not there yet", () => {
+describe("The watch points of a path", () => {
+  it("are its nearest existing directory, also for a file that does not exist yet", () => {
     writeFileSync(join(root, "a.crt"), "");
     expect(pointsOf(join(root, "a.crt"), join(root, "b.key"))).toEqual({ "": ["a.crt", "b.key"] });
     expect(pointsOf(join(root, "later", "a.crt"))).toEqual({ "": ["later"] });
   });
 
-  it("is every link on the way, as Kubernetes turns them", () => {
+  it("include every symlink on the way, because Kubernetes swaps them", () => {
     kubernetesSecret({ "tls.crt": "" }, "..2026_01");
     symlinkSync("..data/tls.crt", join(root, "tls.crt"));
     expect(pointsOf(join(root, "tls.crt"))).toEqual({
@@ -57,13 +57,13 @@ describe("Where a path can change", () => {
     });
   });
 
-  it("is everything in a directory of authorities", () => {
+  it("include every file in a CA directory", () => {
     mkdirSync(join(root, "real"));
     symlinkSync("real", join(root, "link"));
     expect(pointsOf(`${join(root, "link")}/`)).toEqual({ "": ["link", "real"], "/real": "all" });
   });
 
-  it("ends where links go around in a circle", () => {
+  it("are finite for a symlink cycle", () => {
     symlinkSync("b", join(root, "a"));
     symlinkSync("a", join(root, "b"));
     expect(pointsOf(join(root, "a"))).toEqual({ "": ["a", "b"] });
@@ -71,7 +71,7 @@ describe("Where a path can change", () => {
 });
 
 describe("A secret that Kubernetes replaces (S33)", () => {
-  it("is taken as soon as its link turns, certificate and key together", async () => {
+  it("is reloaded as soon as its symlink is swapped, certificate and key together", async () => {
     const world = new CredentialWorld();
     const first = makeNode(NODE_NAME, world.authority);
     const second = makeNode(NODE_NAME, world.authority);
@@ -90,7 +90,7 @@ describe("A secret that Kubernetes replaces (S33)", () => {
       keyFile: join(root, "tls.key"),
       caFile: join(root, "ca.crt"),
     };
-    // The real watch and the real clock: what is to be shown is that the system tells.
+    // Uses the real file watcher and clock, to show that the operating system reports the change.
     const ports = systemCertificatePorts(world.ports.logger);
     const credentials = await openCredentials(
       { ...world.options("peers", { files }), reloadIntervalMs: 0 },

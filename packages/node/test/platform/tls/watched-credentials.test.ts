@@ -25,13 +25,13 @@ function nextChange(credentials: ManagedCredentials): Promise<CredentialChange> 
   });
 }
 
-/** A pair whose two files are written one after the other, as by Vault's agent. */
+/** A new certificate and key, which tests write one after the other, as Vault's agent does. */
 function rotated(world: CredentialWorld): Made {
   return makeNode(NODE_NAME, world.authority);
 }
 
 describe("Certificates that change while the node runs (S33)", () => {
-  it("are taken when a directory says that something happened, and all are told once", async () => {
+  it("are reloaded once after file change notifications, and listeners are notified", async () => {
     const world = new CredentialWorld();
     const credentials = await world.open();
     const made = rotated(world);
@@ -46,7 +46,7 @@ describe("Certificates that change while the node runs (S33)", () => {
     expect(world.eventsOf("reloaded")).toMatchObject([{ cause: "file", use: "peers" }]);
   });
 
-  it("are taken at the interval when nobody noticed, again and again", async () => {
+  it("are reloaded at every interval without a notification", async () => {
     const world = new CredentialWorld();
     const credentials = await world.open();
     for (const _round of [1, 2]) {
@@ -61,7 +61,7 @@ describe("Certificates that change while the node runs (S33)", () => {
     expect(world.eventsOf("reloaded").map(({ cause }) => cause)).toEqual(["interval", "interval"]);
   });
 
-  it("are the same when only the files are new: contents count, not their times", async () => {
+  it("count as unchanged if the files are rewritten with the same certificate", async () => {
     const world = new CredentialWorld();
     const made = rotated(world);
     world.writePair(made);
@@ -76,7 +76,7 @@ describe("Certificates that change while the node runs (S33)", () => {
     expect(world.events).toEqual([]);
   });
 
-  it("are waited for while only one of the two files is new", async () => {
+  it("are retried while only one of the two files is new", async () => {
     const world = new CredentialWorld();
     const credentials = await world.open();
     const before = serialOf(credentials);
@@ -93,7 +93,7 @@ describe("Certificates that change while the node runs (S33)", () => {
     expect(world.eventsOf("refused")).toEqual([]);
   });
 
-  it("are good again as soon as the files are, new ones or the old ones", async () => {
+  it("clear the alarm as soon as the files are valid again", async () => {
     const world = new CredentialWorld();
     const credentials = await world.open();
     const expired = makeNode(NODE_NAME, world.authority, { untilMs: world.clock.nowMs() - 1000 });
@@ -108,7 +108,7 @@ describe("Certificates that change while the node runs (S33)", () => {
     expect(credentials.health().refused).toBeNull();
   });
 
-  it("raise the alarm again for another reason, and keep the time of the first", async () => {
+  it("raise a new alarm for another reason, and keep the time of the first", async () => {
     const world = new CredentialWorld();
     const credentials = await world.open();
     world.writePair(makeNode(NODE_NAME, world.authority, { untilMs: world.clock.nowMs() - 1000 }));
@@ -121,7 +121,7 @@ describe("Certificates that change while the node runs (S33)", () => {
     expect(credentials.health().refused).toMatchObject({ sinceMs });
   });
 
-  it("are read again for whoever asks while they are being read", async () => {
+  it("are read again if a reload is requested during a reload", async () => {
     const world = new CredentialWorld();
     const credentials = await world.open();
     const first = credentials.reload("signal");
@@ -134,7 +134,7 @@ describe("Certificates that change while the node runs (S33)", () => {
     expect(world.eventsOf("reloaded")).toHaveLength(1);
   });
 
-  it("trust old and new authorities while both are in the bundle (S34)", async () => {
+  it("trust the old and the new CA while both are in the bundle (S34)", async () => {
     const world = new CredentialWorld();
     const credentials = await world.open();
     const next = makeAuthority("Next authority");
@@ -158,7 +158,7 @@ describe("Certificates that change while the node runs (S33)", () => {
     expect(verdict(renewed)).toBeNull();
   });
 
-  it("are left alone after the end", async () => {
+  it("are no longer watched after close", async () => {
     const world = new CredentialWorld();
     const credentials = await world.open();
     world.write("node.crt", rotated(world).pem);
@@ -172,8 +172,8 @@ describe("Certificates that change while the node runs (S33)", () => {
   });
 });
 
-describe("CONFIG SET of files", () => {
-  it("is refused when they could not serve, and nothing has changed", async () => {
+describe("CONFIG SET of TLS files", () => {
+  it("is refused for invalid files, and changes nothing", async () => {
     const world = new CredentialWorld();
     const credentials = await world.open();
     const before = credentials.current();
@@ -185,7 +185,7 @@ describe("CONFIG SET of files", () => {
     expect(world.events).toEqual([]);
   });
 
-  it("do not stand in the way of changes of other settings while their own files are bad", async () => {
+  it("allows other settings to change while the current files are invalid", async () => {
     const world = new CredentialWorld();
     const credentials = await world.open();
     world.writePair(makeNode(NODE_NAME, world.authority, { untilMs: world.clock.nowMs() - 1000 }));
@@ -195,7 +195,7 @@ describe("CONFIG SET of files", () => {
     expect(await credentials.reload("signal")).toMatchObject({ result: "refused" });
   });
 
-  it("serves at once with what was looked at", async () => {
+  it("uses the validated files at once", async () => {
     const world = new CredentialWorld();
     const credentials = await world.open();
     const made = rotated(world);
@@ -211,7 +211,7 @@ describe("CONFIG SET of files", () => {
     expect(credentials.health().certFile).toBe(files.certFile);
   });
 
-  it("of what a list means that is out of date is a change of what is revoked: open connections are looked at (S35)", async () => {
+  it("treats a change of tls-crl-stale as a revocation change, so that open connections are rechecked (S35)", async () => {
     const world = new CredentialWorld();
     const credentials = await world.open();
     const changes: unknown[] = [];
@@ -222,7 +222,7 @@ describe("CONFIG SET of files", () => {
     expect(changes).toEqual([{ identity: false, trust: false, revocations: true }]);
   });
 
-  it("of the interval alone reads nothing", async () => {
+  it("reads no file if only the reload interval changes", async () => {
     const world = new CredentialWorld();
     const credentials = await world.open();
     credentials.configure({ ...world.options("peers"), reloadIntervalMs: 0 });
@@ -231,16 +231,16 @@ describe("CONFIG SET of files", () => {
   });
 });
 
-/** The begin of a certificate that a person renews once a year. */
+/** The start of validity of a certificate that is renewed yearly. */
 const LAST_YEAR_MS = Date.now() - 330 * DAY_MS;
 
-describe("Certificates that end", () => {
-  it("are told of once at each threshold, and when they have ended", async () => {
+describe("Expiring certificates", () => {
+  it("are reported once at each threshold, and on expiry", async () => {
     const world = new CredentialWorld();
     world.writePair(
       makeNode(NODE_NAME, world.authority, {
         fromMs: LAST_YEAR_MS,
-        // Between two looks: one that finds exactly 30 days left says 30.
+        // Expires between two checks, because a check with exactly 30 days left would report 30.
         untilMs: world.clock.nowMs() + 40 * DAY_MS + 2000,
       }),
     );
@@ -257,11 +257,11 @@ describe("Certificates that end", () => {
     days(1);
     days(3);
     expect(world.eventsOf("expired")).toMatchObject([{ ending: { kind: "leaf" } }]);
-    // It goes on serving: refusing everybody would not make it better.
+    // The expired certificate stays in use, because refusing all clients would be worse.
     expect(credentials.current().generation).toBe(1);
   });
 
-  it("are told of by the nearest threshold alone when the node starts late, and anew when renewed", async () => {
+  it("are reported only for the nearest threshold at startup, and again after renewal", async () => {
     const world = new CredentialWorld();
     world.writePair(
       makeNode(NODE_NAME, world.authority, {
@@ -281,12 +281,12 @@ describe("Certificates that end", () => {
     expect(world.eventsOf("expiring").map(({ daysLeft }) => daysLeft)).toEqual([4, 19]);
   });
 
-  it("and live for days only are not told of before a program should have renewed them", async () => {
+  it("are not reported before their automatic renewal is due, if they are short-lived", async () => {
     const world = new CredentialWorld();
     const [fromMs, untilMs] = [Date.now() - DAY_MS, Date.now() + 2 * DAY_MS];
     world.writePair(makeNode(NODE_NAME, world.authority, { fromMs, untilMs }));
     const credentials = await world.open();
-    // Vault's agent renews when a tenth is left, give or take some.
+    // Vault's agent renews when about a tenth of the lifetime is left.
     world.clock.advance(1.8 * DAY_MS);
     expect(world.events).toEqual([]);
     expect(credentials.health().endsSoon).toBe(false);
@@ -295,7 +295,7 @@ describe("Certificates that end", () => {
     expect(credentials.health().endsSoon).toBe(true);
   });
 
-  it("are told of for authorities too", async () => {
+  it("include CA certificates", async () => {
     const world = new CredentialWorld();
     const ending = makeAuthority("Ending", {
       fromMs: LAST_YEAR_MS,
@@ -309,7 +309,7 @@ describe("Certificates that end", () => {
     expect(credentials.health().authoritiesUntilMs).toHaveLength(2);
   });
 
-  it("are not told of without thresholds, but their end is", async () => {
+  it("are reported only on expiry if there are no thresholds", async () => {
     const world = new CredentialWorld();
     const untilMs = Date.now() + DAY_MS;
     world.writePair(makeNode(NODE_NAME, world.authority, { fromMs: LAST_YEAR_MS, untilMs }));
@@ -323,7 +323,7 @@ describe("Certificates that end", () => {
 });
 
 describe("The certificate for clients", () => {
-  it("may be of another authority than its clients: that is a warning", async () => {
+  it("may come from another CA than the clients', with a warning", async () => {
     const world = new CredentialWorld();
     world.writePair(makeNode(NODE_NAME, makeAuthority("Public authority")));
     const credentials = await world.open("clients");
@@ -333,7 +333,7 @@ describe("The certificate for clients", () => {
     expect(credentials.current().hasAuthorities).toBe(true);
   });
 
-  it("needs no authorities, and no name", async () => {
+  it("needs no CA and no particular name", async () => {
     const world = new CredentialWorld();
     world.writePair(makeNode("whatever", world.authority));
     const credentials = await world.open("clients", { files: { ...world.files, caFile: null } });
@@ -342,7 +342,7 @@ describe("The certificate for clients", () => {
     expect(credentials.health().warnings).toEqual([]);
   });
 
-  it("has its key said to be open to everybody where it is, and serves", async () => {
+  it("is used with a warning if its key is world-readable", async () => {
     const world = new CredentialWorld();
     const { chmodSync } = await import("node:fs");
     chmodSync(world.path("node.key"), 0o644);
