@@ -9,7 +9,7 @@ import { SlowLoop } from "../../platform/os/counted-loops.ts";
 import { until } from "../../server/redis/support/until.ts";
 import { blob, SearchedDocuments } from "./searched-documents.ts";
 
-/** A follower that has begun to walk through cold keys, one in each step. */
+/** A KeyFollower that has begun to scan cold keys, one per step. */
 function following(count: number, valueBytes = 300) {
   const test: TestTier = new TestTier(() => node.machine);
   const node: ColdMachine = new ColdMachine(test.tier);

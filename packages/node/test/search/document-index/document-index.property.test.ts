@@ -194,7 +194,7 @@ function change(
   }
 }
 
-it("FT.SEARCH returns what a test of every document gives", async () => {
+it("FT.SEARCH returns the same as testing every document", async () => {
   let threadSearches = 0;
   const property = fc.property(
     fc.constantFrom<Metric>("COSINE", "IP", "L2"),
@@ -220,7 +220,7 @@ it("FT.SEARCH returns what a test of every document gives", async () => {
         const { text } = next.filter;
         const query = next.nearest === null ? text : `(${text})=>[KNN ${next.nearest} @v $v]`;
         const words = ["i", query, "NOCONTENT", "PARAMS", "2", "v", blob(next.vector)];
-        // The order by score has a model of its own.
+        // Ordering by score is covered by the ranking model.
         if (next.nearest === null) words.push("SCORER", "DOCSCORE");
         if (next.order !== null) words.push("SORTBY", "n", next.order);
         words.push("LIMIT", String(next.limit === 0 ? 0 : next.offset), String(next.limit));

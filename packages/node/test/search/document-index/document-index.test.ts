@@ -59,7 +59,7 @@ describe("An index that is being built", () => {
     expect(node.indexes.usedBytes).toBe(0);
   });
 
-  it("is built again when more keys have changed than may wait", async () => {
+  it("is rebuilt if more than waitingKeysMax keys have changed", async () => {
     const node = indexed("SCHEMA n NUMERIC", { waitingKeysMax: 10 });
     await node.keys("*");
     fill(node, 300);
@@ -150,7 +150,7 @@ describe("A search", () => {
     expect(await node.keys("ripe apple", "SLOP", "99")).toEqual([1, "d"]);
   });
 
-  it("tells binary tags apart", async () => {
+  it("distinguishes binary tags", async () => {
     const node = indexed("SCHEMA t TAG");
     const tags = ["x", "x\0", "x\0y", "x\u0001", "x\u0001\u0001", "x\u00fe", "x\u00ff"];
     const bytes = tags.map((tag) => Buffer.from(tag, "latin1"));
@@ -160,7 +160,7 @@ describe("A search", () => {
     }
   });
 
-  it("finds a suffix behind many postings of other terms", async () => {
+  it("finds a suffix after many postings of other terms", async () => {
     const node = indexed("SCHEMA t TAG");
     for (let n = 0; n < 300; n++) node.ask(`HSET d:${n} t ${["ant", "bee", "cat"][n % 3]}`);
     expect(await node.keys("@t:{*ee}", "LIMIT", "0", "0")).toEqual([100]);
@@ -216,7 +216,7 @@ describe("The memory of an index", () => {
     expect(node.indexes.usedBytes).toBeLessThan(fullBytes / 5);
   });
 
-  it("is given up at the node's ceiling, and the index is built again later", async () => {
+  it("is released at the node's memory limit, and the index is rebuilt later", async () => {
     const loop = new SlowLoop();
     const node = indexed("SCHEMA n NUMERIC", { guaranteedBytes: 10_000, sliceMs: 50 }, loop);
     fill(node, 3000);

@@ -220,7 +220,7 @@ const search = fc
 /** Null deletes the key. */
 const writes = fc.array(fc.tuple(fc.nat(79), fc.option(document)), { maxLength: 150, size: "max" });
 
-it("FT.SEARCH finds and ranks what a model that scores every document does", async () => {
+it("FT.SEARCH matches and ranks like a model that scores every document", async () => {
   let rankedCount = 0;
   const property = fc.property(
     fc.array(fc.tuple(writes, fc.array(search)), { maxLength: 3 }),

@@ -65,7 +65,7 @@ describe("Words", () => {
     expect(await german.found("hauses", "LANGUAGE finnish")).toBe("");
   });
 
-  it("have a stemmer for every language, which leaves very long words and other bytes alone", () => {
+  it("have a stemmer for every language, which skips very long words and invalid UTF-8", () => {
     for (const language of LANGUAGES) expect(stemmerOf(language)("\u00ffing")).toBe("\u00ffing");
     const long = `${"a".repeat(124)}ning`;
     expect([long, `a${long}`].map(stemmerOf("english"))).toEqual([long.slice(0, -3), `a${long}`]);
@@ -259,7 +259,7 @@ describe("A vector field", () => {
   });
 });
 
-it("prints a numeric field that RETURN names from its value, and the whole document as it was stored", async () => {
+it("formats a numeric field in RETURN from its value, and returns a whole document as stored", async () => {
   const hashes = indexed("SCHEMA n NUMERIC t TAG", { n: "1.0", t: "1.0" });
   expect(await hashes.search("*", "RETURN 2 n t")).toEqual([1, "d0", ["n", "1", "t", "1.0"]]);
   expect(await hashes.search("*")).toEqual([1, "d0", ["n", "1.0", "t", "1.0"]]);

@@ -14,7 +14,7 @@ import {
 const name = fc.string({ unit: "grapheme" });
 const place = fc.record({ model: name, scope: name, conversation: name });
 
-test("a place is a tuple: names can hold anything and reach no other place", async () => {
+test("namespace parts may contain any characters without colliding with another namespace", async () => {
   await fc.assert(
     fc.property(place, name, place, name, (one, oneId, other, otherId) => {
       const key = cacheEntryKey(one, oneId);
@@ -26,7 +26,7 @@ test("a place is a tuple: names can hold anything and reach no other place", asy
   );
 });
 
-test("a key that somebody has spelled in another way is none", () => {
+test("rejects a key that is not in canonical form", () => {
   expect(readCacheEntryKey("answer:gpt%2D4:::1")).toBeNull();
   expect(readCacheEntryKey("answer:gpt-4:::1")).not.toBeNull();
   expect(readCacheEntryKey("answer:gpt-4::1")).toBeNull();
@@ -43,7 +43,7 @@ const ANSWER = {
 };
 
 test.each([1, 2])(
-  "an answer comes back as it was, and other bytes are none: format %i",
+  "an entry round-trips, and truncated or extended bytes are rejected: format %i",
   (format) => {
     // Zeros are not packed.
     const answer = format === 2 ? ANSWER : { ...ANSWER, embedding: Float32Array.of(1, 0, 0, 0) };
@@ -58,14 +58,14 @@ test.each([1, 2])(
   },
 );
 
-test("a packed embedding is these bytes", () => {
+test("a packed embedding has the expected bytes", () => {
   const bytes = writeCacheEntry(ANSWER);
   expect([bytes[1], bytes.readUInt32LE(24)]).toEqual([126, 1]);
   const rests = ["000000", "000080", "000000", "9a9919", "6f1283"].join("");
   expect(bytes.toString("hex", 32, 51)).toBe(`${rests}101f0900`);
 });
 
-test("every bit of an embedding comes back, and it takes no more than unpacked", async () => {
+test("an embedding round-trips bit for bit, and is never larger than unpacked", async () => {
   const usual = fc.float({ min: -1, max: 1 }).map((number) => bitsOf(Float32Array.of(number))[0]);
   const near = fc.integer({ min: 0x36000000, max: 0x3fffffff });
   const word = fc.oneof(usual, fc.nat(2 ** 32 - 1), { arbitrary: near, weight: 8 });
@@ -79,7 +79,7 @@ test("every bit of an embedding comes back, and it takes no more than unpacked",
   );
 });
 
-test("packed, a dimension takes three bytes and a half, and a zero one more", () => {
+test("a packed dimension takes 3.5 bytes, and a zero takes one more", () => {
   const savedBytes = (embedding: Float32Array): number =>
     unpackedBytes(embedding) - writeCacheEntry({ ...ANSWER, embedding }).length;
   const embedding = Float32Array.from({ length: 384 }, (_, place) => Math.cos(place) / 14);
@@ -89,10 +89,10 @@ test("packed, a dimension takes three bytes and a half, and a zero one more", ()
 });
 
 test.each([
-  ["more far exponents than there are", 47, 0x1f],
-  ["fewer of them", 48, 0x11],
+  ["more outlier exponents than are stored", 47, 0x1f],
+  ["fewer outlier exponents than are stored", 48, 0x11],
   ["an exponent below zero", 1, 8],
-])("packed bytes with %s are no answer", (_, at, byte) => {
+])("rejects packed bytes with %s", (_, at, byte) => {
   const bytes = writeCacheEntry(ANSWER);
   bytes[at] = byte;
   expect(readAnswer(bytes)).toBeNull();

@@ -1,4 +1,4 @@
-/** Whatever happens to keys, the index says what a look through the whole keyspace would. */
+/** After any key changes, the index gives the same results as a full scan of the keyspace. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
@@ -15,24 +15,24 @@ import { until } from "../../server/redis/support/until.ts";
 import { replyBytes, IndexedCache } from "./indexed-cache.ts";
 import { LocalVectors } from "../worker/local-vectors.ts";
 
-const PLACES: readonly CacheNamespace[] = [
+const NAMESPACES: readonly CacheNamespace[] = [
   { model: "gpt", scope: "", conversation: "" },
   { model: "gpt", scope: "shop", conversation: "" },
 ];
 const QUESTIONS = ["What is it?", " what  IS it? ", "Why?"];
 
 const key = fc
-  .tuple(fc.constantFrom(...PLACES), fc.constantFrom("1", "2", "3", "4"))
+  .tuple(fc.constantFrom(...NAMESPACES), fc.constantFrom("1", "2", "3", "4"))
   .map(([place, id]) => cacheEntryKey(place, id));
 const embedding = fc.array(fc.integer({ min: -2, max: 2 }), { minLength: 2, maxLength: 3 });
 const value = fc
   .tuple(embedding, fc.constantFrom(...QUESTIONS))
   .map(([numbers, question]) => replyBytes(numbers, question));
 
-/** No place is searched without the thread; small ones, which grow out of it; all. */
+/** Which namespaces are searched without the worker: none, small ones until they grow, or all. */
 const nearMax = fc.constantFrom(0, 5, 1000);
 
-/** A command; or what else happens to a node, behind a "+". */
+/** A command, or another event on the node if it starts with "+". */
 type Step = readonly (string | Buffer)[];
 const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 8, arbitrary: fc.tuple(fc.constant("SET"), key, value) },
@@ -51,23 +51,23 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   fc.array(fc.tuple(key, value)).map((keys) => ["+another state", ...keys.flat()]),
 );
 
-function take(book: IndexedCache, [name, ...words]: Step): void {
-  if (name === "+restored") restore(book, String(words[0]), String(words[1]));
-  else if (name === "+expired keys are removed") book.removeExpired();
-  else if (name === "+milliseconds pass") book.nowMs += Number(words[0]);
-  else if (name === "+another state") book.replaceState(words);
-  else book.run(name, ...words);
+function applyStep(cache: IndexedCache, [name, ...words]: Step): void {
+  if (name === "+restored") restore(cache, String(words[0]), String(words[1]));
+  else if (name === "+expired keys are removed") cache.removeExpired();
+  else if (name === "+milliseconds pass") cache.nowMs += Number(words[0]);
+  else if (name === "+another state") cache.replaceState(words);
+  else cache.run(name, ...words);
 }
 
-function restore(book: IndexedCache, from: string, to: string): void {
-  const dumped = book.run("DUMP", from);
-  // There is none.
+function restore(cache: IndexedCache, from: string, to: string): void {
+  const dumped = cache.run("DUMP", from);
+  // The key does not exist.
   if (dumped.toString("latin1") === "$-1\r\n") return;
   const payload = Buffer.from(dumped.subarray(dumped.indexOf("\n") + 1, -2));
-  expect(book.run("RESTORE", to, "0", payload, "REPLACE").toString()).toBe("+OK\r\n");
+  expect(cache.run("RESTORE", to, "0", payload, "REPLACE").toString()).toBe("+OK\r\n");
 }
 
-/** All answers that are there, found without an index. */
+/** All live cache entries, found without the index. */
 function stored({ keyspace, nowMs }: IndexedCache) {
   const found: {
     key: string;
@@ -90,10 +90,10 @@ function stored({ keyspace, nowMs }: IndexedCache) {
   return found;
 }
 
-async function compare(book: IndexedCache, query: Float32Array, count: number): Promise<void> {
-  const { index } = book;
-  const all = stored(book);
-  for (const place of PLACES) {
+async function compare(cache: IndexedCache, query: Float32Array, count: number): Promise<void> {
+  const { index } = cache;
+  const all = stored(cache);
+  for (const place of NAMESPACES) {
     const here = all.filter((answer) => answer.place.scope === place.scope);
     const similar = here
       .filter(({ numbers }) => numbers.length === query.length)
@@ -101,7 +101,7 @@ async function compare(book: IndexedCache, query: Float32Array, count: number): 
       .sort((one, other) => other.similarity - one.similarity);
     const wanted = hasDirection(query) ? similar : [];
     const nearest = await index.nearest(place, query, count);
-    // Of those that are equally near any may be named.
+    // Ties may be returned in any order.
     expect(nearest.map(({ similarity }) => similarity)).toEqual(
       wanted.slice(0, count).map(({ similarity }) => similarity),
     );
@@ -122,18 +122,18 @@ async function compare(book: IndexedCache, query: Float32Array, count: number): 
     const keys = all.filter((answer) => answer.id === id).map(({ key: name }) => name);
     expect(keys.length === 0 ? [null] : keys).toContain(index.byId(id));
   }
-  book.removeExpired();
+  cache.removeExpired();
   await index.ready();
   expect(index.count).toBe(all.length);
   const places = [...index.places()];
   const isOf = (place: CacheNamespace) => (answer: { place: CacheNamespace }) =>
     answer.place.scope === place.scope;
-  const filled = PLACES.filter((place) => all.some(isOf(place)));
+  const filled = NAMESPACES.filter((place) => all.some(isOf(place)));
   expect(new Set(places.map(({ place }) => place))).toEqual(new Set(filled));
   for (const { place, count } of places) expect(count).toBe(all.filter(isOf(place)).length);
 }
 
-test("an index that follows its keyspace finds what is there, and nothing else", async () => {
+test("the index finds exactly the entries that are in the keyspace", async () => {
   const asked = fc.tuple(
     fc.array(step, { maxLength: 8 }),
     embedding,
@@ -142,17 +142,17 @@ test("an index that follows its keyspace finds what is there, and nothing else",
   await fc.assert(
     fc.property(fc.array(asked, { maxLength: 5 }), nearMax, async (rounds, nearNumbersMax) => {
       const vectors = new LocalVectors();
-      const book = new IndexedCache({
+      const cache = new IndexedCache({
         startWorker: () => vectors.worker,
         limits: { nearNumbersMax },
       });
       for (const [steps, query, count] of rounds) {
-        for (const words of steps) take(book, words);
-        await compare(book, Float32Array.from(query), count);
+        for (const words of steps) applyStep(cache, words);
+        await compare(cache, Float32Array.from(query), count);
       }
-      book.run("FLUSHALL");
-      await until(() => vectors.spaces.usedBytes === 0 && book.index.vectorBytes === 0);
-      await book.index.close();
+      cache.run("FLUSHALL");
+      await until(() => vectors.spaces.usedBytes === 0 && cache.index.vectorBytes === 0);
+      await cache.index.close();
     }),
     { numRuns: scaled(100) },
   );

@@ -1,4 +1,4 @@
-/** The table against plain maps, with ids and questions that fall into the same trees, and more of them than its pieces hold. */
+/** Compares the table with plain maps, using colliding IDs and questions, and more entries than one chunk holds. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
@@ -13,7 +13,7 @@ const PLACE = { model: "gpt", scope: "a:b", conversation: "" };
 
 const byRest = (one: number, other: number): number => (one % 5) - (other % 5);
 
-test("rows are found by their hash and in their order, however many have it, while trees are divided", async () => {
+test("finds rows by hash and in order, despite collisions and tree splits", async () => {
   const hash = fc.oneof(fc.nat(7), fc.nat(2 ** 31 - 1));
   const change = fc.record({ hash, isRemoval: fc.constantFrom(false, false, true) });
   await fc.assert(
@@ -41,7 +41,7 @@ test("rows are found by their hash and in their order, however many have it, whi
   );
 });
 
-test("answers come and go by thousands, under ids of any kind", () => {
+test("adds and removes thousands of entries with any kind of ID", () => {
   const table = new CacheEntryTable();
   const ids = Array.from({ length: 4000 }, (_, at) =>
     at % 3 === 0 ? `by hand: ${at}` : crypto.randomUUID(),
@@ -61,24 +61,24 @@ test("answers come and go by thousands, under ids of any kind", () => {
   expect(newestFirst).toEqual(kept.toSorted().toReversed());
 });
 
-test("among 20,000 rows with one hash each step looks at few", () => {
-  let looks = 0;
-  let looksMax = 0;
+test("reads few words per operation among 20,000 rows with the same hash", () => {
+  let reads = 0;
+  let readsMax = 0;
   const rows = new (class extends WordRows {
     override get(row: number, word: number): number {
-      looksMax = Math.max(looksMax, ++looks);
+      readsMax = Math.max(readsMax, ++reads);
       return super.get(row, word);
     }
   })(3);
   const trees = new RowTrees(rows, 0, (one, other) => other - one);
-  for (let row = 1; row <= 20_000; row++, looks = 0) trees.add(row, 0x5555_5555);
+  for (let row = 1; row <= 20_000; row++, reads = 0) trees.add(row, 0x5555_5555);
   expect(trees.after(trees.first(0x5555_5555))).toBe(19_999);
-  for (let row = 1; row <= 20_000; row++, looks = 0) trees.remove(row);
+  for (let row = 1; row <= 20_000; row++, reads = 0) trees.remove(row);
   expect(trees.first(0x5555_5555)).toBe(NO_ROW);
-  expect(looksMax).toBeLessThan(500);
+  expect(readsMax).toBeLessThan(500);
 });
 
-test("one id in many places is another answer in each", () => {
+test("the same ID is a separate entry in each namespace", () => {
   const table = new CacheEntryTable();
   const prefixes = Array.from({ length: 500 }, (_, at) =>
     namespacePrefix({ ...PLACE, model: `${at}` }),
@@ -89,7 +89,7 @@ test("one id in many places is another answer in each", () => {
   expect(found).toEqual(rows.map((row) => (row % 3 === 0 ? NO_ROW : row)));
 });
 
-test("places come in the order of their size", () => {
+test("lists namespaces by descending size", () => {
   const table = new CacheEntryTable();
   const sizes = [3, 1, 6, 2, 4];
   for (const size of sizes) {
@@ -98,7 +98,7 @@ test("places come in the order of their size", () => {
       table.add(namespacePrefix(place), `${id}`, { dimensions, question: null });
     const gone = add(0, 3);
     for (let id = 1; id < size; id++) add(id, 2);
-    // One of the largest is of another space.
+    // One entry of the largest namespace has another dimension.
     add(size, size === 6 ? 4 : 2);
     table.remove(gone);
   }

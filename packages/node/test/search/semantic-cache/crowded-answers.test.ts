@@ -1,4 +1,4 @@
-/** Embeddings that their compact forms can not tell apart. */
+/** Embeddings whose quantized forms are indistinguishable. */
 import { expect, it, onTestFinished } from "vitest";
 import type { SemanticCacheLimits } from "../../../src/search/semantic-cache/limits.ts";
 import { LocalVectors } from "../worker/local-vectors.ts";
@@ -11,13 +11,13 @@ const ASKED = 100;
 
 function written(spread: number, limits: Partial<SemanticCacheLimits> = {}) {
   const thread = new LocalVectors();
-  const book = new IndexedCache({ limits, startWorker: () => thread.worker });
-  onTestFinished(() => book.index.close());
+  const cache = new IndexedCache({ limits, startWorker: () => thread.worker });
+  onTestFinished(() => cache.index.close());
   const vectors = new RandomVectors(64, 1, 1);
   const embeddings = Array.from({ length: 300 }, () => [...vectors.next(spread)]);
-  for (const [id, embedding] of embeddings.entries()) book.write(PLACE, `${id}`, embedding);
+  for (const [id, embedding] of embeddings.entries()) cache.write(PLACE, `${id}`, embedding);
   const nearest = async (numbers: readonly number[]): Promise<number> => {
-    const [{ id }] = await book.index.nearest(PLACE, Float32Array.from(numbers), 1, 0.9);
+    const [{ id }] = await cache.index.nearest(PLACE, Float32Array.from(numbers), 1, 0.9);
     return Number(id);
   };
   const foundAgain = async (): Promise<number> => {
@@ -25,14 +25,14 @@ function written(spread: number, limits: Partial<SemanticCacheLimits> = {}) {
     for (let id = 0; id < ASKED; id++) if ((await nearest(embeddings[id])) === id) count++;
     return count;
   };
-  return { book, thread, embeddings, nearest, foundAgain };
+  return { cache, thread, embeddings, nearest, foundAgain };
 }
 
-it.each([0.003, 0.01, 0.03])("each is found by its own, %d apart", async (spread) => {
+it.each([0.003, 0.01, 0.03])("finds each entry by its own embedding, at a spread of %d", async (spread) => {
   expect(await written(spread).foundAgain()).toBe(ASKED);
 });
 
-it("the very nearest is found for a question beside them", async () => {
+it("finds the exact nearest entry for a nearby query", async () => {
   const { embeddings, nearest } = written(0.02);
   let count = 0;
   for (const embedding of embeddings.slice(0, ASKED)) {
@@ -43,27 +43,27 @@ it("the very nearest is found for a question beside them", async () => {
   expect(count / ASKED).toBeGreaterThanOrEqual(0.99);
 });
 
-it("copies of one hide none that is almost the same", async () => {
-  const { book, embeddings, nearest } = written(0);
+it("duplicates of one embedding do not hide a nearly identical one", async () => {
+  const { cache, embeddings, nearest } = written(0);
   for (let place = 0; place < 20; place++) {
     const other = embeddings[0].with(place, embeddings[0][place] + 0.02);
-    const key = book.write(PLACE, "1000", other);
+    const key = cache.write(PLACE, "1000", other);
     expect(await nearest(other)).toBe(1000);
-    book.run("DEL", key);
+    cache.run("DEL", key);
   }
 });
 
-it("no more than rivalsMax are compared", async () => {
+it("compares at most rivalsMax candidates", async () => {
   const { thread, foundAgain } = written(0.01, { rivalsMax: 16 });
   expect(await foundAgain()).toBeLessThan(ASKED / 2);
   expect(thread.searches).toBe(ASKED);
 });
 
 it.each([
-  ["copies of one", 0, 0.05],
-  ["those that are far apart", 3, 0.05],
-  ["a question that is a miss with any of them", 0.01, 1],
-])("one search is enough for %s", async (_what, spread, shift) => {
+  ["identical embeddings", 0, 0.05],
+  ["embeddings that are far apart", 3, 0.05],
+  ["a query that misses all entries", 0.01, 1],
+])("one worker search is enough for %s", async (_what, spread, shift) => {
   const { thread, embeddings, nearest } = written(spread);
   await nearest(embeddings[0].map((number) => number + shift));
   expect(thread.searches).toBe(1);

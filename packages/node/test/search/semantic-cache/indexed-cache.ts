@@ -14,7 +14,7 @@ import { KeyEvents } from "../../../src/server/redis/key-events.ts";
 import { Evaluator } from "../../engine/commands/evaluator.ts";
 import { countedLoop } from "../../platform/os/counted-loops.ts";
 
-export interface BookOptions {
+export interface CacheOptions {
   readonly limits?: Partial<SemanticCacheLimits>;
   /** Defaults to the real worker thread. */
   readonly startWorker?: () => Worker;
@@ -28,7 +28,7 @@ export class IndexedCache {
   readonly warnings: string[] = [];
   readonly index: SemanticCacheIndex;
 
-  constructor({ limits = {}, ...others }: BookOptions = {}) {
+  constructor({ limits = {}, ...others }: CacheOptions = {}) {
     this.evaluator.changes.changeListener = this.keyEvents;
     const note = (_fields: unknown, message: string): void => void this.warnings.push(message);
     this.index = new SemanticCacheIndex({

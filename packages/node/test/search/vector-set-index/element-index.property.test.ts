@@ -1,4 +1,4 @@
-/** Whatever happens to vector sets, a search with the index finds what a look at every element does. */
+/** After any changes to vector sets, an indexed search gives the same results as a linear scan. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
@@ -36,10 +36,10 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
 );
 
-async function take(sets: SearchedSets, words: Step): Promise<void> {
+async function applyStep(sets: SearchedSets, words: Step): Promise<void> {
   switch (words[0]) {
     case "VSIM": {
-      // Asked for first, and changed while the thread is at it.
+      // `search` may wait for the worker. `run` scans at once.
       const found = await sets.search(...words);
       expect(found).toBe(sets.run(...words));
       return;
@@ -56,12 +56,12 @@ async function take(sets: SearchedSets, words: Step): Promise<void> {
   }
 }
 
-test("a search with the index finds what a look at every element does", async () => {
+test("an indexed search gives the same results as a linear scan", async () => {
   await fc.assert(
     fc.property(fc.array(step, { minLength: 5, maxLength: 60 }), async (steps) => {
       const sets = new SearchedSets({ restartDelayMs: 0 });
       try {
-        for (const words of steps) await take(sets, words);
+        for (const words of steps) await applyStep(sets, words);
       } finally {
         await sets.index.close();
       }

@@ -8,10 +8,10 @@ let sets: SearchedSets;
 
 afterEach(() => sets.index.close());
 
-/** Elements in a circle, `e0` to the right. */
-function fill(count: number, attribute: (place: number) => string = () => ""): void {
-  for (let place = 0; place < count; place++) {
-    const angle = (2 * Math.PI * place) / count;
+/** Adds elements on a circle, with `e0` at (1, 0). */
+function fill(count: number, attribute: (position: number) => string = () => ""): void {
+  for (let position = 0; position < count; position++) {
+    const angle = (2 * Math.PI * position) / count;
     const numbers = [Math.cos(angle), Math.sin(angle)].map(String);
     sets.run(
       "VADD",
@@ -19,10 +19,10 @@ function fill(count: number, attribute: (place: number) => string = () => ""): v
       "VALUES",
       "2",
       ...numbers,
-      `e${place}`,
+      `e${position}`,
       "NOQUANT",
       "SETATTR",
-      attribute(place),
+      attribute(position),
     );
   }
 }
@@ -34,7 +34,7 @@ function nearestToRight(...options: readonly string[]): Promise<string> {
 const toRight = ["e0", "e1", "e399"];
 
 describe("A search of a large vector set", () => {
-  test("is done by the thread, and finds what was written before it", async () => {
+  test("runs in the worker thread, and sees earlier writes", async () => {
     sets = new SearchedSets();
     fill(400);
     expect(namesIn(await nearestToRight("COUNT", "3"))).toEqual(toRight);
@@ -46,16 +46,16 @@ describe("A search of a large vector set", () => {
     expect(sets.vectors.searches).toBe(2);
   });
 
-  test("does not lose anybody behind those who went while it was asked", async () => {
+  test("finds the remaining elements if the nearest are removed during the search", async () => {
     sets = new SearchedSets();
     fill(400);
     await nearestToRight();
     sets.vectors.isHeld = true;
     const search = nearestToRight("COUNT", "5", "EF", "20");
-    // More than the thread is about to name.
-    for (let place = 0; place < 100; place++) {
-      sets.run("VREM", "set", `e${place}`);
-      sets.run("VREM", "set", `e${399 - place}`);
+    // Removes more elements than the worker will return.
+    for (let position = 0; position < 100; position++) {
+      sets.run("VREM", "set", `e${position}`);
+      sets.run("VREM", "set", `e${399 - position}`);
     }
     sets.vectors.isHeld = false;
     sets.vectors.answer();
@@ -64,13 +64,13 @@ describe("A search of a large vector set", () => {
 
   test("finds all that match a filter, however few", async () => {
     sets = new SearchedSets();
-    fill(400, (place) => `{"isRare":${place % 150 === 149}}`);
+    fill(400, (position) => `{"isRare":${position % 150 === 149}}`);
     await nearestToRight();
     const found = await nearestToRight("COUNT", "3", "EF", "10", "FILTER", ".isRare");
     expect(namesIn(found)).toEqual(["e299", "e149"]);
   });
 
-  test("looks at every element for TRUTH, and where a vector has no direction", async () => {
+  test("scans every element for TRUTH and for a zero vector", async () => {
     sets = new SearchedSets();
     fill(400);
     expect(namesIn(await nearestToRight("COUNT", "3", "TRUTH"))).toEqual(toRight);
@@ -79,7 +79,7 @@ describe("A search of a large vector set", () => {
     expect(sets.index.setCount).toBe(0);
   });
 
-  test("answers at once where nobody can wait, and where the set is small", async () => {
+  test("runs synchronously if the set is small or the client cannot wait", async () => {
     sets = new SearchedSets({ costAtOnceMax: 2 ** 20 });
     fill(400);
     expect(sets.index.offer(() => void sets.run("VSIM", "set", "ELE", "e0"))).toBe(null);
@@ -89,7 +89,7 @@ describe("A search of a large vector set", () => {
     expect(namesIn(sets.run("VSIM", "set", "ELE", "e0", "COUNT", "3"))).toEqual(toRight);
   });
 
-  test("runs anew when its key has another set by then, or none", async () => {
+  test("restarts if its key is replaced or deleted meanwhile", async () => {
     sets = new SearchedSets();
     fill(400);
     const first = nearestToRight();
@@ -131,35 +131,35 @@ describe("The index follows the keyspace", () => {
   });
 });
 
-describe("The limits of the index of elements", () => {
-  test("`sliceMs`: looking at every element is left off and gone on with", async () => {
+describe("The limits of the vector set index", () => {
+  test("`sliceMs`: a linear scan yields and resumes", async () => {
     const loop = new SlowLoop();
     sets = new SearchedSets({ sliceMs: 2 }, loop);
     fill(400);
     const searches = [nearestToRight("TRUTH", "COUNT", "3"), nearestToRight("TRUTH")];
     expect(namesIn(await searches[0])).toEqual(toRight);
     expect(await searches[1]).toContain("e399");
-    // Some 30 elements in each turn, and one search.
+    // About 30 elements of one search per event loop tick.
     expect(loop.turns).toBeGreaterThan(20);
   });
 
-  test("`sliceMs`: what changes between two slices is looked at as it is then", async () => {
+  test("`sliceMs`: a scan sees changes between two slices", async () => {
     sets = new SearchedSets({ sliceMs: 2 }, new SlowLoop());
     fill(400);
     const search = nearestToRight("TRUTH", "COUNT", "3");
-    // The last ones move up to where those were that are gone.
-    for (let place = 1; place < 390; place++) sets.run("VREM", "set", `e${place}`);
+    // The last elements move into the positions of the removed ones.
+    for (let position = 1; position < 390; position++) sets.run("VREM", "set", `e${position}`);
     expect(namesIn(await search)).toEqual(["e0", "e399", "e398"]);
   });
 
-  test("`setsMax`: other sets are looked through", async () => {
+  test("`setsMax`: further sets are scanned linearly", async () => {
     sets = new SearchedSets({ setsMax: 0 });
     fill(400);
     expect(namesIn(await nearestToRight("COUNT", "3"))).toEqual(toRight);
     expect(sets.vectors.searches).toBe(0);
   });
 
-  test("`missingMsMax`, `idleMsMax`: a set that is gone, or that nobody searches, gives up its vectors", async () => {
+  test("`missingMsMax`, `idleMsMax`: a deleted or unsearched set releases its vectors", async () => {
     const loop = new SlowLoop();
     const limits = { missingMsMax: 10_000, idleMsMax: 100_000 };
     sets = new SearchedSets(limits, loop);
@@ -185,13 +185,13 @@ describe("The limits of the index of elements", () => {
     await expect.poll(() => sets.vectors.spaces.usedBytes).toBe(0);
   });
 
-  test("`sentBytesMax`: what the thread can not take yet is looked at here", async () => {
+  test("`sentBytesMax`: elements not yet sent to the worker are scanned inline", async () => {
     sets = new SearchedSets({ sentBytesMax: 1 });
     fill(400);
     await nearestToRight();
     sets.vectors.isHeld = true;
-    for (let place = 0; place < 50; place++) {
-      sets.run("VADD", "set", "VALUES", "2", "1", `0.00${place}`, `late${place}`, "NOQUANT");
+    for (let position = 0; position < 50; position++) {
+      sets.run("VADD", "set", "VALUES", "2", "1", `0.00${position}`, `late${position}`, "NOQUANT");
     }
     const search = nearestToRight("COUNT", "1");
     sets.vectors.isHeld = false;
@@ -204,7 +204,7 @@ test.each<[string, (drawn: number) => number]>([
   ["of any size", (drawn) => drawn ** 5],
   ["that are mostly 0", (drawn) => (drawn > 6 ? 1 : 0)],
 ])(
-  "In a set of bits the thread finds what a look at each does, by numbers %s",
+  "In a binary set the worker agrees with a linear scan, for numbers %s",
   async (_what, shape) => {
     const vectors = new RandomVectors(64, 1, 1);
     const values = (): string[] => [
@@ -214,8 +214,8 @@ test.each<[string, (drawn: number) => number]>([
     ];
     const scoresIn = (reply: string): string[] => namesIn(reply).filter((word) => /^\d/.test(word));
     sets = new SearchedSets();
-    for (let place = 0; place < 400; place++)
-      sets.run("VADD", "set", ...values(), `e${place}`, "BIN");
+    for (let position = 0; position < 400; position++)
+      sets.run("VADD", "set", ...values(), `e${position}`, "BIN");
     for (let round = 0; round < 5; round++) {
       const words = ["VSIM", "set", ...values(), "WITHSCORES"];
       const truth = scoresIn(await sets.search(...words, "TRUTH"));
@@ -227,13 +227,13 @@ test.each<[string, (drawn: number) => number]>([
 );
 
 test.each(["Q8", "NOQUANT"])(
-  "Among elements that are almost the same the nearest are found (%s)",
+  "Finds the nearest among nearly identical elements (%s)",
   async (form) => {
     const vectors = new RandomVectors(64, 1, 1);
     const values = (): string[] => ["VALUES", "64", ...Array.from(vectors.next(0.02), String)];
     sets = new SearchedSets();
-    for (let place = 0; place < 400; place++)
-      sets.run("VADD", "set", ...values(), `e${place}`, form);
+    for (let position = 0; position < 400; position++)
+      sets.run("VADD", "set", ...values(), `e${position}`, form);
     for (let round = 0; round < 5; round++) {
       const words = ["VSIM", "set", ...values(), "WITHSCORES"];
       expect(await sets.search(...words)).toBe(await sets.search(...words, "TRUTH"));

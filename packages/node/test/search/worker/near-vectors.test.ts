@@ -4,7 +4,7 @@ import { NearVectors } from "../../../src/search/worker/near-vectors.ts";
 
 const VECTOR = Float32Array.of(1, 0);
 
-test("only so many small spaces are kept here, and a place that becomes free is used again", () => {
+test("keeps at most spacesMax small spaces inline, and reuses a freed slot", () => {
   const near = new NearVectors(1000);
   for (let space = 0; space < NEAR.spacesMax; space++) {
     expect(near.takes(space)).toBe(true);
@@ -14,14 +14,14 @@ test("only so many small spaces are kept here, and a place that becomes free is 
   expect(near.takes(late)).toBe(false);
   expect(near.takes(5)).toBe(true);
   near.drop(5);
-  // Its vectors are elsewhere by now.
+  // Its vectors have gone to the worker by now.
   expect(near.keeps(late)).toBe(false);
   expect(near.takes(late + 1)).toBe(true);
   near.takeBack(late);
   expect(near.keeps(late)).toBe(true);
 });
 
-test("all of them together have only so much memory", () => {
+test("limits the total memory of the inline spaces", () => {
   const near = new NearVectors(Infinity);
   const long = new Float32Array(4096).fill(1);
   let number = 0;

@@ -1,4 +1,4 @@
-/** Shapes that prompts from templates give their embeddings: in a plain graph of near neighbours many of them are not found again. */
+/** Embeddings of templated prompts form tight clusters, in which a plain nearest-neighbour graph loses many of them. */
 import { expect, it, vi } from "vitest";
 import { VectorSpaces } from "../../../src/search/worker/vector-spaces.ts";
 import { VectorSpace } from "../../../src/engine/vectors/vector-space.ts";
@@ -6,7 +6,7 @@ import { RandomVectors } from "../../engine/vectors/random-vectors.ts";
 
 const DIMENSIONS = 384;
 
-function crowd(seed: number, count: number, apart: (place: number) => number): Float32Array[] {
+function cluster(seed: number, count: number, apart: (place: number) => number): Float32Array[] {
   const random = new RandomVectors(DIMENSIONS, 1, seed);
   return Array.from({ length: count }, (_, place) => random.next(apart(place)));
 }
@@ -15,7 +15,7 @@ function fill(spaces: VectorSpaces, space: number, vectors: readonly Float32Arra
   for (const [number, vector] of vectors.entries()) spaces.change(space, number, vector);
 }
 
-/** The share of them that are not found by their own numbers. */
+/** The share of vectors that a search for the same vector does not find. */
 function missedShare(vectors: readonly Float32Array[]): number {
   const spaces = new VectorSpaces();
   fill(spaces, 1, vectors);
@@ -26,18 +26,18 @@ function missedShare(vectors: readonly Float32Array[]): number {
   return missed.length / vectors.length;
 }
 
-it("crowds that came one after the other are all found", () => {
-  const crowds = Array.from({ length: 50 }, (_, seed) => crowd(seed + 1, 120, () => 0.3));
-  expect(missedShare(crowds.flat())).toBeLessThan(0.002);
+it("finds the vectors of clusters that were added one after another", () => {
+  const clusters = Array.from({ length: 50 }, (_, seed) => cluster(seed + 1, 120, () => 0.3));
+  expect(missedShare(clusters.flat())).toBeLessThan(0.002);
 });
 
-it("so are those that stand around a few in their middle", () => {
-  const vectors = crowd(1, 3000, (place) => (place % 500 === 499 ? 0.05 : 0.6));
+it("finds vectors that surround a few central ones", () => {
+  const vectors = cluster(1, 3000, (place) => (place % 500 === 499 ? 0.05 : 0.6));
   expect(missedShare(vectors)).toBeLessThan(0.002);
 });
 
-it("those to which no link can lead are found once, and not when they are gone", () => {
-  const vectors = crowd(1, 3000, (place) => (place % 20 === 19 ? 0.05 : 0.6));
+it("finds vectors without incoming links exactly once, and not after removal", () => {
+  const vectors = cluster(1, 3000, (place) => (place % 20 === 19 ? 0.05 : 0.6));
   const spaces = new VectorSpaces();
   fill(spaces, 1, vectors);
   while (spaces.work());
@@ -55,7 +55,7 @@ it("no space is reviewed while vectors of another wait to be linked", () => {
     fill(
       spaces,
       space,
-      crowd(space, 2600, () => 0.6),
+      cluster(space, 2600, () => 0.6),
     );
   const review = vi.spyOn(VectorSpace.prototype, "review");
   while (review.mock.calls.length < 4) expect(spaces.work()).toBe(true);
@@ -63,9 +63,9 @@ it("no space is reviewed while vectors of another wait to be linked", () => {
   expect([...reviewed].map(({ waitingBytes }) => waitingBytes)).toEqual([0, 0]);
 });
 
-it("a space that is searched is put in order before one that was filled earlier", () => {
+it("indexes a space that is being searched before one that was filled earlier", () => {
   const spaces = new VectorSpaces();
-  const vectors = crowd(1, 3000, () => 0.6);
+  const vectors = cluster(1, 3000, () => 0.6);
   fill(spaces, 1, vectors);
   fill(spaces, 2, vectors.slice(0, 2600));
   const work = vi.spyOn(VectorSpace.prototype, "work");
@@ -75,9 +75,9 @@ it("a space that is searched is put in order before one that was filled earlier"
   expect((work.mock.contexts as VectorSpace[]).map(({ size }) => size)).toEqual([3000, 2600]);
 });
 
-it("one that was searched once, and changes all the time, does not go first for ever", () => {
+it("a space that was searched once and keeps changing does not keep its priority", () => {
   const spaces = new VectorSpaces();
-  const vectors = crowd(1, 3000, () => 0.6);
+  const vectors = cluster(1, 3000, () => 0.6);
   fill(spaces, 1, vectors);
   spaces.change(2, 0, vectors[0]);
   spaces.find({ kind: "rivals", space: 2, query: vectors[0], count: 16 });

@@ -7,7 +7,7 @@ import { LocalVectors } from "./local-vectors.ts";
 
 const VECTOR = Float32Array.of(1, 0);
 
-test("changes that come one by one go over together, and at once with a search", async () => {
+test("batches single changes for the worker, and flushes them for a search", async () => {
   let nowMs = 0;
   const planned: (() => void)[] = [];
   const vectors = new LocalVectors();
@@ -55,7 +55,7 @@ test("changes that come one by one go over together, and at once with a search",
   await thread.close();
 });
 
-test("linking gives way while vectors come in, until many wait or somebody searches", () => {
+test("throttles linking while vectors arrive, until the backlog is large or a search runs", () => {
   const busy = { tookMs: 1, sinceChangeMs: 0, waitingBytes: 0, othersAreBusy: false };
   const throttle = new LinkingThrottle();
   expect(throttle.pauseMs(busy)).toBe(LINKING.busyPauses);
@@ -71,7 +71,7 @@ test("linking gives way while vectors come in, until many wait or somebody searc
   expect(throttle.pauseMs({ ...busy, tookMs: LINKING.paidMsMax + 1 })).toBeGreaterThan(0);
 });
 
-test("linking gives way to a node that is busy, however many wait, until somebody searches", () => {
+test("throttles linking on a busy node, whatever the backlog, until a search runs", () => {
   const waitingBytes = LINKING.waitingBytesMax;
   const step = { tookMs: 1, sinceChangeMs: LINKING.busyMs, waitingBytes, othersAreBusy: true };
   const throttle = new LinkingThrottle();
@@ -80,7 +80,7 @@ test("linking gives way to a node that is busy, however many wait, until somebod
   expect(throttle.pauseMs(step)).toBe(0);
 });
 
-test("linking gives way as much to a node that is busy with new vectors, until many wait", () => {
+test("throttles linking as much on a node that is busy adding vectors, until the backlog is large", () => {
   const step = { tookMs: 1, sinceChangeMs: 0, waitingBytes: 0, othersAreBusy: true };
   const throttle = new LinkingThrottle();
   expect(throttle.pauseMs(step)).toBe(LINKING.pauseMsMax);
@@ -89,7 +89,7 @@ test("linking gives way as much to a node that is busy with new vectors, until m
   expect(throttle.pauseMs(step)).toBe(0);
 });
 
-test("`pauseMsMax`: linking goes on soon after the machine stood still in a step", () => {
+test("`pauseMsMax`: linking resumes soon after a process stall during a step", () => {
   for (const sinceChangeMs of [0, LINKING.busyMs]) {
     const othersAreBusy = sinceChangeMs > 0;
     const step = { tookMs: 60_000, sinceChangeMs, waitingBytes: 0, othersAreBusy };
@@ -100,19 +100,19 @@ test("`pauseMsMax`: linking goes on soon after the machine stood still in a step
 test.each([
   { cores: LINKING.spareCoresFrom - 1, busy: [false, false, true, true, false] },
   { cores: LINKING.spareCoresFrom, busy: [false, false, false, false, false] },
-])("other threads are busy by their share of a core: $cores cores", ({ cores, busy }) => {
+])("measures the load of other threads as a share of one core: $cores cores", ({ cores, busy }) => {
   const windowMs = LINKING.loadWindowMs;
   const busyMs = windowMs * LINKING.othersBusyShare;
   let takenMs = 1000;
   const load = new OthersLoad({ cores, othersMs: () => takenMs });
-  const looks = [
+  const samples = [
     [0, 0],
     [windowMs, busyMs - 1],
     [2 * windowMs, busyMs],
     [3 * windowMs - 1, 0],
     [3 * windowMs, 0],
   ];
-  const seen = looks.map(([nowMs, moreMs]) => {
+  const seen = samples.map(([nowMs, moreMs]) => {
     takenMs += moreMs;
     return load.isBusy(nowMs);
   });
