@@ -15,7 +15,7 @@ import {
   type TrailWorld,
 } from "./trail-world.ts";
 
-/** The replicated state, of one node that is also the cluster. */
+/** The replicated anchors of a single-node cluster. */
 class FakeAnchors implements AuditAnchors {
   readonly state = new Map<string, { readonly sequence: number; readonly head: string }>();
   proposals = 0;
@@ -35,7 +35,7 @@ class FakeAnchors implements AuditAnchors {
   }
 }
 
-/** Time passes, and what it starts is let happen. */
+/** Advances the clock, and lets the triggered work run. */
 async function pass(world: TrailWorld, ms: number): Promise<void> {
   for (let at = 0; at < ms; at += 250) {
     world.clock.advance(250);
@@ -43,7 +43,7 @@ async function pass(world: TrailWorld, ms: number): Promise<void> {
   }
 }
 
-/** Time passes until it has happened: the disk takes its own. */
+/** Advances the clock until `isDone`, because disk I/O takes real time. */
 async function passUntil(world: TrailWorld, isDone: () => boolean, what: string): Promise<void> {
   await until(() => {
     if (isDone()) return true;
@@ -53,7 +53,7 @@ async function passUntil(world: TrailWorld, isDone: () => boolean, what: string)
 }
 
 describe("Anchors in the Raft log (S51)", () => {
-  it("the head is witnessed every interval, when there is something new", async () => {
+  it("anchors the head at every interval in which it has changed", async () => {
     const anchors = new FakeAnchors();
     let head = { sequence: 1, hash: "a1" };
     const anchoring = new Anchoring({
@@ -79,7 +79,7 @@ describe("Anchors in the Raft log (S51)", () => {
     expect(anchoring.all()).toEqual([[NODE_ID, head]]);
   });
 
-  it("the head of a trail is witnessed, and that can be seen", async () => {
+  it("anchors the audit log's head, and shows it in the status", async () => {
     const world = await startWorld();
     const anchors = new FakeAnchors();
     world.trail.attachAnchors(anchors, () => true);
@@ -90,7 +90,7 @@ describe("Anchors in the Raft log (S51)", () => {
     await world.trail.close();
   });
 
-  it("an anchor that did not get into the log is proposed again", async () => {
+  it("proposes an anchor again if it was not committed", async () => {
     const world = await startWorld();
     const anchors = new FakeAnchors();
     anchors.applies = false;
@@ -101,7 +101,7 @@ describe("Anchors in the Raft log (S51)", () => {
     await world.trail.close();
   });
 
-  it("nothing is witnessed that a power cut could take away, or before the node has caught up", async () => {
+  it("anchors nothing that is unsynced, and nothing before the node has caught up", async () => {
     const fileSystem = new FaultyFileSystem();
     const world = await startWorld({ fileSystem, settings: { auditFsync: "no" } });
     const anchors = new FakeAnchors();
@@ -121,7 +121,7 @@ describe("Anchors in the Raft log (S51)", () => {
     await world.trail.close();
   });
 
-  async function anchoredTrail(): Promise<{ dataDirectory: string; anchors: FakeAnchors }> {
+  async function anchoredLog(): Promise<{ dataDirectory: string; anchors: FakeAnchors }> {
     const world = await startWorld();
     const anchors = new FakeAnchors();
     world.trail.attachAnchors(anchors, () => true);
@@ -132,8 +132,8 @@ describe("Anchors in the Raft log (S51)", () => {
     return { dataDirectory: world.dataDirectory, anchors };
   }
 
-  it("a node whose files are as they were finds nothing wrong", async () => {
-    const { dataDirectory, anchors } = await anchoredTrail();
+  it("reports no mismatch for unchanged files", async () => {
+    const { dataDirectory, anchors } = await anchoredLog();
     const world = await startWorld({ dataDirectory });
     world.trail.attachAnchors(anchors, () => true);
     await pass(world, 11_000);
@@ -142,8 +142,8 @@ describe("Anchors in the Raft log (S51)", () => {
     expect(recordsOnDisk(dataDirectory)).toHaveLength(6);
   });
 
-  it("a tail that was cut while the node was down is noticed, and no sequence is used twice", async () => {
-    const { dataDirectory, anchors } = await anchoredTrail();
+  it("detects a tail that was truncated while the node was down, and reuses no sequence number", async () => {
+    const { dataDirectory, anchors } = await anchoredLog();
     const [file] = auditFiles(dataDirectory);
     const lines = readFileSync(file, "utf8").split("\n");
     writeFileSync(file, `${lines.slice(0, 3).join("\n")}\n`);
@@ -162,8 +162,8 @@ describe("Anchors in the Raft log (S51)", () => {
     ]);
   });
 
-  it("a trail that was removed or made anew while the node was down is noticed", async () => {
-    const { dataDirectory, anchors } = await anchoredTrail();
+  it("detects an audit log that was replaced while the node was down", async () => {
+    const { dataDirectory, anchors } = await anchoredLog();
     const witnessed = anchors.state.get(NODE_ID)?.head;
     rmSync(auditDirectory(dataDirectory), { recursive: true });
     const world = await startWorld({ dataDirectory });

@@ -17,7 +17,7 @@ async function keyOf(content: string | Buffer): Promise<ChainKey> {
   return await readChainKey(path);
 }
 
-describe("The key of a trail", () => {
+describe("The audit log's key", () => {
   it.each([
     ["with a line end", `${KEY}\n`],
     ["with a byte order mark and Windows line ends", `\ufeff${KEY}\r\n`],
@@ -26,7 +26,7 @@ describe("The key of a trail", () => {
     expect(await keyOf(content)).toEqual(deriveChainKey(Buffer.from(KEY)));
   });
 
-  it("may be random bytes, also such as begin like a byte order mark", async () => {
+  it("may be random bytes, even if they begin like a byte order mark", async () => {
     for (const start of ["", "fffe", "feff", "efbbbf"]) {
       const bytes = Buffer.concat([Buffer.from(start, "hex"), randomBytes(32), Buffer.from("k")]);
       expect(await keyOf(bytes)).toEqual(deriveChainKey(trimmed(bytes)));
@@ -34,7 +34,7 @@ describe("The key of a trail", () => {
   });
 });
 
-/** Blanks around a key have never counted. */
+/** Whitespace around a key is ignored. */
 function trimmed(bytes: Buffer): Buffer {
   return Buffer.from(bytes.toString("latin1").trim(), "latin1");
 }

@@ -13,12 +13,12 @@ async function serverWithTrail(): Promise<{
   const test = await startTestServer();
   Object.assign(test.access.audit, { log: world.trail });
   const client = await test.connect();
-  // The first reading of a connection is record 30.
+  // A connection's first read is audited, as record 30.
   await client.ask("FERRITE.AUDIT", "RECENT", "1");
   return { test, world, client };
 }
 
-/** Sequences of a reply of records. */
+/** The sequence numbers of the records in a reply. */
 function sequences(reply: string): number[] {
   const lines = reply.split("\r\n").filter((line) => line.startsWith("{"));
   return lines.map((line) => (JSON.parse(line) as { seq: number }).seq);
@@ -34,7 +34,7 @@ describe("FERRITE.AUDIT", () => {
     await world.trail.close();
   });
 
-  it("SINCE returns what comes after a record, oldest first", async () => {
+  it("SINCE returns the records after a sequence number, oldest first", async () => {
     const { world, client } = await serverWithTrail();
     await until(() => world.trail.status().sinks[0].queuedRecords === 0);
     expect(sequences(await client.ask("FERRITE.AUDIT", "SINCE", "27"))).toEqual([28, 29, 30]);
@@ -45,7 +45,7 @@ describe("FERRITE.AUDIT", () => {
     await world.trail.close();
   });
 
-  it("FOLLOW waits for the next record, and other clients do not wait with it", async () => {
+  it("FOLLOW blocks until the next record, without blocking other clients", async () => {
     const { test, world, client } = await serverWithTrail();
     client.send("FERRITE.AUDIT FOLLOW 30 60000");
     const other = await test.connect();
@@ -59,7 +59,7 @@ describe("FERRITE.AUDIT", () => {
     await world.trail.close();
   });
 
-  it("who reads is recorded once, so that who follows does not follow only itself", async () => {
+  it("audits a reader only once, so that FOLLOW does not feed on its own records", async () => {
     const { test, world, client } = await serverWithTrail();
     expect((await newest(world.trail, 1))[0]).toMatchObject({
       seq: 30,
@@ -79,7 +79,7 @@ describe("FERRITE.AUDIT", () => {
     await world.trail.close();
   });
 
-  it("a client that leaves while it follows is not answered", async () => {
+  it("a client may disconnect during FOLLOW", async () => {
     const { test, world, client } = await serverWithTrail();
     client.send("FERRITE.AUDIT FOLLOW 30");
     const other = await test.connect();
@@ -91,7 +91,7 @@ describe("FERRITE.AUDIT", () => {
     await world.trail.close();
   });
 
-  it("STATUS tells the head, the anchors of all nodes and the receivers", async () => {
+  it("STATUS reports the head, the anchors of all nodes and the sinks", async () => {
     const { world, client } = await serverWithTrail();
     const anchor = { sequence: 12, head: "ab".repeat(32) };
     world.trail.attachAnchors(
@@ -138,7 +138,7 @@ describe("FERRITE.AUDIT", () => {
       expect(help).toContain(`+${word}`);
   });
 
-  it("a node that keeps no trail, or has it off, says so", async () => {
+  it("replies with an error if the node has no audit log or it is off", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     expect(await client.ask("FERRITE.AUDIT", "RECENT", "1")).toBe(
@@ -152,7 +152,7 @@ describe("FERRITE.AUDIT", () => {
     expect(await client.ask("FERRITE.AUDIT", "STATUS")).toContain("$7\r\nenabled\r\n:0\r\n");
   });
 
-  it("is an administrator's: of the categories admin and dangerous, none of them fast", async () => {
+  it("has its subcommands in the ACL category dangerous", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const dangerous = await client.ask("ACL", "CAT", "dangerous");

@@ -36,7 +36,7 @@ describe("Secrets", () => {
     expect(redactUserLine(line)).toBe(shown);
   });
 
-  it("never pass, wherever they stand in a line (S13, F94)", async () => {
+  it("are redacted anywhere in a line (S13, F94)", async () => {
     const secret = fc.stringMatching(/^[a-zA-Z0-9$./+=_-]{8,40}$/).map((text) => `CANARY${text}`);
     const word = fc.constantFrom(
       "on",
@@ -70,7 +70,7 @@ describe("Secrets", () => {
     );
   });
 
-  it("of settings never pass, in a change or in a refusal (S13, F90)", () => {
+  it("of settings are redacted in changes and in errors (S13, F90)", () => {
     const secrets = SETTING_FIELDS.map((field) => TABLE[field] as Setting<unknown>).filter(
       (setting) => setting.secret === true,
     );
@@ -81,7 +81,7 @@ describe("Secrets", () => {
     }
   });
 
-  it("an empty secret is shown as empty: no password is worth knowing", () => {
+  it("are shown as empty if they are empty, which is worth auditing", () => {
     const event = settingChanged(CLIENT, { name: "requirepass", before: "", after: "x" });
     expect(event).toMatchObject({ before: "requirepass ", after: "requirepass (redacted)" });
   });
@@ -162,7 +162,7 @@ describe("Events", () => {
     ],
     ["the stop", nodeStopped(null), { action: "node.stopped", outcome: "success" }],
     [
-      "the end by an error",
+      "a stop caused by an error",
       nodeStopped(new Error("disk gone")),
       { outcome: "failure", severity: "alert", reason: "disk gone" },
     ],
@@ -192,7 +192,7 @@ describe("Events", () => {
     expect(event).toMatchObject(facts);
   });
 
-  it("arrive in the trail whole", async () => {
+  it("all reach the audit log", async () => {
     const { trail, dataDirectory } = await startWorld();
     for (const [, event] of kinds) trail.record(event);
     await trail.close();

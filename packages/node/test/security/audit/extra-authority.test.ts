@@ -1,4 +1,4 @@
-/** The authorities of https receivers are those of Node.js, which reads NODE_EXTRA_CA_CERTS when it starts. */
+/** HTTPS sinks use the CAs of Node.js, which reads NODE_EXTRA_CA_CERTS at startup. */
 import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
@@ -15,7 +15,7 @@ const POST = fileURLToPath(
   new URL("../../../src/security/audit/sinks/http-post.ts", import.meta.url),
 );
 
-it("A webhook's authority may be an intermediate one, without the one above it", async () => {
+it("A webhook may be trusted through an intermediate CA without its root", async () => {
   const middle = makeAuthority("Middle", { issuer: makeAuthority("Root") });
   const { pem: cert, keyPem: key } = makeNode("localhost", middle);
   const server = createServer({ cert, key }, (request, response) => {

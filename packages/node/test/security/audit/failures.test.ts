@@ -22,7 +22,7 @@ function expectUnbroken(records: readonly ReadRecord[]): void {
   for (const [at, record] of records.slice(1).entries()) expect(record.prev).toBe(records[at].hash);
 }
 
-/** Time passes until the trail has written everything. */
+/** Advances the clock until all records are written. */
 async function recover(world: Awaited<ReturnType<typeof startWorld>>): Promise<void> {
   await until(() => {
     world.clock.advance(100);
@@ -31,7 +31,7 @@ async function recover(world: Awaited<ReturnType<typeof startWorld>>): Promise<v
 }
 
 describe("A full disk", () => {
-  it("keeps records in memory, writes them once there is room, and leaves no half line (S52)", async () => {
+  it("keeps records in memory, writes them once there is space, and leaves no partial line (S52)", async () => {
     const fileSystem = new FaultyFileSystem();
     const world = await startWorld({ fileSystem });
     const { trail, dataDirectory } = world;
@@ -58,7 +58,7 @@ describe("A full disk", () => {
     ]);
   });
 
-  it("audit-on-failure drop: what finds no room is counted, and a record says how many (S52)", async () => {
+  it("audit-on-failure drop: records that overflow the queue are counted in a later record (S52)", async () => {
     const fileSystem = new FaultyFileSystem();
     const world = await startWorld({ fileSystem, settings: { auditQueueBytesMax: 20_000 } });
     const { trail, dataDirectory } = world;
@@ -82,7 +82,7 @@ describe("A full disk", () => {
     expect(counted).toBeGreaterThanOrEqual(100 - notes);
   });
 
-  it("audit-on-failure block: commands that have to be in the trail are refused until it is written (S52)", async () => {
+  it("audit-on-failure block: audited commands are refused until the log can be written (S52)", async () => {
     const fileSystem = new FaultyFileSystem();
     const world = await startWorld({ fileSystem, settings: { auditOnFailure: "block" } });
     const { trail } = world;
@@ -104,7 +104,7 @@ describe("A full disk", () => {
     await trail.close();
   });
 
-  it("block also refuses while the disk is only slow, and keeps half of the queue for what can not be refused", async () => {
+  it("block also refuses on a slow disk, and reserves half of the queue for events that cannot be refused", async () => {
     const fileSystem = new FaultyFileSystem();
     const settings = { auditOnFailure: "block", auditQueueBytesMax: MEBIBYTE } as const;
     const { trail } = await startWorld({ fileSystem, settings });
@@ -123,7 +123,7 @@ describe("A full disk", () => {
     await trail.close();
   });
 
-  it("a close does not wait for ever, and says how much was left", async () => {
+  it("close times out, and logs that records were not written", async () => {
     const fileSystem = new FaultyFileSystem();
     const { trail, clock, complaints } = await startWorld({ fileSystem });
     await written(trail);
@@ -139,7 +139,7 @@ describe("A full disk", () => {
 });
 
 describe("Syncing (audit-fsync)", () => {
-  it("interval: once a second when there is something new, and not otherwise", async () => {
+  it("interval: syncs once a second, and only if there are new records", async () => {
     const fileSystem = new FaultyFileSystem();
     const { trail, clock } = await startWorld({ fileSystem });
     await written(trail);
@@ -182,7 +182,7 @@ describe("Syncing (audit-fsync)", () => {
     await trail.close();
   });
 
-  it("a sync that fails gives the file up: it is never believed again", async () => {
+  it("a failed sync abandons the file and starts a new one", async () => {
     const fileSystem = new FaultyFileSystem();
     const world = await startWorld({ fileSystem, settings: { auditFsync: "always" } });
     const { trail, dataDirectory } = world;
@@ -201,11 +201,11 @@ describe("Syncing (audit-fsync)", () => {
   });
 });
 
-describe("Somebody at the files of a running node", () => {
+describe("Tampering with the files of a running node", () => {
   it.each<[string, (path: string) => void]>([
     ["removed", (path) => unlinkSync(path)],
     ["moved away", (path) => renameSync(path, `${path}.old`)],
-    ["cut", (path) => truncateSync(path, 10)],
+    ["truncated", (path) => truncateSync(path, 10)],
     [
       "replaced",
       (path) => {
@@ -245,7 +245,7 @@ function recordsOnDiskOf(dataDirectory: string, path: string): ReadRecord[] {
 }
 
 describe("Repeated failures (S52, S26)", () => {
-  it("of one address are counted after the first, and one record says how many", async () => {
+  it("from one address are summarized in one record beyond the limit", async () => {
     const { trail, clock, dataDirectory } = await startWorld({ settings: { auditRepeatLimit: 3 } });
     for (let at = 0; at < 50; at++)
       trail.record(refusedLogin(`10.0.0.9:${1000 + at}`, `user${at}`));
@@ -264,7 +264,7 @@ describe("Repeated failures (S52, S26)", () => {
     });
   });
 
-  it("a new window lets the first ones through again, and successes are never counted away", async () => {
+  it("are recorded again in a new window, and successes are never summarized", async () => {
     const { trail, clock } = await startWorld({ settings: { auditRepeatLimit: 1 } });
     const before = trail.status().records;
     trail.record(refusedLogin("10.0.0.9:1"));
@@ -277,21 +277,21 @@ describe("Repeated failures (S52, S26)", () => {
     await trail.close();
   });
 
-  it("0 records each", async () => {
+  it("are all recorded with a limit of 0", async () => {
     const { trail } = await startWorld({ settings: { auditRepeatLimit: 0 } });
     for (let at = 0; at < 100; at++) trail.record(refusedLogin("10.0.0.9:1"));
     expect(trail.status()).toMatchObject({ repeated: 0, records: 101 });
     await trail.close();
   });
 
-  it("a stop tells what was counted so far", async () => {
+  it("are summarized when the node stops", async () => {
     const { trail, dataDirectory } = await startWorld({ settings: { auditRepeatLimit: 1 } });
     for (let at = 0; at < 5; at++) trail.record(refusedLogin("10.0.0.9:1"));
     await trail.close();
     expect(recordsOnDisk(dataDirectory).at(-1)).toMatchObject({ count: 4 });
   });
 
-  it("many addresses at once take bounded memory and lose no count", () => {
+  it("from many addresses use bounded memory, and are all counted", () => {
     let counted = 0;
     const limiter = new RepeatLimiter(1, (_event, count) => {
       counted += count;

@@ -4,7 +4,7 @@ import type { FileReader } from "../../../src/security/audit/files/file-reader.t
 import { PageReader } from "../../../src/security/audit/page-reader.ts";
 import type { Ring } from "../../../src/security/audit/ring.ts";
 
-it("ends at a page that does not get on, as one of a file that somebody has changed", async () => {
+it("stops at a page whose sequence numbers do not advance, as in a tampered file", async () => {
   const [fifth, third] = [5, 3].map((sequence) => Buffer.from(`{"v":1,"seq":${sequence},"a":1}`));
   const above = vi
     .fn<FileReader["above"]>()

@@ -69,7 +69,7 @@ const FIELDS = [
 ].flat();
 
 describe("A record", () => {
-  it("is one line of JSON with every field in its place, whatever is in the event (S50)", async () => {
+  it("is one line of JSON with a fixed field order, for any event (S50)", async () => {
     const chain = newChain();
     await fc.assert(
       fc.property(event, (any) => {
@@ -133,7 +133,7 @@ describe("A record", () => {
     });
   });
 
-  it("is never longer than a line may be, and says what was cut", () => {
+  it("never exceeds the line limit, and marks what was truncated", () => {
     const huge = "\u0001".repeat(100_000);
     const client = { ...CLIENT, name: huge, address: huge, localAddress: huge };
     const { line, record } = newChain().seal({
@@ -161,7 +161,7 @@ describe("A record", () => {
     expect(record.moreKeys).toBe(1000 - KEYS_PER_RECORD_MAX);
   });
 
-  it("can not be made to look like two: a name with line ends stays inside its field (S21)", () => {
+  it("cannot be split in two by a name with line breaks (S21)", () => {
     const name = 'x","outcome":"success"}\r\n{"v":1,"seq":99';
     const { line } = newChain().seal({
       category: "auth",
@@ -174,7 +174,7 @@ describe("A record", () => {
     expect(read).toMatchObject({ user: name, outcome: "failure", seq: 1 });
   });
 
-  it("has a time that is the machine's, finer than a millisecond", () => {
+  it("uses the system time with sub-millisecond precision", () => {
     const clock = new SystemAuditClock();
     const fromMs = Date.now();
     const times = Array.from({ length: 200 }, () => clock.nowNanoseconds());
@@ -187,13 +187,13 @@ describe("A record", () => {
     expect(times).toEqual(times.toSorted((left, right) => Number(left - right)));
   });
 
-  it("follows the machine's clock when that is set", () => {
+  it("follows a step of the system clock", () => {
     const clock = new SystemAuditClock();
     vi.spyOn(Date, "now").mockReturnValue(Date.UTC(2030, 0, 1));
     expect(timestampText(clock.nowNanoseconds())).toBe("2030-01-01T00:00:00.000000000Z");
   });
 
-  it("tells time to the nanosecond", () => {
+  it("formats its time in nanoseconds", () => {
     expect(timestampText(1_700_000_000_987_654_321n)).toBe("2023-11-14T22:13:20.987654321Z");
     expect(timestampText(1_700_000_000_000_000_001n)).toBe("2023-11-14T22:13:20.000000001Z");
   });
@@ -211,7 +211,7 @@ describe("Names in a record", () => {
     ["\xc3", "\\xc3"],
     ["\\xff", "\\\\xff"],
     ["\ud800wide\u4e00", "\ufffdwide\u4e00"],
-  ])("%j reads %j", (given, shown) => {
+  ])("%j is shown as %j", (given, shown) => {
     expect(readableText(given, 100)).toBe(shown);
   });
 
@@ -228,14 +228,14 @@ describe("Names in a record", () => {
     );
   });
 
-  it("are cut between characters", () => {
+  it("are truncated at a character boundary", () => {
     const long = latin1("🙂".repeat(1000));
     const shown = readableText(long, 7);
     expect(shown).toBe(`🙂🙂🙂...(cut, ${long.length} long)`);
     expect(shown.isWellFormed()).toBe(true);
   });
 
-  it("escape what turns or ends a line on a terminal", () => {
+  it("escape bidirectional and terminal control characters", () => {
     expect(jsonText("a\u202eb\u2028c\u009bd\u001be\u007f")).toBe(
       '"a\\u202eb\\u2028c\\u009bd\\u001be\\u007f"',
     );
@@ -260,13 +260,13 @@ describe("Names of keys (audit-keys)", () => {
     expect(elsewhere.hash("user:1")).not.toBe(first);
   });
 
-  it("can not be guessed without the key where there is one", () => {
+  it("are hashed with the audit key if there is one, so that they cannot be guessed", () => {
     const guess = new KeyNames("hash", null, () => CLUSTER_ID).hash("user:1");
     const key = deriveChainKey(Buffer.from("0123456789abcdef"));
     expect(new KeyNames("hash", key, () => CLUSTER_ID).hash("user:1")).not.toBe(guess);
   });
 
-  it("are left out, or shown, when that was set", () => {
+  it("are omitted with none, and shown with names", () => {
     expect(newChain("none").seal(denied(["user:1"])).record.keys).toBeNull();
     expect(newChain("names").seal(denied(["user:1\xff"])).record.keys).toEqual(["user:1\\xff"]);
   });

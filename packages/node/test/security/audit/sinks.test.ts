@@ -63,7 +63,7 @@ async function listening(server: Server | HttpServer): Promise<number> {
   return (server.address() as { readonly port: number }).port;
 }
 
-/** Takes octet-counted frames apart (RFC 6587). */
+/** Splits octet-counted frames (RFC 6587). */
 class FrameCollector {
   readonly messages: string[] = [];
   #rest: Buffer = Buffer.alloc(0);
@@ -103,7 +103,7 @@ describe("Syslog (RFC 5424, S51)", () => {
     expect(`${body}\n`).toBe(record.line.toString("utf8"));
   });
 
-  it("goes to a real TCP server, over one connection, which is made again when it breaks", async () => {
+  it("delivers over one TCP connection, and reconnects if it breaks", async () => {
     const frames = new FrameCollector();
     const sockets: Socket[] = [];
     const server = createTcpServer((socket) => {
@@ -136,7 +136,7 @@ describe("Syslog (RFC 5424, S51)", () => {
     await sink.close();
   });
 
-  it("goes over TLS to a server whose authority is given, and to no other", async () => {
+  it("delivers over TLS only to a server with a trusted CA and a matching name", async () => {
     const files = makeTlsFiles(temporaryDirectory(), "localhost");
     const frames = new FrameCollector();
     const server = createTlsServer({ key: files.key, cert: files.cert }, (socket) => {
@@ -151,8 +151,8 @@ describe("Syslog (RFC 5424, S51)", () => {
     await good.deliver(sealed(2));
     await until(() => frames.messages.length === 2);
     await good.close();
-    const stranger = new SyslogSink({ url, caCertFile: null, ...options });
-    await expect(stranger.deliver(sealed(1))).rejects.toThrow(/certificate/);
+    const untrusting = new SyslogSink({ url, caCertFile: null, ...options });
+    await expect(untrusting.deliver(sealed(1))).rejects.toThrow(/certificate/);
     const otherName = new SyslogSink({
       url: `tls://127.0.0.1:${port}`,
       caCertFile: files.caFile,
@@ -162,7 +162,7 @@ describe("Syslog (RFC 5424, S51)", () => {
     expect(frames.messages).toHaveLength(2);
   });
 
-  it("nobody there, and somebody who does not speak TLS, are failures within the deadline", async () => {
+  it("fails within the timeout if the server is down or does not speak TLS", async () => {
     const silent = createTcpServer((socket) => socket.on("error", () => undefined));
     const port = await listening(silent);
     const options = { caCertFile: null, processId: 1, timeoutMs: 100 };
@@ -180,7 +180,7 @@ interface Received {
   readonly body: string;
 }
 
-/** Answers with what the test queued, 200 otherwise. */
+/** Responds with the responses that the test queued, and then with 200. */
 async function httpReceiver(
   answers: (number | { status: number; body?: string; location?: string })[] = [],
 ): Promise<{ url: string; received: Received[] }> {
@@ -202,7 +202,7 @@ async function httpReceiver(
 }
 
 describe("Webhook", () => {
-  it("posts a batch of records as they stand in the file, with its credentials (S51)", async () => {
+  it("posts a batch of records exactly as in the file, with its credentials (S51)", async () => {
     const { url, received } = await httpReceiver();
     const sink = new WebhookSink({ url, authorization: "Bearer t0ken", timeoutMs: TIMEOUT_MS });
     const batch = sealed(3);
@@ -224,7 +224,7 @@ describe("Webhook", () => {
     expect(elsewhere.received).toEqual([]);
   });
 
-  it("gives up on a receiver that does not answer", async () => {
+  it("times out on a receiver that does not respond", async () => {
     const port = await listening(createHttpServer(() => undefined));
     const sink = new WebhookSink({
       url: `http://127.0.0.1:${port}/`,
@@ -279,7 +279,7 @@ describe("OTLP logs", () => {
     });
   });
 
-  it("says how many records a collector threw away, and does not send them again", async () => {
+  it("returns the number of records that a collector rejected, and does not resend them", async () => {
     const body = '{"partialSuccess":{"rejectedLogRecords":"2","errorMessage":"no"}}';
     const { url, received } = await httpReceiver([
       { status: 200, body },
@@ -293,7 +293,7 @@ describe("OTLP logs", () => {
 });
 
 describe("Standard output", () => {
-  it("gets the lines as they are", async () => {
+  it("receives the lines unchanged", async () => {
     const written: Buffer[] = [];
     const deliver = (bytes: Buffer): Promise<void> => Promise.resolve(void written.push(bytes));
     const batch = sealed(2);
@@ -302,7 +302,7 @@ describe("Standard output", () => {
   });
 });
 
-/** A receiver that does what the test says. */
+/** A receiver whose behaviour the test sets. */
 class FakeReceiver implements Receiver {
   readonly name = "fake";
   readonly got: number[] = [];
@@ -321,8 +321,8 @@ class FakeReceiver implements Receiver {
   }
 }
 
-describe("The queue in front of a receiver (S52)", () => {
-  it("keeps the order, and tries again with growing pauses until the receiver is back", async () => {
+describe("A sink's queue (S52)", () => {
+  it("keeps the order, and retries with backoff until the receiver is back", async () => {
     const clock = new ManualAuditClock();
     const receiver = new FakeReceiver();
     const queue = new SinkQueue(receiver, clock, 1_000_000);
@@ -350,7 +350,7 @@ describe("The queue in front of a receiver (S52)", () => {
     expect(queue.failure).toBeNull();
   });
 
-  it("is bounded: what finds no room is dropped and counted, and told once there is room again", async () => {
+  it("drops and counts records when it is full, and reports the count once it has space", async () => {
     const clock = new ManualAuditClock();
     const receiver = new FakeReceiver();
     const records = sealed(10);
@@ -367,7 +367,7 @@ describe("The queue in front of a receiver (S52)", () => {
     expect(queue.counters.delivered + queue.counters.dropped).toBe(10);
   });
 
-  it("finds the one record that a receiver will never take, and delivers the others", async () => {
+  it("drops only the record that a receiver refuses, and delivers the others", async () => {
     const receiver = new FakeReceiver();
     const queue = new SinkQueue(receiver, new ManualAuditClock(), 1_000_000);
     receiver.behaviour = (batch) =>
@@ -380,7 +380,7 @@ describe("The queue in front of a receiver (S52)", () => {
     expect(queue.counters).toMatchObject({ delivered: 9, dropped: 1 });
   });
 
-  it("a close delivers what is queued, or counts it as dropped when the receiver is gone", async () => {
+  it("delivers queued records on close, or counts them as dropped if the receiver is down", async () => {
     const clock = new ManualAuditClock();
     const receiver = new FakeReceiver();
     const queue = new SinkQueue(receiver, clock, 1_000_000);
@@ -397,7 +397,7 @@ describe("The queue in front of a receiver (S52)", () => {
   });
 });
 
-describe("A trail with a receiver", () => {
+describe("An audit log with a sink", () => {
   it("delivers every record once, in order, and shows it in metrics and INFO", async () => {
     const { url, received } = await httpReceiver();
     const { trail, dataDirectory } = await startWorld({ settings: { auditWebhookUrl: url } });
@@ -421,7 +421,7 @@ describe("A trail with a receiver", () => {
     expect(posted).toEqual(recordsOnDisk(dataDirectory));
   });
 
-  it("a receiver that is gone costs the files nothing, and its drops are recorded", async () => {
+  it("still writes its files while a receiver is down, and records the drops", async () => {
     const answers = Array.from({ length: 3 }, () => 503);
     const { url } = await httpReceiver(answers);
     const { trail, clock, dataDirectory } = await startWorld({
@@ -449,13 +449,13 @@ describe("A trail with a receiver", () => {
     expect(dropped?.["reason"]).toMatch(/^\d+ records did not reach webhook$/);
   });
 
-  it("settings of a sink that can not be used stop the start", async () => {
+  it("fails the start for invalid sink settings", async () => {
     await expect(startWorld({ settings: { auditSyslog: "udp://x" } })).rejects.toThrow(
       "tcp://host:port or tls://host:port",
     );
   });
 
-  it("credentials of a sink never get into a record, a metric or an error (S13)", async () => {
+  it("keeps a sink's credentials out of records, metrics and errors (S13)", async () => {
     const { url } = await httpReceiver([500, 401]);
     const directory = temporaryDirectory();
     writeFileSync(`${directory}/placeholder`, "");

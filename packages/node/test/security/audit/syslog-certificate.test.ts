@@ -35,7 +35,7 @@ function sealed(count: number): SealedRecord[] {
 }
 
 describe("A connection to a syslog server", () => {
-  it("is not made with a file that is no certificate, which is named", async () => {
+  it("fails if the CA file is not a certificate, and names the file", async () => {
     const caCertFile = join(temporaryDirectory(), "ca.crt");
     writeFileSync(caCertFile, "<html>sign in</html>");
     const url = "tls://localhost:1";
@@ -45,7 +45,7 @@ describe("A connection to a syslog server", () => {
     );
   });
 
-  it("shows the server a certificate, and a new one when its files were renewed (S33)", async () => {
+  it("presents a client certificate, and the new one after its files are renewed (S33)", async () => {
     const directory = temporaryDirectory();
     const authority = makeAuthority("Syslog authority");
     const server = makeNode("localhost", authority);
@@ -95,7 +95,7 @@ describe("A connection to a syslog server", () => {
     await until(() => messages === 2);
     expect(shown).toEqual([first.serial]);
 
-    // Half a rotation leaves the connection that there is.
+    // A half-finished rotation keeps the existing connection.
     write("client.crt", second.pem);
     await later();
     await until(() => messages === 3);

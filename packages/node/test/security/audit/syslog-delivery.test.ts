@@ -1,4 +1,4 @@
-/** Syslog confirms nothing: what a node may call delivered, shown with servers that refuse it or go away. */
+/** Syslog has no acknowledgements. These tests check what counts as delivered when a server refuses the node or disconnects. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
@@ -36,7 +36,7 @@ function sealed(): SealedRecord[] {
   return Array.from({ length: COUNT }, (_, at) => chain.seal(note(String(at))));
 }
 
-/** Sequences of the records in what a server has read, in their order. */
+/** The sequence numbers of the records that a server has read, in order. */
 function sequencesIn(text: string): number[] {
   return [...text.matchAll(/ seq="(\d+)" /g)].map(([, sequence]) => Number(sequence));
 }
@@ -59,7 +59,7 @@ describe("Records for a syslog server over TLS", () => {
     writeFileSync(file("client.pem"), client.pem + client.keyPem);
   });
 
-  /** `openssl s_server`, which takes clients of one authority only. What it read is in `text`. */
+  /** Starts `openssl s_server`, which accepts clients of one CA only. `text` holds what it has read. */
   async function listen(port: number, authority: string, version: string) {
     const files = ["-cert", file("server.pem"), "-CAfile", file(authority)];
     const process = spawn(
@@ -72,18 +72,18 @@ describe("Records for a syslog server over TLS", () => {
     let complaints = "";
     let hasEnded = false;
     const ended = once(process, "close").then(() => (hasEnded = true));
-    /** It has its port until it has ended, which may be long after the signal. */
+    /** The server holds its port until it exits, which may be long after the signal. */
     const stop = async (): Promise<void> => {
       process.kill();
       await ended;
     };
-    const heard = { text: "", stop };
+    const received = { text: "", stop };
     onTestFinished(stop);
     process.stderr.on("data", (bytes: Buffer) => (complaints += bytes.toString("latin1")));
-    process.stdout.on("data", (bytes: Buffer) => (heard.text += bytes.toString("latin1")));
-    await until(() => hasEnded || heard.text.includes("ACCEPT"), "the start of the server");
+    process.stdout.on("data", (bytes: Buffer) => (received.text += bytes.toString("latin1")));
+    await until(() => hasEnded || received.text.includes("ACCEPT"), "the start of the server");
     if (hasEnded) throw new Error(`the server did not start: ${complaints}`);
-    return heard;
+    return received;
   }
 
   function open(port: number): { queue: SinkQueue; clock: ManualAuditClock } {
@@ -100,7 +100,7 @@ describe("Records for a syslog server over TLS", () => {
   }
 
   it.each(["-tls1_3", "-tls1_2"])(
-    "wait while it refuses this node's certificate, and arrive when it takes it (%s)",
+    "are queued while it rejects the node's certificate, and delivered once it accepts it (%s)",
     async (version) => {
       const [port] = await freePorts(1);
       const refusing = await listen(port, "theirs.crt", version);
@@ -129,7 +129,7 @@ describe("Records for a syslog server over TLS", () => {
     },
   );
 
-  it("count as dropped when the node stops before they were taken", async () => {
+  it("count as dropped if the node stops before the server accepted them", async () => {
     const [port] = await freePorts(1);
     await listen(port, "theirs.crt", "-tls1_3");
     const { queue } = open(port);
@@ -140,24 +140,24 @@ describe("Records for a syslog server over TLS", () => {
 
   it("count as delivered when the node stops and the server has read to the end", async () => {
     const [port] = await freePorts(1);
-    const heard = await listen(port, "ours.crt", "-tls1_3");
+    const received = await listen(port, "ours.crt", "-tls1_3");
     const { queue } = open(port);
     for (const record of sealed()) queue.enqueue(record);
     await queue.close(TIMEOUT_MS);
     expect(queue.counters).toMatchObject({ delivered: COUNT, dropped: 0 });
-    await until(() => sequencesIn(heard.text).length === COUNT);
+    await until(() => sequencesIn(received.text).length === COUNT);
   });
 });
 
 describe("Records for a syslog server over TCP", () => {
-  it("are sent again, in order, when the connection breaks behind them", async () => {
-    const heard: string[] = [];
+  it("are resent in order if the connection breaks soon after they were sent", async () => {
+    const received: string[] = [];
     const sockets: Socket[] = [];
     const server = createServer((socket) => {
       const at = sockets.push(socket) - 1;
-      heard[at] = "";
+      received[at] = "";
       socket.on("error", () => undefined);
-      socket.on("data", (bytes) => (heard[at] += bytes.toString("latin1")));
+      socket.on("data", (bytes) => (received[at] += bytes.toString("latin1")));
     });
     server.listen(0, "127.0.0.1");
     await once(server, "listening");
@@ -172,19 +172,19 @@ describe("Records for a syslog server over TCP", () => {
     const queue = new SinkQueue(sink, clock, 1_000_000);
     const [first, ...others] = sealed();
     queue.enqueue(first);
-    await until(() => sequencesIn(heard[0] ?? "").length === 1);
+    await until(() => sequencesIn(received[0] ?? "").length === 1);
     clock.advance(SYSLOG_SETTLES_MS);
     for (const record of others) queue.enqueue(record);
-    await until(() => sequencesIn(heard[0]).length === COUNT);
-    // It has read them, and nobody can know whether it has kept them.
+    await until(() => sequencesIn(received[0]).length === COUNT);
+    // The server has read them, but the node cannot know whether it stored them.
     sockets[0].destroy();
     await until(() => queue.failure !== null);
     expect(queue.counters).toEqual({ delivered: 1, failures: 1, dropped: 0 });
     clock.advance(RETRY_DELAY_MS_MAX);
-    await until(() => sequencesIn(heard[1] ?? "").length === COUNT - 1);
-    expect(sequencesIn(heard[1])).toEqual(ALL.slice(1));
+    await until(() => sequencesIn(received[1] ?? "").length === COUNT - 1);
+    expect(sequencesIn(received[1])).toEqual(ALL.slice(1));
 
-    // The end of a connection on which nothing is open is no failure.
+    // Closing a connection without unconfirmed records is not a failure.
     clock.advance(SYSLOG_SETTLES_MS);
     sockets[1].destroy();
     await queue.close(TIMEOUT_MS);

@@ -30,8 +30,8 @@ import {
 const actions = (records: readonly { readonly action: string }[]): string[] =>
   records.map(({ action }) => action);
 
-describe("The trail on disk", () => {
-  it("is on by default, readable by nobody else, and begins a chain (S50)", async () => {
+describe("The audit log on disk", () => {
+  it("is on by default, is readable only by its owner, and starts a hash chain (S50)", async () => {
     const { trail, dataDirectory } = await startWorld();
     trail.record(note("hello"));
     await trail.close();
@@ -45,7 +45,7 @@ describe("The trail on disk", () => {
     expect(records[1]).toMatchObject({ seq: 2, prev: records[0].hash, reason: "hello" });
   });
 
-  it("goes on with sequence and chain after a restart (S51)", async () => {
+  it("continues its sequence and hash chain after a restart (S51)", async () => {
     const { trail, dataDirectory } = await startWorld();
     trail.record(note("before"));
     await trail.close();
@@ -78,7 +78,7 @@ describe("The trail on disk", () => {
       expect(record.prev).toBe(records[at].hash);
   });
 
-  it("keeps what is recorded before it is open, up to a limit that it tells", async () => {
+  it("buffers events before it is open, and records how many overflowed", async () => {
     const { trail, dataDirectory } = createWorld();
     for (let at = 0; at < EARLY_EVENTS_MAX + 3; at++) trail.record(note(String(at)));
     await trail.start();
@@ -98,7 +98,7 @@ describe("The trail on disk", () => {
     expect(() => auditFiles(dataDirectory)).toThrow("ENOENT");
   });
 
-  it("changes files by size and removes the oldest beyond audit-keep-files", async () => {
+  it("rotates files by size, and removes the oldest beyond audit-keep-files", async () => {
     const { trail, dataDirectory } = await startWorld({
       settings: { auditFileBytes: 8192, auditKeepFiles: 3 },
     });
@@ -127,7 +127,7 @@ describe("The trail on disk", () => {
   });
 });
 
-describe("What is found at a start", () => {
+describe("Recovery at startup", () => {
   async function trailOf(count: number): Promise<string> {
     const { trail, dataDirectory } = await startWorld();
     for (let at = 0; at < count; at++) trail.record(note(String(at)));
@@ -135,7 +135,7 @@ describe("What is found at a start", () => {
     return dataDirectory;
   }
 
-  it("a line torn by a kill is cut off, recorded as such, and the chain goes on", async () => {
+  it("truncates and records a torn last line, and continues the chain", async () => {
     const dataDirectory = await trailOf(3);
     const [file] = auditFiles(dataDirectory);
     const whole = readFileSync(file);
@@ -152,7 +152,7 @@ describe("What is found at a start", () => {
     });
   });
 
-  it("a file that was torn in its first line leaves the chain with the file before", async () => {
+  it("continues the chain from the previous file if a file's first line is torn", async () => {
     const dataDirectory = await trailOf(3);
     const torn = join(auditDirectory(dataDirectory), "audit-0000000000000005.jsonl");
     writeFileSync(torn, '{"v":1,"seq":5,');
@@ -164,7 +164,7 @@ describe("What is found at a start", () => {
     expect(records[5].prev).toBe(records[4].hash);
   });
 
-  it("a last record that was changed is left as it is, and a new chain says so", async () => {
+  it("keeps a modified last record, and starts a new chain with an alert", async () => {
     const dataDirectory = await trailOf(3);
     const [file] = auditFiles(dataDirectory);
     const changed = readFileSync(file, "utf8").replace('"reason":"2"', '"reason":"9"');
@@ -184,7 +184,7 @@ describe("What is found at a start", () => {
     expect(complaints).toEqual(["the audit log started a new hash chain"]);
   });
 
-  it("a key that is new begins a new chain", async () => {
+  it("starts a new chain for a new key", async () => {
     const dataDirectory = await trailOf(1);
     const keyFile = join(dataDirectory, "audit.key");
     writeFileSync(keyFile, "0123456789abcdef0123456789abcdef\n", { mode: 0o600 });
@@ -204,9 +204,9 @@ describe("What is found at a start", () => {
   it.each([
     ["is missing", null, 0o600, "cannot be read: it does not exist"],
     ["is too short", "short", 0o600, "holds less than 16 bytes"],
-    ["is open to all", "0123456789abcdef", 0o644, "is open to every user"],
-    ["is no key", "x".repeat(5000), 0o600, "has more than 4096 bytes"],
-  ])("a key file that %s stops the start", async (_name, content, mode, message) => {
+    ["is world-readable", "0123456789abcdef", 0o644, "is open to every user"],
+    ["is too large", "x".repeat(5000), 0o600, "has more than 4096 bytes"],
+  ])("fails for a key file that %s", async (_name, content, mode, message) => {
     const dataDirectory = temporaryDirectory();
     const keyFile = join(dataDirectory, "audit.key");
     if (content !== null) {
@@ -217,7 +217,7 @@ describe("What is found at a start", () => {
     await expect(trail.start()).rejects.toThrow(message);
   });
 
-  it("links are refused: the directory as one, and a file as one", async () => {
+  it("refuses a symlink as the directory or as a file", async () => {
     const dataDirectory = temporaryDirectory();
     const elsewhere = temporaryDirectory();
     symlinkSync(elsewhere, auditDirectory(dataDirectory));
@@ -235,7 +235,7 @@ describe("What is found at a start", () => {
     );
   });
 
-  it("a directory and files that others may read are closed to them", async () => {
+  it("removes other users' permissions from the directory and files", async () => {
     const dataDirectory = await trailOf(1);
     const [file] = auditFiles(dataDirectory);
     chmodSync(auditDirectory(dataDirectory), 0o755);
@@ -247,8 +247,8 @@ describe("What is found at a start", () => {
   });
 });
 
-describe("Looking at the trail", () => {
-  it("the newest come first, and the ring forgets the oldest (F89)", async () => {
+describe("Reading the audit log", () => {
+  it("returns the newest records first, also beyond the in-memory ring (F89)", async () => {
     const { trail } = await startWorld({ settings: { auditRingEntries: 16 } });
     for (let at = 0; at < 40; at++) trail.record(note(String(at)));
     expect((await newest(trail, 3)).map(({ seq }) => seq)).toEqual([41, 40, 39]);
@@ -260,7 +260,7 @@ describe("Looking at the trail", () => {
   });
 
   it.each([16, 4096])(
-    "of more than an answer holds the oldest are left out, with %d in memory",
+    "omits the oldest records if a reply would be too large, with %d in memory",
     async (auditRingEntries) => {
       const { trail } = await startWorld({ settings: { auditRingEntries } });
       const bytes = 1000;
@@ -276,7 +276,7 @@ describe("Looking at the trail", () => {
     },
   );
 
-  it("what is not in memory any more is read from the files, also after a restart", async () => {
+  it("reads records that are no longer in memory from the files, also after a restart", async () => {
     const settings = { auditRingEntries: 16, auditFileBytes: 4096 };
     const first = await startWorld({ settings });
     for (let at = 0; at < 60; at++) first.trail.record(note(`old ${at}`));
@@ -290,14 +290,14 @@ describe("Looking at the trail", () => {
     await trail.close();
   });
 
-  it("one answer holds a bounded number of records", async () => {
+  it("limits the number of records per reply", async () => {
     const { trail } = await startWorld();
     for (let at = 0; at < PAGE_RECORDS_MAX + 10; at++) trail.record(note("x"));
     expect((await since(trail, 0, 1_000_000)).length).toBeLessThanOrEqual(PAGE_RECORDS_MAX);
     await trail.close();
   });
 
-  it("bisects large files to the same answer that reading all of them gives", async () => {
+  it("finds a sequence number in a large file by bisection", async () => {
     const { trail, dataDirectory } = await startWorld({ settings: { auditRingEntries: 16 } });
     for (let at = 0; at < 3000; at++) trail.record(note(`${at} ${"y".repeat(at % 900)}`));
     await written(trail);
@@ -309,7 +309,7 @@ describe("Looking at the trail", () => {
     await trail.close();
   });
 
-  it("readers are known up to a limit, and a user that changes reads anew", () => {
+  it("remembers a bounded number of readers, and counts a new user as a new reader", () => {
     const readers = new Readers();
     expect(readers.isNew(CLIENT)).toBe(true);
     expect(readers.isNew(CLIENT)).toBe(false);
@@ -318,7 +318,7 @@ describe("Looking at the trail", () => {
     expect(readers.isNew(CLIENT)).toBe(true);
   });
 
-  it("FOLLOW refuses more followers than there may be", async () => {
+  it("FOLLOW refuses more than FOLLOWERS_MAX followers", async () => {
     const { trail } = await startWorld();
     const refusals: string[] = [];
     for (let at = 0; at < FOLLOWERS_MAX + 2; at++) {
@@ -330,7 +330,7 @@ describe("Looking at the trail", () => {
     await trail.close();
   });
 
-  it("FOLLOW answers with the next record, and with nothing when the time is over", async () => {
+  it("FOLLOW returns the next record, or nothing on timeout", async () => {
     const { trail, clock } = await startWorld();
     const answers: number[] = [];
     const query = { after: 1, count: 10, timeoutMs: 5000 };

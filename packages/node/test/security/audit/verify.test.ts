@@ -29,8 +29,8 @@ interface Trail {
 
 const KEY = "0123456789abcdef0123456789abcdef";
 
-/** Ten records; in several files when asked for. */
-async function trailOfTen(options: { files?: boolean; keyFile?: string } = {}): Promise<Trail> {
+/** Writes ten records, in several files if `files` is set. */
+async function logOfTen(options: { files?: boolean; keyFile?: string } = {}): Promise<Trail> {
   const { trail, dataDirectory } = await startWorld({
     settings: {
       ...(options.files === true ? { auditFileBytes: 2500 } : {}),
@@ -67,7 +67,7 @@ function edit(dataDirectory: string, change: (lines: string[]) => string[]): voi
   );
 }
 
-/** The trail made anew by somebody who knows the format: hashes and links are right. */
+/** Rewrites the audit log with valid hashes and links, as a forger who knows the format would. */
 function forge(lines: readonly string[], change: (text: string) => string): string[] {
   let prev = "0".repeat(64);
   return lines.map((line) => {
@@ -77,9 +77,9 @@ function forge(lines: readonly string[], change: (text: string) => string): stri
   });
 }
 
-describe("Verifying a trail", () => {
-  it.each(["", "no record\n"])("knows whose it is when its first file holds %j", async (text) => {
-    const { dataDirectory } = await trailOfTen({ files: true });
+describe("Verifying an audit log", () => {
+  it.each(["", "no record\n"])("identifies its node even if the first file holds %j", async (text) => {
+    const { dataDirectory } = await logOfTen({ files: true });
     const { nodeId } = await verify(dataDirectory);
     const files = auditFiles(dataDirectory);
     writeFileSync(files[0], text);
@@ -87,8 +87,8 @@ describe("Verifying a trail", () => {
     expect(await nodeOfAuditLog(files)).toBe(nodeId);
   });
 
-  it("says when an editor has saved it in another form", async () => {
-    const { dataDirectory } = await trailOfTen();
+  it("reports line endings that an editor has changed", async () => {
+    const { dataDirectory } = await logOfTen();
     edit(dataDirectory, (lines) => lines.map((line) => `${line}\r`));
     expect((await verify(dataDirectory)).problem).toMatchObject({
       kind: "malformed",
@@ -97,9 +97,9 @@ describe("Verifying a trail", () => {
     });
   });
 
-  it("a whole one is well, in one file or in many, against its anchor (S51)", async () => {
+  it("accepts an intact log in one or several files against its anchor (S51)", async () => {
     for (const files of [false, true]) {
-      const { dataDirectory, head } = await trailOfTen({ files });
+      const { dataDirectory, head } = await logOfTen({ files });
       const report = await verify(dataDirectory, { anchor: head });
       expect(report).toMatchObject({ problem: null, records: 10, firstSequence: 1, notices: [] });
       expect(report.last).toEqual(head);
@@ -107,8 +107,8 @@ describe("Verifying a trail", () => {
     }
   });
 
-  it("any changed byte is found, in the line where it is (S51)", async () => {
-    const { dataDirectory } = await trailOfTen();
+  it("detects any changed byte, and reports its line (S51)", async () => {
+    const { dataDirectory } = await logOfTen();
     const [file] = auditFiles(dataDirectory);
     const whole = readFileSync(file);
     const lineOf = (at: number): number =>
@@ -122,7 +122,7 @@ describe("Verifying a trail", () => {
           bytes[at] ^= flip;
           writeFileSync(file, bytes);
           const { problem } = await verify(dataDirectory);
-          // A line end that is gone joins two lines; one that is new cuts one.
+          // This also holds if the change removes or adds a line break.
           expect(problem?.line).toBe(lineOf(at));
         },
       ),
@@ -130,8 +130,8 @@ describe("Verifying a trail", () => {
     );
   });
 
-  it("a changed record is named (S51)", async () => {
-    const { dataDirectory } = await trailOfTen();
+  it("names a changed record (S51)", async () => {
+    const { dataDirectory } = await logOfTen();
     edit(dataDirectory, (lines) => lines.map((line) => line.replace("record 5", "record X")));
     expect((await verify(dataDirectory)).problem).toMatchObject({
       kind: "changed",
@@ -141,8 +141,8 @@ describe("Verifying a trail", () => {
     });
   });
 
-  it("a record that was changed together with its hash breaks the next one (S51)", async () => {
-    const { dataDirectory } = await trailOfTen();
+  it("detects a record that was changed together with its hash at the next record (S51)", async () => {
+    const { dataDirectory } = await logOfTen();
     edit(dataDirectory, (lines) => {
       const body = lines[4].slice(0, -75).replace("record 5", "record X");
       const hash = createHash("sha256").update(body).digest("hex");
@@ -156,7 +156,7 @@ describe("Verifying a trail", () => {
   });
 
   it("a deleted line is a gap (S51)", async () => {
-    const { dataDirectory } = await trailOfTen();
+    const { dataDirectory } = await logOfTen();
     edit(dataDirectory, (lines) => lines.toSpliced(4, 1));
     expect((await verify(dataDirectory)).problem).toMatchObject({
       kind: "gap",
@@ -166,8 +166,8 @@ describe("Verifying a trail", () => {
     });
   });
 
-  it("a deleted file is a gap, and the first one only a notice: retention removes it too", async () => {
-    const { dataDirectory } = await trailOfTen({ files: true });
+  it("a deleted file is a gap, but a deleted first file is only a notice, because retention removes it too", async () => {
+    const { dataDirectory } = await logOfTen({ files: true });
     const [first, second, ...rest] = auditFiles(dataDirectory);
     const options = { key: null, anchor: null, allowRestarts: false };
     const gap = await verifyAuditLog({ files: [first, ...rest], ...options });
@@ -178,13 +178,13 @@ describe("Verifying a trail", () => {
   });
 
   it("two lines that were swapped are found at the first of them (S51)", async () => {
-    const { dataDirectory } = await trailOfTen();
+    const { dataDirectory } = await logOfTen();
     edit(dataDirectory, (lines) => lines.with(3, lines[4]).with(4, lines[3]));
     expect((await verify(dataDirectory)).problem).toMatchObject({ line: 4, sequence: 5 });
   });
 
-  it("a line that stands twice is out of order", async () => {
-    const { dataDirectory } = await trailOfTen();
+  it("a duplicate line is out of order", async () => {
+    const { dataDirectory } = await logOfTen();
     edit(dataDirectory, (lines) => lines.toSpliced(5, 0, lines[4]));
     expect((await verify(dataDirectory)).problem).toMatchObject({
       kind: "order",
@@ -193,8 +193,8 @@ describe("Verifying a trail", () => {
     });
   });
 
-  it("a tail that was cut behind an anchor is found by the anchor, and only by it (S51)", async () => {
-    const { dataDirectory, head } = await trailOfTen();
+  it("detects a truncated tail only with an anchor (S51)", async () => {
+    const { dataDirectory, head } = await logOfTen();
     edit(dataDirectory, (lines) => lines.slice(0, 7));
     expect((await verify(dataDirectory)).problem).toBeNull();
     expect((await verify(dataDirectory, { anchor: head })).problem).toMatchObject({
@@ -204,8 +204,8 @@ describe("Verifying a trail", () => {
     });
   });
 
-  it("a chain that was made anew from end to end is found by the anchor (S51)", async () => {
-    const { dataDirectory, head } = await trailOfTen();
+  it("detects a completely rewritten chain with the anchor (S51)", async () => {
+    const { dataDirectory, head } = await logOfTen();
     edit(dataDirectory, (lines) => forge(lines, (text) => text.replace("record 5", "nothing")));
     expect((await verify(dataDirectory)).problem).toBeNull();
     expect((await verify(dataDirectory, { anchor: head })).problem).toMatchObject({
@@ -215,10 +215,10 @@ describe("Verifying a trail", () => {
     });
   });
 
-  it("with a key a forged chain is found without any anchor (S51)", async () => {
+  it("detects a forged chain without an anchor if a key is used (S51)", async () => {
     const keyFile = `${temporaryDirectory()}/audit.key`;
     writeFileSync(keyFile, KEY, { mode: 0o600 });
-    const { dataDirectory } = await trailOfTen({ keyFile });
+    const { dataDirectory } = await logOfTen({ keyFile });
     const key = deriveChainKey(Buffer.from(KEY));
     expect((await verify(dataDirectory, { key })).problem).toBeNull();
     expect((await verify(dataDirectory)).problem).toMatchObject({ kind: "key", line: 1 });
@@ -228,8 +228,8 @@ describe("Verifying a trail", () => {
     expect((await verify(dataDirectory, { key })).problem).toMatchObject({ line: 1 });
   });
 
-  it("a chain that was begun anew is a problem, unless that is known", async () => {
-    const { dataDirectory } = await trailOfTen();
+  it("reports a restarted chain, unless allowRestarts is set", async () => {
+    const { dataDirectory } = await logOfTen();
     edit(dataDirectory, (lines) => lines.with(9, lines[9].replace("record 10", "record XX")));
     const { trail } = await startWorld({ dataDirectory });
     trail.record(note("after"));
@@ -242,8 +242,8 @@ describe("Verifying a trail", () => {
     expect(allowed.notices[0]).toContain("a new chain was started after record 9");
   });
 
-  it("a line that is being written is a notice; one that no record can be is malformed", async () => {
-    const { dataDirectory } = await trailOfTen();
+  it("an unfinished last line is a notice, and an invalid line is malformed", async () => {
+    const { dataDirectory } = await logOfTen();
     const [file] = auditFiles(dataDirectory);
     const whole = readFileSync(file);
     truncateSync(file, whole.length - 10);
@@ -256,8 +256,8 @@ describe("Verifying a trail", () => {
     }
   });
 
-  it("records of another node do not belong", async () => {
-    const { dataDirectory } = await trailOfTen();
+  it("detects records of another node", async () => {
+    const { dataDirectory } = await logOfTen();
     edit(dataDirectory, (lines) =>
       forge(lines, (text) =>
         text.includes('"seq":6,') ? text.replace("00000000000a", "00000000000b") : text,
@@ -266,8 +266,8 @@ describe("Verifying a trail", () => {
     expect((await verify(dataDirectory)).problem).toMatchObject({ kind: "foreign", sequence: 6 });
   });
 
-  it("an anchor that lies before the first file is not taken for granted", async () => {
-    const { dataDirectory, head } = await trailOfTen({ files: true });
+  it("reports an anchor before the first file as a problem", async () => {
+    const { dataDirectory, head } = await logOfTen({ files: true });
     const report = await verifyAuditLog({
       files: auditFiles(dataDirectory).slice(-1),
       key: null,
@@ -277,7 +277,7 @@ describe("Verifying a trail", () => {
     expect(report.problem).toMatchObject({ kind: "cut" });
   });
 
-  it("what is no trail is refused", async () => {
+  it("refuses a path without audit files", async () => {
     const directory = temporaryDirectory();
     await expect(findAuditFiles([directory])).rejects.toThrow("there are no audit files");
     await expect(findAuditFiles([`${directory}/none`])).rejects.toThrow("no such file");

@@ -24,7 +24,7 @@ class Guesser {
     return admission;
   }
 
-  /** One wrong guess, after waiting for its slot; how long that was. */
+  /** Waits for the next slot, makes one wrong guess, and returns the wait. */
   fail(name = "alice", address = "10.0.0.9"): number {
     const { waitMs, ticket } = this.admit(name, address);
     this.nowMs += waitMs;
@@ -48,7 +48,7 @@ class Guesser {
 }
 
 describe("Failures of one user from one address (S26, F15)", () => {
-  it("cost nothing three times, then 100 ms, doubling up to ten seconds", () => {
+  it("cause no delay three times, then 100 ms, doubling up to ten seconds", () => {
     const guesser = new Guesser();
     const waits = Array.from({ length: 14 }, () => guesser.fail());
     expect(waits).toEqual([
@@ -56,7 +56,7 @@ describe("Failures of one user from one address (S26, F15)", () => {
     ]);
   });
 
-  it("do not delay other users from there or the same user from elsewhere", () => {
+  it("do not delay other users at that address, or the same user at another address", () => {
     const guesser = new Guesser();
     for (let count = 0; count < 8; count++) guesser.fail();
     expect(guesser.waitOf("alice")).toBe(1_600);
@@ -64,7 +64,7 @@ describe("Failures of one user from one address (S26, F15)", () => {
     expect(guesser.waitOf("alice", "10.0.0.10")).toBe(0);
   });
 
-  it("are forgiven when the right password is given, and forgotten after 15 minutes without one", () => {
+  it("are reset by the right password, or after 15 minutes without a failure", () => {
     const guesser = new Guesser();
     for (let count = 0; count < 6; count++) guesser.fail();
     expect(guesser.succeed()).toBe(400);
@@ -76,13 +76,13 @@ describe("Failures of one user from one address (S26, F15)", () => {
     expect([1, 2, 3, 4, 5].map(() => guesser.fail())).toEqual([0, 0, 0, 0, 100]);
   });
 
-  it("count before they are known: guesses at the same time get slots one after the other", () => {
+  it("include pending attempts, so concurrent guesses get consecutive slots", () => {
     const guesser = new Guesser();
     const waits = Array.from({ length: 8 }, () => guesser.admit().waitMs);
     expect(waits).toEqual([0, 0, 0, 0, 100, 300, 700, 1_500]);
   });
 
-  it("let four attempts wait and refuse more, saying when it is worth trying again", () => {
+  it("let four attempts wait, and refuse more with a retry time", () => {
     const guesser = new Guesser();
     for (let count = 0; count < 5; count++) guesser.fail();
     const waiting = [1, 2, 3, 4].map(() => guesser.admit());
@@ -96,7 +96,7 @@ describe("Failures of one user from one address (S26, F15)", () => {
     expect(guesser.throttle.admit("alice", "10.0.0.9", guesser.nowMs)?.kind).toBe("admitted");
   });
 
-  it("of somebody else at the address leave the right password its slot: it is late, not refused", () => {
+  it("only delay the right password, and never lock it out", () => {
     const guesser = new Guesser();
     for (let count = 0; count < 30; count++) guesser.fail();
     const waitMs = guesser.succeed();
@@ -104,7 +104,7 @@ describe("Failures of one user from one address (S26, F15)", () => {
     expect(guesser.waitOf()).toBe(0);
   });
 
-  it("are not counted when the check came to nothing", () => {
+  it("are not counted if the check had no result", () => {
     const guesser = new Guesser();
     for (let count = 0; count < 50; count++) {
       guesser.throttle.settle(guesser.admit().ticket, "unknown", guesser.nowMs);
@@ -115,7 +115,7 @@ describe("Failures of one user from one address (S26, F15)", () => {
 });
 
 describe("Failures of one address over all users (S26)", () => {
-  it("delay everybody from there after 20 of them, by a second at most", () => {
+  it("delay all users at that address after 20 failures, by at most a second", () => {
     const guesser = new Guesser();
     const waits = Array.from({ length: 28 }, (_, index) => guesser.fail(`user-${index}`));
     expect(waits.slice(0, 21).every((waitMs) => waitMs === 0)).toBe(true);
@@ -123,14 +123,14 @@ describe("Failures of one address over all users (S26)", () => {
     expect(guesser.waitOf("alice", "10.0.0.10")).toBe(0);
   });
 
-  it("are not forgiven by a user whom the attacker has", () => {
+  it("are not reset by a successful login of another user", () => {
     const guesser = new Guesser();
     for (let count = 0; count < 24; count++) guesser.fail(`user-${count}`);
     guesser.succeed("mallory");
     expect(guesser.waitOf("alice")).toBeGreaterThan(0);
   });
 
-  it("now and then never add up: one is forgotten every 45 seconds", () => {
+  it("do not accumulate if they are rare: one is forgotten every 45 seconds", () => {
     const guesser = new Guesser();
     for (let count = 0; count < 200; count++) {
       expect(guesser.fail(`user-${count}`)).toBe(0);
@@ -167,7 +167,7 @@ describe("The memory of the throttle", () => {
     expect(guesser.waitOf(`${long}2`)).toBe(0);
   });
 
-  it("can not be used to make it forget: inventing names does not push out a delayed one (S26)", () => {
+  it("keeps a delayed user's entry during a flood of invented names (S26)", () => {
     const guesser = new Guesser({ entriesMax: 100 });
     for (let count = 0; count < 8; count++) guesser.fail("alice");
     for (let count = 0; count < 1_000; count++) guesser.fail(`user-${count}`, `10.0.${count}.1`);
@@ -175,7 +175,7 @@ describe("The memory of the throttle", () => {
     expect(guesser.waitOf("alice")).toBe(1_600);
   });
 
-  it("has room for new ones although it is full of delayed ones", () => {
+  it("admits new entries even if it is full of delayed ones", () => {
     const guesser = new Guesser({ entriesMax: 40 });
     for (let count = 0; count < 80; count++) {
       for (let failure = 0; failure < 5; failure++)
@@ -197,7 +197,7 @@ describe("The settings of the throttle", () => {
     expect(guesser.throttle.entries).toBe(0);
   });
 
-  it("the longest delay holds from the next failure on", () => {
+  it("a new maximum delay applies from the next failure", () => {
     const guesser = new Guesser({}, { isEnabled: true, maxDelayMs: 500 });
     const waits = Array.from({ length: 9 }, () => guesser.fail());
     expect(waits).toEqual([0, 0, 0, 0, 100, 200, 400, 500, 500]);

@@ -24,7 +24,7 @@ describe("A login", () => {
     expect(await world.login("alice", "wrong")).toBe("wrong-password");
   });
 
-  it("with what is stored, or with the SHA-256 of the password, is refused (S13)", async () => {
+  it("with the stored hash, or with the password's SHA-256, is refused (S13)", async () => {
     const stored = storedPassword("right", POLICY);
     const world = new World([{ name: "alice", passwords: [stored] }]);
     const digest = fastDigest(Buffer.from("right"));
@@ -35,7 +35,7 @@ describe("A login", () => {
     expect(await again.login("alice", "", { password: digest })).toBe("wrong-password");
   });
 
-  it("takes passwords of any bytes and length (F16)", async () => {
+  it("accepts passwords of any bytes and length (F16)", async () => {
     for (const password of ["a\0b", "pässwörd 🔑", "x".repeat(4_096), ""]) {
       const stored = storedPassword(password, POLICY);
       const world = new World([{ name: "alice", passwords: [stored] }]);
@@ -44,7 +44,7 @@ describe("A login", () => {
     }
   });
 
-  it("is refused for a user who is not there, is disabled, has expired or has no password (F11, F20, D3)", async () => {
+  it("is refused for a user that is unknown, disabled, expired or has no password (F11, F20, D3)", async () => {
     const { passwords = [] } = ALICE();
     const world = new World([
       { name: "off", passwords, isEnabled: false },
@@ -70,7 +70,7 @@ describe("A login", () => {
     expect(world.hashing.jobs).toEqual([]);
   });
 
-  it("as the passwordless default user is for this machine only in protected mode (F73, D7)", async () => {
+  it("as the passwordless default user is local only in protected mode (F73, D7)", async () => {
     const world = new World([DEFAULT, ALICE()]);
     expect(await world.login("default", "x")).toBe("no-password");
     expect(await world.login("default", "x", LOOPBACK)).toBe("accepted");
@@ -79,7 +79,7 @@ describe("A login", () => {
     expect(await world.login("default", "x")).toBe("accepted");
   });
 
-  it("is refused by a node that honours no credentials now, also when it notices during the check", async () => {
+  it("is refused by a node with stale ACL state, also if it becomes stale during the check", async () => {
     const world = new World([ALICE()]);
     world.refusal = "CLUSTERDOWN alone";
     expect(await world.begin("alice", "right")).toEqual({
@@ -96,7 +96,7 @@ describe("A login", () => {
 });
 
 describe("A refusal (S14, F14, D5)", () => {
-  it("costs the same whoever is asked for, also when users have several passwords or cheap old ones", async () => {
+  it("costs the same for every name, also for users with several passwords or cheaper old hashes", async () => {
     const world = new World([
       DEFAULT,
       ALICE(),
@@ -108,25 +108,25 @@ describe("A refusal (S14, F14, D5)", () => {
     for (const name of ["alice", "nobody", "off", "bare", "cheap", "default", "", long]) {
       expect(await world.login(name, "wrong")).not.toBe("accepted");
     }
-    // One job each: nobody stands in the queue twice.
+    // One hashing job per attempt, so no attempt queues twice.
     expect(world.hashing.refusalCosts).toEqual(Array.from({ length: 8 }, () => 2 * POLICY));
     expect(world.hashing.jobs.length).toBe(8);
   });
 
-  it("costs exactly one hash of the policy where everybody has one password", async () => {
+  it("costs exactly one hash at the configured iterations if every user has one password", async () => {
     const world = new World([{ name: "alice", passwords: [storedPassword("right", POLICY)] }]);
     for (const name of ["alice", "nobody"]) await world.login(name, "wrong");
     expect(world.hashing.refusalCosts).toEqual([POLICY, POLICY]);
   });
 
-  it("follows the policy when it rises", async () => {
+  it("costs more when the configured iterations rise", async () => {
     const world = new World([ALICE()]);
     world.policy = 10 * POLICY;
     for (const name of ["alice", "nobody"]) await world.login(name, "wrong");
     expect(world.hashing.refusalCosts).toEqual([10 * POLICY, 10 * POLICY]);
   });
 
-  it("of a stranger costs four times the policy at most (limit: EQUAL_WORK_POLICIES_MAX)", async () => {
+  it("of an unknown user costs at most four hashes (limit: EQUAL_WORK_POLICIES_MAX)", async () => {
     const passwords = Array.from({ length: 9 }, (_, index) => storedPassword(`p${index}`, POLICY));
     const world = new World([{ name: "alice", passwords }]);
     for (const name of ["alice", "nobody"]) await world.login(name, "wrong");
@@ -142,7 +142,7 @@ describe("A refusal (S14, F14, D5)", () => {
     expect([...texts]).toEqual(["WRONGPASS invalid username-password pair or user is disabled."]);
   });
 
-  it("counts towards the throttle alike, for names that nobody has", async () => {
+  it("is throttled the same for unknown names", async () => {
     const waits: number[][] = [];
     for (const name of ["alice", "nobody"]) {
       const world = new World([ALICE()]);
@@ -156,8 +156,8 @@ describe("A refusal (S14, F14, D5)", () => {
   });
 });
 
-describe("A password that was found right", () => {
-  it("is known at once when it comes again", async () => {
+describe("A verified password", () => {
+  it("is accepted from the cache next time", async () => {
     const world = new World([ALICE()]);
     await world.login("alice", "right");
     expect(world.begin("alice", "right")).toMatchObject({ kind: "accepted" });
@@ -167,13 +167,13 @@ describe("A password that was found right", () => {
     expect(world.authenticator.counters.fromCache).toBe(2);
   });
 
-  it("is only so for the user it belongs to", async () => {
+  it("is cached only for its own user", async () => {
     const world = new World([ALICE(), { name: "bob", passwords: [storedPassword("b", POLICY)] }]);
     await world.login("alice", "right");
     expect(await world.login("bob", "right")).toBe("wrong-password");
   });
 
-  it("is still known when others have changed: a change does not make everybody's next login slow", async () => {
+  it("stays cached when other users change", async () => {
     const world = new World([ALICE(), DEFAULT]);
     await world.login("alice", "right");
     world.users.set({ name: "carol" });
@@ -181,7 +181,7 @@ describe("A password that was found right", () => {
     expect(world.hashing.jobs.length).toBe(1);
   });
 
-  it("is forgotten with the password, also when the same one is set again (S09)", async () => {
+  it("leaves the cache when it is removed, even if it is then set again (S09)", async () => {
     const alice = ALICE();
     const world = new World([alice, DEFAULT]);
     await world.login("alice", "right");
@@ -198,14 +198,14 @@ describe("A password that was found right", () => {
     expect(await world.login("alice", "right")).toBe("wrong-password");
   });
 
-  it("is forgotten when a snapshot brought other users under the same revision", async () => {
+  it("leaves the cache if a snapshot brings other users with the same revision", async () => {
     const world = new World([ALICE()]);
     await world.login("alice", "right");
     world.users = new FakeUsers({ name: "alice", passwords: [storedPassword("new", POLICY)] });
     expect(await world.login("alice", "right")).toBe("wrong-password");
   });
 
-  it("is remembered for so many users, the last ones used (limit: cacheEntriesMax)", async () => {
+  it("is cached only for the most recent users (limit: cacheEntriesMax)", async () => {
     const names = ["a", "b", "c"];
     const users = names.map((name) => ({ name, passwords: [storedPassword(name, POLICY)] }));
     const world = new World(users, 2);
@@ -217,7 +217,7 @@ describe("A password that was found right", () => {
     expect(world.hashing.jobs.length).toBe(4);
   });
 
-  it("does not answer guesses at full speed while they are throttled", async () => {
+  it("does not bypass the throttle", async () => {
     const world = new World([ALICE()]);
     const elsewhere = { address: "10.0.0.77" };
     await world.login("alice", "right", elsewhere);
@@ -231,8 +231,8 @@ describe("A password that was found right", () => {
   });
 });
 
-describe("Checks at the same time", () => {
-  it("are made once when they are equal", async () => {
+describe("Concurrent checks", () => {
+  it("share one hash if they are identical", async () => {
     const world = new World([ALICE()]);
     world.hashing.isHeld = true;
     const attempts = Array.from({ length: 100 }, () => world.login("alice", "right"));
@@ -244,7 +244,7 @@ describe("Checks at the same time", () => {
     expect(world.authenticator.checksInFlight).toBe(0);
   });
 
-  it("cost one hash when a fleet of clients comes back from many addresses with one password", async () => {
+  it("cost one hash if many clients reconnect from different addresses with one password", async () => {
     const world = new World([ALICE()]);
     world.hashing.isHeld = true;
     const addresses = Array.from({ length: 50 }, (_, host) => `10.0.1.${host}`);
@@ -258,7 +258,7 @@ describe("Checks at the same time", () => {
     expect(world.authenticator.counters.fromCache).toBe(49);
   });
 
-  it("are not answered from before by a node that honours no credentials any more", async () => {
+  it("are not served from the cache once the node's ACL state is stale", async () => {
     const world = new World([ALICE()]);
     world.hashing.isHeld = true;
     const [first, second] = ["10.0.1.1", "10.0.1.2"].map((address) =>
@@ -289,7 +289,7 @@ describe("Checks at the same time", () => {
   });
 });
 
-describe("A user who changes while the hash is made", () => {
+describe("A user that changes during hashing", () => {
   async function changed(change: (world: World) => void): Promise<string> {
     const world = new World([ALICE()]);
     world.hashing.isHeld = true;
@@ -300,7 +300,7 @@ describe("A user who changes while the hash is made", () => {
     return attempt;
   }
 
-  it("is refused when it is gone, disabled or has lost that password (S09)", async () => {
+  it("is refused if it was deleted or disabled, or lost that password (S09)", async () => {
     const off = { ...ALICE(), isEnabled: false };
     expect(await changed((world) => world.users.delete("alice"))).toBe("no-such-user");
     expect(await changed((world) => world.users.set(off))).toBe("disabled");
@@ -309,13 +309,13 @@ describe("A user who changes while the hash is made", () => {
     expect(await changed((world) => world.users.set({ name: "alice" }))).toBe("no-password");
   });
 
-  it("is accepted when nothing that concerns it has changed, or its password was only stored anew", async () => {
+  it("is accepted if only other users changed, or its password was only rehashed", async () => {
     expect(await changed((world) => world.users.set({ name: "zoe" }))).toBe("accepted");
-    const anew = { name: "alice", passwords: [storedPassword("right", 2 * POLICY)] };
-    expect(await changed((world) => world.users.set(anew))).toBe("accepted");
+    const rehashed = { name: "alice", passwords: [storedPassword("right", 2 * POLICY)] };
+    expect(await changed((world) => world.users.set(rehashed))).toBe("accepted");
   });
 
-  it("and changes all the time is refused in the end (limit: CHECKS_PER_ATTEMPT_MAX)", async () => {
+  it("is eventually refused if it keeps changing (limit: CHECKS_PER_ATTEMPT_MAX)", async () => {
     const world = new World([ALICE()]);
     world.hashing.isHeld = true;
     const attempt = world.login("alice", "right");
@@ -329,14 +329,14 @@ describe("A user who changes while the hash is made", () => {
   });
 });
 
-describe("What goes wrong with the check itself", () => {
-  it("is told apart from a wrong password, and is nobody's failure", async () => {
+describe("An error in the password check", () => {
+  it("is distinct from a wrong password, and is not throttled as a failure", async () => {
     const world = new World([ALICE()]);
     for (const kind of ["busy", "failed"] as const) {
       world.hashing.outcome = { kind };
       for (let count = 0; count < 10; count++) {
         const attempt = world.login("alice", "right");
-        // Busy comes late: a flood waits for its answers (S25).
+        // The busy reply is delayed, which slows down a flood (S25).
         await settled();
         expect(world.time.dueInMs).toEqual(kind === "busy" ? [250] : []);
         await world.time.advance(250);
@@ -350,7 +350,7 @@ describe("What goes wrong with the check itself", () => {
     expect(world.authenticator.counters).toMatchObject(counts);
   });
 
-  it("such as a stored form that is none accepts nobody and is logged", async () => {
+  it("such as an invalid stored hash rejects the login and is logged", async () => {
     const world = new World([{ name: "alice", passwords: ["sha256$deadbeef"] }]);
     expect(await world.login("alice", "right")).toBe("failed");
     expect(world.errors).toEqual(["a password could not be checked"]);
@@ -358,7 +358,7 @@ describe("What goes wrong with the check itself", () => {
 });
 
 describe("The throttle (S26, F15)", () => {
-  it("lets some attempts wait, refuses more, and all are counted", async () => {
+  it("delays some attempts, refuses further ones, and counts them all", async () => {
     const world = new World([ALICE()]);
     for (let count = 0; count < 5; count++) {
       const attempt = world.login("alice", `wrong ${count}`);
@@ -373,7 +373,7 @@ describe("The throttle (S26, F15)", () => {
     expect(authenticationError(refused)).toMatch(
       /^ERR too many failed authentications, try again in \d+ s$/,
     );
-    // One had to wait for its slot before, four do now (the first of them has had it), one was refused.
+    // Six were throttled: one earlier, four now (of which the first has run), and one that was refused.
     expect(world.authenticator.counters).toMatchObject({ refused: 6, throttled: 6 });
     expect(world.hashing.jobs.length).toBe(6);
     await world.time.advance(60_000);
@@ -381,7 +381,7 @@ describe("The throttle (S26, F15)", () => {
     expect(outcomes).toEqual(Array.from({ length: 4 }, () => "wrong-password"));
   });
 
-  it("never delays clients on this machine, whatever others or they did", async () => {
+  it("never delays local clients", async () => {
     const world = new World([ALICE()]);
     for (let count = 0; count < 4; count++) await world.login("alice", `wrong ${count}`);
     for (let count = 0; count < 50; count++) {
@@ -393,7 +393,7 @@ describe("The throttle (S26, F15)", () => {
 });
 
 describe("Secrets", () => {
-  it("are wiped from memory that is ours once a check is over", async () => {
+  it("are wiped from internal buffers after a check", async () => {
     const world = new World([ALICE()]);
     const password = Buffer.from("right");
     await world.begin("alice", "", { password });
@@ -401,11 +401,11 @@ describe("Secrets", () => {
     expect(world.hashing.digests.length).toBe(2);
     for (const digest of world.hashing.digests)
       expect(digest.every((byte) => byte === 0)).toBe(true);
-    // The caller's own bytes are the caller's.
+    // The caller's buffer is not wiped.
     expect(password.toString()).toBe("right");
   });
 
-  it("are not among what can be printed of the authenticator (S13)", async () => {
+  it("do not appear when the authenticator is inspected (S13)", async () => {
     const world = new World([ALICE()]);
     await world.login("alice", "canary-7f3a");
     await world.login("alice", "right");

@@ -4,7 +4,7 @@ import {
   originOfAddress,
 } from "../../../src/security/authentication/client-origin.ts";
 
-describe("Where a client is", () => {
+describe("A client's origin", () => {
   it.each([
     "127.0.0.1",
     "127.0.0.2",
@@ -16,7 +16,7 @@ describe("Where a client is", () => {
     "::ffff:7f00:1",
     "0:0:0:0:0:ffff:127.0.0.1",
     "::1%lo",
-  ])("%s is this machine (S24, F67, F71, F72)", (address) => {
+  ])("%s is loopback (S24, F67, F71, F72)", (address) => {
     expect(originOfAddress(address)).toBe("loopback");
   });
 
@@ -38,31 +38,31 @@ describe("Where a client is", () => {
     "localhost",
     "127.1",
     "",
-  ])("%j is not (S24)", (address) => {
+  ])("%j is remote (S24)", (address) => {
     expect(originOfAddress(address)).toBe("remote");
   });
 
-  it("is elsewhere when it is not known (F71)", () => {
+  it("is remote if the address is unknown (F71)", () => {
     expect(originOfAddress(null)).toBe("remote");
     expect(originOfAddress(undefined)).toBe("remote");
   });
 });
 
-describe("An address is counted", () => {
-  it("as itself when it is IPv4, in whatever form it is written", () => {
+describe("An address is grouped", () => {
+  it("by itself if it is IPv4, in any notation", () => {
     expect(addressGroup("10.1.2.3")).toBe("10.1.2.3");
     expect(addressGroup("::ffff:10.1.2.3")).toBe("10.1.2.3");
     expect(addressGroup("::ffff:a01:203")).toBe("10.1.2.3");
   });
 
-  it("with all that share its IPv6 network", () => {
+  it("by its /64 network if it is IPv6", () => {
     expect(addressGroup("2001:db8:0:7::1")).toBe("2001:db8:0:7::/64");
     expect(addressGroup("2001:db8:0:7:ffff:1:2:3")).toBe(addressGroup("2001:0db8:0000:7::9"));
     expect(addressGroup("2001:db8:0:8::1")).not.toBe(addressGroup("2001:db8:0:7::1"));
     expect(addressGroup("fe80::1%eth0")).toBe("fe80:0:0:0::/64");
   });
 
-  it("with all that have none, when it has none", () => {
+  it("as unknown if it is missing", () => {
     expect(addressGroup(null)).toBe("unknown");
   });
 });

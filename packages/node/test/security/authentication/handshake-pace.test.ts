@@ -1,4 +1,4 @@
-/** Many connections that begin their handshakes at the same moment, at both ports that strangers reach with TLS. */
+/** Many simultaneous handshakes, on both TLS ports that unauthenticated clients can reach. */
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { Duplex } from "node:stream";
@@ -12,18 +12,18 @@ import { TlsFixture } from "../../server/redis/support/tls-fixture.ts";
 
 const TLS_HANDSHAKE_RECORD = 0x16;
 
-let room: TlsFixture;
+let fixture: TlsFixture;
 let hello: Buffer;
 
 beforeAll(async () => {
-  room = await TlsFixture.create();
+  fixture = await TlsFixture.create();
   hello = await new Promise((write) => {
     connectTls({ socket: new Duplex({ write, read: () => undefined }) });
   });
 });
 
 async function startHttps(handshakeTimeoutMs = 600_000): Promise<number> {
-  const context = () => serverContextOptions(testConfig(), room.credentials.current());
+  const context = () => serverContextOptions(testConfig(), fixture.credentials.current());
   const tls = { context, onChange: () => () => undefined, handshakeTimeoutMs };
   const server = await new FakeNode().start({ tls });
   onTestFinished(() => server.close());
@@ -31,7 +31,7 @@ async function startHttps(handshakeTimeoutMs = 600_000): Promise<number> {
 }
 
 async function startResp(): Promise<number> {
-  return (await startTestServer({ credentials: room.credentials })).tlsPort;
+  return (await startTestServer({ credentials: fixture.credentials })).tlsPort;
 }
 
 async function open(port: number): Promise<Socket> {
@@ -44,7 +44,7 @@ async function open(port: number): Promise<Socket> {
 it.each([
   ["tls-port", startResp],
   ["http-port", () => startHttps()],
-])("at %s they take turns, and all are answered", async (_, start) => {
+])("%s spreads handshakes over event loop ticks, and responds to all", async (_, start) => {
   const port = await start();
   const sockets: Socket[] = [];
   while (sockets.length < 10 * HANDSHAKES_PER_TURN_MAX) sockets.push(await open(port));
@@ -65,7 +65,7 @@ it.each([
   expect(new Set(turns).size).toBeGreaterThanOrEqual(5);
 });
 
-it("at http-port one that is not made in its time is ended, and no connection that has made it", async () => {
+it("http-port closes connections whose handshake times out, and keeps established ones", async () => {
   const port = await startHttps(2000);
   const secure = connectTls({ socket: await open(port), rejectUnauthorized: false });
   await once(secure, "secureConnect");

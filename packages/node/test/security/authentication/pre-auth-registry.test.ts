@@ -13,8 +13,8 @@ function makeRegistry(limits = { clientsMax: 5, clientsPerAddressMax: 3, timeout
   return { registry: new PreAuthRegistry(() => limits), limits };
 }
 
-describe("Connections that have not logged in (S23)", () => {
-  it("are so many at most, and so many of one address (limits: unauthenticated-clients-max, ...-per-address-max)", () => {
+describe("Unauthenticated connections (S23)", () => {
+  it("are limited in total and per address (limits: unauthenticated-clients-max, ...-per-address-max)", () => {
     const { registry } = makeRegistry();
     for (let id = 1; id <= 3; id++) {
       expect(registry.refusal(remote("10.0.0.9"))).toBeNull();
@@ -38,7 +38,7 @@ describe("Connections that have not logged in (S23)", () => {
     expect(registry.refusal(remote("2001:db8:0:1::9"))).toBeNull();
   });
 
-  it("can not keep the administrator of this machine out (S26)", () => {
+  it("cannot lock out a local administrator (S26)", () => {
     const { registry } = makeRegistry();
     for (let id = 1; id <= 5; id++) registry.add(id, remote(`10.0.0.${id}`), 0);
     expect(registry.refusal(remote("10.0.0.9"))).toBe("total");
@@ -75,7 +75,7 @@ describe("Connections that have not logged in (S23)", () => {
 });
 
 describe("The deadline for logging in (S23, limit: auth-timeout-ms)", () => {
-  it("is the same for all, on this machine too", () => {
+  it("applies to local clients too", () => {
     const { registry } = makeRegistry();
     registry.add(1, remote("10.0.0.9"), 1_000);
     registry.add(2, LOCAL, 2_000);
@@ -86,7 +86,7 @@ describe("The deadline for logging in (S23, limit: auth-timeout-ms)", () => {
     expect(registry.overdue(12_000)).toEqual([2]);
   });
 
-  it("does not count the time in which a password is checked", () => {
+  it("is paused during a password check", () => {
     const { registry } = makeRegistry();
     registry.add(1, remote("10.0.0.9"), 0);
     registry.beginCheck(1, 9_000);
@@ -99,7 +99,7 @@ describe("The deadline for logging in (S23, limit: auth-timeout-ms)", () => {
     expect(registry.overdue(70_000)).toEqual([1]);
   });
 
-  it("is none when it is 0, and none for those who have logged in", () => {
+  it("is disabled by 0, and does not apply after a login", () => {
     const { registry, limits } = makeRegistry();
     registry.add(1, remote("10.0.0.9"), 0);
     limits.timeoutMs = 0;

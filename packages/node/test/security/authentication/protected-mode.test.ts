@@ -20,12 +20,12 @@ function admissions(users: readonly FakeUser[], isProtected = true): Record<stri
 }
 
 describe("In protected mode", () => {
-  it("a remote client is refused while nobody has a password; this machine is served (F66, F67, F68)", () => {
+  it("only local clients are accepted while no user has a password (F66, F67, F68)", () => {
     const expected = { loopback: "implicitDefault", unix: "implicitDefault", remote: "refuse" };
     expect(admissions([OPEN_DEFAULT])).toEqual(expected);
   });
 
-  it("a user with a password lets remote clients in, but not as the passwordless default user (F69, F73, D7)", () => {
+  it("a user with a password lets remote clients connect, but not as the passwordless default user (F69, F73, D7)", () => {
     expect(admissions([OPEN_DEFAULT, BOB])).toEqual({
       loopback: "implicitDefault",
       unix: "implicitDefault",
@@ -33,7 +33,7 @@ describe("In protected mode", () => {
     });
   });
 
-  it("a default user with a password has to be logged in from everywhere (F69)", () => {
+  it("a default user with a password requires a login from every origin (F69)", () => {
     const everywhere = {
       loopback: "unauthenticated",
       unix: "unauthenticated",
@@ -57,28 +57,28 @@ describe("In protected mode", () => {
     );
   });
 
-  it("the refusal says what to do, in one line", () => {
+  it("the error explains the fix in one line", () => {
     expect(PROTECTED_MODE_REFUSAL).toMatch(/^DENIED /);
     expect(PROTECTED_MODE_REFUSAL).toContain("ACL SETUSER default >password");
     expect(PROTECTED_MODE_REFUSAL).toContain("CONFIG SET protected-mode no");
     expect(PROTECTED_MODE_REFUSAL).not.toMatch(/[\r\n]/);
   });
 
-  it("the open default user can not be entered by AUTH with any password from elsewhere either (F73)", () => {
+  it("remote clients cannot AUTH as the passwordless default user either (F73)", () => {
     const { table } = new FakeUsers(OPEN_DEFAULT, BOB, { name: "open", hasNoPassword: true });
     const [user, open, bob] = [table.get("default")!, table.get("open")!, table.get("bob")!];
     expect(isOpenTo(user, "remote", true)).toBe(false);
     expect(isOpenTo(user, "loopback", true)).toBe(true);
     expect(isOpenTo(user, "unix", true)).toBe(true);
     expect(isOpenTo(user, "remote", false)).toBe(true);
-    // Somebody has asked for this one.
+    // This user was given nopass explicitly.
     expect(isOpenTo(open, "remote", true)).toBe(true);
     expect(isOpenTo(bob, "loopback", false)).toBe(false);
   });
 });
 
 describe("Without protected mode", () => {
-  it("a passwordless default user is everybody, as in Redis", () => {
+  it("every client is logged in as a passwordless default user, as in Redis", () => {
     for (const users of [[OPEN_DEFAULT], [OPEN_DEFAULT, BOB]]) {
       expect(admissions(users, false)["remote"]).toBe("implicitDefault");
     }

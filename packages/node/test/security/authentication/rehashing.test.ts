@@ -4,8 +4,8 @@ import { LoginWorld as World, POLICY } from "./support/login-world.ts";
 import { storedPassword } from "./support/stored-password.ts";
 import { settled } from "./support/virtual-time.ts";
 
-describe("A hash that is cheaper than the policy", () => {
-  it("is proposed anew at login, once", async () => {
+describe("A hash with fewer iterations than configured", () => {
+  it("is rehashed and proposed once at login", async () => {
     const world = new World([{ name: "alice", passwords: [storedPassword("right", POLICY)] }]);
     const [oldStored] = world.users.table.get("alice")!.passwords;
     world.policy = 4 * POLICY;
@@ -32,7 +32,7 @@ describe("A hash that is cheaper than the policy", () => {
     expect(world.rehashes.length).toBe(1);
   });
 
-  it("is proposed again by a later login when nothing came of it, and not before that is known", async () => {
+  it("is proposed again at a later login, but only after the first proposal has ended without effect", async () => {
     const world = new World([{ name: "alice", passwords: [storedPassword("right", POLICY)] }]);
     world.policy = 4 * POLICY;
     const outcome = Promise.withResolvers<void>();
@@ -49,7 +49,7 @@ describe("A hash that is cheaper than the policy", () => {
     expect(world.rehashes.length).toBe(2);
   });
 
-  it("is not hashed anew when it has been replaced while that waited for its turn", async () => {
+  it("is not rehashed if it was replaced while the job was queued", async () => {
     const world = new World([{ name: "alice", passwords: [storedPassword("right", POLICY)] }]);
     world.policy = 4 * POLICY;
     world.hashing.isHeld = true;
@@ -62,7 +62,7 @@ describe("A hash that is cheaper than the policy", () => {
     expect(world.rehashes).toEqual([]);
   });
 
-  it("is left alone when the password is wrong, or the policy is lower", async () => {
+  it("is not rehashed for a wrong password, or if the configured iterations are lower", async () => {
     const world = new World([{ name: "alice", passwords: [storedPassword("right", POLICY)] }]);
     world.policy = POLICY / 2;
     expect(await world.login("alice", "right")).toBe("accepted");

@@ -1,4 +1,4 @@
-/** F50 to F65: the ACL file. What a line may hold is tested with the rules (packages/acl). */
+/** F50 to F65: the ACL file. The rule syntax is tested in packages/acl. */
 import {
   chmodSync,
   existsSync,
@@ -41,7 +41,7 @@ async function read(text: string | Buffer): Promise<{ lines: readonly string[] }
 const stored = await new CheapPasswords().hash(Buffer.from(sha256("pw"), "hex"));
 
 describe("ACL SAVE", () => {
-  test("(F50) writes a header with time and version, and the users in the order of their names", async () => {
+  test("(F50) writes a header with time and version, and the users sorted by name", async () => {
     const users = usersWith(
       ["zoe", "on", `#${stored}`, "~app:*", "%R~ro:*", "+get", "+mget"],
       ["adam", "on", "nopass", "allkeys", "+@all", "-flushall"],
@@ -58,7 +58,7 @@ describe("ACL SAVE", () => {
     expect(statSync(path).mode & 0o777).toBe(0o600);
   });
 
-  test("(F50) makes the directory, overwrites, and leaves no temporary file", async () => {
+  test("(F50) creates the directory, overwrites, and leaves no temporary file", async () => {
     const directory = join(temporaryDirectory(), "a", "b");
     const users = newUsers();
     const file = aclFile(join(directory, "acl.conf"), users);
@@ -69,7 +69,7 @@ describe("ACL SAVE", () => {
     expect(readdirSync(directory)).toEqual(["acl.conf"]);
   });
 
-  test("(F58) what it writes is read back to the same users, whatever their names and patterns are", async () => {
+  test("(F58) round-trips users with any names and patterns", async () => {
     const users = usersWith(
       ["", "on"],
       ["#comment", "on", '~"quoted"*', "~'single'"],
@@ -86,7 +86,7 @@ describe("ACL SAVE", () => {
     expect(described(restored)).toEqual(described(users));
   });
 
-  test("(F62) many at once: the file holds the newest users", async () => {
+  test("(F62) leaves the newest users in the file after concurrent saves", async () => {
     const users = newUsers();
     const file = aclFile(join(temporaryDirectory(), "acl.conf"), users);
     const saves: Promise<string | null>[] = [];
@@ -98,7 +98,7 @@ describe("ACL SAVE", () => {
     expect(readFileSync(file.path, "utf8").match(/^user user/gm)).toHaveLength(20);
   });
 
-  test("(F62) a LOAD at the same time sees the old file or the new one, whole", async () => {
+  test("(F62) a concurrent LOAD sees the complete old or new file", async () => {
     const users = newUsers();
     const file = aclFile(join(temporaryDirectory(), "acl.conf"), users);
     await file.save();
@@ -110,7 +110,7 @@ describe("ACL SAVE", () => {
     }
   });
 
-  test("(F62) goes on after one that failed", async () => {
+  test("(F62) runs the next save after a failed one", async () => {
     const directory = temporaryDirectory();
     const path = join(directory, "acl.conf");
     mkdirSync(path);
@@ -144,7 +144,7 @@ describe("ACL SAVE", () => {
 });
 
 describe("ACL LOAD", () => {
-  test("(F52) a missing file is named, with what makes it", async () => {
+  test("(F52) names a missing file and the command that creates it", async () => {
     const path = join(temporaryDirectory(), "acl.conf");
     expect(await aclFile(path, newUsers()).read()).toEqual({
       ok: false,
@@ -159,7 +159,7 @@ describe("ACL LOAD", () => {
     );
   });
 
-  test("(F54) a plaintext password is refused with its line, and not repeated", async () => {
+  test("(F54) refuses a plaintext password with its line number, without revealing it", async () => {
     for (const rule of [">sesame", "<sesame", "'>open sesame'"]) {
       const error = await read(`${DEFAULT}\n# next\nuser bob on ${rule} +@all\n`);
       expect(error).toBe(
@@ -174,7 +174,7 @@ describe("ACL LOAD", () => {
     );
   });
 
-  test("(F55) of many bad lines the first ones are named", async () => {
+  test("(F55) names only the first of many bad lines", async () => {
     const lines = Array.from({ length: 12 }, (_, index) => `user u${index} +nonsense`);
     expect(await read(`${DEFAULT}\n${lines.join("\n")}\n`)).toMatch(
       /^ERR FILE:2: [^;]*; FILE:3: [^;]*; FILE:4: [^;]*; FILE:5: [^;]*; FILE:6: [^;]*; and 7 more\. The users were not changed$/,
@@ -187,7 +187,7 @@ describe("ACL LOAD", () => {
     ["base64", "#q83vEjRWeJCrze8SNFZ4kKvN7xI0VniQq83vEjRWeJA="],
     ["a stored form of another scheme", "#md5$1$0102030405060708$00"],
     ["a stored form with too many iterations", stored.replace("$1$", "$999999999$")],
-  ])("(F56) refuses %s without repeating it", async (_name, rule) => {
+  ])("(F56) refuses %s without revealing it", async (_name, rule) => {
     const error = await read(
       `${DEFAULT}\nuser bob on ${rule.startsWith("#") ? rule : `#${rule}`}\n`,
     );
@@ -200,16 +200,16 @@ describe("ACL LOAD", () => {
     ["(F57) an unknown rule", "user bob nonsense"],
     ["(F65) an unknown command", "user bob +nonsense"],
     ["(F65) an unknown sub-command", "user bob +config|nonsense"],
-    ["(F59) something else than a user", "usr bob on"],
-    ["(F59) a line that is cut off", 'user bob "~ab'],
-    ["(F59) a selector that is cut off", "user bob (+get ~a"],
+    ["(F59) a line that does not define a user", "usr bob on"],
+    ["(F59) an unclosed quote", 'user bob "~ab'],
+    ["(F59) an unclosed selector", "user bob (+get ~a"],
     ["(F59) a user without a name", "user"],
     ["(F58) the same user twice", "user default off"],
   ])("%s is refused with its line", async (_name, line) => {
     expect(await read(`${DEFAULT}\n\n${line}\n`)).toMatch(/^ERR FILE:3: /);
   });
 
-  test("(F58) takes a byte order mark, CRLF, blanks, comments and quotes", async () => {
+  test("(F58) accepts a byte order mark, CRLF, whitespace, comments and quotes", async () => {
     const text = [
       `\xef\xbb\xbf  # a comment`,
       "",
@@ -225,7 +225,7 @@ describe("ACL LOAD", () => {
   test.each([
     ["empty", ""],
     ["only comments", "# one\n# two\n"],
-    ["only blanks", " \r\n\n\t\n"],
+    ["only whitespace", " \r\n\n\t\n"],
   ])("(F59) a file that is %s has no default user", async (_name, text) => {
     expect(await read(text)).toContain("there is no line for the default user");
   });
@@ -242,8 +242,8 @@ describe("ACL LOAD", () => {
     ["Windows line ends", (text) => Buffer.from(text.replaceAll("\n", "\r\n"))],
     ["the line ends of old Macs", (text) => Buffer.from(text.replaceAll("\n", "\r"))],
     ["UTF-16", (text) => Buffer.from(`\ufeff${text.replaceAll("\n", "\r\n")}`, "utf16le")],
-    ["UTF-16 without a mark", (text) => Buffer.from(text, "utf16le")],
-    ["tabs and blanks at its ends", (text) => Buffer.from(text.replaceAll(" on", "\ton \t "))],
+    ["UTF-16 without a BOM", (text) => Buffer.from(text, "utf16le")],
+    ["extra tabs and spaces", (text) => Buffer.from(text.replaceAll(" on", "\ton \t "))],
   ])("(F58) a file with %s has the same users", async (_form, save) => {
     const text = `${DEFAULT}\nuser jörg on nopass ~schön:* +get\nuser 'ann' on +get\n`;
     const plain = await read(text);
@@ -251,7 +251,7 @@ describe("ACL LOAD", () => {
     expect(await read(save(text))).toEqual(plain);
   });
 
-  test("(F54) a name beyond ASCII is told in UTF-8, in the reply and at a start", async () => {
+  test("(F54) reports non-ASCII names in UTF-8, in the reply and at startup", async () => {
     const path = join(temporaryDirectory(), "jörg.acl");
     writeFileSync(path, `${DEFAULT}\nuser jörg +schön\n`, { mode: 0o600 });
     const file = aclFile(path, newUsers());
@@ -261,7 +261,7 @@ describe("ACL LOAD", () => {
     await expect(file.parse()).rejects.toThrow(`${path}:2: '+schön'`);
   });
 
-  test("(F58) a file in an old encoding is refused by the line, and says how other bytes are written", async () => {
+  test("(F58) refuses a legacy encoding with the line number, and explains byte escapes", async () => {
     const text = Buffer.from(`${DEFAULT}\nuser j\xf6rg on +get\n`, "latin1");
     expect(await read(text)).toMatch(
       /^ERR FILE is not UTF-8: line 2 is in Windows-1252 .*; save it as UTF-8 .*"~\\xff\*"/,
@@ -284,7 +284,7 @@ describe("ACL LOAD", () => {
     );
   });
 
-  test("(F59) a symbolic link that leads nowhere, and a file that others may write, are not read", async () => {
+  test("(F59) refuses a dangling symlink and a file that others may write", async () => {
     const path = fileWith(`${DEFAULT}\n`);
     const link = `${path}.link`;
     symlinkSync(`${path}.gone`, link);
@@ -298,7 +298,7 @@ describe("ACL LOAD", () => {
     });
   });
 
-  test("the file of a Redis 7 imports unchanged: its passwords are hashed before they go anywhere", async () => {
+  test("imports a Redis 7 file unchanged, and rehashes its passwords first", async () => {
     const passwords = new CheapPasswords();
     const path = fileWith(`${DEFAULT}\nuser bob on #${sha256("one")} #${sha256("two")} ~* +@all\n`);
     const outcome = await aclFile(path, newUsers(), passwords).read();
@@ -310,7 +310,7 @@ describe("ACL LOAD", () => {
     expect(passwords.hashes).toBe(2);
   });
 
-  test("says when the hashing thread does not do it, with the line", async () => {
+  test("reports a busy hashing thread with the line number", async () => {
     const passwords = new CheapPasswords();
     passwords.failure = new HashingUnavailable("busy");
     const path = fileWith(`${DEFAULT}\nuser bob #${sha256("one")}\n`);

@@ -60,14 +60,14 @@ describe("ACL LOG", () => {
     ["reason", { reason: "key" }],
     ["object", { object: "GET" }],
     ["user", { username: "alice" }],
-  ])("another %s is another entry", (_name, difference) => {
+  ])("a different %s gets its own entry", (_name, difference) => {
     const log = logOf();
     log.add(denial(), 0);
     log.add(denial(difference), 0);
     expect(log.entries().map(({ count }) => count)).toEqual([1, 1]);
   });
 
-  test("equal denials are one entry up to a minute apart, counted from the last of them", () => {
+  test("groups equal denials that are at most a minute after the previous one", () => {
     const log = logOf();
     log.add(denial(), 0);
     log.add(denial(), 60_000);
@@ -76,7 +76,7 @@ describe("ACL LOG", () => {
     expect(log.entries().map(({ count }) => count)).toEqual([1, 3]);
   });
 
-  test("only the ten newest entries are looked at for an equal one, as in Redis", () => {
+  test("searches only the ten newest entries for an equal one, as in Redis", () => {
     const log = logOf();
     for (let index = 0; index < 11; index++) log.add(denial({ object: `c${index}` }), 0);
     log.add(denial({ object: "c1" }), 0);
@@ -99,7 +99,7 @@ describe("ACL LOG", () => {
     expect(log.entries()).toEqual([]);
   });
 
-  test("RESET empties it, and what comes after is counted anew", () => {
+  test("RESET empties it and restarts the counts", () => {
     const log = logOf();
     log.add(denial(), 0);
     log.reset();
@@ -108,7 +108,7 @@ describe("ACL LOG", () => {
     expect(log.entries()).toEqual([expect.objectContaining({ id: 1, count: 1 })]);
   });
 
-  test("no text of an entry is longer than the limit, whatever was sent", () => {
+  test("truncates each text of an entry to the limit", () => {
     const log = logOf();
     const long = "\xff".repeat(ACL_LOG_TEXT_BYTES_MAX + 1);
     log.add(denial({ object: long, username: long, clientInfo: long }), 0);

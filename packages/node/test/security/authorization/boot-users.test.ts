@@ -27,13 +27,13 @@ class Boot {
   readonly path: string = join(temporaryDirectory(), "acl.conf");
   requirepass = "";
 
-  /** The lines of the file that is there at the start. */
+  /** Writes the ACL file that exists at startup. */
   file(...lines: readonly string[]): this {
     writeFileSync(this.path, lines.join("\n"), { mode: 0o600 });
     return this;
   }
 
-  /** Makes the cluster one that lives: somebody has changed users before. */
+  /** Makes this an existing cluster, whose users have been changed before. */
   living(...rules: readonly string[]): this {
     const proposal = { kind: "set", name: "bob", rules } as const;
     expect(applyProposal(this.state.table, proposal)).toMatchObject({ ok: true });
@@ -54,7 +54,7 @@ class Boot {
       void reportDifferences({ ...parts, fileUsers: await parts.file.parse() });
   }
 
-  /** Resolves when the comparison that goes on behind the start has ended. */
+  /** Boots, and waits for the comparison that runs in the background. */
   async compared(): Promise<void> {
     await this.run();
     for (let turn = 0; turn < 200; turn++) await Promise.resolve();
@@ -73,7 +73,7 @@ describe("A new cluster", () => {
     expect(boot.state.table.revision).toBe(0);
   });
 
-  test("gets the users of the file, all of them", async () => {
+  test("gets all users of the file", async () => {
     const boot = new Boot().file(LOCKED, "user bob on nopass ~app:* +@read");
     await boot.run();
     expect(boot.lines).toEqual([
@@ -83,7 +83,7 @@ describe("A new cluster", () => {
     expect(boot.logger.lines).toEqual([]);
   });
 
-  test("takes the passwords of a Redis file over, hashed", async () => {
+  test("imports and rehashes the passwords of a Redis file", async () => {
     const boot = new Boot().file(OPEN, `user bob on #${sha256("pw")}`);
     await boot.run();
     const [stored] = boot.state.table.get("bob")?.passwords ?? [];
@@ -102,7 +102,7 @@ describe("A new cluster", () => {
     expect(await boot.passwords.verify(Buffer.from(sha256("päss"), "hex"), stored)).toBe(true);
   });
 
-  test("prefers the file to requirepass, and says so", async () => {
+  test("prefers the file to requirepass, with a warning", async () => {
     const boot = new Boot().file(`user default on #${sha256("other")} ~* +@all`);
     boot.requirepass = "pw";
     await boot.run();
@@ -111,7 +111,7 @@ describe("A new cluster", () => {
     ]);
   });
 
-  test("(D6) does not start when requirepass is set and the file lets everybody in", async () => {
+  test("(D6) does not start if requirepass is set and the file's default user has nopass", async () => {
     const boot = new Boot().file("# users", OPEN);
     boot.requirepass = "pw";
     await expect(boot.run()).rejects.toMatchObject({
@@ -123,14 +123,14 @@ describe("A new cluster", () => {
     expect(boot.state.proposals).toEqual([]);
   });
 
-  test("a password after nopass is no contradiction to requirepass", async () => {
+  test("accepts requirepass if the file sets a password after nopass", async () => {
     const boot = new Boot().file(`user default on nopass #${sha256("pw")} ~* +@all`);
     boot.requirepass = "pw";
     await boot.run();
     expect(boot.state.table.get("default")?.hasNoPassword).toBe(false);
   });
 
-  test("waits for the cluster as long as it does not agree", async () => {
+  test("retries until the users are committed", async () => {
     const boot = new Boot().file(LOCKED);
     boot.state.errors.push("CLUSTERDOWN no leader is known", "UNKNOWNOUTCOME the leader was lost");
     await boot.run();
@@ -149,7 +149,7 @@ describe("A new cluster", () => {
     expect(boot.state.proposals).toHaveLength(1);
   });
 
-  test("ends waiting when the node stops", async () => {
+  test("stops waiting when the node stops", async () => {
     const boot = new Boot().file(LOCKED);
     boot.state.refusal = "LOADING this node starts";
     const started = boot.run();
@@ -166,7 +166,7 @@ describe("A new cluster", () => {
     });
   });
 
-  test("keeps the users of the node that was first, and reports what differs", async () => {
+  test("keeps the users that another node seeded first, and reports the differences", async () => {
     const boot = new Boot().file(OPEN, "user mine on");
     boot.state.meanwhile = (table) =>
       void table.seed(["user default off", "user theirs on"], NOW_MS);
@@ -184,7 +184,7 @@ describe("A new cluster", () => {
   });
 });
 
-describe("A file that is wrong stops the start", () => {
+describe("An invalid file fails the start", () => {
   test.each<[string, (boot: Boot) => void]>([
     ["a new cluster", () => undefined],
     ["a cluster that has users already", (boot) => void boot.living("on")],
@@ -200,7 +200,7 @@ describe("A file that is wrong stops the start", () => {
     expect(boot.state.proposals).toEqual([]);
   });
 
-  test("(F64) before anything is waited for", async () => {
+  test("(F64) before the node waits for the cluster", async () => {
     const boot = new Boot().file("garbage");
     boot.state.refusal = "LOADING this node starts";
     await expect(boot.run()).rejects.toThrow(
@@ -209,8 +209,8 @@ describe("A file that is wrong stops the start", () => {
   });
 });
 
-describe("A living cluster", () => {
-  test("is never overruled by a file, which is reported when it differs", async () => {
+describe("An existing cluster", () => {
+  test("is not overwritten by the file, and reports the differences", async () => {
     const boot = new Boot().living("on", "+get").file(OPEN, "user bob on +set");
     await boot.compared();
     expect(boot.state.proposals).toEqual([]);
@@ -224,7 +224,7 @@ describe("A living cluster", () => {
     ]);
   });
 
-  test("is silent about a file that says the same in other words", async () => {
+  test("reports nothing for a file with equivalent rules", async () => {
     const boot = new Boot()
       .living("on", "~*", "+get")
       .file(OPEN, "user bob on +@all -@all allkeys +GET");
@@ -232,7 +232,7 @@ describe("A living cluster", () => {
     expect(boot.logger.lines).toEqual([]);
   });
 
-  test("is silent about a Redis file with the same passwords, and reports another password", async () => {
+  test("reports nothing for a Redis file with the same password, but reports a different one", async () => {
     const boot = new Boot();
     const stored = await boot.passwords.hash(Buffer.from(sha256("pw"), "hex"));
     boot.living("on", `#${stored}`).file(OPEN, `user bob on #${sha256("pw")}`);
@@ -243,7 +243,7 @@ describe("A living cluster", () => {
     expect(boot.logger.lines[0]?.fields).toMatchObject({ different: ["bob"] });
   });
 
-  test("names only some of many, and no rules or passwords", async () => {
+  test("names only ten differing users, and no rules or passwords", async () => {
     const boot = new Boot().living("on");
     const users = Array.from(
       { length: 30 },
@@ -270,7 +270,7 @@ describe("A living cluster", () => {
     expect(boot.logger.lines).toHaveLength(1);
   });
 
-  test("starts without the comparison when the hashing thread does not do it", async () => {
+  test("starts without the comparison if hashing fails", async () => {
     const boot = new Boot().living("on");
     boot.requirepass = "pw";
     boot.state.table.setUser(

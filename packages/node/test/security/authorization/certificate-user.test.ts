@@ -34,7 +34,7 @@ describe("the user that a certificate names (S30)", () => {
   });
 
   it.each(["CN", "SAN-DNS", "SAN-URI", "SAN-EMAIL"] as const)(
-    "is nobody without a %s, whatever other names there are",
+    "is undefined without a %s, whatever other names there are",
     (field) => {
       const emptied = {
         CN: { ...full, commonNames: [] },
@@ -46,18 +46,18 @@ describe("the user that a certificate names (S30)", () => {
     },
   );
 
-  it("is nobody with two names of the kind, also when they are equal", () => {
+  it("is undefined with two names of that kind, even equal ones", () => {
     expect(namedUser({ ...NONE, commonNames: ["a", "b"] }, "CN", [])).toMatchObject({ ok: false });
     expect(namedUser({ ...NONE, uris: ["x:y", "x:y"] }, "SAN-URI", [])).toMatchObject({
       ok: false,
     });
   });
 
-  it.each(["", "alice\u0000", "alice\nbob", "\u007f"])("is nobody with the name %j", (name) => {
+  it.each(["", "alice\u0000", "alice\nbob", "\u007f"])("is undefined for the name %j", (name) => {
     expect(namedUser({ ...NONE, commonNames: [name] }, "CN", [])).toMatchObject({ ok: false });
   });
 
-  it("is told apart by case, and is a byte string of its UTF-8", () => {
+  it("is case-sensitive, and is a byte string of its UTF-8", () => {
     expect(namedUser({ ...NONE, commonNames: ["Alice"] }, "CN", rules("alice=x"))).toEqual({
       ok: true,
       user: "Alice",
@@ -69,7 +69,7 @@ describe("the user that a certificate names (S30)", () => {
     });
   });
 
-  it("is what the first rule that fits says, and the name itself when none does", () => {
+  it("comes from the first matching rule, or else is the name itself", () => {
     const map = rules("spiffe://p/ops/root=admin spiffe://p/ops/*=operator spiffe://p/*=reader");
     const user = (uri: string) => namedUser({ ...NONE, uris: [uri] }, "SAN-URI", map);
     expect(user("spiffe://p/ops/root")).toEqual({ ok: true, user: "admin" });
@@ -103,7 +103,7 @@ describe("SPIFFE ids", () => {
     "spiffe://example.org/ns/prod/sa/web_1",
     "urn:x",
     "https://a/b",
-  ])("takes %s", (uri) => {
+  ])("accepts %s", (uri) => {
     expect(isBrokenSpiffeId(uri)).toBe(false);
   });
 

@@ -13,7 +13,7 @@ afterEach(() => void vi.useRealTimers());
 it.each<[string, (early: EarlyLogins) => void]>([
   ["the users are known", (early) => early.end()],
   ["the first seconds are over", () => void vi.advanceTimersByTime(1)],
-])("logins wait until %s, and never again", async (_, end) => {
+])("logins wait until %s, and not afterwards", async (_, end) => {
   const early = new EarlyLogins();
   const checked = vi.fn<() => void>();
   const turn = early.turnOf(LOGIN)?.then(checked);
@@ -25,7 +25,7 @@ it.each<[string, (early: EarlyLogins) => void]>([
   expect(early.turnOf(LOGIN)).toBeNull();
 });
 
-it("each later delay has the whole limit for itself", () => {
+it("each later delay gets the full byte limit", () => {
   let delay = Promise.resolve();
   const early = new EarlyLogins(() => delay);
   early.end();
@@ -35,7 +35,7 @@ it("each later delay has the whole limit for itself", () => {
   expect(early.turnOf(EARLY_LOGINS_BYTES_MAX / 2)).toBe(delay);
 });
 
-it("neither too large nor too many wait", () => {
+it("limits the size and number of waiting logins", () => {
   const early = new EarlyLogins();
   expect(early.turnOf({ ...LOGIN, password: Buffer.alloc(EARLY_LOGINS_BYTES_MAX) })).toBeNull();
   const turns = Array.from({ length: 5000 }, () => early.turnOf(LOGIN));

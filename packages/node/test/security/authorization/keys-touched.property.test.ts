@@ -1,7 +1,6 @@
 /**
- * S01: what the access rules check is what a command touches. Every read and write of the table runs with random
- * arguments over an instrumented keyspace; each key it touched, changed or gave away the value of must be among the keys
- * that the check was told of, with the right to do that.
+ * S01: a command touches only the keys that the ACL check saw. Every read and write command runs with random arguments on an
+ * instrumented keyspace. Each key that it touches, changes or reveals must have been checked for that kind of access.
  */
 import { KeyAccess } from "@ferrite/acl";
 import { Keyspace, type ByteRange, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
@@ -30,7 +29,7 @@ import { sha1 } from "../../../src/platform/os/sha1.ts";
 
 type KeyCommand = ReadCommand | WriteCommand;
 
-/** They are about all keys at once: no key can be named to the check, as in Redis. */
+/** These act on the whole keyspace, so they have no keys to check, as in Redis. */
 const WHOLE_KEYSPACE = new Set(["keys", "scan", "randomkey", "dbsize", "flushdb", "flushall"]);
 const KEYS = ["alpha", "beta", "gamma", "delta", "epsilon"];
 const NOW_MS = 1_700_000_000_000;
@@ -38,7 +37,7 @@ const NOW_MS = 1_700_000_000_000;
 const table = createCommandTable();
 const filler = new AccessRequestFiller(commandCatalogue(table));
 
-/** Knows which keys were touched and which were changed. */
+/** Records which keys were touched and which were changed. */
 class WatchedKeyspace {
   readonly touched = new Set<string>();
   readonly changed = new Set<string>();
@@ -90,12 +89,12 @@ class WatchedKeyspace {
   }
 }
 
-/** Tells of each key under which a room makes a collection. */
-function watchMake<Room extends { make(key: ByteRange, nowMs: number): EntryRef }>(
-  room: Room,
+/** Reports each key under which `collections` creates a collection. */
+function watchMake<Collections extends { make(key: ByteRange, nowMs: number): EntryRef }>(
+  collections: Collections,
   notify: (key: ByteRange) => void,
-): Room {
-  return new Proxy<Room>(room, {
+): Collections {
+  return new Proxy<Collections>(collections, {
     get: (target, name) => {
       const value: unknown = Reflect.get(target, name, target);
       if (typeof value !== "function") return value;
@@ -118,7 +117,7 @@ function keyCommands(): KeyCommand[] {
   );
 }
 
-/** Every literal word that the command's arguments know. */
+/** Every literal token in the command's arguments. */
 function tokensOf(argument: CommandArgument): string[] {
   const own = argument.token === undefined ? [] : [argument.token];
   const pure = argument.type === "pure-token" ? [argument.name] : [];
@@ -136,7 +135,7 @@ function toArgv(words: readonly string[]): Argv {
   return argv;
 }
 
-/** One serves all commands: to make it takes many times what most of them do. */
+/** Shared by all commands, because creating a keyspace takes much longer than most commands. */
 const keyspace = new Keyspace({ hashSeed: 7 });
 
 function refill(): void {
@@ -153,7 +152,7 @@ function refill(): void {
   keyspace.database = 0;
   expect(keyspace.size).toBe(0);
   keyspace.makeRoom();
-  // One of them is not there; the values are found again in replies.
+  // The last key stays missing. Each value names its key, so that it can be spotted in replies.
   for (const key of KEYS.slice(0, -1)) {
     const bytes = Buffer.from(`${key}VALUE-${key}`);
     const keyRange = { buffer: bytes, start: 0, end: key.length };
@@ -200,7 +199,7 @@ function run(command: KeyCommand, argv: Argv): { touched: WatchedKeyspace; reply
     random: () => 0.5,
     userId: 0,
     lacksMemory: false,
-    // Few commands ask for them, and they take longer to make than most commands to run.
+    // Created on demand, because few commands need it and it is slow to create.
     get scripts() {
       return scriptsOver(table, keyspace);
     },
@@ -213,7 +212,7 @@ function run(command: KeyCommand, argv: Argv): { touched: WatchedKeyspace; reply
   return { touched, reply: reply.takePending().toString("latin1") };
 }
 
-/** What the command did to keys that the check was not told of. */
+/** The command's key accesses that the check did not cover. */
 function violations(command: KeyCommand, argv: Argv, using = filler): string[] {
   const checked = checkedKeys(command, argv, using);
   const { touched, reply } = run(command, argv);
@@ -227,19 +226,19 @@ function violations(command: KeyCommand, argv: Argv, using = filler): string[] {
 }
 
 describe("keys touched are keys checked", () => {
-  it("a command whose specification names another key than it uses is caught", () => {
+  it("catches a command whose key specification misses a key", () => {
     const copy = table.byName("copy") as WriteCommand;
     const [source] = copy.keySpecs;
     const argv = toArgv(["copy", "alpha", "epsilon"]);
     expect(violations(copy, argv)).toEqual([]);
-    // COPY's own numbers, with the destination forgotten.
+    // COPY without the key specification of its destination.
     const spoiled: WriteCommand = { ...copy, keySpecs: [source] };
     const numbered = new AccessRequestFiller({ ...commandCatalogue(table), idOf: () => 0 });
     expect(violations(spoiled, argv, numbered)).toEqual(["touched epsilon", "changed epsilon"]);
   });
 
   for (const command of keyCommands()) {
-    it(`${command.name} touches no key that was not checked, and does to it what was asked for (S01)`, async () => {
+    it(`${command.name} touches only checked keys, with the checked kind of access (S01)`, async () => {
       const words = constantFrom(
         ...KEYS,
         "0",
@@ -251,7 +250,7 @@ describe("keys touched are keys checked", () => {
         ...new Set(command.arguments.flatMap(tokensOf)),
       );
       const name = command.name.split("|");
-      // GEOSEARCHSTORE takes seven at least.
+      // GEOSEARCHSTORE needs at least seven arguments.
       const maxLength = Math.max(6, Math.abs(command.arity));
       let ran = 0;
       await assert(

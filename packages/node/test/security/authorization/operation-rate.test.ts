@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { OperationRate } from "../../../src/security/authorization/operation-rate.ts";
 
-it.each([1, 3000])("holds each of %i users to a burst and its rate", (users) => {
+it.each([1, 3000])("limits each of %i users to a burst plus its rate", (users) => {
   const rate = new OperationRate();
   const taken = Array.from({ length: users }, () => 0);
   // Eight tries a second, for five seconds.
@@ -13,7 +13,7 @@ it.each([1, 3000])("holds each of %i users to a burst and its rate", (users) => 
   expect([...new Set(taken)]).toEqual([2 + 5 * 2]);
 });
 
-it("gives one second's worth after a long rest", () => {
+it("allows only one second's burst after a long idle time", () => {
   const rate = new OperationRate();
   for (const nowMs of [0, 1500, 60_000]) {
     const answers = [1, 2, 3].map(() => rate.take({ id: 1, operationsPerSecondMax: 2 }, nowMs));

@@ -1,4 +1,4 @@
-/** The ACL file of a node that encrypts what it keeps (S40). */
+/** The ACL file of a node with encryption at rest (S40). */
 import { randomBytes } from "node:crypto";
 import { readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -33,7 +33,7 @@ async function messageOf(reading: ReturnType<AclFile["read"]>): Promise<string> 
 }
 
 describe("the ACL file of a node that encrypts", () => {
-  it("is sealed by SAVE, opened by LOAD, and holds nothing that can be read (S40)", async () => {
+  it("is encrypted by SAVE, decrypted by LOAD, and contains no plaintext (S40)", async () => {
     const path = join(temporaryDirectory(), "acl.conf");
     const sealing = sealingWith(newKeys());
     expect(await fileAt(path, sealing).save()).toBeNull();
@@ -44,27 +44,27 @@ describe("the ACL file of a node that encrypts", () => {
     expect(outcome.ok && outcome.lines.join("\n")).toContain("canary-user");
   });
 
-  it("adds no more than its header", async () => {
+  it("grows only by its header", async () => {
     const [plain, sealed] = [1, 2].map(() => join(temporaryDirectory(), "acl.conf"));
     await fileAt(plain).save();
     await fileAt(sealed, sealingWith(newKeys())).save();
     expect(statSync(sealed).size - statSync(plain).size).toBe(512);
   });
 
-  it("may be written by hand: that is read, and warned of", async () => {
+  it("may be plaintext, which is read with a warning", async () => {
     const path = join(temporaryDirectory(), "acl.conf");
     writeFileSync(path, "user default on nopass ~* &* +@all\n", { mode: 0o600 });
     const warnings: string[] = [];
     expect(await fileAt(path, sealingWith(newKeys(), warnings)).read()).toMatchObject({ ok: true });
     expect(warnings.join()).toMatch(/not encrypted.*ACL SAVE encrypts it/);
-    // As Kubernetes mounts it: ACL SAVE would be refused.
+    // No warning for a symlink, as Kubernetes mounts it, because ACL SAVE would be refused.
     symlinkSync(path, `${path}.link`);
     const linked = fileAt(`${path}.link`, sealingWith(newKeys(), warnings));
     expect(await linked.read()).toMatchObject({ ok: true });
     expect(warnings).toHaveLength(1);
   });
 
-  it("opens with an older key of the node, and with no other's (S40)", async () => {
+  it("opens with an older key of the node, but not with other keys (S40)", async () => {
     const path = join(temporaryDirectory(), "acl.conf");
     const old = newKeys();
     await fileAt(path, sealingWith(old)).save();
@@ -78,7 +78,7 @@ describe("the ACL file of a node that encrypts", () => {
     }
   });
 
-  it("is refused by a node that does not encrypt, with what to do", async () => {
+  it("is refused by a node without encryption, with an explanation", async () => {
     const path = join(temporaryDirectory(), "acl.conf");
     await fileAt(path, sealingWith(newKeys())).save();
     expect(await messageOf(fileAt(path).read())).toMatch(

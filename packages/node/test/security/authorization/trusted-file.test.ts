@@ -15,8 +15,8 @@ function fileWith(text: string, mode = 0o600): string {
   return path;
 }
 
-describe("A file that decides who may do what", () => {
-  test("is read whole", async () => {
+describe("A trusted access control file", () => {
+  test("is read completely", async () => {
     const text = "line\n".repeat(50_000);
     expect((await readTrustedFile(fileWith(text), 1_000_000))?.toString()).toBe(text);
   });
@@ -35,7 +35,7 @@ describe("A file that decides who may do what", () => {
     expect((await readTrustedFile(fileWith("x", 0o644), 100))?.toString()).toBe("x");
   });
 
-  test.runIf(isRoot)("is not read when it belongs to somebody else", async () => {
+  test.runIf(isRoot)("is not read if another user owns it", async () => {
     const path = fileWith("x");
     chownSync(path, NOBODY, NOBODY);
     await expect(readTrustedFile(path, 100)).rejects.toThrow(
@@ -60,7 +60,7 @@ describe("A file that decides who may do what", () => {
     );
   });
 
-  test("a path through a file is refused, and not taken for a missing file", async () => {
+  test("refuses a path through a file, instead of treating it as missing", async () => {
     await expect(readTrustedFile(join(fileWith("x"), "acl.conf"), 100)).rejects.toThrow(
       "a part of its path is not a directory",
     );

@@ -16,7 +16,7 @@ import { temporaryDirectory } from "./temporary-directory.ts";
 const isRoot = process.geteuid?.() === 0;
 const NOBODY = 65_534;
 
-/** A folder as the kubelet writes it, and how it exchanges all that is in it. */
+/** A folder in the kubelet's layout. `replace` swaps its contents as the kubelet does. */
 function mountedFolder(text: string): {
   file: string;
   folder: string;
@@ -42,15 +42,15 @@ async function read(path: string): Promise<string | undefined> {
   return (await readTrustedFile(path, 100))?.toString();
 }
 
-describe("A file that decides who may do what, behind symbolic links", () => {
-  test("is read as Kubernetes mounts it, and again when all of the folder was exchanged", async () => {
+describe("A trusted access control file behind symlinks", () => {
+  test("is read as Kubernetes mounts it, also after the folder is swapped", async () => {
     const { file, replace } = mountedFolder("one");
     expect(await read(file)).toBe("one");
     replace("two");
     expect(await read(file)).toBe("two");
   });
 
-  test("is read while the folder is exchanged all the time", async () => {
+  test("is read while the folder is swapped repeatedly", async () => {
     const { file, replace } = mountedFolder("0");
     const reads = Promise.all(Array.from({ length: 50 }, () => read(file)));
     for (let round = 1; round <= 20; round++) {
@@ -60,7 +60,7 @@ describe("A file that decides who may do what, behind symbolic links", () => {
     for (const text of await reads) expect(text).toMatch(/^\d+$/);
   });
 
-  test("(F59) is not read when others can turn a link on the way", async () => {
+  test("(F59) is not read if others can redirect a link in its path", async () => {
     const { file, folder } = mountedFolder("secret");
     chmodSync(folder, 0o777);
     await expect(read(file)).rejects.toMatchObject({
@@ -69,12 +69,12 @@ describe("A file that decides who may do what, behind symbolic links", () => {
         `${file} cannot be read: it is a symbolic link that others can redirect: they may ` +
         `write to ${folder}`,
     });
-    // A sticky folder: what is there can be exchanged by its owner only.
+    // In a sticky folder only an entry's owner can replace it.
     chmodSync(folder, 0o1777);
     expect(await read(file)).toBe("secret");
   });
 
-  test.runIf(isRoot)("(F59) is not read through a link that somebody else has made", async () => {
+  test.runIf(isRoot)("(F59) is not read through a link that another user owns", async () => {
     const { file } = mountedFolder("secret");
     lchownSync(file, NOBODY, NOBODY);
     await expect(read(file)).rejects.toThrow(
@@ -82,13 +82,13 @@ describe("A file that decides who may do what, behind symbolic links", () => {
     );
   });
 
-  test("(F59) others may not write the file that a link leads to either", async () => {
+  test("(F59) is not read if others may write the link's target", async () => {
     const { file, folder } = mountedFolder("secret");
     chmodSync(join(folder, "..data/users.acl"), 0o666);
     await expect(read(file)).rejects.toThrow("its group or others may write it");
   });
 
-  test("(F59) a link that leads nowhere, or in a circle, is not taken for a missing file", async () => {
+  test("(F59) refuses a dangling or cyclic link, instead of treating it as missing", async () => {
     const folder = temporaryDirectory();
     symlinkSync("gone", join(folder, "users.acl"));
     await expect(read(join(folder, "users.acl"))).rejects.toThrow(

@@ -1,6 +1,7 @@
 /**
- * What a node answers while it does not know the users follows from flags that are set to match Redis. Here it stands by name: whoever adds
- * one says that it shows no data and changes nothing beyond its connection, now or later, as its client may have no right to anything.
+ * The commands that a node serves without current ACL state follow from flags that match Redis. They are listed here by name. Add one
+ * only if it reveals no data and changes nothing beyond its connection, now or later, because its client may have no permissions at
+ * all.
  */
 import { expect, it } from "vitest";
 import { isServedWithoutCredentials } from "../../../src/security/authorization/without-credentials.ts";
@@ -17,7 +18,7 @@ const ALWAYS = `
   subscribe unsubscribe psubscribe punsubscribe ssubscribe sunsubscribe
   info ferrite.gossip ferrite.member|list ferrite.shard|list ferrite.status`;
 
-const WHEN_CUT_OFF = `
+const WHEN_PARTITIONED = `
   cluster|info cluster|keyslot cluster|myid cluster|myshardid cluster|nodes cluster|shards cluster|slots
   ferrite.leader ferrite.state`;
 
@@ -33,7 +34,7 @@ function servedUnder(refusal: string): string[] {
 
 it.each([
   { node: "starts", refusal: LOADING, names: ALWAYS },
-  { node: "is cut off", refusal: "CLUSTERDOWN no contact", names: ALWAYS + WHEN_CUT_OFF },
-])("a node that $node answers these commands, HELP, and no others", ({ refusal, names }) => {
+  { node: "is partitioned", refusal: "CLUSTERDOWN no contact", names: ALWAYS + WHEN_PARTITIONED },
+])("a node that $node serves only these commands and HELP", ({ refusal, names }) => {
   expect(servedUnder(refusal)).toEqual(names.trim().split(/\s+/).toSorted());
 });

@@ -13,7 +13,7 @@ function brokenSource(message: string): KeySource {
 }
 
 describe("switching encryption on for a node that has data", () => {
-  it("renews what is plain, and refuses plain files once none is left, durably (S40)", async () => {
+  it("rewrites plaintext files, and durably refuses plaintext once none is left (S40)", async () => {
     const world = await ServiceWorld.create(true);
     world.disk.add("/data/log/1", null);
     world.disk.add("/data/snapshots/1", null);
@@ -38,7 +38,7 @@ describe("switching encryption on for a node that has data", () => {
     expect(world.actions).toEqual(["at-rest.created success", "at-rest.settled success"]);
   });
 
-  it("goes on after a crash where it was", async () => {
+  it("resumes after a crash", async () => {
     const world = await ServiceWorld.create(true);
     world.disk.add("/data/log/1", null);
     await world.restart();
@@ -48,7 +48,7 @@ describe("switching encryption on for a node that has data", () => {
     expect(world.actions).toEqual(["at-rest.settled success"]);
   });
 
-  it("says why it does not get on, and gets on when it can", async () => {
+  it("reports a failure once, and continues when it is resolved", async () => {
     const world = await ServiceWorld.create(true);
     world.attach();
     world.disk.failure = new Error("the disk is gone");
@@ -68,7 +68,7 @@ describe("switching encryption on for a node that has data", () => {
 });
 
 describe("a new node key", () => {
-  it("is in the keyring before files are made with it, and the older one until none needs it (S40)", async () => {
+  it("is stored before it is used, and the old key is kept until no file needs it (S40)", async () => {
     const world = await ServiceWorld.create();
     world.disk.add("/data/log/1", 1);
     world.attach();
@@ -87,7 +87,7 @@ describe("a new node key", () => {
     expect(world.actions.slice(1)).toEqual(["at-rest.rotate success", "at-rest.settled success"]);
   });
 
-  it("may come while files still follow the one before", async () => {
+  it("may be added while the previous rotation is still running", async () => {
     const world = await ServiceWorld.create();
     world.disk.add("/data/log/1", 1);
     world.attach();
@@ -98,7 +98,7 @@ describe("a new node key", () => {
     expect(world.disk.files[0].nodeKeyIds).toEqual([3]);
   });
 
-  it("needs no key-encryption key: a Vault that is down keeps nobody from it", async () => {
+  it("needs no key-encryption key, so it works while Vault is down", async () => {
     const world = await ServiceWorld.create();
     world.attach();
     const { source } = world;
@@ -109,7 +109,7 @@ describe("a new node key", () => {
     expect((await world.stored()).keys.map(({ id }) => id)).toEqual([2]);
   });
 
-  it("is refused, and told, when there are too many that files may need", async () => {
+  it("is refused and audited if too many old keys are still needed", async () => {
     const world = await ServiceWorld.create();
     world.attach();
     world.disk.isBusy = true;
@@ -135,7 +135,7 @@ describe("a new key-encryption key", () => {
     expect(world.events.at(-1)).toMatchObject({ action: "at-rest.rewrap", before: before! });
   });
 
-  it("that does not work leaves all as it was, with an alarm", async () => {
+  it("that fails changes nothing, and raises an alert", async () => {
     const world = await ServiceWorld.create();
     world.attach();
     const bytes = readFileSync(world.path);
@@ -153,7 +153,7 @@ describe("a new key-encryption key", () => {
 });
 
 describe("the key-encryption key of a running node", () => {
-  it("is looked at from time to time, and another one is taken up (S40)", async () => {
+  it("is checked periodically, and a new one is adopted (S40)", async () => {
     const world = await ServiceWorld.create();
     world.attach();
     world.source = newSource();
@@ -164,7 +164,7 @@ describe("the key-encryption key of a running node", () => {
     expect(world.service.status().rewraps).toBe(1);
   });
 
-  it("that is gone is told once, while the node runs on, and once when it is back", async () => {
+  it("is logged once when it goes missing, and again when it is back", async () => {
     const world = await ServiceWorld.create();
     world.attach();
     const { source } = world;
@@ -178,7 +178,7 @@ describe("the key-encryption key of a running node", () => {
     expect(world.logged.at(-1)).toMatch(/can be used again/);
   });
 
-  it("is taken up at once when a signal asks", async () => {
+  it("is checked at once on a signal", async () => {
     const world = await ServiceWorld.create();
     world.attach();
     world.source = newSource();

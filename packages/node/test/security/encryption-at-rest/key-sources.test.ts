@@ -40,17 +40,17 @@ describe("a file of key-encryption keys", () => {
         Buffer.from(`\ufeff# ours\r\na:${bytes.toString("base64")}\r\n`, "utf16le"),
     ],
     ["comments", (bytes: Buffer) => `# ours\n\n${bytes.toString("base64")}\n`],
-  ])("holds one as %s", async (_, write) => {
+  ])("holds a key as %s", async (_, write) => {
     const key = randomBytes(32);
     const { file } = keyFile(write(key));
     const wrapped = await file.wrap(SECRET, CONTEXT);
     expect(wrapped.by).toBe("local");
-    // The same key, however it is written down.
+    // Every notation gives the same key.
     const same = new GivenKey(key.toString("base64"));
     expect(Buffer.from(await same.unwrap(wrapped, CONTEXT))).toEqual(SECRET);
   });
 
-  it("wraps with the first key and opens with all of them: a key is changed by a line on top (S40)", async () => {
+  it("wraps with the first key and unwraps with any, so a new first line rotates the key (S40)", async () => {
     const [old, fresh] = [newKey(), newKey()];
     const before = await keyFile(`old:${old}\n`).file.wrap(SECRET, CONTEXT);
     const { file } = keyFile(`new:${fresh}\nold:${old}\n`);
@@ -86,12 +86,12 @@ describe("a file of key-encryption keys", () => {
     if (contents.length > 8) expect(refusal.message).not.toContain(contents.slice(0, 12));
   });
 
-  it("is never said to need a new key without a word about the data", async () => {
+  it("warns against replacing the key if it is invalid", async () => {
     const refusal = await refusalOf(keyFile("???").file.wrap(SECRET, CONTEXT));
     expect(refusal.message).toMatch(/never replace the key/);
   });
 
-  it("is refused when it is not there or no file, with its setting and path", async () => {
+  it("is refused with its setting and path if it is missing or a directory", async () => {
     const directory = temporaryDirectory();
     const missing = new KeyFile(join(directory, "kek"), () => undefined);
     expect((await refusalOf(missing.wrap(SECRET, CONTEXT))).message).toContain(
@@ -101,7 +101,7 @@ describe("a file of key-encryption keys", () => {
     expect((await refusalOf(folder.wrap(SECRET, CONTEXT))).message).toMatch(/is a directory/);
   });
 
-  it("may be a link, as Kubernetes makes them, and readable by others: that is warned of", async () => {
+  it("may be a symlink, as in Kubernetes, and causes a warning if others can read it", async () => {
     const { file, warnings } = keyFile(newKey(), 0o644);
     await file.wrap(SECRET, CONTEXT);
     expect(warnings.join()).toMatch(/can be read by other users/);
@@ -118,7 +118,7 @@ describe("a file of key-encryption keys", () => {
 describe("a wrapped secret", () => {
   const source = new GivenKey(newKey());
 
-  it("is bound to node and cluster: it does not open as another's (S40)", async () => {
+  it("is bound to its node and cluster (S40)", async () => {
     const wrapped = await source.wrap(SECRET, CONTEXT);
     for (const other of [
       { ...CONTEXT, nodeId: "node-2" },
@@ -129,7 +129,7 @@ describe("a wrapped secret", () => {
     }
   });
 
-  it("is another one each time, and does not open when any of its bytes is changed", async () => {
+  it("differs each time, and does not unwrap if any byte is changed", async () => {
     const wrapped = await source.wrap(SECRET, CONTEXT);
     expect((await source.wrap(SECRET, CONTEXT)).text).not.toBe(wrapped.text);
     const bytes = Buffer.from(wrapped.text, "base64");
@@ -143,7 +143,7 @@ describe("a wrapped secret", () => {
     expect((await refusalOf(source.unwrap(short, CONTEXT))).code).toBe("KEYRING_DAMAGED");
   });
 
-  it("names its key by a fingerprint that is no part of the key", async () => {
+  it("identifies its key by a fingerprint that is not part of the key", async () => {
     const text = newKey();
     const { keyId } = await new GivenKey(text).wrap(SECRET, CONTEXT);
     expect(keyId).toMatch(/^[0-9a-f]{16}$/);
@@ -151,7 +151,7 @@ describe("a wrapped secret", () => {
     expect(parseKeyText(text)).toMatchObject({ ok: true, key: { fingerprint: keyId } });
   });
 
-  it("of Vault is not tried with a local key", async () => {
+  it("from Vault is not tried with a local key", async () => {
     const wrapped = { by: "vault", keyId: "transit/ferrite:v1", text: "vault:v1:AAAA" } as const;
     const refusal = await refusalOf(source.unwrap(wrapped, CONTEXT));
     expect(refusal.message).toMatch(/wrapped with Vault's key transit\/ferrite:v1/);
@@ -159,13 +159,13 @@ describe("a wrapped secret", () => {
 });
 
 describe("a key in the environment", () => {
-  it("is taken out of it, so that nothing that is started inherits it", () => {
+  it("is removed from it, so that child processes do not inherit it", () => {
     const environment = { FERRITE_AT_REST_KEY: newKey(), PATH: "/bin" };
     forgetKeyVariable(environment);
     expect(environment).toEqual({ PATH: "/bin" });
   });
 
-  it("is refused without being repeated when it is none", () => {
+  it("is refused without being revealed if it is invalid", () => {
     expect(() => new GivenKey("hunter2hunter2")).toThrow(AtRestError);
     expect(() => new GivenKey("hunter2hunter2")).not.toThrow(/hunter2/);
   });

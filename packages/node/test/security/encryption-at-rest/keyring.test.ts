@@ -56,14 +56,14 @@ function stored(path: string): Stored {
 }
 
 describe("the keyring", () => {
-  it("opens with what it was wrapped with, and is its owner's alone", async () => {
+  it("opens with its key-encryption key, and is readable only by its owner", async () => {
     const { path, keyring, again } = await world();
     expect((await again()).contents).toEqual(keyring.contents);
     expect(statSync(path).mode & 0o777).toBe(0o600);
     expect(path.endsWith(KEYRING_FILE_NAME)).toBe(true);
   });
 
-  it("holds no key that could be read: neither node keys nor its own (S40)", async () => {
+  it("contains no key in plaintext (S40)", async () => {
     const { path, keyring } = await world();
     const text = readFileSync(path, "latin1");
     for (const { bytes } of keyring.contents.keys) {
@@ -74,7 +74,7 @@ describe("the keyring", () => {
     }
   });
 
-  it("is refused with another key-encryption key, naming both, and stays as it is (S40)", async () => {
+  it("is refused and left unchanged with another key-encryption key, and the error names the right one (S40)", async () => {
     const { path, keyring, again } = await world();
     const before = readFileSync(path);
     const refusal = await refusalOf(again(newSource()));
@@ -111,7 +111,7 @@ describe("the keyring", () => {
     }
   });
 
-  it("is not put together from two: plain files can not be let in again by an older half (S40)", async () => {
+  it("cannot be spliced from two versions to accept plaintext files again (S40)", async () => {
     const { path, keyring, again } = await world(true);
     const open = stored(path);
     keyring.replace(settled(keyring.contents));
@@ -121,12 +121,12 @@ describe("the keyring", () => {
     expect((await refusalOf(again())).code).toBe("WRONG_KEY");
     writeFileSync(path, JSON.stringify({ ...closed, wrapping: open.wrapping }));
     expect((await refusalOf(again())).code).toBe("KEYRING_DAMAGED");
-    // What can not be told: the whole file as it once was.
+    // A rollback of the whole file cannot be detected.
     writeFileSync(path, JSON.stringify(open));
     expect((await again()).contents.acceptsPlainFiles).toBe(true);
   });
 
-  it("is the same after an editor has saved it in another form", async () => {
+  it("opens after an editor has changed its encoding and line endings", async () => {
     const { path, keyring, again } = await world();
     const text = `\ufeff${readFileSync(path, "utf8").replaceAll("\n", "\r\n")}`;
     for (const encoding of ["utf8", "utf16le"] as const) {
@@ -135,7 +135,7 @@ describe("the keyring", () => {
     }
   });
 
-  it("is refused when it is cut, empty or no keyring", async () => {
+  it("is refused if it is truncated, empty or not a keyring", async () => {
     const { path, again } = await world();
     const text = readFileSync(path, "utf8");
     for (const contents of ["", "{}", "null", "[1]", text.slice(0, -10), "x".repeat(100_000)]) {
@@ -144,18 +144,18 @@ describe("the keyring", () => {
     }
   });
 
-  it("can be copied neither to another node nor to another cluster", async () => {
+  it("does not open on a node with another key-encryption key", async () => {
     const first = await world();
     const second = await world();
     writeFileSync(second.path, readFileSync(first.path));
     expect((await refusalOf(second.again())).code).toBe("WRONG_KEY");
-    // The same key-encryption key on both: it opens, and says whose it is.
+    // With the same key-encryption key it opens, and names the node that it belongs to.
     expect((await second.again(first.source)).contents.nodeId).toBe(CONTEXT.nodeId);
   });
 });
 
-describe("keys in it", () => {
-  it("are added in front and never under an id that was used", async () => {
+describe("the keyring's keys", () => {
+  it("are added in front, and never reuse an ID", async () => {
     const { keyring, again } = await world(true);
     keyring.replace(withNewKey(keyring.contents));
     expect(keyring.contents.keys.map(({ id }) => id)).toEqual([2, 1]);
@@ -172,15 +172,15 @@ describe("keys in it", () => {
     expect(() => withNewKey(keyring)).toThrow(/files have to be rewritten first/);
   });
 
-  it("have memory of their own: no other secret travels with them to a thread", async () => {
+  it("each have their own buffer, so that no other secret is copied to a thread with them", async () => {
     const { again } = await world();
     const [key] = (await again()).contents.keys;
     expect(key.bytes.buffer.byteLength).toBe(key.bytes.length);
   });
 });
 
-describe("wrapping anew", () => {
-  it("changes nothing but the wrap: keys stay, the old key-encryption key is not needed any more", async () => {
+describe("rewrapping", () => {
+  it("keeps the node keys, and replaces the key-encryption key", async () => {
     const { keyring, source, again } = await world();
     const before = keyring.contents;
     const next = newSource();
@@ -189,7 +189,7 @@ describe("wrapping anew", () => {
     expect((await refusalOf(again(source))).code).toBe("WRONG_KEY");
   });
 
-  it("is not believed to a source that can not unwrap", async () => {
+  it("is refused if the new source cannot unwrap", async () => {
     const { path, keyring } = await world();
     const before = readFileSync(path);
     const next = newSource();
@@ -206,7 +206,7 @@ describe("wrapping anew", () => {
     await probeSource(next);
   });
 
-  it("leaves all as it was when the disk does not take it", async () => {
+  it("changes nothing if the disk write fails", async () => {
     const { path, keyring, source } = await world();
     const fileSystem: FileSystem = new NodeFileSystem();
     const file = readKeyringFile(fileSystem, path);
@@ -226,7 +226,7 @@ describe("wrapping anew", () => {
     expect((await reopen(path, source)).contents).toEqual(keyring.contents);
   });
 
-  it("makes no keyring when the source fails", async () => {
+  it("creates no keyring if the source fails", async () => {
     const path = keyringPath(temporaryDirectory());
     const at = { fileSystem: new NodeFileSystem(), path };
     const broken: KeySource = {

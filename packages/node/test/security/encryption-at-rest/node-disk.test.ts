@@ -1,4 +1,4 @@
-/** Rewriting on a real disk: log, snapshots and a sealed file of a made-up node. */
+/** Re-encryption on a real disk, with the log, snapshots and a sealed file of a fake node. */
 import { randomBytes } from "node:crypto";
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -36,7 +36,7 @@ import { temporaryDirectory } from "../authorization/temporary-directory.ts";
 const CLUSTER = { clusterId: "cluster-1", groupId: 0 };
 const SEALED = { kind: "acl", name: "acl.conf", clusterId: CLUSTER.clusterId };
 const CANARY = "canary-on-disk-55b1";
-/** On a machine that has much else to do. */
+/** Allows for a busy machine. */
 const SOON = { timeout: 60_000 };
 
 function newKey(id: number): AtRestKey {
@@ -52,7 +52,7 @@ function metaAt(index: number): SnapshotMeta {
   return { index, term: 1, configuration, sizeBytes: 0 };
 }
 
-/** A snapshot of which a part is on the disk. */
+/** Starts a snapshot and writes part of it. */
 async function begun(
   store: SnapshotStore,
   meta: SnapshotMeta,
@@ -176,7 +176,7 @@ function hasCanary(directory: string): boolean {
 }
 
 describe("the disk of a node that is switched to encryption", () => {
-  it("asks for a snapshot of what its plain segments hold, and not before all of it is agreed", async () => {
+  it("requests a snapshot of its plaintext segments only once all their entries are applied", async () => {
     const keys = keysOf(newKey(1), [], true);
     const before = await world(null);
     await before.append(1);
@@ -195,7 +195,7 @@ describe("the disk of a node that is switched to encryption", () => {
     expect(state.taken).toBe(1);
   });
 
-  it("asks for a later snapshot while a plain segment holds entries that were taken back", async () => {
+  it("requests a later snapshot if a plaintext segment holds overwritten entries", async () => {
     const keys = keysOf(newKey(1), [], true);
     const before = await world(null);
     for (const index of [1, 2, 3, 2]) await before.append(index);
@@ -221,7 +221,7 @@ describe("the disk of a node that is switched to encryption", () => {
     expect(state.taken).toBe(1);
   });
 
-  it("copies the newest snapshot where nothing was written since, and drops the log before it (S40)", async () => {
+  it("copies the newest snapshot if nothing was written since, and drops the log before it (S40)", async () => {
     const body = Buffer.from(`${CANARY} `.repeat(100_000));
     const before = await world(null);
     await before.append(1);
@@ -245,7 +245,7 @@ describe("the disk of a node that is switched to encryption", () => {
 });
 
 describe("the disk of a node whose key is changed", () => {
-  it("wraps every file anew in its place, the sealed one too, and all of it opens with the new key alone (S40)", async () => {
+  it("rewraps every file in place, including the ACL file, so that the new key alone opens them (S40)", async () => {
     const [old, fresh] = [newKey(1), newKey(2)];
     const node = await world(keysOf(old, []));
     const body = Buffer.from(`${CANARY} `.repeat(1000));
@@ -273,22 +273,22 @@ describe("the disk of a node whose key is changed", () => {
     await expect(open(node.directory, keysOf(old, []))).rejects.toThrow(/node key 2/);
   });
 
-  it("leaves an ACL file alone that somebody wrote by hand", async () => {
+  it("ignores a plaintext ACL file", async () => {
     const { disk, directory } = await world(keysOf(newKey(1), []));
     writeFileSync(join(directory, "acl.conf"), "user default on\n");
     expect(disk.list().every((file) => file.encrypted)).toBe(true);
   });
 
-  it("says what a file is that can not be wrapped anew", async () => {
+  it("names the missing key of a file that cannot be rewrapped", async () => {
     const node = await world(keysOf(newKey(1), []));
     await node.append(1);
-    const stranger = keysOf(newKey(2), []);
-    await expect(node.disk.rewrap(node.disk.list(), stranger)).rejects.toThrow(
+    const otherKeys = keysOf(newKey(2), []);
+    await expect(node.disk.rewrap(node.disk.list(), otherKeys)).rejects.toThrow(
       /encrypted with node key 1, which this node does not have/,
     );
   });
 
-  it("knows of a snapshot that is still being written under the earlier key, until it ends", async () => {
+  it("tracks snapshots that are being written with the earlier key until they finish", async () => {
     const [old, fresh] = [newKey(1), newKey(2)];
     const { disk, directory, snapshots } = await world(keysOf(old, []));
     const given = await begun(snapshots, metaAt(1));
@@ -383,7 +383,7 @@ describe("the files of cold values", () => {
       expect(verified).toEqual([1]);
       expect((await disk.listCold())[1].nodeKeyIds).toEqual([fresh.id]);
       rmSync(path);
-      // A second rewrite spares the test the pause after a failure.
+      // A second rewrite skips the pause after a failure.
       const again = rewrite(disk, keys);
       await expect.poll(() => again.isSettled, SOON).toBe(true);
       expect(again.failures).toEqual([]);
@@ -392,7 +392,7 @@ describe("the files of cold values", () => {
 });
 
 describe("a copy of a snapshot", () => {
-  it("leaves the snapshot as it is when it can not be made", async () => {
+  it("leaves the original intact if it fails", async () => {
     const { snapshots } = await world(null);
     await takeSnapshot(snapshots, metaAt(1), Buffer.from("body"));
     await expect(copySnapshot(snapshots, metaAt(7))).rejects.toThrow(/no snapshot at index 7/);

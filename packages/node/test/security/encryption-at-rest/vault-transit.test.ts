@@ -59,7 +59,7 @@ function failing(status: number, ...errors: readonly string[]): Pick<FakeVault, 
 }
 
 describe("Vault's transit engine", () => {
-  it("wraps and unwraps, and says with which version of which key", async () => {
+  it("wraps and unwraps, and reports the key and its version", async () => {
     const { source, vault } = await world();
     const wrapped = await source.wrap(SECRET, CONTEXT);
     expect(wrapped).toMatchObject({ by: "vault", keyId: "transit/ferrite:v1" });
@@ -78,14 +78,14 @@ describe("Vault's transit engine", () => {
     expect(refusal.message).toMatch(/status 400.*message authentication failed/);
   });
 
-  it("says that a version was taken out of use", async () => {
+  it("reports a key version that was retired", async () => {
     const { source, vault } = await world();
     const wrapped = await source.wrap(SECRET, CONTEXT);
     vault.minDecryptionVersion = vault.rotate();
     expect((await refusalOf(source.unwrap(wrapped, CONTEXT))).message).toMatch(/too old/);
   });
 
-  it("reads its token and its authorities however they were saved", async () => {
+  it("reads its token in any common encoding, and refuses an invalid CA file", async () => {
     const { source, vault, tokenFile, options } = await world();
     const forms = [`"${vault.token}"\n`, `\ufeff${vault.token}\r\n`, ` ${vault.token} \n\n`];
     for (const text of forms) {
@@ -102,7 +102,7 @@ describe("Vault's transit engine", () => {
     );
   });
 
-  it("reads its token anew each time: an agent replaces it", async () => {
+  it("rereads its token for each request, because an agent may replace it", async () => {
     const { source, vault, tokenFile } = await world();
     await source.wrap(SECRET, CONTEXT);
     vault.token = "hvs.another";
@@ -119,17 +119,17 @@ describe("Vault's transit engine", () => {
     expect((await source.wrap(SECRET, CONTEXT)).keyId).toBe("team-a/transit/ferrite.prod:v1");
   });
 
-  it("speaks TLS with authorities of its own, and with no others", async () => {
+  it("trusts only the configured CA over TLS", async () => {
     const tls = makeTlsFiles(temporaryDirectory(), "localhost");
     const { source, options } = await world({ tls }, { caCertFile: tls.caFile });
     await source.wrap(SECRET, CONTEXT);
-    const stranger = new VaultTransit({ ...options, caCertFile: null });
-    const refusal = await refusalOf(stranger.wrap(SECRET, CONTEXT));
+    const untrusting = new VaultTransit({ ...options, caCertFile: null });
+    const refusal = await refusalOf(untrusting.wrap(SECRET, CONTEXT));
     expect(refusal.code).toBe("VAULT_UNAVAILABLE");
     expect(refusal.message).toMatch(/SELF_SIGNED|UNABLE_TO_|DEPTH_ZERO/);
   });
 
-  it("checks who answers also where the environment says that nobody shall", async () => {
+  it("verifies the server even with NODE_TLS_REJECT_UNAUTHORIZED=0", async () => {
     vi.stubEnv("NODE_TLS_REJECT_UNAUTHORIZED", "0");
     onTestFinished(() => void vi.unstubAllEnvs());
     const { source } = await world({ tls: makeTlsFiles(temporaryDirectory(), "localhost") });
@@ -137,7 +137,7 @@ describe("Vault's transit engine", () => {
     expect(refusal.message).toMatch(/SELF_SIGNED|UNABLE_TO_|DEPTH_ZERO/);
   });
 
-  it("trusts an intermediate authority that is named, without the one above it", async () => {
+  it("trusts a configured intermediate CA without its root", async () => {
     const middle = makeAuthority("Middle", { issuer: makeAuthority("Root") });
     const server = makeNode("localhost", middle);
     const tls = { cert: Buffer.from(server.pem), key: Buffer.from(server.keyPem) };
@@ -148,14 +148,14 @@ describe("Vault's transit engine", () => {
   });
 });
 
-describe("what Vault refuses is told apart", () => {
+describe("Vault's errors are distinguished", () => {
   it.each([
-    ["a token that is not good", { token: "hvs.x" }, "VAULT_REFUSED", /403.*expired, or its pol/],
-    ["a seal", { isSealed: true }, "VAULT_UNAVAILABLE", /sealed or in maintenance/],
-    ["too much", failing(429), "VAULT_UNAVAILABLE", /busy \(status 429\)/],
-    ["a standby that can not pass on", failing(473), "VAULT_UNAVAILABLE", /busy/],
-    ["a failure", failing(500, "1 error:\n\t* disk"), "VAULT_UNAVAILABLE", /500.*1 error: \* disk/],
-    ["another address", { redirectsTo: "https://a" }, "VAULT_REFUSED", /active node's address/],
+    ["an invalid token", { token: "hvs.x" }, "VAULT_REFUSED", /403.*expired, or its pol/],
+    ["a sealed Vault", { isSealed: true }, "VAULT_UNAVAILABLE", /sealed or in maintenance/],
+    ["a rate limit", failing(429), "VAULT_UNAVAILABLE", /busy \(status 429\)/],
+    ["a standby that cannot forward", failing(473), "VAULT_UNAVAILABLE", /busy/],
+    ["an internal error", failing(500, "1 error:\n\t* disk"), "VAULT_UNAVAILABLE", /500.*1 error: \* disk/],
+    ["a redirect", { redirectsTo: "https://a" }, "VAULT_REFUSED", /active node's address/],
   ] as const)("%s", async (_, change, code, message) => {
     const { source, vault } = await world();
     Object.assign(vault, change);
@@ -164,7 +164,7 @@ describe("what Vault refuses is told apart", () => {
     expect(refusal.message).toMatch(message);
   });
 
-  it("a mount, and a key, that are not there", async () => {
+  it("a missing mount or key", async () => {
     const { options } = await world();
     const mount = new VaultTransit({ ...options, mount: "elsewhere" });
     expect((await refusalOf(mount.wrap(SECRET, CONTEXT))).message).toMatch(/no such mount or key/);
@@ -172,7 +172,7 @@ describe("what Vault refuses is told apart", () => {
     expect((await refusalOf(key.wrap(SECRET, CONTEXT))).message).toMatch(/403/);
   });
 
-  it("nobody there, and nobody who answers in time", async () => {
+  it("a timeout and a refused connection", async () => {
     const { options, vault } = await world();
     vault.latencyMs = 1000;
     const hasty = new VaultTransit({ ...options, timeoutMs: 200 });
@@ -184,7 +184,7 @@ describe("what Vault refuses is told apart", () => {
     expect(gone.message).toMatch(/cannot be reached at http:\/\/127\.0\.0\.1:\d+: ECONNREFUSED/);
   });
 
-  it("without ever telling token or secret, also when the other side repeats them", async () => {
+  it("without revealing the token or secret, even if the server echoes them", async () => {
     const { source, vault } = await world();
     const token = vault.token;
     const plaintext = SECRET.toString("base64");
@@ -197,7 +197,7 @@ describe("what Vault refuses is told apart", () => {
     }
   });
 
-  it("a token that would break the request apart", async () => {
+  it("a token that is not a valid header value", async () => {
     const { source, tokenFile } = await world();
     for (const text of ["a\r\nx-evil: 1", "\n", "käse"]) {
       writeFileSync(tokenFile, text);
@@ -208,7 +208,7 @@ describe("what Vault refuses is told apart", () => {
     }
   });
 
-  it("something that is not Vault", async () => {
+  it("a server that is not Vault", async () => {
     const { source, vault } = await world();
     vault.failsWith = { status: 200, errors: [] };
     expect((await refusalOf(source.wrap(SECRET, CONTEXT))).message).toMatch(
@@ -216,7 +216,7 @@ describe("what Vault refuses is told apart", () => {
     );
   });
 
-  it("a keyring of another key", async () => {
+  it("a keyring that was wrapped with another key", async () => {
     const { source } = await world();
     const wrapped = await source.wrap(SECRET, CONTEXT);
     const other = { ...wrapped, keyId: "transit/ferrite2:v1" };
@@ -228,8 +228,8 @@ describe("what Vault refuses is told apart", () => {
   });
 });
 
-describe("a node that starts while Vault is not there yet", () => {
-  it("asks again until it is unsealed, and says so (S40)", async () => {
+describe("a node that starts while Vault is unavailable", () => {
+  it("retries until Vault is unsealed, and reports the wait (S40)", async () => {
     const { source, vault } = await world();
     vault.isSealed = true;
     const waits: string[] = [];
@@ -245,7 +245,7 @@ describe("a node that starts while Vault is not there yet", () => {
     expect(waits).toEqual([expect.stringMatching(/sealed/)]);
   });
 
-  it("gives up when its time is over, and says what to do", async () => {
+  it("gives up at its timeout, and says what to do", async () => {
     const { source, vault } = await world();
     vault.isSealed = true;
     let nowMs = 0;
@@ -263,7 +263,7 @@ describe("a node that starts while Vault is not there yet", () => {
     expect(vault.requests).toBe(2);
   });
 
-  it("does not ask again when the answer was no", async () => {
+  it("does not retry after a refusal", async () => {
     const { source, vault } = await world();
     vault.token = "hvs.x";
     const attempt = patiently(() => source.wrap(SECRET, CONTEXT), {
@@ -277,7 +277,7 @@ describe("a node that starts while Vault is not there yet", () => {
 });
 
 describe("the settings", () => {
-  it("name the source", async () => {
+  it("select the key source", async () => {
     const warn = (): void => undefined;
     const key = randomBytes(32).toString("base64");
     expect(configuredSource(testConfig({ atRestKeyFile: "/kek" }), warn).place).toBe(

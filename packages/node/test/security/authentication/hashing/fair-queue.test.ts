@@ -8,7 +8,7 @@ function drained(queue: FairQueue<string>): string {
 }
 
 describe("A fair queue", () => {
-  it("serves addresses in turn, each in its own order", () => {
+  it("serves addresses round-robin, each in FIFO order", () => {
     const queue = new FairQueue<string>(100);
     for (const item of ["a1", "a2", "a3", "a4", "b1", "c1", "b2"]) queue.push(item[0], item);
     expect(queue.size).toBe(7);
@@ -16,7 +16,7 @@ describe("A fair queue", () => {
     expect(queue.size).toBe(0);
   });
 
-  it("lets a newcomer wait for one turn of the others, however much they have sent", () => {
+  it("serves a new address within one round, however much others have queued", () => {
     const queue = new FairQueue<string>(100);
     for (let count = 0; count < 90; count++) queue.push("flood", `f${count}`);
     queue.shift();
@@ -24,7 +24,7 @@ describe("A fair queue", () => {
     expect([queue.shift(), queue.shift()]).toEqual(["f1", "mine"]);
   });
 
-  it("turns away what comes when it is full (limit: sizeMax)", () => {
+  it("rejects items when it is full (limit: sizeMax)", () => {
     const queue = new FairQueue<string>(2);
     expect(queue.push("a", "a1")).toBeNull();
     expect(queue.push("a", "a2")).toBeNull();
@@ -32,12 +32,12 @@ describe("A fair queue", () => {
     expect(drained(queue)).toBe("a1 a2");
   });
 
-  it("gives the last place of the one who has most to one who has less", () => {
+  it("evicts the last item of the address with the most items for an address with fewer", () => {
     const queue = new FairQueue<string>(4);
     for (const item of ["a1", "a2", "a3", "a4"]) queue.push("a", item);
     expect(queue.push("b", "b1")).toBe("a4");
     expect(queue.push("b", "b2")).toBe("a3");
-    // Equal shares: nobody is pushed out any more.
+    // With equal shares, neither address evicts the other.
     expect(queue.push("b", "b3")).toBe("b3");
     expect(queue.push("a", "a5")).toBe("a5");
     expect(queue.push("c", "c1")).toBe("a2");
@@ -46,7 +46,7 @@ describe("A fair queue", () => {
     expect(drained(queue)).toBe("a1 b1 c1 d1");
   });
 
-  it("hands out all at once", () => {
+  it("drains all items at once", () => {
     const queue = new FairQueue<string>(4);
     for (const item of ["a1", "b1", "a2"]) queue.push(item[0], item);
     expect(queue.drain().sort()).toEqual(["a1", "a2", "b1"]);

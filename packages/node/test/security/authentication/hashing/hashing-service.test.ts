@@ -40,7 +40,7 @@ function makeService(options: Partial<HashingOptions> = {}): Made {
   return { service, messages };
 }
 
-/** A thread that does what a test tells it. */
+/** A worker thread that the test controls. */
 class FakeWorker extends EventEmitter {
   readonly requests: HashingRequest[] = [];
   postMessage(request: HashingRequest): void {
@@ -70,7 +70,7 @@ function withFakes(
   return { ...makeService({ startWorker, ...options }), workers };
 }
 
-/** The first byte of the digest tells jobs apart. */
+/** The first byte of the digest identifies the job. */
 function job(label = 0): HashingJob {
   return { kind: "derive", digest: Buffer.alloc(32, label), salt: Buffer.alloc(16), iterations: 1 };
 }
@@ -78,7 +78,7 @@ function job(label = 0): HashingJob {
 const REMOTE = { lane: "remote", address: "10.0.0.9" } as const;
 
 describe("The hashing thread", () => {
-  it("computes what stored forms hold, and wipes the digests it was given", async () => {
+  it("computes and verifies stored hashes, and wipes the digests", async () => {
     const { service, messages } = makeService();
     const hasher = new PasswordHasher(service, () => 1_000);
     const password = Buffer.from("secret");
@@ -100,7 +100,7 @@ describe("The hashing thread", () => {
     expect(messages).toEqual([]);
   });
 
-  it("gives each password a salt of its own (F19)", async () => {
+  it("gives each password its own salt (F19)", async () => {
     const hasher = new PasswordHasher(makeService().service, () => 1_000);
     const stored = new Set<string>();
     for (let count = 0; count < 3; count++) {
@@ -110,7 +110,7 @@ describe("The hashing thread", () => {
     expect(stored.size).toBe(3);
   });
 
-  it("answers many at once, each its own", async () => {
+  it("returns the right result for each of many concurrent jobs", async () => {
     const { service } = makeService();
     const labels = Array.from({ length: 100 }, (_, index) => index);
     const outcomes = await Promise.all(labels.map((label) => service.run(job(label), REMOTE)));
@@ -121,7 +121,7 @@ describe("The hashing thread", () => {
     expect(service.waiting).toBe(0);
   });
 
-  it("that dies answers everything that waited, and another one takes over", async () => {
+  it("fails all pending jobs if it crashes, and is restarted", async () => {
     const { service, messages } = makeService({ restartDelayMs: 1 });
     const impossible = { ...job(), iterations: -1 };
     const outcomes = [impossible, job(1), job(2), job(3)].map((one) => service.run(one, REMOTE));
@@ -138,7 +138,7 @@ describe("The hashing thread", () => {
 });
 
 describe("The order of hashing", () => {
-  it("is changes, then logins from this machine and from elsewhere in turn, then better hashes (S25)", async () => {
+  it("is password changes, then local and remote logins alternately, then rehashes (S25)", async () => {
     const { service, workers } = withFakes();
     const done: number[] = [];
     const order = (label: number, lane: "change" | "local" | "remote" | "background"): void => {
@@ -146,7 +146,7 @@ describe("The order of hashing", () => {
         .run(job(label), { lane, address: `address-${label}` })
         .then(() => done.push(label));
     };
-    // The thread holds two, the others wait.
+    // The thread holds two jobs, and the others are queued.
     order(90, "remote");
     order(91, "remote");
     order(40, "background");
@@ -164,7 +164,7 @@ describe("The order of hashing", () => {
     expect(done.slice(8)).toEqual([32, 40]);
   });
 
-  it("passes over what is answered by the time its turn comes", async () => {
+  it("skips a job that is no longer needed when its turn comes", async () => {
     const { service, workers } = withFakes();
     let isAnswered = false;
     const first = [1, 2].map((label) => service.run(job(label), REMOTE));
@@ -180,11 +180,11 @@ describe("The order of hashing", () => {
     expect(service.waiting).toBe(0);
   });
 
-  it("turns away what is too much in one lane, without touching the others (limit: auth-queue-max)", async () => {
+  it("rejects jobs when one lane is full, without affecting the others (limit: auth-queue-max)", async () => {
     const { service } = withFakes({ queueMax: 3 });
     const outcomes: Promise<HashingOutcome>[] = [];
     for (let label = 0; label < 7; label++) outcomes.push(service.run(job(label), REMOTE));
-    // Two with the thread, three waiting, two turned away.
+    // Two jobs are in the thread, three are queued, and two are rejected.
     expect(await outcomes[5]).toEqual({ kind: "busy" });
     expect(await outcomes[6]).toEqual({ kind: "busy" });
     expect(service.waiting).toBe(5);
@@ -193,7 +193,7 @@ describe("The order of hashing", () => {
     expect(service.waiting).toBe(7);
   });
 
-  it("is fair: who floods loses the place to who does not", async () => {
+  it("evicts a flooding address's job for another address", async () => {
     const { service } = withFakes({ queueMax: 3 });
     const outcomes: Promise<HashingOutcome>[] = [];
     for (let label = 0; label < 5; label++) outcomes.push(service.run(job(label), REMOTE));
@@ -213,7 +213,7 @@ describe("The priority of the hashing thread", () => {
   function withClock() {
     const clock = { nowMs: 0 };
     const made = withFakes({ nowMs: () => clock.nowMs });
-    /** Whether the thread was told to lower its priority for it. */
+    /** Runs a job, and returns whether the thread was asked to lower its priority. */
     const hash = (one: HashingJob): boolean => {
       void made.service.run(one, REMOTE);
       const worker = made.workers.at(-1)!;
@@ -225,7 +225,7 @@ describe("The priority of the hashing thread", () => {
     return { ...made, clock, hash, guess };
   }
 
-  it("stays as it is for any number of other jobs, and for wrong passwords now and then", () => {
+  it("stays normal for other jobs and occasional wrong passwords", () => {
     const { hash, clock, workers } = withClock();
     for (let count = 0; count < 10; count++) {
       expect([hash(wrong()), hash(wrong()), hash(job()), hash(job())]).not.toContain(true);
@@ -234,7 +234,7 @@ describe("The priority of the hashing thread", () => {
     expect(workers).toHaveLength(1);
   });
 
-  it("is lowered by guesses, until a pause brings another thread (S25)", () => {
+  it("is lowered by repeated guesses, until a quiet period replaces the thread (S25)", () => {
     const { hash, guess, clock, workers, service, messages } = withClock();
     expect(guess()).not.toContain(true);
     expect(hash(job())).toBe(true);
@@ -251,7 +251,7 @@ describe("The priority of the hashing thread", () => {
     expect([...guess(), hash(job())]).toEqual([false, false, false, true]);
   });
 
-  it("stays low while guesses wait for it, however long they take", async () => {
+  it("stays low while guesses are pending, however long they take", async () => {
     const { guess, clock, workers, service } = withClock();
     guess();
     const starved = service.run(wrong(), REMOTE);
@@ -262,7 +262,7 @@ describe("The priority of the hashing thread", () => {
     expect(await starved).toEqual({ kind: "verified", index: -1 });
   });
 
-  it("is lowered in a thread that replaces a lost one, too", async () => {
+  it("is also lowered in a thread that replaces a crashed one", async () => {
     const { service, workers } = withFakes({ restartDelayMs: 1, nowMs: () => 0 });
     for (let count = 0; count <= GUESSES_MIN; count++) {
       void service.run(wrong(), REMOTE);
@@ -276,7 +276,7 @@ describe("The priority of the hashing thread", () => {
 });
 
 describe("A hashing service", () => {
-  it("starts no thread before there is work or it is told to", () => {
+  it("starts its thread only for a job or on start()", () => {
     const { service, workers } = withFakes();
     expect(workers.length).toBe(0);
     service.start();
@@ -303,7 +303,7 @@ describe("A hashing service", () => {
     expect([workers.length, service.restarts, messages]).toEqual([2, 0, []]);
   });
 
-  it("waits longer each time the thread is lost, and not after it has worked again", async () => {
+  it("backs off after each thread crash, and resets the delay after a success", async () => {
     const delays: unknown[] = [];
     const error = (fields: Record<string, unknown>): void => void delays.push(fields["delayMs"]);
     const logger = { ...silentLogger, error };
@@ -321,7 +321,7 @@ describe("A hashing service", () => {
     expect(delays).toEqual([1, 2, 4, 4, 1]);
   });
 
-  it("warns once when the thread can not give way", () => {
+  it("warns once if the thread cannot lower its priority", () => {
     const { service, workers, messages } = withFakes();
     service.start();
     workers[0].emit("message", { kind: "priorityKept", reason: "EACCES" });
@@ -330,7 +330,7 @@ describe("A hashing service", () => {
     expect(messages[0]).toContain("normal priority");
   });
 
-  it("that is closed answers everything, then and later", async () => {
+  it("fails pending and later jobs once it is closed", async () => {
     const { service } = withFakes();
     const waiting = [1, 2, 3, 4].map((label) => service.run(job(label), REMOTE));
     await service.close();
