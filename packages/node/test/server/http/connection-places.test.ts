@@ -1,4 +1,4 @@
-/** A port whose connections are all taken. */
+/** An HTTP port whose connection slots are all in use. */
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
@@ -31,7 +31,7 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
   let isLeaving: boolean;
   let refusals: number;
   let doneCount: number;
-  /** Of probes that wait for the log. */
+  /** The callbacks of probes that wait for the log worker. */
   let pings: (() => void)[];
   let sockets: Socket[];
 
@@ -85,10 +85,10 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
     return ((await once(socket, "data")) as [string])[0];
   }
 
-  async function takeAll(): Promise<readonly Socket[]> {
-    const seated = [await open(), await open()];
-    for (const socket of seated) expect(await ask(socket, post(1))).toMatch(/keep-alive/i);
-    return seated;
+  async function takeAllSlots(): Promise<readonly Socket[]> {
+    const withSlot = [await open(), await open()];
+    for (const socket of withSlot) expect(await ask(socket, post(1))).toMatch(/keep-alive/i);
+    return withSlot;
   }
 
   async function untilClosed(socket: Socket): Promise<string> {
@@ -97,17 +97,17 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
     return text;
   }
 
-  it("a probe is answered and closed, and who has a place is served", async () => {
-    const [seated] = await takeAll();
+  it("serves a probe and closes its connection, and keeps serving connections that have a slot", async () => {
+    const [withSlot] = await takeAllSlots();
     const probe = await open();
     probe.write(GET);
     expect(await untilClosed(probe)).toMatch(/^HTTP\/1\.1 200 .*connection: close.*ok\n$/is);
-    expect(await ask(seated, post(1))).toMatch(/^HTTP\/1\.1 200 /);
+    expect(await ask(withSlot, post(1))).toMatch(/^HTTP\/1\.1 200 /);
     expect(refusals).toBe(0);
   });
 
-  it.each([1, 2_000_000])("what is posted is told why not: %d bytes", async (bytes) => {
-    await takeAll();
+  it.each([1, 2_000_000])("responds to a POST of %d bytes with 503 and the reason", async (bytes) => {
+    await takeAllSlots();
     const late = await open();
     late.write(post(bytes));
     expect(await untilClosed(late)).toMatch(
@@ -116,31 +116,31 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
     expect(refusals).toBe(1);
   });
 
-  it("a place is free when its connection has ended, or the limit is raised", async () => {
-    const [seated] = await takeAll();
-    seated.destroy();
+  it("frees a slot when a connection closes or the limit is raised", async () => {
+    const [withSlot] = await takeAllSlots();
+    withSlot.destroy();
     await expect.poll(async () => await ask(await open(), post(1))).toMatch(/^HTTP\/1\.1 200 /);
     expect(await ask(await open(), post(1))).toMatch(/^HTTP\/1\.1 503 /);
     countMax = 3;
     expect(await ask(await open(), post(1))).toMatch(/^HTTP\/1\.1 200 /);
   });
 
-  it("a node that leaves answers, and keeps no connection: none is cut while it is used", async () => {
-    const [seated] = await takeAll();
+  it("a draining node responds, and then closes the connection", async () => {
+    const [withSlot] = await takeAllSlots();
     isLeaving = true;
-    seated.write(post(1));
-    expect(await untilClosed(seated)).toMatch(/^HTTP\/1\.1 200 .*connection: close.*done$/is);
+    withSlot.write(post(1));
+    expect(await untilClosed(withSlot)).toMatch(/^HTTP\/1\.1 200 .*connection: close.*done$/is);
   });
 
-  it("what was sent behind the last answer of a connection is not done", async () => {
-    const [seated] = await takeAll();
+  it("does not run requests pipelined after a connection's last response", async () => {
+    const [withSlot] = await takeAllSlots();
     [isLeaving, doneCount] = [true, 0];
-    seated.write(post(1).repeat(3));
-    expect((await untilClosed(seated)).match(/HTTP\/1\.1 /g)).toHaveLength(1);
+    withSlot.write(post(1).repeat(3));
+    expect((await untilClosed(withSlot)).match(/HTTP\/1\.1 /g)).toHaveLength(1);
     expect(doneCount).toBe(1);
   });
 
-  it("strangers keep half of the places at most", async () => {
+  it("unauthenticated clients keep at most half of the slots", async () => {
     countMax = 4;
     const first = await open();
     for (const socket of [first, await open()])
@@ -155,8 +155,8 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
     expect(await ask(first, GET)).toMatch(/connection: close/i);
   });
 
-  it("of those that say nothing the oldest ends, and no probe that is under way", async () => {
-    const [seated] = await takeAll();
+  it("closes the oldest silent spare connection, but not a probe in progress", async () => {
+    const [withSlot] = await takeAllSlots();
     const probe = await open();
     probe.write(PROBE);
     await expect.poll(() => pings.length).toBe(1);
@@ -166,11 +166,11 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
     expect(await oldest).toBe("");
     pings[0]();
     expect(await untilClosed(probe)).toMatch(/^HTTP\/1\.1 200 /);
-    for (const socket of [next, seated]) expect(await ask(socket, GET)).toMatch(/^HTTP\/1\.1 200 /);
+    for (const socket of [next, withSlot]) expect(await ask(socket, GET)).toMatch(/^HTTP\/1\.1 200 /);
   });
 
-  it("of those whose answers take long the oldest ends", async () => {
-    await takeAll();
+  it("closes the oldest spare connection if all are waiting for slow responses", async () => {
+    await takeAllSlots();
     const answers: Promise<string>[] = [];
     while (answers.length <= spareConnectionsMax) {
       const probe = await open();
@@ -191,7 +191,7 @@ it.each([
   [{ answersPort: 3000 }, 11_266, 436],
   [{}, 10_138, 256],
   [{ httpConnectionsMax: 10 }, 10_138, 10],
-])("places take the open files that maxclients leaves: %o of %s", (change, files, places) => {
+])("HTTP slots use the file descriptors that maxclients leaves: %o of %s", (change, files, places) => {
   const config = { ...testConfig(), maxClients: 10_000, maxClientsReserved: 5, ...change };
   expect(httpConnectionLimit(config, files)).toBe(places);
 });
@@ -201,7 +201,7 @@ it.each([
   [65_536, 4096],
   [12_466, 100],
   [10_138, 16],
-])("files of cold values take the descriptors that connections leave of %s", (files, limit) => {
+])("cold value files use the descriptors that connections leave of %s", (files, limit) => {
   const config = { ...testConfig(), maxClients: 10_000, maxClientsReserved: 5 };
   expect(coldOpenFilesLimit(config, files)).toBe(limit);
 });

@@ -27,7 +27,7 @@ async function get(path: string, init?: RequestInit): Promise<[number, string]> 
   return [response.status, await response.text()];
 }
 
-/** Sends bytes as they are and returns the status line of the answer. */
+/** Sends raw bytes and returns the response's status line. */
 function statusLineOf(request: string): Promise<string> {
   return new Promise((resolve, reject) => {
     let received = "";
@@ -38,7 +38,7 @@ function statusLineOf(request: string): Promise<string> {
   });
 }
 
-it("ends a request that takes longer than it may, soon after", async () => {
+it("closes a request soon after its timeout", async () => {
   const requestTimeoutMs = 100;
   const slow = await new FakeNode().start({ requestTimeoutMs });
   const startedMs = performance.now();
@@ -49,7 +49,7 @@ it("ends a request that takes longer than it may, soon after", async () => {
   await once(socket, "close");
   const tookMs = performance.now() - startedMs;
   expect(tookMs).toBeGreaterThanOrEqual(requestTimeoutMs);
-  // Far above what it takes, and below the 30 s of Node.js.
+  // Far above the expected time, and below the 30 s of Node.js.
   expect(tookMs).toBeLessThan(25_000);
   await slow.close();
 });
@@ -66,7 +66,7 @@ it("serves a request that arrived in time while the event loop was blocked", asy
   await blocked.close();
 });
 
-it("ends one whose body comes drop by drop too", async () => {
+it("also times out a request whose body trickles in", async () => {
   const slow = await new FakeNode().start({
     requestTimeoutMs: 100,
     loadApi: () => Promise.resolve((request) => void request.resume()),
@@ -83,17 +83,17 @@ it("ends one whose body comes drop by drop too", async () => {
   await slow.close();
 });
 
-it("O01 a start that is not over is told with how far it is", async () => {
+it("O01 /startupz reports the progress of an unfinished start", async () => {
   node.startupProblem = "applying the log: 7 %";
   expect(await get("/startupz")).toEqual([503, "applying the log: 7 %\n"]);
   node.startupProblem = null;
-  // Other nodes are no part of it.
+  // The startup probe does not depend on other nodes.
   node.loseLeader();
   expect(await get("/startupz")).toEqual([200, "ok\n"]);
 });
 
 describe("O03 readiness", () => {
-  it("is given when a leader is known, little is left to apply, and nothing stands against it", async () => {
+  it("passes if a leader is known, little is left to apply, and no other check fails", async () => {
     expect(await get("/readyz")).toEqual([200, "ok\n"]);
     expect(await get("/readyz?verbose")).toEqual([
       200,
@@ -103,7 +103,7 @@ describe("O03 readiness", () => {
 
   it.each<[string, (node: FakeNode) => void, string, string]>([
     [
-      "no leader is known and writes wait for none",
+      "no leader is known and writes are refused",
       (it) => it.loseLeader(),
       "[-]leader failed: no leader is known",
       "CLUSTERDOWN no leader is known",
@@ -121,13 +121,13 @@ describe("O03 readiness", () => {
       "LOADING the entries committed before the start are not all applied yet",
     ],
     [
-      "its keys have made room for a snapshot",
+      "it has dropped its keys to load a snapshot",
       (it) => Object.assign(it, { catchingUp: true, lacksKeys: true }),
       "[-]loaded failed: a snapshot from the leader is being loaded",
       "LOADING a snapshot from the leader is being loaded",
     ],
     [
-      "the members of a new cluster have not agreed on what they know",
+      "a new cluster has not committed its feature level",
       (it) => (it.forming = true),
       "[-]loaded failed: the members are forming a cluster, or some of them run a release before 0.3.0",
       "LOADING the members are forming a cluster, or some of them run a release before 0.3.0",
@@ -151,13 +151,13 @@ describe("O03 readiness", () => {
       "CLUSTERDOWN the disk has been stalled for 1234 ms",
     ],
     [
-      "it honours nobody, as its users may have changed elsewhere",
+      "its ACL state is stale",
       (it) => (it.usersRefusal = "CLUSTERDOWN this node has had no contact"),
       "[-]users failed: CLUSTERDOWN this node has had no contact",
       "CLUSTERDOWN this node has had no contact",
     ],
   ])(
-    "is withheld when %s, with the reason even when not asked; PING says the same",
+    "fails if %s, with the reason even without ?verbose, and PING gives the same reason",
     async (...row) => {
       const [, spoil, line, refusal] = row;
       expect(node.readiness.refusal()).toBeNull();
@@ -171,20 +171,20 @@ describe("O03 readiness", () => {
     },
   );
 
-  it("bears an election, while writes wait for the next leader", async () => {
+  it("passes during an election, while writes wait for the next leader", async () => {
     node.leader = null;
     expect((await get("/readyz"))[0]).toBe(200);
     expect(node.readiness.refusal()).toBeNull();
   });
 
-  it("bears a lag at the limit", async () => {
+  it("passes with a lag at the limit", async () => {
     node.commit = node.applied + READY_APPLY_LAG_ENTRIES_MAX;
     expect((await get("/readyz"))[0]).toBe(200);
   });
 });
 
 describe("O02 liveness", () => {
-  it("does not depend on a leader, the disk's room or a stop under way", async () => {
+  it("does not depend on a leader, disk space or draining", async () => {
     node.leader = null;
     node.draining = true;
     node.diskFull = true;
@@ -192,13 +192,13 @@ describe("O02 liveness", () => {
     expect(await get("/health")).toEqual([200, "ok\n"]);
   });
 
-  it("fails when the log worker does not answer in time, and health does not", async () => {
+  it("fails if the log worker does not respond in time, while /health passes", async () => {
     node.ping = () => undefined;
     expect(await get("/livez")).toEqual([503, "the log worker has not responded for 30 ms\n"]);
     expect((await get("/health"))[0]).toBe(200);
   });
 
-  it("an answer that comes after the time is over changes nothing", async () => {
+  it("ignores a response that comes after the timeout", async () => {
     let late: () => void = () => undefined;
     node.ping = (onAnswer) => (late = onAnswer);
     expect((await get("/livez"))[0]).toBe(503);
@@ -208,8 +208,8 @@ describe("O02 liveness", () => {
   });
 });
 
-describe("Certificates that are not good any more", () => {
-  it("are told in the detail of readiness, which is given all the same", async () => {
+describe("Expired or invalid certificates", () => {
+  it("cause a warning in the readiness details, but do not fail it", async () => {
     node.certificateWarnings = ["the certificate for clients has expired"];
     const [status, text] = await get("/readyz");
     expect(status).toBe(200);
@@ -219,7 +219,7 @@ describe("Certificates that are not good any more", () => {
     expect(text).toContain("readyz check passed");
   });
 
-  it("have their ends, reloads and refusal in the metrics, by use", async () => {
+  it("have their expiry, reloads and refusal in the metrics, by use", async () => {
     node.certificates = [
       {
         use: "peers",
@@ -256,7 +256,7 @@ describe("Certificates that are not good any more", () => {
 });
 
 describe("metrics", () => {
-  it("are in Prometheus' text form with the values of this moment", async () => {
+  it("are in Prometheus' text format with current values", async () => {
     node.counters.commandsProcessed = 99;
     const response = await fetch(url("/metrics"));
     const text = await response.text();
@@ -281,7 +281,7 @@ describe("metrics", () => {
     }
   });
 
-  it("count from the node's own numbers and not twice", async () => {
+  it("mirror the node's counters, and do not accumulate across scrapes", async () => {
     await get("/metrics");
     const [, text] = await get("/metrics");
     expect(text).toContain("ferrite_connections_received_total 3\n");
@@ -311,7 +311,7 @@ describe("bad requests", () => {
     expect(await get("/nope-<script>")).toEqual([404, "not found\n"]);
   });
 
-  it("only reading is possible", async () => {
+  it("other methods than GET are not found", async () => {
     expect((await get("/metrics", { method: "POST", body: "x" }))[0]).toBe(404);
     expect((await get("/livez", { method: "DELETE" }))[0]).toBe(404);
   });
@@ -321,11 +321,11 @@ describe("bad requests", () => {
     expect(await statusLineOf(request)).toMatch(/^HTTP\/1\.1 431 /);
   });
 
-  it("what is not HTTP is refused", async () => {
+  it("a request that is not HTTP is refused", async () => {
     expect(await statusLineOf("*1\r\n$4\r\nPING\r\n")).toMatch(/^HTTP\/1\.1 400 /);
   });
 
-  it("a defect is answered without details and told to the node", async () => {
+  it("an internal error gives a response without details, and is reported to the node", async () => {
     const errors: string[] = [];
     const broken = await new FakeNode().start({
       liveness: {

@@ -61,7 +61,7 @@ function get(options: { readonly maxVersion?: "TLSv1.1" | "TLSv1.2" } = {}): Pro
 }
 
 describe("HTTP over TLS", () => {
-  it("answers with the node's certificate, with TLS 1.2 and 1.3 and nothing older (S36)", async () => {
+  it("presents the node's certificate, with TLS 1.2 and 1.3 only (S36)", async () => {
     const { fingerprint256 } = credentials.current().certificate;
     expect(await get()).toEqual({ status: 200, fingerprint: fingerprint256 });
     expect(await get({ maxVersion: "TLSv1.2" })).toEqual({
@@ -71,14 +71,14 @@ describe("HTTP over TLS", () => {
     await expect(get({ maxVersion: "TLSv1.1" })).rejects.toThrow(/protocol version/i);
   });
 
-  it("shows a new certificate to new connections as soon as there is one (S33)", async () => {
+  it("presents a renewed certificate to new connections at once (S33)", async () => {
     credentials.server = await issueNodeCertificate(authority, { name: "node-a" });
     credentials.changed({ identity: true });
     const { fingerprint256 } = new X509Certificate(credentials.server.certificatePem);
     expect((await get()).fingerprint).toBe(fingerprint256);
   });
 
-  it("does not answer in the clear (S38)", async () => {
+  it("does not serve plaintext HTTP (S38)", async () => {
     await expect(fetch(`http://127.0.0.1:${server.address.port}/health`)).rejects.toThrow();
   });
 });

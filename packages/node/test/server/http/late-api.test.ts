@@ -1,4 +1,4 @@
-/** When what answers more than probes is loaded. */
+/** Lazy loading of the HTTP API, which serves everything except the probes. */
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import type { HandleRequest } from "../../../src/server/http/api/api-server.ts";
 import {
@@ -44,21 +44,21 @@ async function get(path: string): Promise<string> {
   return await (await fetch(`http://127.0.0.1:${server.address.port}${path}`)).text();
 }
 
-it("a probe does not load it, the first request for more does, once", async () => {
+it("the first API request loads it once, and a probe does not", async () => {
   expect(await get("/health")).toBe("ok\n");
   expect(loads).toBe(0);
   expect(await Promise.all([get("/stats"), get("/audit")])).toEqual(["answered", "answered"]);
   expect(loads).toBe(1);
 });
 
-it("is there a while after the start, before its files can be those of another version", async () => {
+it("loads it shortly after startup, before an upgrade can replace its files", async () => {
   await vi.advanceTimersByTimeAsync(API_LOADED_AFTER_MS);
   expect(loads).toBe(1);
   expect(await get("/stats")).toBe("answered");
   expect(loads).toBe(1);
 });
 
-it("a busy node loads it in its first quiet moment", async () => {
+it("a busy node loads it as soon as it is idle", async () => {
   utilization = QUIET_UTILIZATION;
   await vi.advanceTimersByTimeAsync(2 * API_LOADED_AFTER_MS);
   expect(loads).toBe(0);
@@ -67,7 +67,7 @@ it("a busy node loads it in its first quiet moment", async () => {
   expect(loads).toBe(1);
 });
 
-it("one that is never quiet does so after API_LOADED_WITHIN_MS", async () => {
+it("a node that is never idle loads it after API_LOADED_WITHIN_MS", async () => {
   utilization = 1;
   await vi.advanceTimersByTimeAsync(API_LOADED_WITHIN_MS - 1);
   expect(loads).toBe(0);
@@ -75,7 +75,7 @@ it("one that is never quiet does so after API_LOADED_WITHIN_MS", async () => {
   expect(loads).toBe(1);
 });
 
-it("what could not be loaded is told, and tried again with the next request", async () => {
+it("reports a failed load, and retries on the next request", async () => {
   failures = 2;
   await vi.advanceTimersByTimeAsync(API_LOADED_AFTER_MS);
   expect(await get("/stats")).toBe("internal error\n");

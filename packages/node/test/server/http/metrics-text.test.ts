@@ -13,7 +13,7 @@ import { registerProcessMetrics } from "../../../src/diagnostics/metrics/process
 
 const NAMES = ["raft_commit", "raft_applied", "keys", "disk_free", "disk_used"];
 
-/** In which turn of the loop each is read, when it takes `readMs` and others take `turnMs` of each turn. */
+/** The event loop tick in which each metric is read, if a read takes `readMs` and other work takes `turnMs` per tick. */
 async function turnsOf(readMs: number, turnMs: number): Promise<readonly number[]> {
   const registry = new Registry();
   let nowMs = 0;
@@ -35,7 +35,7 @@ async function turnsOf(readMs: number, turnMs: number): Promise<readonly number[
   return text.match(/\d+$/gm)!.map(Number);
 }
 
-it("is the text of the registry", async () => {
+it("equals the registry's text", async () => {
   const registry = new Registry();
   registry.registerMetric(gauge("a", "One\nand another.", () => 1));
   registry.registerMetric(counterBy("x", "b", "B.", () => [['"', 2]]));
@@ -45,7 +45,7 @@ it("is the text of the registry", async () => {
   expect(await metricsText(registry)).toBe(await registry.metrics());
 });
 
-it("has the present value of metrics that another one collects", async () => {
+it("has the current value of metrics that another metric collects", async () => {
   const registry = new Registry();
   registerProcessMetrics(registry, { version: "1" });
   const text = await metricsText(registry);
@@ -55,12 +55,12 @@ it("has the present value of metrics that another one collects", async () => {
   expect(user + system).toBeCloseTo(all, 7);
 });
 
-it("lets others have their turn between subsystems, once a slice is over", async () => {
+it("yields between subsystems once a time slice is used up", async () => {
   expect(await turnsOf(HTTP_LIMITS.scrapeSliceMs / 10, 0)).toEqual([0, 0, 0, 0, 0]);
   expect(await turnsOf(HTTP_LIMITS.scrapeSliceMs, 0)).toEqual([0, 0, 1, 2, 2]);
 });
 
-it("does the rest at once at a node whose turns are long", async () => {
+it("stops yielding if event loop ticks are long", async () => {
   const { scrapeSliceMs, scrapeYieldingMsMax } = HTTP_LIMITS;
   expect(await turnsOf(scrapeSliceMs, scrapeYieldingMsMax)).toEqual([0, 0, 1, 1, 1]);
 });

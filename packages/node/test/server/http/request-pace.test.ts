@@ -1,4 +1,4 @@
-/** More requests than a turn of the event loop takes, through a real port. */
+/** More requests than one event loop tick may start, through a real port. */
 import { once } from "node:events";
 import type { ServerResponse } from "node:http";
 import { connect, type Socket } from "node:net";
@@ -24,8 +24,8 @@ function get(path: string): string {
   return `GET ${path} HTTP/1.1\r\nhost: x\r\n\r\n`;
 }
 
-/** The bodies of so many answers, each in brackets. */
-async function answers(socket: Socket, count: number): Promise<readonly string[]> {
+/** Reads `count` responses and returns their bodies, which are in brackets. */
+async function responses(socket: Socket, count: number): Promise<readonly string[]> {
   const bodies: string[] = [];
   let text = "";
   for await (const part of socket.iterator({ destroyOnReturn: false })) {
@@ -42,10 +42,10 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
   let ca: string;
   let sockets: Socket[];
   let begun: { readonly url: string; readonly turn: number }[];
-  /** Of requests for /held. */
+  /** The responses to requests for /held. */
   let held: ServerResponse[];
   let bodyBytes: number;
-  /** In which bodies have ended. */
+  /** The ticks in which request bodies ended. */
   let endTurns: number[];
   let turn: number;
   let counting: NodeJS.Immediate;
@@ -89,7 +89,7 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
         }),
     });
     // The routes are loaded with the first request.
-    await answers(sent(await open(), post("")), 1);
+    await responses(sent(await open(), post("")), 1);
     begun = [];
     countTurns();
   });
@@ -107,30 +107,30 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
     return socket.setEncoding("latin1");
   }
 
-  /** The pace does not look at turns before it has to, so that the rest of one count and a whole one can fall into the same. */
+  /** The throttle tracks ticks only once its budget is used up, so one tick can hold the rest of one budget and a full one. */
   function expectPaced(): void {
     const counts = [...Map.groupBy(begun, (each) => each.turn).values()].map((all) => all.length);
     expect(Math.max(...counts)).toBeLessThanOrEqual(2 * requestsPerTickMax);
   }
 
   it.each([post(""), get("/echo")])(
-    "of many connections so many begin in a turn: %j",
+    "limits the requests that start per tick across many connections: %j",
     async (request) => {
       while (sockets.length < 3 * requestsPerTickMax)
-        await answers(sent(await open(), post("")), 1);
-      await Promise.all(sockets.map((socket) => answers(sent(socket, request), 1)));
+        await responses(sent(await open(), post("")), 1);
+      await Promise.all(sockets.map((socket) => responses(sent(socket, request), 1)));
       expectPaced();
     },
   );
 
-  it("a long pipeline is answered whole and in its order, whatever its bodies look like", async () => {
+  it("serves a long pipeline completely and in order, whatever its bodies contain", async () => {
     const bodies = Array.from({ length: 2000 }, (_, at) => `${at}${"\r\n\r\n".repeat(at % 3)}`);
     const socket = sent(await open(), bodies.map(post).join(""));
-    expect(await answers(socket, bodies.length)).toEqual(bodies);
+    expect(await responses(socket, bodies.length)).toEqual(bodies);
     expectPaced();
   });
 
-  it("also for who takes the answers late, when the server has stopped reading", async () => {
+  it("also serves a pipeline whose client reads late, after the server has paused reading", async () => {
     const bodies = Array.from({ length: 600 }, (_, at) => String(at).padEnd(30_000));
     const socket = sent(await open(), bodies.map(post).join(""));
     for (let before = -1; before !== begun.length;) {
@@ -138,10 +138,10 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
       for (let turns = 0; turns < 2000; turns++) await nextTurn();
     }
     expect(begun.length).toBeLessThan(bodies.length);
-    expect(await answers(socket, bodies.length)).toEqual(bodies);
+    expect(await responses(socket, bodies.length)).toEqual(bodies);
   });
 
-  it("long bodies that end at the same moment are not all given to their routes in one turn", async () => {
+  it("spreads long bodies that end simultaneously over several ticks", async () => {
     const request = post("x".repeat((requestsPerTickMax / 2) * HTTP_LIMITS.bytesPerRequestCounted));
     while (sockets.length < 12) await open();
     for (const socket of sockets) sent(socket, request.slice(0, -1));
@@ -149,28 +149,28 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
       .poll(() => bodyBytes)
       .toBe(sockets.length * (request.length - request.lastIndexOf("\n") - 2));
     endTurns = [];
-    await Promise.all(sockets.map((socket) => answers(sent(socket, "x"), 1)));
+    await Promise.all(sockets.map((socket) => responses(sent(socket, "x"), 1)));
     expect(new Set(endTurns).size).toBeGreaterThan(2);
   });
 
-  it("a body of very many lines takes several turns, and arrives whole", async () => {
+  it("reads a body with very many lines over several ticks, intact", async () => {
     const body = "ab\n".repeat(5 * requestsPerTickMax * HTTP_LIMITS.pieceLinesMax);
-    expect(await answers(sent(sockets[0], post(body)), 1)).toEqual([body]);
+    expect(await responses(sent(sockets[0], post(body)), 1)).toEqual([body]);
     expect(endTurns.at(-1)).toBeGreaterThanOrEqual(begun[0].turn + 3);
   });
 
-  it("a connection has so many requests without an answer, and one more for each answer", async () => {
+  it("limits a connection's pending requests, and starts one more per response", async () => {
     sent(await open(), get("/held").repeat(1000));
     for (const count of [pipelinedRequestsMax, pipelinedRequestsMax + 1]) {
       await expect.poll(() => held.length).toBeGreaterThanOrEqual(count);
-      await answers(sent(sockets[0], post("")), 1);
+      await responses(sent(sockets[0], post("")), 1);
       expect(held).toHaveLength(count);
       held[count - pipelinedRequestsMax].end();
     }
   });
 
-  it("a probe does not wait behind what is posted, and on a new connection behind nothing", async () => {
-    while (sockets.length < 4 * requestsPerTickMax) await answers(sent(await open(), post("")), 1);
+  it("a probe overtakes queued POSTs, and on a new connection all queued requests", async () => {
+    while (sockets.length < 4 * requestsPerTickMax) await responses(sent(await open(), post("")), 1);
     const [kept, ...others] = sockets;
     const fresh = await open();
     for (const [probe, request] of [
@@ -178,8 +178,8 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
       [fresh, get("/echo")],
     ] as const) {
       begun = [];
-      const all = others.map((socket) => answers(sent(socket, request), 1));
-      await Promise.all([...all, answers(sent(probe, get("/probe")), 1)]);
+      const all = others.map((socket) => responses(sent(socket, request), 1));
+      await Promise.all([...all, responses(sent(probe, get("/probe")), 1)]);
       expect(begun.findIndex(({ url }) => url === "/probe")).toBeLessThanOrEqual(
         2 * requestsPerTickMax,
       );

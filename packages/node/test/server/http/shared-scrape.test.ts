@@ -1,4 +1,4 @@
-/** Many who ask for metrics at once. */
+/** Concurrent scrapes of the metrics. */
 import { connect } from "node:net";
 import { Gauge, Registry } from "prom-client";
 import { expect, it } from "vitest";
@@ -7,7 +7,7 @@ import { HTTP_LIMITS } from "../../../src/server/http/limits.ts";
 import { SharedScrape } from "../../../src/server/http/metrics-text.ts";
 import { FakeNode } from "./fakes.ts";
 
-it("who asks during a gathering shares the next, which begins after a rest, also when that one has failed", async () => {
+it("scrapes that arrive during a collection share the next one, which starts after a pause even if the first failed", async () => {
   const gatherings: PromiseWithResolvers<string>[] = [];
   const scrape = new SharedScrape(() => {
     gatherings.push(Promise.withResolvers());
@@ -25,7 +25,7 @@ it("who asks during a gathering shares the next, which begins after a rest, also
   expect((await Promise.all(later)).map(String)).toEqual(["new", "new"]);
 });
 
-it.each(["http-port", "answers-port"])("a pipeline at %s shares its gatherings", async (port) => {
+it.each(["http-port", "answers-port"])("pipelined scrapes at %s share collections", async (port) => {
   const registry = new Registry();
   const gatherings = new Gauge({
     name: "gatherings",

@@ -8,7 +8,7 @@ afterEach(async () => {
   server = null;
 });
 
-it("a node that waits for its cluster lives, is not ready, and says what it waits for", async () => {
+it("a node that waits for its cluster is live but not ready, and reports what it waits for", async () => {
   let problem = "Waiting for n2 to form the cluster.";
   let startupProblem: string | null = null;
   server = await startWaitingServer({

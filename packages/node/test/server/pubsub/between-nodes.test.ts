@@ -1,4 +1,4 @@
-/** Servers whose messages go to each other, without a log between them. */
+/** Pub/sub between servers, whose messages travel directly and not through the log. */
 import { expect, it } from "vitest";
 import {
   CLIENT_ORDER_RETRY_MS,
@@ -40,13 +40,13 @@ function message(channel: string, text: string): string {
   return `*3\r\n$7\r\nmessage\r\n$${channel.length}\r\n${channel}\r\n$${text.length}\r\n${text}\r\n`;
 }
 
-it("a message reaches the subscribers of all nodes, and the answer counts them", async () => {
+it("a message reaches the subscribers of all nodes, and the reply counts them", async () => {
   const nodes = await startNodes(3);
-  const heard = [];
-  for (const node of nodes) heard.push(await subscriber(node, "SUBSCRIBE", "news"));
+  const listening = [];
+  for (const node of nodes) listening.push(await subscriber(node, "SUBSCRIBE", "news"));
   const byPattern = await subscriber(nodes[2], "PSUBSCRIBE", "n*");
   expect(await nodes[0].client.ask("PUBLISH", "news", "hi")).toBe(":4\r\n");
-  for (const client of heard) expect(await client.reply()).toBe(message("news", "hi"));
+  for (const client of listening) expect(await client.reply()).toBe(message("news", "hi"));
   expect(await byPattern.reply()).toBe(
     "*4\r\n$8\r\npmessage\r\n$2\r\nn*\r\n$4\r\nnews\r\n$2\r\nhi\r\n",
   );
@@ -54,85 +54,85 @@ it("a message reaches the subscribers of all nodes, and the answer counts them",
   expect(await nodes[1].client.ask("SPUBLISH", "news", "hi")).toBe(":0\r\n");
 });
 
-it("what one connection publishes arrives everywhere in its order, and its answers keep theirs", async () => {
+it("one connection's messages arrive everywhere in order, and its replies stay in order", async () => {
   const nodes = await startNodes(3);
-  const heard = [];
-  for (const node of nodes) heard.push(await subscriber(node, "SUBSCRIBE", "c"));
+  const listening = [];
+  for (const node of nodes) listening.push(await subscriber(node, "SUBSCRIBE", "c"));
   const publisher = nodes[1].client;
   const texts = Array.from({ length: 3000 }, (_, index) => String(index));
   publisher.send(...texts.flatMap((text) => [`PUBLISH c ${text}`, `ECHO ${text}`]));
   const answers = texts.map((text) => `:3\r\n$${text.length}\r\n${text}\r\n`).join("");
   expect(await publisher.expectBytes(answers)).toBe(answers);
   const all = texts.map((text) => message("c", text)).join("");
-  for (const client of heard) expect(await client.expectBytes(all)).toBe(all);
+  for (const client of listening) expect(await client.expectBytes(all)).toBe(all);
 });
 
-it("PUBLISH runs behind the writes before it, and writes behind it do not wait for other nodes", async () => {
+it("PUBLISH runs after earlier writes, and later writes do not wait for other nodes", async () => {
   const [one, other] = await startNodes(2);
-  const heard = await subscriber(other, "SUBSCRIBE", "c");
+  const listening = await subscriber(other, "SUBSCRIBE", "c");
   one.test.replica.autoCommit = false;
   one.client.send("SET k 1", "PUBLISH c x", "SET k 2", "GET k", "QUIT");
   await expect.poll(() => one.test.replica.pending.length).toBe(2);
-  expect(heard.receivedBytes).toBe(0);
+  expect(listening.receivedBytes).toBe(0);
   other.post.isStill = true;
   one.test.replica.commit();
   expect(one.test.replica.index).toBe(12);
   other.post.apply(12);
   other.post.goOn();
   expect(await one.client.rest()).toBe("+OK\r\n:1\r\n+OK\r\n$1\r\n2\r\n+OK\r\n");
-  expect(await heard.reply()).toBe(message("c", "x"));
+  expect(await listening.reply()).toBe(message("c", "x"));
 });
 
-it("nobody hears of a message before his node has applied what its publisher had written (R27)", async () => {
+it("a node delivers a message only after applying its publisher's earlier writes (R27)", async () => {
   const [one, other] = await startNodes(2);
-  const heard = await subscriber(other, "SUBSCRIBE", "c");
+  const listening = await subscriber(other, "SUBSCRIBE", "c");
   await one.client.ask("SET", "k", "1");
   other.post.applied = 10;
   one.client.send("PUBLISH c first", "PUBLISH c second");
   await expect.poll(() => other.post.catchUps.length).toBe(1);
-  // What comes behind it keeps the order, whoever publishes it.
+  // Later messages stay behind it, even from another publisher.
   const third = await one.test.connect();
   third.send("PUBLISH c third");
   await expect.poll(() => one.test.server.pubsub.counters.published).toBe(3);
-  expect(heard.receivedBytes).toBe(0);
+  expect(listening.receivedBytes).toBe(0);
   other.post.apply(11);
   const all = ["first", "second", "third"].map((text) => message("c", text)).join("");
-  expect(await heard.expectBytes(all)).toBe(all);
+  expect(await listening.expectBytes(all)).toBe(all);
   expect(await one.client.expectBytes(":1\r\n:1\r\n")).toBe(":1\r\n:1\r\n");
 });
 
 it(`a message waits for the log for ${HELD_MS_MAX} ms at most`, async () => {
   const [one, other] = await startNodes(2);
-  const heard = await subscriber(other, "SUBSCRIBE", "c");
+  const listening = await subscriber(other, "SUBSCRIBE", "c");
   await one.client.ask("SET", "k", "1");
   one.client.send("PUBLISH c x");
   await expect.poll(() => other.post.catchUps.length).toBe(1);
   other.test.clock.time += HELD_MS_MAX - 1;
   other.test.server.runMaintenance();
-  expect(heard.receivedBytes).toBe(0);
+  expect(listening.receivedBytes).toBe(0);
   other.test.clock.time += 1;
   other.test.server.runMaintenance();
-  expect(await heard.reply()).toBe(message("c", "x"));
+  expect(await listening.reply()).toBe(message("c", "x"));
 });
 
-it("when a link breaks in the middle the answer counts those that are left", async () => {
+it("the reply counts the remaining nodes' subscribers if a link breaks midway", async () => {
   const [one, other, third] = await startNodes(3);
   await subscriber(other, "SUBSCRIBE", "c");
-  const heard = await subscriber(third, "SUBSCRIBE", "c");
+  const listening = await subscriber(third, "SUBSCRIBE", "c");
   other.post.isStill = true;
   one.client.send("PUBLISH c x");
-  expect(await heard.reply()).toBe(message("c", "x"));
+  expect(await listening.reply()).toBe(message("c", "x"));
   expect(one.client.receivedBytes).toBe(0);
   one.post.breakWith(other.post);
   expect(await one.client.reply()).toBe(":1\r\n");
 });
 
-it("messages that a member may have missed are counted, for each such member", async () => {
+it("counts possibly missed messages once per member", async () => {
   const [one, other, third] = await startNodes(3);
   const { counters } = one.test.server.pubsub;
   await one.client.ask("PUBLISH", "c", "for all");
   expect(counters.unconfirmed).toBe(0);
-  // Its link is up, but the queue is full.
+  // The link is up, but its queue is full.
   const send = one.post.send.bind(one.post);
   one.post.send = (to, word) => to !== other.post.id && send(to, word);
   one.client.send("PUBLISH c x", "PUBLISH c y");
@@ -150,9 +150,9 @@ it("messages that a member may have missed are counted, for each such member", a
   expect(counters.unconfirmed).toBe(5);
 });
 
-it(`a node that stands still holds nobody up for more than ${PEER_REPLY_MS_MAX} ms, and only once`, async () => {
+it(`a stalled node delays publishers at most ${PEER_REPLY_MS_MAX} ms, and only once`, async () => {
   const [one, other] = await startNodes(3);
-  const heard = await subscriber(other, "SUBSCRIBE", "c");
+  const listening = await subscriber(other, "SUBSCRIBE", "c");
   other.post.isStill = true;
   one.client.send("PUBLISH c first");
   await expect.poll(() => one.test.server.pubsub.counters.published).toBe(1);
@@ -164,26 +164,26 @@ it(`a node that stands still holds nobody up for more than ${PEER_REPLY_MS_MAX} 
   expect(one.test.server.pubsub.counters.unconfirmed).toBe(2);
   other.post.goOn();
   const all = message("c", "first") + message("c", "second");
-  expect(await heard.expectBytes(all)).toBe(all);
-  // It has said something: it is waited for again.
+  expect(await listening.expectBytes(all)).toBe(all);
+  // The node has responded, so PUBLISH waits for it again.
   await expect.poll(() => one.client.ask("PUBLISH", "c", "third")).toBe(":1\r\n");
 });
 
-it("what a broken link still brings after the next one is dropped, and a node that starts again is heard", async () => {
+it("drops a stale batch that arrives after a newer one, and accepts batches from a restarted node", async () => {
   const [one, other] = await startNodes(2);
-  const heard = await subscriber(other, "SUBSCRIBE", "c");
+  const listening = await subscriber(other, "SUBSCRIBE", "c");
   const sent: Parameters<NonNullable<TestPubSubTransport["receiver"]>["received"]>[1][] = [];
   const send = one.post.send.bind(one.post);
   one.post.send = (to, word) => sent.push(word) > 0 && send(to, word);
   await one.client.ask("PUBLISH", "c", "old");
   await one.client.ask("PUBLISH", "c", "new");
-  expect(await heard.expectBytes(message("c", "old") + message("c", "new"))).not.toBe("");
+  expect(await listening.expectBytes(message("c", "old") + message("c", "new"))).not.toBe("");
   other.post.receiver?.received("node-0", sent[0]);
   const batch = new MessageBatch();
   batch.origin = { nodeId: "node-0", before: [0, 0].map((count) => ({ count, ageMs: 0 })) };
   batch.add({ isShard: false, channel: Buffer.from("c"), message: Buffer.from("again") }, 0);
   other.post.receiver?.received("node-0", { kind: "messages", requestId: 1, bytes: batch.take(2) });
-  expect(await heard.reply()).toBe(message("c", "again"));
+  expect(await listening.reply()).toBe(message("c", "again"));
 });
 
 it("PUBSUB NUMSUB counts a subscriber of ioredis's Cluster only on its own node", async () => {
@@ -226,20 +226,20 @@ it("PUBSUB counts the subscriptions of all nodes", async () => {
   );
 });
 
-it("a message of megabytes goes through, one beyond peer-frame-bytes-max is refused and harms nobody", async () => {
+it("delivers a message of megabytes, and cleanly refuses one beyond peer-frame-bytes-max", async () => {
   const MEBIBYTE = 1024 * 1024;
   const [one, other] = await startNodes(2, { config: { peerFrameBytesMax: 6 * MEBIBYTE } });
-  const heard = await subscriber(other, "SUBSCRIBE", "c");
+  const listening = await subscriber(other, "SUBSCRIBE", "c");
   const text = "x".repeat(5 * MEBIBYTE - 1);
   expect(await one.client.ask("PUBLISH", "c", text)).toBe(":1\r\n");
-  expect(await heard.reply()).toBe(message("c", text));
+  expect(await listening.reply()).toBe(message("c", text));
   expect(await one.client.ask("PUBLISH", "c", `${text}y`)).toBe(
     "-ERR a message and its channel may have 5242880 bytes (peer-frame-bytes-max)\r\n",
   );
   expect(await one.client.ask("PUBLISH", "c", "z")).toBe(":1\r\n");
 });
 
-it("a publisher that does not wait for its answers is read no further at heldAnswersMax", async () => {
+it("stops reading from a pipelining publisher at heldAnswersMax", async () => {
   const [one, other] = await startNodes(2, { limits: { heldAnswersMax: 4 } });
   await subscriber(other, "SUBSCRIBE", "c");
   other.post.isStill = true;
@@ -253,7 +253,7 @@ it("a publisher that does not wait for its answers is read no further at heldAns
   expect(await one.client.expectBytes(answers)).toBe(answers);
 });
 
-it("in a transaction messages go out behind what it has written, and are counted at its node", async () => {
+it("a transaction's messages are sent after its writes, and count only local subscribers", async () => {
   const [one, other] = await startNodes(2);
   const here = await subscriber(one, "SUBSCRIBE", "c");
   const there = await subscriber(other, "SUBSCRIBE", "c");
@@ -270,7 +270,7 @@ it("in a transaction messages go out behind what it has written, and are counted
   expect(await there.reply()).toBe(message("c", "x"));
 });
 
-/** The first of two nodes has written, asks for `WAIT 1`, and has heard that the other one has it on disk. */
+/** The first of two nodes has written, sent `WAIT 1`, and learned that the other node has the write on disk. */
 async function waitingForAll(timeoutMs: number): Promise<Node[]> {
   const [one, other] = await startNodes(2);
   const { replica } = one.test;
@@ -285,21 +285,21 @@ async function waitingForAll(timeoutMs: number): Promise<Node[]> {
 
 const WAITED = ":1\r\n$6\r\nbehind\r\n";
 
-it("WAIT for all others is answered when they have applied the write", async () => {
+it("WAIT for all other nodes replies when they have applied the write", async () => {
   const [one, other] = await waitingForAll(0);
   expect(one.client.receivedBytes).toBe(0);
   other.post.apply(one.test.replica.index);
   expect(await one.client.expectBytes(WAITED)).toBe(WAITED);
 });
 
-it("WAIT keeps to its time when they do not, and is answered once", async () => {
+it("WAIT replies once at its timeout if they have not applied it", async () => {
   const [one, other] = await waitingForAll(20);
   expect(await one.client.expectBytes(WAITED)).toBe(WAITED);
   other.post.apply(one.test.replica.index);
   expect(await one.client.ask("PUBLISH", "c", "x")).toBe(":0\r\n");
 });
 
-it("WAIT that is ended meanwhile is answered once", async () => {
+it("WAIT replies once if it is unblocked meanwhile", async () => {
   const [one, other] = await waitingForAll(0);
   const admin = await one.test.connect();
   expect(await admin.ask("CLIENT", "UNBLOCK", "1", "ERROR")).toBe(":1\r\n");
@@ -309,7 +309,7 @@ it("WAIT that is ended meanwhile is answered once", async () => {
   expect(await one.client.ask("PUBLISH", "c", "x")).toBe(":0\r\n");
 });
 
-it("a node that does not know the users closes the subscribers that miss a message", async () => {
+it("a node with stale ACL state closes the subscribers that miss a message", async () => {
   const [one, other] = await startNodes(2);
   await subscriber(other, "SUBSCRIBE", "news");
   await subscriber(other, "PSUBSCRIBE", "n*");

@@ -1,4 +1,4 @@
-/** Many messages at a time: who hears what, in which order, and in how many writes. */
+/** Bursts of messages: who receives what, in which order, and in how many socket writes. */
 import * as fc from "fast-check";
 import { expect, it, vi } from "vitest";
 import { Glob } from "@ferrite/acl";
@@ -12,7 +12,7 @@ import { TestCredentials, TlsFixture } from "../redis/support/tls-fixture.ts";
 import { receiveBatch } from "./support/receive-batch.ts";
 
 const CHANNELS = ["a", "ab", "b"];
-/** And which of the channels each matches. */
+/** Each pattern with the channels that it matches. */
 const PATTERNS: Readonly<Record<string, readonly string[]>> = {
   "a*": ["a", "ab"],
   "*b": ["ab", "b"],
@@ -25,13 +25,13 @@ const listener = fc.record({
 });
 const burst = fc.record({
   channel: fc.constantFrom(...CHANNELS),
-  /** Some fill the memory that messages share, or need more than that. */
+  /** Some sizes fill or exceed the buffer that messages share. */
   bytes: fc.oneof({ weight: 9, arbitrary: fc.nat(200) }, fc.constantFrom(30_000, 70_000)),
-  /** So many come together from another node, behind one of the channel before; 0: one is published here. */
+  /** How many messages arrive in a batch from another node, after one on the previous channel. 0 publishes one locally. */
   inBatch: fc.nat(4),
-  /** How this one is told apart from what came just before: not at all, in another event, in another turn. */
+  /** What separates this burst from the next: nothing, a nextTick, or an event loop tick. */
   pause: fc.constantFrom("none", "none", "event", "turn"),
-  /** Something else is pushed to everybody behind it. */
+  /** Whether another push to all clients follows it. */
   isFollowed: fc.boolean(),
 });
 
@@ -39,7 +39,7 @@ function bulk(text: string): string {
   return `$${text.length}\r\n${text}\r\n`;
 }
 
-function heard(
+function expectedPushes(
   { protocol, channels, patterns }: typeof listener extends fc.Arbitrary<infer T> ? T : never,
   channel: string,
   text: string,
@@ -68,14 +68,14 @@ async function subscribed(test: TestServer, ...channels: string[]): Promise<RawC
   return client;
 }
 
-it("everybody hears what he listens to, whole and in its order, however messages come together", async () => {
+it("every subscriber receives its messages intact and in order, however they are batched", async () => {
   await fc.assert(
     fc.property(
       fc.array(listener, { minLength: 1, maxLength: 4 }),
       fc.array(burst, { minLength: 1, maxLength: 30 }),
       async (listeners, bursts) => {
         const { test, deliverAll } = await startReceiver();
-        // So that patterns are tried in this order.
+        // Fixes the order in which patterns are matched.
         const first = await test.connect();
         for (const pattern of Object.keys(PATTERNS)) await first.ask("PSUBSCRIBE", pattern);
         const clients: RawClient[] = [];
@@ -99,7 +99,7 @@ it("everybody hears what he listens to, whole and in its order, however messages
           if (isFollowed)
             for (const client of test.server.clients()) client.push(Buffer.from("+x\r\n"));
           for (const [at, each] of listeners.entries()) {
-            expected[at] += said.map(({ name, text }) => heard(each, name, text)).join("");
+            expected[at] += said.map(({ name, text }) => expectedPushes(each, name, text)).join("");
             if (isFollowed) expected[at] += "+x\r\n";
           }
           if (pause === "event") await new Promise<void>((resolve) => process.nextTick(resolve));
@@ -132,7 +132,7 @@ it("a batch keeps a shard channel apart from the channel of the same name", asyn
   expect(await sharded.ask("PING")).toBe(pushed("smessage", "a", "2"));
 });
 
-it("what events of one turn say reaches a listener in one write", async () => {
+it("the messages of one event loop tick reach a subscriber in one socket write", async () => {
   const test = await startTestServer();
   const clients = [await subscribed(test, "a"), await subscribed(test, "a", "b")];
   await new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
@@ -147,7 +147,7 @@ it("what events of one turn say reaches a listener in one write", async () => {
   expect(test.server.counters.writes).toBe(before + 2);
 });
 
-it("a burst beyond the limit closes a listener before it is sent, and costs the others nothing", async () => {
+it("a burst beyond the output limit closes a subscriber before it is sent, without affecting others", async () => {
   const hardBytes = 1000;
   const test = await startTestServer({
     config: { otherOutputBufferLimits: { pubsub: { hardBytes, softBytes: 0, softSeconds: 0 } } },
@@ -155,7 +155,7 @@ it("a burst beyond the limit closes a listener before it is sent, and costs the 
   const greedy = await subscribed(test, "a", "b");
   const other = await subscribed(test, "b");
   const text = "x".repeat(1024 - 2);
-  // What the kernel takes at once does not wait.
+  // Bytes that the kernel accepts at once do not count against the limit.
   for (let count = 0; count < 8; count++) publish(test, "a", text);
   for (let count = 0; count < 8; count++) expect(await greedy.reply()).toContain(text);
   for (let bytes = 0; bytes < PUSHED_STEP_BYTES; bytes += text.length) publish(test, "a", text);
@@ -165,7 +165,7 @@ it("a burst beyond the limit closes a listener before it is sent, and costs the 
   expect(test.warnings).toEqual(["closing client that does not read its replies"]);
 });
 
-it("a listener that stood still hears all of it when it reads again, while others publish on", async () => {
+it("a stalled subscriber receives everything when it resumes, while publishing continues", async () => {
   const test = await startTestServer({
     config: { otherOutputBufferLimits: { pubsub: { hardBytes: 0, softBytes: 0, softSeconds: 0 } } },
   });
@@ -174,7 +174,7 @@ it("a listener that stood still hears all of it when it reads again, while other
   slow.socket.pause();
   const sent: string[] = [];
   const [first] = test.server.clients();
-  // Until the kernel takes no more, and some bursts behind that.
+  // Publishes until the kernel's buffer is full, and then five more bursts.
   for (let behind = 0; behind < 5; behind += first.outputBufferBytes() > 0 ? 1 : 0) {
     for (let count = 0; count < 20; count++) {
       const text = String(sent.length).padEnd(10_000, String(sent.length % 10));
@@ -188,13 +188,13 @@ it("a listener that stood still hears all of it when it reads again, while other
   for (const client of [slow, quick]) expect((await client.expectBytes(all)) === all).toBe(true);
 });
 
-it("listeners over TLS are sent the same bytes as those without, and they stay as they are", async () => {
-  const room = await TlsFixture.create();
-  const credentials = new TestCredentials(room.credentials.server, [room.authority]);
+it("TLS subscribers receive the same bytes as plaintext ones, uncorrupted", async () => {
+  const fixture = await TlsFixture.create();
+  const credentials = new TestCredentials(fixture.credentials.server, [fixture.authority]);
   const test = await startTestServer({ credentials });
   const listeners = [
     await test.connect(),
-    await test.connectTls(await room.client({ name: "alice" })),
+    await test.connectTls(await fixture.client({ name: "alice" })),
   ];
   for (const client of listeners) await client.ask("SUBSCRIBE", "a");
   let all = "";
@@ -207,7 +207,7 @@ it("listeners over TLS are sent the same bytes as those without, and they stay a
   for (const client of listeners) expect((await client.expectBytes(all)) === all).toBe(true);
 });
 
-/** `deliverAll`: a batch comes from another node, which is told how often each message was given. */
+/** `deliverAll` simulates a batch from another node, and returns the receiver count of each message. */
 async function startReceiver() {
   const messages = relayWithoutPeers();
   const send = vi.spyOn(messages, "send");

@@ -20,7 +20,7 @@ function bench(subscribers: number) {
       return subscribers;
     },
   });
-  /** A message on each channel. */
+  /** Adds a batch with one message per channel. */
   const add = (channels: readonly string[], bytes = 1): void => {
     const message = Buffer.alloc(bytes);
     const batch = channels.map((name) => ({ isShard: false, channel: Buffer.from(name), message }));
@@ -32,7 +32,7 @@ function bench(subscribers: number) {
   return { state, due, add, turn };
 }
 
-it("a batch for very many takes several turns, is answered when it is through, and is not overtaken", () => {
+it("a batch for very many subscribers takes several ticks, is acknowledged when done, and is not overtaken", () => {
   const many = DELIVERIES_PER_TICK_MAX / 2;
   const { state, add, turn } = bench(many);
   add(["a", "b", "c"]);
@@ -42,7 +42,7 @@ it("a batch for very many takes several turns, is answered when it is through, a
   expect(state).toMatchObject({ given: "abcd", answers: [[many, many, many], [many]] });
 });
 
-it("large batches that have waited are given one in a turn", () => {
+it("delivers queued large batches one per tick", () => {
   const { state, due, add, turn } = bench(1);
   state.isBehind = true;
   for (const name of "abc") add([name], BATCH_BYTES_MAX);
@@ -54,7 +54,7 @@ it("large batches that have waited are given one in a turn", () => {
   expect(state.given).toBe("ab");
 });
 
-it("no more than DUE_BYTES_MAX wait", () => {
+it("queues at most DUE_BYTES_MAX", () => {
   const { state, add } = bench(1);
   state.isBehind = true;
   add(["a"], DUE_BYTES_MAX / 2);

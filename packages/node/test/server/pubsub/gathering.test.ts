@@ -1,4 +1,4 @@
-/** Waiting for those who are about to publish again. */
+/** Delaying a batch briefly for publishers that are about to publish again. */
 import { expect, it } from "vitest";
 import { Gathering, Outbox } from "../../../src/server/pubsub/outbox.ts";
 import {
@@ -14,7 +14,7 @@ function started() {
   const timers: (() => void)[] = [];
   const test = {
     ended: 0,
-    /** GATHER_MS_MAX are over. */
+    /** Lets GATHER_MS_MAX pass. */
     pass: () => {
       for (const run of timers.splice(0)) run();
     },
@@ -29,7 +29,7 @@ function started() {
   return test;
 }
 
-it("nobody waits for less than GATHER_MESSAGES_MIN", () => {
+it("does not wait for fewer than GATHER_MESSAGES_MIN messages", () => {
   const { gathering } = started();
   gathering.begin(GATHER_MESSAGES_MIN - 1);
   expect(gathering.isOn).toBe(false);
@@ -37,7 +37,7 @@ it("nobody waits for less than GATHER_MESSAGES_MIN", () => {
   expect(gathering.isOn).toBe(true);
 });
 
-it("the wait is over when all have come, once", () => {
+it("ends the wait once, when all expected messages have arrived", () => {
   const test = started();
   test.gathering.begin(10);
   test.gathering.reached(9);
@@ -48,7 +48,7 @@ it("the wait is over when all have come, once", () => {
   expect(test.ended).toBe(1);
 });
 
-it("the wait is over after GATHER_MS_MAX, and one for which few have come is not repeated at once", () => {
+it("ends the wait after GATHER_MS_MAX, and skips the next waits if few messages arrived", () => {
   const test = started();
   const { gathering } = test;
   gathering.begin(10);
@@ -68,7 +68,7 @@ it("the wait is over after GATHER_MS_MAX, and one for which few have come is not
   expect(gathering.isOn).toBe(true);
 });
 
-it("those who have got their answers together publish the next batch together, and listeners here are sent it with it", () => {
+it("publishers that got their replies together share the next batch, and local subscribers are flushed with it", () => {
   const turn: (() => void)[] = [];
   const batches: { requestId: number; count: number }[] = [];
   const post: PubSubTransport = {

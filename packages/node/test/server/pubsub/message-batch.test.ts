@@ -18,13 +18,13 @@ function written(): Buffer {
   return bytes;
 }
 
-it("what is written is read again, with the latest place in the log", () => {
+it("round-trips messages, with the highest log index", () => {
   const bytes = written();
   expect(readHead(bytes)).toEqual({ incarnation: 12, afterIndex: 9 });
   expect(readMessages(bytes)).toEqual(MESSAGES);
 });
 
-it("a batch that is cut anywhere has the messages that are whole, and one that is too short has none", () => {
+it("reads only the complete messages of a truncated batch", () => {
   const bytes = written();
   for (const length of [0, 7, 15]) expect(readHead(bytes.subarray(0, length))).toBeNull();
   for (const [length, count] of [
@@ -39,13 +39,13 @@ it("a batch that is cut anywhere has the messages that are whole, and one that i
   }
 });
 
-it("lengths that lie end the messages", () => {
+it("stops reading at an invalid length", () => {
   const bytes = written();
   bytes.writeUInt32LE(0xffff_ffff, 17);
   expect(readMessages(bytes)).toEqual([]);
 });
 
-it("nothing is answered for messages that nobody got", () => {
+it("encodes receiver counts as empty if all are zero", () => {
   expect(countsOf([0, 0])).toHaveLength(0);
   expect([...countsOf([0, 258])]).toEqual([0, 0, 0, 0, 2, 1, 0, 0]);
 });

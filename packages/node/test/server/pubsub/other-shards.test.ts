@@ -87,7 +87,7 @@ describe("In a sharded cluster", () => {
     expect(test.server.pubsub.counters.unconfirmed).toBe(4);
   });
 
-  it("slots that leave end their subscriptions and invalidate client caches", async () => {
+  it("slots that move away end their subscriptions and invalidate client caches", async () => {
     const { shards, clientAfter } = await start("a1");
     const subscriber = await clientAfter("SSUBSCRIBE", LOW);
     await subscriber.ask("SSUBSCRIBE", "{f}stays");

@@ -1,4 +1,4 @@
-/** Subscribers of one node: what they may do, what they may hear, and what they may leave waiting. */
+/** Subscribers on one node: allowed commands, channel permissions and output limits. */
 import { expect, it } from "vitest";
 import { startTestServer, type TestServer } from "../redis/support/test-server.ts";
 
@@ -16,7 +16,7 @@ async function user(test: TestServer, ...rules: string[]) {
   return client;
 }
 
-it("a subscriber in RESP2 may do what it can tell from messages, and RESET ends that", async () => {
+it("a RESP2 subscriber may run only the commands of subscribed mode, until RESET", async () => {
   const test = await startTestServer();
   const client = await test.connect();
   client.send("SUBSCRIBE c", "GET k", "PING", "PING hey", "RESET", "GET k");
@@ -27,7 +27,7 @@ it("a subscriber in RESP2 may do what it can tell from messages, and RESET ends 
   expect(test.server.pubsub.size("channel")).toBe(0);
 });
 
-it("messages and confirmations reach who wants no replies", async () => {
+it("messages and subscription confirmations are sent despite CLIENT REPLY OFF", async () => {
   const test = await startTestServer();
   const client = await test.connect();
   client.send("HELLO 3");
@@ -38,7 +38,7 @@ it("messages and confirmations reach who wants no replies", async () => {
   expect(await client.expectBytes(all)).toBe(all);
 });
 
-it("rules say which channels may be used, patterns are allowed literally, and a lost right ends the connection (S04, F49)", async () => {
+it("ACL rules restrict channels, patterns must match a rule literally, and a revoked channel closes the connection (S04, F49)", async () => {
   const test = await startTestServer();
   const client = await user(test, "resetchannels", "&news.*", "&fix");
   const denied = "-NOPERM No permissions to access a channel\r\n";
@@ -56,7 +56,7 @@ it("rules say which channels may be used, patterns are allowed literally, and a 
   expect(await other.ask("PING")).toContain("pong");
 });
 
-it("a subscriber that does not read is closed at its limit, and costs nobody else anything", async () => {
+it("closes a subscriber that does not read at its hard limit, without affecting others", async () => {
   const test = await startTestServer({
     config: {
       otherOutputBufferLimits: {
@@ -72,7 +72,7 @@ it("a subscriber that does not read is closed at its limit, and costs nobody els
   const publisher = await test.connect();
   const text = "x".repeat(MEBIBYTE);
   let receivers = ":2\r\n";
-  // The kernel takes some megabytes as well.
+  // The kernel buffers some megabytes too.
   for (let count = 0; count < 60 && receivers === ":2\r\n"; count++) {
     receivers = await publisher.ask("PUBLISH", "c", text);
     expect(await quick.reply()).toBe(message("c", text));
@@ -82,7 +82,7 @@ it("a subscriber that does not read is closed at its limit, and costs nobody els
   expect(test.warnings).toEqual(["closing client that does not read its replies"]);
 });
 
-it("and at its soft limit after the seconds behind it", async () => {
+it("closes a subscriber that stays above its soft limit for too long", async () => {
   const limit = { hardBytes: 0, softBytes: 100, softSeconds: 60 };
   const test = await startTestServer({ config: { otherOutputBufferLimits: { pubsub: limit } } });
   const client = await test.connect();
@@ -99,7 +99,7 @@ it("and at its soft limit after the seconds behind it", async () => {
   expect(test.server.pubsub.counters.droppedClients).toBe(1);
 });
 
-it("events of keys are told as notify-keyspace-events says, and cost nothing without listeners", async () => {
+it("publishes keyspace events per notify-keyspace-events, and does not collect them without subscribers", async () => {
   const test = await startTestServer();
   test.change({ notifyKeyspaceEvents: 2 | 4096 | 8192 });
   expect(test.server.keyEvents.listens).toBe(false);

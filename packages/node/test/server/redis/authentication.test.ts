@@ -15,7 +15,7 @@ function denied(user: string, command: string): string {
 const WRONGPASS = "-WRONGPASS invalid username-password pair or user is disabled.\r\n";
 
 describe("with requirepass", () => {
-  it("nothing but what Redis allows runs before AUTH", async () => {
+  it("only the commands that Redis allows run before AUTH", async () => {
     const test = await startTestServer({ config });
     const client = await test.connect();
     for (const words of [["PING"], ["GET", "a"], ["SET", "a", "1"], ["CLIENT", "ID"], ["INFO"]]) {
@@ -26,7 +26,7 @@ describe("with requirepass", () => {
     expect(await client.ask("QUIT")).toBe("+OK\r\n");
   });
 
-  it("unknown commands and wrong numbers of arguments are told first, as in Redis", async () => {
+  it("unknown commands and wrong arity are reported before NOAUTH, as in Redis", async () => {
     const test = await startTestServer({ config });
     const client = await test.connect();
     const unknown = "-ERR unknown command 'NOPE'\r\n";
@@ -35,7 +35,7 @@ describe("with requirepass", () => {
     expect(await client.ask("GET")).toBe(arity);
   });
 
-  it("the right password opens the connection, alone or with the user's name", async () => {
+  it("the right password authenticates, with or without the user name", async () => {
     const test = await startTestServer({ config });
     const one = await test.connect();
     expect(await one.ask("AUTH", "secret")).toBe("+OK\r\n");
@@ -45,7 +45,7 @@ describe("with requirepass", () => {
     expect(await other.ask("PING")).toBe("+PONG\r\n");
   });
 
-  it("a wrong password or user is refused, and what was open stays open", async () => {
+  it("a wrong password or user is refused, and an earlier login stays valid", async () => {
     const test = await startTestServer({ config });
     const client = await test.connect();
     expect(await client.ask("AUTH", "wrong")).toBe(WRONGPASS);
@@ -56,7 +56,7 @@ describe("with requirepass", () => {
     expect(await client.ask("PING")).toBe("+PONG\r\n");
   });
 
-  it("commands behind a wrong AUTH in one pipeline wait for its answer", async () => {
+  it("commands pipelined after a wrong AUTH wait for its reply", async () => {
     const test = await startTestServer({ config });
     const client = await test.connect();
     client.send("AUTH wrong", "SET a 1", "AUTH secret", "SET a 2", "GET a");
@@ -64,7 +64,7 @@ describe("with requirepass", () => {
     expect(await client.expectBytes(all)).toBe(all);
   });
 
-  it("RESET closes what AUTH opened", async () => {
+  it("RESET logs the client out", async () => {
     const test = await startTestServer({ config });
     const client = await test.connect();
     await client.ask("AUTH", "secret");
@@ -72,7 +72,7 @@ describe("with requirepass", () => {
     expect(await client.ask("PING")).toBe(NOAUTH);
   });
 
-  it("HELLO tells how to log in, and does it", async () => {
+  it("HELLO explains how to log in, and logs in with its AUTH option", async () => {
     const test = await startTestServer({ config });
     const client = await test.connect();
     expect(await client.ask("HELLO", "3")).toMatch(
@@ -85,7 +85,7 @@ describe("with requirepass", () => {
     expect(await client.ask("CLIENT", "GETNAME")).toBe("$2\r\nme\r\n");
   });
 
-  it("HELLO takes more options than a stack could hold, and uses the last of each kind", async () => {
+  it("HELLO accepts very many options without a stack overflow, and uses the last of each kind", async () => {
     const test = await startTestServer({ config });
     const client = await test.connect();
     expect(await client.ask("AUTH", "secret")).toBe(OK);
@@ -101,7 +101,7 @@ describe("with requirepass", () => {
     expect(await client.ask("CLIENT", "GETNAME")).toBe("$5\r\nn9999\r\n");
   });
 
-  it("a client that leaves while its guess is checked is forgotten", async () => {
+  it("a client that disconnects during its password check is removed", async () => {
     const test = await startTestServer({ config });
     const client = await test.connect();
     const release = test.access.hashing.hold();
@@ -111,11 +111,11 @@ describe("with requirepass", () => {
     release();
     await until(() => test.server.clientCount === 0);
     const other = await test.connect();
-    // Stands in line behind the other guess: its answer shows that the line moves on.
+    // This check is queued after the first, so its reply shows that the queue advances.
     expect(await other.ask("AUTH", "wrong")).toBe(WRONGPASS);
   });
 
-  it("little is read of what comes behind a guess while that is checked", async () => {
+  it("little input is read while a password is being checked", async () => {
     const test = await startTestServer({ config });
     const client = await test.connect();
     client.write(request("AUTH", "wrong").repeat(2 * WAITING_INPUT_BYTES_MAX));
@@ -123,7 +123,7 @@ describe("with requirepass", () => {
     expect(test.server.counters.netInputBytes).toBeLessThan(5 * WAITING_INPUT_BYTES_MAX);
   });
 
-  it("follows a change of requirepass; who logged in stays in, who never did has to (F7, F8)", async () => {
+  it("a changed requirepass keeps existing logins, and applies to clients that never logged in (F7, F8)", async () => {
     const test = await startTestServer({});
     const never = await test.connect();
     expect(await never.ask("PING")).toBe("+PONG\r\n");
@@ -143,7 +143,7 @@ describe("with requirepass", () => {
 });
 
 describe("users", () => {
-  it("act by their rules, and by new rules from the next command on (F31, F42)", async () => {
+  it("are bound by their rules, and by new rules from the next command on (F31, F42)", async () => {
     const test = await startTestServer();
     const admin = await test.connect();
     const alice = await test.connect();
@@ -159,13 +159,13 @@ describe("users", () => {
     expect(await alice.ask("DEL", "a:1")).toBe(":1\r\n");
   });
 
-  it("that lost the right to change users while their change was prepared change nothing (S03)", async () => {
+  it("cannot complete a user change if they lost the permission while it was prepared (S03)", async () => {
     const test = await startTestServer();
     const admin = await test.connect();
     await admin.ask("ACL", "SETUSER", "boss", "on", "nopass", "+@all", "~*");
     const boss = await test.connect();
     await boss.ask("AUTH", "boss", "x");
-    // Its command has passed the check at the edge; passwords are being hashed.
+    // Simulates a command that has passed the permission check and is hashing passwords.
     const client = [...test.server.clients()].find((one) => one.user === "boss")!;
     await admin.ask("ACL", "SETUSER", "boss", "-acl|setuser");
     const proposal = { kind: "set", name: "eve", rules: ["on", "nopass", "+@all"] } as const;
@@ -177,7 +177,7 @@ describe("users", () => {
     expect(test.access.state.users().get("eve")).toBeUndefined();
   });
 
-  it("that are deleted or disabled lose their connections, the others nothing (S09, D16, F43, F44)", async () => {
+  it("lose their connections when deleted or disabled, without affecting others (S09, D16, F43, F44)", async () => {
     const test = await startTestServer();
     const admin = await test.connect();
     for (const name of ["alice", "bob", "carol"]) {
@@ -194,7 +194,7 @@ describe("users", () => {
     expect(await carol.ask("ACL", "WHOAMI")).toBe("$5\r\ncarol\r\n");
   });
 
-  it("that delete or disable themselves are answered, and run nothing more (S09)", async () => {
+  it("that delete or disable themselves get the reply, and run nothing more (S09)", async () => {
     const test = await startTestServer();
     const admin = await test.connect();
     const ends = [
@@ -211,7 +211,7 @@ describe("users", () => {
     expect(await admin.ask("GET", "a")).toBe("$1\r\n1\r\n");
   });
 
-  it("of the same name as a deleted one are other users (S09)", async () => {
+  it("that are recreated under the same name do not inherit connections (S09)", async () => {
     const test = await startTestServer();
     const admin = await test.connect();
     await admin.ask("ACL", "SETUSER", "alice", "on", "nopass", "+@all", "~*");
@@ -223,7 +223,7 @@ describe("users", () => {
     await alice.closed;
   });
 
-  it("are told the same whatever is wrong with their login (S14, D5, F11, F14)", async () => {
+  it("get the same error for every kind of failed login (S14, D5, F11, F14)", async () => {
     const test = await startTestServer();
     const admin = await test.connect();
     await admin.ask("ACL", "SETUSER", "off", ">pw", "+@all");
@@ -237,7 +237,7 @@ describe("users", () => {
     expect(await client.ask("ACL", "WHOAMI")).toBe("$7\r\ndefault\r\n");
   });
 
-  it("that are held to a rate are told when they pass it", async () => {
+  it("get an error when they exceed their rate limit", async () => {
     const test = await startTestServer();
     const admin = await test.connect();
     await admin.ask("ACL", "SETUSER", "slow", "on", "nopass", "+@all", "~*", "ops-per-sec=3");
@@ -249,7 +249,7 @@ describe("users", () => {
     expect(await slow.ask("GET", "a")).toBe("$-1\r\n");
   });
 
-  it("that have passed their rate still come into their database", async () => {
+  it("can still SELECT beyond their rate limit", async () => {
     const test = await startTestServer();
     const admin = await test.connect();
     await admin.ask("ACL", "SETUSER", "slow", "on", "nopass", "+@all", "~*", "ops-per-sec=1");
@@ -257,13 +257,13 @@ describe("users", () => {
     await slow.ask("AUTH", "slow", "x");
     expect(await slow.ask("GET", "a")).toBe("$-1\r\n");
     expect(await slow.ask("GET", "a")).toMatch(/^-ERR this user may run 1 commands per second/);
-    // Some clients do not look at the answer, and would go on in database 0.
+    // Some clients ignore the reply, and would continue in database 0.
     expect(await slow.ask("SELECT", "5")).toBe(OK);
     test.clock.time += 1000;
     expect(await slow.ask("CLIENT", "INFO")).toContain(" db=5 ");
   });
 
-  it("with max-clients have no more connections than that", async () => {
+  it("are limited to their max-clients connections", async () => {
     const test = await startTestServer();
     const admin = await test.connect();
     await admin.ask("ACL", "SETUSER", "one", "on", "nopass", "+@all", "max-clients=1");
@@ -277,7 +277,7 @@ describe("users", () => {
     expect(await second.ask("AUTH", "one", "x")).toBe(OK);
   });
 
-  it("are not honoured by a node that can not know who may do what", async () => {
+  it("are refused by a node with stale ACL state", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     test.access.state.refusal = "CLUSTERDOWN no contact";
@@ -293,7 +293,7 @@ describe("users", () => {
     expect(await client.ask("PING")).toBe("+PONG\r\n");
   });
 
-  it("are answered LOADING by a node that starts, PING too, and what Redis answers then is answered", async () => {
+  it("get LOADING from a starting node, also for PING, except for commands that need no permissions", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const loading = "LOADING Redis is loading the dataset in memory";
@@ -301,7 +301,7 @@ describe("users", () => {
     for (const words of ["PING", "PING x", "GET a", "SET a 1", "CLUSTER INFO", "WAIT 0 0"]) {
       expect(await client.ask(...words.split(" ")), words).toBe(`-${loading}\r\n`);
     }
-    // Redis answers these. Here nobody can know yet who may run them.
+    // Redis serves these while loading, but this node cannot check their permissions yet.
     for (const words of [
       "CLIENT LIST",
       "CONFIG GET port",
@@ -327,8 +327,8 @@ describe("users", () => {
   });
 });
 
-describe("the audit trail", () => {
-  it("is told of logins, denials, changes of users and settings, and dangerous commands (S50, F87, F90-F94)", async () => {
+describe("the audit log", () => {
+  it("records logins, denials, changes of users and settings, and dangerous commands (S50, F87, F90-F94)", async () => {
     const test = await startTestServer();
     const admin = await test.connect();
     await admin.ask("ACL", "SETUSER", "alice", "on", ">secret-pw", "~a:*", "+get");
@@ -358,7 +358,7 @@ describe("the audit trail", () => {
     expect(reported).not.toMatch(/pbkdf2-sha256\$/);
   });
 
-  it("that is set to block stops logins and changes while it can not be written (S52)", async () => {
+  it("in block mode refuses logins and changes while it cannot be written (S52)", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     test.access.audit.refusalText = "ERR the audit log cannot be written";

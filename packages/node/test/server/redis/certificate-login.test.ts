@@ -4,7 +4,7 @@ import { startTestServer } from "./support/test-server.ts";
 import type { TestServer } from "./support/test-server.ts";
 import { TestCredentials, TlsFixture } from "./support/tls-fixture.ts";
 
-let room: TlsFixture;
+let fixture: TlsFixture;
 let alice: ConnectionOptions;
 let nobody: ConnectionOptions;
 let credentials: TestCredentials;
@@ -13,16 +13,16 @@ const REFUSED =
   "-NOAUTH the user of this client's certificate does not exist or may not be used\r\n";
 
 beforeAll(async () => {
-  room = await TlsFixture.create();
-  alice = await room.client({
+  fixture = await TlsFixture.create();
+  alice = await fixture.client({
     name: "alice",
     uris: ["spiffe://test/alice", "spiffe://test/other"],
   });
-  nobody = await room.client({ name: "nobody" });
+  nobody = await fixture.client({ name: "nobody" });
 });
 
 beforeEach(() => {
-  credentials = new TestCredentials(room.credentials.server, [room.authority]);
+  credentials = new TestCredentials(fixture.credentials.server, [fixture.authority]);
 });
 
 async function start(config: Parameters<typeof startTestServer>[0] = {}): Promise<TestServer> {
@@ -44,7 +44,7 @@ async function refusal(test: TestServer, options: ConnectionOptions): Promise<st
 }
 
 describe("users by certificate (S30, F86)", () => {
-  it("makes a client the user that its certificate names, with its rights and no others", async () => {
+  it("logs a client in as the user that its certificate names, with that user's permissions", async () => {
     const test = await start();
     const client = await test.connectTls(alice);
     expect(await client.ask("ACL", "WHOAMI")).toBe("$5\r\nalice\r\n");
@@ -61,7 +61,7 @@ describe("users by certificate (S30, F86)", () => {
     );
   });
 
-  it("refuses a user that there is none, and never makes it the default user", async () => {
+  it("refuses an unknown user, without falling back to the default user", async () => {
     const test = await start();
     expect(await refusal(test, nobody)).toBe(REFUSED);
     expect(test.access.guard.counters.deniedCertificates).toBe(1);
@@ -79,7 +79,7 @@ describe("users by certificate (S30, F86)", () => {
     expect(test.server.counters.commandsProcessed).toBe(0);
   });
 
-  it("refuses users that are disabled or have expired, in the same words (S14)", async () => {
+  it("refuses disabled and expired users with the same error (S14)", async () => {
     const test = await start();
     set(test, "alice", "off");
     expect(await refusal(test, alice)).toBe(REFUSED);
@@ -88,7 +88,7 @@ describe("users by certificate (S30, F86)", () => {
     expect(test.access.guard.counters.deniedCertificates).toBe(2);
   });
 
-  it("refuses a certificate with two names of the kind", async () => {
+  it("refuses a certificate with two names or no name of the configured kind", async () => {
     const test = await start({ config: { tlsAuthClientsUser: "SAN-URI" } });
     expect(await refusal(test, alice)).toMatch(
       /^-NOAUTH this certificate names no user: .* 2 names/,
@@ -105,7 +105,7 @@ describe("users by certificate (S30, F86)", () => {
     expect(await client.ask("ACL", "WHOAMI")).toBe("$5\r\nalice\r\n");
   });
 
-  it("answers LOADING as long as nobody may be honoured", async () => {
+  it("replies LOADING while the node has no current ACL state", async () => {
     const test = await start();
     test.access.state.refusal = "LOADING Redis is loading the dataset in memory";
     expect(await refusal(test, alice)).toBe("-LOADING Redis is loading the dataset in memory\r\n");
@@ -113,7 +113,7 @@ describe("users by certificate (S30, F86)", () => {
     expect(await (await test.connectTls(alice)).ask("PING")).toBe("+PONG\r\n");
   });
 
-  it("lets AUTH make the client somebody else, and RESET makes it what its certificate says", async () => {
+  it("lets AUTH switch the user, and RESET return to the certificate's user", async () => {
     const test = await start();
     set(test, "bob", "on", "nopass", "+@all", "~*");
     const client = await test.connectTls(alice);
@@ -125,7 +125,7 @@ describe("users by certificate (S30, F86)", () => {
     expect(await client.ask("ACL", "WHOAMI")).toBe("$5\r\nalice\r\n");
   });
 
-  it("closes the connection when its user is deleted, and does not know a new one of that name", async () => {
+  it("closes the connection when its user is deleted, and refuses new ones", async () => {
     const test = await start();
     const client = await test.connectTls(alice);
     await client.ask("PING");
@@ -134,7 +134,7 @@ describe("users by certificate (S30, F86)", () => {
     expect(await refusal(test, alice)).toBe(REFUSED);
   });
 
-  it("leaves nobody to be after RESET when the certificate's user is gone", async () => {
+  it("leaves the client unauthenticated after RESET if the certificate's user was deleted", async () => {
     const test = await start();
     set(test, "bob", "on", "nopass", "+@all", "~*");
     const client = await test.connectTls(alice);
@@ -156,12 +156,12 @@ describe("users by certificate (S30, F86)", () => {
   it("asks clients without a certificate to log in where certificates are optional", async () => {
     const config = { tlsAuthClients: "optional", requirepass: "secret" } as const;
     const test = await start({ config });
-    const client = await test.connectTls(room.anonymous);
+    const client = await test.connectTls(fixture.anonymous);
     expect(await client.ask("GET", "k")).toMatch(/^-NOAUTH/);
     expect(test.server.unauthenticatedCount).toBe(1);
   });
 
-  it("counts nobody that a certificate names as a stranger (S23)", async () => {
+  it("does not count a client with a certificate login as unauthenticated (S23)", async () => {
     const test = await start({ config: { requirepass: "secret" } });
     const client = await test.connectTls(alice);
     await client.ask("PING");

@@ -5,7 +5,7 @@ import { CertificateReview } from "../../../src/server/redis/tls/certificate-rev
 
 const SLICE_MS = 5;
 
-/** A review of connections with these fingerprints, under a clock that only the test moves. */
+/** A review of connections with these fingerprints, on a manual clock. */
 function reviewOf(fingerprints: readonly string[], costs: { lookMs: number; clockMs?: number }) {
   const connections = fingerprints.map((fingerprint) => ({
     fingerprint,
@@ -31,7 +31,7 @@ function reviewOf(fingerprints: readonly string[], costs: { lookMs: number; cloc
 }
 
 describe("a review of the certificates of open connections", () => {
-  it("refuses all connections of a revoked one without waiting for a timer, and looks at it once (S35)", () => {
+  it("closes all connections of a revoked certificate at once, and checks each certificate once (S35)", () => {
     const { review, revoked, examined, refused } = reviewOf(["a", "b", "a"], { lookMs: 1 });
     revoked.add("a");
     review.start();
@@ -39,7 +39,7 @@ describe("a review of the certificates of open connections", () => {
     expect(examined).toEqual(["a", "b"]);
   });
 
-  it("lets others be served when its slice is over, and goes on in the next turn", async () => {
+  it("yields when its time slice is over, and resumes in the next tick", async () => {
     const { review, examined } = reviewOf(["a", "b", "c", "d", "e"], { lookMs: 2 });
     review.start();
     expect(examined).toHaveLength(3);
@@ -47,7 +47,7 @@ describe("a review of the certificates of open connections", () => {
     expect(examined).toHaveLength(5);
   });
 
-  it("gets on in each turn of a machine that stands still for longer than a slice", async () => {
+  it("makes progress in each tick, even if the process stalls for longer than a slice", async () => {
     const stalls = { lookMs: 0, clockMs: 10 * SLICE_MS };
     const { review, revoked, refused } = reviewOf(["a", "b"], stalls);
     revoked.add("a").add("b");
@@ -57,7 +57,7 @@ describe("a review of the certificates of open connections", () => {
     expect(refused).toEqual(["b", "a"]);
   });
 
-  it("begins anew with what is true now, and the one before gives up", async () => {
+  it("restarts with the current state, and abandons the previous review", async () => {
     const { review, revoked, examined, refused } = reviewOf(["a", "b"], { lookMs: SLICE_MS });
     review.start();
     revoked.add("b");
@@ -67,7 +67,7 @@ describe("a review of the certificates of open connections", () => {
     expect(examined).toEqual(["b", "b", "a"]);
   });
 
-  it("looks at no more once it is stopped", async () => {
+  it("checks nothing after it is stopped", async () => {
     const { review, examined } = reviewOf(["a", "b"], { lookMs: SLICE_MS });
     review.start();
     review.stop();

@@ -3,7 +3,7 @@ import { startTestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
 
 describe("CLIENT PAUSE", () => {
-  it("WRITE holds writes back, and all behind them on their connection, until CLIENT UNPAUSE", async () => {
+  it("WRITE holds writes, and the commands after them on their connection, until CLIENT UNPAUSE", async () => {
     const test = await startTestServer();
     const administrator = await test.connect();
     const client = await test.connect();
@@ -18,7 +18,7 @@ describe("CLIENT PAUSE", () => {
     expect(await client.expectBytes(rest)).toBe(rest);
   });
 
-  it("WRITE lets scripts through that say that they write nothing, also in a transaction", async () => {
+  it("WRITE lets read-only scripts run, also in a transaction", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const other = await test.connect();
@@ -26,7 +26,7 @@ describe("CLIENT PAUSE", () => {
     await client.ask("CLIENT", "PAUSE", "100000", "WRITE");
     const hash = await client.ask("SCRIPT", "LOAD", reading("1"));
     expect(await client.ask("EVALSHA", hash.split("\r\n")[1], "0")).toBe(":1\r\n");
-    // Nobody has met this one yet.
+    // This script is not cached yet.
     expect(await client.ask("EVAL", reading("2"), "0")).toBe(":2\r\n");
     expect(await client.ask("EVAL_RO", "return 3", "0")).toBe(":3\r\n");
     await client.ask("MULTI");
@@ -38,18 +38,18 @@ describe("CLIENT PAUSE", () => {
     expect(await held).toBe(":5\r\n");
   });
 
-  it("ALL holds everything back until its time is over", async () => {
+  it("ALL holds every command until its timeout", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const startedMs = performance.now();
     await client.ask("CLIENT", "PAUSE", "120");
-    // What is weaker and shorter changes nothing.
+    // A weaker and shorter pause has no effect.
     test.server.pause.begin("writes", 1);
     expect(await client.ask("PING")).toBe("+PONG\r\n");
     expect(performance.now() - startedMs).toBeGreaterThan(115);
   });
 
-  it("serves who has waited when one pause has followed another at once", async () => {
+  it("resumes held clients if a new pause immediately follows the first", async () => {
     const test = await startTestServer();
     const administrator = await test.connect();
     const client = await test.connect();
@@ -60,7 +60,7 @@ describe("CLIENT PAUSE", () => {
     expect(await held).toBe("+OK\r\n");
   });
 
-  it("ends without ending the node's own hold on writes, and outlasts it", async () => {
+  it("is independent of the node's own hold on writes", async () => {
     const test = await startTestServer();
     const administrator = await test.connect();
     const client = await test.connect();
@@ -78,7 +78,7 @@ describe("CLIENT PAUSE", () => {
     expect(await held).toBe("+OK\r\n");
   });
 
-  it("forgets who has left meanwhile", async () => {
+  it("forgets a held client that disconnects", async () => {
     const test = await startTestServer();
     const administrator = await test.connect();
     const client = await test.connect();

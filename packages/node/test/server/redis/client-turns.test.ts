@@ -1,4 +1,4 @@
-/** Requests that take longer than their share of a turn of the event loop. With none, each long one has a turn of its own. */
+/** Requests that exceed their time budget in an event loop tick. With a budget of 0, each long request gets its own tick. */
 import { describe, expect, it, vi } from "vitest";
 import {
   ClientTurns,
@@ -20,13 +20,13 @@ function startWithoutTime(): Promise<TestServer> {
 describe("A long pipeline", () => {
   it.each([
     ["of reads", [RANGE], "*0\r\n"],
-    ["of what is about the server", ["CLIENT GETNAME"], "$-1\r\n"],
+    ["of connection commands", ["CLIENT GETNAME"], "$-1\r\n"],
     ["of scripts", ["EVAL_RO return(1) 0"], ":1\r\n"],
     ["of transactions", ["MULTI", RANGE, "EXEC"], "+OK\r\n+QUEUED\r\n*1\r\n*0\r\n"],
-  ])("%s lets the loop turn, and is answered whole", async (_, commands, answer) => {
+  ])("%s yields to the event loop, and gets all its replies", async (_, commands, answer) => {
     const test = await startWithoutTime();
     const client = await test.connect();
-    // From then on the script is known, and needs no agreement.
+    // Caches the script, so that later calls need no log entry.
     client.send(...commands);
     await client.expectBytes(answer);
     const { counters } = test.server;
@@ -39,7 +39,7 @@ describe("A long pipeline", () => {
     expect(await client.expectBytes(answer.repeat(COUNT))).toBe(answer.repeat(COUNT));
     clearImmediate(counting);
     counts.push(counters.commandsProcessed);
-    // One when bytes come in, one at the end of the turn, and what is brief behind them.
+    // Per tick, at most one when input arrives, one at the tick's end, and the brief commands after them.
     const inOneTurn = counts.slice(1).map((count, at) => count - counts[at]);
     expect(inOneTurn.reduce((most, count) => Math.max(most, count))).toBeLessThanOrEqual(
       3 * commands.length,
@@ -49,7 +49,7 @@ describe("A long pipeline", () => {
   it.each([
     ["reads", [RANGE], "*0\r\n"],
     ["transactions", ["MULTI", RANGE, "EXEC"], "+OK\r\n+QUEUED\r\n*1\r\n*0\r\n"],
-  ])("has only so many %s put aside behind each write", async (_, commands, answer) => {
+  ])("defers only a limited number of %s after each write", async (_, commands, answer) => {
     const limits = { deferredLongReadsMax: 2, requestsPerTurnMs: Infinity };
     const test = await startTestServer({ limits });
     test.replica.autoCommit = false;
@@ -64,7 +64,7 @@ describe("A long pipeline", () => {
     expect(await client.expectBytes(all)).toBe(all);
   });
 
-  it("is answered to its end when the client has closed its side", async () => {
+  it("gets all its replies after the client has half-closed", async () => {
     const test = await startWithoutTime();
     const client = await test.connect({ allowHalfOpen: true });
     client.socket.end(request(...RANGE.split(" ")).repeat(COUNT) + request("SET", "k", "v"));
@@ -78,7 +78,7 @@ describe("A long pipeline", () => {
     expect(await client.reply()).toBe("+PONG\r\n");
   });
 
-  it("ends with its client, and others go on", async () => {
+  it("stops when its client is killed, and other clients continue", async () => {
     const test = await startWithoutTime();
     const [client, other] = [await test.connect(), await test.connect()];
     client.write(request(...RANGE.split(" ")).repeat(100 * COUNT));
@@ -91,8 +91,8 @@ describe("A long pipeline", () => {
   });
 });
 
-describe("While the turn is spent", () => {
-  /** For ever: nothing has asked for its end. */
+describe("While the tick's time budget is spent", () => {
+  /** The budget stays spent, because nothing has scheduled the end of the tick. */
   async function startSpent(config = {}): Promise<TestServer> {
     const test = await startTestServer({ config, limits: { requestsPerTurnMs: Infinity } });
     test.server.turns.isSpent = true;
@@ -104,7 +104,7 @@ describe("While the turn is spent", () => {
     [["LPOP", "k"], PASSING_WRITE_BYTES],
     [["LRANGE", "k", "0", "1"], 0],
     [["NOPE"], 0],
-  ])("%j is taken within %d bytes, and little more is read", async (words, bytes) => {
+  ])("%j runs for up to %d bytes of input, and little more is read", async (words, bytes) => {
     const test = await startSpent();
     const client = await test.connect();
     const one = request(...words);
@@ -122,7 +122,7 @@ describe("While the turn is spent", () => {
     ["empty lines", "\n", 0],
     ["empty requests", "*0\r\n", 0],
     ["writes", "set k v\n", PASSING_BRIEF_BYTES / 8],
-  ])("a stranger's %s wait too", async (_, one, answerCount) => {
+  ])("an unauthenticated client's %s wait too", async (_, one, answerCount) => {
     const test = await startSpent({ requirepass: "secret" });
     const client = await test.connect();
     client.write(one.repeat(8 * WAITING_INPUT_BYTES_MAX));
@@ -144,14 +144,14 @@ describe("While the turn is spent", () => {
   });
 });
 
-it("those that wait go on in their order while there is time, and wait again behind the others", () => {
+it("waiting clients resume in order while there is time, and requeue at the back", () => {
   const ends: (() => void)[] = [];
   const turns = new ClientTurns(10, (run) => ends.push(run));
   const ran: string[] = [];
   const spend = (tookMs: number): void => {
     turns.begin(1000);
     turns.end(1000 + tookMs);
-    // What is applied is no request that is taken.
+    // Time spent outside a request, such as in apply, does not count.
     turns.reach(5000);
   };
   spend(1);
@@ -180,7 +180,7 @@ it.each([
   [1, 10],
   [40, 40],
   [5000, 100],
-])("after %d ms of writing to listeners one turn has %d ms", (tookMs, turnMs) => {
+])("after %d ms of writing to subscribers, one tick gets a budget of %d ms", (tookMs, turnMs) => {
   const ends: (() => void)[] = [];
   const turns = new ClientTurns(10, (run) => ends.push(run));
   const lengthOfTurn = (): number => {
@@ -194,7 +194,7 @@ it.each([
   expect([lengthOfTurn(), lengthOfTurn(), lengthOfTurn()]).toEqual([10, turnMs, 10]);
 });
 
-it("the time of writing to listeners is told to the turns", async () => {
+it("reports the time spent writing to subscribers to the scheduler", async () => {
   const test = await startTestServer();
   const stretch = vi.spyOn(test.server.turns, "stretch");
   const [listener, speaker] = [await test.connect(), await test.connect()];

@@ -100,7 +100,7 @@ describe("a request for a cold value", () => {
     expect(await client.reply()).toMatch(/^-NOPERM/);
   });
 
-  it("is confirmed by the leader once, and keeps what the cache cannot hold", async () => {
+  it("is confirmed by the leader once, and keeps a value that is too large for the cache", async () => {
     const { cold, client, finish, test } = await withColdValues({ large: 2 * MIB });
     await client.ask("FERRITE.CONSISTENCY", "LINEARIZABLE");
     client.send(last("large"));
@@ -126,7 +126,7 @@ describe("a request for a cold value", () => {
     expect(await monitor.reply()).toContain("INFO");
   });
 
-  it("gets IOERR if its value is lost, and not if one that was read ahead is", async () => {
+  it("gets IOERR if its own value is lost, but not if a read-ahead value is", async () => {
     const { cold, client, finish } = await withColdValues({ a: 300, lost: 300 });
     cold.store.files.delete(2);
     client.send(last("a"), "APPEND lost w", "DEL lost");

@@ -10,7 +10,7 @@ async function calls(client: {
   return Object.fromEntries([...found].map(([, name, count]) => [name, Number(count)]));
 }
 
-it("commands of scripts count as if they had come alone", async () => {
+it("commands in scripts are counted like direct calls", async () => {
   const client = await (await startTestServer()).connect();
   await client.ask("SET", "k", "1");
   const script = "redis.call('set', KEYS[1], 2) return redis.call('get', KEYS[1])";
@@ -40,7 +40,7 @@ it("commands of scripts count as refused or failed, as in Redis", async () => {
   expect(text).not.toContain("nosuch");
 });
 
-it("a command that is answered later counts as failed when that is an error", async () => {
+it("a command with a deferred error reply counts as failed", async () => {
   const client = await (await startTestServer()).connect();
   await client.ask("AUTH", "nobody", "x");
   await client.ask("HELLO", "3", "AUTH", "nobody", "x");
@@ -49,7 +49,7 @@ it("a command that is answered later counts as failed when that is an error", as
   expect(text).toMatch(/cmdstat_hello:calls=1,.*,rejected_calls=0,failed_calls=1\r/);
 });
 
-it("CONFIG RESETSTAT is the first that is counted anew", async () => {
+it("CONFIG RESETSTAT is the first command counted after the reset", async () => {
   const client = await (await startTestServer()).connect();
   await client.ask("SET", "k", "1");
   await client.ask("CONFIG", "RESETSTAT");
@@ -57,7 +57,7 @@ it("CONFIG RESETSTAT is the first that is counted anew", async () => {
   expect(others).toEqual({ "config|resetstat": 1 });
 });
 
-it("a dangerous command of a script is in the audit trail once, however often it is given", async () => {
+it("a dangerous command is audited once per script run, however often the script calls it", async () => {
   const test = await startTestServer();
   const client = await test.connect();
   const script = "for i = 1, 100 do redis.call('keys', 'x') end";

@@ -13,7 +13,7 @@ it.each([
   ["client|pause", new Error("planted")],
   ["subscribe", new Error("planted")],
   ["get", new KeyspaceError("INVARIANT", "planted")],
-])("a node does not go on behind %s that throws %s", (name, error) => {
+])("treats it as fatal if %s throws %s", (name, error) => {
   const command = table.byName(name) as RunnableCommand;
   expect(() => commandThrew({} as ClientStream, command, error)).toThrow("planted");
 });

@@ -3,7 +3,7 @@ import { request } from "./support/raw-client.ts";
 import { startTestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
 
-/** Requests and the answers redis-server gives to them. */
+/** Requests and redis-server's replies to them. */
 const GOLDEN: readonly (readonly [string, string])[] = [
   ["PING", "+PONG\r\n"],
   ["PING hello", "$5\r\nhello\r\n"],
@@ -75,7 +75,7 @@ const GOLDEN: readonly (readonly [string, string])[] = [
 ];
 
 describe("connection and server commands", () => {
-  it.each(GOLDEN)("answer %s as Redis does", async (line, answer) => {
+  it.each(GOLDEN)("reply to %s as Redis does", async (line, answer) => {
     const test = await startTestServer();
     const client = await test.connect();
     expect(await client.ask(...line.split(" "))).toBe(answer);
@@ -88,7 +88,7 @@ describe("HELLO", () => {
     `:PROTO\r\n$2\r\nid\r\n:${id}\r\n$4\r\nmode\r\n$10\r\nstandalone\r\n$4\r\nrole\r\n` +
     "$6\r\nmaster\r\n$7\r\nmodules\r\n*0\r\n";
 
-  it("switches to RESP3 and back, and tells what Redis 7.0 tells", async () => {
+  it("switches to RESP3 and back, with the same fields as Redis 7.0", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     expect(await client.ask("HELLO")).toBe(`*14\r\n${greeting(1).replace("PROTO", "2")}`);
@@ -135,7 +135,7 @@ describe("CLIENT", () => {
     expect(await other.ask("CLIENT", "LIST", "TYPE", "NORMAL")).toContain("cmd=client|list");
   });
 
-  it("SETINFO refuses other attributes and blanks", async () => {
+  it("SETINFO refuses unknown attributes and spaces", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const unknown = "-ERR Unrecognized option 'x'\r\n";
@@ -144,7 +144,7 @@ describe("CLIENT", () => {
     expect(await client.ask("CLIENT", "SETINFO", "lib-ver", "a b")).toBe(blanks);
   });
 
-  it("KILL ends others by address, id, type and user, and spares the caller", async () => {
+  it("KILL closes other clients by address, ID, type and user, and spares the caller", async () => {
     const test = await startTestServer();
     const killer = await test.connect();
     await killer.ask("PING");
@@ -168,7 +168,7 @@ describe("CLIENT", () => {
     expect(await killer.ask("PING")).toBe("+PONG\r\n");
   });
 
-  it("KILL MAXAGE spares who has been connected for less", async () => {
+  it("KILL MAXAGE spares younger connections", async () => {
     const test = await startTestServer();
     const old = await test.connect();
     await old.ask("PING");
@@ -180,14 +180,14 @@ describe("CLIENT", () => {
     expect(await young.ask("PING")).toBe("+PONG\r\n");
   });
 
-  it("KILL of the caller answers first", async () => {
+  it("KILL of the caller replies before closing", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     client.write(request("CLIENT", "KILL", "ID", "1", "SKIPME", "no") + request("PING"));
     expect(await client.rest()).toBe(":1\r\n");
   });
 
-  it("KILL of a client with writes on their way does not stop them", async () => {
+  it("KILL of a client does not cancel its writes in flight", async () => {
     const test = await startTestServer();
     test.replica.autoCommit = false;
     const victim = await test.connect();
@@ -200,7 +200,7 @@ describe("CLIENT", () => {
     expect(await killer.ask("GET", "a")).toBe("$1\r\n1\r\n");
   });
 
-  it("REPLY OFF is silent until ON, whose answer is heard", async () => {
+  it("REPLY OFF suppresses replies until REPLY ON, which gets one", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     client.send("CLIENT REPLY OFF", "PING", "SET a 1", "GET a", "NOPE", "CLIENT REPLY ON", "GET a");
@@ -208,7 +208,7 @@ describe("CLIENT", () => {
     expect(await client.expectBytes(all)).toBe(all);
   });
 
-  it("RESET is answered behind REPLY OFF, and not behind SKIP", async () => {
+  it("RESET gets a reply after REPLY OFF, but not after REPLY SKIP", async () => {
     const client = await (await startTestServer()).connect();
     client.send("CLIENT REPLY OFF", "RESET", "CLIENT REPLY SKIP", "RESET", "QUIT");
     expect(await client.rest()).toBe("+RESET\r\n+OK\r\n");
@@ -223,7 +223,7 @@ describe("CLIENT", () => {
     expect(await client.expectBytes(all)).toBe(all);
   });
 
-  it("REPLY OFF and SKIP hide no error from INFO: refused and failed ones are counted as in Redis", async () => {
+  it("errors suppressed by REPLY OFF and SKIP are still counted in INFO, as in Redis", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     client.send("SET a x", "CLIENT REPLY OFF", "GET", "NOPE", "INCR a", "OBJECT FREQ a");
@@ -237,7 +237,7 @@ describe("CLIENT", () => {
     expect(counted).toMatch(/cmdstat_object\|freq:calls=1,.*failed_calls=1/);
   });
 
-  it("RESET is heard although replies were off, and undoes everything", async () => {
+  it("RESET gets a reply although replies were off, and resets the connection's state", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("HELLO", "3", "SETNAME", "me");
@@ -257,7 +257,7 @@ describe("CLIENT", () => {
 });
 
 describe("QUIT", () => {
-  it("answers after everything before it and drops everything behind it", async () => {
+  it("replies after all earlier commands, and drops later ones", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     client.send("SET a 1", "GET a", "QUIT", "SET a 2", "PING");
@@ -266,7 +266,7 @@ describe("QUIT", () => {
     expect(await other.ask("GET", "a")).toBe("$1\r\n1\r\n");
   });
 
-  it("makes a client nobody for others, also when it keeps its side of the connection open", async () => {
+  it("hides the client from others, even if it keeps its side of the connection open", async () => {
     const test = await startTestServer();
     const client = await test.connect({ allowHalfOpen: true });
     client.socket.removeAllListeners("end");
@@ -280,7 +280,7 @@ describe("QUIT", () => {
     expect(test.server.clientCount).toBe(2);
   });
 
-  it("cuts off a client that does not leave within the grace period", async () => {
+  it("closes a client that does not disconnect within the grace period", async () => {
     const test = await startTestServer({ limits: { closeGraceMs: 1_000 } });
     const client = await test.connect({ allowHalfOpen: true });
     client.socket.removeAllListeners("end");
@@ -292,7 +292,7 @@ describe("QUIT", () => {
 });
 
 describe("CONFIG SET", () => {
-  it("repeats a name that nobody knows byte by byte, up to a zero byte", async () => {
+  it("echoes an unknown name byte for byte, up to a zero byte", async () => {
     const test = await startTestServer({
       settings: {
         get: () => undefined,

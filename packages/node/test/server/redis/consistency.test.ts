@@ -59,7 +59,7 @@ describe("reads", () => {
     expect(test.replica.confirmations.length).toBe(0);
   });
 
-  it("that are linearizable are also those of scripts and functions", async () => {
+  it("that are linearizable include those of SCRIPT and FUNCTION", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("FERRITE.CONSISTENCY", "linearizable");
@@ -84,7 +84,7 @@ describe("reads", () => {
   it.each([
     ["nothing", []],
     ["no command on keys", ["PING"]],
-  ])("that are linearizable are also the look at watched keys before %s", async (_, queued) => {
+  ])("that are linearizable include the check of watched keys before %s", async (_, queued) => {
     const test = await startTestServer();
     const [client, other] = [await test.connect(), await test.connect()];
     await client.ask("WATCH", "a");
@@ -97,7 +97,7 @@ describe("reads", () => {
     expect(await client.reply()).toBe("*-1\r\n");
   });
 
-  it("R29 that arrive while a confirmation is asked for need one of their own", async () => {
+  it("R29 that arrive during a pending confirmation need their own", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("FERRITE.CONSISTENCY", "linearizable");
@@ -115,7 +115,7 @@ describe("reads", () => {
     expect(await client.reply()).toBe("$-1\r\n");
   });
 
-  it("that are linearizable run at the position of a write that arrived with them, and hold up no other", async () => {
+  it("that are linearizable run at the log position of a write that arrived with them, without delaying later writes", async () => {
     const test = await startTestServer();
     test.replica.autoCommit = false;
     const client = await test.connect();
@@ -205,7 +205,7 @@ describe("reads", () => {
     expect(counts).toMatch(/cmdstat_exec:calls=0,.*,rejected_calls=1,/);
   });
 
-  it("of a client that has left are not run when their confirmation comes", async () => {
+  it("of a disconnected client do not run when their confirmation arrives", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("FERRITE.CONSISTENCY", "linearizable");
@@ -223,7 +223,7 @@ describe("reads", () => {
 });
 
 describe("FERRITE.CONSISTENCY", () => {
-  it("is what read-consistency says, is set per connection and reset by RESET", async () => {
+  it("defaults to read-consistency, is set per connection, and is reset by RESET", async () => {
     const test = await startTestServer({ config: { readConsistency: "local" } });
     const client = await test.connect();
     expect(await client.ask("FERRITE.CONSISTENCY")).toBe("$5\r\nlocal\r\n");
@@ -235,7 +235,7 @@ describe("FERRITE.CONSISTENCY", () => {
     expect(await client.ask("FERRITE.CONSISTENCY")).toBe("$5\r\nlocal\r\n");
   });
 
-  it("names its levels when another is asked for", async () => {
+  it("lists the valid levels for an unknown one", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const error =
@@ -261,7 +261,7 @@ describe("FERRITE.CONSISTENCY", () => {
   });
 
   it.each(["lease", "bounded 300"])(
-    "answers a read of level %s at once where the replica says so, and asks the leader otherwise",
+    "serves a read of level %s at once if the replica allows it, and otherwise asks the leader",
     async (level) => {
       const test = await startTestServer();
       const client = await test.connect();
@@ -294,7 +294,7 @@ describe("FERRITE.CONSISTENCY", () => {
     expect(client.receivedBytes).toBe(0);
   });
 
-  it("never reads past a write of its own that waits, lease or not", async () => {
+  it("makes a read wait for the connection's own pending write, even with a lease", async () => {
     const test = await startTestServer();
     test.replica.autoCommit = false;
     test.replica.readsNow = () => true;
@@ -309,7 +309,7 @@ describe("FERRITE.CONSISTENCY", () => {
 });
 
 describe("WAIT", () => {
-  it("asks for the position of the connection's own last write and holds back what follows", async () => {
+  it("waits for the connection's last write, and holds later commands", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("SET", "a", "1");
@@ -333,7 +333,7 @@ describe("WAIT", () => {
     expect(await client.expectBytes(all)).toBe(all);
   });
 
-  it("answers at once when enough nodes have it", async () => {
+  it("replies at once if enough nodes have the write", async () => {
     const test = await startTestServer();
     test.replica.copies = 2;
     const client = await test.connect();
@@ -342,7 +342,7 @@ describe("WAIT", () => {
     expect(await client.ask("WAIT", "0", "9223372036854775807")).toBe(":2\r\n");
   });
 
-  it("gives up when its client leaves", async () => {
+  it("is cancelled when its client disconnects", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     client.send("WAIT 1 0");

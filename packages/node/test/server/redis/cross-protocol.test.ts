@@ -3,14 +3,14 @@ import { Argv } from "../../../src/engine/resp/argv.ts";
 import { Decoder } from "../../../src/engine/resp/decoder.ts";
 import { looksLikeHttp } from "../../../src/server/redis/dispatch/cross-protocol.ts";
 
-function looksSo(bytes: string): boolean {
+function isDetected(bytes: string): boolean {
   const argv = new Argv();
   const buffer = Buffer.from(bytes, "latin1");
   expect(new Decoder().decode(buffer, 0, buffer.length, argv)).toBe(buffer.length);
   return looksLikeHttp(argv);
 }
 
-describe("A request that a browser was made to send (S22)", () => {
+describe("A cross-protocol request from a browser (S22)", () => {
   it.each([
     "POST / HTTP/1.1\r\n",
     "post / HTTP/1.1\n",
@@ -23,7 +23,7 @@ describe("A request that a browser was made to send (S22)", () => {
     "*2\r\n$4\r\nPOST\r\n$1\r\n/\r\n",
     "*1\r\n$5\r\nHost:\r\n",
   ])("is recognised by its first word in any case: %j", (bytes) => {
-    expect(looksSo(bytes)).toBe(true);
+    expect(isDetected(bytes)).toBe(true);
   });
 
   it.each([
@@ -34,7 +34,7 @@ describe("A request that a browser was made to send (S22)", () => {
     "Host:x\r\n",
     "SET Host: POST\r\n",
     "PING\r\n",
-  ])("is not seen in what clients send: %j", (bytes) => {
-    expect(looksSo(bytes)).toBe(false);
+  ])("is not detected in normal commands: %j", (bytes) => {
+    expect(isDetected(bytes)).toBe(false);
   });
 });

@@ -1,4 +1,4 @@
-/** What clients notice, without asking, of a node that has lost its cluster. */
+/** What idle clients notice when their node is partitioned from the quorum. */
 import { expect, it } from "vitest";
 import { ConsoleClient } from "../../../src/server/http/console/inner-client.ts";
 import { consoleBackend } from "../../../src/app/startup/wiring/console-backend.ts";
@@ -11,7 +11,7 @@ const FORGET_ALL = ">2\r\n$10\r\ninvalidate\r\n_\r\n";
 const TIMEOUT_MS = 10_000;
 const CLOSING = { config: { cutOffClientTimeoutMs: TIMEOUT_MS } };
 
-/** The server looks now, and again when so much time has passed. */
+/** Runs maintenance, advances the clock, and runs it again. */
 function pass(test: TestServer, milliseconds: number): void {
   test.server.runMaintenance();
   test.clock.time += milliseconds;
@@ -24,16 +24,16 @@ async function connected(test: TestServer): Promise<RawClient> {
   return client;
 }
 
-/** It is still there, and was sent nothing. */
+/** Checks that the client is still connected and was sent nothing. */
 async function expectUndisturbed(client: RawClient): Promise<void> {
   expect(await client.ask("ECHO", "x")).toBe("$1\r\nx\r\n");
 }
 
 it.each([
-  { why: "it is cut off", refusal: CUT_OFF, staleness: null, mode: [] },
-  { why: "it is cut off", refusal: CUT_OFF, staleness: null, mode: ["BCAST"] },
-  { why: "it serves no stale data", refusal: null, staleness: "MASTERDOWN Link", mode: [] },
-])("caches $mode are emptied once each time that $why", async ({ refusal, staleness, mode }) => {
+  { why: "the node is partitioned", refusal: CUT_OFF, staleness: null, mode: [] },
+  { why: "the node is partitioned", refusal: CUT_OFF, staleness: null, mode: ["BCAST"] },
+  { why: "the node refuses stale reads", refusal: null, staleness: "MASTERDOWN Link", mode: [] },
+])("client caches $mode are flushed once each time $why", async ({ refusal, staleness, mode }) => {
   const test = await startTestServer();
   const client = await connected(test);
   await client.ask("CLIENT", "TRACKING", "ON", ...mode);
@@ -51,7 +51,7 @@ it.each([
   }
 });
 
-it("connections are closed after cut-off-client-timeout-ms, and those that come back as well", async () => {
+it("closes connections after cut-off-client-timeout-ms, including reconnected ones", async () => {
   const test = await startTestServer(CLOSING);
   test.access.state.refusal = CUT_OFF;
   for (let time = 0; time < 2; time++) {
@@ -64,7 +64,7 @@ it("connections are closed after cut-off-client-timeout-ms, and those that come 
   expect(test.warnings.join()).toContain("cut-off-client-timeout-ms");
 });
 
-it("the time begins anew when there was contact", async () => {
+it("restarts the timeout after contact with the quorum", async () => {
   const test = await startTestServer(CLOSING);
   const client = await connected(test);
   for (const refusal of [CUT_OFF, null, CUT_OFF]) {
@@ -74,7 +74,7 @@ it("the time begins anew when there was contact", async () => {
   await expectUndisturbed(client);
 });
 
-it("a node that starts keeps those who wait for it", async () => {
+it("a starting node keeps its waiting clients", async () => {
   const test = await startTestServer(CLOSING);
   const client = await connected(test);
   test.access.state.refusal = "LOADING Redis is loading the dataset in memory";
@@ -82,7 +82,7 @@ it("a node that starts keeps those who wait for it", async () => {
   await expectUndisturbed(client);
 });
 
-it("a session of the console stays, from which somebody looks for the cause", async () => {
+it("keeps console sessions, which an operator needs for diagnosis", async () => {
   const test = await startTestServer(CLOSING);
   const session = new ConsoleClient(() => undefined);
   const ends = { address: "127.0.0.1:1", localAddress: "127.0.0.1:2", origin: "loopback" } as const;
@@ -94,7 +94,7 @@ it("a session of the console stays, from which somebody looks for the cause", as
   expect(await session.ask([Buffer.from("ECHO"), Buffer.from("x")])).toMatchObject({ text: "x" });
 });
 
-it("a write that is on its way is answered first", async () => {
+it("replies to a write in flight before closing", async () => {
   const test = await startTestServer(CLOSING);
   const client = await connected(test);
   test.replica.autoCommit = false;
@@ -106,7 +106,7 @@ it("a write that is on its way is answered first", async () => {
   expect(await client.rest()).toBe("+OK\r\n");
 });
 
-it("a worker does not wait until the cluster has taken it out of line", async () => {
+it("closes a blocked client without waiting for its withdrawal to commit", async () => {
   const test = await startTestServer(CLOSING);
   const client = await connected(test);
   test.replica.autoCommit = false;

@@ -8,7 +8,7 @@ import type { ByteStream } from "../../../src/server/redis/sockets/byte-stream.t
 import { directSocket } from "../../../src/server/redis/sockets/direct-socket.ts";
 import { until } from "./support/until.ts";
 
-/** More than a kernel takes of a client that does not read. */
+/** More than the kernel buffers for a client that does not read. */
 const LARGE_BYTES = 16 * 1024 * 1024;
 
 const folder = mkdtempSync(join(tmpdir(), "ferrite-direct-"));
@@ -45,14 +45,14 @@ async function connectTo(path?: string): Promise<void> {
   stream = directSocket(accepted);
 }
 
-/** Bytes that tell their place. */
+/** Bytes that encode their own offset. */
 function pattern(length: number, seed: number): Buffer {
   const bytes = Buffer.alloc(length);
   for (let at = 0; at + 4 <= length; at += 4) bytes.writeUInt32LE((at + seed) >>> 0, at);
   return bytes;
 }
 
-/** As under Node's permission model. */
+/** Throws as under Node's permission model. */
 function refuse(): never {
   throw new Error("access denied");
 }
@@ -64,17 +64,17 @@ function text(): string {
 describe("a socket that is written to through its handle", () => {
   beforeEach(() => connectTo());
 
-  it("is another stream than the socket: this Node has the short way", () => {
+  it("is a separate stream, because this Node.js version supports direct writes", () => {
     expect(stream).not.toBe(accepted);
   });
 
-  it("passes on that small writes may be delayed", () => {
+  it("forwards setNoDelay to the socket", () => {
     const setNoDelay = vi.spyOn(accepted, "setNoDelay");
     stream.setNoDelay?.(false);
     expect(setNoDelay.mock.calls).toEqual([[false]]);
   });
 
-  it("says when it returns that the kernel took a small reply, without the stream knowing of it", async () => {
+  it("completes a small write synchronously, bypassing the socket's stream", async () => {
     let streamWrites = 0;
     const write = accepted._write.bind(accepted);
     accepted._write = (...args: Parameters<typeof write>) => {
@@ -94,7 +94,7 @@ describe("a socket that is written to through its handle", () => {
     expect(accepted.bytesWritten).toBe(14);
   });
 
-  it("counts what a slow client has not taken, keeps the order behind it, and says when it is taken", async () => {
+  it("counts a slow client's pending bytes, keeps later writes in order, and reports completion", async () => {
     client.pause();
     const large = pattern(LARGE_BYTES, 1);
     stream.write(large, noteDone);
@@ -114,7 +114,7 @@ describe("a socket that is written to through its handle", () => {
     expect(all.toString("latin1", LARGE_BYTES)).toBe(end);
   });
 
-  it("keeps the order and tells of each write once, through hundreds of full buffers", async () => {
+  it("keeps the order and completes each write once, through hundreds of full buffers", async () => {
     const size = 3 * 1024 * 1024;
     let arrived = 0;
     client.removeAllListeners("data");
@@ -135,7 +135,7 @@ describe("a socket that is written to through its handle", () => {
     expect(done).toHaveLength(200 + 67);
   });
 
-  it("closes its side behind what the kernel has not taken yet", async () => {
+  it("ends its side only after the pending bytes", async () => {
     client.pause();
     const ended = once(client, "end");
     stream.write(pattern(LARGE_BYTES, 2), noteDone);
@@ -147,7 +147,7 @@ describe("a socket that is written to through its handle", () => {
     expect(done).toEqual([null]);
   });
 
-  it("tells of a write that was cut off, and takes nothing any more", async () => {
+  it("fails a write that destroy cancelled, and all later ones", async () => {
     client.pause();
     stream.write(pattern(LARGE_BYTES, 3), noteDone);
     stream.destroy();
@@ -174,7 +174,7 @@ describe("a socket that is written to through its handle", () => {
 });
 
 describe("other sockets", () => {
-  it("are written to the short way over a Unix socket", async () => {
+  it("are written to directly if they are Unix sockets", async () => {
     await connectTo(join(folder, "s"));
     expect(stream).not.toBe(accepted);
     stream.write(Buffer.from("+OK\r\n"), noteDone);
@@ -183,7 +183,7 @@ describe("other sockets", () => {
     rmSync(folder, { recursive: true });
   });
 
-  it("are written to as usual when the handle is not what is known", async () => {
+  it("use the normal stream if the handle has an unexpected shape", async () => {
     await connectTo();
     const handle = (accepted as unknown as { readonly _handle: object })._handle;
     Object.defineProperty(handle, "writeBuffer", { value: undefined });
@@ -192,20 +192,20 @@ describe("other sockets", () => {
     expect(directSocket(without)).toBe(without);
   });
 
-  it("are written to as usual when Node does not give its internals away", async () => {
+  it("use the normal stream if Node.js does not expose its internals", async () => {
     await connectTo();
     const internals = process as unknown as { binding: (name: string) => unknown };
     const { binding } = internals;
     for (const [at, taken] of [() => ({}), refuse, undefined].entries()) {
-      const anew = new URL(
+      const moduleUrl = new URL(
         `../../../src/server/redis/sockets/direct-socket.ts?${at}`,
         import.meta.url,
       );
-      const fresh = (await import(anew.href)) as { directSocket: typeof directSocket };
+      const fresh = (await import(moduleUrl.href)) as { directSocket: typeof directSocket };
       internals.binding = taken as typeof binding;
       expect(fresh.directSocket(accepted)).toBe(accepted);
       internals.binding = binding;
-      // It is looked for once.
+      // The internals are looked up only once.
       expect(fresh.directSocket(accepted)).toBe(accepted);
     }
   });

@@ -1,4 +1,4 @@
-/** Reads of what has expired by the node's clock, and not yet by the log. */
+/** Reads of keys that have expired by the node's clock, but not yet by the log's time. */
 import { expect, it } from "vitest";
 import { startTestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
@@ -7,7 +7,7 @@ const NIL = "$-1\r\n";
 const VALUE = "$1\r\nv\r\n";
 const READ_ONLY = "return(redis.call('GET',KEYS[1]))";
 
-/** `k` and the field `f` of `h` expire 100 ms behind the log's time, and 1 ms before the node's. Reads need no word of the leader. */
+/** `k` and field `f` of `h` expire 100 ms after the log's time, and 1 ms before the node's. Reads need no leader confirmation. */
 async function expiring(...level: readonly string[]) {
   const test = await startTestServer();
   const { replica } = test;
@@ -24,7 +24,7 @@ async function expiring(...level: readonly string[]) {
   const reader = await test.connect();
   await reader.ask("FERRITE.CONSISTENCY", ...level);
 
-  /** As writes that were stamped in time. */
+  /** Removes the expiry with writes that were timestamped before it. */
   const renew = async (): Promise<void> => {
     replica.nowMs -= 2;
     expect(await writer.ask("PERSIST", "k")).toBe(":1\r\n");
@@ -47,7 +47,7 @@ const READS = [
   { requests: ["MULTI", "GET k", "EXEC"], before: "+OK\r\n+QUEUED\r\n*1\r\n" },
 ];
 
-it.each(READS)("$requests finds what was renewed in time", async ({ requests, before }) => {
+it.each(READS)("$requests finds a value whose expiry was removed in time", async ({ requests, before }) => {
   const { reader, renew, waits, confirm } = await expiring("linearizable");
   reader.send(...requests);
   await waits();
@@ -56,7 +56,7 @@ it.each(READS)("$requests finds what was renewed in time", async ({ requests, be
   expect(await reader.expectBytes(before + VALUE)).toBe(before + VALUE);
 });
 
-it.each(READS)("$requests misses what was not", async ({ requests, before }) => {
+it.each(READS)("$requests misses a value that has expired", async ({ requests, before }) => {
   const { reader, waits, confirm } = await expiring("lease");
   reader.send(...requests);
   await waits();
@@ -65,7 +65,7 @@ it.each(READS)("$requests misses what was not", async ({ requests, before }) => 
 });
 
 it.each(READS)(
-  "$requests waits once, and goes by the log if that is still behind",
+  "$requests waits once, and uses the log's time if that is still behind",
   async (read) => {
     const { reader, agreedMs, waits, confirm } = await expiring("linearizable");
     reader.send(...read.requests);
@@ -86,7 +86,7 @@ it("a read is refused when the time is not confirmed", async () => {
   expect(await reader.ask("GET", "later")).toBe(VALUE);
 });
 
-it("nothing waits for other keys, or for what has expired by the log too", async () => {
+it("reads do not wait for other keys, or for keys that have expired by the log's time too", async () => {
   const { replica, reader } = await expiring("linearizable");
   expect(await reader.ask("MGET", "later", "none")).toBe(`*2\r\n${VALUE}${NIL}`);
   replica.agreedMs = replica.nowMs;
@@ -95,7 +95,7 @@ it("nothing waits for other keys, or for what has expired by the log too", async
 });
 
 it.each([[["session"]], [["local"]], [["bounded", "500"]]])(
-  "%j goes by the clock",
+  "%j uses the node's clock",
   async (level) => {
     const { reader } = await expiring(...level);
     expect(await reader.ask("GET", "k")).toBe(NIL);

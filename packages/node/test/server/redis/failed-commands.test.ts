@@ -1,9 +1,9 @@
-/** A dangerous command is in the audit trail before it runs. When it fails, the trail has to say that too. */
+/** A dangerous command is audited before it runs. If it fails, the audit log must record that too. */
 import { describe, expect, it } from "vitest";
 import { startTestServer, type TestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
 
-function trailOf(test: TestServer): string[] {
+function auditLogOf(test: TestServer): string[] {
   return test.access.events.map(({ action, outcome, command, reason }) =>
     [action, outcome, command, reason ?? ""].join(" ").trim(),
   );
@@ -13,14 +13,14 @@ function failed(command: string, code: string): string[] {
   return [`command.dangerous success ${command}`, `command.failed failure ${command} ${code}`];
 }
 
-describe("the trail of a dangerous command", () => {
+describe("the audit log of a dangerous command", () => {
   it.each([
     ["a write", ["RESTORE k 0 damaged"], failed("restore", "ERR")],
     ["a read", ["SET k v", "SORT_RO k"], failed("sort_ro", "WRONGTYPE")],
-    ["one of the edge", ["CLIENT KILL 127.0.0.1:1"], failed("client|kill", "ERR")],
-    ["one that answers later", ["CONFIG REWRITE"], failed("config|rewrite", "ERR")],
+    ["an edge command", ["CLIENT KILL 127.0.0.1:1"], failed("client|kill", "ERR")],
+    ["one with a deferred reply", ["CONFIG REWRITE"], failed("config|rewrite", "ERR")],
     [
-      "one whose client wants no answers",
+      "one under CLIENT REPLY OFF",
       ["CLIENT REPLY OFF", "FLUSHALL now"],
       failed("flushall", "ERR"),
     ],
@@ -33,17 +33,17 @@ describe("the trail of a dangerous command", () => {
         "command.dangerous success flushdb",
       ],
     ],
-    ["none that is done", ["FLUSHALL", "NOSUCH"], ["command.dangerous success flushall"]],
-    ["none that is harmless", ["SET k v", "INCR k"], []],
-  ])("tells of the failure of %s", async (_, requests, trail) => {
+    ["no command that succeeds", ["FLUSHALL", "NOSUCH"], ["command.dangerous success flushall"]],
+    ["no command that is not dangerous", ["SET k v", "INCR k"], []],
+  ])("records the failure of %s", async (_, requests, expected) => {
     const test = await startTestServer();
     const client = await test.connect();
     client.send(...requests, "CLIENT REPLY ON", "QUIT");
     await client.rest();
-    expect(trailOf(test)).toEqual(trail);
+    expect(auditLogOf(test)).toEqual(expected);
   });
 
-  it("tells when the cluster has not taken it, or nobody knows", async () => {
+  it("records a refusal by the cluster, and an unknown outcome", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     test.replica.refusal = "CLUSTERDOWN no leader";
@@ -56,27 +56,27 @@ describe("the trail of a dangerous command", () => {
     await until(() => test.replica.pending.length === 1);
     test.replica.fail("UNKNOWNOUTCOME maybe");
     await answer;
-    expect(trailOf(test)).toEqual([
+    expect(auditLogOf(test)).toEqual([
       ...failed("flushall", "CLUSTERDOWN"),
       ...failed("keys", "MASTERDOWN"),
       ...failed("flushdb", "UNKNOWNOUTCOME"),
     ]);
   });
 
-  it("has nothing of the arguments that an error quotes", async () => {
+  it("omits the arguments that an error quotes", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     expect(await client.ask("ACL", "DRYRUN", "secret-word", "GET", "k")).toContain("secret-word");
-    expect(trailOf(test)).toEqual(failed("acl|dryrun", "ERR"));
+    expect(auditLogOf(test)).toEqual(failed("acl|dryrun", "ERR"));
   });
 
-  it("in a script can neither be flooded, nor be hidden behind one that fails", async () => {
+  it("in a script is not flooded by repeats, and a failure does not hide a later success", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const script = `for i = 1, 100 do redis.pcall('FLUSHALL', 'now') end
       for i = 1, 100 do redis.call('FLUSHALL') redis.pcall('FLUSHALL', 'now') end`;
     await client.ask("EVAL", script, "0");
-    expect(trailOf(test)).toEqual([
+    expect(auditLogOf(test)).toEqual([
       ...failed("flushall", "ERR"),
       "command.dangerous success flushall",
     ]);

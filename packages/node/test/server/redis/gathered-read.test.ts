@@ -22,7 +22,7 @@ async function startShard() {
   const setUser = (...rules: string[]) => expect(users.setUser("ann", rules, 0).ok).toBe(true);
   setUser("on", "nopass", "+@all", "~*");
   const userId = users.get("ann")!.id;
-  /** The errors that it replies with, now or later. */
+  /** Sends a search, and returns an array that collects its error replies. */
   const ask = (changes: object = {}): string[] => {
     const request = encodeRequest(["ft.search", "index", "*"]);
     const body = { userId, aclRevision: users.revision, request, consistency: "local", ...changes };

@@ -79,7 +79,7 @@ describe("the heaviest keys", () => {
     }
   });
 
-  it("keep long names short and apart", () => {
+  it("truncate long names without merging them", () => {
     const keys = new HeaviestKeys();
     const prefix = "\u00ff".repeat(KEY_NAME_BYTES_MAX);
     const long = prefix + "x".repeat(1_000_000);

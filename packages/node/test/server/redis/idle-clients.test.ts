@@ -1,4 +1,4 @@
-/** Whom `timeout` closes: the same as in Redis. */
+/** `timeout` closes the same clients as in Redis. */
 import { expect, it } from "vitest";
 import { startTestServer, type TestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
@@ -12,7 +12,7 @@ function clientsAfter(test: TestServer, passedMs: number): number {
 }
 
 it.each(["SUBSCRIBE a", "PSUBSCRIBE a*", "SSUBSCRIBE a", "MONITOR"])(
-  "a client stays as long as it listens: %s",
+  "a client does not time out while it listens: %s",
   async (command) => {
     const test = await startTestServer({ config });
     const client = await test.connect();
@@ -23,7 +23,7 @@ it.each(["SUBSCRIBE a", "PSUBSCRIBE a*", "SSUBSCRIBE a", "MONITOR"])(
   },
 );
 
-it("the time of a client that has waited counts from its answer", async () => {
+it("a blocked client's idle time starts at its reply", async () => {
   const test = await startTestServer({ config });
   const client = await test.connect();
   client.send("WAIT 1 0");
@@ -35,7 +35,7 @@ it("the time of a client that has waited counts from its answer", async () => {
   expect(clientsAfter(test, 1)).toBe(0);
 });
 
-it("and that of a client which caches from the last invalidation", async () => {
+it("a tracking client's idle time starts at its last invalidation", async () => {
   const test = await startTestServer({ config });
   const client = await test.connect();
   await client.ask("HELLO", "3");

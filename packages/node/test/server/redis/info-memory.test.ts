@@ -73,7 +73,7 @@ describe("INFO", () => {
     });
   });
 
-  it("tells the same of memory in MEMORY STATS", async () => {
+  it("agrees with MEMORY STATS", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("SET", "a", "1");

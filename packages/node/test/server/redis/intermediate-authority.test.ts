@@ -1,4 +1,4 @@
-/** Some are given an intermediate authority and nothing above it: cert-manager's `ca.crt` is one. */
+/** A CA file may hold only an intermediate CA without its root, as cert-manager's `ca.crt` does. */
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import { connect, createServer, type TLSSocket } from "node:tls";
@@ -14,13 +14,13 @@ import {
 import { CredentialWorld, NODE_NAME } from "../../platform/tls/credential-world.ts";
 import { startTestServer, type TestServer } from "./support/test-server.ts";
 
-interface Room {
+interface Setup {
   readonly world: CredentialWorld;
   readonly middle: Made;
 }
 
-/** The node's certificate comes with the intermediate one, as tls.crt does. */
-function room(): Room {
+/** The node's certificate file includes the intermediate, as tls.crt does. */
+function createSetup(): Setup {
   const world = new CredentialWorld();
   const middle = makeAuthority("Issuer", { issuer: world.authority });
   world.writePair(makeNode(NODE_NAME, middle), middle);
@@ -28,8 +28,8 @@ function room(): Room {
   return { world, middle };
 }
 
-/** What a client hears who shows this. */
-async function answer(test: TestServer, { middle }: Room, shown: Made | null): Promise<string> {
+/** What the server sends to a client that presents this certificate. */
+async function answer(test: TestServer, { middle }: Setup, shown: Made | null): Promise<string> {
   const pair = shown === null ? {} : { cert: shown.pem, key: shown.keyPem };
   const trust = { ca: middle.pem, allowPartialTrustChain: true, servername: NODE_NAME };
   const client = await test.connectTls({ ...trust, ...pair });
@@ -37,34 +37,34 @@ async function answer(test: TestServer, { middle }: Room, shown: Made | null): P
   return await client.rest();
 }
 
-describe("An intermediate authority that is named as trusted", () => {
-  it("lets in those whom it has signed, and nobody else", async () => {
-    const here = room();
-    const credentials = await here.world.open("clients");
+describe("A trusted intermediate CA", () => {
+  it("accepts only the clients that it has signed", async () => {
+    const setup = createSetup();
+    const credentials = await setup.world.open("clients");
     const test = await startTestServer({ credentials });
-    expect(await answer(test, here, makeNode("client", here.middle))).toBe("+PONG\r\n+OK\r\n");
-    const above = makeNode("client", here.world.authority);
-    expect(await answer(test, here, above)).toMatch(
+    expect(await answer(test, setup, makeNode("client", setup.middle))).toBe("+PONG\r\n+OK\r\n");
+    const above = makeNode("client", setup.world.authority);
+    expect(await answer(test, setup, above)).toMatch(
       /certificate refused: .* does not chain to a trusted CA/,
     );
-    expect(await answer(test, here, null)).toMatch(/the client presented no certificate/);
+    expect(await answer(test, setup, null)).toMatch(/the client presented no certificate/);
   });
 
-  it("has revocation lists as any other", async () => {
-    const here = room();
-    const client = makeNode("client", here.middle);
-    const files = { ...here.world.files, crlFile: here.world.path("ca.crl") };
-    here.world.write("ca.crl", makeList(here.middle));
-    const credentials = await here.world.open("clients", { files, staleLists: "refuse" });
+  it("supports revocation lists like any other CA", async () => {
+    const setup = createSetup();
+    const client = makeNode("client", setup.middle);
+    const files = { ...setup.world.files, crlFile: setup.world.path("ca.crl") };
+    setup.world.write("ca.crl", makeList(setup.middle));
+    const credentials = await setup.world.open("clients", { files, staleLists: "refuse" });
     const test = await startTestServer({ credentials });
-    expect(await answer(test, here, client)).toBe("+PONG\r\n+OK\r\n");
-    here.world.write("ca.crl", makeList(here.middle, { revoked: [client.serial] }));
+    expect(await answer(test, setup, client)).toBe("+PONG\r\n+OK\r\n");
+    setup.world.write("ca.crl", makeList(setup.middle, { revoked: [client.serial] }));
     await credentials.reload("file");
-    expect(await answer(test, here, client)).toMatch(/was revoked by its CA/);
+    expect(await answer(test, setup, client)).toMatch(/was revoked by its CA/);
   });
 
-  it("is enough for nodes among themselves", async () => {
-    const { world } = room();
+  it("is enough for peer connections", async () => {
+    const { world } = createSetup();
     const credentials = await world.open("peers");
     const gate = gateOf(credentials);
     const server = createServer({

@@ -2,18 +2,18 @@ import { expect, test } from "vitest";
 import { KeyEvent } from "../../../src/engine/commands/key-event.ts";
 import { KeyEvents, type KeyListener } from "../../../src/server/redis/key-events.ts";
 
-test("keys are told to those who listen, as long as they do", () => {
+test("notifies each listener of key changes until it leaves", () => {
   const keyEvents = new KeyEvents();
-  const heard: string[] = [];
+  const received: string[] = [];
   const bytes = Buffer.from("a key");
   const listener = (name: string): KeyListener => ({
     keyChanged: (buffer, start, end, _kind, database) => {
-      heard.push(`${name} ${database}:${Buffer.from(buffer).toString("latin1", start, end)}`);
+      received.push(`${name} ${database}:${Buffer.from(buffer).toString("latin1", start, end)}`);
     },
     keyEvent: (_buffer, _start, _end, kind, event, database) =>
-      heard.push(`${name} ${kind} ${event} ${database}`),
-    allChanged: (database) => heard.push(`${name} all of ${database}`),
-    stateReplaced: () => heard.push(`${name} replaced`),
+      received.push(`${name} ${kind} ${event} ${database}`),
+    allChanged: (database) => received.push(`${name} all of ${database}`),
+    stateReplaced: () => received.push(`${name} replaced`),
   });
   const first = listener("first");
   const second = listener("second");
@@ -29,7 +29,7 @@ test("keys are told to those who listen, as long as they do", () => {
   keyEvents.stateReplaced();
   keyEvents.leave(second);
   expect(keyEvents.listens).toBe(false);
-  expect(heard).toEqual([
+  expect(received).toEqual([
     "first 3:key",
     "second 3:key",
     "first 2 set 3",
@@ -39,9 +39,9 @@ test("keys are told to those who listen, as long as they do", () => {
   ]);
 });
 
-test("who stops listening while it is told keeps nobody from hearing", () => {
+test("a listener that leaves during a notification does not make others miss it", () => {
   const keyEvents = new KeyEvents();
-  let heard = 0;
+  let received = 0;
   const leaving: KeyListener = {
     keyChanged: () => undefined,
     keyEvent: () => undefined,
@@ -49,7 +49,7 @@ test("who stops listening while it is told keeps nobody from hearing", () => {
     stateReplaced: () => undefined,
   };
   keyEvents.listen(leaving);
-  keyEvents.listen({ ...leaving, allChanged: () => heard++ });
+  keyEvents.listen({ ...leaving, allChanged: () => received++ });
   keyEvents.allChanged(null);
-  expect(heard).toBe(1);
+  expect(received).toBe(1);
 });

@@ -1,4 +1,4 @@
-/** What the kernel is told when a server ends: the last byte of the last reply has to wait there for the end of the connection. */
+/** Socket writes when a server stops: the last byte of the last reply must wait in the kernel, to be sent together with the FIN. */
 import { Duplex } from "node:stream";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, it } from "vitest";
@@ -8,7 +8,7 @@ import { until } from "./support/until.ts";
 const ENDS = { address: "127.0.0.1:1", localAddress: "127.0.0.1:2", origin: "loopback" } as const;
 const LONG_MS = 60_000;
 
-/** As a socket of TLS around the handle of another: writes are over later, and it takes the delay for switched on. */
+/** Behaves like a TLS socket around another socket's handle: writes complete later, and it assumes that Nagle's algorithm is on. */
 class RecordingSocket extends Duplex {
   readonly calls: string[] = [];
   #noDelay = false;
@@ -20,7 +20,7 @@ class RecordingSocket extends Duplex {
     this.#noDelay = noDelay;
   }
 
-  /** The write that is under way is over, and so will all others be. */
+  /** Completes the pending write, and stops holding later ones. */
   catchUp(): void {
     this.#isSlow = false;
     this.#done();
@@ -41,7 +41,7 @@ class RecordingSocket extends Duplex {
   }
 }
 
-/** The client has said `first`, whose reply is being written, and the server waits for one more request. */
+/** The client has sent `first`, whose reply is being written, and the stopping server waits for one more request. */
 async function atLastCall(first: string) {
   const { server } = await startTestServer();
   const socket = new RecordingSocket();
@@ -63,7 +63,7 @@ async function atLastCall(first: string) {
 }
 
 it.each(["before the request", "before its reply is due", "later"])(
-  "the last byte is delayed when the write before it is over %s",
+  "the last byte is delayed if the previous write completes %s",
   async (when) => {
     const { socket, stopped } = await atLastCall("PING\r\n");
     if (when === "before the request") socket.catchUp();
@@ -75,7 +75,7 @@ it.each(["before the request", "before its reply is due", "later"])(
   },
 );
 
-it("nothing is delayed for a client that is told of changes", async () => {
+it("nothing is delayed for a tracking client", async () => {
   const { socket, stopped } = await atLastCall("HELLO 3\r\nCLIENT TRACKING ON\r\n");
   socket.catchUp();
   socket.push("PING\r\n");

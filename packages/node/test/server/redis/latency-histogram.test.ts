@@ -23,7 +23,7 @@ it("has the numbers that redis-server 7.0 shows for the same durations", () => {
   expect(ends).toEqual([1, 2, 4, 16, 33, 66, 132, 264, 528, 1056]);
 });
 
-it("is never further from the truth than a hundredth", async () => {
+it("is accurate to 1%", async () => {
   const durations = fc.array(fc.integer({ min: 1, max: 999_999 }), { minLength: 1, maxLength: 50 });
   await fc.assert(
     fc.property(durations, fc.integer({ min: 1, max: 100 }), (microseconds, percent) => {
@@ -37,7 +37,7 @@ it("is never further from the truth than a hundredth", async () => {
   );
 });
 
-it("takes what is longer than a second for a second", () => {
+it("caps durations at one second", () => {
   const latency = histogram([5_000_000]);
   expect(latency.percentile(99)).toBeCloseTo(1_000_000, -4);
   expect(latency.shares().at(-1)?.[1]).toBe(1);

@@ -1,4 +1,4 @@
-/** FAILOVER and FERRITE.LEADER: what they ask for, and how what the leader says is told. */
+/** FAILOVER and FERRITE.LEADER: the operations that they request, and the replies for each outcome. */
 import { describe, expect, it } from "vitest";
 import type { LeadershipOutcome } from "../../../src/engine/commands/views/leadership-control.ts";
 import { startTestServer } from "./support/test-server.ts";
@@ -27,7 +27,7 @@ async function started(): Promise<{
 }
 
 describe("FAILOVER", () => {
-  it("asks for a transfer to anybody, and answers when it is accepted", async () => {
+  it("requests a transfer to any member, and replies when it is accepted", async () => {
     const { ask, server } = await started();
     expect(await ask("FAILOVER")).toBe("+OK\r\n");
     expect(server.replica.leadership.asked).toEqual([
@@ -35,7 +35,7 @@ describe("FAILOVER", () => {
     ]);
   });
 
-  it("finds its target by the address for clients, and takes a timeout", async () => {
+  it("finds its target by client address, and takes a timeout", async () => {
     const { ask, server } = await started();
     expect(await ask("failover", "TO", "10.0.0.2", "6379", "TIMEOUT", "500")).toBe("+OK\r\n");
     expect(server.replica.leadership.asked).toEqual([
@@ -75,13 +75,13 @@ describe("FAILOVER", () => {
     ["underWay", "-ERR FAILOVER already in progress.\r\n"],
     ["nobody", "-ERR FAILOVER requires connected replicas.\r\n"],
     ["timeout", "-CLUSTERDOWN no leader responded; leadership is unchanged\r\n"],
-  ])("tells %s", async (outcome, reply) => {
+  ])("reports the outcome %s", async (outcome, reply) => {
     const { ask, server } = await started();
     server.replica.leadership.outcome = outcome;
     expect(await ask("FAILOVER")).toBe(reply);
   });
 
-  it("is seen in INFO", async () => {
+  it("is shown in INFO", async () => {
     const { ask, server } = await started();
     expect(await ask("INFO", "replication")).toContain("master_failover_state:no-failover");
     server.replica.leadership.handingOver = true;
@@ -92,14 +92,14 @@ describe("FAILOVER", () => {
 });
 
 describe("FERRITE.LEADER", () => {
-  it("tells who leads", async () => {
+  it("reports the leader", async () => {
     const { ask } = await started();
     const reply = await ask("FERRITE.LEADER");
     expect(reply).toContain("name\r\n");
     expect(reply).toContain("handing_over\r\n");
   });
 
-  it("holds its answer to TRANSFER back until another node leads", async () => {
+  it("replies to TRANSFER only once another node is leader", async () => {
     const { server } = await started();
     server.replica.leadership.outcome = null;
     const client = await server.connect();
@@ -114,7 +114,7 @@ describe("FERRITE.LEADER", () => {
     expect(await client.expectBytes("+OK\r\n")).toBe("+OK\r\n");
   });
 
-  it("says OK at once when the member leads already, and refuses a name that nobody has", async () => {
+  it("replies OK at once if the member is already leader, and refuses an unknown name", async () => {
     const { ask, server } = await started();
     server.replica.extraMembers = [{ ...OTHER, isLeader: true }];
     expect(await ask("FERRITE.LEADER", "TRANSFER", "node-b")).toBe("+OK\r\n");
@@ -130,13 +130,13 @@ describe("FERRITE.LEADER", () => {
     ["underWay", /^-REFUSED a leadership transfer is already in progress/],
     ["stays", /^-REFUSED the target node did not take over in time/],
     ["notLeader", /^-CLUSTERDOWN no leader responded/],
-  ])("tells %s", async (outcome, reply) => {
+  ])("reports the outcome %s", async (outcome, reply) => {
     const { ask, server } = await started();
     server.replica.leadership.outcome = outcome;
     expect(await ask("FERRITE.LEADER", "TRANSFER")).toMatch(reply);
   });
 
-  it("asks for STEPDOWN and CANCEL", async () => {
+  it("passes on STEPDOWN and CANCEL", async () => {
     const { ask, server } = await started();
     expect(await ask("FERRITE.LEADER", "STEPDOWN")).toBe("+OK\r\n");
     expect(await ask("FERRITE.LEADER", "CANCEL")).toBe("+OK\r\n");

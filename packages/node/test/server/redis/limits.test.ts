@@ -8,12 +8,12 @@ const MEBIBYTE = 1024 * 1024;
 describe("malformed RESP", () => {
   it.each([
     [
-      "a bulk header that is none",
+      "an invalid bulk header",
       "*1\r\n:4\r\n",
       "-ERR Protocol error: expected '$', got ':'\r\n",
     ],
     [
-      "a bulk length that is no number",
+      "a non-numeric bulk length",
       "*1\r\n$x\r\n",
       "-ERR Protocol error: invalid bulk length\r\n",
     ],
@@ -24,9 +24,9 @@ describe("malformed RESP", () => {
       "-ERR Protocol error: invalid bulk length\r\n",
     ],
     ["too many arguments", "*1048577\r\n", "-ERR Protocol error: invalid multibulk length\r\n"],
-    ["a count that is no number", "*x\r\n", "-ERR Protocol error: invalid multibulk length\r\n"],
+    ["a non-numeric argument count", "*x\r\n", "-ERR Protocol error: invalid multibulk length\r\n"],
     [
-      "quotes that do not close",
+      "an unclosed quote",
       'GET "a\r\n',
       "-ERR Protocol error: unbalanced quotes in request\r\n",
     ],
@@ -35,7 +35,7 @@ describe("malformed RESP", () => {
       "x".repeat(70_000),
       "-ERR Protocol error: too big inline request\r\n",
     ],
-  ])("S21 with %s is answered and ends the connection", async (_what, bytes, answer) => {
+  ])("S21 with %s gets an error and closes the connection", async (_what, bytes, answer) => {
     const test = await startTestServer();
     const client = await test.connect();
     client.write(`PING\r\n${bytes}`);
@@ -43,7 +43,7 @@ describe("malformed RESP", () => {
     expect(test.server.counters.protocolErrors).toBe(1);
   });
 
-  it("is answered behind the replies of writes that came before it", async () => {
+  it("gets its error after the replies to earlier writes", async () => {
     const test = await startTestServer();
     test.replica.autoCommit = false;
     const client = await test.connect();
@@ -80,7 +80,7 @@ describe("a client that has not authenticated", () => {
       "*2\r\n$4\r\nAUTH\r\n$16385\r\n",
       "-ERR Protocol error: unauthenticated bulk length\r\n",
     ],
-  ])("S20 is held to small requests: %s", async (_what, bytes, answer) => {
+  ])("S20 is limited to small requests: %s", async (_what, bytes, answer) => {
     const test = await startTestServer({ config });
     const client = await test.connect();
     client.write(bytes);
@@ -96,7 +96,7 @@ describe("a client that has not authenticated", () => {
     expect(await client.ask("GET", "k")).toBe(`$20000\r\n${value}\r\n`);
   });
 
-  it("S20 is closed when it does not read its refusals", async () => {
+  it("S20 is closed if it does not read its error replies", async () => {
     const test = await startTestServer({
       config,
       limits: { unauthenticatedOutputBytesMax: 10_000 },
@@ -113,7 +113,7 @@ describe("a client that has not authenticated", () => {
 });
 
 describe("a client that has not authenticated, in one unfinished request", () => {
-  it("S20 is closed when its bytes go over the limit for strangers", async () => {
+  it("S20 is closed when it exceeds the input limit for unauthenticated clients", async () => {
     const config = { requirepass: "secret" };
     const test = await startTestServer({ config, limits: { unauthenticatedInputBytesMax: 1000 } });
     const client = await test.connect();
@@ -124,7 +124,7 @@ describe("a client that has not authenticated, in one unfinished request", () =>
 });
 
 describe("a client that never reads", () => {
-  it("is closed when more replies wait for it than the output limit allows", async () => {
+  it("is closed when its pending replies exceed the output limit", async () => {
     const test = await startTestServer({ config: { clientOutputBufferBytesMax: MEBIBYTE } });
     const client = await test.connect();
     expect(await client.ask("SET", "k", "v".repeat(100_000))).toBe("+OK\r\n");
@@ -134,7 +134,7 @@ describe("a client that never reads", () => {
     expect(test.warnings).toEqual(["closing client that does not read its replies"]);
   });
 
-  it("is closed when it has left more than the soft limit waiting for longer than it may", async () => {
+  it("is closed when it stays above the soft limit for too long", async () => {
     const config = { clientOutputBufferSoftBytes: MEBIBYTE, clientOutputBufferSoftSeconds: 10 };
     const test = await startTestServer({ config });
     const client = await test.connect();
@@ -173,7 +173,7 @@ describe("a client that never reads", () => {
     expect(waitingBytesMax).toBeLessThan(16 * MEBIBYTE);
   });
 
-  it("is closed by a single command whose answer is over the limit, before that fills memory", async () => {
+  it("is closed during a single reply that exceeds the limit, before it fills memory", async () => {
     const test = await startTestServer({ config: { clientOutputBufferBytesMax: 4 * MEBIBYTE } });
     const client = await test.connect();
     expect(await client.ask("SET", "k", "v".repeat(MEBIBYTE))).toBe("+OK\r\n");
@@ -196,7 +196,7 @@ describe("a client that never reads", () => {
     expect(test.warnings).toEqual(["closing client that does not read its replies"]);
   });
 
-  it("but comes back in time gets everything in order", async () => {
+  it("but resumes in time gets all replies in order", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const value = "v".repeat(100_000);
@@ -219,7 +219,7 @@ describe("a client that sends too much", () => {
     expect(test.warnings).toEqual(["closing client that reached the query buffer limit"]);
   });
 
-  it("while its commands have to wait is not read any further, and is served later", async () => {
+  it("while it is blocked is not read any further, and is served later", async () => {
     const test = await startTestServer({ limits: { pausedInputBytesMax: 100_000 } });
     const client = await test.connect();
     const waiting = client.ask("WAIT", "1", "0");
@@ -229,7 +229,7 @@ describe("a client that sends too much", () => {
     const [view] = [...test.server.clients()];
     await until(() => view.queryBufferBytes() > 100_000);
     for (let turn = 0; turn < 50; turn++) await new Promise((resolve) => setImmediate(resolve));
-    // One read may go over the limit, no more.
+    // The limit may be exceeded by one socket read.
     expect(view.queryBufferBytes()).toBeLessThanOrEqual(100_000 + 65_536);
     test.replica.waits[0].done(1);
     expect(await waiting).toBe(":1\r\n");
@@ -237,7 +237,7 @@ describe("a client that sends too much", () => {
     expect((await client.expectBytes(expected)) === expected).toBe(true);
   });
 
-  it("of reads behind one write keeps the limit of bytes put aside, and gets every answer", async () => {
+  it("in reads after one write stays within deferredBytesMax, and gets every reply", async () => {
     const test = await startTestServer({ limits: { deferredBytesMax: 2_000 } });
     test.replica.autoCommit = false;
     const client = await test.connect();
@@ -246,7 +246,7 @@ describe("a client that sends too much", () => {
     const other = await test.connect();
     await other.ask("PING");
     const [view] = [...test.server.clients()];
-    // 500 requests of 20 bytes: 100 are put aside, the others stay undecoded.
+    // 500 requests of 20 bytes: 100 are deferred, and the others stay undecoded.
     expect(view.queryBufferBytes()).toBe(10_000);
     expect(test.server.counters.commandsProcessed).toBe(2);
     test.replica.commit();
@@ -265,7 +265,7 @@ describe("a client that sends too much", () => {
 });
 
 describe("the server", () => {
-  it("refuses clients over maxclients and takes others when there is room again", async () => {
+  it("refuses clients beyond maxclients, and accepts them again when a slot is free", async () => {
     const test = await startTestServer({ config: { maxClients: 2, maxClientsReserved: 0 } });
     const first = await test.connect();
     await first.ask("PING");
@@ -280,7 +280,7 @@ describe("the server", () => {
     expect(await fourth.ask("PING")).toBe("+PONG\r\n");
   });
 
-  it("closes a client that is idle for longer than timeout, but not one that waits", async () => {
+  it("closes a client that is idle for longer than timeout, but not a blocked one", async () => {
     const test = await startTestServer({ config: { idleTimeoutSeconds: 10 } });
     const idle = await test.connect();
     await idle.ask("PING");
@@ -295,7 +295,7 @@ describe("the server", () => {
   });
 
   it.each(["POST / HTTP/1.1\r\n", "Host: example\r\n", "post x\r\n"])(
-    "S22 cuts off what looks like a browser: %j",
+    "S22 closes a connection that looks like HTTP: %j",
     async (line) => {
       const test = await startTestServer();
       const client = await test.connect();
@@ -309,7 +309,7 @@ describe("the server", () => {
 });
 
 describe("a large request of a client that may not run it", () => {
-  it("is refused by its name and read over without being kept (S20)", async () => {
+  it("is refused by its command name, and its arguments are discarded without buffering (S20)", async () => {
     const test = await startTestServer();
     const admin = await test.connect();
     await admin.ask("ACL", "SETUSER", "reader", "on", "nopass", "+get", "~*");

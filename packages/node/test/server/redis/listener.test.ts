@@ -29,7 +29,7 @@ function makeListener(options: Partial<ListenOptions>): Listener {
 }
 
 describe("a listener", () => {
-  it("listens on several addresses under one picked port", async () => {
+  it("listens on several addresses with one ephemeral port", async () => {
     const addresses = await makeListener({ hosts: ["127.0.0.1", "127.0.0.2"] }).start();
     expect(addresses.map((address) => address.host)).toEqual(["127.0.0.1", "127.0.0.2"]);
     expect(addresses[0].port).toBeGreaterThan(0);
@@ -49,7 +49,7 @@ describe("a listener", () => {
     });
   });
 
-  it("does without an optional address that this machine lacks", async () => {
+  it("skips an optional address that this machine lacks", async () => {
     const lacking = "192.0.2.77";
     const hosts = ["127.0.0.1", lacking];
     const addresses = await makeListener({ hosts, optionalHosts: new Set([lacking]) }).start();
@@ -60,13 +60,13 @@ describe("a listener", () => {
     });
   });
 
-  it("does not start with optional addresses only, when all are lacking", async () => {
+  it("fails to start if all its addresses are optional and unavailable", async () => {
     const lacking = "192.0.2.77";
     const listener = makeListener({ hosts: [lacking], optionalHosts: new Set([lacking]) });
     await expect(listener.start()).rejects.toMatchObject({ code: "LISTEN_FAILED" });
   });
 
-  it("stops listening on the first address when the second can not be had", async () => {
+  it("releases the first address if the second is in use", async () => {
     const other = createServer();
     const [port] = await freePorts(1);
     await new Promise<void>((resolve) => other.listen(port, "127.0.0.2", resolve));
@@ -81,9 +81,9 @@ describe("a listener", () => {
 });
 
 describe.each([true, false])("with static reads %s", (staticReads) => {
-  it("the server reads that way, and serves pipelines, large values and half-closed clients", async () => {
+  it("the server uses that mode, and serves pipelines, large values and half-closed clients", async () => {
     const test = await startTestServer({ staticReads });
-    // When this fails for `true`, Node has closed the way in: static-read.ts needs another one.
+    // If this fails for `true`, Node.js has removed the internal API that static-read.ts uses.
     expect(test.server.usesStaticReads).toBe(staticReads);
     const client = await test.connect();
     const value = "0123456789".repeat(100_000);
@@ -97,14 +97,14 @@ describe.each([true, false])("with static reads %s", (staticReads) => {
     await until(() => test.server.clientCount === 1);
   });
 
-  it("clients that take turns do not see each other's bytes", async () => {
+  it("interleaved clients do not see each other's bytes", async () => {
     const test = await startTestServer({ staticReads });
     const clients = [];
     for (let number = 0; number < 20; number++) clients.push(await test.connect());
     for (let round = 0; round < 30; round++) {
       for (const [number, client] of clients.entries()) {
         const bytes = request("ECHO", `${number}-${round}-${"x".repeat(number * 7)}`);
-        // Cut at another place each time, so that tails are kept between reads.
+        // Split at a different offset each time, so that partial requests are kept between reads.
         client.write(bytes.slice(0, (round * 5) % bytes.length));
         client.write(bytes.slice((round * 5) % bytes.length));
       }
@@ -139,7 +139,7 @@ describe("a server", () => {
     expect([...test.server.clients()].map((client) => client.address)).toEqual(["tls:1"]);
   });
 
-  it("goes on accepting after an accept that failed (S23, CVE-2025-48367)", async () => {
+  it("keeps accepting after a failed accept (S23, CVE-2025-48367)", async () => {
     const test = await startTestServer();
     const net = await import("node:net");
     const listening = (process as unknown as { _getActiveHandles(): unknown[] })
@@ -152,7 +152,7 @@ describe("a server", () => {
     expect(await client.ask("PING")).toBe("+PONG\r\n");
   });
 
-  it("can not be started twice", async () => {
+  it("cannot be started twice", async () => {
     const test = await startTestServer();
     await expect(test.server.start()).rejects.toMatchObject({ code: "ALREADY_STARTED" });
   });

@@ -60,7 +60,7 @@ describe("requests that are parsed ahead", () => {
     );
   });
 
-  it("are held to the limits of an unauthenticated client after RESET", async () => {
+  it("are subject to the limits of an unauthenticated client after RESET", async () => {
     const server = await serverWith(PREFETCHED_KEYSPACE_MIN, "secret");
     const many = request("MGET", ...Array.from({ length: 20 }, () => "k0"));
     const text = request("AUTH", "secret") + request("GET", "k0") + request("RESET") + many;

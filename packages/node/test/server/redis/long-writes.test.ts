@@ -1,4 +1,4 @@
-/** Of which writes the replica is told that they may take long. */
+/** Which writes the replica is warned may take long. */
 import { expect, it } from "vitest";
 import { CommandCounts } from "../../../src/server/redis/monitoring/command-counts.ts";
 import { startTestServer } from "./support/test-server.ts";
@@ -7,12 +7,12 @@ const LONG = ["SUNIONSTORE", "all", "a", "b"];
 
 it.each([
   ["a brief command", [["SET", "a", "1"]], 0],
-  ["one that Redis calls fast", [["XADD", "s", "*", "a", "1"]], 0],
-  ["a brief one of nearly 128 KiB", [["SET", "a", "1".repeat(131_000)]], 0],
-  ["one of more", [["SET", "a", "1".repeat(131_072)]], 1],
-  ["one that goes through collections", [LONG], 1],
+  ["a command that Redis flags as fast", [["XADD", "s", "*", "a", "1"]], 0],
+  ["a brief command of nearly 128 KiB", [["SET", "a", "1".repeat(131_000)]], 0],
+  ["a brief command of more than 128 KiB", [["SET", "a", "1".repeat(131_072)]], 1],
+  ["a command that iterates over collections", [LONG], 1],
   ["a transaction of brief commands", [["MULTI"], ["INCR", "a"], ["EXEC"]], 0],
-  ["one with another in it", [["MULTI"], ["INCR", "n"], LONG, ["EXEC"]], 1],
+  ["a transaction with a slow command", [["MULTI"], ["INCR", "n"], LONG, ["EXEC"]], 1],
 ])("%s", async (_what, requests, count) => {
   const server = await startTestServer();
   const client = await server.connect();
@@ -20,7 +20,7 @@ it.each([
   expect(server.replica.longWrites).toBe(count);
 });
 
-it("not of a command that comes again within 100 ms", () => {
+it("does not warn again for a command that repeats within 100 ms", () => {
   const counts = new CommandCounts("eval");
   expect([0, 99, 198, 298].map((nowMs) => counts.cameAt(nowMs))).toEqual([
     false,

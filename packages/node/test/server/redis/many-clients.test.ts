@@ -1,4 +1,4 @@
-/** More clients than there is time to write to at once. With none, each has a turn of the event loop of its own. */
+/** More clients than can be written to in one time slice. With a slice of 0, each gets its own event loop tick. */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
 import { InProcessStream } from "../../../src/server/http/console/inner-stream.ts";
@@ -17,13 +17,13 @@ const forAll = (text: string): string[] => Array.from({ length: COUNT }, () => t
 interface Crowd {
   readonly test: TestServer;
   readonly streams: readonly InProcessStream[];
-  /** To anybody, in their order. */
+  /** The writes to all clients, in order. */
   readonly writes: string[];
-  /** One more client, and what it says. */
+  /** Adds a client that sends these lines. */
   readonly join: (...lines: readonly string[]) => InProcessStream;
 }
 
-/** Each has said these lines, and was answered. */
+/** Connects COUNT clients that have each sent these lines and got their replies. */
 async function crowdOf(...firstLines: readonly string[]): Promise<Crowd> {
   const limits = { sendingSliceMs: 0, closingsPerTurnMax: 4, requestsPerTurnMs: Infinity };
   const test = await startTestServer({ limits, messages: testTransports(1)[0] });
@@ -40,13 +40,13 @@ async function crowdOf(...firstLines: readonly string[]): Promise<Crowd> {
   return { test, streams, writes, join };
 }
 
-/** Turn by turn, so that what follows is in the middle of the round. */
+/** Advances tick by tick, so that the test continues in the middle of a sending round. */
 async function afterWrites({ writes }: Crowd, count: number): Promise<void> {
   for (let turn = 0; turn < 10 * COUNT && writes.length < count; turn++) await nextTurn();
   expect(writes).toHaveLength(count);
 }
 
-it("replies leave in several turns", async () => {
+it("replies are sent over several ticks", async () => {
   const crowd = await crowdOf("PING");
   for (const stream of crowd.streams) stream.say(Buffer.from("PING\r\n"));
   await afterWrites(crowd, 3);
@@ -54,7 +54,7 @@ it("replies leave in several turns", async () => {
   expect(crowd.writes).toEqual(forAll("+PONG\r\n"));
 });
 
-it("others are served, though all whom a round answers are refused again at once", async () => {
+it("other clients are served even if all clients of a round resend refused commands at once", async () => {
   const crowd = await crowdOf("PING");
   await (await crowd.test.connect()).ask("ACL", "SETUSER", "default", "-set");
   crowd.join("SUBSCRIBE c");
@@ -73,7 +73,7 @@ it("others are served, though all whom a round answers are refused again at once
 });
 
 describe("while a message is sent to its subscribers", () => {
-  it.each(["this", "another"])("the next one waits, published at %s node", async (node) => {
+  it.each(["this", "another"])("the next message waits, if published at %s node", async (node) => {
     const crowd = await crowdOf("SUBSCRIBE c");
     const { writes, join, test } = crowd;
     join("CLIENT REPLY OFF", "PUBLISH c 1");
@@ -85,7 +85,7 @@ describe("while a message is sent to its subscribers", () => {
     expect(writes).toEqual([...forAll(message("1")), ...forAll(message("2"))]);
   });
 
-  it("a write goes on its way, and who leaves holds nobody up", async () => {
+  it("writes are still submitted, and a client that disconnects delays no others", async () => {
     const crowd = await crowdOf("SUBSCRIBE c");
     crowd.test.replica.autoCommit = false;
     crowd.join("CLIENT REPLY OFF", "PUBLISH c 1");
@@ -98,11 +98,11 @@ describe("while a message is sent to its subscribers", () => {
   });
 });
 
-describe.each(["ON", "ON BCAST"])("all who track (%s) are told", (mode) => {
+describe.each(["ON", "ON BCAST"])("all tracking clients (%s) get the invalidation", (mode) => {
   it.each([
-    ["a read behind the write", ["GET k"]],
-    ["the last answers of a connection", ["GET k", "QUIT"]],
-    ["an answer so large that it would leave at once", ["GET k", "GET large"]],
+    ["the reply to a read after the write", ["GET k"]],
+    ["a connection's last replies", ["GET k", "QUIT"]],
+    ["a reply so large that it would be flushed at once", ["GET k", "GET large"]],
   ])("before %s", async (_what, reads) => {
     const crowd = await crowdOf("HELLO 3", `CLIENT TRACKING ${mode}`, "GET k");
     const { writes, test } = crowd;
@@ -120,7 +120,7 @@ describe.each(["ON", "ON BCAST"])("all who track (%s) are told", (mode) => {
 });
 
 it.each(["are killed", "hang up"])(
-  "clients that %s are gone at once, and their sockets by and by",
+  "clients that %s are removed at once, and their sockets are closed gradually",
   async (how) => {
     const { streams, join, test } = await crowdOf("SUBSCRIBE c");
     if (how === "are killed") join("CLIENT KILL TYPE pubsub");
@@ -131,7 +131,7 @@ it.each(["are killed", "hang up"])(
   },
 );
 
-it("a change overtakes all who still watch its key, whoever has left from among them", async () => {
+it("a change aborts the transactions of all clients that still watch its key, after others have unwatched", async () => {
   const crowd = await crowdOf("WATCH a k k b");
   const leaving = [0, COUNT - 1, 7, 8];
   for (const at of leaving) crowd.streams[at].say(Buffer.from("UNWATCH\r\n"));

@@ -3,7 +3,7 @@ import type { RawClient } from "./support/raw-client.ts";
 import { startTestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
 
-/** The next lines, each by the pattern of what stands behind the client's address. */
+/** Checks the next lines against patterns for the text after the client's address. */
 async function expectShown(monitor: RawClient, ...lines: readonly string[]): Promise<void> {
   for (const line of lines) {
     expect(await monitor.reply()).toMatch(new RegExp(`\\] ${line}\r\n$`));
@@ -11,7 +11,7 @@ async function expectShown(monitor: RawClient, ...lines: readonly string[]): Pro
 }
 
 describe("MONITOR", () => {
-  it("shows what others ask for, with each argument on its line and in its quotes", async () => {
+  it("shows other clients' commands on one line each, with quoted and escaped arguments", async () => {
     const test = await startTestServer();
     const monitor = await test.connect();
     const client = await test.connect();
@@ -25,7 +25,7 @@ describe("MONITOR", () => {
     expect(await monitor.reply()).toBe(`+1700000000.000123 [0 ${address}] "get" "a b"\r\n`);
   });
 
-  it("leaves out what administrators ask for, what does not run, and secrets", async () => {
+  it("omits admin commands, rejected commands and secrets", async () => {
     const test = await startTestServer();
     const monitor = await test.connect();
     const client = await test.connect();
@@ -43,7 +43,7 @@ describe("MONITOR", () => {
     const monitor = await test.connect();
     const client = await test.connect();
     await monitor.ask("MONITOR");
-    // In one go: the second waits for the answer of the first.
+    // In one write, so the second transaction waits for the first one's reply.
     client.send("mUlti", "sEt a 1", "Get a", "eXec", "multi", "gEt a", "exEC");
     await expectShown(monitor, '"mUlti"', '"multi"', '"sEt" "a" "1"', '"Get" "a"', '"eXec"');
     await expectShown(monitor, '"gEt" "a"', '"exEC"');
@@ -51,7 +51,7 @@ describe("MONITOR", () => {
     await expectShown(monitor, '"MULTI"', '"EXec"', '"MULTI"', '"disCard"');
   });
 
-  it("shows a script before its commands, and also one that does not begin", async () => {
+  it("shows a script before its commands, and also one that fails to start", async () => {
     const test = await startTestServer();
     const monitor = await test.connect();
     const client = await test.connect();
@@ -65,7 +65,7 @@ describe("MONITOR", () => {
     await expectShown(monitor, ...shown, '"EVALSHA" "abc" "0"', '"FCALL" "none" "0"', '"PING"');
   });
 
-  it("shows EXEC also when it is refused, with what it came with", async () => {
+  it("shows a refused EXEC too, with its arguments", async () => {
     const test = await startTestServer();
     const monitor = await test.connect();
     const client = await test.connect();
@@ -90,11 +90,11 @@ describe("MONITOR", () => {
     await expectShown(monitor, '"MULTI"', '"exEC"');
   });
 
-  it("goes on until RESET, and is a flag in CLIENT LIST", async () => {
+  it("lasts until RESET, and is a flag in CLIENT LIST", async () => {
     const test = await startTestServer();
     const monitor = await test.connect();
     await monitor.ask("MONITOR");
-    // A second one has no answer; what the monitor itself asks is shown too.
+    // A second MONITOR gets no reply. The monitor's own commands are shown too.
     monitor.send("MONITOR", "PING");
     expect(await monitor.reply()).toBe("+PONG\r\n");
     expect(await monitor.reply()).toMatch(/^\+\d+\.\d+ \[0 .*\] "PING"\r\n$/);

@@ -5,7 +5,7 @@ import { request } from "./support/raw-client.ts";
 import { startTestServer } from "./support/test-server.ts";
 
 const key = fc.constantFrom("a", "b");
-/** A command, and whether it is sent as a line. Whatever takes part in keeping order is among them. */
+/** A command, and whether it is sent inline. Includes every kind of command that affects ordering. */
 const command: fc.Arbitrary<{ words: string[]; inline: boolean }> = fc.record({
   words: fc.oneof(
     { weight: 6, arbitrary: fc.tuple(fc.constant("SET"), key, fc.constantFrom("1", "22", "x")) },
@@ -30,9 +30,9 @@ const command: fc.Arbitrary<{ words: string[]; inline: boolean }> = fc.record({
 
 const plan = fc.record({
   commands: fc.array(command, { minLength: 1, maxLength: 60 }),
-  /** Sizes of the pieces the bytes are sent in, taken in turn. */
+  /** The sizes of the chunks in which the bytes are sent, used cyclically. */
   pieces: fc.array(fc.integer({ min: 1, max: 200 }), { minLength: 1, maxLength: 8 }),
-  /** Writes per apply round, taken in turn; 0 lets a round pass. */
+  /** Writes per apply round, used cyclically. 0 skips a round. */
   rounds: fc.array(fc.nat({ max: 4 }), { minLength: 1, maxLength: 8 }),
   writesInFlightMax: fc.integer({ min: 1, max: 10 }),
   deferredCommandsMax: fc.integer({ min: 1, max: 10 }),
@@ -43,7 +43,7 @@ const plan = fc.record({
 });
 type Plan = typeof plan extends fc.Arbitrary<infer Value> ? Value : never;
 
-/** The answer to PING may be skipped. */
+/** The reply to PING may be skipped. */
 const END = request("PING") + request("RESET") + request("ECHO", "the end");
 const END_REPLY = "+RESET\r\n$7\r\nthe end\r\n";
 
@@ -54,14 +54,14 @@ function bytesOf({ commands }: Plan): string {
   return sent.join("") + END;
 }
 
-/** What a client gets that sends one command after the other; every write is applied at once. */
+/** The replies when commands are sent one at a time and every write is applied at once. */
 async function runOneByOne(chosen: Plan): Promise<string> {
   const test = await startTestServer();
   test.replica.confirmRead = (done) => done(null);
   const client = await test.connect();
   for (const { words } of chosen.commands) {
     client.write(request(...words));
-    // A command that answers nothing leaves no other sign of having run.
+    // The counters are the only sign that a command without a reply has run.
     const before = test.server.counters.commandsProcessed + test.server.counters.errorReplies;
     while (
       test.server.counters.commandsProcessed + test.server.counters.errorReplies === before ||
@@ -90,7 +90,7 @@ async function runAsPipeline(chosen: Plan): Promise<string> {
     if (sent < bytes.length) client.write(bytes.subarray(sent, (sent += size)));
     await new Promise((resolve) => setImmediate(resolve));
     if (turn % 2 === 0) test.replica.confirm();
-    // A round of nothing at all would never end the plan of zeros only.
+    // Without the extra write, a plan whose rounds are all 0 would never finish.
     test.replica.commit(chosen.rounds[turn % chosen.rounds.length] + (turn > 500 ? 1 : 0));
   }
   return answer;
@@ -103,7 +103,7 @@ async function readToEnd(client: { reply(): Promise<string> }): Promise<string> 
 }
 
 describe("any pipeline", () => {
-  it("cut into any pieces, under any limits and apply rounds, is answered as if sent one by one", async () => {
+  it("gets the same replies as commands sent one by one, under any fragmentation, limits and apply rounds", async () => {
     await fc.assert(
       fc.property(plan, async (chosen) => {
         expect(await runAsPipeline(chosen)).toBe(await runOneByOne(chosen));

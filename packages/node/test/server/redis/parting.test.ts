@@ -1,10 +1,10 @@
-/** How clients are sent away when the server ends: between two replies, and each step within its time. */
+/** How a stopping server closes its clients: between two replies, with a timeout for each step. */
 import { describe, expect, it } from "vitest";
 import type { PartingLimits } from "../../../src/server/redis/connection/connected-clients.ts";
 import { startTestServer, type TestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
 
-/** Far more than a test takes: who waits for it fails. */
+/** Far longer than a test may take, so a test that waits for it fails. */
 const LONG_MS = 60_000;
 const LONG: PartingLimits = { lastCallMs: LONG_MS, lastAnswersMs: LONG_MS, partingMs: LONG_MS };
 
@@ -15,8 +15,8 @@ async function slowServer(): Promise<TestServer> {
   return test;
 }
 
-describe("a server that ends", () => {
-  it("answers what is under way and closes right behind it", async () => {
+describe("a stopping server", () => {
+  it("replies to requests in flight, and then closes", async () => {
     const test = await slowServer();
     const client = await test.connect();
     client.send("SET a 1", "GET a");
@@ -29,12 +29,12 @@ describe("a server that ends", () => {
     expect(test.server.clientCount).toBe(0);
   });
 
-  it("lets a client that is silent say one more thing, and closes behind the reply", async () => {
+  it("lets an idle client send one more request, and closes after the reply", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("SET", "a", "1");
     const stopped = test.server.stop(LONG);
-    // What is cut in two is no boundary.
+    // The server does not close in the middle of a request.
     const { netInputBytes } = test.server.counters;
     client.write("*2\r\n$3\r\nGET\r\n");
     await until(() => test.server.counters.netInputBytes > netInputBytes);
@@ -43,7 +43,7 @@ describe("a server that ends", () => {
     await stopped;
   });
 
-  it("closes who stays silent after the last call", async () => {
+  it("closes a client that stays idle for lastCallMs", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("PING");
@@ -51,14 +51,14 @@ describe("a server that ends", () => {
     expect(await client.rest()).toBe("");
   });
 
-  it("answers who has said something in time, although it stood still itself until the last call was over", async () => {
+  it("replies to a request that arrived in time, even if the server stalled past lastCallMs", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("SET", "a", "1");
     const stopped = test.server.stop({
       ...LONG,
       get lastCallMs() {
-        // There before the time is over, and not read.
+        // Arrives before the timeout, but is not read yet.
         client.send("GET a");
         return 0;
       },
@@ -67,7 +67,7 @@ describe("a server that ends", () => {
     await stopped;
   });
 
-  it("reads no more after the last call, and answers what it has read", async () => {
+  it("stops reading after lastCallMs, and replies to what it has read", async () => {
     const test = await slowServer();
     const client = await test.connect();
     client.send("SET a 1", "GET a");
@@ -90,7 +90,7 @@ describe("a server that ends", () => {
     expect(test.replica.pending.length).toBe(0);
   });
 
-  it("does not wait for a client whose command answers later", async () => {
+  it("does not wait for a blocked client", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     client.send("WAIT 1 0");
@@ -99,7 +99,7 @@ describe("a server that ends", () => {
     expect(await client.rest()).toBe("");
   });
 
-  it("ends although an answer does not come (lastAnswersMs)", async () => {
+  it("stops even if a reply never comes (lastAnswersMs)", async () => {
     const test = await slowServer();
     const client = await test.connect();
     client.send("SET a 1");
@@ -108,7 +108,7 @@ describe("a server that ends", () => {
     expect(await client.rest()).toBe("");
   });
 
-  it("ends although a client does not close its side (partingMs)", async () => {
+  it("stops even if a client does not close its side (partingMs)", async () => {
     const test = await startTestServer();
     const client = await test.connect({ allowHalfOpen: true });
     client.socket.removeAllListeners("end");

@@ -4,7 +4,7 @@ import { startTestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
 
 describe("a pipeline", () => {
-  it("is answered in order when reads stand between writes that are still on their way", async () => {
+  it("gets its replies in order if reads are between writes in flight", async () => {
     const { replica, connect } = await prepared();
     const client = await connect();
     client.send("SET a 1", "GET a", "SET a 2", "GET a", "PING", "SET a 3", "GET a");
@@ -16,7 +16,7 @@ describe("a pipeline", () => {
     expect(await client.expectBytes(rest)).toBe(rest);
   });
 
-  it("runs a read between two writes that are applied in one round at its own place", async () => {
+  it("runs a read between two writes that are applied in one round at its own position", async () => {
     const { replica, connect } = await prepared();
     const client = await connect();
     client.send("SET a 1", "GET a", "SET a 2", "GET a");
@@ -26,7 +26,7 @@ describe("a pipeline", () => {
     expect(await client.expectBytes(all)).toBe(all);
   });
 
-  it("submits writes behind reads without waiting for the reads", async () => {
+  it("submits writes after reads without waiting for the reads", async () => {
     const { replica, connect } = await prepared();
     const client = await connect();
     client.send("SET a 1", "GET a", "SET b 2", "GET b", "SET c 3");
@@ -34,7 +34,7 @@ describe("a pipeline", () => {
     expect(client.receivedBytes).toBe(0);
   });
 
-  it("answers errors in their place", async () => {
+  it("gets errors in pipeline order", async () => {
     const { replica, connect } = await prepared();
     const client = await connect();
     client.send("SET a 1", "NOPE x", "GET", "SET a 2", "GET a");
@@ -46,7 +46,7 @@ describe("a pipeline", () => {
     expect(await client.expectBytes(all)).toBe(all);
   });
 
-  it("answers a write that is refused in its place behind writes on their way", async () => {
+  it("gets the error of a refused write after the replies to earlier writes in flight", async () => {
     const { replica, connect } = await prepared();
     const client = await connect();
     client.send("SET a 1", "GET a");
@@ -55,7 +55,7 @@ describe("a pipeline", () => {
     client.send("SET a 2", "GET a", "PING");
     await until(() => client.socket.bytesWritten > 0);
     expect(client.receivedBytes).toBe(0);
-    // The connection takes these in before it is asked for its counters.
+    // A round trip on another connection ensures that the server has read these requests.
     const other = await connect();
     await other.ask("PING");
     replica.commit();
@@ -63,7 +63,7 @@ describe("a pipeline", () => {
     expect(await client.expectBytes(all)).toBe(all);
   });
 
-  it("answers R06 writes of unknown outcome with their error and goes on", async () => {
+  it("R06 gets an error for a write of unknown outcome, and continues", async () => {
     const { replica, connect } = await prepared();
     const client = await connect();
     // A session's first read would depend on the write before it (consistency.test.ts).
@@ -91,7 +91,7 @@ describe("a pipeline", () => {
     expect(await client.expectBytes(all)).toBe(all);
   });
 
-  it("takes inline commands to the log as RESP, quotes undone", async () => {
+  it("converts inline commands to RESP for the log, without their quotes", async () => {
     const { replica, connect } = await prepared();
     const client = await connect();
     client.write('SET "a key" \'two words\'\r\nGET "a key"\r\n');
@@ -102,14 +102,14 @@ describe("a pipeline", () => {
     expect(await client.expectBytes(all)).toBe(all);
   });
 
-  it("skips S21 empty requests without an answer", async () => {
+  it("S21 skips empty requests without a reply", async () => {
     const { connect } = await prepared();
     const client = await connect();
     client.write("\r\n*0\r\n*-1\r\n   \r\nPING\r\n");
     expect(await client.reply()).toBe("+PONG\r\n");
   });
 
-  it("gives S21 a client that sends byte by byte the same answers", async () => {
+  it("S21 gets the same replies if it is sent byte by byte", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const all = request("SET", "k", "v") + request("GET", "k") + "PING\r\n" + request("DEL", "k");
@@ -121,7 +121,7 @@ describe("a pipeline", () => {
     expect(await client.expectBytes(expected)).toBe(expected);
   });
 
-  it("of S21 100,000 mixed commands in one go is answered in order", async () => {
+  it("S21 of 100,000 mixed commands in one write gets its replies in order", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     let sent = "";
@@ -134,7 +134,7 @@ describe("a pipeline", () => {
     expect((await client.expectBytes(expected)) === expected).toBe(true);
   });
 
-  it("keeps to its limits of writes in flight and of commands put aside", async () => {
+  it("obeys the limits on writes in flight and deferred commands", async () => {
     const limits = { writesInFlightMax: 8, deferredCommandsMax: 4 };
     const test = await startTestServer({ limits });
     const { replica } = test;
@@ -162,7 +162,7 @@ describe("a pipeline", () => {
     expect(pendingMax).toBe(8);
   });
 
-  it("keeps to its limit of bytes in flight, but takes one write of any size", async () => {
+  it("obeys the limit on bytes in flight, but submits a single write of any size", async () => {
     const test = await startTestServer({ limits: { writeBytesInFlightMax: 1000 } });
     const { replica } = test;
     replica.autoCommit = false;
@@ -180,8 +180,8 @@ describe("a pipeline", () => {
   });
 });
 
-describe("a client that leaves", () => {
-  it.each(["reset", "closed"] as const)("%s does not take its writes with it", async (how) => {
+describe("a client that disconnects", () => {
+  it.each(["reset", "closed"] as const)("(%s) does not cancel its writes in flight", async (how) => {
     const { replica, connect, server } = await prepared();
     const client = await connect();
     client.send("SET a 1", "GET a", "SET b 2");
@@ -195,7 +195,7 @@ describe("a client that leaves", () => {
     await until(() => server.clientCount === 1);
   });
 
-  it("after closing its own side still gets the answers of what it sent", async () => {
+  it("by half-closing still gets the replies to its requests", async () => {
     const { replica, connect } = await prepared();
     const client = await connect({ allowHalfOpen: true });
     client.socket.end(request("SET", "a", "1") + request("GET", "a"));
@@ -206,7 +206,7 @@ describe("a client that leaves", () => {
   });
 });
 
-/** Commits by hand. */
+/** A server whose writes commit only when the test says so. */
 async function prepared() {
   const test = await startTestServer();
   test.replica.autoCommit = false;

@@ -2,31 +2,31 @@ import { expect, it } from "vitest";
 import type { Connection } from "../../../src/server/redis/connection/connection.ts";
 import { startTestServer, type TestServer } from "./support/test-server.ts";
 
-const NEWS = Buffer.from("+news\r\n");
+const MESSAGE = Buffer.from("+news\r\n");
 
-it("a message comes behind the answer that is being written, and before the next one", async () => {
+it("a pushed message comes after the reply being written, and before the next one", async () => {
   const { client, connection } = await connected(await startTestServer());
   const first = connection.nextReply();
   first.array(2);
-  connection.push(NEWS);
+  connection.push(MESSAGE);
   first.integer(1);
   first.integer(2);
   connection.nextReply().integer(3);
-  connection.push(NEWS);
+  connection.push(MESSAGE);
   const all = "*2\r\n:1\r\n:2\r\n+news\r\n:3\r\n+news\r\n";
   expect(await client.expectBytes(all)).toBe(all);
 });
 
-it("a message reaches a client that asks for nothing, and one that wants no replies", async () => {
+it("a pushed message reaches an idle client, and one with CLIENT REPLY OFF", async () => {
   const { client, connection } = await connected(await startTestServer());
-  connection.push(NEWS);
+  connection.push(MESSAGE);
   expect(await client.reply()).toBe("+news\r\n");
   client.send("CLIENT REPLY OFF", "PING");
-  connection.push(NEWS);
+  connection.push(MESSAGE);
   expect(await client.reply()).toBe("+news\r\n");
 });
 
-it("a client that does not take its messages is closed at client-output-buffer-limit", async () => {
+it("a client that does not read its messages is closed at client-output-buffer-limit", async () => {
   const test = await startTestServer({ config: { clientOutputBufferBytesMax: 10_000 } });
   const { client, connection } = await connected(test);
   const line = Buffer.from(`+${"x".repeat(97)}\r\n`);

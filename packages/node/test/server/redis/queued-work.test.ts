@@ -10,7 +10,7 @@ const WRITE = request("LPUSHX", "list", "0", "x".repeat(100));
 const WRITES = 1200;
 const PASSING_WRITES = Math.ceil(PASSING_WRITE_BYTES / WRITE.length);
 
-/** A server that has seen each write take so long, and applies none from then on. */
+/** A server that has measured each write at `tookMs`, and applies no more writes. */
 async function afterWritesOf(tookMs: number) {
   let nowMs = 1;
   const clock = vi.spyOn(performance, "now").mockImplementation(() => nowMs);
@@ -25,7 +25,7 @@ async function afterWritesOf(tookMs: number) {
   clock.mockRestore();
   const { replica } = test;
   replica.autoCommit = false;
-  /** Sends a pipeline, of which so many have to be taken, and no more. */
+  /** Sends a pipeline, and checks that exactly `takenCount` of its writes are submitted. */
   const load = async (takenCount: number, write = WRITE) => {
     const pendingCount = replica.pending.length + takenCount;
     const client = await test.connect();
@@ -38,7 +38,7 @@ async function afterWritesOf(tookMs: number) {
   return { server: test.server, replica, load };
 }
 
-it("a pipeline of short writes is on its way as a whole", async () => {
+it("submits a whole pipeline of short writes at once", async () => {
   const { load } = await afterWritesOf(0.002);
   await load(WRITES);
 });
@@ -49,12 +49,12 @@ it.each([
   ["scripts", SCRIPT],
   ["scripts in transactions", request("MULTI") + SCRIPT + request("EXEC")],
   ["unions", request("SUNIONSTORE", "to", "from")],
-])("of %s, which may take long, a thousand are before one has run", async (_what, write) => {
+])("submits only a thousand %s, which may be slow, before the first has run", async (_what, write) => {
   const { load } = await afterWritesOf(0.002);
   await load(1000, write);
 });
 
-it("of longer ones each has half of the time that is free, and at least what Redis reads at once", async () => {
+it("gives each pipeline of slow writes half of the remaining work budget, and at least what Redis reads at once", async () => {
   const { server, replica, load } = await afterWritesOf(0.098);
   const leaving = await load(500);
   const others = [await load(250), await load(125), await load(PASSING_WRITES)];
@@ -67,7 +67,7 @@ it("of longer ones each has half of the time that is free, and at least what Red
   expect(server.queuedWork.microseconds).toBe(0);
 });
 
-it("one write that was held up changes little, and what may take long is never taken for short", () => {
+it("one delayed write barely changes the estimate, and possibly slow commands are never estimated as short", () => {
   const work = new RecentWork();
   work.took(1000);
   expect(work.expectedMicroseconds(true)).toBe(4);

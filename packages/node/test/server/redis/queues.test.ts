@@ -12,7 +12,7 @@ import { WritesInFlight } from "../../../src/server/redis/dispatch/writes-in-fli
 import { echo, ping } from "../../../src/engine/commands/connection/basic-commands.ts";
 
 describe("the input buffer", () => {
-  it("hands out what was put in, in order, however it is filled and emptied", async () => {
+  it("returns its bytes in order, however it is filled and consumed", async () => {
     const step = fc.record({
       add: fc.uint8Array({ maxLength: 900 }),
       take: fc.nat({ max: 900 }),
@@ -40,7 +40,7 @@ describe("the input buffer", () => {
     ["one long argument", () => 1_000_000, 0],
     ["many arguments", (length) => length + 10, 0],
     ["a pipeline that waits", () => 0, 0],
-    ["a pipeline that is taken more slowly than it comes", () => 0, 500],
+    ["a pipeline that is consumed more slowly than it arrives", () => 0, 500],
   ])("copies a byte only a few times as it grows: %s", (_what, expectedBehind, takenBytes) => {
     // Other tests may have left large spare buffers in this process. Small ones displace them.
     const small = Array.from({ length: SPARE_BUFFERS_MAX }, () => new InputBuffer());
@@ -87,7 +87,7 @@ describe("the input buffer", () => {
     expect(isReused(SPARE_BYTES_MAX + 1, SPARE_BYTES_MAX + 1)).toBe(false);
   });
 
-  it("keeps a few large buffers, and gives one to a large request for all that it announces", () => {
+  it("keeps a few large spare buffers, and gives one to a large request for its full announced size", () => {
     const begun = (length: number): InputBuffer => {
       const buffer = new InputBuffer();
       buffer.append(Buffer.alloc(length), { from: 0, to: length }, 700_000);
@@ -101,7 +101,7 @@ describe("the input buffer", () => {
     expect(whole.length).toBe(SPARE_BUFFERS_MAX);
   });
 
-  it("does not take memory for bytes that are only announced", () => {
+  it("does not allocate memory for bytes that are only announced", () => {
     const buffer = new InputBuffer();
     buffer.append(
       Buffer.from("*2\r\n$4\r\nECHO\r\n$60000000\r\nx"),
@@ -112,8 +112,8 @@ describe("the input buffer", () => {
   });
 });
 
-describe("the queue of commands put aside", () => {
-  it("gives back commands and errors in order with the write they follow", async () => {
+describe("the queue of deferred commands", () => {
+  it("returns commands and errors in order, with the write that they follow", async () => {
     const push = fc.record({
       text: fc.string({ maxLength: 40 }),
       isError: fc.boolean(),
@@ -143,7 +143,7 @@ describe("the queue of commands put aside", () => {
     );
   });
 
-  it("gives memory back when a long queue has been worked off", () => {
+  it("releases memory when a long queue is drained", () => {
     const queue = new DeferredQueue();
     const bytes = Buffer.alloc(1000);
     for (let number = 0; number < 5000; number++)
@@ -157,11 +157,11 @@ describe("the queue of commands put aside", () => {
 });
 
 describe("writes in flight", () => {
-  it("refuse an answer when there is none to be answered", () => {
+  it("throw on a completion if none is pending", () => {
     expect(() => new WritesInFlight(new QueuedWork(Infinity)).end()).toThrow("invariant");
   });
 
-  it("are answered oldest first", () => {
+  it("complete oldest first", () => {
     const writes = new WritesInFlight(new QueuedWork(Infinity));
     writes.add(ping, 10);
     writes.add(echo, 20);

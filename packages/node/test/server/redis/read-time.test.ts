@@ -1,10 +1,10 @@
-/** Which reads of a pipeline share one look at the clock. Here it goes on by a millisecond with each look. */
+/** Which reads of a pipeline share one clock reading. Here the clock advances a millisecond per reading. */
 import { expect, it } from "vitest";
 import { startTestServer } from "./support/test-server.ts";
 
 const READ = "PTTL k";
 
-/** What follows gives the times that are left, one for each READ. */
+/** Returns a function that sends commands and gives the remaining TTL from each READ. */
 async function reader(
   requestsPerTurnMs: number,
 ): Promise<(...commands: string[]) => Promise<number[]>> {
@@ -22,20 +22,20 @@ async function reader(
   };
 }
 
-it("reads that came together share a time, and those that come later have a later one", async () => {
+it("reads that arrive together share a time, and later ones get a later time", async () => {
   const ask = await reader(Infinity);
   expect(await ask(READ, READ, READ)).toEqual([999, 999, 999]);
   expect(await ask(READ, READ)).toEqual([998, 998]);
 });
 
-it.each(["PING", "NO-SUCH-COMMAND", "WATCH k"])("none is shared across %s", async (between) => {
+it.each(["PING", "NO-SUCH-COMMAND", "WATCH k"])("the time is not shared across %s", async (between) => {
   const ask = await reader(Infinity);
-  const [before, behind] = await ask(READ, between, READ);
-  expect(behind).toBeLessThan(before);
+  const [before, after] = await ask(READ, between, READ);
+  expect(after).toBeLessThan(before);
 });
 
-it("none is shared behind a read that has taken the whole turn", async () => {
+it("the time is not shared after a read that used up the tick's budget", async () => {
   const ask = await reader(0);
-  const [before, behind] = await ask(READ, READ);
-  expect(behind).toBeLessThan(before);
+  const [before, after] = await ask(READ, READ);
+  expect(after).toBeLessThan(before);
 });

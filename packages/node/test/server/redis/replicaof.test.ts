@@ -1,14 +1,14 @@
-/** REPLICAOF and SLAVEOF: only that a node follows nobody can be asked for. */
+/** REPLICAOF and SLAVEOF accept only NO ONE. */
 import { describe, expect, it } from "vitest";
 import { startTestServer } from "./support/test-server.ts";
 
 describe.each(["REPLICAOF", "SLAVEOF"])("%s", (name) => {
-  it("NO ONE is what the leader does anyway", async () => {
+  it("NO ONE is a no-op on the leader", async () => {
     const client = await (await startTestServer()).connect();
     expect(await client.ask(name, "no", "ONE")).toBe("+OK\r\n");
   });
 
-  it("NO ONE is refused by a follower with a Sentinel port, and does not make it lead", async () => {
+  it("NO ONE is refused by a follower with a Sentinel port, and does not make it leader", async () => {
     const server = await startTestServer();
     server.replica.roleNow = "follower";
     server.change({ sentinelPort: 26_379 });
@@ -21,7 +21,7 @@ describe.each(["REPLICAOF", "SLAVEOF"])("%s", (name) => {
     ["10.0.0.2", "6379"],
     ["NO", "TWO"],
     ["ONE", "NO"],
-  ])("%s %s is refused with another way", async (host, port) => {
+  ])("%s %s is refused, and the error names the alternative", async (host, port) => {
     const client = await (await startTestServer()).connect();
     expect(await client.ask(name, host, port)).toMatch(/^-ERR .*`ferrite import --follow`/);
   });

@@ -5,14 +5,14 @@ import { request } from "./support/raw-client.ts";
 import { TlsFixture } from "./support/tls-fixture.ts";
 
 const REFUSAL = "-ERR TLS required: plaintext connections are not permitted\r\n";
-let room: TlsFixture;
+let fixture: TlsFixture;
 
 beforeAll(async () => {
-  room = await TlsFixture.create({ asksClients: false });
+  fixture = await TlsFixture.create({ asksClients: false });
 });
 
 function start(): Promise<TestServer> {
-  return startTestServer({ credentials: room.credentials, config: { requireTls: true } });
+  return startTestServer({ credentials: fixture.credentials, config: { requireTls: true } });
 }
 
 describe("require-tls yes", () => {
@@ -24,7 +24,7 @@ describe("require-tls yes", () => {
     "INFO",
     "NOSUCH",
     "HELLO 3 AUTH default x",
-  ])("refuses %s in the clear and closes the connection (F75)", async (command) => {
+  ])("refuses %s over plaintext, and closes the connection (F75)", async (command) => {
     const test = await start();
     const client = await test.connect();
     client.send(command, "PING");
@@ -36,7 +36,7 @@ describe("require-tls yes", () => {
     });
   });
 
-  it("answers what health checks ask: PING, HELLO without a password, QUIT", async () => {
+  it("serves the commands of health checks: PING, HELLO without a password, QUIT", async () => {
     const test = await start();
     const client = await test.connect();
     expect(await client.ask("PING")).toBe("+PONG\r\n");
@@ -45,31 +45,31 @@ describe("require-tls yes", () => {
     expect(test.server.tls.plaintextRefusals).toBe(0);
   });
 
-  it("refuses a large request by its name, before its bytes have come (S20)", async () => {
+  it("refuses a large request by its command name, before its bytes have arrived (S20)", async () => {
     const test = await start();
     const client = await test.connect();
     client.write(`*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$${30 * 1024 * 1024}\r\n${"x".repeat(100_000)}`);
     expect(await client.rest()).toBe(REFUSAL);
   });
 
-  it("keeps the order of what was answered before in a pipeline", async () => {
+  it("sends a pipeline's earlier replies before the refusal", async () => {
     const test = await start();
     const client = await test.connect();
     client.write(request("PING") + request("GET", "k") + request("PING"));
     expect(await client.rest()).toBe(`+PONG\r\n${REFUSAL}`);
   });
 
-  it("does not concern TLS", async () => {
+  it("does not affect TLS clients", async () => {
     const test = await start();
-    const client = await test.connectTls(room.anonymous);
+    const client = await test.connectTls(fixture.anonymous);
     expect(await client.ask("SET", "k", "v")).toBe("+OK\r\n");
   });
 
   it.each(["SUBSCRIBE news", "MONITOR", "CLIENT TRACKING ON BCAST"])(
-    "closes who listens in the clear when it is set: %s",
+    "closes plaintext clients that are listening when it is set: %s",
     async (command) => {
-      const test = await startTestServer({ credentials: room.credentials });
-      const [plain, secure] = [await test.connect(), await test.connectTls(room.anonymous)];
+      const test = await startTestServer({ credentials: fixture.credentials });
+      const [plain, secure] = [await test.connect(), await test.connectTls(fixture.anonymous)];
       for (const client of [secure, plain]) await client.ask(...command.split(" "));
       test.change({ requireTls: true });
       expect(await plain.rest()).toBe("");
@@ -78,8 +78,8 @@ describe("require-tls yes", () => {
     },
   );
 
-  it("holds for open connections as soon as it is set, and no longer than it is (F81)", async () => {
-    const test = await startTestServer({ credentials: room.credentials });
+  it("applies to open connections as soon as it is set, and until it is unset (F81)", async () => {
+    const test = await startTestServer({ credentials: fixture.credentials });
     const before = await test.connect();
     expect(await before.ask("SET", "k", "v")).toBe("+OK\r\n");
     test.change({ requireTls: true });

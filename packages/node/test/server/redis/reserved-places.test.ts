@@ -1,4 +1,4 @@
-/** maxclients-reserved: an administrator gets in when all places are taken, and nobody else does for long. */
+/** maxclients-reserved: an administrator can connect when all slots are in use, and other clients cannot stay. */
 import { describe, expect, it } from "vitest";
 import { networkListener } from "./support/network-listener.ts";
 import type { RawClient } from "./support/raw-client.ts";
@@ -8,7 +8,7 @@ import { until } from "./support/until.ts";
 const OK = "+OK\r\n";
 const FULL = "-ERR max number of clients reached\r\n";
 
-/** Two clients are in, who are all that maxclients allows. */
+/** A server with maxclients 2 and two connected clients. */
 async function full(
   config: NonNullable<Parameters<typeof startTestServer>[0]>["config"] = {},
 ): Promise<TestServer> {
@@ -23,7 +23,7 @@ async function full(
 }
 
 describe("When maxclients are connected", () => {
-  it("an administrator still gets in, looks around and makes room", async () => {
+  it("an administrator can still connect, inspect clients and raise the limit", async () => {
     const test = await full();
     const admin = await test.connect();
     expect(await admin.ask("CLIENT", "LIST")).toContain("cmd=client|list");
@@ -35,7 +35,7 @@ describe("When maxclients are connected", () => {
     expect(test.server.reservedClientCount).toBe(0);
   });
 
-  it("a client that came for keys is told so and closed, which is counted and in the trail", async () => {
+  it("a client that accesses keys is refused and closed, which is counted and audited", async () => {
     const test = await full();
     const client = await test.connect();
     client.send("PING", "GET k", "PING");
@@ -48,7 +48,7 @@ describe("When maxclients are connected", () => {
     expect(test.replica.keyspace.size).toBe(0);
   });
 
-  it("silent clients make room for who comes after them, and are never more than the places", async () => {
+  it("silent clients are evicted for new ones, and never exceed the reserved slots", async () => {
     const test = await full();
     const silent: RawClient[] = [];
     for (let count = 1; count <= 20; count++) {
@@ -61,7 +61,7 @@ describe("When maxclients are connected", () => {
     expect(await admin.ask("CONFIG", "GET", "nothing")).toBe("*0\r\n");
   });
 
-  it("who has run an administrator's command stays, whoever comes", async () => {
+  it("a client that has run an admin command is not evicted", async () => {
     const test = await full();
     const admins = [await test.connect(), await test.connect(), await test.connect()];
     for (const admin of admins) expect(await admin.ask("CLIENT", "LIST")).toMatch(/^\$/);
@@ -70,7 +70,7 @@ describe("When maxclients are connected", () => {
     for (const admin of admins) expect(await admin.ask("PING")).toBe("+PONG\r\n");
   });
 
-  it("a reserved place becomes an ordinary one as soon as somebody leaves", async () => {
+  it("a reserved slot becomes an ordinary one as soon as a client disconnects", async () => {
     const test = await full();
     const client = await test.connect();
     expect(await client.ask("PING")).toBe("+PONG\r\n");
@@ -81,7 +81,7 @@ describe("When maxclients are connected", () => {
     expect(await next.ask("GET", "k")).toBe(FULL);
   });
 
-  it("no flood from the network takes the places of this machine", async () => {
+  it("a flood of remote clients does not take the local reserved slots", async () => {
     const test = await full({ protectedMode: false });
     const fromNetwork = await networkListener(test);
     const admin = await test.connect();
@@ -94,7 +94,7 @@ describe("When maxclients are connected", () => {
     expect(await remote.ask("CONFIG", "GET", "nothing")).toBe("*0\r\n");
   });
 
-  it("who has to log in may do so, within auth-timeout-ms", async () => {
+  it("a client in a reserved slot may log in within auth-timeout-ms", async () => {
     const test = await full({ requirepass: "secret", authTimeoutMs: 500 });
     const admin = await test.connect();
     expect(await admin.ask("AUTH", "secret")).toBe(OK);
@@ -103,30 +103,30 @@ describe("When maxclients are connected", () => {
     expect(await shop.ask("AUTH", "shop", "pw")).toBe(OK);
     expect(await shop.ask("CLIENT", "LIST")).toMatch(/^-NOPERM /);
     expect(await shop.ask("GET", "k")).toBe(FULL);
-    const stranger = await test.connect();
+    const unauthenticated = await test.connect();
     await until(() => test.server.counters.connectionsReceived === 5);
     test.clock.time += 501;
-    expect(await stranger.rest()).toBe("");
+    expect(await unauthenticated.rest()).toBe("");
     expect(await admin.ask("PING")).toBe("+PONG\r\n");
   });
 
-  it("protected mode and the limit for strangers hold for reserved places too", async () => {
+  it("protected mode and the limit on unauthenticated clients apply to reserved slots too", async () => {
     const test = await full();
     const fromNetwork = await networkListener(test);
     expect(await (await fromNetwork()).rest()).toMatch(/^-DENIED /);
     const local = await test.connect();
     await local.ask("ACL", "SETUSER", "admin", "on", ">pw", "+@all", "~*");
     test.change({ unauthenticatedClientsMax: 1 });
-    const stranger = await fromNetwork();
+    const unauthenticated = await fromNetwork();
     await until(() => test.server.clientCount === 4);
     expect(await (await fromNetwork()).rest()).toBe(
       "-ERR max number of clients that have not logged in reached\r\n",
     );
-    expect(await stranger.ask("AUTH", "admin", "pw")).toBe(OK);
-    expect(await stranger.ask("CLIENT", "LIST")).toMatch(/^\$/);
+    expect(await unauthenticated.ask("AUTH", "admin", "pw")).toBe(OK);
+    expect(await unauthenticated.ask("CLIENT", "LIST")).toMatch(/^\$/);
   });
 
-  it("and maxclients-reserved is 0, everybody is refused at the door", async () => {
+  it("and maxclients-reserved is 0, every new client is refused at once", async () => {
     const test = await full({ maxClientsReserved: 0 });
     expect(await (await test.connect()).rest()).toBe(FULL);
   });

@@ -35,14 +35,14 @@ describe("ROLE", () => {
 });
 
 describe("commands of Redis Cluster", () => {
-  it("let clients go on that believe in one", async () => {
+  it("reply OK to cluster clients' connection commands", async () => {
     const client = await (await startTestServer()).connect();
     for (const word of ["READONLY", "READWRITE", "ASKING"]) {
       expect(await client.ask(word)).toBe("+OK\r\n");
     }
   });
 
-  it("count slots as Redis does", async () => {
+  it("compute slots as Redis does", async () => {
     const client = await (await startTestServer()).connect();
     // From redis-server.
     const slots = {
@@ -77,7 +77,7 @@ describe("commands of Redis Cluster", () => {
 });
 
 describe("snapshots by command", () => {
-  it("SAVE answers when there is one, or why there is none; others are served meanwhile", async () => {
+  it("SAVE replies when the snapshot is written or has failed, and other clients are served meanwhile", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const other = await test.connect();
@@ -96,8 +96,8 @@ describe("snapshots by command", () => {
   });
 });
 
-describe("what is only read by people", () => {
-  it("LOLWUT draws what it is asked for, and never without an end", async () => {
+describe("informational commands", () => {
+  it("LOLWUT draws at the requested size, within a limit", async () => {
     const client = await (await startTestServer()).connect();
     const picture = await client.ask("LOLWUT");
     expect(picture).toContain("Redis ver. 8.8.0\n");
@@ -109,7 +109,7 @@ describe("what is only read by people", () => {
     );
   });
 
-  it("MEMORY DOCTOR and MALLOC-STATS have something to say", async () => {
+  it("MEMORY DOCTOR and MALLOC-STATS return a report", async () => {
     const client = await (await startTestServer()).connect();
     expect(await client.ask("MEMORY", "DOCTOR")).toMatch(/\n\r\n$/);
     expect(await client.ask("MEMORY", "MALLOC-STATS")).toMatch(/resident: [1-9]\d+\n/);
@@ -140,7 +140,7 @@ describe("what is only read by people", () => {
     );
   });
 
-  it("SHUTDOWN is refused where there is no node to end", async () => {
+  it("SHUTDOWN is refused by a server without a node to stop", async () => {
     const client = await (await startTestServer()).connect();
     expect(await client.ask("SHUTDOWN")).toBe("-ERR Errors trying to SHUTDOWN. Check logs.\r\n");
   });

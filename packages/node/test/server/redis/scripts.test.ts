@@ -23,7 +23,7 @@ describe("A script", () => {
     expect(await answer).toBe("$-1\r\n");
   });
 
-  it("writes nothing that takes memory where its client's node has none left", async () => {
+  it("cannot store data if its client's node is out of memory, unless it has allow-oom", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("SET", "k", "1");
@@ -74,7 +74,7 @@ describe("A script", () => {
     expect(await asked("news")).toBe(":3\r\n");
     expect(await asked("news", "SPUBLISH")).toBe(":1\r\n");
     expect(await asked("others")).toBe(":0\r\n");
-    // Redisson gives up telling others when nobody has heard the first message.
+    // Redisson stops publishing if the first message has no receivers.
     const all =
       "local n = 0 for i = 1, 5 do n = n + redis.call('PUBLISH', KEYS[1], i) end return n";
     expect(await client.ask("EVAL", all, "1", "news")).toBe(":15\r\n");
@@ -129,14 +129,14 @@ describe("A script", () => {
     expect(await asArgument(1)).toBe(":0\r\n");
   });
 
-  it("says what it logs where its client is", async () => {
+  it("logs on its client's node", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("EVAL", "redis.log(redis.LOG_WARNING, 'low', 'stock')", "0");
     expect(test.warnings.join("\n")).toContain("a script logged a message");
   });
 
-  it("can not fill the list of errors with codes of its own", async () => {
+  it("cannot flood the error statistics with its own codes", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     for (let at = 0; at < 200; at++) await client.ask("EVAL", `return {err = 'E${at} x'}`, "0");

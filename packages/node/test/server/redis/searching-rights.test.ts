@@ -7,7 +7,7 @@ import { KeyEvents } from "../../../src/server/redis/key-events.ts";
 import { collectingLogger } from "./support/test-logger.ts";
 import { startTestServer, type TestServer } from "./support/test-server.ts";
 
-/** Its searches end when the test says so. */
+/** An index whose searches finish when the test resolves `end`. */
 class HeldIndex extends ElementIndex {
   searches = 0;
   readonly end: PromiseWithResolvers<void> = Promise.withResolvers();
@@ -27,7 +27,7 @@ async function startHeld(): Promise<{ readonly test: TestServer; readonly index:
   const made: HeldIndex[] = [];
   const test = await startTestServer({
     elementsOf: (state) => {
-      // No set is so small that it is looked through at once.
+      // No set is small enough to be searched synchronously.
       const limits = { costAtOnceMax: 0 };
       made.push(
         new HeldIndex({ state, keyEvents: new KeyEvents(), limits, logger: collectingLogger([]) }),
@@ -38,14 +38,14 @@ async function startHeld(): Promise<{ readonly test: TestServer; readonly index:
   return { test, index: made[0] };
 }
 
-it("VSIM finds nothing for a user who lost the key while the search was under way", async () => {
+it("VSIM is refused for a user who lost access to the key during the search", async () => {
   const { test, index } = await startHeld();
   const [admin, bob, eve] = await Promise.all([1, 2, 3].map(() => test.connect()));
   expect(await admin.ask("VADD", "films", "VALUES", "2", "1", "0", "secret")).toBe(":1\r\n");
   for (const [name, client] of Object.entries({ bob, eve })) {
     await admin.ask("ACL", "SETUSER", name, "on", "nopass", "~films", "+vsim", "+ping");
     expect(await client.ask("AUTH", name, "x")).toBe("+OK\r\n");
-    // Every element is looked at, without a thread.
+    // TRUTH scans every element, without the worker thread.
     client.write("VSIM films VALUES 2 1 0 TRUTH\r\nPING\r\n");
   }
   while (index.searches < 2) await admin.ask("PING");
@@ -57,7 +57,7 @@ it("VSIM finds nothing for a user who lost the key while the search was under wa
   await index.close();
 });
 
-it("a client that caches is told of changes after the search, also when there was one during it", async () => {
+it("a tracking client gets invalidations after the search, even if it got one during the search", async () => {
   const { test, index } = await startHeld();
   const [writer, client] = await Promise.all([1, 2].map(() => test.connect()));
   await writer.ask("VADD", "films", "VALUES", "2", "1", "0", "one");

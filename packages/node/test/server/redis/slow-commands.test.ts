@@ -1,4 +1,4 @@
-/** A command that takes time, for a hash here, does not make its client a blocked one. */
+/** A slow command, here one that waits for a password hash, does not count as a blocked client. */
 import { describe, expect, it, vi } from "vitest";
 import type { NodeConfig } from "../../../src/config/node-config.ts";
 import { networkListener } from "./support/network-listener.ts";
@@ -7,7 +7,7 @@ import { until } from "./support/until.ts";
 
 const ANSWERS = "+OK\r\n:1\r\n";
 
-/** A client from the network whose login is checked until `release`. */
+/** A remote client whose password check lasts until `release`. */
 async function loggingIn(config: Partial<NodeConfig> = {}, password = "secret") {
   const test = await startTestServer({ config: { requirepass: "secret", ...config } });
   const release = test.access.hashing.hold();
@@ -16,37 +16,37 @@ async function loggingIn(config: Partial<NodeConfig> = {}, password = "secret") 
   const client = await connect();
   client.send(`AUTH ${password}`, "INCR n");
   await until(() => test.server.counters.netInputBytes > 0);
-  const closeItsSide = (): Promise<void> =>
+  const halfClose = (): Promise<void> =>
     new Promise((resolve) => {
       admitted.mock.calls[0][0].on("end", resolve);
       client.socket.end();
     });
-  return { test, client, connect, release, closeItsSide };
+  return { test, client, connect, release, closeItsSide: halfClose };
 }
 
-describe("a client whose password is checked", () => {
+describe("a client whose password is being checked", () => {
   it("is not shown as blocked", async () => {
     const { test } = await loggingIn();
     expect([...test.server.clients()].map(({ isBlocked }) => isBlocked)).toEqual([false]);
   });
 
-  it("is served when it has closed its side, while others come", async () => {
-    const { client, connect, release, closeItsSide } = await loggingIn();
-    await closeItsSide();
+  it("is served after it has half-closed, while other clients connect", async () => {
+    const { client, connect, release, closeItsSide: halfClose } = await loggingIn();
+    await halfClose();
     expect(await (await connect()).ask("GET", "n")).toMatch(/^-NOAUTH/);
     release();
     expect(await client.rest()).toBe(ANSWERS);
   });
 
-  it("hears then that it was wrong, and nothing runs", async () => {
-    const { test, client, release, closeItsSide } = await loggingIn({}, "wrong");
-    await closeItsSide();
+  it("gets WRONGPASS after it has half-closed, and its next command does not run", async () => {
+    const { test, client, release, closeItsSide: halfClose } = await loggingIn({}, "wrong");
+    await halfClose();
     release();
     expect(await client.rest()).toMatch(/^-WRONGPASS .*\r\n-NOAUTH .*\r\n$/);
     expect(test.replica.keyspace.size).toBe(0);
   });
 
-  it("is served by a server that ends", async () => {
+  it("is served by a stopping server", async () => {
     const { test, client, release } = await loggingIn();
     const stopped = test.server.stop({
       lastCallMs: 0,
@@ -61,11 +61,11 @@ describe("a client whose password is checked", () => {
   });
 
   it.each([{ unauthenticatedClientsMax: 1 }, { maxClients: 1, maxClientsReserved: 0 }])(
-    "gives up its place at a limit once it has closed its side: %o",
+    "loses its slot at a limit once it has half-closed: %o",
     async (limit) => {
-      const { test, client, connect, release, closeItsSide } = await loggingIn(limit);
+      const { test, client, connect, release, closeItsSide: halfClose } = await loggingIn(limit);
       expect(await (await connect()).rest()).toMatch(/^-ERR max number of clients/);
-      await closeItsSide();
+      await halfClose();
       const next = await connect();
       expect(await next.ask("GET", "n")).toMatch(/^-NOAUTH/);
       expect(await client.rest()).toBe("");
@@ -79,7 +79,7 @@ describe("a client whose password is checked", () => {
 it.each([
   ["on", "$3\r\njob\r\n"],
   ["off", ""],
-])("a worker that is being withdrawn while its user is set %s hears %j", async (rule, heard) => {
+])("a blocked client that half-closes while its user is set %s receives %j", async (rule, expected) => {
   const test = await startTestServer();
   const [administrator, worker] = [await test.connect(), await test.connect()];
   await administrator.ask("RPUSH", "jobs", "job");
@@ -92,5 +92,5 @@ it.each([
   await until(() => ![...test.server.clients()].some(({ isBlocked }) => isBlocked));
   expect(await administrator.ask("ACL", "SETUSER", "worker", rule)).toBe("+OK\r\n");
   test.replica.commit();
-  expect(await worker.rest()).toBe(heard);
+  expect(await worker.rest()).toBe(expected);
 });

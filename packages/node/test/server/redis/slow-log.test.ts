@@ -5,7 +5,7 @@ import { until } from "./support/until.ts";
 
 const EVERYTHING = { slowLogMicroseconds: 0 };
 
-/** The words of each entry, newest first. */
+/** The arguments of each entry, newest first. */
 async function logged(client: { ask(...words: string[]): Promise<string> }): Promise<string[]> {
   const reply = await client.ask("SLOWLOG", "GET", "-1");
   const entries = reply.split(/(?=\*6\r\n:)/).slice(1);
@@ -21,7 +21,7 @@ async function logged(client: { ask(...words: string[]): Promise<string> }): Pro
 }
 
 describe("SLOWLOG", () => {
-  it("has reads, writes and other commands that took as long as the setting says, newest first", async () => {
+  it("records reads, writes and other commands that reach the threshold, newest first", async () => {
     const test = await startTestServer({ config: EVERYTHING });
     const client = await test.connect();
     await client.ask("CLIENT", "SETNAME", "me");
@@ -34,7 +34,7 @@ describe("SLOWLOG", () => {
     expect(newest.endsWith(`$${address.length}\r\n${address}\r\n$2\r\nme\r\n`)).toBe(true);
   });
 
-  it("has what would have waited, and found something", async () => {
+  it("records blocking commands that found data at once", async () => {
     const client = await (await startTestServer({ config: EVERYTHING })).connect();
     await client.ask("RPUSH", "l", "a");
     await client.ask("XADD", "s", "1-1", "f", "v");
@@ -44,7 +44,7 @@ describe("SLOWLOG", () => {
     expect((await logged(client)).slice(0, 2)).toEqual(["XREAD BLOCK 0 STREAMS s 0", "BLPOP l 0"]);
   });
 
-  it("has nothing of who has left before his turn came", async () => {
+  it("omits a blocking command whose client disconnected before it was applied", async () => {
     const test = await startTestServer({ config: EVERYTHING });
     const [client, leaving] = [await test.connect(), await test.connect()];
     test.replica.autoCommit = false;
@@ -56,7 +56,7 @@ describe("SLOWLOG", () => {
     expect(await logged(client)).toEqual([]);
   });
 
-  it("has the words of who ends a client's waiting, and not those that have come behind its request", async () => {
+  it("records CLIENT UNBLOCK's own arguments, not those that the unblocked client had pipelined", async () => {
     const test = await startTestServer({ config: EVERYTHING });
     const [client, waiting] = [await test.connect(), await test.connect()];
     const id = (await waiting.ask("CLIENT", "ID")).slice(1, -2);
@@ -70,7 +70,7 @@ describe("SLOWLOG", () => {
     expect((await logged(client)).join("; ")).not.toContain("canary");
   });
 
-  it("has the words of a read with a large answer, and not those of who is told something before that", async () => {
+  it("records the arguments of a read with a large reply, not those of a client that is notified meanwhile", async () => {
     const config = { ...EVERYTHING, trackingKeysMax: 1 };
     const test = await startTestServer({ config, limits: { outputChunkBytes: 64 } });
     const [client, reported] = [await test.connect(), await test.connect()];
@@ -91,7 +91,7 @@ describe("SLOWLOG", () => {
     expect(words.join("; ")).not.toContain("canary");
   });
 
-  it("has nothing of what is faster, or when it is off", async () => {
+  it("records nothing below the threshold or when disabled", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     for (const slowLogMicroseconds of [10_000_000, -1]) {
@@ -102,7 +102,7 @@ describe("SLOWLOG", () => {
     }
   });
 
-  it("keeps the number of commands that is set, and counts on when it was emptied", async () => {
+  it("keeps the configured number of entries, and continues its IDs after a reset", async () => {
     const test = await startTestServer({ config: { ...EVERYTHING, slowLogLengthMax: 3 } });
     const client = await test.connect();
     for (const word of ["a", "b", "c", "d"]) await client.ask("ECHO", word);
@@ -112,7 +112,7 @@ describe("SLOWLOG", () => {
     expect(await client.ask("SLOWLOG", "GET")).toMatch(/^\*1\r\n\*6\r\n:6\r\n/);
   });
 
-  it("cuts long requests as Redis does", async () => {
+  it("truncates long requests as Redis does", async () => {
     const test = await startTestServer({ config: EVERYTHING });
     const client = await test.connect();
     await client.ask("DEL", ...Array.from({ length: 40 }, (_, index) => String(index)));
@@ -123,7 +123,7 @@ describe("SLOWLOG", () => {
     expect(del).toBe(`DEL ${kept} ... (10 more arguments)`);
   });
 
-  it("hides secrets wherever a command takes them, wrong requests included", async () => {
+  it("redacts secrets in every command that takes them, including invalid requests", async () => {
     const settings = { isSecret: (name: string) => name === "requirepass" };
     const test = await startTestServer({ config: EVERYTHING, settings });
     const client = await test.connect();
@@ -150,7 +150,7 @@ describe("SLOWLOG", () => {
 });
 
 describe("the time of commands", () => {
-  it("is in INFO commandstats for writes too, and spread in LATENCY HISTOGRAM", async () => {
+  it("is in INFO commandstats for writes too, and in LATENCY HISTOGRAM", async () => {
     const test = await startTestServer({ config: EVERYTHING });
     const client = await test.connect();
     client.write(request("SET", "k", "v").repeat(5));
@@ -164,7 +164,7 @@ describe("the time of commands", () => {
     expect(histogram).toMatch(/:5\r\n$/);
   });
 
-  it("is noted as a delay from latency-monitor-threshold on", async () => {
+  it("is recorded as a latency event from latency-monitor-threshold on", async () => {
     const test = await startTestServer({ config: { latencyThresholdMs: 5000 } });
     const client = await test.connect();
     test.server.watch.delayed("log-sync", 4999);

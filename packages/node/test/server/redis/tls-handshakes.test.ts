@@ -10,13 +10,13 @@ import {
 import { TlsHandshakes } from "../../../src/server/redis/tls/tls-handshakes.ts";
 import { TlsFixture } from "./support/tls-fixture.ts";
 
-/** The most that tls-handshake-timeout-ms takes. */
+/** The maximum value of tls-handshake-timeout-ms. */
 const TIMEOUT_MS_MAX = 600_000;
 
-let room: TlsFixture;
+let fixture: TlsFixture;
 
 beforeAll(async () => {
-  room = await TlsFixture.create();
+  fixture = await TlsFixture.create();
 });
 
 function ends(host: string, port: number): ClientEndpoints {
@@ -34,17 +34,17 @@ function handshakes(limits: {
     onSecure: () => undefined,
     onFailed: ({ reason }, { address }) => refused.push(`${reason} ${address}`),
   });
-  parts.use(room.credentials.current().contextOptions);
+  parts.use(fixture.credentials.current().contextOptions);
   return { parts, refused };
 }
 
-/** A connection on which nothing is ever said. */
+/** A connection that never sends anything. */
 function silent(): Socket {
   return new PassThrough() as unknown as Socket;
 }
 
 describe("handshakes in progress", () => {
-  it("are not more than there may be in all, nor of one address (S23)", () => {
+  it("are limited in total and per address (S23)", () => {
     const { parts, refused } = handshakes({ clientsMax: 3, clientsPerAddressMax: 2 });
     for (const port of [1, 2, 3]) parts.begin(silent(), ends("192.0.2.1", port));
     expect(refused).toEqual(["tooMany 192.0.2.1:3"]);
@@ -56,7 +56,7 @@ describe("handshakes in progress", () => {
     expect(parts.count).toBe(0);
   });
 
-  it("have the time that they are given here: Node.js would end them after two minutes", async () => {
+  it("override the two-minute handshake timeout of Node.js", async () => {
     const setTimeout = vi.spyOn(TLSSocket.prototype, "setTimeout");
     const { parts } = handshakes({ clientsMax: 1, clientsPerAddressMax: 1 });
     const socket = silent();
@@ -69,11 +69,11 @@ describe("handshakes in progress", () => {
     parts.stop();
   });
 
-  it("leave room for others when one address has all it may have", () => {
+  it("have a lower limit per address than in total", () => {
     expect(TLS_HANDSHAKES_PER_ADDRESS_MAX).toBeLessThan(TLS_HANDSHAKES_MAX);
   });
 
-  it("are not begun once they were stopped", () => {
+  it("are refused after stop", () => {
     const { parts, refused } = handshakes({ clientsMax: 3, clientsPerAddressMax: 2 });
     parts.stop();
     parts.begin(silent(), ends("192.0.2.1", 1));

@@ -10,23 +10,23 @@ import type { TestServer } from "./support/test-server.ts";
 import { fingerprintOf, TestCredentials, TlsFixture } from "./support/tls-fixture.ts";
 import { until } from "./support/until.ts";
 
-let room: TlsFixture;
+let fixture: TlsFixture;
 let alice: ConnectionOptions;
 let bob: ConnectionOptions;
-let stranger: ConnectionOptions;
+let untrustedClient: ConnectionOptions;
 let otherAuthority: CertificatePair;
 let credentials: TestCredentials;
 
 beforeAll(async () => {
-  room = await TlsFixture.create();
-  alice = await room.client({ name: "alice" });
-  bob = await room.client({ name: "bob" });
+  fixture = await TlsFixture.create();
+  alice = await fixture.client({ name: "alice" });
+  bob = await fixture.client({ name: "bob" });
   otherAuthority = await createAuthority();
-  stranger = await room.client({ name: "alice" }, otherAuthority);
+  untrustedClient = await fixture.client({ name: "alice" }, otherAuthority);
 });
 
 beforeEach(() => {
-  credentials = new TestCredentials(room.credentials.server, [room.authority]);
+  credentials = new TestCredentials(fixture.credentials.server, [fixture.authority]);
 });
 
 function start(config: Parameters<typeof startTestServer>[0] = {}): Promise<TestServer> {
@@ -37,11 +37,11 @@ function failures({ server }: TestServer): Record<string, number> {
   return Object.fromEntries(server.tls.failuresByReason().filter(([, count]) => count > 0));
 }
 
-/** Everything that comes until the connection is closed; also when it is cut off. */
+/** Everything received until the connection closes, or else the error code. */
 async function outcome(test: TestServer, options: ConnectionOptions): Promise<string> {
   try {
     const client = await test.connectTls(options);
-    // With TLS 1.3 a client is done before the server has looked at its certificate.
+    // With TLS 1.3, the client's handshake completes before the server has verified its certificate.
     const failed = new Promise<string>((resolve) => {
       client.socket.on("error", (error: NodeJS.ErrnoException) => resolve(error.code ?? ""));
     });
@@ -81,7 +81,7 @@ describe("RESP over TLS", () => {
     await until(() => failures(test)["protocolVersion"] === 1);
   });
 
-  it("speaks 1.2 with forward secrecy only and 1.3, and follows tls-protocols for new connections (S36)", async () => {
+  it("supports 1.3, and 1.2 with forward secrecy only, and applies tls-protocols to new connections (S36)", async () => {
     const test = await start();
     const twelve = { ...alice, maxVersion: "TLSv1.2" } as const;
     const weak = { ...twelve, ciphers: "AES128-SHA:AES256-GCM-SHA384" };
@@ -105,7 +105,7 @@ describe("RESP over TLS", () => {
     expect(await ended).toBeInstanceOf(Error);
   });
 
-  it("lets a killed client with replies on their way go at once and serves the others (S36)", async () => {
+  it("closes a killed client with pending replies at once, and serves the others (S36)", async () => {
     const test = await start();
     const admin = await test.connectTls(alice);
     const slow = await test.connectTls(bob);
@@ -122,7 +122,7 @@ describe("RESP over TLS", () => {
     expect(test.server.tls.connectedClients).toBe(1);
   });
 
-  it("reads by events where static buffers are not allowed", async () => {
+  it("reads with data events if static buffers are disabled", async () => {
     const test = await start({ staticReads: false });
     const client = await test.connectTls(alice);
     client.send("PING", "ECHO hello");
@@ -130,7 +130,7 @@ describe("RESP over TLS", () => {
     expect(test.server.usesStaticTlsReads).toBe(false);
   });
 
-  it("answers a client that closes its side after its last request", async () => {
+  it("replies to a client that half-closes after its last request", async () => {
     const test = await start();
     const client = await test.connectTls(alice);
     client.send("PING");
@@ -140,9 +140,9 @@ describe("RESP over TLS", () => {
 });
 
 describe("certificates of clients", () => {
-  it("are demanded on the real listener as soon as there are authorities (F82)", async () => {
+  it("are required on the real listener as soon as a CA is configured (F82)", async () => {
     const test = await start();
-    expect(await outcome(test, room.anonymous)).toMatch(/CERTIFICATE_REQUIRED/);
+    expect(await outcome(test, fixture.anonymous)).toMatch(/CERTIFICATE_REQUIRED/);
     await until(() => failures(test)["missing"] === 1);
     const [event] = test.access.events;
     expect(event).toMatchObject({
@@ -153,23 +153,23 @@ describe("certificates of clients", () => {
     expect(test.server.clientCount).toBe(0);
   });
 
-  it("are demanded with TLS 1.2 too", async () => {
+  it("are required with TLS 1.2 too", async () => {
     const test = await start();
-    const twelve = { ...room.anonymous, maxVersion: "TLSv1.2" } as const;
+    const twelve = { ...fixture.anonymous, maxVersion: "TLSv1.2" } as const;
     expect(await outcome(test, twelve)).toMatch(/HANDSHAKE_FAILURE/);
   });
 
-  it("of another authority are refused and nothing of them runs (F80)", async () => {
+  it("from another CA are refused, and no command runs (F80)", async () => {
     const test = await start();
-    expect(await outcome(test, stranger)).not.toContain("PONG");
+    expect(await outcome(test, untrustedClient)).not.toContain("PONG");
     await until(() => failures(test)["untrusted"] === 1);
     expect(test.server.counters.commandsProcessed).toBe(0);
   });
 
-  it("of an authority that has another one's name are refused for it, with both versions (F80)", async () => {
-    const { subject } = new X509Certificate(room.authority.certificatePem);
+  it("from an impostor CA with the same name are refused as untrusted, with both versions (F80)", async () => {
+    const { subject } = new X509Certificate(fixture.authority.certificatePem);
     const impostor = await createAuthority({ name: subject.replace("CN=", "") });
-    const forged = await room.client({ name: "alice" }, impostor);
+    const forged = await fixture.client({ name: "alice" }, impostor);
     const test = await start();
     for (const [at, maxVersion] of (["TLSv1.2", "TLSv1.3"] as const).entries()) {
       expect(await outcome(test, { ...forged, maxVersion })).not.toContain("PONG");
@@ -179,7 +179,7 @@ describe("certificates of clients", () => {
   });
 
   it("are refused when they have expired, with the reason", async () => {
-    const expired = await room.client({
+    const expired = await fixture.client({
       name: "alice",
       days: 1,
       nowMs: Date.now() - 3 * 86_400_000,
@@ -189,24 +189,24 @@ describe("certificates of clients", () => {
     await until(() => failures(test)["expired"] === 1);
   });
 
-  it("may be left out with tls-auth-clients optional, but not be bad", async () => {
+  it("may be omitted with tls-auth-clients optional, but must be valid if presented", async () => {
     const test = await start({ config: { tlsAuthClients: "optional" } });
-    expect(await (await test.connectTls(room.anonymous)).ask("PING")).toBe("+PONG\r\n");
+    expect(await (await test.connectTls(fixture.anonymous)).ask("PING")).toBe("+PONG\r\n");
     expect(await (await test.connectTls(alice)).ask("PING")).toBe("+PONG\r\n");
-    expect(await outcome(test, stranger)).toMatch(/^-ERR TLS client certificate refused: /);
+    expect(await outcome(test, untrustedClient)).toMatch(/^-ERR TLS client certificate refused: /);
     await until(() => failures(test)["untrusted"] === 1);
   });
 
-  it("are not asked for with tls-auth-clients no, until it says otherwise", async () => {
+  it("are not requested with tls-auth-clients no, until that is changed", async () => {
     const test = await start({ config: { tlsAuthClients: "no" } });
-    const open = await test.connectTls(stranger);
+    const open = await test.connectTls(untrustedClient);
     expect(await open.ask("PING")).toBe("+PONG\r\n");
     test.change({ tlsAuthClients: "yes" });
     await open.closed;
-    expect(await outcome(test, room.anonymous)).toMatch(/CERTIFICATE_REQUIRED/);
+    expect(await outcome(test, fixture.anonymous)).toMatch(/CERTIFICATE_REQUIRED/);
   });
 
-  it("are in the trail with fingerprint, serial number and subject (S50)", async () => {
+  it("are audited with fingerprint, serial number and subject (S50)", async () => {
     const test = await start();
     const client = await test.connectTls(alice);
     await client.ask("AUTH", "nobody", "wrong");
@@ -221,10 +221,10 @@ describe("certificates of clients", () => {
 });
 
 describe("certificates that change while clients are connected", () => {
-  it("are shown to new connections, and open ones go on (F76, F84, S33)", async () => {
+  it("are presented to new connections, and open ones continue (F76, F84, S33)", async () => {
     const test = await start();
     const open = await test.connectTls(alice);
-    credentials.server = await room.renewed();
+    credentials.server = await fixture.renewed();
     credentials.changed({ identity: true });
     const fresh = await test.connectTls(alice);
     const shown = (client: RawClient): string | undefined =>
@@ -254,18 +254,18 @@ describe("certificates that change while clients are connected", () => {
     });
   });
 
-  it("of an authority that is trusted no more lose theirs", async () => {
+  it("from a CA that is no longer trusted lose their connections", async () => {
     const test = await start();
     const client = await test.connectTls(alice);
     await client.ask("PING");
     credentials.authorities = [otherAuthority];
     credentials.changed({ trust: true });
     await client.closed;
-    expect(await (await test.connectTls(stranger)).ask("PING")).toBe("+PONG\r\n");
+    expect(await (await test.connectTls(untrustedClient)).ask("PING")).toBe("+PONG\r\n");
   });
 
-  it("that expire lose theirs with tls-close-expired yes only", async () => {
-    const short = await room.client({ name: "alice", days: 1 });
+  it("that expire lose their connections only with tls-close-expired yes", async () => {
+    const short = await fixture.client({ name: "alice", days: 1 });
     const test = await start({ config: { tlsCloseExpired: false } });
     const client = await test.connectTls(short);
     const other = await test.connectTls(bob);
@@ -283,7 +283,7 @@ describe("sessions", () => {
   async function session(test: TestServer, options: ConnectionOptions): Promise<Buffer> {
     const client = await test.connectTls(options);
     const socket = client.socket as TLSSocket;
-    // Of TLS 1.3 it comes behind the handshake; of TLS 1.2 it was part of it.
+    // With TLS 1.3 the ticket arrives after the handshake. With TLS 1.2 it is part of it.
     const ticket =
       socket.getProtocol() === "TLSv1.2"
         ? socket.getSession()
@@ -305,7 +305,7 @@ describe("sessions", () => {
     const test = await start();
     const ticket = await session(test, { ...alice, ...v });
     expect(await isReused(test, { ...alice, ...v, session: ticket })).toBe(true);
-    credentials.server = await room.renewed();
+    credentials.server = await fixture.renewed();
     credentials.changed({ identity: true });
     expect(await isReused(test, { ...alice, ...v, session: ticket })).toBe(true);
   });
@@ -317,10 +317,10 @@ describe("sessions", () => {
     expect(await isReused(test, { ...alice, ...v, session: ticket })).toBe(false);
   });
 
-  it.each(versions)("do not bring back a certificate that is revoked (S35) %o", async (v) => {
+  it.each(versions)("do not let a revoked certificate reconnect (S35) %o", async (v) => {
     const test = await start();
     const ticket = await session(test, { ...alice, ...v });
-    // Nobody was told: the session can still be resumed, and the certificate in it is looked at.
+    // Without a change notification the session can still be resumed, but its certificate is verified again.
     credentials.revoked.add(fingerprintOf(alice));
     const text = await outcome(test, { ...alice, ...v, session: ticket });
     expect(text).toMatch(/^-ERR TLS client certificate refused: it is revoked/);
@@ -337,8 +337,8 @@ describe("sessions", () => {
   });
 });
 
-describe("what is not TLS, and TLS where there is none", () => {
-  it("closes clients that speak in the clear on the TLS port, and says so in the log (S38)", async () => {
+describe("mismatched protocols and unfinished handshakes", () => {
+  it("closes and logs a plaintext client on the TLS port (S38)", async () => {
     const test = await start();
     const client = await RawClient.connect(test.tlsPort);
     client.send("PING");
@@ -347,7 +347,7 @@ describe("what is not TLS, and TLS where there is none", () => {
     expect(test.warnings).toContain("a TLS handshake failed");
   });
 
-  it("tells a TLS client on the plain port, at once and in the log once (S38)", async () => {
+  it("fails a TLS client on the plaintext port at once, and logs it once (S38)", async () => {
     const test = await start();
     for (const version of ["TLSv1.2", "TLSv1.3"] as const) {
       const attempt = RawClient.connectTls(test.port, { ...alice, maxVersion: version });
@@ -358,7 +358,7 @@ describe("what is not TLS, and TLS where there is none", () => {
     expect(test.server.counters.protocolErrors).toBe(2);
   });
 
-  it("ends a handshake that takes longer than tls-handshake-timeout-ms", async () => {
+  it("closes a handshake that exceeds tls-handshake-timeout-ms", async () => {
     const test = await start({ config: { tlsHandshakeTimeoutMs: 500 } });
     const silent = await RawClient.connect(test.tlsPort);
     await until(() => test.server.counters.connectionsReceived === 1);
@@ -369,7 +369,7 @@ describe("what is not TLS, and TLS where there is none", () => {
     expect(failures(test)).toEqual({ timeout: 1 });
   });
 
-  it("counts a client that leaves in the middle, and records nothing", async () => {
+  it("counts a client that disconnects during the handshake, without auditing or logging it", async () => {
     const test = await start();
     const socket = connect(test.tlsPort, "127.0.0.1");
     await until(() => test.server.counters.connectionsReceived === 1);
@@ -379,14 +379,14 @@ describe("what is not TLS, and TLS where there is none", () => {
     expect(test.warnings).toEqual([]);
   });
 
-  it("turns clients away before their handshake when maxclients are there", async () => {
+  it("refuses clients before their handshake at maxclients", async () => {
     const test = await start({ config: { maxClients: 1, maxClientsReserved: 0 } });
     await (await test.connectTls(alice)).ask("PING");
     expect(await outcome(test, bob)).toMatch(/ECONNRESET|EPIPE/);
     expect(test.server.counters.rejectedConnections).toBe(1);
   });
 
-  it("lets an administrator make a handshake when maxclients are there", async () => {
+  it("lets an administrator complete a handshake at maxclients", async () => {
     const test = await start({ config: { maxClients: 1, maxClientsReserved: 1 } });
     await (await test.connectTls(alice)).ask("PING");
     const admin = await test.connectTls(alice);

@@ -1,4 +1,7 @@
-/** With audit-on-failure block no dangerous command runs while the trail can not be written, by whichever way it comes (S52). */
+/**
+ * With audit-on-failure block, no dangerous command runs while the audit log cannot be written, not even from a script or transaction
+ * (S52).
+ */
 import { hash } from "node:crypto";
 import { describe, expect, it } from "vitest";
 import { startTestServer } from "./support/test-server.ts";
@@ -9,7 +12,7 @@ const READS = "return redis.call('GET', 'k')";
 const LIBRARY = `#!lua name=lib\nredis.register_function('flush', function() ${FLUSHES} end)`;
 const KEPT = "$1\r\nv\r\n";
 
-/** A client of a user with these rules, at a server that has a key. */
+/** A client of a user with these rules, on a server that has one key. */
 async function startWith(...rules: string[]) {
   const test = await startTestServer();
   const client = await test.connect();
@@ -19,7 +22,7 @@ async function startWith(...rules: string[]) {
   return { client, audit: test.access.audit };
 }
 
-describe("while the trail can not be written", () => {
+describe("while the audit log cannot be written", () => {
   it.each([
     ["EVAL", FLUSHES],
     ["EVALSHA", hash("sha1", FLUSHES)],
@@ -37,7 +40,7 @@ describe("while the trail can not be written", () => {
   });
 
   it.each([["+sort"], ["(~k +sort)"]])(
-    "the refusal names the command that %s gives",
+    "the error names the command that %s allows",
     async (rule) => {
       const { client, audit } = await startWith("-@dangerous", rule);
       audit.refusalText = BLOCKED;
@@ -47,14 +50,14 @@ describe("while the trail can not be written", () => {
     },
   );
 
-  it("scripts go on whose user may run none that a script can give", async () => {
+  it("scripts still run if their user may run no dangerous command that scripts can call", async () => {
     const { client, audit } = await startWith("-@dangerous", "+client|list", "+info");
     audit.refusalText = BLOCKED;
     expect(await client.ask("EVAL", READS, "0")).toBe(KEPT);
   });
 
   it.each([[["FLUSHALL"]], [["KEYS", "*"]], [["EVAL", FLUSHES, "0"]]])(
-    "a transaction does not run that has queued %j before; the next one does",
+    "a transaction that queued %j earlier is aborted, and the next one runs",
     async (words) => {
       const { client, audit } = await startWith();
       await client.ask("MULTI");

@@ -7,7 +7,7 @@ const OK = "+OK\r\n";
 const NIL = "*-1\r\n";
 
 describe("a transaction", () => {
-  it("is one write, answered in its place, and the next one does not wait for it", async () => {
+  it("is one write with its reply in order, and the next one does not wait for it", async () => {
     const { replica, connect } = await prepared();
     const client = await connect();
     client.send("SET a 1", "MULTI", "INCR a", "GET a", "PING", "EXEC", "GET a");
@@ -21,7 +21,7 @@ describe("a transaction", () => {
     expect(await client.expectBytes(all)).toBe(all);
   });
 
-  it("runs here when it changes nothing, also typed by hand", async () => {
+  it("runs locally if it only reads, also with inline commands", async () => {
     const { replica, connect } = await prepared();
     const client = await connect();
     client.write("MULTI\r\nget a\r\nPING\r\nEXEC\r\n");
@@ -30,7 +30,7 @@ describe("a transaction", () => {
     expect(replica.pending).toHaveLength(0);
   });
 
-  it("is answered nil when a watched key has changed, here or on the way through the log", async () => {
+  it("replies nil if a watched key changes before it is applied", async () => {
     const { replica, connect } = await prepared();
     const [client, other] = [await connect(), await connect()];
     expect(await client.ask("WATCH", "a", "b")).toBe(OK);
@@ -47,7 +47,7 @@ describe("a transaction", () => {
     expect(await client.expectBytes(done)).toBe(done);
   });
 
-  it("counts a client's own write behind WATCH, and not the one before it in the same pipeline", async () => {
+  it("is aborted by the client's own write after WATCH, but not by one before it in the same pipeline", async () => {
     const { replica, connect } = await prepared();
     const client = await connect();
     client.send("SET a 1", "WATCH a", "MULTI", "INCR a", "EXEC");
@@ -67,7 +67,7 @@ describe("a transaction", () => {
     expect(await client.expectBytes(second)).toBe(second);
   });
 
-  it("is nil when the time of a watched key is up, and not when that was so before", async () => {
+  it("replies nil if a watched key expires, but not if it had expired before WATCH", async () => {
     const { replica, connect } = await prepared();
     replica.autoCommit = true;
     const client = await connect();
@@ -82,7 +82,7 @@ describe("a transaction", () => {
     expect(await client.expectBytes(done)).toBe(done);
   });
 
-  it("makes what follows wait when it may change how that is treated", async () => {
+  it("makes later commands wait if it may change how they are treated", async () => {
     const { replica, connect } = await prepared();
     const client = await connect();
     client.send("MULTI", "SET a 1", "CLIENT SETNAME me", "EXEC", "SET b 1");
@@ -96,7 +96,7 @@ describe("a transaction", () => {
     expect(await client.expectBytes(all)).toBe(all);
   });
 
-  it("gives what the log says of a write that was not taken, or has no known outcome", async () => {
+  it("passes on the error of a refused write or an unknown outcome", async () => {
     const { replica, connect } = await prepared();
     const client = await connect();
     client.send("MULTI", "SET a 1", "EXEC");
@@ -110,7 +110,7 @@ describe("a transaction", () => {
     expect(await client.expectBytes(refused)).toBe(refused);
   });
 
-  it("does not take what answers later, nor more than one client may keep", async () => {
+  it("refuses commands with deferred replies, and enforces its size and WATCH limits", async () => {
     const { connect } = await prepared({ transactionBytesMax: 100, watchedKeysMax: 2 });
     const client = await connect();
     await client.ask("MULTI");
@@ -134,7 +134,7 @@ describe("a transaction", () => {
     expect(await client.ask("WATCH", "x".repeat(100))).toMatch("-ERR a transaction can have 100");
   });
 
-  it("is seen in CLIENT LIST and in the counts, each command with its own errors", async () => {
+  it("is shown in CLIENT LIST and the command statistics, with each command's own errors", async () => {
     const { replica, connect } = await prepared();
     replica.autoCommit = true;
     const [client, other] = [await connect(), await connect()];
@@ -152,7 +152,7 @@ describe("a transaction", () => {
     expect(counts).toMatch(/cmdstat_multi:calls=1,.*failed_calls=0/);
   });
 
-  it("is in the counts when it ends without running, and so is what was answered with an error", async () => {
+  it("is counted in the statistics if it is aborted, as are misplaced transaction commands", async () => {
     const { replica, connect } = await prepared();
     replica.autoCommit = true;
     const [client, other] = [await connect(), await connect()];
@@ -176,7 +176,7 @@ describe("a transaction", () => {
     expect(await other.ask("INFO", "stats")).toContain("total_commands_processed:13\r\n");
   });
 
-  it("is shown to who monitors as it runs, EXEC at its end", async () => {
+  it("is shown to monitors as it runs, with EXEC last", async () => {
     const { replica, connect } = await prepared();
     replica.autoCommit = true;
     const [client, monitor] = [await connect(), await connect()];
@@ -190,7 +190,7 @@ describe("a transaction", () => {
     expect(words).toEqual(["MULTI", "SET", "GET", "EXEC", "MULTI", "GET", "EXEC"]);
   });
 
-  it("forgets watched keys with the client, and tells nobody of keys then", async () => {
+  it("unwatches keys on RESET and disconnect, and then stops listening for key changes", async () => {
     const { server, replica, connect } = await prepared();
     const client = await connect();
     await client.ask("WATCH", "a", "b");
@@ -203,7 +203,7 @@ describe("a transaction", () => {
     expect(replica.changes.changeListener).toBe(server.keyEvents);
   });
 
-  it("runs to its end before a client goes on whose waiting it has ended", async () => {
+  it("finishes before a client that it has unblocked resumes", async () => {
     const test = await startTestServer();
     const [client, waiting] = [await test.connect(), await test.connect()];
     const id = (await waiting.ask("CLIENT", "ID")).slice(1, -2);

@@ -46,7 +46,7 @@ async function connected(): Promise<Socket> {
   return socket;
 }
 
-/** A process that listens there and is killed: its file stays behind. */
+/** Starts a process that listens on the path and kills it, which leaves its socket file. */
 async function leaveStaleSocket(): Promise<void> {
   const program =
     "require('node:net').createServer().listen(process.argv[1], () => console.log('up'))";
@@ -60,7 +60,7 @@ async function leaveStaleSocket(): Promise<void> {
 }
 
 describe("a Unix socket", () => {
-  it("takes connections, has the permissions that were asked for, and is removed at the end", async () => {
+  it("accepts connections, has the configured permissions, and is removed on stop", async () => {
     for (const permissions of [0o700, 0o770, 0o777, 0o600]) {
       const { listener, accepted } = makeListener({ permissions });
       await listener.start();
@@ -70,17 +70,17 @@ describe("a Unix socket", () => {
       expect(accepted[0].remoteAddress).toBeUndefined();
       listener.stop();
       expect(existsSync(path)).toBe(false);
-      // Who is connected stays so.
+      // Existing connections stay open.
       expect(accepted[0].destroyed).toBe(false);
     }
   });
 
-  it("has those permissions whatever the umask of the process is, which stays as it was", async () => {
+  it("has those permissions regardless of the umask, which is left unchanged", async () => {
     const before = process.umask(0);
     try {
       const { listener } = makeListener({ permissions: 0o600 });
       const starting = listener.start();
-      // As soon as there is a file, nobody else may use it.
+      // The file is private from the moment it exists.
       await until(() => existsSync(path));
       expect(statSync(path).mode & 0o077).toBe(0);
       await starting;
@@ -90,7 +90,7 @@ describe("a Unix socket", () => {
     }
   });
 
-  it("that was left behind by a process that was killed is replaced", async () => {
+  it("that a killed process left behind is replaced", async () => {
     await leaveStaleSocket();
     const { listener, accepted } = makeListener();
     await listener.start();
@@ -98,7 +98,7 @@ describe("a Unix socket", () => {
     await until(() => accepted.length === 1);
   });
 
-  it("that somebody listens on is not taken", async () => {
+  it("that another server listens on is not replaced", async () => {
     const other = createServer((socket) => socket.on("error", () => undefined));
     await new Promise<void>((resolve) => other.listen(path, resolve));
     cleanups.push(() => other.close());
@@ -111,7 +111,7 @@ describe("a Unix socket", () => {
     expect(existsSync(path)).toBe(true);
   });
 
-  it("is not made where a file of another kind is, which is left alone", async () => {
+  it("is not created over another kind of file", async () => {
     writeFileSync(path, "precious");
     const expected = {
       code: "LISTEN_FAILED",
@@ -127,7 +127,7 @@ describe("a Unix socket", () => {
     expect(statSync(target).size).toBe(8);
   });
 
-  it("says what is in the way: a path that is too long, a folder that is not there", async () => {
+  it("reports an overlong path and a missing folder", async () => {
     const long = join(path, "x".repeat(108));
     await expect(makeListener({ path: long }).listener.start()).rejects.toMatchObject({
       code: "LISTEN_FAILED",
@@ -140,7 +140,7 @@ describe("a Unix socket", () => {
     });
   });
 
-  it("goes on accepting after an accept that failed (S23, CVE-2025-48367)", async () => {
+  it("keeps accepting after a failed accept (S23, CVE-2025-48367)", async () => {
     const { listener, accepted } = makeListener();
     await listener.start();
     const net = await import("node:net");

@@ -1,4 +1,4 @@
-/** A node that starts or is cut off has users of the past, or none: nobody gains by that. */
+/** A starting or partitioned node has stale ACL state or none. No client may gain access from that. */
 import { describe, expect, it, vi } from "vitest";
 import {
   EARLY_LOGINS_BYTES_MAX,
@@ -47,7 +47,7 @@ describe.each([LOADING, CUT_OFF])("%s", (refusal) => {
     expect(test.server.pubsub.counters).toMatchObject({ withheld: 1, delivered: 1 });
   });
 
-  it("tells who tracks prefixes of changes, and names no key", async () => {
+  it("sends BCAST tracking clients a flush instead of key names", async () => {
     const test = await startTestServer();
     const [client, writer] = [await test.connect(), await test.connect()];
     await client.ask("HELLO", "3");
@@ -71,18 +71,18 @@ it.each([
   { what: "is allowed", refusal: null, rules: ["on"], answers: ":0\r\n+PONG\r\n" },
   { what: "needs a login", refusal: null, rules: ["off"], answers: NOAUTH.repeat(2) },
   {
-    what: "is still unknown",
+    what: "is refused if the users are still not loaded",
     refusal: LOADING,
     rules: ["on"],
     answers: `-${LOADING}\r\n`.repeat(2),
   },
-])("PUBLISH waits at a start, and then $what", async ({ refusal, rules, answers }) => {
+])("PUBLISH waits during startup, and then $what", async ({ refusal, rules, answers }) => {
   const earlyLogins = new EarlyLogins();
   const test = await startTestServer({ earlyLogins });
   const client = await test.connect({ allowHalfOpen: true });
   test.access.state.refusal = LOADING;
   client.send("PUBLISH c m", "PING");
-  // As a pipe into `nc` does. The server has seen it when it has answered who came later.
+  // Half-closes as a pipe into `nc` does. The server has seen it once it has replied to a later client.
   await new Promise<void>((resolve) => client.socket.end(resolve));
   const later = await test.connect();
   for (let time = 0; time < 2; time++) await later.ask("TIME");
@@ -96,7 +96,7 @@ it.each([
   expect(await client.rest()).toBe(answers);
 });
 
-it("a message beyond the limit of what waits at a start is refused at once", async () => {
+it("a message that is too large to wait during startup is refused at once", async () => {
   const earlyLogins = new EarlyLogins();
   const turnOf = vi.spyOn(earlyLogins, "turnOf");
   const test = await startTestServer({ earlyLogins });
@@ -108,7 +108,7 @@ it("a message beyond the limit of what waits at a start is refused at once", asy
   expect(turnOf).toHaveNthReturnedWith(1, null);
 });
 
-it("requirepass holds before the cluster has told of it", async () => {
+it("requirepass applies before the node has loaded the cluster's users", async () => {
   const test = await startTestServer();
   test.access.state.refusal = LOADING;
   test.change({ requirepass: "secret" });
@@ -118,7 +118,7 @@ it("requirepass holds before the cluster has told of it", async () => {
   }
 });
 
-it("nobody is advised to turn protection off before it is known that there is no password", async () => {
+it("remote clients get LOADING, not the protected mode advice, until the users are loaded", async () => {
   const test = await startTestServer();
   const fromNetwork = await networkListener(test);
   test.access.state.refusal = LOADING;
@@ -130,7 +130,7 @@ it("nobody is advised to turn protection off before it is known that there is no
 it.each([
   ["runs if slow commands made the users stale", Promise.resolve(), "$1\r\nv\r\n"],
   ["is refused if a partition did", null, `-${CUT_OFF}\r\n`],
-])("a read that was accepted behind a write %s", async (_name, delay, reply) => {
+])("a read that was accepted after a write %s", async (_name, delay, reply) => {
   const test = await startTestServer();
   const client = await test.connect();
   test.replica.autoCommit = false;

@@ -18,18 +18,18 @@ function evaluate(words: readonly string[], argumentCount: number): string | nul
   return new UnreadRequestGate(table, refuse).evaluate(argv, argumentCount);
 }
 
-describe("A large request of which only the beginning is here (S20, S23)", () => {
-  it("is let in when its command may be run", () => {
+describe("A large request that has only partly arrived (S20, S23)", () => {
+  it("is accepted if its command is allowed", () => {
     expect(evaluate(["GET"], 2)).toBeNull();
   });
 
-  it("is refused when its command may not be run, without looking at its arguments", () => {
+  it("is refused if its command is not allowed, without checking its arguments", () => {
     expect(evaluate(["SeT"], 3)).toBe("NOPERM set");
     expect(evaluate(["set", "key"], 3)).toBe("NOPERM set");
     expect(evaluate(["client", "KILL"], 4)).toBe("NOPERM client|kill");
   });
 
-  it("is refused first for being no command, then for its number of arguments, as one that is here", () => {
+  it("is refused first for an unknown command, then for its arity, like a complete request", () => {
     expect(evaluate(["nonsense"], 2)).toBe("ERR unknown command 'nonsense'");
     expect(evaluate([], 1)).toBe("ERR unknown command ''");
     expect(evaluate(["set"], 2)).toBe("ERR wrong number of arguments for 'set' command");
@@ -38,7 +38,7 @@ describe("A large request of which only the beginning is here (S20, S23)", () =>
     );
   });
 
-  it("is refused when the name of its sub-command is what is large", () => {
+  it("is refused if the large part is its subcommand's name", () => {
     expect(evaluate(["client"], 3)).toBe("ERR unknown subcommand. Try CLIENT HELP.");
     expect(evaluate(["command"], 2)).toBe("ERR unknown subcommand. Try COMMAND HELP.");
   });

@@ -27,7 +27,7 @@ const OTHER: MemberView = {
 const OTHER_TOOL_ID = "0a1b2c3d00004000800000000000000b00000000";
 const OWN_TOOL_ID = "0a1b2c3d00004000800000000000000a00000000";
 
-/** Of a name that would like to be a line of its own. */
+/** Its subject tries to inject a line into INFO. */
 const HEALTH: CredentialHealth = {
   use: "peers",
   certFile: "/node.crt",
@@ -46,7 +46,7 @@ const HEALTH: CredentialHealth = {
   reloads: { changed: 3, unchanged: 7, refused: 3 },
 };
 
-/** The titles of the sections in an INFO answer. */
+/** The section titles in an INFO reply. */
 async function titlesOf(test: TestServer, ...sections: string[]): Promise<string[]> {
   const client = await test.connect();
   const text = await client.ask("INFO", ...sections);
@@ -92,7 +92,7 @@ describe("INFO", () => {
     expect(await titlesOf(test, "commandstats")).toEqual(["Commandstats"]);
   });
 
-  it("shows what certificates there are, until when, and what is wrong with their files", async () => {
+  it("shows the certificates, their expiry and problems with their files", async () => {
     const test = await startTestServer({ certificates: { health: () => [HEALTH] } });
     const nowMs = test.clock.time;
     const info = await infoOf(test, "certificates");
@@ -108,7 +108,7 @@ describe("INFO", () => {
     expect(info.get("tls_peers_last_reload_error")).toBe("node.crt is cut off.");
   });
 
-  it("names another version of Redis when it is set to, as HELLO does", async () => {
+  it("reports the configured Redis version, as HELLO does", async () => {
     const test = await startTestServer({ config: { announcedRedisVersion: "7.4.0" } });
     expect((await infoOf(test, "server")).get("redis_version")).toBe("7.4.0");
     const client = await test.connect();
@@ -142,7 +142,7 @@ describe("INFO", () => {
     await client.ask("INCR", "a");
     const info = await infoOf(test, "all");
     expect(info.get("connected_clients")).toBe("2");
-    // GET without a key and NOPE are not carried out.
+    // GET without a key and NOPE are not executed.
     expect(info.get("total_commands_processed")).toBe("6");
     expect(info.get("total_error_replies")).toBe("3");
     expect(info.get("errorstat_ERR")).toBe("count=3");
@@ -160,7 +160,7 @@ describe("INFO", () => {
     expect(after.has("cmdstat_get")).toBe(false);
   });
 
-  it("counts errors by their code word, whatever a script has written there", async () => {
+  it("counts errors by their code, and sanitizes codes from scripts", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const texts = [
@@ -185,7 +185,7 @@ describe("INFO", () => {
     ]);
   });
 
-  it("counts refused commands apart", async () => {
+  it("counts rejected commands separately", async () => {
     const test = await startTestServer({ config: { requirepass: "secret" } });
     const client = await test.connect();
     await client.ask("GET", "a");
@@ -232,7 +232,7 @@ describe("INFO", () => {
     expect(alone.get("master_link_down_since_seconds")).toBe("1");
   });
 
-  it("shows the node's place in its Raft group", async () => {
+  it("shows the node's Raft state", async () => {
     const test = await startTestServer();
     test.replica.extraMembers = [OTHER];
     const info = await infoOf(test, "raft");
@@ -253,7 +253,7 @@ describe("INFO", () => {
 });
 
 describe("CLUSTER", () => {
-  it("INFO says ok while writes are taken, and fail when not", async () => {
+  it("INFO reports ok while writes are accepted, and fail otherwise", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const text = await client.ask("CLUSTER", "INFO");
@@ -264,7 +264,7 @@ describe("CLUSTER", () => {
     expect(await client.ask("CLUSTER", "INFO")).toContain("cluster_state:fail\r\n");
   });
 
-  it("NODES, MYID, SLOTS and SHARDS draw one master with all slots", async () => {
+  it("NODES, MYID, SLOTS and SHARDS describe one master with all slots", async () => {
     const test = await startTestServer();
     test.replica.extraMembers = [OTHER];
     const client = await test.connect();
@@ -310,14 +310,14 @@ describe("CLUSTER", () => {
   });
 });
 
-/** The other one in this state, pinged at 1000 and heard at 900. */
+/** The other member has this health, a ping sent at 1000 and a pong received at 900. */
 function livenessOf(health: MemberHealth): LivenessView {
   const member = { health, pingSentMs: 1000, pongReceivedMs: 900, responseMs: 1, phi: 0 };
   return { address: "127.0.0.1:7946", of: (id) => (id === OTHER.id ? member : UNWATCHED) };
 }
 
 describe("FERRITE.STATUS", () => {
-  it("tells of every certificate, with what is wrong", async () => {
+  it("reports every certificate with its problems", async () => {
     const test = await startTestServer({ certificates: { health: () => [HEALTH] } });
     const client = await test.connect();
     await client.ask("HELLO", "3");
@@ -329,7 +329,7 @@ describe("FERRITE.STATUS", () => {
     expect(text).toContain("$8\r\nwarnings\r\n*1\r\n$21\r\na list is out of date\r\n");
   });
 
-  it("tells who this node is and how far every member has come", async () => {
+  it("reports this node's identity and each member's progress", async () => {
     const test = await startTestServer();
     test.replica.extraMembers = [{ ...OTHER, matchIndex: null }];
     const client = await test.connect();
@@ -345,7 +345,7 @@ describe("FERRITE.STATUS", () => {
     expect(text).toContain("$4\r\nself\r\n#t\r\n");
   });
 
-  it("tells which members answer this node", async () => {
+  it("reports each member's health", async () => {
     const test = await startTestServer();
     test.replica.extraMembers = [OTHER];
     test.replica.liveness = livenessOf("suspected");
@@ -358,7 +358,7 @@ describe("FERRITE.STATUS", () => {
 });
 
 describe("FERRITE.GOSSIP", () => {
-  it("tells what members say, and whether they answer", async () => {
+  it("reports each member's gossip state and ping health", async () => {
     const test = await startTestServer();
     const nothingSaid = { suspectedBy: [], heardAgoMs: null, incarnation: null, facts: null };
     test.replica.gossip = {
@@ -399,7 +399,7 @@ describe("CONFIG", () => {
     },
   };
 
-  it("GET answers several patterns in a map, SET takes several pairs", async () => {
+  it("GET takes several patterns, and SET takes several pairs", async () => {
     const test = await startTestServer({ settings });
     const client = await test.connect();
     const both = "*4\r\n$10\r\nmaxclients\r\n$5\r\n10000\r\n$9\r\nmaxmemory\r\n$1\r\n0\r\n";
@@ -411,7 +411,7 @@ describe("CONFIG", () => {
     expect(await client.ask("CONFIG", "SET", "nope", "5")).toBe("-ERR Unknown option\r\n");
   });
 
-  it("SET waits for what has to be looked at first, and changes nothing when that is not good", async () => {
+  it("SET waits for asynchronous validation, and changes nothing if it fails", async () => {
     let verdict = Promise.withResolvers<string | null>();
     const test = await startTestServer({
       settings: { ...settings, prepare: () => verdict.promise },

@@ -1,4 +1,4 @@
-/** Pipelines of short requests that add much are refused where they reach `maxmemory`, and not only behind their end. */
+/** A pipeline of short requests that allocate much memory is refused where it reaches `maxmemory`, not only after its end. */
 import { describe, expect, it, onTestFinished } from "vitest";
 import { OOM } from "../../../src/engine/commands/memory-refusals.ts";
 import { payloadFooter } from "../../../src/engine/rdb/payload.ts";
@@ -14,11 +14,11 @@ const MEMBERS = Array.from({ length: 100 }, (_, number) => `${"m".repeat(1000)}$
 const STRING = `SETRANGE from ${STEP_BYTES} x`;
 const SET = `SADD from ${MEMBERS.join(" ")}`;
 const SORTED_SET = `ZADD from ${MEMBERS.map((member) => `1 ${member}`).join(" ")}`;
-const PLACES = `GEOADD from 1 1 first ${MEMBERS.map((member) => `1 1 ${member}`).join(" ")}`;
+const GEO_SET = `GEOADD from 1 1 first ${MEMBERS.map((member) => `1 1 ${member}`).join(" ")}`;
 const STRING_TYPE = Buffer.of(0);
 const SCRIPT = `EVAL redis.call('SETRANGE',KEYS[1],${STEP_BYTES},'x') 1 #`;
 
-/** A string of about STEP_BYTES, packed as tightly as LZF can: a letter, and then runs of 264 that repeat it. */
+/** A string of about STEP_BYTES at LZF's best compression: one letter, and then runs that repeat it 264 times. */
 function packedString(): Buffer {
   const runs = Math.floor(STEP_BYTES / 264);
   const packed = Buffer.from(`0061${"e0ff00".repeat(runs)}`, "hex");
@@ -28,7 +28,7 @@ function packedString(): Buffer {
   return Buffer.concat([Buffer.from(`c3${lengths.join("")}`, "hex"), packed]);
 }
 
-/** Too many to be packed, in three bytes each. */
+/** A set with too many members for a packed encoding, at three bytes each. */
 function setOfNumbers(): Buffer {
   const members = Array.from({ length: 0x700 }, (_, at) =>
     Buffer.of(0xc1, at & 0xff, 64 + (at >> 8)),
@@ -36,19 +36,19 @@ function setOfNumbers(): Buffer {
   return Buffer.concat([Buffer.of(2, 0x47, 0), ...members]);
 }
 
-/** Of a type and value, each to a key of its own. */
+/** RESTORE requests for this type and value, each to its own key. */
 function restores(value: Buffer): Buffer {
   const payload = Buffer.concat([value, payloadFooter(value)]).toString("latin1");
-  // Made of as many letters, as the payload is no text.
-  const stand = "p".repeat(payload.length);
-  const requests = many("#").map((key) => request("RESTORE", key, "0", stand));
+  // A placeholder of the same length, because the payload is binary.
+  const placeholder = "p".repeat(payload.length);
+  const requests = many("#").map((key) => request("RESTORE", key, "0", placeholder));
   return Buffer.from(
-    requests.join("").replaceAll(stand, () => payload),
+    requests.join("").replaceAll(placeholder, () => payload),
     "latin1",
   );
 }
 
-/** `#` becomes a key of its own. */
+/** Repeats the line with `#` replaced by a different key each time. */
 function many(line: string): string[] {
   return Array.from({ length: WRITES }, (_, number) => line.replace("#", `to:${number}`));
 }
@@ -61,7 +61,7 @@ async function prepared(maxMemoryBytes: number) {
   return { test, replica: test.replica, client: await test.connect() };
 }
 
-describe("A pipeline of writes that add far more than they are long", () => {
+describe("A pipeline of writes that allocate far more than their length", () => {
   it.each([
     [`SETRANGE # ${STEP_BYTES} x`, "PING"],
     [`SETBIT # ${STEP_BYTES * 8} 1`, "PING"],
@@ -85,13 +85,13 @@ describe("A pipeline of writes that add far more than they are long", () => {
     ["ZINTERSTORE # 1 from", SET],
     ["ZDIFFSTORE # 1 from", SET],
     ["ZRANGESTORE # from 0 -1", SORTED_SET],
-    ["GEOSEARCHSTORE # from FROMLONLAT 1 1 BYRADIUS 1 km", PLACES],
-    ["GEORADIUS from 1 1 1 km STORE #", PLACES],
-    ["GEORADIUSBYMEMBER from first 1 km STORE #", PLACES],
-  ])("stops near maxmemory, also when its source is on its way: %s", async (line, source) => {
+    ["GEOSEARCHSTORE # from FROMLONLAT 1 1 BYRADIUS 1 km", GEO_SET],
+    ["GEORADIUS from 1 1 1 km STORE #", GEO_SET],
+    ["GEORADIUSBYMEMBER from first 1 km STORE #", GEO_SET],
+  ])("stops near maxmemory, even if its source key is still in flight: %s", async (line, source) => {
     const { replica, client } = await prepared(LIMIT_BYTES);
     replica.autoCommit = false;
-    // All that is on its way is applied at once.
+    // Applies all writes in flight at once.
     const commits = setInterval(() => replica.commit(), 1);
     onTestFinished(() => clearInterval(commits));
     client.send(source, ...many(line));
@@ -102,7 +102,7 @@ describe("A pipeline of writes that add far more than they are long", () => {
   });
 
   it.each([`SETBIT # ${STEP_BYTES * 8} 1`, "COPY from #", SCRIPT])(
-    "stops there with each in a transaction too: %s",
+    "also stops there if each write is in a transaction: %s",
     async (line) => {
       const { replica, client } = await prepared(LIMIT_BYTES);
       replica.autoCommit = false;
@@ -117,11 +117,11 @@ describe("A pipeline of writes that add far more than they are long", () => {
   );
 
   it.each([
-    ["that nobody listens to", "another"],
-    ["that somebody listens to", "channel"],
-  ])("stops there with scripts that name a channel %s", async (_, heard) => {
+    ["without subscribers", "another"],
+    ["with a subscriber", "channel"],
+  ])("stops there with scripts that name a channel %s", async (_, subscribed) => {
     const { test, replica, client } = await prepared(LIMIT_BYTES);
-    await (await test.connect()).ask("SUBSCRIBE", heard);
+    await (await test.connect()).ask("SUBSCRIBE", subscribed);
     replica.autoCommit = false;
     const commits = setInterval(() => replica.commit(), 1);
     onTestFinished(() => clearInterval(commits));
@@ -140,7 +140,7 @@ describe("A pipeline of writes that add far more than they are long", () => {
     const { replica, client } = await prepared(LIMIT_BYTES);
     replica.autoCommit = false;
     let addedAtOnceBytes = 0;
-    // Seldom, so that all is on its way that may be.
+    // Commits rarely, so that as many writes as allowed are in flight.
     const commits = setInterval(() => {
       const before = replica.keyspace.dataBytes;
       replica.commit();
@@ -155,7 +155,7 @@ describe("A pipeline of writes that add far more than they are long", () => {
     expect(replica.keyspace.dataBytes).toBeLessThan(LIMIT_BYTES + 2 * IN_FLIGHT_BYTES);
   });
 
-  it("is on its way all at once for payloads that are not packed", async () => {
+  it("is submitted all at once for uncompressed payloads", async () => {
     const { replica, client } = await prepared(LIMIT_BYTES);
     replica.autoCommit = false;
     const text = Buffer.from("Käse für Ärzte. ".repeat(50));
@@ -165,7 +165,7 @@ describe("A pipeline of writes that add far more than they are long", () => {
     expect(replica.pending).toHaveLength(WRITES);
   });
 
-  it("is on its way all at once for scripts, when those before them have added little", async () => {
+  it("is submitted all at once for scripts, if earlier ones allocated little", async () => {
     const { replica, client } = await prepared(LIMIT_BYTES);
     const scripts = many("EVAL redis.call('INCR',KEYS[1]) 1 #");
     for (const script of scripts) await client.ask(...script.split(" "));
@@ -179,10 +179,10 @@ describe("A pipeline of writes that add far more than they are long", () => {
     ["without maxmemory", 0, `SETRANGE # ${STEP_BYTES} x`],
     ["of scripts, without maxmemory", 0, SCRIPT],
     ["in a string that is long enough", LIMIT_BYTES, `SETBIT from ${STEP_BYTES * 8} 1`],
-    ["into a filter that is there", LIMIT_BYTES, "BF.INSERT filter ITEMS #"],
+    ["into an existing filter", LIMIT_BYTES, "BF.INSERT filter ITEMS #"],
     ["that store nothing", LIMIT_BYTES, "SORT from"],
-    ["that are wrong", LIMIT_BYTES, "SETRANGE # far x"],
-  ])("is on its way all at once for those %s", async (_, maxMemoryBytes, line) => {
+    ["that are invalid", LIMIT_BYTES, "SETRANGE # far x"],
+  ])("is submitted all at once for writes %s", async (_, maxMemoryBytes, line) => {
     const { replica, client } = await prepared(maxMemoryBytes);
     await client.ask(...STRING.split(" "));
     await client.ask("BF.ADD", "filter", "first");

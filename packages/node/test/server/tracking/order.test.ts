@@ -1,4 +1,7 @@
-/** What a node writes to all its sockets, as one sequence: no answer shows a value before all who had the old one were told. */
+/**
+ * A node's writes to all sockets, as one sequence. No reply shows a new value before every client that cached the old one was
+ * invalidated.
+ */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { array, assert, asyncProperty, constantFrom, nat, tuple } from "fast-check";
 import { describe, expect, it } from "vitest";
@@ -18,7 +21,7 @@ const reported = (key: string): string => `>2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r
 
 class Sockets {
   readonly writes: string[] = [];
-  /** To whom each went. */
+  /** The client that each write went to. */
   readonly receivers: InProcessStream[] = [];
   readonly test: TestServer;
 
@@ -30,7 +33,7 @@ class Sockets {
     return this.writes.join("");
   }
 
-  /** A client that has said these lines, and was answered. */
+  /** Adds a client that has sent these lines and got its replies. */
   async join(...lines: readonly string[]): Promise<InProcessStream> {
     const stream: InProcessStream = new InProcessStream((bytes) => {
       this.writes.push(bytes.toString());
@@ -47,8 +50,8 @@ class Sockets {
     await until(() => this.text.split("PONG").length > count && !this.test.server.isSendingBehind);
   }
 
-  /** How often `key` was told before `value` is first seen. */
-  toldBefore(key: string, value: string): number {
+  /** The number of invalidations of `key` before `value` first appears. */
+  invalidationsBefore(key: string, value: string): number {
     expect(this.text).toContain(value);
     const messages = this.text.split(value)[0].match(INVALIDATIONS) ?? [];
     return messages.filter((message) => message.includes(`\n${key}\r`)).length;
@@ -59,7 +62,7 @@ function say(stream: InProcessStream, ...lines: readonly string[]): void {
   stream.say(Buffer.from(lines.map((line) => `${line}\r\n`).join("")));
 }
 
-/** The kernel does not take the next write whole, until what is returned is called. */
+/** Simulates a full kernel buffer for the next write, until the returned function is called. */
 async function clog(stream: InProcessStream): Promise<() => void> {
   const write = stream.write.bind(stream);
   const done = await new Promise<() => void>((resolve) => {
@@ -80,7 +83,10 @@ async function start(sendingSliceMs: number): Promise<Sockets> {
   return new Sockets(await startTestServer({ limits }));
 }
 
-/** Three clients have all keys. Each says the lines, with a key of its own for `@` and a number for `#`; one commit takes all writes. */
+/**
+ * Three clients cache all keys. Each sends the lines, with its own key for `@` and its own number for `#`. One commit applies all
+ * writes.
+ */
 async function changeAtOnce(sockets: Sockets, mode: string, lines: string[]): Promise<void> {
   const streams: InProcessStream[] = [];
   for (const _ of KEYS) streams.push(await sockets.join(`CLIENT TRACKING ${mode}`, "MGET a b c"));
@@ -93,16 +99,16 @@ async function changeAtOnce(sockets: Sockets, mode: string, lines: string[]): Pr
   await sockets.pongs(KEYS.length);
 }
 
-describe.each([Infinity, 0])("with %d ms for sending at a time", (sliceMs) => {
-  describe.each(["ON", "ON BCAST"])("clients that all track (%s) are told", (mode) => {
+describe.each([Infinity, 0])("with a sending slice of %d ms", (sliceMs) => {
+  describe.each(["ON", "ON BCAST"])("all tracking clients (%s) are invalidated", (mode) => {
     it.each([
       ["a read", ["SET @ #", "GET @"]],
       ["a transaction of reads", ["SET @ #", "MULTI", "GET @", "EXEC"]],
-      ["a read that may wait", ["XADD @ 1 f #", "XREAD BLOCK 0 STREAMS @ 0"]],
-    ])("before one of them is answered %s", async (_what, lines) => {
+      ["a blocking read", ["XADD @ 1 f #", "XREAD BLOCK 0 STREAMS @ 0"]],
+    ])("before any of them gets the reply to %s", async (_what, lines) => {
       const sockets = await start(sliceMs);
       await changeAtOnce(sockets, mode, lines);
-      expect(KEYS.map((key, at) => sockets.toldBefore(key, `${700 + at}`))).toEqual([3, 3, 3]);
+      expect(KEYS.map((key, at) => sockets.invalidationsBefore(key, `${700 + at}`))).toEqual([3, 3, 3]);
     });
   });
 
@@ -112,17 +118,17 @@ describe.each([Infinity, 0])("with %d ms for sending at a time", (sliceMs) => {
     ["ON BCAST", ["MULTI", "SET @ #", "GET @", "EXEC"]],
     ["ON BCAST", [`EVAL "return redis.call('incrby', KEYS[1], #)" 1 @`]],
   ])(
-    "the others (%s) are told before the answer to %j, the writer behind it",
+    "other clients (%s) are invalidated before the reply to %j, and the writer after it",
     async (mode, lines) => {
       const sockets = await start(sliceMs);
       await changeAtOnce(sockets, mode, lines);
-      expect(KEYS.map((key, at) => sockets.toldBefore(key, `${700 + at}`))).toEqual([2, 2, 2]);
+      expect(KEYS.map((key, at) => sockets.invalidationsBefore(key, `${700 + at}`))).toEqual([2, 2, 2]);
     },
   );
 });
 
 it.each([Infinity, 0])(
-  "many with a prefix who write and read at once get few messages, in time (%d ms)",
+  "many BCAST clients that write and read at once get few invalidations, and in time (%d ms)",
   async (sliceMs) => {
     const count = 60;
     const sockets = await start(sliceMs);
@@ -141,13 +147,13 @@ it.each([Infinity, 0])(
       expect(new Set(receivers.filter((_, place) => before[place]?.includes(`k${at}.`))).size).toBe(
         count,
       );
-      // What it has read may be older than the last change.
+      // Its read may predate the last change, so that invalidation must follow the reply.
       expect(writes[receivers.lastIndexOf(stream)].split("PONG")[1]).toContain(`k${count - 1}.`);
     }
   },
 );
 
-it("a pipeline that changes what it reads is answered in one write", async () => {
+it("a pipeline that changes the keys it reads gets its replies in one socket write", async () => {
   const sockets = await start(Infinity);
   const stream = await sockets.join("CLIENT TRACKING ON", "GET a");
   sockets.test.replica.autoCommit = false;
@@ -159,7 +165,7 @@ it("a pipeline that changes what it reads is answered in one write", async () =>
   ]);
 });
 
-it("a socket that has room again gets no answer while others are still to be told", async () => {
+it("a drained socket gets no reply while other clients' invalidations are pending", async () => {
   const sockets = await start(0);
   for (let count = 0; count < 10; count++) await sockets.join("CLIENT TRACKING ON", "GET a");
   const slow = await sockets.join();
@@ -171,10 +177,10 @@ it("a socket that has room again gets no answer while others are still to be tol
   expect(sockets.writes.length).toBeLessThan(10);
   drain();
   await sockets.pongs(1);
-  expect(sockets.toldBefore("a", "700")).toBe(10);
+  expect(sockets.invalidationsBefore("a", "700")).toBe(10);
 });
 
-it("answers to a client that does not read are kept in few pieces", async () => {
+it("replies to a client that does not read are kept in few chunks", async () => {
   const sockets = await start(Infinity);
   const slow = await sockets.join("CLIENT TRACKING ON");
   await clog(slow);
@@ -185,7 +191,7 @@ it("answers to a client that does not read are kept in few pieces", async () => 
   expect(sockets.writes).toEqual(["+PONG\r\n".repeat(LINE_PLACES_MAX + 1)]);
 });
 
-it("who waits for another node to count receivers is told at once, and again behind what it has read since", async () => {
+it("a client that waits for a remote PUBLISH count is invalidated at once, and again after its later read", async () => {
   const [here, there] = testTransports(2);
   const sockets = new Sockets(await startTestServer({ messages: here }));
   await startTestServer({ messages: there });
@@ -195,16 +201,16 @@ it("who waits for another node to count receivers is told at once, and again beh
   say(publisher, "PUBLISH c m", "GET a", "PING");
   say(writer, "SET a 700", "GET a", "PING");
   await sockets.pongs(1);
-  expect(sockets.toldBefore("a", "700")).toBe(1);
+  expect(sockets.invalidationsBefore("a", "700")).toBe(1);
   there.goOn();
   await sockets.pongs(2);
   expect(sockets.writes.at(-1)).toBe(`:0\r\n$3\r\nold\r\n+PONG\r\n${reported("a")}`);
 });
 
 it.each([
-  ["at a gate", "EXISTS a"],
+  ["for invalidations to be sent", "EXISTS a"],
   ["for another node", "PUBLISH c m"],
-])("a slow client that quits gets the answers that have waited %s", async (_what, line) => {
+])("a slow client that quits gets the replies that waited %s", async (_what, line) => {
   const [here, there] = testTransports(2);
   const sockets = new Sockets(await startTestServer({ messages: here }));
   await startTestServer({ messages: there });
@@ -217,7 +223,7 @@ it.each([
   expect(sockets.text).toBe("+PONG\r\n:0\r\n+OK\r\n");
 });
 
-/** Values are their key and a dot for each change. Those that somebody was shown while any client had another one. */
+/** Returns the values that one client received while another still cached a different one. A value is its key plus a dot per change. */
 function shownBesideOthers({ writes, receivers }: Sockets): string[] {
   const cached = new Map(KEYS.map((key) => [key, new Map<InProcessStream, string>()]));
   const shown: string[] = [];
@@ -233,7 +239,7 @@ function shownBesideOthers({ writes, receivers }: Sockets): string[] {
 }
 
 it.each([Infinity, 0])(
-  "whatever clients ask in turns, no two have different values (%d ms)",
+  "no two clients cache different values, for any interleaving of requests (%d ms)",
   async (sliceMs) => {
     const request = constantFrom("GET @", "APPEND @ .", "APPEND @ .,GET @", "MULTI,GET @,EXEC");
     const then = constantFrom("nothing", "nothing", "commit", "turn");

@@ -7,7 +7,7 @@ import { Prefixes } from "../../../src/server/tracking/prefixes.ts";
 const text = fc.string({ unit: fc.constantFrom("a", "b", "\xff"), maxLength: 3 });
 const newClient = (): ClientView => ({ tracking: { isNoLoop: true } }) as ClientView;
 
-function errorTextOf(prefixes: Prefixes): Map<ClientView, Invalidation> {
+function invalidationsOf(prefixes: Prefixes): Map<ClientView, Invalidation> {
   const reported = new Map<ClientView, Invalidation>();
   prefixes.notify((client, invalidation) => reported.set(client, invalidation));
   return reported;
@@ -22,7 +22,7 @@ it("sends each remaining client one invalidation with exactly the keys that have
       for (const { client, prefix } of all) prefixes.add(client, prefix);
       for (const { client, prefix, stays } of all) if (!stays) prefixes.remove(client, [prefix]);
       for (const key of keys) prefixes.changed(key, null);
-      const reported = errorTextOf(prefixes);
+      const reported = invalidationsOf(prefixes);
       for (const { client, prefix, stays } of all) {
         const own = keys.filter((key) => stays && key.startsWith(prefix)).toSorted();
         const expected = own.length === 0 ? undefined : new Invalidation(own);
@@ -30,18 +30,18 @@ it("sends each remaining client one invalidation with exactly the keys that have
       }
       const kept = new Set(all.filter(({ stays }) => stays).map(({ prefix }) => prefix));
       expect(prefixes.count).toBe(kept.size);
-      expect(errorTextOf(prefixes).size).toBe(0);
+      expect(invalidationsOf(prefixes).size).toBe(0);
     }),
   );
 });
 
-it("with NOLOOP all who have written nothing share one message", () => {
+it("with NOLOOP, all clients that wrote nothing share one message", () => {
   const prefixes = new Prefixes();
   const [writer, one, other] = [newClient(), newClient(), newClient()];
   for (const client of [writer, one, other]) prefixes.add(client, "");
   prefixes.changed("a", writer);
   prefixes.changed("b", null);
-  const reported = errorTextOf(prefixes);
+  const reported = invalidationsOf(prefixes);
   expect(reported.get(writer)?.push).toEqual(new Invalidation(["b"]).push);
   expect(reported.get(one)?.push).toEqual(new Invalidation(["a", "b"]).push);
   expect(reported.get(other)).toBe(reported.get(one));

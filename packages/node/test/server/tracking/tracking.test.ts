@@ -1,4 +1,4 @@
-/** Clients that cache what they read, in the order in which they hear of changes. */
+/** Client-side caching: which invalidations clients get, and in which order. */
 import { describe, expect, it } from "vitest";
 import type { Connection } from "../../../src/server/redis/connection/connection.ts";
 import { OVERDUE_KEYS_MAX } from "../../../src/server/tracking/tracking.ts";
@@ -21,7 +21,7 @@ async function expectNext(client: RawClient, expected: string): Promise<void> {
   expect(await client.expectBytes(expected)).toBe(expected);
 }
 
-it("a change is told once, to those who have read the key", async () => {
+it("a change sends one invalidation to the clients that have read the key", async () => {
   const test = await startTestServer();
   const writer = await test.connect();
   const reader = await tracker(test);
@@ -35,13 +35,13 @@ it("a change is told once, to those who have read the key", async () => {
   expect(await reader.ask("GET", "a")).toBe("$1\r\n2\r\n");
 });
 
-it("nobody reads a new value before having heard that the old one is gone", async () => {
+it("a client gets the invalidation before it reads the new value", async () => {
   const test = await startTestServer();
   const writer = await test.connect();
   const reader = await tracker(test);
   await reader.ask("GET", "k");
   test.replica.autoCommit = false;
-  // One round applies both writes; the read stands between them.
+  // One round applies both writes, and the read follows them.
   writer.send("SET k 1");
   await expect.poll(() => test.replica.pending.length).toBe(1);
   reader.send("SET x 1", "GET k");
@@ -50,7 +50,7 @@ it("nobody reads a new value before having heard that the old one is gone", asyn
   await expectNext(reader, `${invalidate("k")}+OK\r\n$1\r\n1\r\n`);
 });
 
-it("a client's own write is answered first, and with NOLOOP it hears of it no more", async () => {
+it("a client gets the reply to its own write first, and no invalidation with NOLOOP", async () => {
   const test = await startTestServer();
   const client = await tracker(test);
   client.send("GET k", "SET k 1", "GET k", "FLUSHALL", "PING");
@@ -63,10 +63,10 @@ it("a client's own write is answered first, and with NOLOOP it hears of it no mo
   await expectNext(quiet, ":2\r\n:2\r\n*2\r\n$1\r\nl\r\n$1\r\na\r\n+PONG\r\n");
 });
 
-describe.each([[[]], [["BCAST"]]])("what has expired and is not removed yet %j", (mode) => {
+describe.each([[[]], [["BCAST"]]])("a key that has expired but is not removed yet %j", (mode) => {
   const NIL = "$-1\r\n";
 
-  /** The server, a client that asks, and one that has cached what `read` answers after `writes`. */
+  /** A server, a plain client, and a tracking client that has cached the reply to `read` after `writes`. */
   async function caching(writes: readonly string[], read: string) {
     const test = await startTestServer();
     const other = await test.connect();
@@ -76,8 +76,8 @@ describe.each([[[]], [["BCAST"]]])("what has expired and is not removed yet %j",
     return { test, other, cacher };
   }
 
-  /** Behind all that it was sent by now. */
-  async function expectTold(client: RawClient, expected: string): Promise<void> {
+  /** Checks that exactly `expected` has been pushed to the client so far. */
+  async function expectPushed(client: RawClient, expected: string): Promise<void> {
     client.send("PING");
     await expectNext(client, `${expected}+PONG\r\n`);
   }
@@ -87,40 +87,40 @@ describe.each([[[]], [["BCAST"]]])("what has expired and is not removed yet %j",
     [["EXISTS", "k"], ":0\r\n"],
     [["SET", "k", "2", "XX"], NIL],
     [["EVAL", "return redis.call('GET', 'k')", "0"], NIL],
-  ])("is told when %j misses it", async (words, answer) => {
+  ])("is invalidated when %j misses it", async (words, answer) => {
     const { test, other, cacher } = await caching(["SET k 1 PX 100"], "GET k");
     test.replica.nowMs += 101;
     expect(await other.ask(...words)).toBe(answer);
-    await expectTold(cacher, invalidate("k"));
+    await expectPushed(cacher, invalidate("k"));
   });
 
-  it("is told by the first read alone, at its removal, and when it expires again", async () => {
+  it("is invalidated by the first read only, on removal, and when it expires again", async () => {
     const { test, other, cacher } = await caching(["SET k 1 PX 100"], "GET k");
     for (let time = 0; time < 2; time++) {
       test.replica.nowMs += 101;
       await other.ask("GET", "k");
-      await expectTold(cacher, invalidate("k"));
+      await expectPushed(cacher, invalidate("k"));
       await cacher.ask("GET", "k");
       await other.ask("GET", "k");
-      await expectTold(cacher, "");
+      await expectPushed(cacher, "");
       await other.ask("SET", "k", "2", "PX", "100");
-      await expectTold(cacher, invalidate("k"));
+      await expectPushed(cacher, invalidate("k"));
       await cacher.ask("GET", "k");
     }
   });
 
-  it("is told for each field of a hash", async () => {
+  it("is invalidated for each expired field of a hash", async () => {
     const writes = ["HSET h a 1 b 1 c 1", "HPEXPIRE h 100 FIELDS 1 a", "HPEXPIRE h 200 FIELDS 1 b"];
     const { test, other, cacher } = await caching(writes, "HGETALL h");
     for (const field of ["a", "b"]) {
       test.replica.nowMs += 101;
       expect(await other.ask("HGET", "h", field)).toBe(NIL);
-      await expectTold(cacher, invalidate("h"));
+      await expectPushed(cacher, invalidate("h"));
       await cacher.ask("HGETALL", "h");
     }
   });
 
-  it("is told again when too many others are in that state", async () => {
+  it("is invalidated again if too many other keys are in that state", async () => {
     const { test, other, cacher } = await caching(["SET k 1 PX 100"], "GET k");
     const fill = `for i = 1, ${OVERDUE_KEYS_MAX} do redis.call('SET', i, 1, 'PX', 100) end`;
     await cacher.ask("CLIENT", "TRACKING", "OFF");
@@ -128,15 +128,15 @@ describe.each([[[]], [["BCAST"]]])("what has expired and is not removed yet %j",
     await cacher.ask("CLIENT", "TRACKING", "ON", ...mode.flatMap((word) => [word, "PREFIX", "k"]));
     test.replica.nowMs += 101;
     await other.ask("GET", "k");
-    await expectTold(cacher, mode.length > 0 ? invalidate("k") : "");
+    await expectPushed(cacher, mode.length > 0 ? invalidate("k") : "");
     await cacher.ask("GET", "k");
     const keys = Array.from({ length: OVERDUE_KEYS_MAX }, (_, at) => `${at + 1}`);
     expect(await other.ask("EXISTS", ...keys, "k")).toBe(":0\r\n");
-    await expectTold(cacher, invalidate("k"));
+    await expectPushed(cacher, invalidate("k"));
   });
 });
 
-it("prefixes cover keys that were never read, all of one round at once and in order", async () => {
+it("BCAST prefixes cover unread keys, with one sorted invalidation per round", async () => {
   const test = await startTestServer();
   const writer = await test.connect();
   const client = await tracker(test, "BCAST", "PREFIX", "user:", "PREFIX", "item:", "NOLOOP");
@@ -153,7 +153,7 @@ it("prefixes cover keys that were never read, all of one round at once and in or
   expect(test.server.keyEvents.listens).toBe(false);
 });
 
-it("of 30,000 prefixes the first that overlaps is named, with the first of its like", async () => {
+it("names the first overlapping pair among 30,000 prefixes", async () => {
   const test = await startTestServer();
   const client = await test.connect();
   const apart = Array.from({ length: 30_000 }, (_, at) => `${at}:`);
@@ -165,7 +165,7 @@ it("of 30,000 prefixes the first that overlaps is named, with the first of its l
   );
 });
 
-it("OPTIN covers what follows CLIENT CACHING YES, OPTOUT what does not follow NO", async () => {
+it("OPTIN tracks only the command after CLIENT CACHING YES, and OPTOUT all but the one after NO", async () => {
   const test = await startTestServer();
   const writer = await test.connect();
   const chooser = await tracker(test, "OPTIN");
@@ -179,7 +179,7 @@ it("OPTIN covers what follows CLIENT CACHING YES, OPTOUT what does not follow NO
   await expectNext(refuser, invalidate("a") + invalidate("c"));
 });
 
-it("CLIENT CACHING holds for a whole transaction, and for one request, run or refused", async () => {
+it("CLIENT CACHING applies to a whole transaction, or to one request even if it is refused", async () => {
   const test = await startTestServer();
   const writer = await test.connect();
   const client = await tracker(test, "OPTIN");
@@ -203,7 +203,7 @@ it("CLIENT CACHING holds for a whole transaction, and for one request, run or re
   expect(await client.ask("PING")).toBe("+PONG\r\n");
 });
 
-it("the keys that a script reads are tracked, and not those that it declares or writes", async () => {
+it("tracks the keys that a script reads, not those that it declares or writes", async () => {
   const test = await startTestServer();
   const writer = await test.connect();
   const client = await tracker(test);
@@ -215,7 +215,7 @@ it("the keys that a script reads are tracked, and not those that it declares or 
   await expectNext(client, "+PONG\r\n");
 });
 
-it("in RESP2 a subscriber hears of it for another connection, until it is gone", async () => {
+it("REDIRECT sends invalidations to a RESP2 subscriber, and reports when it is gone", async () => {
   const test = await startTestServer();
   const listener = await test.connect();
   const id = /\d+/.exec(await listener.ask("CLIENT", "ID"))![0];
@@ -241,7 +241,7 @@ it("in RESP2 a subscriber hears of it for another connection, until it is gone",
   await expectNext(reader, `>2\r\n$21\r\ntracking-redir-broken\r\n:${id}\r\n`);
 });
 
-it("what another connection is told for a reader has left before the reader is answered", async () => {
+it("a redirected invalidation is sent before the reader's reply", async () => {
   const test = await startTestServer();
   const listener = await tracker(test);
   const id = /\d+/.exec(await listener.ask("CLIENT", "ID"))![0];
@@ -259,7 +259,7 @@ it("what another connection is told for a reader has left before the reader is a
     }
   }
   test.replica.autoCommit = false;
-  // The reader is answered first in this round, and sees the change of the second write behind that.
+  // The reader gets the round's first reply, and its later read sees the second write.
   reader.send("SET x 1");
   await expect.poll(() => test.replica.pending.length).toBe(1);
   const writer = await test.connect();
@@ -273,7 +273,7 @@ it("what another connection is told for a reader has left before the reader is a
   expect(order[0]).toBe(id);
 });
 
-it("beyond tracking-table-max-keys the oldest keys are told as if they had changed", async () => {
+it("invalidates the oldest keys beyond tracking-table-max-keys", async () => {
   const test = await startTestServer({ config: { trackingKeysMax: 2 } });
   const client = await tracker(test);
   client.send("GET a", "GET b", "GET c", "GET d", "PING");
@@ -283,7 +283,7 @@ it("beyond tracking-table-max-keys the oldest keys are told as if they had chang
   await expectNext(client, invalidate("c"));
 });
 
-it("INFO and CLIENT LIST show who tracks", async () => {
+it("INFO and CLIENT LIST show tracking clients", async () => {
   const test = await startTestServer();
   const client = await tracker(test, "BCAST");
   const list = await client.ask("CLIENT", "LIST");

@@ -69,14 +69,14 @@ export class ApiFixture {
   }
 
   static async open(settings: Partial<TokenSettings> = {}): Promise<ApiFixture> {
-    const room = new ApiFixture(settings);
+    const api = new ApiFixture(settings);
     try {
-      await room.#open();
+      await api.#open();
     } catch (error) {
-      await room.resp.stop();
+      await api.resp.stop();
       throw error;
     }
-    return room;
+    return api;
   }
 
   async #open(): Promise<void> {

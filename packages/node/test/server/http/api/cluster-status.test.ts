@@ -1,4 +1,4 @@
-/** What /cluster/status says of another member, in the words that ferrocache has for it. */
+/** How /cluster/status reports another member, in ferrocache's terms. */
 import { afterEach, expect, it } from "vitest";
 import type { MemberView } from "../../../../src/engine/commands/views/replica-view.ts";
 import {
@@ -19,8 +19,8 @@ const OTHER: MemberView = {
   clientAddress: "10.0.0.2:6379",
 };
 
-let room: ApiFixture;
-afterEach(() => room.close());
+let api: ApiFixture;
+afterEach(() => api.close());
 
 it.each<[MemberHealth, boolean, string]>([
   ["alive", true, "alive"],
@@ -28,12 +28,12 @@ it.each<[MemberHealth, boolean, string]>([
   ["failed", false, "dead"],
   ["unknown", true, "alive"],
   ["unknown", false, "suspected"],
-])("who is %s to pings, with a link: %s, is %s", async (health, connected, status) => {
-  room = await ApiFixture.open();
-  const { replica } = room.resp;
+])("a member with ping health %s (connected: %s) is reported as %s", async (health, connected, status) => {
+  api = await ApiFixture.open();
+  const { replica } = api.resp;
   replica.extraMembers = [{ ...OTHER, connected }];
   replica.liveness = { address: null, of: () => ({ ...UNWATCHED, health, phi: 1.5 }) };
-  const [, answer] = await room.ask("/cluster/status");
+  const [, answer] = await api.ask("/cluster/status");
   expect(answer).toMatchObject({
     mode: "clustered",
     node_count: 2,

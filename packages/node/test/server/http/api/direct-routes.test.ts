@@ -1,4 +1,4 @@
-/** What is answered without Fastify is what Fastify answers: a query behind the path is enough to be sent there. */
+/** The fast path without Fastify responds exactly as Fastify does. A query string sends a request through Fastify. */
 import { once } from "node:events";
 import { connect } from "node:net";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -10,39 +10,39 @@ const TOKEN = "token-of-the-test-0123456789";
 const READER = "token-of-a-reader-0123456789";
 const JSON_TYPE = { "content-type": "application/json" };
 
-let room: ApiFixture;
+let api: ApiFixture;
 beforeAll(async () => {
-  room = await ApiFixture.open({ authToken: TOKEN });
+  api = await ApiFixture.open({ authToken: TOKEN });
 });
-afterAll(() => room.close());
+afterAll(() => api.close());
 
-interface Said {
+interface Received {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string;
 }
 
-async function say(
+async function post(
   path: string,
   body: string,
   headers: Readonly<Record<string, string>>,
   token = TOKEN,
-): Promise<Said> {
-  const answer = await room.fetch(path, { method: "POST", token, headers, body });
+): Promise<Received> {
+  const answer = await api.fetch(path, { method: "POST", token, headers, body });
   const { date: _, ...others } = Object.fromEntries(answer.headers);
   return { status: answer.status, headers: others, body: await answer.text() };
 }
 
-/** Both answers, which have to be the same but for ids. */
+/** Sends the request on both paths, and checks that the responses are equal except for IDs. */
 async function both(
   path: string,
   fields: Fields | string,
   headers: Readonly<Record<string, string>> = JSON_TYPE,
   token = TOKEN,
-): Promise<Said> {
+): Promise<Received> {
   const body = typeof fields === "string" ? fields : JSON.stringify(fields);
-  const direct = await say(path, body, headers, token);
-  const usual = await say(`${path}?local=false`, body, headers, token);
+  const direct = await post(path, body, headers, token);
+  const usual = await post(`${path}?local=false`, body, headers, token);
   const id = /"id":"[\da-f-]{36}"/;
   expect(direct).toEqual({
     ...usual,
@@ -51,7 +51,7 @@ async function both(
   return direct;
 }
 
-it("answers, and their headers, are the same", async () => {
+it("responses and their headers are the same on both paths", async () => {
   expect((await both("/query", question())).body).toBe('{"hit":false}');
   expect((await both("/insert", newAnswer({ response: "Müller 🙂" }))).status).toBe(200);
   expect((await both("/query", question())).body).toContain("Müller 🙂");
@@ -61,7 +61,7 @@ it("answers, and their headers, are the same", async () => {
   expect((await both("/query", question(), named)).status).toBe(200);
 });
 
-it("so are refusals", async () => {
+it("errors are the same on both paths", async () => {
   expect((await both("/query", question({ threshold: 2 }))).status).toBe(400);
   expect((await both("/query", {})).status).toBe(422);
   expect((await both("/query", "null")).status).toBe(422);
@@ -72,15 +72,15 @@ it("so are refusals", async () => {
   expect((await both("/query", question(), { "content-type": "text/plain" })).status).toBe(415);
   const large = "x".repeat(HTTP_LIMITS.cacheBodyBytesMax);
   expect((await both("/insert", newAnswer({ more: large }))).status).toBe(413);
-  const stranger = await both("/query", question(), JSON_TYPE, READER);
-  expect(stranger).toMatchObject({ status: 401, headers: { connection: "close" } });
+  const unauthorized = await both("/query", question(), JSON_TYPE, READER);
+  expect(unauthorized).toMatchObject({ status: 401, headers: { connection: "close" } });
   const page = { ...JSON_TYPE, origin: "http://elsewhere.example" };
   expect((await both("/query", question(), page)).status).toBe(403);
-  expect(room.warnings).toEqual([]);
+  expect(api.warnings).toEqual([]);
 });
 
-it("a defect is told, and not to the client", async () => {
-  const { answers } = room;
+it("an internal error is logged, and its details are not sent to the client", async () => {
+  const { answers } = api;
   const nearest = answers.nearest.bind(answers);
   answers.nearest = () => Promise.reject(new Error("broken"));
   expect(await both("/query", question())).toMatchObject({
@@ -88,14 +88,14 @@ it("a defect is told, and not to the client", async () => {
     body: '{"error":"internal error"}',
   });
   answers.nearest = nearest;
-  expect(room.warnings.splice(0)).toEqual(["Error: broken", "Error: broken"]);
+  expect(api.warnings.splice(0)).toEqual(["Error: broken", "Error: broken"]);
 });
 
-it("a connection serves requests of both kinds, one after the other, in pieces of any size", async () => {
-  const socket = connect(room.port, "127.0.0.1");
+it("one connection serves requests on both paths, however they are fragmented", async () => {
+  const socket = connect(api.port, "127.0.0.1");
   await once(socket, "connect");
-  let heard = "";
-  socket.on("data", (bytes: Buffer) => (heard += bytes.toString()));
+  let received = "";
+  socket.on("data", (bytes: Buffer) => (received += bytes.toString()));
   const body = JSON.stringify(question({ model_id: "nobody" }));
   const requests = ["/query", "/query?local=true", "/query"].map(
     (path) =>
@@ -107,14 +107,14 @@ it("a connection serves requests of both kinds, one after the other, in pieces o
     socket.write(bytes.subarray(at, at + 50));
     await new Promise((resolve) => setImmediate(resolve));
   }
-  while (heard.split('{"hit":false}').length < 4) await once(socket, "data");
+  while (received.split('{"hit":false}').length < 4) await once(socket, "data");
   socket.destroy();
-  expect(heard.match(/HTTP\/1\.1 200 OK/g)).toHaveLength(3);
+  expect(received.match(/HTTP\/1\.1 200 OK/g)).toHaveLength(3);
 });
 
-it("a body may come in chunks of a byte, up to the limit of its route", async () => {
+it("a body may come in one-byte chunks, up to its route's limit", async () => {
   const send = async (path: string, body: string): Promise<string> => {
-    const socket = connect(room.port, "127.0.0.1");
+    const socket = connect(api.port, "127.0.0.1");
     socket.write(
       `POST ${path} HTTP/1.1\r\nhost: localhost\r\nauthorization: Bearer ${TOKEN}\r\nconnection: close\r\n` +
         "content-type: application/json\r\ntransfer-encoding: chunked\r\n\r\n" +

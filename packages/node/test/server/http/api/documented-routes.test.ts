@@ -1,4 +1,4 @@
-/** Every operation of the document that a node serves answers as the document says, to right and to wrong requests. */
+/** Every operation in the node's OpenAPI document responds as documented, to valid and invalid requests. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -9,7 +9,7 @@ import type { NodeHandle } from "../../../../src/app/startup/node-handle.ts";
 import { startNode } from "../../../../src/app/startup/start-node.ts";
 
 const TOKEN = "a-token-that-only-this-test-has";
-/** They take turns: one alone may not ask as much in a second. */
+/** Used in rotation, to stay below the rate limit per token. */
 const TOKENS = [TOKEN, `${TOKEN}-2`, `${TOKEN}-3`, `${TOKEN}-4`];
 let asked = 0;
 
@@ -85,7 +85,7 @@ function operations(): readonly { method: string; path: string; operation: Opera
   );
 }
 
-/** What is wrong with an answer, by the document; null: nothing. */
+/** How a response deviates from the document, or null. */
 async function problemOf(operation: Operation, answer: Response): Promise<string | null> {
   const documented = operation.responses[answer.status];
   const text = await answer.text();
@@ -99,7 +99,7 @@ async function problemOf(operation: Operation, answer: Response): Promise<string
   return z.fromJSONSchema(schema).safeParse(value).error?.message ?? null;
 }
 
-/** The least that a schema takes. */
+/** A minimal request body for the operation. */
 function exampleOf({ requestBody }: Operation): unknown {
   if (requestBody?.required !== true) return undefined;
   const schema = requestBody.content["application/json"].schema as {
@@ -122,7 +122,7 @@ async function problems(
 }
 
 describe("every documented operation", () => {
-  it("answers as the document says", async () => {
+  it("responds as documented", async () => {
     expect(operations().length).toBeGreaterThan(14);
     const found = await problems(async ({ method, path, operation }) =>
       problemOf(operation, await ask(method, path, exampleOf(operation))),
@@ -130,7 +130,7 @@ describe("every documented operation", () => {
     expect(found).toEqual([]);
   });
 
-  it("wants a token, but for the probes", async () => {
+  it("requires a token, except for probes and metrics", async () => {
     const open: string[] = [];
     const found = await problems(async ({ method, path, operation }) => {
       const answer = await ask(method, path, undefined, "");
@@ -141,7 +141,7 @@ describe("every documented operation", () => {
     expect(open).toEqual(["/health", "/startupz", "/livez", "/readyz", "/metrics"]);
   });
 
-  it("refuses what its schema does not have", async () => {
+  it("refuses a body that does not match its schema", async () => {
     const found = await problems(async ({ method, path, operation }) => {
       const { requestBody } = operation;
       if (requestBody === undefined) return null;
@@ -153,7 +153,7 @@ describe("every documented operation", () => {
     expect(found).toEqual([]);
   });
 
-  it("refuses a query that its schema does not take", async () => {
+  it("refuses a query that does not match its schema", async () => {
     let queries = 0;
     const found = await problems(async ({ method, path, operation }) => {
       const inQuery = (operation.parameters ?? []).filter((parameter) => parameter.in === "query");
@@ -175,7 +175,7 @@ describe("every documented operation", () => {
     expect(queries).toBeGreaterThan(0);
   });
 
-  it("names the methods of its path to who uses another", async () => {
+  it("responds to another method with 405 and the allowed methods", async () => {
     const found = await problems(async ({ path }) => {
       const answer = await ask("patch", path);
       const methods = Object.keys(document.paths[path]).join(", ").toUpperCase();
@@ -188,7 +188,7 @@ describe("every documented operation", () => {
   });
 });
 
-it("reading files again says which is not good, and what is wrong there", async () => {
+it("a reload names the invalid file and its problem", async () => {
   const path = "/admin/reload-certificates";
   writeFileSync(tokenFile, "ops reed token-of-ops");
   const answer = await ask("post", path, undefined, TOKEN);

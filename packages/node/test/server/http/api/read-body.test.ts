@@ -8,19 +8,19 @@ function request(headers: Readonly<Record<string, string>> = {}): IncomingMessag
   return Object.assign(new EventEmitter(), { headers, destroyed: false }) as IncomingMessage;
 }
 
-it("keeps few of the parts in which a body comes, however small they are", async () => {
+it("retains only a few chunks of a body, however small they are", async () => {
   const sent = Buffer.from(Array.from({ length: 10_001 }, (_, at) => 1 + (at % 251)));
   const incoming = request();
   const body = readBody(incoming, sent.length);
   const memory = Buffer.from(sent);
   for (let at = 0; at < memory.length; at++) incoming.emit("data", memory.subarray(at, at + 1));
-  // A part that is still kept would show this.
+  // Corrupts any chunk that is still referenced.
   memory.fill(0, 0, memory.length - 256);
   incoming.emit("end");
   expect((await body)?.equals(sent)).toBe(true);
 });
 
-it("refuses one byte too many, before its end and before its beginning when that is announced", async () => {
+it("refuses a body one byte over the limit as it arrives, or up front by its content-length", async () => {
   const refusal = { statusCode: 413, message: "the body has more than 10 bytes" };
   const incoming = request();
   const body = readBody(incoming, 10);
@@ -30,7 +30,7 @@ it("refuses one byte too many, before its end and before its beginning when that
   await expect(readBody(request({ "content-length": "11" }), 10)).rejects.toMatchObject(refusal);
 });
 
-it("has nothing of a client that goes before the end", async () => {
+it("returns null if the client disconnects before the end", async () => {
   const incoming = request();
   const body = readBody(incoming, 10);
   incoming.emit("data", Buffer.alloc(5));
@@ -38,7 +38,7 @@ it("has nothing of a client that goes before the end", async () => {
   expect(await body).toBeNull();
 });
 
-it("takes a body that is there already to its end, under the same limit", async () => {
+it("reads a body that has already arrived completely, with the same limit", async () => {
   const [fitting, tooLong] = ["two", "three"].map((last) => {
     const incoming = new IncomingMessage(new Socket());
     for (const part of ["one ", last, null]) incoming.push(part);

@@ -11,7 +11,7 @@ let client: SemanticCacheClient;
 beforeAll(async () => {
   client = new SemanticCacheClient(await ApiFixture.open());
 });
-afterAll(() => client.room.close());
+afterAll(() => client.api.close());
 
 it("knows the right spelling of every documented field", () => {
   const schemas = ROUTES.flatMap(({ query, body, bodyByHand }) => [

@@ -1,4 +1,4 @@
-/** Applications that come from one address, as behind a balancer, of which not all have a right token. */
+/** Applications that share one address, as behind a load balancer, of which some have a wrong token. */
 import { Agent, request } from "node:http";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { HTTP_LIMITS } from "../../../../src/server/http/limits.ts";
@@ -7,16 +7,16 @@ import { ApiFixture } from "./api-fixture.ts";
 const TOKEN = "right-token-0123456789";
 const OLD = "old-token-0123456789";
 
-let room: ApiFixture;
+let api: ApiFixture;
 let connections: Agent[];
 beforeEach(async () => {
-  room = await ApiFixture.open({ authToken: TOKEN });
-  room.address = "203.0.113.7";
+  api = await ApiFixture.open({ authToken: TOKEN });
+  api.address = "203.0.113.7";
   connections = [];
 });
 afterEach(async () => {
   for (const agent of connections) agent.destroy();
-  await room.close();
+  await api.close();
 });
 
 type Ask = (token: string) => Promise<readonly [status: number, "waited" | "at once"]>;
@@ -25,11 +25,11 @@ function connection(): Ask {
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
   connections.push(agent);
   return (token) => {
-    const { length } = room.waits;
+    const { length } = api.waits;
     const headers = { authorization: `Bearer ${token}` };
     return new Promise((resolve, reject) => {
-      request({ host: "127.0.0.1", port: room.port, path: "/stats", agent, headers }, (answer) => {
-        const way = room.waits.length > length ? "waited" : "at once";
+      request({ host: "127.0.0.1", port: api.port, path: "/stats", agent, headers }, (answer) => {
+        const way = api.waits.length > length ? "waited" : "at once";
         answer.resume().on("end", () => resolve([answer.statusCode!, way]));
       })
         .on("error", reject)
@@ -42,22 +42,22 @@ async function guess(ask: Ask, count: number): Promise<void> {
   for (let at = 0; at < count; at++) await ask(`guess-${at}`);
 }
 
-it("one with an old token is slowed down, and nobody else", async () => {
+it("throttles a client with an old token, but no others", async () => {
   const stale = connection();
   for (let again = 0; again < 40; again++) await stale(OLD);
   expect(await stale(OLD)).toEqual([401, "waited"]);
   expect(await connection()(TOKEN)).toEqual([200, "at once"]);
 });
 
-it("a token that came before the node knew it is as any other from its first success on", async () => {
+it("stops throttling a token that became valid after its first success", async () => {
   const early = connection();
   for (let again = 0; again < 40; again++) await early(OLD);
-  room.settings.authToken = OLD;
+  api.settings.authToken = OLD;
   expect(await early(OLD)).toEqual([200, "waited"]);
   expect(await connection()(OLD)).toEqual([200, "at once"]);
 });
 
-it("guesses hold up new connections, and none that has shown its token", async () => {
+it("guesses delay new connections, but not authenticated ones", async () => {
   const known = connection();
   await known(TOKEN);
   await guess(connection(), 30);
@@ -65,24 +65,24 @@ it("guesses hold up new connections, and none that has shown its token", async (
   expect(await connection()(TOKEN)).toEqual([200, "waited"]);
 });
 
-it("on a connection that is shared, the right token waits behind a guess like any other", async () => {
+it("delays the right token after a guess on the same connection", async () => {
   const shared = connection();
   await shared(TOKEN);
   await guess(shared, 30);
   expect(await shared(TOKEN)).toEqual([200, "waited"]);
 });
 
-it("a token that is taken away ends for a connection that has shown it", async () => {
+it("rejects a revoked token on an authenticated connection", async () => {
   const known = connection();
   await known(TOKEN);
-  room.settings.authToken = "next-token-0123456789";
+  api.settings.authToken = "next-token-0123456789";
   expect(await known(TOKEN)).toEqual([401, "at once"]);
 });
 
 it.each([
   [HTTP_LIMITS.wrongTokensMax - 1, "at once"],
   [HTTP_LIMITS.wrongTokensMax, "waited"],
-])("behind %d other wrong ones an old token is answered: %s", async (count, way) => {
+])("after %d other wrong tokens, the response to an old token is: %s", async (count, way) => {
   const ask = connection();
   await ask(OLD);
   await guess(ask, count);

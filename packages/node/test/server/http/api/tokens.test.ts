@@ -1,4 +1,4 @@
-/** Tokens as files name them: what is read, what is refused, and what becomes of a change. */
+/** Token files: parsing, errors and reloading. */
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -19,22 +19,22 @@ shop      user=shop    ${SHOP}
 
 let directory: string;
 let file: string;
-let room: ApiFixture | null = null;
+let api: ApiFixture | null = null;
 
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), "ferrite-tokens-"));
   file = join(directory, "tokens");
 });
 afterEach(async () => {
-  await room?.close();
-  room = null;
+  await api?.close();
+  api = null;
   rmSync(directory, { recursive: true, force: true });
 });
 
 async function open(content: string | Buffer): Promise<ApiFixture> {
   write(content);
-  room = await ApiFixture.open({ authTokenFile: file });
-  return room;
+  api = await ApiFixture.open({ authTokenFile: file });
+  return api;
 }
 
 function write(content: string | Buffer): void {
@@ -46,17 +46,17 @@ async function status(
   token: string,
   method: "GET" | "POST" = "GET",
 ): Promise<number> {
-  return (await room!.ask(path, { token, method }))[0];
+  return (await api!.ask(path, { token, method }))[0];
 }
 
-describe("a file of tokens", () => {
-  it("gives each what its line says", async () => {
+describe("a token file", () => {
+  it("gives each token the permissions of its line", async () => {
     const { resp, audit } = await open(FILE);
     expect(await status("/stats", READER)).toBe(200);
     expect(await status("/admin/drain", READER, "POST")).toBe(403);
     expect(await status("/admin/drain", ADMIN, "POST")).toBe(200);
     expect(await status("/stats", `sha256:${digestOf(ADMIN).toString("hex")}`)).toBe(401);
-    // There is no such user yet, then it has rights, then it is gone.
+    // The user is first missing, then has permissions, and is then disabled.
     expect(await status("/stats", SHOP)).toBe(401);
     resp.access.state.apply({ kind: "set", name: "shop", rules: ["on", "nopass", "+info"] });
     expect(await status("/stats", SHOP)).toBe(200);
@@ -72,10 +72,10 @@ describe("a file of tokens", () => {
     );
   });
 
-  it("is looked at again when somebody asks: a changed token counts within a second", async () => {
+  it("is reread on a request, so a change applies within a second", async () => {
     const { audit } = await open(FILE);
     write(FILE.replace(READER, "another-token-of-it"));
-    room!.nowMs += TOKEN_FILE_AGE_MS_MAX;
+    api!.nowMs += TOKEN_FILE_AGE_MS_MAX;
     expect(await status("/stats", READER)).toBe(401);
     expect(await status("/stats", "another-token-of-it")).toBe(200);
     expect(audit.events[0]).toMatchObject({
@@ -84,13 +84,13 @@ describe("a file of tokens", () => {
     });
   });
 
-  it("that is named while the node runs is told too", async () => {
+  it("is loaded and audited if it is configured at runtime", async () => {
     write(FILE);
-    room = await ApiFixture.open({ authToken: ADMIN });
-    room.settings.authTokenFile = file;
-    await room.tokens.look();
+    api = await ApiFixture.open({ authToken: ADMIN });
+    api.settings.authTokenFile = file;
+    await api.tokens.look();
     expect(await status("/stats", READER)).toBe(200);
-    expect(room.audit.events).toMatchObject([
+    expect(api.audit.events).toMatchObject([
       {
         action: "config.tokens",
         before: "",
@@ -99,15 +99,15 @@ describe("a file of tokens", () => {
     ]);
   });
 
-  it("opens nothing when it is spoiled or gone: the tokens of before count, and it is told once", async () => {
+  it("keeps the previous tokens if it becomes invalid or missing, and reports that once", async () => {
     const { audit, warnings } = await open(FILE);
     write(`${FILE}half a line`);
     for (const spoil of [() => undefined, () => rmSync(file)]) {
       spoil();
       for (let look = 0; look < 2; look++) {
-        room!.nowMs += TOKEN_FILE_AGE_MS_MAX;
+        api!.nowMs += TOKEN_FILE_AGE_MS_MAX;
         expect(await status("/stats", READER)).toBe(200);
-        expect((await room!.ask("/stats"))[0]).toBe(401);
+        expect((await api!.ask("/stats"))[0]).toBe(401);
       }
     }
     const reported = audit.events.filter(({ action }) => action === "config.tokens");
@@ -116,17 +116,17 @@ describe("a file of tokens", () => {
       ["failure", expect.stringContaining("does not exist")],
     ]);
     expect(warnings).toHaveLength(2);
-    expect(room!.tokens.refusal).toContain("does not exist");
-    room!.settings.authTokenFile = null;
-    await room!.tokens.look();
-    expect(room!.tokens.refusal).toBeNull();
-    room!.settings.authTokenFile = file;
+    expect(api!.tokens.refusal).toContain("does not exist");
+    api!.settings.authTokenFile = null;
+    await api!.tokens.look();
+    expect(api!.tokens.refusal).toBeNull();
+    api!.settings.authTokenFile = file;
     write(FILE);
-    await room!.tokens.look();
-    expect(room!.tokens.refusal).toBeNull();
+    await api!.tokens.look();
+    expect(api!.tokens.refusal).toBeNull();
   });
 
-  it("is taken apart again only when its bytes have changed", async () => {
+  it("is parsed again only if its bytes have changed", async () => {
     const { tokens } = await open(FILE);
     const shop = tokens.find(digestOf(SHOP));
     expect(shop).toMatchObject({ name: "shop" });
@@ -139,22 +139,22 @@ describe("a file of tokens", () => {
     expect(tokens.find(digestOf(SHOP.toUpperCase()))).toMatchObject({ name: "shop" });
   });
 
-  it("lets nobody in when it names nobody", async () => {
+  it("rejects all clients if it has no tokens", async () => {
     await open("# later\n");
-    expect((await room!.ask("/stats"))[0]).toBe(401);
+    expect((await api!.ask("/stats"))[0]).toBe(401);
   });
 
-  it("is read as editors save it, with a mark, in UTF-16, with the line ends of Windows", async () => {
+  it("is read with a byte order mark, in UTF-16 and with CRLF", async () => {
     const text = `\ufeff${FILE.replaceAll("\n", "\r\n")}`;
     for (const bytes of [Buffer.from(text, "utf8"), Buffer.from(text, "utf16le")]) {
       await open(bytes);
       expect(await status("/stats", READER)).toBe(200);
-      await room!.close();
-      room = null;
+      await api!.close();
+      api = null;
     }
   });
 
-  it("stops the start when others may write it, or it is not there", async () => {
+  it("fails the start if others may write it or it is missing", async () => {
     write(FILE);
     chmodSync(file, 0o620);
     await expect(ApiFixture.open({ authTokenFile: file })).rejects.toThrow("chmod 600");
@@ -162,11 +162,11 @@ describe("a file of tokens", () => {
     await expect(ApiFixture.open({ authTokenFile: file })).rejects.toThrow("does not exist");
   });
 
-  it("that everybody may read is used, with a warning", async () => {
+  it("is used with a warning if it is world-readable", async () => {
     write(FILE);
     chmodSync(file, 0o644);
-    room = await ApiFixture.open({ authTokenFile: file });
-    expect(room.warnings).toEqual([expect.stringContaining("chmod 600")]);
+    api = await ApiFixture.open({ authTokenFile: file });
+    expect(api.warnings).toEqual([expect.stringContaining("chmod 600")]);
   });
 });
 
@@ -184,23 +184,23 @@ it.each([
   ["a read token\u200b", "an invisible character"],
   [`a read ${"x".repeat(1025)}`, "at most 1024 characters"],
   ["a read x\nb read x", "line 2: the same token appears on an earlier line"],
-])("a line that is wrong is told by its number and never by its token: %s", (text, problem) => {
+])("an invalid line is reported by its number: %s", (text, problem) => {
   const read = (): unknown => parseTokens(text, "tokens");
   expect(read).toThrow(problem);
   expect(read).toThrow(/^tokens, line \d: /);
 });
 
-it("is so long at most", async () => {
+it("limits the size of a token file", async () => {
   const { bytesMax } = TOKEN_FILE_LIMITS;
   write(FILE.padEnd(bytesMax, " "));
-  room = await ApiFixture.open({ authTokenFile: file });
+  api = await ApiFixture.open({ authTokenFile: file });
   write(FILE.padEnd(bytesMax + 1, " "));
   await expect(ApiFixture.open({ authTokenFile: file })).rejects.toThrow(
     /^auth-token-file .*262144 bytes/,
   );
 });
 
-it("has so many tokens at most", () => {
+it("limits the number of tokens", () => {
   const line = (_: unknown, at: number): string => `a${at} read token-${at}`;
   const lines = Array.from({ length: TOKEN_FILE_LIMITS.tokensMax + 1 }, line);
   expect(parseTokens(lines.slice(1).join("\n"), "")).toHaveLength(TOKEN_FILE_LIMITS.tokensMax);

@@ -1,4 +1,4 @@
-/** What sessions and commands of the console may take, each limit crossed. */
+/** The limits of console sessions and commands. */
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import {
   COMMAND_TIMEOUT_MS,
@@ -10,38 +10,38 @@ import { SESSION_LIMITS, ConsoleSessions } from "../../../../src/server/http/con
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-function openOne(book: ConsoleSessions): { readonly cookie: string } {
-  return { cookie: book.open(new ConsoleSession({ token: null, client: null }), true) };
+function openOne(sessions: ConsoleSessions): { readonly cookie: string } {
+  return { cookie: sessions.open(new ConsoleSession({ token: null, client: null }), true) };
 }
 
-it("the session that was used longest ago makes room for one more", () => {
-  const book = new ConsoleSessions("0123456789", () => 0);
-  const cookies = Array.from({ length: SESSION_LIMITS.sessionsMax }, () => openOne(book));
-  expect(book.find(cookies[0])).not.toBeNull();
-  const last = openOne(book);
-  expect(cookies.map((cookie) => book.find(cookie) !== null)).toEqual(
+it("evicts the least recently used session for a new one", () => {
+  const sessions = new ConsoleSessions("0123456789", () => 0);
+  const cookies = Array.from({ length: SESSION_LIMITS.sessionsMax }, () => openOne(sessions));
+  expect(sessions.find(cookies[0])).not.toBeNull();
+  const last = openOne(sessions);
+  expect(cookies.map((cookie) => sessions.find(cookie) !== null)).toEqual(
     cookies.map((_cookie, at) => at !== 1),
   );
-  expect(book.find(last)).not.toBeNull();
+  expect(sessions.find(last)).not.toBeNull();
   expect(last.cookie).toMatch(/^ferrite-console-01234567=[\w-]{43}; .*; Secure$/);
 });
 
-it("a session ends when nobody asks, and after its time in any case", () => {
+it("a session expires when idle, and at its maximum age", () => {
   let nowMs = 0;
-  const book = new ConsoleSessions("0123456789", () => nowMs);
-  const idle = openOne(book);
+  const sessions = new ConsoleSessions("0123456789", () => nowMs);
+  const idle = openOne(sessions);
   vi.advanceTimersByTime(SESSION_LIMITS.idleMs - 1);
-  expect(book.find(idle)).not.toBeNull();
+  expect(sessions.find(idle)).not.toBeNull();
   vi.advanceTimersByTime(SESSION_LIMITS.idleMs - 1);
-  expect(book.find(idle)).not.toBeNull();
+  expect(sessions.find(idle)).not.toBeNull();
   vi.advanceTimersByTime(SESSION_LIMITS.idleMs);
-  expect(book.find(idle)).toBeNull();
-  const busy = openOne(book);
+  expect(sessions.find(idle)).toBeNull();
+  const busy = openOne(sessions);
   nowMs += SESSION_LIMITS.ageMs;
-  expect(book.find(busy)).toBeNull();
+  expect(sessions.find(busy)).toBeNull();
 });
 
-it("one command at a time; who gets no answer is told, and the late answer is nobody else's", async () => {
+it("runs one command at a time, times it out, and discards its late reply", async () => {
   const client = new ConsoleClient(() => undefined);
   const words = [Buffer.from("WAIT"), Buffer.from("1"), Buffer.from("0")];
   const waiting = client.ask(words).catch((error: unknown) => error);

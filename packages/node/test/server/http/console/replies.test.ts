@@ -23,25 +23,25 @@ it.each([
   ["*2\r\n$1\r\na\r\n*2\r\n:1\r\n:2\r\n", '1) "a"\n2) 1) (integer) 1\n   2) (integer) 2'],
   ["%1\r\n+role\r\n+master\r\n", "1# role => master"],
   ["=8\r\ntxt:a\r\nb\r\n", "a\nb"],
-])("%j is shown as redis-cli shows it, however it arrives", (sent, shown) => {
+])("shows %j as redis-cli does, however it is fragmented", (sent, shown) => {
   for (const pieceBytes of [Infinity, 1, 3]) {
     const replies = read(`${sent}+next\r\n`, 1000, pieceBytes);
     expect(replies.map((reply) => replyText(reply, "get x"))).toEqual([shown, "next"]);
   }
 });
 
-it("shows pages of text as such", () => {
+it("shows the text of INFO unquoted", () => {
   const [reply] = read("$13\r\n# Raft\r\na:1\r\n\r\n");
   expect(replyText(reply, " info raft")).toBe("# Raft\na:1");
   expect(replyText(reply, "get x")).toBe('"# Raft\\r\\na:1\\r\\n"');
 });
 
-it("shows what can not be seen, or would turn the text around", () => {
+it("escapes invisible and bidirectional characters", () => {
   const [reply] = read("$9\r\n\u202eab\u0007\u200b\r\n");
   expect(replyText(reply, "get x")).toBe('"\\u{202e}ab\\x07\\u{200b}"');
 });
 
-it("keeps the beginning of what is too long, and finds the next reply", () => {
+it("truncates a long reply, and still reads the next one", () => {
   const long = read(`$5000\r\n${"x".repeat(5000)}\r\n:1\r\n`, 10, 100);
   expect(long.map((reply) => replyText(reply, "get x"))).toEqual([
     '"xxxxxxxxxx" ... (4990 more bytes, not shown here)',

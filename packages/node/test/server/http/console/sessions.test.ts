@@ -1,4 +1,4 @@
-/** Who may have a session of the console, what it may, and when it ends. */
+/** Console sessions: login, permissions and termination. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -10,27 +10,27 @@ import { ApiFixture } from "../api/api-fixture.ts";
 const ROOT = "the-token-of-the-settings";
 const PASSWORD = "a-password-that-is-long";
 
-let room: ApiFixture;
-afterEach(() => room.close());
+let api: ApiFixture;
+afterEach(() => api.close());
 
 async function open(settings: Parameters<typeof ApiFixture.open>[0] = {}): Promise<void> {
-  room = await ApiFixture.open(settings);
+  api = await ApiFixture.open(settings);
 }
 
 function basic(user: string, password: string): string {
   return `Basic ${Buffer.from(`${user}:${password}`).toString("base64")}`;
 }
 
-/** As a browser asks from our own page. */
+/** The headers that a browser sends from the console's own page. */
 function fromPage(cookie = ""): Readonly<Record<string, string>> {
-  const own = { origin: `http://127.0.0.1:${room.port}`, "sec-fetch-site": "same-origin" };
+  const own = { origin: `http://127.0.0.1:${api.port}`, "sec-fetch-site": "same-origin" };
   return cookie === "" ? own : { ...own, cookie };
 }
 
-/** The cookie, or the status and error. */
+/** Returns the cookie, or the status and error. */
 async function logIn(authorization?: string): Promise<string> {
   const headers = { ...fromPage(), ...(authorization === undefined ? {} : { authorization }) };
-  const answer = await room.fetch("/console/login", { method: "POST", headers });
+  const answer = await api.fetch("/console/login", { method: "POST", headers });
   if (answer.status !== 200) return `${answer.status} ${await answer.text()}`;
   const cookie = answer.headers.get("set-cookie") ?? "";
   expect(cookie).toMatch(/^[^;]+; HttpOnly; SameSite=Strict$/);
@@ -40,7 +40,7 @@ async function logIn(authorization?: string): Promise<string> {
 async function run(cookie: string, line: string): Promise<unknown> {
   const headers = { ...fromPage(cookie), "content-type": "application/json" };
   const body = JSON.stringify({ line });
-  const [status, answer] = await room.ask("/console/command", { method: "POST", headers, body });
+  const [status, answer] = await api.ask("/console/command", { method: "POST", headers, body });
   return status === 200 ? (answer as { readonly reply: string }).reply : [status, answer];
 }
 
@@ -49,22 +49,22 @@ async function addUser(name: string, rules: string): Promise<void> {
 }
 
 describe("a session", () => {
-  it("of this machine is the default user's while that needs no password", async () => {
+  it("of a local client runs as the default user while that needs no password", async () => {
     await open();
     const cookie = await logIn();
     expect(await run(cookie, "ACL WHOAMI")).toBe('"default"');
     expect(await run(cookie, "CLIENT LIST")).toMatch(/name=console .* user=default/);
-    room.address = "203.0.113.9";
+    api.address = "203.0.113.9";
     expect(await logIn()).toMatch(/^403 .*no token is set/);
   });
 
-  it("of a user has the rights of that user, and ends with it", async () => {
+  it("of a user has that user's permissions, and ends when the user is deleted", async () => {
     await open();
     await addUser("a:b%", "~open* +get +acl|whoami");
     const cookie = await logIn(basic("a%3Ab%25", PASSWORD));
     expect(await run(cookie, "GET open")).toBe("(nil)");
     expect(await run(cookie, "GET shut")).toMatch(/^\(error\) NOPERM/);
-    expect(await room.ask("/console/session", { headers: fromPage(cookie) })).toEqual([
+    expect(await api.ask("/console/session", { headers: fromPage(cookie) })).toEqual([
       200,
       expect.objectContaining({
         user: "a:b%",
@@ -72,12 +72,12 @@ describe("a session", () => {
         may: { status: false, clients: false, audit: false, commands: true },
       }),
     ]);
-    expect((await room.ask("/console/api/clients", { headers: fromPage(cookie) }))[0]).toBe(403);
+    expect((await api.ask("/console/api/clients", { headers: fromPage(cookie) }))[0]).toBe(403);
     expect(await run(await logIn(), "ACL DELUSER a:b%")).toBe("(integer) 1");
     expect(await run(cookie, "GET open")).toEqual([401, expect.anything()]);
   });
 
-  it("does not begin with a wrong password, and never becomes the default user by RESET", async () => {
+  it("is refused for a wrong password, and never becomes the default user by RESET", async () => {
     await open();
     await addUser("alice", "+@all ~*");
     expect(await logIn(basic("alice", "wrong"))).toMatch(/^401 .*WRONGPASS/);
@@ -86,20 +86,20 @@ describe("a session", () => {
     expect(await run(cookie, "GET x")).toEqual([401, { error: "the session has ended" }]);
   });
 
-  it("that comes through a proxy is not taken for one of this machine", async () => {
+  it("through a proxy does not count as local", async () => {
     await open();
     const proxied = { ...fromPage(), "x-forwarded-for": "203.0.113.9" };
     const authorization = basic("alice", PASSWORD);
     const ask = async (headers: Readonly<Record<string, string>>): Promise<number> =>
-      (await room.ask("/console/login", { method: "POST", headers }))[0];
-    // Protected mode: nobody has a password yet.
+      (await api.ask("/console/login", { method: "POST", headers }))[0];
+    // Protected mode refuses it, because no user has a password yet.
     expect(await ask({ ...proxied, authorization })).toBe(403);
     await addUser("alice", "+@all ~*");
     expect(await ask({ ...proxied, authorization })).toBe(200);
     expect(await ask(proxied)).toBe(403);
   });
 
-  it("of a token with scopes has these, runs nothing, and ends with the token", async () => {
+  it("of a token has the token's scopes, runs no commands, and ends with the token", async () => {
     const directory = mkdtempSync(join(tmpdir(), "ferrite-console-"));
     const authTokenFile = join(directory, "tokens");
     writeFileSync(authTokenFile, "watcher read 0123456789abcdef", { mode: 0o600 });
@@ -107,48 +107,48 @@ describe("a session", () => {
     expect(await logIn()).toMatch(/^401/);
     const cookie = await logIn("Bearer 0123456789abcdef");
     const headers = fromPage(cookie);
-    expect((await room.ask("/console/api/stats", { headers }))[0]).toBe(200);
-    expect((await room.ask("/console/api/audit", { headers }))[0]).toBe(403);
+    expect((await api.ask("/console/api/stats", { headers }))[0]).toBe(200);
+    expect((await api.ask("/console/api/audit", { headers }))[0]).toBe(403);
     expect(await run(cookie, "PING")).toEqual([403, expect.anything()]);
     writeFileSync(authTokenFile, "other read 0123456789abcdeg");
-    room.nowMs += TOKEN_FILE_AGE_MS_MAX;
-    expect((await room.ask("/console/api/stats", { headers }))[0]).toBe(401);
+    api.nowMs += TOKEN_FILE_AGE_MS_MAX;
+    expect((await api.ask("/console/api/stats", { headers }))[0]).toBe(401);
     rmSync(directory, { recursive: true });
   });
 
-  it("ends when it is closed, here or by CLIENT KILL", async () => {
+  it("ends on logout or CLIENT KILL", async () => {
     await open();
     const [one, other] = [await logIn(), await logIn()];
-    expect(await room.ask("/console/logout", { method: "POST", headers: fromPage(one) })).toEqual([
+    expect(await api.ask("/console/logout", { method: "POST", headers: fromPage(one) })).toEqual([
       200,
       { status: "ok" },
     ]);
     expect(await run(one, "PING")).toEqual([401, { error: "the session has ended" }]);
     expect(await run(other, "CLIENT KILL TYPE normal SKIPME no")).toBe("(integer) 1");
-    expect((await room.ask("/console/api/stats", { headers: fromPage(other) }))[0]).toBe(401);
+    expect((await api.ask("/console/api/stats", { headers: fromPage(other) }))[0]).toBe(401);
     expect(await run(other, "PING")).toEqual([401, expect.anything()]);
   });
 });
 
 describe("the cookie", () => {
-  it("does nothing for a page that shows another user, and a new login ends its former session", async () => {
+  it("is refused for a page that shows another user, and a new login ends its old session", async () => {
     await open();
     await addUser("alice", "+@all ~*");
     const cookie = await logIn(basic("alice", PASSWORD));
     const statusAs = async (identity: string, shown = cookie): Promise<number> =>
       (
-        await room.ask("/console/api/stats", {
+        await api.ask("/console/api/stats", {
           headers: { ...fromPage(shown), "console-identity": identity },
         })
       )[0];
     expect([await statusAs("alice"), await statusAs("bob"), await statusAs("default", "")]).toEqual(
       [200, 401, 401],
     );
-    await room.fetch("/console/login", { method: "POST", headers: fromPage(cookie) });
+    await api.fetch("/console/login", { method: "POST", headers: fromPage(cookie) });
     expect(await statusAs("alice")).toBe(401);
   });
 
-  it("does nothing for pages of other origins, also of this machine, or where none is named", async () => {
+  it("is refused for other origins, even local ones, and for a POST without an origin", async () => {
     await open();
     const cookie = await logIn();
     const own = fromPage(cookie);
@@ -159,16 +159,16 @@ describe("the cookie", () => {
       unnamed,
     ]) {
       const asked = { method: "POST", headers } as const;
-      expect((await room.ask("/console/api/admin/snapshot", asked))[0]).toBe(403);
+      expect((await api.ask("/console/api/admin/snapshot", asked))[0]).toBe(403);
     }
     const read = { headers: { ...unnamed, "sec-fetch-site": "same-site" } };
-    expect((await room.ask("/console/api/stats", read))[0]).toBe(403);
-    expect((await room.ask("/console/api/stats", { headers: unnamed }))[0]).toBe(200);
+    expect((await api.ask("/console/api/stats", read))[0]).toBe(403);
+    expect((await api.ask("/console/api/stats", { headers: unnamed }))[0]).toBe(200);
   });
 });
 
 describe("a command", () => {
-  it("is read as redis-cli reads it, and refused in words when it can not be", async () => {
+  it("is parsed as redis-cli does, and refused with a message if it is invalid", async () => {
     await open();
     const cookie = await logIn();
     expect(await run(cookie, `ECHO "a b\\n"`)).toBe('"a b\\n"');
@@ -180,10 +180,10 @@ describe("a command", () => {
   });
 });
 
-it("the page runs nothing but its own files, in no frame, and knows no other paths", async () => {
+it("the page runs only its own files, cannot be framed, and serves no other files", async () => {
   await ferriteProgram();
   await open({ authToken: ROOT });
-  const page = await room.fetch("/");
+  const page = await api.fetch("/");
   expect(page.url).toMatch(/:\d+\/console$/);
   expect([page.status, page.headers.get("content-type")]).toEqual([
     200,
@@ -196,10 +196,10 @@ it("the page runs nothing but its own files, in no frame, and knows no other pat
   const html = await page.text();
   const files = [...html.matchAll(/(?:src|href)="([^"]+)"/g)].map(([, path]) => path);
   expect(files.length).toBeGreaterThan(2);
-  for (const path of files) expect((await room.fetch(`/${path}`)).status, path).toBe(200);
-  const licenses = await (await room.fetch("/console/licenses.txt")).text();
+  for (const path of files) expect((await api.fetch(`/${path}`)).status, path).toBe(200);
+  const licenses = await (await api.fetch("/console/licenses.txt")).text();
   for (const name of ["preact", "@preact/signals", "uplot"])
     expect(licenses).toMatch(new RegExp(`^${name} \\d.*\n\n.*MIT`, "m"));
-  expect((await room.fetch("/console/tsconfig.json")).status).toBe(401);
-  expect((await room.fetch("/console/")).url).toMatch(/\/console$/);
+  expect((await api.fetch("/console/tsconfig.json")).status).toBe(401);
+  expect((await api.fetch("/console/")).url).toMatch(/\/console$/);
 });

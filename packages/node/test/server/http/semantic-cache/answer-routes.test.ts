@@ -1,4 +1,4 @@
-/** The routes for answers of language models say what ferrocache says, and do right where that does not. */
+/** The semantic cache's routes respond as ferrocache does, except where ferrocache is wrong. */
 import { Socket } from "node:net";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { cacheEntryKey } from "../../../../src/search/semantic-cache/cache-namespace.ts";
@@ -11,20 +11,20 @@ import { SemanticCacheClient, newAnswer } from "./cache-client.ts";
 
 const MISS = '200 {"hit":false}';
 
-let room: ApiFixture;
+let api: ApiFixture;
 let client: SemanticCacheClient;
 beforeEach(async () => {
-  room = await ApiFixture.open();
-  client = new SemanticCacheClient(room);
+  api = await ApiFixture.open();
+  client = new SemanticCacheClient(api);
 });
-afterEach(() => room.close());
+afterEach(() => api.close());
 
 function hit(id: string, more: string, response = "Within 30 days."): string {
   return `200 {"hit":true,"id":"${id}","response":"${response}",${more}}`;
 }
 
 describe("/query", () => {
-  it("finds what is similar enough, and says how similar", async () => {
+  it("finds an entry above the threshold, and returns its similarity", async () => {
     expect(await client.query()).toBe(MISS);
     const id = await client.insert();
     expect(await client.query({ threshold: 1 })).toBe(
@@ -37,30 +37,30 @@ describe("/query", () => {
     );
   });
 
-  it("finds the same text whatever the embedding, but for blanks and capitals", async () => {
+  it("matches the same text regardless of embedding, whitespace and case", async () => {
     const id = await client.insert();
     const same = { embedding: [0, 1, 0], query_text: " how do  I return IT? " };
     expect(await client.query(same)).toBe(hit(id, '"similarity":1,"exact_match":true'));
     expect(await client.query({ embedding: [0, 1], query_text: "  " })).toBe(MISS);
   });
 
-  it("gives no near answer for one of the same text that is still being taken in", async () => {
+  it("prefers an exact match that is still being indexed to a similar entry", async () => {
     await client.insert({ query_text: "Is it waterproof?" });
     const id = await client.insert({ embedding: [0, 1] });
-    room.answers.hidden.add(cacheEntryKey({ model: "m", scope: "", conversation: "" }, id));
+    api.answers.hidden.add(cacheEntryKey({ model: "m", scope: "", conversation: "" }, id));
     expect(await client.query({ query_text: "How do I return it?" })).toBe(
       hit(id, '"similarity":1,"exact_match":true'),
     );
   });
 
-  it("gives no near answer for one of the same text that a node which has just started applies meanwhile", async () => {
+  it("prefers an exact match that a starting node applies during the search to a similar entry", async () => {
     await client.insert({ query_text: "Is it waterproof?" });
     const id = await client.insert({ embedding: [0, 1] });
-    const { answers } = room;
+    const { answers } = api;
     const key = answers.byId(id)!;
     answers.ready = () => Promise.resolve();
     answers.hidden.add(key);
-    room.resp.replica.isCatchingUp = () => answers.hidden.size > 0;
+    api.resp.replica.isCatchingUp = () => answers.hidden.size > 0;
     const nearest = answers.nearest.bind(answers);
     answers.nearest = async (...asked) => {
       const found = await nearest(...asked);
@@ -72,34 +72,34 @@ describe("/query", () => {
     );
   });
 
-  it("gives what it knows to the same text while it is still reading, and finds no meaning yet", async () => {
+  it("serves known exact matches while the index is loading, and refuses similarity searches", async () => {
     await client.insert({ response: "known" });
     const late = new SemanticCacheError("STILL_READING", "this node is still reading its answers");
-    room.answers.ready = () => Promise.reject(late);
+    api.answers.ready = () => Promise.reject(late);
     const same = { query_text: "how do I return it?" };
     expect(await client.query(same)).toContain('"response":"known"');
     const refused = '503 {"error":"this node is still reading its answers"}';
     expect(await client.query({ query_text: "Something else?" })).toBe(refused);
   });
 
-  it("gives the newest answer to the same text", async () => {
+  it("returns the newest entry for the same text", async () => {
     for (const response of ["old", "older still", "new"]) await client.insert({ response });
     expect(await client.query({ query_text: "How do I return it?" })).toContain('"response":"new"');
   });
 
-  it("gives the one before when the newest ends while it is asked for", async () => {
+  it("returns the previous entry if the newest is deleted during the query", async () => {
     await client.insert({ query_text: "Is it waterproof?", response: "near" });
     await client.insert({ embedding: [0, 1], response: "old" });
     const newest = await client.insert({ embedding: [0, 1] });
-    const found = room.answers.toQuestion.bind(room.answers);
-    const keys = [room.answers.byId(newest)!];
-    room.answers.toQuestion = (place, question) => keys.pop() ?? found(place, question);
+    const found = api.answers.toQuestion.bind(api.answers);
+    const keys = [api.answers.byId(newest)!];
+    api.answers.toQuestion = (place, question) => keys.pop() ?? found(place, question);
     await client.send(`DELETE /entry/${newest}`);
     const answer = await client.query({ query_text: "How do I return it?" });
     expect(answer).toContain('"response":"old","similarity":1,"exact_match":true');
   });
 
-  it("looks into the conversation first, then into its scope, and never elsewhere", async () => {
+  it("searches the conversation first, then its scope, and nothing else", async () => {
     await client.insert({ response: "of all" });
     await client.insert({ response: "of another scope", cache_scope: "other" });
     const here = { cache_scope: "shop", conversation_id: "c1" };
@@ -114,11 +114,11 @@ describe("/query", () => {
     );
     expect(await client.query({ cache_scope: "shop" })).toContain("of the scope");
     expect(await client.query({ ...here, conversation_id: "c2" })).toContain("of the scope");
-    // Blanks are no name.
+    // A blank name counts as absent.
     expect(await client.query({ cache_scope: " ", conversation_id: "" })).toContain('"of all"');
   });
 
-  it("takes no name for another place, however it is glued", async () => {
+  it("cannot reach another namespace through separators in names", async () => {
     await client.insert({ cache_scope: "s", conversation_id: "x", response: "secret" });
     for (const names of [
       { model_id: "m::s", conversation_id: "x" },
@@ -134,10 +134,10 @@ describe("/query", () => {
     }
   });
 
-  it("passes by an answer that was deleted since the index was asked", async () => {
+  it("skips an entry that was deleted after the index search", async () => {
     const gone = await client.insert({ embedding: [1, 0.1], response: "gone" });
     const left = await client.insert({ embedding: [1, 0.2], response: "left" });
-    const { answers } = room;
+    const { answers } = api;
     const nearest = answers.nearest.bind(answers);
     answers.nearest = async (...asked) => {
       const found = await nearest(...asked);
@@ -147,7 +147,7 @@ describe("/query", () => {
     expect(await client.query({ embedding: [1, 0] })).toContain(`"id":"${left}"`);
   });
 
-  it("answers a stream as events, part by part", async () => {
+  it("streams a response as server-sent events, part by part", async () => {
     const parts = ["", "Within ", "30 ", "days 🙂."];
     const id = await client.insert({ response: parts.join(""), parts });
     const events = (...data: readonly string[]): string =>
@@ -170,9 +170,9 @@ describe("/query", () => {
     );
   });
 
-  it("looks again for what has come while it asked the leader, and counts one query", async () => {
+  it("searches again if entries arrived during the leader's confirmation, and counts one query", async () => {
     const id = await client.insert();
-    const { answers, resp } = room;
+    const { answers, resp } = api;
     const key = answers.byId(id)!;
     const stored = resp.replica.keyspace;
     const name = Buffer.from(key);
@@ -186,47 +186,47 @@ describe("/query", () => {
       done(null);
     };
     expect(await client.query()).toContain(`"hit":true,"id":"${id}"`);
-    expect(room.answerCounts.queryDurations.counts.reduce((sum, count) => sum + count)).toBe(1);
+    expect(api.answerCounts.queryDurations.counts.reduce((sum, count) => sum + count)).toBe(1);
   });
 
-  it("says that there is nothing when the leader is late, or refuses", async () => {
-    room.confirmation = "CLUSTERDOWN no leader";
+  it("returns a miss if the leader's confirmation times out or fails", async () => {
+    api.confirmation = "CLUSTERDOWN no leader";
     expect(await client.query()).toBe('200 {"hit":false}');
-    room.resp.replica.confirmRead = () => undefined;
+    api.resp.replica.confirmRead = () => undefined;
     expect(await client.query()).toBe('200 {"hit":false}');
   });
 
-  it("asks no leader for a hit, nor where reads are local", async () => {
+  it("needs no leader confirmation for a hit, or with local reads", async () => {
     let asked = 0;
-    room.resp.replica.confirmRead = () => void asked++;
+    api.resp.replica.confirmRead = () => void asked++;
     await client.insert();
     expect(await client.query()).toContain('"hit":true');
-    room.resp.change({ readConsistency: "local" });
+    api.resp.change({ readConsistency: "local" });
     expect(await client.query({ model_id: "x" })).toBe('200 {"hit":false}');
     expect(asked).toBe(0);
   });
 
-  it("asks the leader before a hit and before a miss, where reads are linearizable", async () => {
-    room.resp.change({ readConsistency: "linearizable" });
-    room.resp.replica.readsNow = () => true;
+  it("confirms hits and misses with the leader if reads are linearizable", async () => {
+    api.resp.change({ readConsistency: "linearizable" });
+    api.resp.replica.readsNow = () => true;
     const id = await client.insert();
-    room.answers.hidden.add(room.answers.byId(id)!);
+    api.answers.hidden.add(api.answers.byId(id)!);
     expect(await client.query()).toContain('"hit":true');
-    room.confirmation = "CLUSTERDOWN no leader";
+    api.confirmation = "CLUSTERDOWN no leader";
     expect(await client.query()).toBe('503 {"error":"CLUSTERDOWN no leader"}');
     expect(await client.query({ model_id: "x" })).toBe('503 {"error":"CLUSTERDOWN no leader"}');
   });
 
   it.each(["lease", "bounded"] as const)(
-    "asks no leader while %s reads need none",
+    "needs no leader confirmation while %s reads need none",
     async (level) => {
       await client.insert();
-      room.resp.change({ readConsistency: level });
-      room.resp.replica.readsNow = () => true;
-      room.confirmation = "CLUSTERDOWN no leader";
+      api.resp.change({ readConsistency: level });
+      api.resp.replica.readsNow = () => true;
+      api.confirmation = "CLUSTERDOWN no leader";
       expect(await client.query()).toContain('"hit":true');
       expect(await client.query({ model_id: "x" })).toBe('200 {"hit":false}');
-      room.resp.replica.readsNow = () => false;
+      api.resp.replica.readsNow = () => false;
       expect(await client.query()).toBe('503 {"error":"CLUSTERDOWN no leader"}');
     },
   );
@@ -235,7 +235,7 @@ describe("/query", () => {
 describe("/insert", () => {
   it("packs embeddings", async () => {
     const embedding = [0.5, -0.25, 0.3, 0.1];
-    const { keyspace, nowMs } = room.resp.replica;
+    const { keyspace, nowMs } = api.resp.replica;
     const model = "packed";
     const id = await client.insert({ embedding, model_id: model });
     expect(await client.query({ embedding, model_id: model, threshold: 1 })).toContain(id);
@@ -244,26 +244,26 @@ describe("/insert", () => {
     expect(keyspace.valueBuffer(entry)[keyspace.valueStart(entry)]).toBe(2);
   });
 
-  it("gives what is to expire its time", async () => {
+  it("expires an entry after ttl_seconds", async () => {
     await client.insert({ ttl_seconds: 60 });
     expect(await client.query()).toContain('"hit":true');
-    room.resp.replica.nowMs += 60_001;
+    api.resp.replica.nowMs += 60_001;
     expect(await client.query()).toBe(MISS);
   });
 
-  it("refuses another number of dimensions and writes nothing", async () => {
+  it("refuses a different dimension and writes nothing", async () => {
     await client.insert();
     const wrong = '400 {"error":"dimension mismatch: expected 2, got 3"}';
     const fields = { embedding: [1, 0, 0] };
     expect(await client.send("POST /insert", newAnswer(fields))).toBe(wrong);
     expect(await client.query(fields)).toBe(wrong);
-    expect(room.answers.count).toBe(1);
-    // Another place has dimensions of its own.
+    expect(api.answers.count).toBe(1);
+    // Each namespace has its own dimension.
     await client.insert({ ...fields, cache_scope: "other" });
   });
 
-  it("agrees on the dimensions of a place that two begin at once", async () => {
-    const { replica } = room.resp;
+  it("accepts only one dimension if two inserts create a namespace at once", async () => {
+    const { replica } = api.resp;
     replica.autoCommit = false;
     const insert = (embedding: readonly number[]): Promise<string> =>
       client.send("POST /insert", newAnswer({ embedding }));
@@ -276,8 +276,8 @@ describe("/insert", () => {
       expect.stringMatching(/^200 /),
       expect.stringMatching(/^400 .*dimension mismatch: expected \d, got \d/),
     ]);
-    expect(room.answers.count).toBe(1);
-    // What marked the place as begun is no key that stays.
+    expect(api.answers.count).toBe(1);
+    // The key that marked the namespace's creation does not remain.
     expect(replica.keyspace.size).toBe(1);
   });
 
@@ -286,14 +286,14 @@ describe("/insert", () => {
     { ways: ["continues", "begins"], dimensions: [2, 3], statuses: ["200", "400"] },
     { ways: ["begins", "continues"], dimensions: [3, 2], statuses: ["200", "400"] },
   ])(
-    "agrees on a place whose last answer has ended: $ways",
+    "keeps one dimension in a namespace whose last entry has expired: $ways",
     async ({ ways, dimensions, statuses }) => {
-      const { replica } = room.resp;
+      const { replica } = api.resp;
       replica.autoCommit = false;
-      const memberOf = vi.spyOn(room.answers, "memberOf");
+      const memberOf = vi.spyOn(api.answers, "memberOf");
       const inserts: Promise<string>[] = [];
       for (const [at, way] of ways.entries()) {
-        // As at a node that has not removed it yet.
+        // Simulates a node that has not removed the expired entry yet.
         memberOf.mockReturnValueOnce(way === "begins" ? null : { key: "ended", isLiving: false });
         const embedding = Array<number>(dimensions[at]).fill(1);
         inserts.push(client.send("POST /insert", newAnswer({ embedding })));
@@ -303,45 +303,45 @@ describe("/insert", () => {
       replica.commit();
       expect((await Promise.all(inserts)).map((answer) => answer.slice(0, 3))).toEqual(statuses);
       expect(replica.keyspace.size).toBe(statuses.filter((status) => status === "200").length);
-      // None was sent twice.
+      // No insert was retried.
       expect(memberOf).toHaveBeenCalledTimes(2);
     },
   );
 
-  it("keeps an answer whose place has lost the one that it went by", async () => {
-    const { replica } = room.resp;
+  it("stores an entry even if the entry that set its namespace's dimension is deleted meanwhile", async () => {
+    const { replica } = api.resp;
     const first = await client.insert();
     replica.autoCommit = false;
     const second = client.insert();
     await until(() => replica.pending.length === 1);
-    const name = Buffer.from(room.answers.byId(first)!);
+    const name = Buffer.from(api.answers.byId(first)!);
     replica.keyspace.remove(name, 0, name.length, replica.nowMs);
     replica.autoCommit = true;
     replica.commit();
-    expect(room.answers.byId(await second)).not.toBeNull();
+    expect(api.answers.byId(await second)).not.toBeNull();
   });
 
-  it("says so when nobody can agree, or it is not known whether they did", async () => {
+  it("responds with 503 without a leader, and 504 if the outcome is unknown", async () => {
     const insert = (): Promise<string> => client.send("POST /insert", newAnswer());
-    room.resp.replica.refusal = "CLUSTERDOWN no leader for 10000 ms; the write was not applied";
+    api.resp.replica.refusal = "CLUSTERDOWN no leader for 10000 ms; the write was not applied";
     expect(await insert()).toMatch(/^503 \{"error":"CLUSTERDOWN /);
-    room.resp.replica.refusal = null;
-    room.resp.replica.autoCommit = false;
-    room.resp.replica.onSubmit = () =>
-      setImmediate(() => room.resp.replica.fail("UNKNOWNOUTCOME it may be"));
+    api.resp.replica.refusal = null;
+    api.resp.replica.autoCommit = false;
+    api.resp.replica.onSubmit = () =>
+      setImmediate(() => api.resp.replica.fail("UNKNOWNOUTCOME it may be"));
     expect(await insert()).toBe('504 {"error":"UNKNOWNOUTCOME it may be"}');
   });
 });
 
 describe("deleting", () => {
-  it("does not say that there is nothing when the keys have just made room for a snapshot", async () => {
-    room.resp.replica.isCatchingUp = () => true;
+  it("responds with LOADING, not 404, while a snapshot replaces the keyspace", async () => {
+    api.resp.replica.isCatchingUp = () => true;
     expect(await client.send("DELETE /entry/some")).toMatch(/^503 .*LOADING/);
   });
 
-  it("by id works for what another node has taken in a moment ago, and once", async () => {
+  it("by ID finds an entry that another node has just inserted, and deletes it once", async () => {
     const id = await client.insert();
-    room.answers.hidden.add(room.answers.byId(id)!);
+    api.answers.hidden.add(api.answers.byId(id)!);
     expect(await client.send(`DELETE /entry/${id}`)).toBe('200 {"deleted":true}');
     expect(await client.query()).toBe(MISS);
     expect(await client.send(`DELETE /entry/${id}`)).toBe('404 {"error":"entry not found"}');
@@ -349,7 +349,7 @@ describe("deleting", () => {
     expect(await client.send("DELETE /entry/")).toBe('400 {"error":"uuid is required"}');
   });
 
-  it("by meaning takes all of one place that are so similar, and is in the trail", async () => {
+  it("by similarity removes all matches in one namespace, and is audited", async () => {
     const near = [await client.insert(), await client.insert({ embedding: [1, 0.1] })];
     await client.insert({ embedding: [0, 1] });
     await client.insert({ cache_scope: "other" });
@@ -360,18 +360,18 @@ describe("deleting", () => {
     expect(await client.send("POST /admin/invalidate", request)).toBe(
       '200 {"invalidated_count":0,"uuids":[]}',
     );
-    expect(room.answers.count).toBe(2);
-    const asked = room.audit.events.filter(({ command }) => command === "POST /admin/invalidate");
+    expect(api.answers.count).toBe(2);
+    const asked = api.audit.events.filter(({ command }) => command === "POST /admin/invalidate");
     expect(asked).toHaveLength(2);
   });
 });
 
-describe("an invalidation of more answers than one command deletes", () => {
+describe("an invalidation of more entries than one command deletes", () => {
   const request = { embedding: [1, 0], threshold: 0.9, model_id: "m" };
   const count = DELETED_AT_ONCE_MAX + 1;
 
   beforeEach(() => {
-    const { keyspace, nowMs } = room.resp.replica;
+    const { keyspace, nowMs } = api.resp.replica;
     const value = replyBytes([1, 0]);
     for (let id = 0; id < count; id++) {
       const key = Buffer.from(cacheEntryKey({ model: "m", scope: "", conversation: "" }, `${id}`));
@@ -383,21 +383,21 @@ describe("an invalidation of more answers than one command deletes", () => {
     }
   });
 
-  it("has deleted all of them when it answers", async () => {
+  it("deletes all of them before it responds", async () => {
     const answer = await client.send("POST /admin/invalidate", request);
     expect(answer).toContain(`200 {"invalidated_count":${count},`);
-    expect(room.answers.count).toBe(0);
+    expect(api.answers.count).toBe(0);
   });
 
-  it("keeps its connection for longer than an idle one is kept", async () => {
+  it("extends its connection's idle timeout", async () => {
     const timeouts = vi.spyOn(Socket.prototype, "setTimeout");
     await client.send("POST /admin/invalidate", request);
     expect(timeouts).toHaveBeenCalledWith(3_600_000);
     timeouts.mockRestore();
   });
 
-  it("says how many are gone when it could not go on, and goes on when it is asked again", async () => {
-    const { replica } = room.resp;
+  it("reports the number deleted if it fails midway, and continues on a retry", async () => {
+    const { replica } = api.resp;
     replica.onSubmit = () => {
       replica.refusal = "CLUSTERDOWN no leader";
     };
@@ -405,7 +405,7 @@ describe("an invalidation of more answers than one command deletes", () => {
       `503 {"error":"${DELETED_AT_ONCE_MAX} entries were deleted; repeat the request to delete ` +
         'the rest: CLUSTERDOWN no leader"}',
     );
-    expect(room.answers.count).toBe(1);
+    expect(api.answers.count).toBe(1);
     replica.onSubmit = () => undefined;
     replica.refusal = null;
     expect(await client.send("POST /admin/invalidate", request)).toContain(
@@ -415,15 +415,15 @@ describe("an invalidation of more answers than one command deletes", () => {
 });
 
 describe("/admin/entry-stats", () => {
-  it("lists what was given most", async () => {
+  it("lists the most frequently served entries", async () => {
     const long = "0123456789".repeat(6);
     const often = await client.insert({ query_text: long });
     const once = await client.insert({ embedding: [0, 1], query_text: "short" });
     await client.insert({ cache_scope: "s", conversation_id: "c" });
     for (let count = 0; count < 3; count++) await client.query();
     await client.query({ embedding: [0, 1] });
-    const [status, answer] = await room.ask("/admin/entry-stats");
-    const last_accessed_at = Math.floor(room.resp.clock.time / 1000);
+    const [status, answer] = await api.ask("/admin/entry-stats");
+    const last_accessed_at = Math.floor(api.resp.clock.time / 1000);
     const about = (uuid: string, access_count: number, query_text_preview: string): object => ({
       uuid,
       access_count,

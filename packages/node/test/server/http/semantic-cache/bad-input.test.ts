@@ -1,4 +1,4 @@
-/** What is not good is told in ferrocache's words, in its order, and nothing is written. */
+/** Invalid input gets ferrocache's errors, checked in the same order, and nothing is written. */
 import { connect } from "node:net";
 import { gzipSync } from "node:zlib";
 import { once } from "node:events";
@@ -10,13 +10,13 @@ import { HTTP_LIMITS } from "../../../../src/server/http/limits.ts";
 import { ApiFixture } from "../api/api-fixture.ts";
 import { SemanticCacheClient, newAnswer, question, type Fields } from "./cache-client.ts";
 
-let room: ApiFixture;
+let api: ApiFixture;
 let client: SemanticCacheClient;
 beforeAll(async () => {
-  room = await ApiFixture.open();
-  client = new SemanticCacheClient(room);
+  api = await ApiFixture.open();
+  client = new SemanticCacheClient(api);
 });
-afterAll(() => room.close());
+afterAll(() => api.close());
 
 const ROUTES = [
   ["POST /insert", newAnswer()],
@@ -31,7 +31,7 @@ function error(status: number, text: string): string {
 describe.each(ROUTES)("%s", (path, good) => {
   const send = (fields: Fields): Promise<string> => client.send(path, { ...good, ...fields });
 
-  it("refuses a large body of very many lists, objects or fields, and counts none in texts", async () => {
+  it("refuses a large body with too many lists, objects or fields, not counting those inside strings", async () => {
     const { bodyStructuresMax: count, uncountedBodyBytesMax } = HTTP_LIMITS;
     const padding = `\\"${"[{:".repeat(uncountedBodyBytesMax)}`;
     const many = (one: unknown, length: number): unknown[] => Array.from({ length }, () => one);
@@ -43,7 +43,7 @@ describe.each(ROUTES)("%s", (path, good) => {
     expect(await send({ padding, other: many([], count - 20), embedding: 1 })).toMatch(/^422 /);
   });
 
-  it("refuses what is no JSON, no object, or no body", async () => {
+  it("refuses invalid JSON, a non-object and a missing body", async () => {
     expect(await client.send(path, '{"embedding":[0.125,\n0.25], "stream":True}')).toBe(
       error(400, "the body is not JSON (line 2, column 17)"),
     );
@@ -56,7 +56,7 @@ describe.each(ROUTES)("%s", (path, good) => {
     expect(await client.send(path, "{}", { "content-type": "text/plain" })).toMatch(/^415 /);
   });
 
-  it("takes UTF-8, with a mark before it or without one, and no other letters", async () => {
+  it("accepts UTF-8 with or without a byte order mark, and no other encoding", async () => {
     const json = JSON.stringify({ ...good, cache_scope: "café" });
     expect(await client.send(path, `\u{feff}${json}`)).toMatch(/^200 /);
     const ascii = JSON.stringify(good);
@@ -74,7 +74,7 @@ describe.each(ROUTES)("%s", (path, good) => {
     }
   });
 
-  it("refuses what lacks a field, or has one of another kind", async () => {
+  it("refuses a missing field or one of the wrong type", async () => {
     const names = Object.keys(good).filter((name) => name !== "model_id");
     for (const name of names) {
       expect(await send({ [name]: undefined }), name).toMatch(/^422 /);
@@ -107,7 +107,7 @@ describe.each(ROUTES)("%s", (path, good) => {
     expect(await send({ cache_scope: "café", trace_id: 1, constructor: 2 })).toMatch(/^200 /);
   });
 
-  it("looks at the embedding first, then at the model", async () => {
+  it("validates the embedding before the model", async () => {
     const empty = error(400, "embedding must not be empty");
     expect(await send({ embedding: [], model_id: "" })).toBe(empty);
     const long = Array<number>(5000).fill(1);
@@ -119,13 +119,13 @@ describe.each(ROUTES)("%s", (path, good) => {
     }
   });
 
-  it("refuses an embedding to which nothing is similar", async () => {
+  it("refuses an embedding that is all zeros or overflows 32 bits", async () => {
     expect(await send({ embedding: [0, 0] })).toBe(error(400, "embedding must not be all zeros"));
     expect(await send({ embedding: [1e-60, 0] })).toMatch(/^400 .*zeros/);
     expect(await send({ embedding: [1, 1e39] })).toMatch(/^400 .*32 bits/);
   });
 
-  it("refuses halves of characters, and names that are too long", async () => {
+  it("refuses lone surrogates and overlong names", async () => {
     expect(await send({ model_id: "\ud83d" })).toMatch(/^400 .*surrogate/);
     expect(await send({ cache_scope: "a\udc00" })).toMatch(/^400 .*surrogate/);
     const longest = "é".repeat(NAME_BYTES_MAX / 2);
@@ -141,7 +141,7 @@ describe.each(ROUTES)("%s", (path, good) => {
 });
 
 it.each(["POST /query", "POST /admin/invalidate"])(
-  "%s wants a threshold from 0 to 1",
+  "%s requires a threshold from 0 to 1",
   async (path) => {
     for (const threshold of [1.5, -0.1, 2]) {
       expect(await client.send(path, question({ threshold }))).toBe(
@@ -165,7 +165,7 @@ describe("/insert", () => {
     expect(await client.send(`DELETE /entry/${id}`)).toMatch(/^200 /);
   });
 
-  it("takes whole counts, and parts that make up the response", async () => {
+  it("requires integer counts, and parts that add up to the response", async () => {
     for (const name of ["ttl_seconds", "tokens", "latency_ms"]) {
       for (const wrong of [-1, 1.5, "5", 2 ** 32]) {
         expect(await send({ [name]: wrong }), name).toMatch(/^422 /);
@@ -178,7 +178,7 @@ describe("/insert", () => {
     expect(await send({ response: "🙂", parts: ["\ud83d", "\ude42"] })).toMatch(/^400 .*surrogate/);
   });
 
-  it("takes names of any characters, each for a place of its own", async () => {
+  it("accepts any characters in names, and gives each its own namespace", async () => {
     const names = [
       "a:b",
       ":",
@@ -202,20 +202,20 @@ describe("/insert", () => {
       const key = cacheEntryKey({ model: name, scope: name, conversation: name }, "");
       expect(key.split(":")).toHaveLength(5);
     }
-    expect(room.answers.places()).toHaveLength(names.length);
-    const [, stats] = await room.ask("/admin/entry-stats");
+    expect(api.answers.places()).toHaveLength(names.length);
+    const [, stats] = await api.ask("/admin/entry-stats");
     expect(Object.keys((stats as { namespaces: object }).namespaces)).toHaveLength(names.length);
   });
 });
 
-it("half a body that never ends changes nothing", async () => {
-  const before = room.answers.count;
-  const socket = connect(room.port, "127.0.0.1");
+it("an incomplete body changes nothing", async () => {
+  const before = api.answers.count;
+  const socket = connect(api.port, "127.0.0.1");
   await once(socket, "connect");
   const head = "POST /insert HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json\r\n";
   socket.write(`${head}content-length: 500\r\n\r\n{"embedding":[1`);
   await new Promise((resolve) => setTimeout(resolve, 20));
   socket.destroy();
   expect(await client.query({ model_id: "still there" })).toBe('200 {"hit":false}');
-  expect(room.answers.count).toBe(before);
+  expect(api.answers.count).toBe(before);
 });

@@ -4,17 +4,17 @@ import type { ApiFixture, AskOptions } from "../api/api-fixture.ts";
 export type Fields = Readonly<Record<string, unknown>>;
 
 export class SemanticCacheClient {
-  readonly room: ApiFixture;
+  readonly api: ApiFixture;
   readonly #token: string | undefined;
 
-  constructor(room: ApiFixture, token?: string) {
-    this.room = room;
+  constructor(api: ApiFixture, token?: string) {
+    this.api = api;
     this.#token = token;
   }
 
   /** Returns a client with another token. */
   as(token: string): SemanticCacheClient {
-    return new SemanticCacheClient(this.room, token);
+    return new SemanticCacheClient(this.api, token);
   }
 
   /** Returns the status and body, as in "200 {...}". */
@@ -24,7 +24,7 @@ export class SemanticCacheClient {
     headers: Readonly<Record<string, string>> = { "content-type": "application/json" },
   ): Promise<string> {
     const [method, path] = request.split(" ");
-    const answer = await this.room.fetch(path, {
+    const answer = await this.api.fetch(path, {
       method: method as NonNullable<AskOptions["method"]>,
       ...(this.#token === undefined ? {} : { token: this.#token }),
       headers,

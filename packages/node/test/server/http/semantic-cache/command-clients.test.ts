@@ -1,4 +1,4 @@
-/** Clients without a socket that many requests share. */
+/** Internal clients without a socket, which many HTTP requests share. */
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import type { CacheCaller } from "../../../../src/server/http/semantic-cache/semantic-cache-backend.ts";
 import {
@@ -17,16 +17,16 @@ beforeEach(async () => {
 });
 afterEach(() => vi.useRealTimers());
 
-function asker(name: string): CacheCaller {
+function caller(name: string): CacheCaller {
   const ends = { address: "127.0.0.1:5", localAddress: "127.0.0.1:6", origin: "loopback" } as const;
   return { name, rights: { kind: "user", user: "default" }, from: { ends, isTls: false } };
 }
 
 describe("the client of a token", () => {
-  it("has many commands under way at once, and answers in their order", async () => {
+  it("pipelines many commands, and returns their replies in order", async () => {
     resp.replica.autoCommit = false;
-    const client = clients.of(asker("a"), "writes");
-    expect(clients.of(asker("a"), "writes")).toBe(client);
+    const client = clients.of(caller("a"), "writes");
+    expect(clients.of(caller("a"), "writes")).toBe(client);
     // The first read of a session is linearizable, so it would wait for the write before it.
     await client.ask(["GET", "k"]);
     const values = Array.from({ length: 100 }, (_, at) => String(at));
@@ -40,19 +40,19 @@ describe("the client of a token", () => {
     expect(got.map((reply) => (reply as { readonly text: string }).text)).toEqual(values);
   });
 
-  it("is not held up by writes when it reads", async () => {
+  it("does not delay reads behind writes", async () => {
     resp.replica.autoCommit = false;
-    const write = clients.of(asker("a"), "writes").ask(["SET", "k", "v"]);
-    expect(await clients.of(asker("a"), "reads").ask(["GET", "k"])).toEqual({ kind: "nil" });
+    const write = clients.of(caller("a"), "writes").ask(["SET", "k", "v"]);
+    expect(await clients.of(caller("a"), "reads").ask(["GET", "k"])).toEqual({ kind: "nil" });
     resp.replica.commit();
     await write;
   });
 
-  it("says more than the server wants to hear at once, and loses none of it", async () => {
+  it("loses no commands under backpressure", async () => {
     resp.replica.autoCommit = false;
-    const client = clients.of(asker("a"), "writes");
+    const client = clients.of(caller("a"), "writes");
     const value = Buffer.alloc(700_000, "x");
-    // The first ones fill what may be in flight; the rest waits.
+    // The first commands reach the in-flight limit, and the rest wait.
     const answers = Array.from({ length: 60 }, () => client.ask(["SET", "k", value]));
     while (resp.replica.pending.length > 0) {
       resp.replica.commit();
@@ -63,31 +63,31 @@ describe("the client of a token", () => {
     );
   });
 
-  it("is another one when the node has closed it, and what it was asked fails", async () => {
+  it("fails its pending commands and is replaced if the node closes it", async () => {
     resp.replica.autoCommit = false;
-    const client = clients.of(asker("a"), "writes");
+    const client = clients.of(caller("a"), "writes");
     const write = client.ask(["SET", "k", "v"]);
-    const read = clients.of(asker("a"), "reads").ask(["WAIT", "1", "0"]);
+    const read = clients.of(caller("a"), "reads").ask(["WAIT", "1", "0"]);
     for (const view of resp.server.clients()) view.close(false);
-    // Nobody knows whether it was done.
+    // The write's outcome is unknown.
     await expect(write).rejects.toMatchObject({ statusCode: 504 });
     await expect(read).rejects.toMatchObject({ statusCode: 503 });
     await expect(client.ask(["SET", "k", "v"])).rejects.toMatchObject({ statusCode: 503 });
-    expect(clients.of(asker("a"), "writes")).not.toBe(client);
+    expect(clients.of(caller("a"), "writes")).not.toBe(client);
   });
 
-  it("ends when nobody has asked for a while, or others need its place, but not before it has answered", async () => {
+  it("is closed when idle or evicted, but not before its pending replies", async () => {
     vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
-    const idle = clients.of(asker("idle"), "reads");
+    const idle = clients.of(caller("idle"), "reads");
     vi.advanceTimersByTime(COMMAND_CLIENT_LIMITS.idleMs);
     expect(idle.isGone).toBe(true);
     vi.useRealTimers();
     resp.change({ maxClients: 400 });
     resp.replica.autoCommit = false;
-    const first = clients.of(asker("first"), "writes");
+    const first = clients.of(caller("first"), "writes");
     const answer = first.ask(["SET", "k", "v"]);
     for (let count = 0; count < COMMAND_CLIENT_LIMITS.clientsMin; count++) {
-      clients.of(asker(`t${count}`), "reads");
+      clients.of(caller(`t${count}`), "reads");
     }
     expect(first.isGone).toBe(false);
     resp.replica.commit();
@@ -95,21 +95,21 @@ describe("the client of a token", () => {
     expect(first.isGone).toBe(true);
   });
 
-  it("stays while others take less than a quarter of maxclients: a fleet does not log in with each request", () => {
+  it("is kept while these clients use at most a quarter of maxclients, so that requests need not log in again", () => {
     resp.change({ maxClients: 1200 });
-    const fleet = Array.from({ length: 300 }, (_, at) => clients.of(asker(`t${at}`), "reads"));
+    const fleet = Array.from({ length: 300 }, (_, at) => clients.of(caller(`t${at}`), "reads"));
     expect(fleet.filter((client) => client.isGone)).toEqual([]);
-    clients.of(asker("one more"), "reads");
+    clients.of(caller("one more"), "reads");
     expect(fleet.filter((client) => client.isGone)).toEqual([fleet[0]]);
   });
 
   it("is refused like any client when the node is full", () => {
     resp.change({ maxClients: 0, maxClientsReserved: 0 });
-    expect(() => clients.of(asker("a"), "reads")).toThrow("no more clients");
+    expect(() => clients.of(caller("a"), "reads")).toThrow("no more clients");
   });
 });
 
-it("ids are UUIDs in the order of their making, also when the clock goes back", () => {
+it("IDs are UUIDs in creation order, even if the clock goes back", () => {
   let nowMs = 1_700_000_000_000;
   const ids = new TimeOrderedIds(() => nowMs);
   const made = Array.from({ length: 10_000 }, (_, at) => {

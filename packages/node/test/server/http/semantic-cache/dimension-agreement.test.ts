@@ -1,4 +1,4 @@
-/** A place has one number of dimensions, also while the index is behind. */
+/** A namespace has one dimension, even while the index lags. */
 import { expect, it } from "vitest";
 import { DimensionAgreement } from "../../../../src/server/http/semantic-cache/dimension-agreement.ts";
 import { IndexedCache } from "../../../search/semantic-cache/indexed-cache.ts";
@@ -8,13 +8,13 @@ const place = { model: "m", scope: "begun", conversation: "" };
 const elsewhere = { ...place, scope: "other" };
 
 for (let others = 0; others < 6; others++) {
-  it(`refuses others when the place was begun behind ${others} answers that are not looked at yet`, async () => {
-    // One key at a time.
-    const book = new IndexedCache({ limits: { sliceMs: 1 }, loop: countedLoop(1) });
-    const agreement = new DimensionAgreement(book.index, { keyChanges: () => 0 });
-    await book.index.ready();
-    for (let at = 0; at < others; at++) book.write(elsewhere, `other-${at}`, [1, 0]);
-    const begun = book.write(place, "first", [1, 0]);
+  it(`refuses another dimension if the namespace's first entry is queued after ${others} unindexed entries`, async () => {
+    // The index handles one key per time slice.
+    const cache = new IndexedCache({ limits: { sliceMs: 1 }, loop: countedLoop(1) });
+    const agreement = new DimensionAgreement(cache.index, { keyChanges: () => 0 });
+    await cache.index.ready();
+    for (let at = 0; at < others; at++) cache.write(elsewhere, `other-${at}`, [1, 0]);
+    const begun = cache.write(place, "first", [1, 0]);
     const asked: (boolean | undefined)[] = [];
     const insert = async (dimensions: number): Promise<string | undefined> => {
       const problem = await agreement.insert(place, dimensions, async (condition) => {
@@ -27,6 +27,6 @@ for (let others = 0; others < 6; others++) {
     expect(asked).toEqual([]);
     expect(await insert(2)).toBeUndefined();
     expect(asked).toEqual([true]);
-    await book.index.close();
+    await cache.index.close();
   });
 }

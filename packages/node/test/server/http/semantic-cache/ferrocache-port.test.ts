@@ -1,4 +1,4 @@
-/** The port for programs that were made for ferrocache: its own words for /health, /metrics and /stats, and all other routes. */
+/** The port for ferrocache's clients. It serves /health, /metrics and /stats in ferrocache's format, and all other routes unchanged. */
 import { afterEach, beforeEach, expect, it } from "vitest";
 import type { HttpServerHandle } from "../../../../src/server/http/listener.ts";
 import { startFerrocacheServer } from "../../../../src/server/http/ferrocache-server.ts";
@@ -8,11 +8,11 @@ import { SemanticCacheClient } from "./cache-client.ts";
 
 const TOKEN = "a-token-of-ferrocache";
 
-let room: ApiFixture;
+let api: ApiFixture;
 let server: HttpServerHandle;
 beforeEach(async () => {
-  room = await ApiFixture.open({ authToken: TOKEN });
-  const entryCount = (): number => room.answers.count;
+  api = await ApiFixture.open({ authToken: TOKEN });
+  const entryCount = (): number => api.answers.count;
   const members = [{ connected: true }, { connected: false }];
   server = await startFerrocacheServer({
     host: "127.0.0.1",
@@ -20,14 +20,14 @@ beforeEach(async () => {
     nodeId: "node-1",
     entryCount,
     registry: createFerrocacheRegistry({
-      counts: room.answerCounts,
+      counts: api.answerCounts,
       entryCount,
       compactions: () => 4,
       members: () => members,
     }),
-    loadApi: () => Promise.resolve(room.handle),
+    loadApi: () => Promise.resolve(api.handle),
   });
-  const client = new SemanticCacheClient(room, TOKEN);
+  const client = new SemanticCacheClient(api, TOKEN);
   const id = await client.insert({ tokens: 50, latency_ms: 1500, cache_scope: "shop" });
   await client.insert({ embedding: [0, 1] });
   await client.query({ cache_scope: "shop" });
@@ -37,7 +37,7 @@ beforeEach(async () => {
 });
 afterEach(async () => {
   await server.close();
-  await room.close();
+  await api.close();
 });
 
 function get(path: string, token = TOKEN): Promise<Response> {
@@ -45,12 +45,12 @@ function get(path: string, token = TOKEN): Promise<Response> {
   return fetch(`http://127.0.0.1:${server.address.port}${path}`, { headers });
 }
 
-it("says that it is well, to everybody", async () => {
+it("serves /health without a token", async () => {
   const answer = await get("/health", "");
   expect(await answer.text()).toBe('{"status":"ok","node_id":"node-1","entry_count":1}');
 });
 
-it("has the metrics of its dashboards, without the names of tenants", async () => {
+it("serves ferrocache's metrics, without tenant names", async () => {
   const answer = await get("/metrics", "");
   expect(answer.headers.get("content-type")).toBe("text/plain; version=0.0.4; charset=utf-8");
   const text = await answer.text();
@@ -80,7 +80,7 @@ it("has the metrics of its dashboards, without the names of tenants", async () =
   expect(text).not.toContain("shop");
 });
 
-it("has its numbers at /stats, for who shows a token", async () => {
+it("serves /stats to clients with a token", async () => {
   expect((await get("/stats", "")).status).toBe(401);
   expect(await (await get("/stats")).json()).toMatchObject({
     entry_count: 1,
@@ -91,16 +91,16 @@ it("has its numbers at /stats, for who shows a token", async () => {
   expect(await (await get("/answers/stats?x")).json()).toHaveProperty("hnsw");
 });
 
-it("answers all other routes as the port of Ferrite does", async () => {
+it("serves all other routes as the HTTP port does", async () => {
   expect(await (await get("/cluster/status")).json()).toMatchObject({ mode: "single" });
   expect((await get("/nothing")).status).toBe(404);
-  expect(room.answerCounts).toMatchObject({ savedTokens: 100, savedMilliseconds: 3000 });
+  expect(api.answerCounts).toMatchObject({ savedTokens: 100, savedMilliseconds: 3000 });
 });
 
 it("reports read repair as enabled on this port only", async () => {
   for (const path of ["/cluster/status", "/cluster/status?local=true"]) {
     expect(await (await get(path)).json()).toMatchObject({ read_repair_enabled: true });
   }
-  const own = await room.fetch("/cluster/status", { token: TOKEN });
+  const own = await api.fetch("/cluster/status", { token: TOKEN });
   expect(await own.json()).toMatchObject({ read_repair_enabled: false });
 });

@@ -1,4 +1,4 @@
-/** Numbers of embeddings, however programs print them, by WebAssembly and without. */
+/** Parsing the numbers of an embedding in any notation, with and without WebAssembly. */
 import { array, assert, constantFrom, double, integer, property, tuple } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../../../test/depth.ts";
@@ -15,7 +15,7 @@ const FORMS: readonly ((number: number, digits: number) => string)[] = [
 
 describe.each([
   ["by WebAssembly", new NumberList()],
-  ["without", new NumberList(true)],
+  ["without WebAssembly", new NumberList(true)],
 ])("a list that is read %s", (_, list) => {
   function read(text: string): readonly number[] | null {
     const bytes = Buffer.from(`[${text}`);
@@ -23,7 +23,7 @@ describe.each([
     return list.end < 0 ? null : [...list.take(), list.end];
   }
 
-  it("has the numbers that JSON.parse finds", async () => {
+  it("has the same numbers as JSON.parse gives", async () => {
     const number = tuple(
       double({ min: -1, max: 1, noNaN: true }),
       integer({ min: 0, max: 20 }),
@@ -38,7 +38,7 @@ describe.each([
         const exact = (JSON.parse(`[${text}`) as number[]).map(Math.fround);
         expect(found!.slice(exact.length)).toEqual([text.length + 1]);
         for (const [at, wanted] of exact.entries()) {
-          // Where the middle between two is near, digits that are left out decide.
+          // Near the midpoint of two floats, the dropped digits decide the rounding.
           const allowed = Math.max(Math.abs(wanted) * 2 ** -23, 2 ** -149);
           expect(Math.abs(found![at] - wanted), texts[at]).toBeLessThanOrEqual(allowed);
         }
@@ -47,7 +47,7 @@ describe.each([
     );
   });
 
-  it("is refused when it has something else, no end, nothing or too much", () => {
+  it("is refused if it is malformed, unterminated, empty or too long", () => {
     for (const text of ["", "]", "0.5", "0.5,]", "0.5 0.5]", "0.5;0.5]", "0.]", "0.5x]", "00.5]"]) {
       expect(read(text), text).toBeNull();
     }
@@ -56,7 +56,7 @@ describe.each([
     expect(read(`${most},0.25]`)).toBeNull();
   });
 
-  it("has numbers with any count of digits, and of zeros before them", () => {
+  it("may have any number of digits and leading zeros", () => {
     for (let count = 1; count <= 70; count++) {
       for (const text of [`0.75${"0".repeat(count)}`, `-0.${"0".repeat(count)}375`]) {
         expect(read(`${text},0.5]`), text).toEqual([
@@ -68,7 +68,7 @@ describe.each([
     }
   });
 
-  it("takes no other byte for a digit", () => {
+  it("treats no other byte as a digit", () => {
     for (let byte = 0; byte < 256; byte++) {
       for (const before of [1, 15, 16, 31]) {
         const sign = String.fromCharCode(byte);
@@ -79,7 +79,7 @@ describe.each([
     }
   });
 
-  it("may be longer than the memory for it", () => {
+  it("may be longer than the parser's buffer", () => {
     const text = `0.5${"0".repeat(300_000)},-0.25]`;
     expect(read(text)).toEqual([0.5, -0.25, text.length + 1]);
   });

@@ -1,4 +1,4 @@
-/** A body whose numbers are read by hand is what JSON.parse makes of it, but for the digits that 32 bits do not hold. */
+/** The custom body parser gives the same result as JSON.parse, except for digits beyond 32-bit precision. */
 import {
   array,
   assert,
@@ -18,7 +18,7 @@ function parsed(text: string): unknown {
   return parseBody(Buffer.from(text));
 }
 
-/** The embedding as whoever asks for it gets it in the end. */
+/** Parses the body, and converts its embedding to the Float32Array that routes use. */
 function plain(parse: (text: string) => unknown, text: string): unknown {
   let body: unknown;
   try {
@@ -38,12 +38,12 @@ function expectSame(text: string): void {
 }
 
 describe("numbers", () => {
-  it("are read quickly when they are an embedding", () => {
+  it("of an embedding are parsed into a Float32Array", () => {
     const body = parsed('{"embedding" : [ 1, -0.5e1 ,0 ] , "k":[1]}') as object;
     expect(body).toEqual({ embedding: Float32Array.of(1, -5, 0), k: [1] });
   });
 
-  it("are those that JSON has, and no others", () => {
+  it("follow the JSON grammar exactly", () => {
     const good = ["0", "-0", "10", "1.50", "1e5", "1E+05", "2.5e-3", "1e-60", "1e60", "1e999"];
     const long = [
       "123456789012345678901234567890",
@@ -73,7 +73,7 @@ describe("numbers", () => {
     }
   });
 
-  it("are as near as 32 bits allow", async () => {
+  it("are accurate to 32-bit precision", async () => {
     const numbers = array(double({ noNaN: true, noDefaultInfinity: true }), { minLength: 1 });
     await assert(
       property(numbers, (embedding) => {
@@ -82,7 +82,7 @@ describe("numbers", () => {
         };
         for (const [at, number] of embedding.entries()) {
           const exact = Math.fround(number);
-          // Some lie so near the middle of two that the tenth digit decides.
+          // Near the midpoint of two floats, the tenth digit decides the rounding.
           const isNear =
             Math.abs(read[at] - exact) <= Math.max(Math.abs(exact) * 2 ** -23, 2 ** -149);
           expect(Object.is(read[at], exact) || isNear, `${number}: ${read[at]}`).toBe(true);
@@ -92,7 +92,7 @@ describe("numbers", () => {
   });
 });
 
-describe("what looks like an embedding and is none", () => {
+describe("text that only looks like an embedding", () => {
   it.each([
     '{"a":{"embedding":[1,2]}}',
     '{"a":{"embedding":[1,2]},"embedding":[3]}',
@@ -115,7 +115,7 @@ describe("what looks like an embedding and is none", () => {
     "",
   ])("%s", expectSame);
 
-  it("is left as it is in any JSON", async () => {
+  it("is parsed unchanged in arbitrary JSON", async () => {
     const name = constantFrom("embedding", '"embedding"', "a", '"embedding":[1]');
     const { tree } = letrec((tie) => ({
       tree: oneof(
@@ -131,7 +131,7 @@ describe("what looks like an embedding and is none", () => {
     await assert(property(tree, (value) => expectSame(JSON.stringify(value))));
   });
 
-  it("is left to JSON when it is too long", () => {
+  it("is left to JSON.parse if it is too long", () => {
     expectSame(JSON.stringify({ embedding: Array<number>(4097).fill(1) }));
   });
 });

@@ -1,4 +1,4 @@
-/** Who may ask, keep and delete answers: by the rules of users, or by what a token may. */
+/** Permissions to query, insert and delete cache entries, by a user's ACL rules or a token's scopes. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -19,25 +19,25 @@ writer write ${TOKENS.writer}
 admin admin ${TOKENS.admin}
 shop user=shop ${TOKENS.shop}
 `;
-const ELSEWHERE = "203.0.113.7";
+const REMOTE_ADDRESS = "203.0.113.7";
 
 let directory: string;
-let room: ApiFixture;
+let api: ApiFixture;
 let root: SemanticCacheClient;
 beforeEach(async () => {
   directory = mkdtempSync(join(tmpdir(), "ferrite-answers-"));
   const authTokenFile = join(directory, "tokens");
   writeFileSync(authTokenFile, FILE, { mode: 0o600 });
-  room = await ApiFixture.open({ authToken: TOKENS.root, authTokenFile });
-  root = new SemanticCacheClient(room, TOKENS.root);
+  api = await ApiFixture.open({ authToken: TOKENS.root, authTokenFile });
+  root = new SemanticCacheClient(api, TOKENS.root);
 });
 afterEach(async () => {
-  await room.close();
+  await api.close();
   rmSync(directory, { recursive: true, force: true });
 });
 
 function setUser(name: string, ...rules: readonly string[]): void {
-  const outcome = room.resp.access.state.apply({ kind: "set", name, rules });
+  const outcome = api.resp.access.state.apply({ kind: "set", name, rules });
   if (!outcome.ok) throw new Error(outcome.errorText);
 }
 
@@ -55,9 +55,9 @@ async function statuses(client: SemanticCacheClient, id: string): Promise<readon
 }
 
 describe("a token with scopes", () => {
-  it("may what they say and no more, also where the default user may nothing, and from elsewhere", async () => {
+  it("is allowed exactly its scopes, even remotely and with the default user disabled", async () => {
     setUser("default", "off");
-    room.address = ELSEWHERE;
+    api.address = REMOTE_ADDRESS;
     const id = await root.insert();
     expect(await statuses(root.as(TOKENS.reader), id)).toEqual([
       "200",
@@ -86,7 +86,7 @@ describe("a token with scopes", () => {
     expect(await statuses(root.as("token-that-was-guessed"), id)).toEqual(Array(6).fill("401"));
   });
 
-  it("may not ask what is given most without end: that reads very many answers", async () => {
+  it("is rate-limited on /admin/entry-stats, which reads very many entries", async () => {
     const admin = root.as(TOKENS.admin);
     const ask = (): Promise<string> => admin.send("GET /admin/entry-stats");
     const answers: string[] = [];
@@ -95,19 +95,19 @@ describe("a token with scopes", () => {
     }
     expect(new Set(answers.slice(0, -1))).toEqual(new Set(["200"]));
     expect(answers.at(-1)).toBe("429");
-    room.nowMs += 1000;
+    api.nowMs += 1000;
     expect(await ask()).toMatch(/^200 /);
   });
 
-  it("reaches no key but answers, and is a client of its name", async () => {
+  it("can access only cache keys, and appears as a client with its name", async () => {
     await root.as(TOKENS.reader).query();
-    const [client] = [...room.resp.server.clients()].filter(({ name }) => name === "reader");
+    const [client] = [...api.resp.server.clients()].filter(({ name }) => name === "reader");
     const may = (...words: readonly string[]): unknown => {
-      const user = room.resp.server.clientById(client.id) as unknown as {
-        readonly access: { readonly user: Parameters<typeof room.resp.access.view.evaluate>[0] };
+      const user = api.resp.server.clientById(client.id) as unknown as {
+        readonly access: { readonly user: Parameters<typeof api.resp.access.view.evaluate>[0] };
       };
       const request = words.map((word) => Buffer.from(word));
-      return (room.resp.access.view.evaluate(user.access.user, request) as { verdict: number })
+      return (api.resp.access.view.evaluate(user.access.user, request) as { verdict: number })
         .verdict;
     };
     expect(client.user).toBe("token:reader");
@@ -122,8 +122,8 @@ describe("a token with scopes", () => {
     }
   });
 
-  it("writes on when the users change between its check and its turn in the log", async () => {
-    const { replica } = room.resp;
+  it("retries a write if the users change between its check and its apply", async () => {
+    const { replica } = api.resp;
     const text =
       "NOPERM this user was deleted or disabled before the command was applied; it was not applied";
     replica.autoCommit = false;
@@ -138,7 +138,7 @@ describe("a token with scopes", () => {
 });
 
 describe("a token of a user", () => {
-  it("may what the rules of that user allow, by places", async () => {
+  it("is allowed the namespaces that the user's rules allow", async () => {
     setUser("shop", "on", "nopass", "%R~answer:m:shop:*", "%W~answer:m:shop:c1:*", "+get", "+set");
     const shop = root.as(TOKENS.shop);
     const own = { cache_scope: "shop" };
@@ -148,12 +148,12 @@ describe("a token of a user", () => {
     await shop.insert({ ...own, conversation_id: "c1" });
     expect(await shop.send("POST /insert", newAnswer(own))).toMatch(/^403 \{"error":"NOPERM /);
     await root.insert();
-    const [, stats] = await room.ask("/admin/entry-stats", { token: TOKENS.shop });
+    const [, stats] = await api.ask("/admin/entry-stats", { token: TOKENS.shop });
     const { namespaces } = stats as { readonly namespaces: object };
     expect(Object.keys(namespaces).toSorted()).toEqual(["m::shop", "m::shop::conv_c1"]);
   });
 
-  it("is refused a place whether something is there or not, and that is in the trail", async () => {
+  it("is denied a namespace whether or not it has entries, and the denial is audited", async () => {
     setUser("shop", "on", "nopass", "%R~answer:m:shop:*", "+get", "+set", "+del");
     const shop = root.as(TOKENS.shop);
     const refused = /^403 \{"error":"NOPERM /;
@@ -170,12 +170,12 @@ describe("a token of a user", () => {
     const id = await root.insert();
     await asked();
     expect(await shop.send(`DELETE /entry/${id}`)).toMatch(refused);
-    expect(room.answers.count).toBe(1);
-    const denied = room.resp.access.events.filter(({ action }) => action === "denied.key");
+    expect(api.answers.count).toBe(1);
+    const denied = api.resp.access.events.filter(({ action }) => action === "denied.key");
     expect(denied.at(-1)?.client).toMatchObject({ name: "shop", user: "shop" });
   });
 
-  it("learns of thresholds by the places that its user may read, and a refusal is in the trail", async () => {
+  it("gets threshold reports only for readable namespaces, and denials are audited", async () => {
     setUser("shop", "on", "nopass", "%R~answer:m:shop:*", "+get");
     for (const cache_scope of ["shop", "bank"]) {
       await root.insert({ cache_scope });
@@ -183,7 +183,7 @@ describe("a token of a user", () => {
       await root.query({ cache_scope });
     }
     const report = (token: string, query = ""): Promise<[number, unknown]> =>
-      room.ask(`/admin/threshold-report${query}`, { token });
+      api.ask(`/admin/threshold-report${query}`, { token });
     const ofShop = {
       queries: 1,
       stored_answers: { count: 2 },
@@ -193,9 +193,9 @@ describe("a token of a user", () => {
     expect(await report(TOKENS.shop, "?model_id=m&cache_scope=shop")).toMatchObject([200, ofShop]);
     expect(await report(TOKENS.root)).toMatchObject([200, { queries: 2 }]);
     const denied = (): number =>
-      room.resp.access.events.filter(({ action }) => action === "denied.key").length;
+      api.resp.access.events.filter(({ action }) => action === "denied.key").length;
     expect(denied()).toBe(0);
-    // Whether something is there or not.
+    // Denied whether or not the namespace has entries.
     for (const place of ["?model_id=m&cache_scope=bank", "?model_id=m", "?model_id=none"]) {
       const refusal = { error: expect.stringMatching(/^NOPERM /) as unknown };
       expect(await report(TOKENS.shop, place)).toEqual([403, refusal]);
@@ -203,7 +203,7 @@ describe("a token of a user", () => {
     expect(denied()).toBe(3);
   });
 
-  it("ends with the user, and follows its rules at once", async () => {
+  it("follows changes to the user at once, and stops working with it", async () => {
     const shop = root.as(TOKENS.shop);
     expect(await shop.query()).toBe('401 {"error":"unauthorized"}');
     setUser("shop", "on", "nopass", "~*", "+get");
@@ -214,7 +214,7 @@ describe("a token of a user", () => {
     expect(await shop.query()).toBe('401 {"error":"unauthorized"}');
   });
 
-  it("may run as many commands as the user, and not only as many as the routes that steer", async () => {
+  it("has the user's rate limit, not that of the admin routes", async () => {
     const many = HTTP_LIMITS.requestsPerSecondMax + 5;
     const ask = async (): Promise<ReadonlySet<string>> => {
       const answers = Array.from({ length: many }, () => root.as(TOKENS.shop).query());
@@ -223,7 +223,7 @@ describe("a token of a user", () => {
     setUser("shop", "on", "nopass", "~*", "+get");
     expect(await ask()).toEqual(new Set(["200"]));
     setUser("shop", "ops-per-sec=3");
-    room.resp.clock.time += 1000;
+    api.resp.clock.time += 1000;
     expect(await ask()).toEqual(new Set(["200", "429"]));
   });
 });

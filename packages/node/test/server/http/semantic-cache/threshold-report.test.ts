@@ -1,4 +1,4 @@
-/** What a program is told of thresholds, by what it has asked before. */
+/** The threshold report, which is based on earlier queries. */
 import { afterEach, beforeEach, expect, it } from "vitest";
 import type { ThresholdReport } from "../../../../src/server/http/semantic-cache/threshold-report.ts";
 import { SUGGESTED_FROM } from "../../../../src/server/http/semantic-cache/threshold-suggestion.ts";
@@ -6,22 +6,22 @@ import { HTTP_LIMITS } from "../../../../src/server/http/limits.ts";
 import { ApiFixture } from "../api/api-fixture.ts";
 import { SemanticCacheClient, type Fields } from "./cache-client.ts";
 
-let room: ApiFixture;
+let api: ApiFixture;
 let client: SemanticCacheClient;
 beforeEach(async () => {
-  room = await ApiFixture.open();
-  client = new SemanticCacheClient(room);
+  api = await ApiFixture.open();
+  client = new SemanticCacheClient(api);
 });
-afterEach(() => room.close());
+afterEach(() => api.close());
 
 async function report(about: Readonly<Record<string, string>> = {}): Promise<ThresholdReport> {
   const path = `/admin/threshold-report?${new URLSearchParams(about).toString()}`;
-  const [status, answer] = await room.ask(path);
+  const [status, answer] = await api.ask(path);
   expect(status).toBe(200);
   return answer as ThresholdReport;
 }
 
-/** A direction with this cosine to [1, 0]. */
+/** An embedding with this cosine similarity to [1, 0]. */
 function at(similarity: number): Fields {
   return { embedding: [similarity, Math.sqrt(1 - similarity ** 2)] };
 }
@@ -30,7 +30,7 @@ function only(from: number, count = 1): object {
   return { count, by_similarity: [{ from, count }] };
 }
 
-it("counts hits, misses and the same text by how near they were, and nothing else of a question", async () => {
+it("counts hits, misses and exact matches by similarity, and reveals no question text", async () => {
   await client.insert();
   await client.insert({
     embedding: [0.6, -0.8],
@@ -62,7 +62,7 @@ it("counts hits, misses and the same text by how near they were, and nothing els
   expect(JSON.stringify(reported)).not.toContain("return it");
 });
 
-it("is about one place, or about all; a conversation's misses count in its scope", async () => {
+it("covers one namespace or all, and counts a conversation's misses in its scope too", async () => {
   const talk = { cache_scope: "a:b", conversation_id: "c" };
   await client.insert(talk);
   await client.query(talk);
@@ -84,7 +84,7 @@ it("is about one place, or about all; a conversation's misses count in its scope
   expect(await report({ model_id: "m::a:b" })).toMatchObject({ queries: 0, places: [] });
 });
 
-it("suggests nothing while it knows little, and says how much it wants", async () => {
+it("suggests no threshold with too little data, and says how much it needs", async () => {
   const { queries, answers } = SUGGESTED_FROM;
   const wanted = `at least ${queries} queries and ${answers} entries`;
   expect((await report()).suggestion).toEqual({
@@ -93,7 +93,7 @@ it("suggests nothing while it knows little, and says how much it wants", async (
   });
 });
 
-it("shows the places that were asked most, and no more than it says", async () => {
+it("lists the most queried namespaces, up to its limit", async () => {
   const shown = HTTP_LIMITS.reportedNamespacesMax;
   for (let place = 0; place <= shown; place++) await client.query({ cache_scope: `${place}` });
   await client.query({ cache_scope: `${shown}` });
@@ -103,9 +103,9 @@ it("shows the places that were asked most, and no more than it says", async () =
   expect(places[0]).toMatchObject({ cache_scope: `${shown}`, queries: 2 });
 });
 
-it("compares answers of the largest places only", async () => {
+it("compares entries in at most comparedNamespacesMax namespaces", async () => {
   const compared: number[] = [];
-  const { answers } = room;
+  const { answers } = api;
   const nearestOthers = answers.nearestOthers.bind(answers);
   answers.nearestOthers = (places) => {
     compared.push(places.length);
@@ -118,11 +118,11 @@ it("compares answers of the largest places only", async () => {
   expect(compared).toEqual([HTTP_LIMITS.comparedNamespacesMax]);
 });
 
-it("refuses a name that there is not, one without its model, and one that is too long", async () => {
+it("refuses an unknown parameter, a scope without a model, and an overlong name", async () => {
   const long = "é".repeat(600);
   const wrong = { model: "m" };
   for (const about of [wrong, { cache_scope: "a" }, { model_id: "m", cache_scope: long }]) {
     const path = `/admin/threshold-report?${new URLSearchParams(about).toString()}`;
-    expect(await room.ask(path)).toEqual([400, { error: expect.any(String) as unknown }]);
+    expect(await api.ask(path)).toEqual([400, { error: expect.any(String) as unknown }]);
   }
 });

@@ -25,7 +25,7 @@ function asked(leastThreshold: number): NamespaceStats {
   return place;
 }
 
-it("a threshold is the least at which 2 in 100 answers have a different one so near", () => {
+it("suggests the lowest threshold at which at most 2% of entries match a different entry", () => {
   const near = counts([2, 0.93], [2, 0.87], [5, 0.86], [91, 0.4]);
   expect(suggestion(asked(0.92), near)).toEqual({
     threshold: 0.88,
@@ -36,7 +36,7 @@ it("a threshold is the least at which 2 in 100 answers have a different one so n
   });
 });
 
-it("what was asked with a lower threshold says nothing above it", () => {
+it("warns that queries with a lower threshold were served any closer entry", () => {
   const { threshold, reason } = suggestion(asked(0.7), counts([100, 0.4]));
   expect(threshold).toBe(0.8);
   expect(reason).toMatch(
@@ -44,7 +44,7 @@ it("what was asked with a lower threshold says nothing above it", () => {
   );
 });
 
-it("none is named where answers are not told apart, or little is known", () => {
+it("suggests nothing if entries are indistinguishable or there is too little data", () => {
   expect(suggestion(asked(0.9), counts([3, 0.995], [97, 0.4]))).toEqual({
     threshold: null,
     reason:
@@ -62,7 +62,7 @@ it("none is named where answers are not told apart, or little is known", () => {
   expect(unasked.reason).toMatch(/too little data: 0 queries/);
 });
 
-it("similarities are counted by hundredths, without errors of rounding", () => {
+it("counts similarities in hundredths without rounding errors", () => {
   const made = counts([1, 0.29], [1, 0.57], [1, 0.5799999], [1, 1], [1, -0.5]);
   made.add(null);
   expect(made.total).toBe(6);
@@ -70,14 +70,14 @@ it("similarities are counted by hundredths, without errors of rounding", () => {
   expect([made.atLeast(0.29), made.atLeast(0.58), made.atLeast(0)]).toEqual([4, 1, 5]);
 });
 
-it("the place that was asked longest ago is forgotten for one more", () => {
-  const places = new QueriedNamespaces();
+it("evicts the least recently queried namespace for a new one", () => {
+  const namespaces = new QueriedNamespaces();
   const ask = (scope: string): void =>
-    places.add({ ...PLACE, scope }, 0.9, { outcome: "miss", similarity: null });
+    namespaces.add({ ...PLACE, scope }, 0.9, { outcome: "miss", similarity: null });
   for (let at = 0; at < HTTP_LIMITS.queriedNamespacesMax; at++) ask(`s${at}`);
   ask("s0");
   ask("one more");
-  expect(places.all()).toHaveLength(HTTP_LIMITS.queriedNamespacesMax);
-  const queries = ["s0", "s1", "s2"].map((scope) => places.of({ ...PLACE, scope }).queries);
+  expect(namespaces.all()).toHaveLength(HTTP_LIMITS.queriedNamespacesMax);
+  const queries = ["s0", "s1", "s2"].map((scope) => namespaces.of({ ...PLACE, scope }).queries);
   expect(queries).toEqual([2, 0, 1]);
 });

@@ -6,13 +6,13 @@ import type { TestServer } from "./test-server.ts";
 
 export async function networkListener(test: TestServer): Promise<() => Promise<RawClient>> {
   let clients = 0;
-  const door = createServer({ allowHalfOpen: true }, (socket) => {
+  const listener = createServer({ allowHalfOpen: true }, (socket) => {
     const address = `203.0.113.${++clients % 250}:4000`;
     test.server.admit(socket, { address, localAddress: "203.0.113.254:6379", origin: "remote" });
   });
-  onTestFinished(() => void door.close());
-  await new Promise<void>((resolve) => door.listen(0, "127.0.0.1", resolve));
-  const { port } = door.address() as AddressInfo;
+  onTestFinished(() => void listener.close());
+  await new Promise<void>((resolve) => listener.listen(0, "127.0.0.1", resolve));
+  const { port } = listener.address() as AddressInfo;
   return async () => {
     const client = await RawClient.connect(port);
     test.clients.push(client);

@@ -1,6 +1,6 @@
 /**
- * What thresholds are worth with a real embedding model: docs/using/semantic-cache.md has the table. A language model has written and labelled
- * the questions of pairs.tsv: the second of a line is the first one `reworded` or `retold`, or near to it and `different`.
+ * Measures thresholds with a real embedding model, for the table in docs/using/semantic-cache.md. A language model wrote and labelled
+ * the questions in pairs.tsv. The second question of a line is the first one `reworded` or `retold`, or is similar but `different`.
  */
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -94,7 +94,7 @@ async function store({ text, embedding }: Question): Promise<void> {
   await ask("/insert", { embedding, model_id: MODEL, query_text: text, response });
 }
 
-/** By the embedding alone, and with the threshold 0: what comes is a hit with each up to its similarity. */
+/** Queries by embedding alone with threshold 0. The result is a hit for every threshold up to its similarity. */
 async function outcomeOf({ kind, stored, asked }: Pair): Promise<Outcome> {
   const { embedding } = asked;
   const found = await ask<{ response: string; similarity: number }>("/query", {
@@ -118,7 +118,7 @@ function rowFor(threshold: string, outcomes: readonly Outcome[]) {
   return { threshold: Number(threshold), hits: hits.length, text };
 }
 
-it("the page says how many answers are right, missed and wrong, and the node's report counts the same", async () => {
+it("the documented counts of right, missed and wrong hits are correct, and the node's report agrees", async () => {
   await each(pairs, ({ stored }) => store(stored));
   const outcomes = await each(pairs, outcomeOf);
   const shown = [...readFileSync(PAGE, "utf8").matchAll(ROW)];
@@ -131,10 +131,10 @@ it("the page says how many answers are right, missed and wrong, and the node's r
   for (const { threshold, hits } of rows) {
     expect(thresholds).toContainEqual(expect.objectContaining({ threshold, hits }));
   }
-  // All that is stored up to now is far from each other.
+  // The entries stored so far are all far apart.
   const different = pairs.filter(({ kind }) => kind === "different");
   await each(different, ({ asked }) => store(asked));
-  // On a busy machine fewer are compared in time, and it says that it knows too little.
+  // On a busy machine fewer entries are compared in time, and the report suggests no threshold.
   const suggested = async () => (await ask<ThresholdReport>(path)).suggestion.threshold;
   await expect.poll(suggested).toBeGreaterThan(0.85);
 });
