@@ -103,7 +103,7 @@ it.skipIf(maySkip)("stores, prunes and restores backups in SeaweedFS", async () 
   }
   client.close();
   const large = await backUp();
-  // It takes at least three parts.
+  // Large enough for a multipart upload of at least three parts.
   expect(large.size_bytes).toBeGreaterThan(16 * MIB);
   expect(large.removed).toEqual([small.path.slice(LOCATION.length)]);
   expect((await ferrite(["backup", "verify", small.path])).errorOutput).toContain("NoSuchKey");

@@ -1,4 +1,4 @@
-/** Backups under load, a cluster made of one, and a cluster whose majority is lost for good (O09, O15). */
+/** Backups under load, restoring a cluster from a backup, and recovery from permanent quorum loss (O09, O15). */
 import { spawn } from "node:child_process";
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -32,7 +32,7 @@ afterAll(async () => {
   await cluster?.close();
 });
 
-/** Its output; a failure is one of the test. */
+/** Runs the CLI and returns its output. Throws if the command fails. */
 async function ferrite(...words: readonly string[]): Promise<string> {
   const { exitCode, output, errorOutput } = await runProgram(
     process.execPath,
@@ -49,7 +49,7 @@ function to(node: number): readonly string[] {
   return ["--port", String(cluster.nodes[node].port)];
 }
 
-/** Two keys, the second always written after the first was acknowledged, until `stop`. */
+/** Until `stop`, writes two keys in a loop: the second only after the first is acknowledged. */
 async function writePairs(writer: number): Promise<{ stop(): Promise<number> }> {
   const client = await cluster.client(writer % cluster.nodes.length);
   const state = { isWanted: true };
@@ -78,7 +78,7 @@ async function timed<T>(what: string, work: () => Promise<T>): Promise<T> {
   return result;
 }
 
-async function joinAnew(asked: number, index: number): Promise<void> {
+async function wipeAndJoin(asked: number, index: number): Promise<void> {
   const { name, dataDir } = cluster.nodes[index];
   rmSync(dataDir, { recursive: true, force: true });
   cluster.spawn(index);
@@ -87,7 +87,7 @@ async function joinAnew(asked: number, index: number): Promise<void> {
 }
 
 it(
-  "[O15] the log is archived on while the node that was asked for it is killed",
+  "[O15] log archiving continues after its source node is killed",
   async () => {
     const kept = join(cluster.directory, "kept/");
     const words = [FERRITE, "backup", kept, "--archive", "1s", ...to(0)];
@@ -101,7 +101,7 @@ it(
       for (const value of ["before", "after"]) {
         await cluster.call(1, "SET", "archived", value);
         const count = stored(".part")();
-        // The first may have been read from the node before that; and without writes none is stored.
+        // Waits for two parts, because the first may predate the write. No part is stored without writes.
         await until("the log is stored", async () => {
           await cluster.call(1, "SET", "tick", "1");
           return stored(".part")() >= count + 2;
@@ -125,7 +125,7 @@ it(
 );
 
 it(
-  "[O15] a backup under load is the state at one moment, and a new cluster of three has it",
+  "[O15] a backup under load is consistent, and restores into a new cluster of three nodes",
   async () => {
     const leader = await cluster.leader();
     const before = await eventually(async () => {
@@ -135,11 +135,11 @@ it(
     });
     const writers = await Promise.all(Array.from({ length: WRITERS }, (_, at) => writePairs(at)));
     await cluster.call((leader + 1) % 3, "SET", "just before", "yes");
-    const office = async (): Promise<string> => {
+    const roleAndTerm = async (): Promise<string> => {
       const facts = await cluster.status(leader);
       return `${facts.get("role")} ${facts.get("term")}`;
     };
-    const held = await office();
+    const held = await roleAndTerm();
     const file = join(cluster.directory, "whole.backup");
     const beganMs = performance.now();
     const words = ["backup", file, "--json", ...to(leader)];
@@ -153,8 +153,8 @@ it(
     report(
       `${KEYS} keys in ${taken.size_bytes} bytes, ${Math.round(writes / seconds)} writes/s beside it`,
     );
-    // Unless it did not lead all the time.
-    if (held.startsWith("leader ") && (await office()) === held) {
+    // A follower serves the backup. This is checked only if the leader did not change.
+    if (held.startsWith("leader ") && (await roleAndTerm()) === held) {
       expect(taken.node).not.toBe(cluster.nodes[leader].name);
     }
 
@@ -168,8 +168,8 @@ it(
     });
     expect(await digest(cluster, 0, "key:*")).toEqual(before);
     await timed("two more join", async () => {
-      await joinAnew(0, 1);
-      await joinAnew(0, 2);
+      await wipeAndJoin(0, 1);
+      await wipeAndJoin(0, 2);
     });
     expect((await cluster.status(2)).get("cluster_id")).not.toBe(clusterId);
 
@@ -194,7 +194,7 @@ it(
 );
 
 it(
-  "[O09] one disk goes on when the majority is lost, and a member of before stays outside",
+  "[O09] recovers from one survivor after quorum loss, and refuses a member of the old cluster",
   async () => {
     const old = String((await cluster.status(0)).get("cluster_id"));
     const held = await digest(cluster, 0);
@@ -210,35 +210,35 @@ it(
     await cluster.ready(0);
     expect(await digest(cluster, 0)).toEqual(held);
 
-    // Its disk is as it was, and it knows where node1 is.
+    // This node still has its old data, including the address of node1.
     cluster.spawn(2);
     await until("the old member is refused", () => cluster.log(2).includes(`of ${old}`));
     expect(await cluster.call(0, "SET", "after", "1")).toBe("OK");
     expect((await cluster.status(0)).get("role")).toBe("leader");
     await cluster.end(2, "SIGKILL");
-    await joinAnew(0, 2);
+    await wipeAndJoin(0, 2);
     expect(await cluster.call(2, "GET", "after")).toBe("1");
 
-    // Who has joined is no stranger at the next start, though the cluster began without it.
+    // After a restart, the node that joined later is still recognized, although it is not a founder.
     await cluster.end(0, "SIGKILL");
     const logged = cluster.log(0).length;
     cluster.spawn(0);
     await cluster.ready(0);
-    const strangers = (): string[] =>
+    const nonMembers = (): string[] =>
       cluster
         .log(0)
         .slice(logged)
         .match(/(?<="peer":")\w+(?=.*is not a member of the cluster)/g) ?? [];
-    await until("the one that has not joined is told of", () => strangers().length > 0);
-    expect(strangers()).toEqual(["node2"]);
+    await until("the node that has not rejoined is logged", () => nonMembers().length > 0);
+    expect(nonMembers()).toEqual(["node2"]);
   },
   TIMEOUT_MS,
 );
 
 it(
-  "a command that does not end is found, and the cluster goes on with all that was before it",
+  "recovery finds a command that never finishes, and keeps all writes before it",
   async () => {
-    // A follower may never hear that it was agreed.
+    // Uses the leader, because a follower may never learn that the command was committed.
     const leader = await cluster.leader();
     const old = String((await cluster.status(leader)).get("cluster_id"));
     // The default work limit would refuse the command.
@@ -248,30 +248,30 @@ it(
     await cluster.call(leader, "SETRANGE", "long", "10000000", "x");
     const held = await digest(cluster, leader);
     const client = await cluster.client(leader);
-    // A terabyte to be read.
+    // The command would read a terabyte.
     const words = ["BITOP", "OR", "never", ...Array.from({ length: 100_000 }, () => "long")];
-    const answers = Promise.allSettled([client.call(...words), client.call("SET", "behind", "1")]);
-    await until("the node is held", async () => {
+    const replies = Promise.allSettled([client.call(...words), client.call("SET", "behind", "1")]);
+    await until("the node is stuck", async () => {
       const doctor = [FERRITE, "doctor", "--timeout", "3000", ...to(leader)];
       return (await runProgram(process.execPath, doctor)).output.includes(
         "stuck in a long-running command",
       );
     });
     await cluster.endAll();
-    expect((await answers).map(({ status }) => status)).toEqual(["rejected", "rejected"]);
+    expect((await replies).map(({ status }) => status)).toEqual(["rejected", "rejected"]);
 
     const recover = ["recover", "--from-survivor", ...cluster.flags(leader)];
     const found = await ferrite(...recover, "--find-slower-than-ms", "5000");
-    const [, place] = /^too slow +(\S+): BITOP of user "default", /m.exec(found)!;
-    expect(found).toContain(`nothing was changed; --before ${place} recovers without these writes`);
-    const told = await ferrite(
+    const [, position] = /^too slow +(\S+): BITOP of user "default", /m.exec(found)!;
+    expect(found).toContain(`nothing was changed; --before ${position} recovers without these writes`);
+    const recovery = await ferrite(
       ...recover,
       "--before",
-      place,
+      position,
       "--yes-i-give-up-the-other-members",
       old,
     );
-    expect(told).toContain(`discarded     ${place}: BITOP`);
+    expect(recovery).toContain(`discarded     ${position}: BITOP`);
     cluster.spawn(leader);
     await cluster.ready(leader);
     expect(await digest(cluster, leader)).toEqual(held);

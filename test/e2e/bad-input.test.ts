@@ -1,4 +1,4 @@
-/** Clients that send what they should not, against a real node: each ends as Redis ends it, and the node serves on. */
+/** Misbehaving clients against a real node: each is treated as Redis would treat it, and the node keeps serving. */
 import { readFileSync } from "node:fs";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { TestCluster, report, until } from "./harness/cluster.ts";
@@ -7,7 +7,7 @@ import { RespError, encodeCommand } from "./harness/resp-client.ts";
 import { eventually } from "./harness/eventually.ts";
 
 const MEBIBYTE = 1024 ** 2;
-/** Above what the node uses after its start: no client here may cost more. */
+/** The most that any client here may add to the node's memory use at startup. */
 const RSS_GROWTH_BYTES_MAX = 200 * MEBIBYTE;
 const OUTPUT_LIMIT_BYTES = 4 * MEBIBYTE;
 
@@ -28,7 +28,7 @@ beforeAll(async () => {
 });
 afterEach(async () => {
   for (const client of clients.splice(0)) client.close();
-  // Whatever happened: the node answers, and has not grown beyond bounds.
+  // After every test, the node still responds and its memory is bounded.
   expect(await cluster.call(0, "PING")).toBe("PONG");
   expect(rssBytes() - startRssBytes).toBeLessThan(RSS_GROWTH_BYTES_MAX);
 });
@@ -97,7 +97,7 @@ describe("malformed requests", () => {
       `*${"1".repeat(70_000)}`,
       "-ERR Protocol error: too big mbulk count string",
     ],
-  ])("%s gets its error and is closed", async (_name, bytes, error) => {
+  ])("%s gets a protocol error, and the connection is closed", async (_name, bytes, error) => {
     const client = await raw();
     await client.send("PING\r\n");
     await client.receives("+PONG\r\n");
@@ -106,7 +106,7 @@ describe("malformed requests", () => {
     expect(client.received).toBe(`+PONG\r\n${error}\r\n`);
   });
 
-  it("what came before the malformed part is answered, what came behind it is not run", async () => {
+  it("replies to commands before a malformed request, and does not run those after it", async () => {
     const client = await raw();
     const before = encodeCommand(["SET", "before", "1"]);
     const behind = encodeCommand(["SET", "behind", "1"]);
@@ -116,7 +116,7 @@ describe("malformed requests", () => {
     expect(await cluster.call(0, "EXISTS", "before", "behind")).toBe(1);
   });
 
-  it("random bytes never end the node", async () => {
+  it("random bytes never crash the node", async () => {
     let state = 42;
     for (let round = 0; round < 50; round++) {
       const bytes = Buffer.alloc(2000);
@@ -135,7 +135,7 @@ describe("malformed requests", () => {
 });
 
 describe("requests that are too large", () => {
-  it("a value of exactly proto-max-bulk-len is taken, one byte more is not", async () => {
+  it("accepts a value of exactly proto-max-bulk-len, and rejects one byte more", async () => {
     const client = await cluster.client(0);
     expect(await client.call("SET", "large", "x".repeat(MEBIBYTE))).toBe("OK");
     expect(await client.call("STRLEN", "large")).toBe(MEBIBYTE);
@@ -146,7 +146,7 @@ describe("requests that are too large", () => {
     expect(await cluster.call(0, "EXISTS", "larger")).toBe(0);
   });
 
-  it("a request with more arguments than the query buffer holds is cut off before they are all there", async () => {
+  it("closes the connection as soon as an incomplete request exceeds the query buffer limit", async () => {
     const client = await raw();
     await client.send("*1000000\r\n$4\r\nMGET\r\n");
     const piece = Buffer.from("$1\r\nk\r\n".repeat(10_000));
@@ -155,7 +155,7 @@ describe("requests that are too large", () => {
     await cluster.says(0, "closing client that reached the query buffer limit");
   });
 
-  it("a command with too many or too few arguments gets an error and the connection lives", async () => {
+  it("a command with the wrong number of arguments gets an error, and the connection stays open", async () => {
     const client = await cluster.client(0);
     const wrong = await client.call("GET", "a", "b");
     expect(wrong).toEqual(new RespError("ERR wrong number of arguments for 'get' command"));
@@ -168,7 +168,7 @@ describe("requests that are too large", () => {
 });
 
 describe("unusual clients", () => {
-  it("one byte at a time is served like any other", async () => {
+  it("serves a client that sends one byte at a time", async () => {
     const client = await raw();
     const bytes = Buffer.concat([
       encodeCommand(["SET", "slow", "value"]),
@@ -180,7 +180,7 @@ describe("unusual clients", () => {
     expect(client.received).toBe("+OK\r\n$5\r\nvalue\r\n+PONG\r\n");
   });
 
-  it("100,000 pipelined commands are all answered, in order", async () => {
+  it("replies to 100,000 pipelined commands in order", async () => {
     const client = await cluster.client(0);
     const commands = Array.from({ length: 100_000 }, (_, at) =>
       at % 2 === 0 ? ["INCR", "pipelined"] : ["GET", "pipelined"],
@@ -195,7 +195,7 @@ describe("unusual clients", () => {
     expect(replies).toHaveLength(100_000);
   });
 
-  it("one that never reads its replies is closed at the output limit, and the node keeps its memory", async () => {
+  it("closes a client that never reads its replies at the output buffer limit, with bounded memory", async () => {
     await cluster.call(0, "SET", "reply", "x".repeat(100_000));
     const client = await raw();
     client.stopReading();
@@ -212,12 +212,12 @@ describe("unusual clients", () => {
     });
   });
 
-  it("one that never reads the replies of its writes is closed as well, and its writes are whole", async () => {
+  it("closes a client that never reads the replies to its writes, and leaves the written value intact", async () => {
     const before = cluster.log(0).split("closing client that does not read its replies").length;
     const client = await raw();
     client.stopReading();
     await cluster.call(0, "SET", "echoed", "x".repeat(100_000));
-    // GETSET answers with the old value: a write with a large reply.
+    // GETSET returns the old value, so it is a write with a large reply.
     const write = encodeCommand(["GETSET", "echoed", "y".repeat(100_000)]);
     for (let sent = 0; sent < 300; sent++) client.push(write);
     await until("the client is closed", () => {
@@ -226,7 +226,7 @@ describe("unusual clients", () => {
     expect(await cluster.call(0, "GET", "echoed")).toBe("y".repeat(100_000));
   });
 
-  it("an HTTP request is closed without an answer and without running what follows it (S22)", async () => {
+  it("closes the connection on an HTTP request, without replying or running its body (S22)", async () => {
     const client = await raw();
     const body = "SET from-http 1\r\n";
     await client.send(
@@ -242,14 +242,14 @@ describe("unusual clients", () => {
     expect(get.received).not.toContain("HTTP");
   });
 
-  it("1,000 connections that come, say half a request and go leave nothing behind", async () => {
+  it("cleans up 1,000 connections that close after sending half a request", async () => {
     for (let round = 0; round < 10; round++) {
       const some = await Promise.all(Array.from({ length: 100 }, () => raw()));
       await Promise.all(some.map((client) => client.send("*2\r\n$3\r\nGET\r\n$5\r\nab")));
       for (const client of some) client.close();
     }
     clients.length = 0;
-    await until("only the asking client is connected", async () => {
+    await until("only the INFO client is connected", async () => {
       return (await cluster.info(0, "clients")).get("connected_clients") === "1";
     });
   });

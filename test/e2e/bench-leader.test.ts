@@ -6,7 +6,7 @@ import { PeerSet } from "../bench/peers/peer-set.ts";
 import { infoField } from "../bench/peers/peer.ts";
 import { respCall } from "../bench/peers/resp-call.ts";
 
-it("the bench measures the leader also when another node has come to lead", async () => {
+it("the benchmark targets the new leader after a leadership transfer", async () => {
   const folder = mkdtempSync(join(tmpdir(), "ferrite-bench-"));
   const peers = new PeerSet(folder);
   onTestFinished(async () => {

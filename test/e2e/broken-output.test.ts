@@ -1,4 +1,4 @@
-/** Commands whose standard output takes nothing. */
+/** CLI commands whose standard output cannot be written. */
 import { spawnSync } from "node:child_process";
 import { closeSync, existsSync, openSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -7,7 +7,7 @@ import { FERRITE, TestCluster } from "./harness/cluster.ts";
 
 const FULL_DISK = "/dev/full";
 
-describe.skipIf(!existsSync(FULL_DISK))("On a full disk", () => {
+describe.skipIf(!existsSync(FULL_DISK))("With standard output on a full disk", () => {
   let cluster: TestCluster;
   beforeAll(async () => {
     cluster = await TestCluster.start({ nodes: 1 });
@@ -36,7 +36,7 @@ describe.skipIf(!existsSync(FULL_DISK))("On a full disk", () => {
     },
   );
 
-  it("backups that have ended so leave their places to the next", () => {
+  it("failed backups release their backup slots on the node", () => {
     for (let count = 0; count <= BACKUPS_MAX; count++) {
       expect(ferrite("backup", "-")).toMatch(/^1 .*standard output cannot be written: ENOSPC/s);
     }

@@ -1,4 +1,4 @@
-/** The clients people use, against every node. */
+/** Common Redis clients, against every node. */
 import { Redis as IoRedis } from "ioredis";
 import { createClient } from "redis";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -50,7 +50,7 @@ describe.each(NODES)("ioredis on node %i", (node) => {
     expect(await redis.del(key("b"), key("none"))).toBe(1);
   });
 
-  it("lets keys expire", async () => {
+  it("expires keys", async () => {
     await redis.set(key("brief"), "1");
     expect(await redis.expire(key("brief"), 100)).toBe(1);
     expect(await redis.ttl(key("brief"))).toBeGreaterThan(50);
@@ -72,7 +72,7 @@ describe.each(NODES)("ioredis on node %i", (node) => {
     expect(seen.size).toBe(SCANNED_KEYS);
   });
 
-  it("answers a pipeline in order, errors included", async () => {
+  it("gets the replies to a pipeline in order, including errors", async () => {
     const replies = await redis
       .pipeline()
       .set(key("p"), "not a number")
@@ -133,7 +133,7 @@ describe.each(NODES)("node-redis on node %i", (node) => {
   });
 });
 
-/** Debian's redis-tools. In CI they must be there: a test that is always skipped proves nothing. */
+/** From Debian's redis-tools. They are required in CI, so that their tests cannot be skipped everywhere. */
 const REDIS_CLI = findProgram("redis-cli");
 const REDIS_BENCHMARK = findProgram("redis-benchmark");
 const skipTools = (REDIS_CLI === null || REDIS_BENCHMARK === null) && process.env["CI"] !== "true";
@@ -155,7 +155,7 @@ describe.skipIf(skipTools)("redis-tools", () => {
     for (const node of NODES) {
       expect(await cli(node, "set", `cli:${node}`, `from ${node}`)).toBe("OK");
       for (const other of NODES) {
-        // Session consistency is per connection: a fresh one on another node asks for the newest.
+        // Session consistency holds per connection, so a new connection to another node asks for a linearizable read.
         const input = `ferrite.consistency linearizable\nget cli:${node}\n`;
         const { output } = await runProgram(REDIS_CLI!, ["-p", String(port(other))], { input });
         expect(output.trim().split("\n")).toEqual(["OK", `from ${node}`]);

@@ -1,4 +1,4 @@
-/** What reads and writes promise on each of three nodes, and what is left of it without a majority. */
+/** The guarantees of reads and writes on each of three nodes, with and without a quorum. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { TestCluster, pause, report, until } from "./harness/cluster.ts";
 import { RespError, type RespClient, type RespValue } from "./harness/resp-client.ts";
@@ -6,11 +6,11 @@ import { eventually } from "./harness/eventually.ts";
 
 const NODES = [0, 1, 2];
 const ROUNDS = 200;
-/** Of the node that is left alone. All others have the default, which a busy machine does not come to. */
+/** For the node that loses its quorum. The others keep the default, which is long enough for a busy machine. */
 const PROPOSAL_TIMEOUT_MS = 1500;
 const ALONE = {
   "proposal-timeout-ms": String(PROPOSAL_TIMEOUT_MS),
-  // It goes on answering for longer than a busy machine takes to ask.
+  // Keeps the node serving long enough for a test on a busy machine.
   "acl-max-staleness-ms": "600000",
 };
 
@@ -30,7 +30,7 @@ function errorText(reply: RespValue): string {
 }
 
 describe("reads", () => {
-  it("use leases unless a connection asks for something else", async () => {
+  it("use leases unless the connection selects another consistency level", async () => {
     const [client] = clients as [RespClient];
     expect(await client.call("FERRITE.CONSISTENCY")).toBe("lease");
     expect(await client.call("FERRITE.CONSISTENCY", "LOCAL")).toBe("OK");
@@ -45,7 +45,7 @@ describe("reads", () => {
       expect(await each.call("FERRITE.CONSISTENCY", "session")).toBe("OK");
   });
 
-  it("that are linearizable never miss a key which is renewed at its last moment", async () => {
+  it("at the linearizable level never miss a key that is persisted just before it expires", async () => {
     const lifeMs = 20;
     const readers = await Promise.all(NODES.map((node) => cluster.client(node)));
     for (const reader of readers) await reader.call("FERRITE.CONSISTENCY", "linearizable");
@@ -98,7 +98,7 @@ describe("reads", () => {
     await writes;
   });
 
-  it("that are linearizable see what was acknowledged on another node just before", async () => {
+  it("at the linearizable level see a write that another node has just acknowledged", async () => {
     const readers = await Promise.all(NODES.map((node) => cluster.client(node)));
     for (const reader of readers) await reader.call("FERRITE.CONSISTENCY", "linearizable");
     for (let round = 0; round < ROUNDS; round++) {
@@ -120,7 +120,7 @@ describe("WAIT", () => {
     expect(await client.call("WAIT", "0", "0")).toBeGreaterThanOrEqual(1);
   });
 
-  it("for all others lets a read at any of them find the write", async () => {
+  it("for all other nodes makes the write visible to reads on each of them", async () => {
     const missed: number[] = [];
     let slow = 0;
     for (let round = 0; round < ROUNDS; round++) {
@@ -128,7 +128,7 @@ describe("WAIT", () => {
       await clients[round % 3].call("SET", "waited", String(round));
       expect(await clients[round % 3].call("WAIT", "2", "0")).toBe(2);
       const read = await Promise.all(clients.map((client) => client.call("GET", "waited")));
-      // Nodes wait for each other for a second, and not for one that has just taken longer.
+      // Nodes wait at most a second for each other, and skip a node that has just exceeded that.
       if (performance.now() - sinceMs >= 1000) {
         slow++;
         await cluster.caughtUp();
@@ -138,7 +138,7 @@ describe("WAIT", () => {
     expect(missed).toEqual([]);
   });
 
-  it("for numbers that are no count breaks no link between nodes", async () => {
+  it("with a negative or huge count breaks no link between nodes", async () => {
     const most = "9223372036854775807";
     for (const client of clients) {
       await client.call("SET", "waited", "3");
@@ -150,11 +150,11 @@ describe("WAIT", () => {
     for (const node of NODES) expect(cluster.log(node)).not.toContain("A frame is malformed");
   });
 
-  it("for more nodes than there are says how many have it when its time is up", async () => {
+  it("for more nodes than exist returns the actual count at its timeout", async () => {
     const client = clients[0];
     await client.call("SET", "waited", "2");
     expect(await client.call("WAIT", "2", "60000")).toBe(2);
-    // A follower asks the leader, which may take longer than that: then it knows of a majority only.
+    // A follower asks the leader. If that takes longer than the timeout, it counts only a quorum.
     await eventually(async () => {
       const startedAtMs = performance.now();
       const count = await client.call("WAIT", "5", "200");
@@ -173,12 +173,12 @@ describe("INFO replication", () => {
   });
 });
 
-describe("a follower alone, with the other two killed", () => {
+describe("a follower whose two peers were killed", () => {
   let left: number;
   let client: RespClient;
   let other: RespClient;
   let others: number[];
-  /** What `SET alone` was to write where the answer was that it was not applied. */
+  /** The values of `SET alone` for which the reply said that the write was not applied. */
   const refused = new Set<RespValue>();
 
   beforeAll(async () => {
@@ -191,7 +191,7 @@ describe("a follower alone, with the other two killed", () => {
     clients[left] = await cluster.client(left);
     client = clients[left];
     other = await cluster.client(left);
-    // Its time for a write is short.
+    // Retries, because this node's proposal timeout is short.
     await eventually(async () => {
       expect(await client.call("MSET", "kept", "value", "counter", "10")).toBe("OK");
     });
@@ -200,7 +200,7 @@ describe("a follower alone, with the other two killed", () => {
     await Promise.all(others.map((node) => cluster.end(node, "SIGKILL")));
   });
 
-  it("ends writes with an error that says what is known of them when proposal-timeout-ms is over", async () => {
+  it("fails writes with CLUSTERDOWN or UNKNOWNOUTCOME after proposal-timeout-ms, and later refuses them at once", async () => {
     const startedAtMs = performance.now();
     const replies = await Promise.all([
       client.call("INCR", "counter"),
@@ -222,12 +222,12 @@ describe("a follower alone, with the other two killed", () => {
     });
   });
 
-  it("goes on answering session and local reads", async () => {
+  it("still serves session and local reads", async () => {
     expect(await client.call("GET", "kept")).toBe("value");
     await client.call("FERRITE.CONSISTENCY", "local");
     expect(await client.call("GET", "kept")).toBe("value");
     expect(await client.call("EXISTS", "alone")).toBe(0);
-    // Had it come to lead before the others went, it would take a moment to notice.
+    // If it became leader before the others were killed, it needs a moment to step down.
     await eventually(async () => {
       const info = await cluster.info(left, "raft");
       expect(info.get("raft_role")).not.toBe("leader");
@@ -236,17 +236,17 @@ describe("a follower alone, with the other two killed", () => {
   });
 
   it.each(["lease", "linearizable", "session"])(
-    "answers a first %s read with an error",
+    "fails the first %s read",
     async (level) => {
       await client.call("FERRITE.CONSISTENCY", level);
       expect(errorText(await client.call("GET", "kept"))).toMatch(/^CLUSTERDOWN /);
     },
   );
 
-  it("serves again when one of the others is back, and what was refused has not been applied", async () => {
+  it("serves again when a peer returns, and has not applied the refused writes", async () => {
     cluster.spawn(others[0]);
     await cluster.ready(others[0]);
-    await until("a write is taken", async () => (await other.call("SET", "again", "1")) === "OK");
+    await until("a write is accepted", async () => (await other.call("SET", "again", "1")) === "OK");
     await client.call("FERRITE.CONSISTENCY", "linearizable");
     let found: RespValue = null;
     await until("a read is confirmed", async () => {
@@ -261,9 +261,9 @@ describe("a follower alone, with the other two killed", () => {
   });
 });
 
-describe("a node that was killed and started again", () => {
-  it("answers no read with something older than what it has shown before (R21)", async () => {
-    // With the default settings again.
+describe("a node that was killed and restarted", () => {
+  it("never returns an older value than it returned before the restart (R21)", async () => {
+    // Restarts with the default settings.
     await cluster.endAll();
     for (const node of NODES) cluster.spawn(node);
     await Promise.all(NODES.map((node) => cluster.ready(node)));
@@ -279,7 +279,7 @@ describe("a node that was killed and started again", () => {
     cluster.spawn(restarted);
     let loading = 0;
     let seen: RespValue = null;
-    // From the first moment at which it takes connections.
+    // Reads from the moment the node accepts connections.
     await until("a read is answered", async () => {
       seen = await cluster.call(restarted, "GET", "shown").catch(() => null);
       if (seen instanceof RespError) {

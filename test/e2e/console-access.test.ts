@@ -97,7 +97,7 @@ describe.skipIf(mayBeSkipped)("Access to the console", () => {
     await expectLoggedOut(tab);
   });
 
-  it("ends in all tabs with a logout, and a failed logout says so", async () => {
+  it("ends in all tabs on logout, and reports a failed logout", async () => {
     const first = await showSecret("ops");
     const second = await openTab();
     await second.page.route("**/logout", (route) => route.abort(), { times: 1 });
@@ -153,7 +153,7 @@ describe.skipIf(mayBeSkipped)("Access to the console", () => {
     await tab.detail.getByText("secret").waitFor();
   });
 
-  it("works below a proxy's path, and runs a request once that the browser repeats", async () => {
+  it("works under a proxy's path prefix, and runs a request only once if the browser retries it", async () => {
     let dropsNext = false;
     const proxy = createServer((incoming, response) => {
       const { method, url = "" } = incoming;

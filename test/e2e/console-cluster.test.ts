@@ -79,7 +79,7 @@ describe.skipIf(mayBeSkipped)("The console of three nodes", () => {
     await user.page.getByRole("row", { name: /node2.*get wanted/ }).waitFor();
   });
 
-  it("marks its data as old while its own node hangs", async () => {
+  it("marks its data as out of date while its own node hangs", async () => {
     await open("Overview");
     const members = user.page.getByRole("region", { name: "Members" });
     await members.getByRole("table").waitFor();

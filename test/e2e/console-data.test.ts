@@ -210,7 +210,7 @@ describe.skipIf(mayBeSkipped)("The console's data views", () => {
     }
   });
 
-  it("delete and set an expiry only if the key is as it was shown, or on a second confirmation", async () => {
+  it("delete a key or set its expiry only if it is unchanged since it was shown, or after a second confirmation", async () => {
     await open("ops");
     for (const [create, button, change, check, expected] of [
       ["set k old", "Delete key", "set k new", "get k", "new"],
@@ -286,7 +286,7 @@ describe.skipIf(mayBeSkipped)("The console's data views", () => {
     await user.detail.getByText("tea").waitFor();
   });
 
-  it("name a binary key at the prompt", async () => {
+  it("accept an escaped binary key at the prompt", async () => {
     await client.call("set", Buffer.from("bin\xff", "latin1"), "found");
     await open("ops", "Overview");
     expect(await user.run(String.raw`GET "bin\xff"`)).toBe('"found"');

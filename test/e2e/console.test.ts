@@ -1,4 +1,4 @@
-/** The console as people use it: in a browser, with real nodes behind it. */
+/** The console in a real browser, with real nodes behind it. */
 import type { Browser, BrowserContext, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { ConsoleUser, launchBrowser, mayBeSkipped, PASSWORD } from "./harness/browser.ts";
@@ -6,7 +6,7 @@ import { TestCluster } from "./harness/cluster.ts";
 import { eventually } from "./harness/eventually.ts";
 
 const TOKEN = "a-token-of-the-browser-test";
-/** Without blanks: it is the name of a client too. */
+/** Has no spaces, because it also serves as a client name. */
 const MARKUP = "<img/src=x/onerror=alert(1)>";
 
 describe.skipIf(mayBeSkipped)("In a browser", () => {
@@ -41,7 +41,7 @@ describe.skipIf(mayBeSkipped)("In a browser", () => {
     await page.getByRole("heading", { name: "Ferrite" }).waitFor();
   }
 
-  /** With the keyboard only. */
+  /** Logs in with the keyboard only. */
   async function logIn(user: string, password = PASSWORD): Promise<void> {
     await page.keyboard.press("Shift+Tab");
     await page.keyboard.type(user);
@@ -58,7 +58,7 @@ describe.skipIf(mayBeSkipped)("In a browser", () => {
     return (await replies.nth(count).textContent()) ?? "";
   }
 
-  it("somebody logs in by keyboard, sees the members and runs commands; what is stored stays text", async () => {
+  it("a user logs in by keyboard, sees the members and runs commands, and stored markup is shown as text", async () => {
     await open();
     const problems: string[] = [];
     page.on("dialog", (dialog) => problems.push(dialog.message()));
@@ -96,7 +96,7 @@ describe.skipIf(mayBeSkipped)("In a browser", () => {
     expect(problems).toEqual([]);
   });
 
-  it("who may little sees little, is refused in words, and leaves no denials by looking", async () => {
+  it("a restricted user sees only permitted sections, gets NOPERM, and adds no ACL LOG entries by viewing the page", async () => {
     await open();
     await logIn("guest");
     await page.getByText("guest", { exact: true }).waitFor();
@@ -110,7 +110,7 @@ describe.skipIf(mayBeSkipped)("In a browser", () => {
     expect(await run("GET shut")).toMatch(/^\(error\) NOPERM/);
   });
 
-  it("the plots of tiering appear once maxdisk is set", async () => {
+  it("the tiering plots appear once maxdisk is set", async () => {
     await open();
     await logIn("ops");
     const plot = page.getByRole("figure", { name: "Hot and cold data" });
@@ -123,7 +123,7 @@ describe.skipIf(mayBeSkipped)("In a browser", () => {
     await plot.getByText("8 KiB cold").waitFor();
   });
 
-  it("a key with markup is text, which only a user who may write can edit", async () => {
+  it("a key that contains markup is shown as text, and only a user with write permission can edit it", async () => {
     const key = "<img src=x onerror=alert(1)>";
     await cluster.newestLevel();
     const client = await cluster.client(0);
@@ -141,13 +141,13 @@ describe.skipIf(mayBeSkipped)("In a browser", () => {
     expect([...ops.problems, ...reader.problems]).toEqual([]);
   });
 
-  it("a token watches, on a phone and in the dark", async () => {
+  it("a token gives view-only access, on a phone screen and in dark mode", async () => {
     await open();
-    const ground = (): Promise<unknown> =>
+    const background = (): Promise<unknown> =>
       page.evaluate("getComputedStyle(document.documentElement).backgroundColor");
-    const light = await ground();
+    const light = await background();
     await page.emulateMedia({ colorScheme: "dark" });
-    expect(await ground()).not.toBe(light);
+    expect(await background()).not.toBe(light);
     await page.setViewportSize({ width: 360, height: 740 });
     await page.getByLabel("Token").fill(TOKEN);
     await page.keyboard.press("Enter");

@@ -1,6 +1,6 @@
 /**
- * Damaged disks of real nodes (R42, R58): bits flip in logs and snapshots between two starts. What one disk has lost comes
- * back from the others, with every acknowledged write, and nothing is deleted; alone a node refuses, because nobody has it.
+ * Corrupt disks on real nodes (R42, R58): bits are flipped in logs and snapshots while a node is down. The node recovers every
+ * acknowledged write from its peers and deletes no file. A single node has no peer to recover from, and refuses to start.
  */
 import { randomBytes } from "node:crypto";
 import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
@@ -10,10 +10,10 @@ import { afterAll, afterEach, describe, expect, it } from "vitest";
 import { TestCluster, report, until } from "./harness/cluster.ts";
 
 const WRITES = 300;
-/** Of a record of the log, before its body. */
+/** The size of a log record's header. */
 const recordHeaderBytes = 64;
 const SETTINGS = { "log-segment-bytes": "1mb" };
-/** So that a snapshot is taken long before the last write. */
+/** Makes the node take a snapshot long before the last write. */
 const WITH_SNAPSHOTS = { ...SETTINGS, "snapshot-log-bytes": "64kb" };
 
 const home = mkdtempSync(join(tmpdir(), "ferrite-damage-"));
@@ -50,7 +50,7 @@ function valueOf(number: number): string {
   return `<value ${number}>`.padEnd(200, "v");
 }
 
-/** Acknowledged writes, numbered from `from` on. */
+/** Writes `count` keys, numbered from `from`, and expects each write to be acknowledged. */
 async function write(
   target: TestCluster,
   node: number,
@@ -64,7 +64,7 @@ async function write(
   client.close();
 }
 
-/** Numbers of acknowledged writes that a node does not have, or has wrong. */
+/** Returns the numbers of the acknowledged writes that are missing or wrong on a node. */
 async function missing(target: TestCluster, node: number, count: number): Promise<number[]> {
   const client = await target.client(node);
   const numbers = Array.from({ length: count }, (_, at) => at + 1);
@@ -73,7 +73,7 @@ async function missing(target: TestCluster, node: number, count: number): Promis
   return numbers.filter((number, at) => values[at] !== valueOf(number));
 }
 
-/** Every node has applied what the leader has. */
+/** Waits until all nodes have the same last and applied index. */
 async function settled(target: TestCluster): Promise<void> {
   await until("all nodes have the same log", async () => {
     const facts = await Promise.all(target.nodes.map(({ index }) => target.status(index)));
@@ -97,7 +97,7 @@ function flip(path: string, offset: number): void {
   writeFileSync(path, bytes);
 }
 
-/** Where the body of the first record behind an offset begins: what lies between records means nothing. */
+/** Returns the offset of the body of the first record after `offset`. A bit flipped between records would have no effect. */
 function bodyOfARecord(path: string, offset: number): number {
   const header = readFileSync(path).indexOf("FREC", offset);
   if (header < 0) throw new Error(`${path} has no record behind ${offset}`);
@@ -120,7 +120,7 @@ function damageSnapshot(target: TestCluster, node: number): void {
   flip(join(directory, name), 2000);
 }
 
-/** All but the lock, which goes with a process that ends by itself. */
+/** Lists the node's files except the lock, which a process removes when it exits by itself. */
 function filesOf(target: TestCluster, node: number): string[] {
   const { dataDir } = target.nodes[node];
   const names = readdirSync(dataDir, { recursive: true, encoding: "utf8" });
@@ -133,15 +133,15 @@ async function snapshotTaken(target: TestCluster, node: number): Promise<void> {
   });
 }
 
-/** It is whole again: the log is as far as it was, and it may lead. */
-async function whole(target: TestCluster, node: number): Promise<void> {
-  await until(`node ${node} is whole again`, async () => {
+/** Waits until the repair is complete: the log has regained its former length, and the node may lead again. */
+async function repaired(target: TestCluster, node: number): Promise<void> {
+  await until(`node ${node} is repaired`, async () => {
     return (await target.status(node)).get("disk_missing_up_to") === null;
   });
 }
 
-describe("one damaged disk of three", () => {
-  it("an encrypted one comes back with a record that does not open, and has all acknowledged writes again (S40, R58)", async () => {
+describe("one corrupt disk of three", () => {
+  it("an encrypted node restarts with a record that cannot be decrypted, and recovers all acknowledged writes (S40, R58)", async () => {
     const target = await start(3, ENCRYPTED);
     const leader = await target.leader();
     const node = (leader + 1) % 3;
@@ -153,13 +153,13 @@ describe("one damaged disk of three", () => {
     flip(join(log, name), bodyOfARecord(join(log, name), 20_000));
     target.spawn(node);
     await target.ready(node);
-    await whole(target, node);
+    await repaired(target, node);
     await target.says(node, "data on disk is corrupt");
     expect(await missing(target, node, WRITES)).toEqual([]);
   });
 
   it.each(["a follower", "the old leader"])(
-    "%s comes back with a bit flipped in its log, and has all acknowledged writes again (R42, R58)",
+    "%s restarts with a flipped bit in its log, and recovers all acknowledged writes (R42, R58)",
     async (who) => {
       const target = await start(3);
       const leader = await target.leader();
@@ -173,10 +173,10 @@ describe("one damaged disk of three", () => {
       target.spawn(node);
       await target.ready(node);
       await target.says(node, "data on disk is corrupt");
-      const place = /"file":"[^"]+\.log","offsetBytes":\d+/;
-      await until("it says where", () => place.test(target.log(node)));
-      await whole(target, node);
-      await until("it says so", () =>
+      const location = /"file":"[^"]+\.log","offsetBytes":\d+/;
+      await until("the file and offset are logged", () => location.test(target.log(node)));
+      await repaired(target, node);
+      await until("the end of the repair is logged", () =>
         target.log(node).includes("the repair of the corrupt log is complete"),
       );
       expect(await missing(target, node, WRITES + 20)).toEqual([]);
@@ -186,14 +186,14 @@ describe("one damaged disk of three", () => {
       expect(Number(facts.get("disk_damages"))).toBeGreaterThan(0);
       const audit = await target.call(node, "FERRITE.AUDIT", "RECENT", "200");
       expect(JSON.stringify(audit)).toContain("disk.repaired");
-      // It counts again: with another node gone it is needed for every write.
+      // The node counts towards the quorum again: with another node down, every write needs it.
       await target.end(other, "SIGKILL");
       await write(target, node, WRITES + 21, 5);
       expect(await missing(target, node, WRITES + 25)).toEqual([]);
     },
   );
 
-  it("a damaged snapshot is put aside, and the state comes from the others (R42)", async () => {
+  it("a corrupt snapshot is set aside, and the state is recovered from the peers (R42)", async () => {
     const target = await start(3, WITH_SNAPSHOTS);
     const leader = await target.leader();
     const node = (leader + 1) % 3;
@@ -204,14 +204,14 @@ describe("one damaged disk of three", () => {
     damageSnapshot(target, node);
     target.spawn(node);
     await target.ready(node);
-    await whole(target, node);
+    await repaired(target, node);
     expect(await missing(target, node, WRITES)).toEqual([]);
     expect(filesOf(target, node).some((name) => /snapshot-\d+-\d+\.damaged-1$/.test(name))).toBe(
       true,
     );
   });
 
-  it("is not repaired when repair-damaged-disk is no: the start is refused with file and offset", async () => {
+  it("with repair-damaged-disk no, the node refuses to start and reports the file and offset", async () => {
     const target = await start(3);
     const node = ((await target.leader()) + 1) % 3;
     await write(target, node, 1, WRITES);
@@ -220,13 +220,13 @@ describe("one damaged disk of three", () => {
     damageLog(target, node, 150);
     const before = filesOf(target, node);
     target.spawn(node, { "repair-damaged-disk": "no" });
-    await until("it has ended", () => !target.isRunning(node));
+    await until("the node has exited", () => !target.isRunning(node));
     expect(target.log(node)).toMatch(/ferrite: .*\.log, byte offset \d+/);
     expect(filesOf(target, node)).toEqual(before);
   });
 
   it.each(DISKS)(
-    "on %s goes on as a new node when nobody can say what it has voted for, and takes its own old place (O07, R58)",
+    "on %s, a node that has lost its vote record rejoins with a new ID and replaces its old membership (O07, R58)",
     async (_, settings) => {
       const target = await start(3, settings);
       const leader = await target.leader();
@@ -249,7 +249,7 @@ describe("one damaged disk of three", () => {
       const after = (await target.status(node)).get("id");
       expect(after).not.toBe(before);
       await target.says(node, "rejoins its cluster with a new node ID");
-      await until("it is a voter in its old place", async () => {
+      await until("the new node ID is a voter", async () => {
         const members = JSON.stringify(await target.call(leader, "FERRITE.MEMBER", "LIST"));
         return members.includes(`"id","${String(after)}","role","voter"`);
       });
@@ -259,24 +259,24 @@ describe("one damaged disk of three", () => {
   );
 });
 
-describe("two damaged disks of three, in different places", () => {
+describe("two of three disks, corrupt at different log positions,", () => {
   it.each([
-    ["the old leader is whole", 0],
-    ["a follower is whole", 1],
-  ])("lose no acknowledged write when %s (R58)", async (_, wholeOne) => {
+    ["the old leader is intact", 0],
+    ["a follower is intact", 1],
+  ])("lose no acknowledged write when %s (R58)", async (_, intactOffset) => {
     const target = await start(3);
     const leader = await target.leader();
     await write(target, leader, 1, WRITES);
     await settled(target);
     await killAll(target);
-    const damaged = [0, 1, 2].filter((at) => at !== wholeOne).map((at) => (leader + at) % 3);
+    const damaged = [0, 1, 2].filter((at) => at !== intactOffset).map((at) => (leader + at) % 3);
     damageLog(target, damaged[0], 60);
     damageLog(target, damaged[1], 240);
     const startedMs = Date.now();
     await startAll(target);
     report(`two damaged of three: all ready after ${Date.now() - startedMs} ms`);
     for (const { index } of target.nodes) {
-      await whole(target, index);
+      await repaired(target, index);
       expect(await missing(target, index, WRITES)).toEqual([]);
     }
     await write(target, damaged[0], WRITES + 1, 10);
@@ -285,20 +285,20 @@ describe("two damaged disks of three, in different places", () => {
   });
 });
 
-describe("a damaged disk of a cluster of one", () => {
-  it("is refused with file, offset and what to do, and nothing is changed", async () => {
+describe("a corrupt disk in a single-node cluster", () => {
+  it("prevents the start, is reported with file and offset, and is left unchanged", async () => {
     const target = await start(1);
     await write(target, 0, 1, WRITES);
     await target.end(0, "SIGKILL");
     damageLog(target, 0, 150);
     const before = filesOf(target, 0);
     target.spawn(0);
-    await until("it has ended", () => !target.isRunning(0));
+    await until("the node has exited", () => !target.isRunning(0));
     expect(target.log(0)).toMatch(/ferrite: .*Nothing was changed.*\.log, byte offset \d+/);
     expect(filesOf(target, 0)).toEqual(before);
   });
 
-  it("loses nothing when only a snapshot is damaged and the log still says all of it", async () => {
+  it("loses nothing if only a snapshot is corrupt and the log is complete", async () => {
     const target = await start(1, { ...SETTINGS, "snapshot-log-bytes": "64kb" });
     await write(target, 0, 1, WRITES);
     await snapshotTaken(target, 0);

@@ -1,4 +1,4 @@
-/** What a real file system says when it can not keep or give back what it was given, and what the storage makes of it. */
+/** How the storage layer handles read and write errors from a real file system. */
 import { closeSync, openSync, readFileSync, utimesSync, writeFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { NodeFileSystem, openLog, openRepair, type RepairPaths } from "@ferrite/storage";
@@ -18,13 +18,13 @@ afterEach(() => {
   disk = null;
 });
 
-function mounted(roomBytes: number): ThinDisk {
-  disk = ThinDisk.mount(roomBytes);
+function mounted(capacityBytes: number): ThinDisk {
+  disk = ThinDisk.mount(capacityBytes);
   if (disk === null) throw new Error("an ext4 could be mounted a moment ago, and now it can not");
   return disk;
 }
 
-function placesOn({ directory }: ThinDisk): RepairPaths {
+function pathsOn({ directory }: ThinDisk): RepairPaths {
   const owner = { clusterId: "c", groupId: 0 };
   return {
     log: { ...owner, directory: join(directory, "log"), voteFile: join(directory, "votes") },
@@ -33,7 +33,7 @@ function placesOn({ directory }: ThinDisk): RepairPaths {
   };
 }
 
-/** Flips a bit of the inode of the one file that was changed last at `changedAtSeconds`. */
+/** Flips a bit in the inode of the only file whose modification time is `changedAtSeconds`. */
 function damageInode(image: string, changedAtSeconds: number): void {
   const time = Buffer.alloc(4);
   time.writeUInt32LE(changedAtSeconds);
@@ -45,28 +45,28 @@ function damageInode(image: string, changedAtSeconds: number): void {
 }
 
 describe.skipIf(!canMount)("a file on a bad block", () => {
-  it("is there: a note about a repair that can not be read says that something is owed", () => {
+  it("is not treated as absent: an unreadable repair marker means that a repair is pending", () => {
     const thin = mounted(16 * MEBIBYTE);
-    const places = placesOn(thin);
-    expect(openRepair(new NodeFileSystem(), places)).toBeNull();
+    const paths = pathsOn(thin);
+    expect(openRepair(new NodeFileSystem(), paths)).toBeNull();
     const changedAtSeconds = 1_234_567_890;
-    writeFileSync(places.notePath, "a note");
-    utimesSync(places.notePath, changedAtSeconds, changedAtSeconds);
+    writeFileSync(paths.notePath, "a note");
+    utimesSync(paths.notePath, changedAtSeconds, changedAtSeconds);
     thin.change((image) => damageInode(image, changedAtSeconds));
-    expect(() => readFileSync(places.notePath)).toThrow();
-    expect(openRepair(new NodeFileSystem(), places)).toEqual({ floor: "lost", damages: [] });
+    expect(() => readFileSync(paths.notePath)).toThrow();
+    expect(openRepair(new NodeFileSystem(), paths)).toEqual({ floor: "lost", damages: [] });
   });
 });
 
-describe.skipIf(!canMount)("a disk that says only at the sync that it is full", () => {
-  it("makes writes wait and loses none: what the failed sync has dropped is written again", async () => {
+describe.skipIf(!canMount)("a disk that reports being full only at fsync", () => {
+  it("delays writes and loses none, because the data that the failed fsync dropped is rewritten", async () => {
     const thin = mounted(16 * MEBIBYTE);
-    const { log } = placesOn(thin);
+    const { log } = pathsOn(thin);
     const options = { ...log, segmentBytes: 4 * MEBIBYTE };
-    const lacked: (string | null)[] = [];
+    const shortages: (string | null)[] = [];
     const { writer } = await openLog(options, {
       onFailure: (error) => expect.unreachable(error.message),
-      onSpace: (lacks) => lacked.push(lacks),
+      onSpace: (lacks) => shortages.push(lacks),
     });
     let submitted = 0;
     let durable = 0;
@@ -80,19 +80,19 @@ describe.skipIf(!canMount)("a disk that says only at the sync that it is full", 
       writer.submit({ hardState: null, entries: [entry] }, () => durable++);
     };
     write();
-    await until("the first write is there", () => durable === 1);
+    await until("the first write is durable", () => durable === 1);
     thin.fill();
-    for (let tries = 0; lacked.length === 0 && tries < 200; tries++) {
+    for (let tries = 0; shortages.length === 0 && tries < 200; tries++) {
       write();
-      await until("it is there, or waits", () => durable === submitted || lacked.length > 0);
+      await until("the write is durable, or waits for space", () => durable === submitted || shortages.length > 0);
     }
-    expect(lacked).toEqual(["room"]);
+    expect(shortages).toEqual(["room"]);
     for (let more = 0; more < 60; more++) write();
     thin.relieve();
-    await until("all writes are there", () => durable === submitted);
-    await until("there is room again", () => lacked.at(-1) === null);
+    await until("all writes are durable", () => durable === submitted);
+    await until("there is free space again", () => shortages.at(-1) === null);
     await new Promise<void>((resolve) => writer.close(resolve));
-    // Mounted anew, so that it is the disk that answers and not the memory.
+    // Remounts, so that reads come from the disk instead of the page cache.
     thin.change(() => undefined);
     const again = await openLog(options, {
       onFailure: (error) => expect.unreachable(error.message),

@@ -1,4 +1,4 @@
-/** A disk that runs full stops writes, with a clear error, and nothing else; when there is room again they go on. */
+/** A full disk stops only writes, with a clear error. They resume when space is freed. */
 import { afterEach, describe, expect, it } from "vitest";
 import { TestCluster, report, until } from "./harness/cluster.ts";
 import { RespError, type RespClient, type RespValue } from "./harness/resp-client.ts";
@@ -12,13 +12,13 @@ const SETTINGS = {
   "snapshot-log-bytes": "100mb",
   "disk-stall-timeout-ms": "0",
 };
-/** Of a cluster of one, where writes wait for room in vain. Among three nobody may meet it. */
+/** For a single node, where writes time out waiting for space. With three nodes, no write may time out. */
 const ALONE = { "proposal-timeout-ms": "2000" };
 const VALUE = "x".repeat(10_000);
-/** More than is ever reserved ahead, and less than the disk holds when it is not filled. */
+/** More data than the log preallocates, and less than the empty disk holds. */
 const WRITES = (4 * MEBIBYTE) / VALUE.length;
 
-/** Less than the time after which a log worker counts as one that hangs. */
+/** Shorter than the time after which a log worker is considered hung. */
 const ALIVE_WITHIN_MS = 5000;
 
 const canMount = SmallDisk.isPossible();
@@ -50,12 +50,12 @@ async function start(
   return { cluster, disk };
 }
 
-/** The error, or what came instead of one. */
+/** Returns the text of an error reply, or a description of any other reply. */
 function textOf(reply: RespValue): string {
   return reply instanceof RespError ? reply.text : `no error: ${JSON.stringify(reply)}`;
 }
 
-/** Writes until the first error; how many were acknowledged, and the error. */
+/** Writes until the first error. Returns the number of acknowledged writes, and the error. */
 async function writeUntilRefused(
   client: RespClient,
   prefix: string,
@@ -67,32 +67,32 @@ async function writeUntilRefused(
   throw new Error(`${WRITES} writes were taken`);
 }
 
-/** Writes `refused` once the node says that its disk is full. What came before that may have been taken, or wait for room. */
-async function writeInVain(client: RespClient): Promise<void> {
+/** Waits for NOSPACE, then expects a write of `refused` to fail. Earlier writes may have been applied or may wait for space. */
+async function expectWritesRefused(client: RespClient): Promise<void> {
   await until("writes are refused because of the disk", async () => {
     return textOf(await client.call("SET", "early", "1")).startsWith("NOSPACE ");
   });
   expect(textOf(await client.call("SET", "refused", "1"))).toMatch(/^NOSPACE /);
 }
 
-/** Its time for a write is short, and the machine may have other things to do. */
-async function writeAlone(client: RespClient, key: string, value: string): Promise<void> {
-  await until(`${key} is taken`, async () => (await client.call("SET", key, value)) === "OK");
+/** Retries the write, because the proposal timeout is short and the machine may be busy. */
+async function writeWithRetry(client: RespClient, key: string, value: string): Promise<void> {
+  await until(`${key} is written`, async () => (await client.call("SET", key, value)) === "OK");
 }
 
 describe.skipIf(!canMount)("a full disk", () => {
-  it("makes a cluster of one refuse writes and go on reading, and writes go on by themselves when there is room", async () => {
+  it("makes a single node refuse writes but serve reads, and writes resume when space is freed", async () => {
     const { cluster, disk } = await start(1, ALONE);
     const client = await cluster.client(0);
-    await writeAlone(client, "first", "1");
+    await writeWithRetry(client, "first", "1");
     disk.fill();
-    // Needs a segment of its own, for which there is no room.
+    // This value needs a new segment, for which there is no space.
     const other = await cluster.client(0);
     const waiting = other.call("SET", "large", "x".repeat(MEBIBYTE));
     const { written, error } = await writeUntilRefused(client, "w");
     report(`${written} writes fitted into the space that was reserved; then: ${error}`);
     expect(error).toMatch(/^(NOSPACE|UNKNOWNOUTCOME) /);
-    await writeInVain(client);
+    await expectWritesRefused(client);
     expect(await client.call("GET", "first")).toBe("1");
     expect(await client.call("EXISTS", "refused")).toBe(0);
     const ready = await fetch(`http://127.0.0.1:${cluster.nodes[0].httpPort}/readyz`);
@@ -102,11 +102,11 @@ describe.skipIf(!canMount)("a full disk", () => {
     await staysAlive(cluster, disk);
 
     disk.relieve();
-    // Refused where it has arrived behind a write that found the disk full.
+    // The large write is refused if it arrived after a write that found the disk full.
     const late = textOf(await waiting);
     expect(late).toMatch(/^(NOSPACE |UNKNOWNOUTCOME |no error: "OK")/);
     other.close();
-    await writeAlone(client, "again", "1");
+    await writeWithRetry(client, "again", "1");
     await cluster.ready(0);
     expect(await client.call("EXISTS", "refused")).toBe(0);
     if (late.startsWith("NOSPACE ")) expect(await client.call("EXISTS", "large")).toBe(0);
@@ -123,10 +123,10 @@ describe.skipIf(!canMount)("a full disk", () => {
     }
   });
 
-  it("can be met by kill -9 as well: the node starts on it, serves reads, says that it is full, and goes on when there is room", async () => {
+  it("lets a node restart after kill -9: it serves reads, refuses writes, and resumes when space is freed", async () => {
     const { cluster, disk } = await start(1, { ...ALONE, "snapshot-log-bytes": "64kb" });
     const client = await cluster.client(0);
-    for (let at = 0; at < 20; at++) await writeAlone(client, `s:${at}`, VALUE);
+    for (let at = 0; at < 20; at++) await writeWithRetry(client, `s:${at}`, VALUE);
     await until("there is a snapshot to be read", () => cluster.log(0).includes("took a snapshot"));
     disk.fill();
     const { written } = await writeUntilRefused(client, "w");
@@ -150,10 +150,10 @@ describe.skipIf(!canMount)("a full disk", () => {
       return (await cluster.call(0, "STRLEN", "s:0").catch(() => null)) === VALUE.length;
     });
     const last = await cluster.client(0);
-    await writeInVain(last);
+    await expectWritesRefused(last);
     disk.relieve();
     await cluster.ready(0);
-    await writeAlone(last, "again", "1");
+    await writeWithRetry(last, "again", "1");
     expect(await last.call("EXISTS", "refused")).toBe(0);
     for (let at = 0; at < written; at++) {
       expect(await last.call("STRLEN", `w:${at}`)).toBe(VALUE.length);
@@ -161,8 +161,8 @@ describe.skipIf(!canMount)("a full disk", () => {
     last.close();
   });
 
-  it("of a follower does not stop the cluster, and the follower catches up by itself when there is room", async () => {
-    // For so long it answers when it can take nothing more in: longer than a busy machine takes to ask.
+  it("on a follower does not stop the cluster, and the follower catches up when space is freed", async () => {
+    // Keeps the follower serving while it cannot append, long enough for a test on a busy machine.
     const { cluster, disk } = await start(3, { "acl-max-staleness-ms": "600000" });
     await letLead(cluster, 1);
     disk.fill();
@@ -194,7 +194,7 @@ describe.skipIf(!canMount)("a full disk", () => {
     client.close();
   });
 
-  it("of the leader does not stop the cluster either: another node leads, and no client of the others gets an error", async () => {
+  it("on the leader causes a failover, and clients of the other nodes get no error", async () => {
     const { cluster, disk } = await start(3);
     await letLead(cluster, 0);
     const load = new Load(cluster, { name: "full-leader", nodes: [1, 2] });
@@ -222,17 +222,17 @@ describe.skipIf(!canMount)("a full disk", () => {
   });
 });
 
-/** Also while an entry that found no room holds up all behind it. */
+/** Expects /livez to succeed, even while an entry that waits for space blocks all later entries. */
 async function staysAlive(cluster: TestCluster, disk: SmallDisk): Promise<void> {
   const { httpPort } = cluster.nodes[0];
-  const answer = await fetch(`http://127.0.0.1:${httpPort}/livez`, {
+  const response = await fetch(`http://127.0.0.1:${httpPort}/livez`, {
     signal: AbortSignal.timeout(ALIVE_WITHIN_MS),
   });
-  expect(answer.status).toBe(200);
+  expect(response.status).toBe(200);
   expect(disk.freeBytes).toBeLessThan(VALUE.length);
 }
 
-/** Asks for it until it is so: a hand-over may fail on a busy machine, and an election may follow one. */
+/** Requests leadership transfers until `node` leads. On a busy machine, a transfer may fail or be followed by an election. */
 async function letLead(cluster: TestCluster, node: number): Promise<void> {
   await until(`node${node + 1} leads`, async () => {
     const leader = await cluster.leader();

@@ -1,4 +1,4 @@
-/** A leader whose disk stops answering, in a real process: heartbeats go on, the log's thread does not (R50). */
+/** A real leader process whose disk stalls: heartbeats continue, but the log worker hangs (R50). */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -9,10 +9,10 @@ import { HungDisk } from "./harness/hung-disk.ts";
 import { Load } from "./load/load.ts";
 
 const ELECTION_TIMEOUT_MS = 1000;
-/** After an election timeout, as by default. */
+/** Detects a stall after one election timeout, which is the default. */
 const STALLS = { "disk-stall-timeout-ms": "0" };
 const ROUNDS = 3;
-/** Acknowledged writes that a connection must see before, while and after the disk hangs. */
+/** The number of acknowledged writes that each connection must see before, during and after the stall. */
 const WARM_WRITES = 64;
 
 interface LogLine {
@@ -23,13 +23,13 @@ interface LogLine {
   readonly term?: number;
 }
 
-/** Between two signals that are two wishes: a repeat within half a second counts as the echo of the first. */
+/** The delay between two signals. The node ignores a repeat within half a second as a duplicate. */
 const SECOND_SIGNAL_AFTER_MS = 600;
 
 let cluster: TestCluster;
-/** Its only node is asked to stop before the other tests, as it takes 25 s for that, and looked at behind them. */
+/** A single-node cluster whose shutdown takes 25 s. It begins before the other tests, and is checked after them. */
 let alone: TestCluster;
-let endOfAlone: Promise<number | null>;
+let singleNodeExit: Promise<number | null>;
 const flags = mkdtempSync(join(tmpdir(), "ferrite-hung-disk-"));
 const disks = new Map<string, HungDisk>();
 beforeAll(async () => {
@@ -43,7 +43,7 @@ beforeAll(async () => {
     environmentOf: () => diskOf("alone").environment,
   });
   await hangInKernel(alone, 0, "alone");
-  endOfAlone = alone.end(0, "SIGTERM");
+  singleNodeExit = alone.end(0, "SIGTERM");
 });
 afterAll(async () => {
   await cluster.close();
@@ -57,12 +57,12 @@ function diskOf(name: string): HungDisk {
   return disk;
 }
 
-/** From then on a thread of the node can not be ended by Node.js. */
+/** Blocks one of the node's threads in the kernel, where Node.js cannot terminate it. */
 async function hangInKernel(nodes: TestCluster, index: number, disk: string): Promise<void> {
   const from = nodes.log(index).length;
   const client = await nodes.client(index);
   diskOf(disk).hangInKernel();
-  // Nobody hears how that ends.
+  // This write is never acknowledged.
   client.call("SET", "never", "acknowledged").catch(() => undefined);
   await until("the disk hangs", () => nodes.log(index).slice(from).includes("the disk is stalled"));
 }
@@ -76,22 +76,22 @@ function logLines(index: number, fromMs: number): LogLine[] {
     .filter(({ time }) => time >= fromMs);
 }
 
-/** When a node logged `message` first since `fromMs`, Unix ms; waits for it. */
+/** Waits for the first matching log line since `fromMs`, and returns its time in Unix ms. */
 async function loggedAtMs(
   index: number,
   fromMs: number,
-  isIt: (line: LogLine) => boolean,
+  matches: (line: LogLine) => boolean,
 ): Promise<number> {
   let found: LogLine | undefined;
   await until("the line in the log", () => {
-    found = logLines(index, fromMs).find(isIt);
+    found = logLines(index, fromMs).find(matches);
     return found !== undefined;
   });
   return found!.time;
 }
 
-/** Who leads, and in which term: both told by one answer. */
-async function office(): Promise<{ readonly leader: number; readonly term: number }> {
+/** Returns the leader and its term, both from the same status reply. */
+async function leaderAndTerm(): Promise<{ readonly leader: number; readonly term: number }> {
   for (;;) {
     const leader = await cluster.leader();
     const facts = await cluster.status(leader);
@@ -100,9 +100,9 @@ async function office(): Promise<{ readonly leader: number; readonly term: numbe
 }
 
 describe("a leader whose log worker hangs", () => {
-  it("is replaced, and clients of the others see no error (R50)", async () => {
+  it("is replaced, and clients of the other nodes see no error (R50)", async () => {
     for (let round = 1; round <= ROUNDS; round++) {
-      const { leader: old, term: oldTerm } = await office();
+      const { leader: old, term: oldTerm } = await leaderAndTerm();
       const others = cluster.nodes.map(({ index }) => index).filter((index) => index !== old);
       const load = new Load(cluster, { name: `stall:${round}`, nodes: others });
       await load.start();
@@ -114,12 +114,12 @@ describe("a leader whose log worker hangs", () => {
         const stallAtMs = await loggedAtMs(old, hungAtMs, ({ msg }) =>
           msg.startsWith("the disk is stalled"),
         );
-        let heir = -1;
+        let successor = -1;
         await until("another node leads", () => {
-          heir = others.find((index) => leaderLine(index, oldTerm) !== undefined) ?? -1;
-          return heir !== -1;
+          successor = others.find((index) => leaderLine(index, oldTerm) !== undefined) ?? -1;
+          return successor !== -1;
         });
-        const leadsAtMs = leaderLine(heir, oldTerm)!.time;
+        const leadsAtMs = leaderLine(successor, oldTerm)!.time;
         report(
           `round ${round}: told as a stall ${stallAtMs - hungAtMs} ms after the disk stopped; another node led ` +
             `${leadsAtMs - stallAtMs} ms later; election timeout ${ELECTION_TIMEOUT_MS} ms`,
@@ -150,14 +150,14 @@ describe("a leader whose log worker hangs", () => {
       await load.acknowledged(WARM_WRITES);
       await load.stop();
       expect(load.count("refused") + load.count("unknown")).toBe(0);
-      // The machine's own disk may stand still too, at any time.
+      // Retries, because the machine's real disk may stall at any time too.
       await eventually(async () => {
         const facts = await cluster.status(old);
         expect(facts.get("disk_stalled_ms")).toBeNull();
         expect(facts.get("disk_stalls")).toBeGreaterThan(0);
       });
       for (const { index } of cluster.nodes) expect(await load.violations(index)).toEqual([]);
-      // Its count begins anew for the next round, whoever leads then.
+      // The restart resets the node's stall counter for the next round.
       await cluster.end(old, "SIGTERM");
       cluster.spawn(old);
       await cluster.ready(old);
@@ -165,14 +165,14 @@ describe("a leader whose log worker hangs", () => {
   });
 });
 
-describe("a node whose log worker never comes back", () => {
-  it("ends at the second signal, and with its status", async () => {
+describe("a node whose log worker hangs forever", () => {
+  it("exits on a second SIGTERM, with status 143", async () => {
     const leader = await cluster.leader();
     await hangInKernel(cluster, leader, cluster.nodes[leader].name);
     const pid = cluster.pid(leader);
     const from = cluster.log(leader).length;
     const end = cluster.end(leader, "SIGTERM");
-    await until("it has heard the first", () => {
+    await until("the node has handled the first signal", () => {
       return cluster.log(leader).slice(from).includes('"msg":"stopping"');
     });
     await pause(SECOND_SIGNAL_AFTER_MS);
@@ -180,16 +180,13 @@ describe("a node whose log worker never comes back", () => {
     expect(await end).toBe(143);
   });
 
-  it("ends when the time for an orderly stop is over, and with status 1", async () => {
-    expect(await endOfAlone).toBe(1);
+  it("exits with status 1 when the graceful shutdown times out", async () => {
+    expect(await singleNodeExit).toBe(1);
     await alone.says(0, "the node did not stop in time");
   });
 });
 
-/**
- * The line with which a node said that it leads in a term after `term`. On a busy machine that may have been before the disk
- * hung.
- */
+/** Returns the log line in which a node became leader in a term after `term`. On a busy machine, that may be before the stall. */
 function leaderLine(index: number, term: number): LogLine | undefined {
   return logLines(index, 0).find(
     (line) => line.msg === "role changed" && line.role === "leader" && Number(line.term) > term,

@@ -1,4 +1,4 @@
-/** `ferrite drill` on the cluster that `ferrite dev` runs, as users type both. */
+/** Runs `ferrite drill` against a `ferrite dev` cluster, both through the CLI. */
 import { execFile, spawn } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -34,14 +34,14 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-/** False when it has ended: another of its ports was taken. */
+/** Returns false if the process exits, which happens when one of its other ports is in use. */
 async function startDev(basePort: number): Promise<boolean> {
   port = basePort;
   const words = ["dev", "--base-port", String(basePort), "--set", "log-segment-bytes=1mb"];
   const dev = spawn(process.execPath, [FERRITE, ...words], {
     cwd: folder,
     env: { ...process.env, FERRITE_AUTH_TOKEN: TOKEN },
-    // Warnings of nodes that miss each other are what is wanted here.
+    // Ignores stderr: warnings about unreachable nodes are expected here.
     stdio: ["ignore", "pipe", "ignore"],
   });
   const exited = new Promise<void>((resolve) => dev.once("exit", () => resolve()));
@@ -81,7 +81,7 @@ it("protects every node with FERRITE_AUTH_TOKEN, which is written to no configur
 });
 
 it.each(["partition", "wipe-node"])(
-  "%s: clients of one node are hit, the others only wait, and nothing that was acknowledged is lost",
+  "%s: affects the clients of one node, only delays the others, and loses no acknowledged write",
   async (name) => {
     const report = await drill(name);
     expect(report).toMatchObject({ passed: true, lost: [] });
@@ -92,7 +92,7 @@ it.each(["partition", "wipe-node"])(
   },
 );
 
-it("breaks nothing, and does not pass, where nothing can be written", async () => {
+it("fails without injecting a fault if writes are denied from the start", async () => {
   const client = await RespClient.connect(port);
   onTestFinished(async () => {
     await client.call("ACL", "SETUSER", "default", "+set");

@@ -3,7 +3,7 @@ import { TestCluster } from "./harness/cluster.ts";
 
 const PRELOAD = new URL("./harness/early-stop-preload.ts", import.meta.url).href;
 
-it("a node that is stopped while it starts blames neither its disk nor a thread", async () => {
+it("a node that is stopped during startup reports no disk or thread failure", async () => {
   const environment = { NODE_OPTIONS: `--import=${PRELOAD}` };
   const cluster = await TestCluster.prepare({ nodes: 1, environment });
   onTestFinished(() => cluster.close());

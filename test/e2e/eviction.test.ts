@@ -1,4 +1,4 @@
-/** Three nodes with little memory, written to through each of them: they evict, and hold the same keys all the same. */
+/** Writes through each of three nodes with a small `maxmemory`. All nodes must evict the same keys. */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { TestCluster, until } from "./harness/cluster.ts";
 import { eventually } from "./harness/eventually.ts";
@@ -18,7 +18,7 @@ afterAll(async () => {
   await cluster.close();
 });
 
-/** Of each kind the answers that were not OK. */
+/** Writes strings and hashes, and returns the replies of the writes that failed. */
 async function write(node: number): Promise<readonly RespValue[]> {
   const client = await cluster.client(node);
   const refused: RespValue[] = [];
@@ -41,7 +41,7 @@ async function information(node: number, name: string): Promise<number> {
   return Number(new RegExp(`^${name}:(\\d+)`, "m").exec(text)?.[1]);
 }
 
-it("agrees on a policy through one node, and evicts the same on all", async () => {
+it("applies a policy that is set through one node cluster-wide, and evicts the same keys on all nodes", async () => {
   expect(await cluster.call(1, "CONFIG", "SET", "maxmemory-policy", "allkeys-lru")).toBe("OK");
   for (const node of [0, 1, 2]) {
     await until("the policy", async () => {

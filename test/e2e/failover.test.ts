@@ -1,4 +1,4 @@
-/** The leader goes away while clients write through the other nodes (R01, R02, R04, R12). */
+/** The leader is killed or stopped while clients write through the other nodes (R01, R02, R04, R12). */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { atDepth } from "../depth.ts";
 import { TestCluster, report } from "./harness/cluster.ts";
@@ -6,7 +6,7 @@ import { Load } from "./load/load.ts";
 
 const KILLS = atDepth(1, 3);
 const PLANNED_STOPS = atDepth(1, 2);
-/** Acknowledged writes that a connection must see before and after the leader goes. */
+/** The number of acknowledged writes that each connection must see before and after the failover. */
 const WARM_WRITES = 64;
 
 interface Round {
@@ -25,7 +25,7 @@ afterAll(async () => {
   await cluster.close();
 });
 
-/** Ends the leader under load from the other nodes, starts it again, and looks on every node at what was kept. */
+/** Signals the leader while the other nodes are under load, restarts it, and checks the data on every node. */
 async function endLeader(name: string, signal: "SIGKILL" | "SIGTERM"): Promise<Round> {
   const leader = await cluster.leader();
   const others = cluster.nodes.map((node) => node.index).filter((index) => index !== leader);
@@ -59,7 +59,7 @@ function summary(rounds: readonly Round[]): string {
 }
 
 describe("clients on the other nodes", () => {
-  it("see a pause and no error when the leader is killed, and no write is lost or doubled (R01, R02, R04, R12)", async () => {
+  it("see a pause but no error when the leader is killed, and no write is lost or duplicated (R01, R02, R04, R12)", async () => {
     const rounds: Round[] = [];
     for (let round = 0; round < KILLS; round++) {
       rounds.push(await endLeader(`kill${round}`, "SIGKILL"));
@@ -71,7 +71,7 @@ describe("clients on the other nodes", () => {
     }
   });
 
-  it("see no error when the leader is stopped as planned", async () => {
+  it("see no error when the leader shuts down gracefully", async () => {
     const rounds: Round[] = [];
     for (let round = 0; round < PLANNED_STOPS; round++) {
       rounds.push(await endLeader(`stop${round}`, "SIGTERM"));
@@ -83,8 +83,8 @@ describe("clients on the other nodes", () => {
   });
 });
 
-describe("clients of the node that is stopped as planned", () => {
-  it("get no error: their connections close, and every write that was answered is kept", async () => {
+describe("clients of a node that shuts down gracefully", () => {
+  it("get no error reply: their connections close, and every acknowledged write is kept", async () => {
     const leader = await cluster.leader();
     const load = new Load(cluster, { name: "own", nodes: [leader] });
     await load.start();

@@ -1,4 +1,4 @@
-/** What members tell each other besides the log: three processes on libp2p. */
+/** Gossip between three processes over libp2p, outside the Raft log. */
 import { FERRITE_VERSION } from "@ferrite/node/version";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { report, TestCluster, until } from "./harness/cluster.ts";
@@ -22,14 +22,14 @@ describe("gossip of three nodes", () => {
     return fields(await cluster.call(index, "FERRITE.GOSSIP"));
   }
 
-  /** What one node has heard of another. */
+  /** Returns what node `index` knows about node `of` through gossip. */
   async function row(index: number, of: number): Promise<Row> {
     const rows = (await gossip(index)).get("members") as readonly RespValue[];
     const name = cluster.nodes[of]?.name;
     return rows.map(fields).find((each) => each.get("name") === name) ?? new Map();
   }
 
-  async function hear(among: readonly number[]): Promise<boolean> {
+  async function knowEachOther(among: readonly number[]): Promise<boolean> {
     for (const index of among) {
       for (const other of among) {
         if ((await row(index, other)).get("applied_index") === null) return false;
@@ -44,8 +44,8 @@ describe("gossip of three nodes", () => {
 
   afterAll(() => cluster.close());
 
-  it("begins by itself, and soon all know all", async () => {
-    await until("all hear each other", () => hear([0, 1, 2]));
+  it("starts automatically, and every node learns of the others", async () => {
+    await until("all nodes know each other", () => knowEachOther([0, 1, 2]));
     const agreedMs = Date.now();
     for (const { index } of cluster.nodes) await cluster.says(index, "gossip port is open");
     const openedMs = cluster.nodes.map(({ index }) => {
@@ -59,11 +59,11 @@ describe("gossip of three nodes", () => {
     report(`all three know each other ${tookMs} ms after the last gossip port was opened`);
   });
 
-  it("tells what each member says of itself", async () => {
+  it("spreads each member's state, version and addresses", async () => {
     const { port, peerPort, httpPort, name } = cluster.nodes[1];
     await eventually(async () => {
-      const told = await row(0, 1);
-      expect(Object.fromEntries(told)).toMatchObject({
+      const memberRow = await row(0, 1);
+      expect(Object.fromEntries(memberRow)).toMatchObject({
         name,
         state: "alive",
         suspected_by: [],
@@ -72,11 +72,11 @@ describe("gossip of three nodes", () => {
         peer_address: `127.0.0.1:${peerPort}`,
         http_address: `127.0.0.1:${httpPort}`,
       });
-      expect(told.get("certificate_days_left")).toBeGreaterThan(0);
+      expect(memberRow.get("certificate_days_left")).toBeGreaterThan(0);
     });
   });
 
-  it("is measured", async () => {
+  it("is reported in the metrics", async () => {
     const url = `http://127.0.0.1:${cluster.nodes[0].httpPort}/metrics`;
     await eventually(async () => {
       const lines = (await (await fetch(url)).text()).split("\n");
@@ -87,7 +87,7 @@ describe("gossip of three nodes", () => {
     });
   });
 
-  it("tells at once of a member that was killed, and forgives one that is back", async () => {
+  it("makes the others suspect a killed member, and clears the suspicion when it returns", async () => {
     const killedMs = Date.now();
     await cluster.end(2, "SIGKILL");
     const isSuspected = async (index: number): Promise<boolean> => {
@@ -99,18 +99,18 @@ describe("gossip of three nodes", () => {
     report(`a killed member is suspected by all others after ${tookMs} ms`);
     cluster.spawn(2);
     await cluster.ready(2);
-    await until("all hear each other", () => hear([0, 1, 2]));
-    await until("nobody suspects it", async () => {
+    await until("all nodes know each other", () => knowEachOther([0, 1, 2]));
+    await until("no node suspects it", async () => {
       return !(await isSuspected(0)) && !(await isSuspected(1));
     });
   });
 
-  it("is over for a member when it is removed", async () => {
+  it("disconnects and forgets a removed member", async () => {
     const leader = await cluster.leader();
     const [removed, left] = [0, 1, 2].filter((index) => index !== leader);
     await until("it has two neighbours", async () => (await gossip(left)).get("neighbours") === 2);
     let removedMs = 0;
-    // It is refused while the one that is to be left stands still.
+    // Retries, because the removal is refused while the remaining follower is stalled.
     await eventually(async () => {
       const words = ["FERRITE.MEMBER", "REMOVE", cluster.nodes[removed].name, "WAIT", "100000"];
       removedMs = Date.now();

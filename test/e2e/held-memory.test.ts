@@ -1,4 +1,4 @@
-/** What a node has read at its start goes when it is no longer needed, like everything that came later. */
+/** Data that a node loads at startup is freed when it is no longer needed, just like data that arrives later. */
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -11,7 +11,7 @@ const MEBIBYTE = 1024 * 1024;
 const VALUE = "v".repeat(MEBIBYTE / 4);
 /** 32 MiB. */
 const WRITES = 128;
-/** The log's cache, and buffers of links and snapshots that were not there at first. */
+/** Allows for the log cache, and for link and snapshot buffers that are allocated later. */
 const GROWTH_BYTES_MAX = 16 * MEBIBYTE;
 
 const folder = mkdtempSync(join(tmpdir(), "ferrite-held-"));
@@ -52,7 +52,7 @@ async function start(node: number): Promise<void> {
   await cluster.caughtUp();
 }
 
-it("holds neither the log of its start, nor the keys that a snapshot has replaced", async () => {
+it("frees the log that it replayed at startup, and the keys that a snapshot has replaced", async () => {
   const leader = await cluster.leader();
   const node = (leader + 1) % 3;
   const bytesMax = (await heldBytes(node)) + GROWTH_BYTES_MAX;
@@ -67,7 +67,7 @@ it("holds neither the log of its start, nor the keys that a snapshot has replace
   await cluster.end(node, "SIGKILL");
   await write(leader, () => "one");
   expect(await cluster.call(leader, "FLUSHALL")).toBe("OK");
-  // Started from snapshots, the others have no log that it could be sent.
+  // After restarting from snapshots, the other nodes have no log entries to send, so they must send a snapshot.
   const others = [leader, (leader + 2) % 3];
   for (const other of others) expect(await cluster.call(other, "SAVE")).toBe("OK");
   for (const other of others) await cluster.end(other, "SIGKILL");

@@ -1,4 +1,4 @@
-/** A cluster is asked and steered over HTTP, with right and wrong tokens, as scripts of operators do. */
+/** Queries and administers a cluster over HTTP, with valid and invalid tokens, as an operator's scripts would. */
 import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -37,7 +37,7 @@ afterAll(async () => {
   await cluster?.close();
 });
 
-/** Status and answer. "GET /path", or POST with what is sent. */
+/** Sends a request such as "GET /path", with an optional JSON body. Returns the status and the response body. */
 async function ask(
   node: number,
   request: string,
@@ -45,7 +45,7 @@ async function ask(
 ): Promise<[number, Json]> {
   const [method, path] = request.split(" ");
   const { host, httpPort } = cluster.nodes[node];
-  const answer = await fetch(`http://${host}:${httpPort}${path}`, {
+  const response = await fetch(`http://${host}:${httpPort}${path}`, {
     method,
     headers: {
       ...(token === "" ? {} : { authorization: `Bearer ${token}` }),
@@ -53,7 +53,7 @@ async function ask(
     },
     ...(body === undefined ? {} : { body: JSON.stringify(body) }),
   });
-  return [answer.status, (await answer.json()) as Json];
+  return [response.status, (await response.json()) as Json];
 }
 
 async function readiness(node: number): Promise<number> {
@@ -66,7 +66,7 @@ function ferriteCerts(...words: readonly string[]): void {
   execFileSync(process.execPath, [FERRITE, "certs", ...words, "--out", directory]);
 }
 
-it("who shows no token, or a wrong one, learns nothing and does nothing", async () => {
+it("rejects a request with a missing or wrong token, or without the required scope", async () => {
   for (const token of ["", WRONG]) {
     for (const request of ["GET /cluster/status", "GET /audit", "POST /admin/drain"]) {
       expect(await ask(0, request, { token })).toEqual([401, { error: "unauthorized" }]);
@@ -80,18 +80,18 @@ it("who shows no token, or a wrong one, learns nothing and does nothing", async 
   expect(await readiness(0)).toBe(200);
 });
 
-it("every node tells of the whole cluster", async () => {
+it("every node reports the status of the whole cluster", async () => {
   const ids = new Set<unknown>();
   for (const node of NODES) {
     await eventually(async () => {
-      const [status, answer] = await ask(node, "GET /cluster/status", { token: READER });
-      expect([status, answer]).toMatchObject([
+      const [status, response] = await ask(node, "GET /cluster/status", { token: READER });
+      expect([status, response]).toMatchObject([
         200,
         { mode: "clustered", name: cluster.nodes[node].name, node_count: 3, not_ready: null },
       ]);
-      const self = answer["self_node_id"];
-      const health = answer["peer_health"] as Json;
-      const others = (answer["nodes"] as readonly string[]).filter((id) => id !== self);
+      const self = response["self_node_id"];
+      const health = response["peer_health"] as Json;
+      const others = (response["nodes"] as readonly string[]).filter((id) => id !== self);
       expect(Object.keys(health).toSorted()).toEqual(others.toSorted());
       expect(Object.values(health)).toMatchObject([{ status: "alive" }, { status: "alive" }]);
       ids.add(self);
@@ -100,50 +100,50 @@ it("every node tells of the whole cluster", async () => {
   expect(ids.size).toBe(3);
 });
 
-it("a token acts as a user of the cluster, with the rights that it has at that moment", async () => {
+it("a token that is bound to an ACL user has that user's current permissions", async () => {
   const snapshot = "POST /admin/snapshot";
-  // A node that stood still when the users changed is not waited for.
-  const answered = (status: number): Promise<void> =>
+  // Retries, because an ACL change does not wait for a stalled node.
+  const expectStatus = (status: number): Promise<void> =>
     eventually(async () => expect((await ask(1, snapshot, { token: BACKUP }))[0]).toBe(status));
-  await answered(401);
+  await expectStatus(401);
   expect(await cluster.call(0, "ACL", "SETUSER", "b", "on", "nopass", "+bgsave")).toBe("OK");
-  await answered(200);
+  await expectStatus(200);
   expect((await ask(1, "GET /audit", { token: BACKUP }))[0]).toBe(403);
   expect(await cluster.call(0, "ACL", "DELUSER", "b")).toBe(1);
-  await answered(401);
+  await expectStatus(401);
 });
 
-it("a snapshot holds what was written before it was asked for", async () => {
+it("a snapshot contains the writes that precede the request", async () => {
   const leader = await cluster.leader();
   for (const key of ["a", "b", "c"]) expect(await cluster.call(leader, "SET", key, "1")).toBe("OK");
-  const [status, answer] = await ask(leader, "POST /admin/snapshot", { token: OPERATOR });
-  expect([status, answer]).toEqual([200, expect.objectContaining({ status: "ok", keys: 3 })]);
+  const [status, response] = await ask(leader, "POST /admin/snapshot", { token: OPERATOR });
+  expect([status, response]).toEqual([200, expect.objectContaining({ status: "ok", keys: 3 })]);
   const facts = await cluster.status(leader);
-  expect(facts.get("snapshot_index")).toBe(answer["index"]);
-  expect((await ask(leader, "GET /cluster/status"))[1]["snapshot_index"]).toBe(answer["index"]);
+  expect(facts.get("snapshot_index")).toBe(response["index"]);
+  expect((await ask(leader, "GET /cluster/status"))[1]["snapshot_index"]).toBe(response["index"]);
 });
 
-it("leadership goes to the member that is named, whichever node is asked", async () => {
+it("transfers leadership to the named member, also when a third node gets the request", async () => {
   const from = await cluster.leader();
   const to = (from + 1) % 3;
   const asked = (from + 2) % 3;
   const { name } = cluster.nodes[to];
   const body = { target: name };
-  // On a busy machine a hand-over can take longer than it may, and an election can follow it.
+  // On a busy machine, a transfer can time out or be followed by an election.
   await eventually(async () => {
-    const [status, answer] = await ask(asked, "POST /admin/transfer-leadership", { body });
-    expect([status, answer]).toEqual([200, expect.objectContaining({ leader_name: name })]);
+    const [status, response] = await ask(asked, "POST /admin/transfer-leadership", { body });
+    expect([status, response]).toEqual([200, expect.objectContaining({ leader_name: name })]);
     expect(await cluster.leader()).toBe(to);
     expect((await ask(to, "GET /cluster/status"))[1]).toMatchObject({ role: "leader", name });
   });
 });
 
-it("a drained leader hands over, is not ready, and serves who is connected until it is taken back", async () => {
+it("a drained leader steps down, keeps serving its connections, and is not ready until the drain is canceled", async () => {
   const drained = await cluster.leader();
   const client = await cluster.client(drained);
   expect(await client.call("SET", "k", "before")).toBe("OK");
-  const [status, answer] = await ask(drained, "POST /admin/drain", { token: OPERATOR });
-  expect([status, answer["draining"]]).toEqual([200, true]);
+  const [status, response] = await ask(drained, "POST /admin/drain", { token: OPERATOR });
+  expect([status, response["draining"]]).toEqual([200, true]);
   await until("another node leads", async () => (await cluster.leader()) !== drained);
   expect(await readiness(drained)).toBe(503);
   expect(await client.call("SET", "k", "after")).toBe("OK");
@@ -154,12 +154,12 @@ it("a drained leader hands over, is not ready, and serves who is connected until
   client.close();
 });
 
-describe("certificates that are read again", () => {
-  it("are told with what is served now", async () => {
+describe("reloading certificates", () => {
+  it("reports the certificate that is now in use", async () => {
     const serialOf = async (): Promise<unknown> => {
-      const [status, answer] = await ask(2, "POST /admin/reload-certificates");
+      const [status, response] = await ask(2, "POST /admin/reload-certificates");
       expect(status).toBe(200);
-      const [{ use, serial }] = answer["certificates"] as readonly Json[];
+      const [{ use, serial }] = response["certificates"] as readonly Json[];
       expect(use).toBe("peers");
       return serial;
     };
@@ -168,19 +168,19 @@ describe("certificates that are read again", () => {
     expect(await serialOf()).not.toBe(before);
   });
 
-  it("are refused with the reason when they are not good, and those from before serve", async () => {
+  it("refuses an invalid certificate with the reason, and keeps the previous one in use", async () => {
     const file = join(cluster.directory, "certs", "node3.crt");
     writeFileSync(file, "spoiled");
-    const [status, answer] = await ask(2, "POST /admin/reload-certificates");
-    expect([status, answer]).toEqual([409, { error: expect.stringContaining("cert") as unknown }]);
+    const [status, response] = await ask(2, "POST /admin/reload-certificates");
+    expect([status, response]).toEqual([409, { error: expect.stringContaining("cert") as unknown }]);
     expect(await cluster.call(2, "SET", "k", "still")).toBe("OK");
   });
 });
 
-it("dashboard, alerts and manual ask for metrics that a node has", async () => {
+it("the dashboard, alerts and manual use only metrics that a node exports", async () => {
   const { host, httpPort } = cluster.nodes[0];
   const text = await (await fetch(`http://${host}:${httpPort}/metrics`)).text();
-  const there = new Set([...text.matchAll(/^# TYPE (\w+) /gm)].map(([, name]) => name));
+  const exported = new Set([...text.matchAll(/^# TYPE (\w+) /gm)].map(([, name]) => name));
   const files = [
     "grafana/ferrite.json",
     "prometheus/ferrite-alerts.yaml",
@@ -188,36 +188,36 @@ it("dashboard, alerts and manual ask for metrics that a node has", async () => {
   ];
   for (const file of files) {
     const used = readFileSync(new URL(`../../deploy/${file}`, import.meta.url), "utf8");
-    // What ends in "_" is the beginning of many.
+    // Skips names that end in "_", which are prefixes.
     const names = [...used.matchAll(/\bferrite_\w*[a-z]\b/g)].map(([name]) => name);
     expect(names.length).toBeGreaterThan(5);
-    const lost = names.filter((name) => !there.has(name.replace(/_bucket$/, "")));
+    const lost = names.filter((name) => !exported.has(name.replace(/_bucket$/, "")));
     expect(lost, file).toEqual([]);
   }
 });
 
-it("a node that is killed is dead to the others, with its id", async () => {
+it("the other nodes list the ID of a killed node in dead_nodes", async () => {
   const killed = (await ask(2, "GET /cluster/status"))[1]["self_node_id"];
   await cluster.end(2, "SIGKILL");
-  await until("both others say so", async () => {
-    const answers = await Promise.all([0, 1].map((node) => ask(node, "GET /cluster/status")));
-    return answers.every(([, answer]) => String(answer["dead_nodes"]) === killed);
+  await until("both other nodes report it as dead", async () => {
+    const responses = await Promise.all([0, 1].map((node) => ask(node, "GET /cluster/status")));
+    return responses.every(([, response]) => String(response["dead_nodes"]) === killed);
   });
 });
 
-it("the trail says who did and who was refused what, and holds no token", async () => {
+it("the audit log records requests and denials, and no log contains a token", async () => {
   const records: AuditRecord[] = [];
   let text = "";
-  await until("the trail has all of it", async () => {
-    const [status, answer] = await ask(0, "GET /audit?since=0&count=1000", { token: OPERATOR });
+  await until("the audit log is complete", async () => {
+    const [status, response] = await ask(0, "GET /audit?since=0&count=1000", { token: OPERATOR });
     expect(status).toBe(200);
-    records.splice(0, Infinity, ...(answer["records"] as AuditRecord[]));
-    text = JSON.stringify(answer);
+    records.splice(0, Infinity, ...(response["records"] as AuditRecord[]));
+    text = JSON.stringify(response);
     return records.some(({ action }) => action === "audit.read");
   });
-  const did = (name: string, command: string | null): AuditRecord[] =>
+  const recordsOf = (name: string, command: string | null): AuditRecord[] =>
     records.filter((record) => record.client?.name === name && record.command === command);
-  expect(did("reader", "POST /admin/drain")).toEqual([
+  expect(recordsOf("reader", "POST /admin/drain")).toEqual([
     expect.objectContaining({ action: "denied.command", outcome: "failure" }),
   ]);
   expect(records.filter(({ action }) => action.startsWith("auth")).length).toBeGreaterThan(0);

@@ -1,4 +1,4 @@
-/** A follower that was away for longer than the log goes back catches up by a snapshot, while writes go on. */
+/** A follower that needs entries which were compacted from the log catches up from a snapshot, while writes continue. */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -15,7 +15,7 @@ const PIPELINE_DEPTH = 500;
 const TIMEOUT_MS = 600_000;
 
 let cluster: TestCluster;
-/** Before each node's peer port. */
+/** One proxy in front of each node's peer port. */
 const proxies: GatedProxy[] = [];
 beforeAll(async () => {
   cluster = await TestCluster.start({
@@ -28,9 +28,9 @@ beforeAll(async () => {
       "log-segment-bytes": "1mb",
       "snapshot-log-bytes": "1mb",
       "log-cache-bytes": "1mb",
-      // Longer than a test waits: what is answered is answered for another reason.
+      // Longer than a test waits, so that no reply is caused by this timeout.
       "proposal-timeout-ms": "120000",
-      // A follower that hears nothing for longer refuses everybody, also for a moment after its snapshot.
+      // Otherwise an isolated follower would reject all requests, even shortly after installing its snapshot.
       "acl-max-staleness-ms": "600000",
     },
   });
@@ -58,7 +58,7 @@ function logFiles(node: number): string[] {
   );
 }
 
-/** Bytes of snapshots that others got from a node. */
+/** The number of snapshot bytes that a node has sent to its peers. */
 async function snapshotBytesSent(node: number): Promise<number> {
   return Number((await cluster.info(node, "raft")).get("raft_snapshot_bytes_sent"));
 }
@@ -68,7 +68,7 @@ async function number(node: number, fact: string): Promise<number> {
 }
 
 it(
-  "catches up by snapshot after 200,000 writes while others go on, and then holds what the leader holds",
+  "catches up from a snapshot after 200,000 writes, under load, and then has the same data as the leader",
   async () => {
     const leader = await cluster.leader();
     const follower = (leader + 1) % 3;
@@ -81,7 +81,7 @@ it(
     const writer = await cluster.client(witness);
     await writeAll(writer);
     const writesMs = performance.now() - startedAtMs;
-    // The log that the follower would need is gone, in memory and on disk.
+    // The entries that the follower needs are compacted, in memory and on disk.
     expect(oldFiles.length).toBeGreaterThan(0);
     await eventually(async () => {
       expect(await number(leader, "snapshot_index")).toBeGreaterThan(lastBefore);
@@ -117,7 +117,7 @@ it(
       const behind = [follower, witness].map((node) => number(node, "applied_index"));
       return (await Promise.all(behind)).every((index) => index >= applied);
     });
-    // The other follower does, to spare the leader, when its newest snapshot is as new as the log goes back.
+    // The other follower sends the snapshot instead of the leader if its latest one reaches the start of the log.
     const sentBytes = await snapshotBytesSent(witness);
     const leaderSentBytes = await snapshotBytesSent(leader);
     expect(sentBytes + leaderSentBytes).toBeGreaterThan(0);
@@ -135,18 +135,18 @@ it(
 );
 
 it(
-  "answers a write of its own whose reply a snapshot has swallowed as unknown, and takes the next one at once",
+  "replies UNKNOWNOUTCOME to a write whose entry was replaced by a snapshot, and accepts the next write at once",
   async () => {
     const leader = await cluster.leader();
     const follower = (leader + 1) % 3;
     const installed = cluster.log(follower).split("installed a snapshot").length;
     const client = await cluster.client(follower);
     expect(await client.call("SET", "deaf", "0")).toBe("OK");
-    // The write reaches the leader and is agreed; the follower hears nothing of that.
+    // The write reaches the leader and is committed, but the follower receives nothing.
     proxies[follower].lose();
-    const swallowed = client.call("INCR", "deaf");
+    const pendingWrite = client.call("INCR", "deaf");
     await until(
-      "the write is agreed",
+      "the write is committed",
       async () => (await cluster.call(leader, "GET", "deaf")) === "1",
     );
     const writer = await cluster.client(leader);
@@ -157,7 +157,7 @@ it(
       return cluster.log(follower).split("installed a snapshot").length > installed;
     });
     const startedAtMs = performance.now();
-    const reply = await swallowed;
+    const reply = await pendingWrite;
     expect(reply).toBeInstanceOf(RespError);
     expect((reply as RespError).text).toMatch(/^UNKNOWNOUTCOME /);
     expect(await client.call("INCR", "deaf")).toBe(2);

@@ -1,7 +1,7 @@
 /**
- * The largest value there may be (proto-max-bulk-len) goes through a follower and through the leader: one frame in pieces,
- * one log record, one answer. That heartbeats pass it is shown in peers/large-frames.test.ts, where no pause of a busy
- * machine can be taken for a wait behind it; here the elections that there were are told.
+ * Writes a value of the maximum size (proto-max-bulk-len) through a follower and through the leader: one fragmented frame, one log
+ * record and one reply. Elections are only reported here, since a busy machine can cause them too. peers/large-frames.test.ts checks
+ * that heartbeats overtake such a frame.
  */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { TestCluster, report, until } from "./harness/cluster.ts";
@@ -16,7 +16,7 @@ let order: readonly number[];
 beforeAll(async () => {
   cluster = await TestCluster.start({
     settings: {
-      // How long it takes is the disk's matter: three copies are synced on one machine, beside other tests.
+      // The duration depends on the disk: three copies are synced on one machine, alongside other tests.
       "proposal-timeout-ms": "120000",
     },
   });
@@ -27,14 +27,14 @@ afterAll(async () => {
   await cluster?.close();
 });
 
-/** Frames that a node has got from the others. */
+/** The number of frames that a node has received from its peers. */
 async function receivedFrames(index: number): Promise<number> {
-  const answer = await fetch(`http://127.0.0.1:${cluster.nodes[index].httpPort}/metrics`);
-  const line = /^ferrite_peer_received_frames_total (\d+)$/m.exec(await answer.text());
+  const response = await fetch(`http://127.0.0.1:${cluster.nodes[index].httpPort}/metrics`);
+  const line = /^ferrite_peer_received_frames_total (\d+)$/m.exec(await response.text());
   return Number(line![1]);
 }
 
-/** The term the cluster is in. */
+/** The highest term of any node. */
 async function term(): Promise<number> {
   const terms = await Promise.all(
     cluster.nodes.map(async ({ index }) => Number((await cluster.status(index)).get("term"))),
@@ -53,7 +53,7 @@ async function write(through: number, key: string): Promise<void> {
   expect(await client.call("STRLEN", key)).toBe(VALUE_BYTES);
   client.close();
   for (const { index } of cluster.nodes) {
-    await until("the value is there", async () => {
+    await until("the node has the value", async () => {
       return (await cluster.call(index, "STRLEN", key)) === VALUE_BYTES;
     });
     expect(await cluster.call(index, "GETRANGE", key, "-14", "-1")).toBe("01234567890123");
@@ -64,10 +64,10 @@ async function write(through: number, key: string): Promise<void> {
   expect(frames).toBeGreaterThan(0);
 }
 
-it("a value of 64 MB that is written through a follower is on every node", async () => {
+it("a 64 MB value written through a follower is replicated to every node", async () => {
   await write(order[1], "through-follower");
 });
 
-it("a value of 64 MB that is written through the leader is on every node", async () => {
+it("a 64 MB value written through the leader is replicated to every node", async () => {
   await write(order[0], "through-leader");
 });

@@ -222,7 +222,7 @@ describe("a new sharded cluster", () => {
     const [atSource, atTarget] = await Promise.all(reads);
     const redirection = { text: expect.stringMatching(/^MOVED /) };
     expect(atSource).toEqual(redirection);
-    // A follower that has not heard of the move yet redirects to the source.
+    // A follower that has not learned of the move yet redirects to the source.
     expect(atTarget).toEqual(atTarget instanceof RespError ? redirection : "new");
     await cluster.settled();
     expect(await to.client.call("GET", "moved")).toBe("new");

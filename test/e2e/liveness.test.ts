@@ -1,4 +1,4 @@
-/** Members ping each other on datagrams: who is gone is seen soon, who is back is forgiven, and nobody else has a say in it. */
+/** The UDP failure detector: it soon suspects a member that is down, clears the suspicion on its return, and ignores outsiders. */
 import { randomBytes } from "node:crypto";
 import { createSocket } from "node:dgram";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -8,21 +8,21 @@ import { eventually } from "./harness/eventually.ts";
 
 const NODES = [0, 1, 2];
 const FLOOD_DATAGRAMS = 30_000;
-/** After so many the loop of this process gets a turn. */
+/** The test yields to the event loop after this many datagrams. */
 const FLOOD_BATCH = 500;
 const DATAGRAM_BYTES = 66;
 
 let cluster: TestCluster;
 beforeAll(async () => {
   cluster = await TestCluster.start({ settings: { "gossip-port": "0" } });
-  await until("everybody answers everybody", async () => {
-    const flags = await Promise.all(NODES.map((node) => answering(node)));
+  await until("all nodes respond to each other's pings", async () => {
+    const flags = await Promise.all(NODES.map((node) => respondingPeers(node)));
     return flags.every((count) => count === 2);
   });
 });
 afterAll(() => cluster.close());
 
-/** The flags that a node's CLUSTER NODES has for another one. */
+/** The flags of `member` in the CLUSTER NODES output of node `asked`. */
 async function flagsOf(asked: number, member: number): Promise<string> {
   const text = await cluster.call(asked, "CLUSTER", "NODES");
   if (typeof text !== "string") throw new Error(`CLUSTER NODES: ${JSON.stringify(text)}`);
@@ -32,8 +32,8 @@ async function flagsOf(asked: number, member: number): Promise<string> {
   return line.split(" ")[2];
 }
 
-/** How many others have answered its pings. */
-async function answering(node: number): Promise<number> {
+/** The number of peers that have responded to the node's pings. */
+async function respondingPeers(node: number): Promise<number> {
   const text = await metricsOf(node);
   return [...text.matchAll(/^ferrite_probe_response_seconds\{/gm)].length;
 }
@@ -43,7 +43,7 @@ async function metricsOf(node: number): Promise<string> {
   return await (await fetch(`http://${host}:${httpPort}/metrics`)).text();
 }
 
-/** Where a node takes datagrams, as it says itself. */
+/** The failure detector's UDP port, taken from the node's log. */
 function datagramPort(node: number): number {
   const ports = [
     ...cluster.log(node).matchAll(/"port":(\d+),"msg":"The failure detector is listening/g),
@@ -55,7 +55,7 @@ async function untilSeen(member: number, isSuspected: boolean): Promise<number> 
   const sinceMs = performance.now();
   const others = NODES.filter((node) => node !== member);
   await until(
-    `all others take node${member + 1} for ${isSuspected ? "gone" : "alive"}`,
+    `all others consider node${member + 1} ${isSuspected ? "down" : "alive"}`,
     async () => {
       const flags = await Promise.all(others.map((other) => flagsOf(other, member)));
       return flags.every((each) => each.includes("fail") === isSuspected);
@@ -65,18 +65,18 @@ async function untilSeen(member: number, isSuspected: boolean): Promise<number> 
 }
 
 describe("a member", () => {
-  it("that stands still is suspected by all others, and forgiven when it goes on", async () => {
+  it("that is paused is suspected by all others, until it resumes", async () => {
     const member = ((await cluster.leader()) + 1) % 3;
     process.kill(cluster.pid(member), "SIGSTOP");
     const suspectedMs = await untilSeen(member, true);
     process.kill(cluster.pid(member), "SIGCONT");
-    const forgivenMs = await untilSeen(member, false);
+    const clearedMs = await untilSeen(member, false);
     report(
-      `suspected after ${suspectedMs.toFixed()} ms, forgiven after ${forgivenMs.toFixed()} ms`,
+      `suspected after ${suspectedMs.toFixed()} ms, forgiven after ${clearedMs.toFixed()} ms`,
     );
   });
 
-  it("that is killed is suspected by all others until it is back", async () => {
+  it("that is killed is suspected by all others, until it restarts", async () => {
     const member = ((await cluster.leader()) + 1) % 3;
     await cluster.end(member, "SIGKILL");
     report(`suspected after ${(await untilSeen(member, true)).toFixed()} ms`);
@@ -86,19 +86,19 @@ describe("a member", () => {
   });
 });
 
-it("A leader that stands still is replaced, and follows when it goes on", async () => {
+it("A paused leader is replaced, and catches up when it resumes", async () => {
   const leader = await cluster.leader();
   const other = (leader + 1) % 3;
   process.kill(cluster.pid(leader), "SIGSTOP");
   expect(await cluster.call(other, "SET", "written", "without it")).toBe("OK");
   process.kill(cluster.pid(leader), "SIGCONT");
   await untilSeen(leader, false);
-  await until("it has what was written", async () => {
+  await until("the old leader has the write", async () => {
     return (await cluster.call(leader, "GET", "written")) === "without it";
   });
 });
 
-/** Sends them to whoever leads. What nobody may notice of it. */
+/** Floods the leader with random datagrams, and checks that nothing but a metric changes. */
 async function flood(): Promise<void> {
   const leader = await cluster.leader();
   const before = await cluster.status(leader);
@@ -123,34 +123,34 @@ async function flood(): Promise<void> {
     return /^ferrite_probe_floods_total [1-9]/m.test(await metricsOf(leader));
   });
 }
-it("A flood of made-up datagrams changes neither who leads nor who is suspected", async () => {
-  // What other programs do to the machine at that moment is not its doing, and is over in another one.
+it("A flood of random datagrams causes no election and no suspicion", async () => {
+  // Retries, because other load on the machine can cause an election or a suspicion too.
   await eventually(flood);
 });
 
-it("Where datagrams do not get through the node works on, and the others say so once", async () => {
+it("A node that UDP cannot reach keeps working, and the others warn about it once", async () => {
   const member = ((await cluster.leader()) + 1) % 3;
   const others = NODES.filter((node) => node !== member);
   await cluster.end(member, "SIGTERM");
-  // Those that stood still in the tests before may have been warned of.
+  // Skips the log so far, which may have warnings about nodes that earlier tests paused.
   const before = new Map(others.map((node) => [node, cluster.log(node).length]));
   const warning = "Members do not respond to UDP pings";
-  /** That they do not answer, and that they do again, in turn. */
-  const told = (node: number): readonly string[] => {
+  /** The warnings about missing pings and the notices of recovery, in log order. */
+  const pingMessages = (node: number): readonly string[] => {
     const log = cluster.log(node).slice(before.get(node));
     return (
       log.match(/Members do not respond to UDP pings|All members respond to pings again/g) ?? []
     );
   };
-  const [nobody] = await freePorts(1);
-  cluster.spawn(member, { "gossip-announce": `127.0.0.1:${nobody}` });
+  const [unusedPort] = await freePorts(1);
+  cluster.spawn(member, { "gossip-announce": `127.0.0.1:${unusedPort}` });
   await cluster.ready(member);
-  await until("the others warn", () => others.every((node) => told(node).includes(warning)));
+  await until("the others warn", () => others.every((node) => pingMessages(node).includes(warning)));
   await untilSeen(member, false);
   expect(await cluster.call(member, "SET", "blocked", "yes")).toBe("OK");
-  // Where the machine stands still it may be taken for gone in between, and missed anew.
+  // A stall of the machine may cause a second warning, but only after a notice of recovery.
   for (const node of others) {
-    const all = told(node);
+    const all = pingMessages(node);
     expect(all.filter((text, at) => text === all[at - 1])).toEqual([]);
   }
 });

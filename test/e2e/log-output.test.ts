@@ -1,4 +1,4 @@
-/** What a node and a cluster say, when nobody takes it: they go on, count what is lost, and tell of it later. */
+/** When log output cannot be written, a node or cluster keeps running, counts the lost lines, and reports them later. */
 import { spawn, type ChildProcess, type StdioOptions } from "node:child_process";
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -23,7 +23,7 @@ interface Program {
   readonly lostLines: () => Promise<number>;
 }
 
-/** Runs `ferrite` until the test is over, with a node that serves at `port`. */
+/** Runs `ferrite` until the end of the test, and waits until its node is ready. */
 async function run(
   words: (ports: { readonly port: number; readonly httpPort: number }) => readonly string[],
   output: StdioOptions,
@@ -72,7 +72,7 @@ async function call(port: number, ...words: string[]): Promise<unknown> {
 }
 
 it.skipIf(!SmallDisk.isPossible())(
-  "a node whose log file is on a full volume goes on, and says how many lines are missing when there is room",
+  "a node keeps serving while its log file's volume is full, and logs the number of lost lines once space is freed",
   async () => {
     const volume = SmallDisk.mount(VOLUME_BYTES)!;
     onTestFinished(() => volume.unmount());
@@ -82,26 +82,26 @@ it.skipIf(!SmallDisk.isPossible())(
     closeSync(log);
     volume.fill();
     await until("a line is lost", async () => {
-      // Which it tells.
+      // The node logs each SIGHUP.
       node.process.kill("SIGHUP");
       return (await node.lostLines()) > 0;
     });
     expect(await call(node.port, "SET", "k", "v")).toBe("OK");
     volume.relieve();
-    await until("the log tells of it", () =>
+    await until("the log reports the lost lines", () =>
       /"lines":[1-9]\d*,"reason":"ENOSPC[^\n]*log lines are missing/.test(
         readFileSync(logFile, "utf8"),
       ),
     );
     const lost = await node.lostLines();
     node.process.kill("SIGHUP");
-    await until("it goes on", () => /missing before[^]*SIGHUP/.test(readFileSync(logFile, "utf8")));
+    await until("logging has resumed", () => /missing before[^]*SIGHUP/.test(readFileSync(logFile, "utf8")));
     expect(await node.lostLines()).toBe(lost);
   },
 );
 
 it.skipIf(!FreezableDisk.isPossible())(
-  "a node serves on while the disk of its log does not answer, and loses nothing of a short pause",
+  "a node keeps serving while its log file's disk is frozen, and loses no line in a short freeze",
   async () => {
     const volume = FreezableDisk.mount()!;
     onTestFinished(() => volume.unmount());
@@ -112,16 +112,16 @@ it.skipIf(!FreezableDisk.isPossible())(
     volume.freeze();
     onTestFinished(() => volume.thaw());
     node.process.kill("SIGHUP");
-    // It tells of the signal between two of these answers, or before them.
+    // The node logs the signal before or between these replies.
     for (const value of ["1", "2", "3"])
       expect(await call(node.port, "SET", "k", value)).toBe("OK");
     volume.thaw();
-    await until("the line is there", () => readFileSync(logFile, "utf8").includes("SIGHUP"));
+    await until("the signal is logged", () => readFileSync(logFile, "utf8").includes("SIGHUP"));
     expect(await node.lostLines()).toBe(0);
   },
 );
 
-it("a node goes on when the reader of its log has gone away", async () => {
+it("a node keeps serving after the reader of its log output closes the pipe", async () => {
   const node = await run(startWords("gone", "json"), ["ignore", "pipe", "inherit"]);
   node.process.stdout!.destroy();
   await until("a line is lost", async () => {
@@ -131,7 +131,7 @@ it("a node goes on when the reader of its log has gone away", async () => {
   expect(await call(node.port, "SET", "k", "v")).toBe("OK");
 });
 
-it("a cluster of `ferrite dev` goes on when nobody reads what it prints", async () => {
+it("`ferrite dev` keeps running after its stdout and stderr are closed", async () => {
   const data = join(directory, "dev");
   const dev = await run(
     ({ port, httpPort }) => {
@@ -140,7 +140,7 @@ it("a cluster of `ferrite dev` goes on when nobody reads what it prints", async 
     },
     ["ignore", "pipe", "pipe"],
   );
-  // From then on it tells what its node warns of.
+  // After its startup banner, `ferrite dev` prints the warnings of its node.
   let printed = "";
   dev.process.stdout!.on("data", (bytes: Buffer) => (printed += bytes.toString()));
   await until("the cluster is announced", () => printed.includes("Ctrl-C stops it"));

@@ -1,4 +1,4 @@
-/** Far more log than a node holds in memory, on encrypted disks. */
+/** A Raft log that is far larger than the log cache, on encrypted disks. */
 import { randomBytes } from "node:crypto";
 import { expect, it, onTestFinished } from "vitest";
 import { TestCluster } from "./harness/cluster.ts";
@@ -8,7 +8,7 @@ const NODES = [0, 1, 2];
 const WRITES = 200;
 const PIECE_BYTES = 50_000;
 
-it("a follower gets what it has missed from the leader's disk, and all start again with it", async () => {
+it("a follower catches up from the log on the leader's disk, and all nodes replay that log after a restart", async () => {
   const cluster = await TestCluster.start({
     settings: {
       "log-cache-bytes": "1mb",

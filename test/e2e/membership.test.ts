@@ -7,7 +7,7 @@ import { Load } from "./load/load.ts";
 import { eventually } from "./harness/eventually.ts";
 
 const TIMEOUT_MS = 600_000;
-/** Acknowledged writes that every connection must see while a change is on its way. */
+/** The number of acknowledged writes that each connection must see at each stage of a change. */
 const WRITES = 64;
 
 interface MemberFacts {
@@ -47,7 +47,7 @@ async function voters(node: number): Promise<readonly string[]> {
     .toSorted();
 }
 
-/** Runs `change` under load through `nodes`; afterwards every promise must have been kept, as every one of them sees it. */
+/** Runs `change` under write load on `nodes`, then checks on each of them that no write failed, was lost or was duplicated. */
 async function underLoad(
   name: string,
   nodes: readonly number[],
@@ -80,19 +80,19 @@ async function add(asked: number, index: number): Promise<void> {
   await cluster.ready(index);
 }
 
-/** Removes a member, whose process must then end by itself. */
+/** Removes a member, whose process must then exit by itself. */
 async function remove(asked: number, index: number): Promise<void> {
   const { name } = cluster.nodes[index];
   const removed = await member(asked, "remove", name);
   expect(removed).toMatchObject({ exitCode: 0 });
   expect(removed.output).toContain(`remove ${name}: done`);
-  await until(`${name} has ended`, () => !cluster.isRunning(index));
+  await until(`${name} has exited`, () => !cluster.isRunning(index));
   expect(cluster.log(index)).toMatch(/removed from (the )?cluster/i);
 }
 
 describe("a cluster under load", () => {
   it(
-    "refuses what makes no sense, with the reason",
+    "refuses invalid membership changes with the reason",
     async () => {
       const unknown = await member(0, "remove", "nobody");
       expect(unknown.exitCode).toBe(1);
@@ -108,7 +108,7 @@ describe("a cluster under load", () => {
   );
 
   it(
-    "grows from three to five and shrinks to three again, without an error for anybody (O08)",
+    "grows from three nodes to five and shrinks to three, without client errors (O08)",
     async () => {
       await underLoad("grow", [0, 1, 2], async (load) => {
         await add(1, 3);
@@ -118,11 +118,11 @@ describe("a cluster under load", () => {
       await eventually(async () => {
         expect(await voters(3)).toEqual(["node1", "node2", "node3", "node4", "node5"]);
       });
-      // Two of the founders go, whoever of them leads.
+      // Removes two founders, one of which may be the leader.
       await underLoad("shrink", [2, 3, 4], async (load) => {
         await remove(3, 0);
         await load.acknowledged(WRITES);
-        // A member can be asked for its own removal, and the command hears the end from the others.
+        // A member can be asked to remove itself. The CLI then gets the result from the other members.
         await remove(1, 1);
       });
       for (const node of [2, 3, 4]) {
@@ -135,7 +135,7 @@ describe("a cluster under load", () => {
   );
 
   it(
-    "takes a node back whose disk was lost, under its old name and a new id (O05, O07)",
+    "readmits a node that lost its disk, under its old name and with a new ID (O05, O07)",
     async () => {
       const lost = cluster.nodes[4];
       const before = (await members(2)).find(({ name }) => name === lost.name);
@@ -144,7 +144,7 @@ describe("a cluster under load", () => {
         rmSync(lost.dataDir, { recursive: true, force: true });
         cluster.spawn(4);
         await until(
-          "the new disk votes",
+          "the wiped node is a voter",
           async () => {
             const now = (await members(2)).filter(({ name }) => name === lost.name);
             return now.length === 1 && now[0].role === "voter" && now[0].id !== before?.id;
@@ -153,7 +153,7 @@ describe("a cluster under load", () => {
         );
         await cluster.ready(4);
       });
-      // It really counts: with one of the others gone the two that are left go on.
+      // The new node counts towards the quorum: with another node down, the remaining two still accept writes.
       await cluster.end(2, "SIGKILL");
       await underLoad("after the replacement", [3, 4], () => Promise.resolve());
       cluster.spawn(2);
@@ -163,11 +163,11 @@ describe("a cluster under load", () => {
   );
 
   it(
-    "does not let the disk of a removed member back in, and says how it can come back (R31)",
+    "refuses a removed member that still has its old data, and logs how it can rejoin (R31)",
     async () => {
       const removed = cluster.nodes[0];
       cluster.spawn(0);
-      await until("it has ended", () => !cluster.isRunning(0));
+      await until("the removed node has exited", () => !cluster.isRunning(0));
       await cluster.says(0, "empty data directory");
       rmSync(removed.dataDir, { recursive: true, force: true });
       await add(2, 0);

@@ -1,16 +1,16 @@
-/** "No memory is moved" (packages/node/DESIGN.md). V8 tells when it gives up an assumption that its compiled code has relied on. */
+/** Checks "No memory is moved" (packages/node/DESIGN.md), by tracing when V8 invalidates an assumption of its optimized code. */
 import { expect, it } from "vitest";
 import { TestCluster } from "./harness/cluster.ts";
 
-const TELL =
+const TRACE =
   "import{setFlagsFromString}from'node:v8';setFlagsFromString('--trace-protector-invalidation');";
 const MOVE = "new(ArrayBuffer)(8).transfer()";
 /** Node.js 24 itself invalidates the excluded cell with the first Buffer that its native code creates, such as a hash digest. */
-const GIVEN_UP = /Invalidating protector cell (?!TypedArrayLengthLookupChain)\w+/g;
+const INVALIDATION = /Invalidating protector cell (?!TypedArrayLengthLookupChain)\w+/g;
 const LARGE_VALUE_BYTES = 3_000_000;
 
-/** What V8 has given up in a node that ran `preload`, and was asked what goes through other threads or WebAssembly. */
-async function givenUp(preload: string): Promise<readonly string[]> {
+/** Starts a node with `preload`, runs requests that use other threads or WebAssembly, and returns V8's invalidations. */
+async function invalidations(preload: string): Promise<readonly string[]> {
   const environment = { NODE_OPTIONS: `--import=data:text/javascript,${preload}` };
   const cluster = await TestCluster.start({ nodes: 1, environment });
   try {
@@ -18,18 +18,18 @@ async function givenUp(preload: string): Promise<readonly string[]> {
     expect(await cluster.call(0, "SET", "large", "x".repeat(LARGE_VALUE_BYTES))).toBe("OK");
     expect(await cluster.call(0, "ACL", "SETUSER", "shop", "on", ">a long password")).toBe("OK");
     expect(await cluster.call(0, "AUTH", "shop", "a long password")).toBe("OK");
-    await askAnswers(`http://${cluster.nodes[0].host}:${cluster.nodes[0].httpPort}`);
+    await useSemanticCache(`http://${cluster.nodes[0].host}:${cluster.nodes[0].httpPort}`);
     expect(await cluster.end(0, "SIGTERM")).toBe(0);
-    return cluster.log(0).match(GIVEN_UP) ?? [];
+    return cluster.log(0).match(INVALIDATION) ?? [];
   } finally {
     await cluster.close();
   }
 }
 
-/** So many that their compact form needs more than a page of WebAssembly. */
-async function askAnswers(address: string): Promise<void> {
+/** Fills and queries the semantic cache, with enough embeddings that their compact form exceeds one WebAssembly page. */
+async function useSemanticCache(address: string): Promise<void> {
   const post = async (path: string, number: number, fields: object): Promise<unknown> => {
-    const embedding = Array.from({ length: 4096 }, (_, place) => Math.sin(number * place + 1));
+    const embedding = Array.from({ length: 4096 }, (_, dimension) => Math.sin(number * dimension + 1));
     const body = JSON.stringify({ embedding, model_id: "m", ...fields });
     const headers = { "content-type": "application/json" };
     return await (await fetch(address + path, { method: "POST", headers, body })).json();
@@ -40,10 +40,10 @@ async function askAnswers(address: string): Promise<void> {
   expect(await post("/query", 7, { threshold: 0.99 })).toMatchObject({ response: "7" });
 }
 
-it("V8 gives up nothing for passwords, large values and answers", async () => {
-  expect(await givenUp(TELL)).toEqual([]);
+it("password hashing, large values and the semantic cache invalidate no V8 protector cell", async () => {
+  expect(await invalidations(TRACE)).toEqual([]);
 });
 
-it("canary: memory that is moved is seen", async () => {
-  expect(await givenUp(TELL + MOVE)).toContain("Invalidating protector cell ArrayBufferDetaching");
+it("canary: detaching an ArrayBuffer is detected", async () => {
+  expect(await invalidations(TRACE + MOVE)).toContain("Invalidating protector cell ArrayBufferDetaching");
 });

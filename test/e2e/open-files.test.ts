@@ -1,4 +1,4 @@
-/** A node that may have few open files (`ulimit -n`), and connections that take all of them. */
+/** A node with a low open file limit (`ulimit -n`), and connections that exhaust it. */
 import { readdirSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -6,7 +6,7 @@ import { TestCluster, until } from "./harness/cluster.ts";
 
 const OPEN_FILES_MAX = 256;
 const VALUE = "x".repeat(50_000);
-/** Fill several segments. */
+/** Enough to fill several log segments. */
 const WRITES = 100;
 
 let cluster: TestCluster;
@@ -19,31 +19,31 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-it("holds maxclients against its open files, as Redis does", async () => {
+it("caps maxclients according to the open file limit, as Redis does", async () => {
   const [, text] = (await cluster.call(0, "CONFIG", "GET", "maxclients")) as [string, string];
-  const places = Number(text);
-  expect(places).toBeGreaterThan(50);
-  expect(places).toBeLessThan(OPEN_FILES_MAX / 2);
-  await cluster.says(0, `maxclients is reduced to ${places} because of the open file limit`);
-  expect(await cluster.call(0, "CONFIG", "SET", "maxclients", String(places + 1))).toMatchObject({
+  const maxClients = Number(text);
+  expect(maxClients).toBeGreaterThan(50);
+  expect(maxClients).toBeLessThan(OPEN_FILES_MAX / 2);
+  await cluster.says(0, `maxclients is reduced to ${maxClients} because of the open file limit`);
+  expect(await cluster.call(0, "CONFIG", "SET", "maxclients", String(maxClients + 1))).toMatchObject({
     text: expect.stringContaining(
-      `The operating system is not able to handle the specified number of clients, try with ${places}`,
+      `The operating system is not able to handle the specified number of clients, try with ${maxClients}`,
     ) as string,
   });
-  expect(await cluster.call(0, "CONFIG", "SET", "maxclients", String(places))).toBe("OK");
+  expect(await cluster.call(0, "CONFIG", "SET", "maxclients", String(maxClients))).toBe("OK");
 });
 
-it("writes on, in new segments of its log, when connections to another port have taken all open files", async () => {
+it("still creates log segments after HTTP connections have used up all file descriptors", async () => {
   const client = await cluster.client(0);
   const { httpPort } = cluster.nodes[0];
   const idle: Socket[] = [];
   try {
     for (let at = 0; at < OPEN_FILES_MAX; at++) {
-      // Beyond the limit they are closed as soon as they come.
+      // The node closes connections beyond the limit at once.
       idle.push(connect(httpPort, "127.0.0.1").on("error", () => undefined));
     }
     const descriptors = `/proc/${cluster.pid(0)}/fd`;
-    await until("no open file is left", () => readdirSync(descriptors).length >= OPEN_FILES_MAX);
+    await until("no file descriptor is left", () => readdirSync(descriptors).length >= OPEN_FILES_MAX);
     for (let at = 0; at < WRITES; at++) {
       expect(await client.call("SET", `key:${at}`, VALUE)).toBe("OK");
     }

@@ -1,4 +1,4 @@
-/** Processes and machines that stand still for a while and then go on as if nothing had happened (R29, R50). */
+/** Processes and machines that are paused or suspended, and then resume (R29, R50). */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -15,18 +15,18 @@ const QUEUE_BYTES = 1024 ** 2;
 const VALUE = "x".repeat(1000);
 /** More than the queue holds. */
 const FLOOD_WRITES = 3000;
-/** One alone would be slowed down; so many fill it with what each may always have on its way. */
+/** A single client would be throttled. This many fill the queue with the in-flight writes that each is always allowed. */
 const FLOOD_CLIENTS = 30;
 
-/** The node whose machine can sleep. */
+/** The node whose machine can be suspended. */
 const SLEEPER = 2;
 const HOUR_SECONDS = 3600;
 const STALENESS_MS = 100_000;
-/** Far below that, and above what libfaketime takes to notice. */
+/** Well below STALENESS_MS, and longer than libfaketime needs to notice a change. */
 const NOTICE_MS = 60_000;
-/** What is honoured after the clock was set has to be confirmed by then. */
+/** After a clock step, the node must reconfirm its ACL state within this time. */
 const RENEWAL_MS_MAX = 1000;
-/** How often the clock is set where the machine has so much to do that the others do not confirm it by then. */
+/** The number of clock steps to try, since a busy machine may miss that deadline. */
 const ATTEMPTS_MAX = 10;
 
 const files = mkdtempSync(join(tmpdir(), "ferrite-sleeping-machine-"));
@@ -62,16 +62,16 @@ function resume(node: number): void {
   paused.delete(node);
 }
 
-it("a node says that it has stood still, and that it was not at work", async () => {
+it("a node logs that it stalled because the operating system did not run it", async () => {
   pauseNode(0);
   await pause(2000);
   resume(0);
-  const said = /"lateMs":\d{3,},.*stalled because the operating system did not run the process/;
-  await expect.poll(() => cluster.log(0)).toMatch(said);
+  const stallMessage = /"lateMs":\d{3,},.*stalled because the operating system did not run the process/;
+  await expect.poll(() => cluster.log(0)).toMatch(stallMessage);
   await cluster.caughtUp();
 });
 
-it("a leader that stood still answers no linearizable read from the past, and its clients' writes count once (R29)", async () => {
+it("a paused leader serves no stale linearizable read after it resumes, and its clients' writes are applied once (R29)", async () => {
   for (let round = 0; round < ROUNDS; round++) {
     const leader = await cluster.leader();
     const other = (leader + 1) % 3;
@@ -99,7 +99,7 @@ it("a leader that stood still answers no linearizable read from the past, and it
   }
 });
 
-it("writes beyond proposal-queue-bytes are refused while the others stand still; what was taken is applied once they go on", async () => {
+it("while the followers are paused, writes beyond proposal-queue-bytes are refused, and the queued ones commit afterwards", async () => {
   const leader = await cluster.leader();
   const others = NODES.filter((node) => node !== leader);
   const clients = await Promise.all(
@@ -108,16 +108,16 @@ it("writes beyond proposal-queue-bytes are refused while the others stand still;
   const [client] = clients;
   for (const node of others) pauseNode(node);
   const commands = Array.from({ length: FLOOD_WRITES }, (_, at) => ["SET", `flood:${at}`, VALUE]);
-  const answers = commands
+  const replies = commands
     .flatMap((words, at) => clients[at % FLOOD_CLIENTS].pipeline([words]))
     .map(settled);
-  // The refusals stand behind the writes that wait, so that none of them is seen yet: the leader's counts tell.
+  // The error replies are queued behind the pending writes, so the test checks the leader's counters instead.
   await until("writes were refused", async () => {
     const statistics = await cluster.info(leader, "commandstats");
     return Number(/rejected_calls=(\d+)/.exec(statistics.get("cmdstat_set") ?? "")?.[1] ?? 0) > 0;
   });
   for (const node of others) resume(node);
-  const outcomes = (await Promise.all(answers)).map(outcomeOf);
+  const outcomes = (await Promise.all(replies)).map(outcomeOf);
   const taken = outcomes.filter((outcome) => outcome === "acknowledged").length;
   report(
     `of ${FLOOD_WRITES} writes ${taken} waited for the others, ${FLOOD_WRITES - taken} were refused`,
@@ -125,7 +125,7 @@ it("writes beyond proposal-queue-bytes are refused while the others stand still;
   expect(outcomes).not.toContain("unknown");
   expect(taken).toBeGreaterThan(0);
   expect(taken).toBeLessThan(FLOOD_WRITES);
-  await until("a write is taken", async () => (await client.call("SET", "after", "1")) === "OK");
+  await until("a write is accepted", async () => (await client.call("SET", "after", "1")) === "OK");
   for (const node of NODES) {
     const reader = await cluster.client(node);
     await reader.call("FERRITE.CONSISTENCY", "linearizable");
@@ -137,55 +137,55 @@ it("writes beyond proposal-queue-bytes are refused while the others stand still;
 });
 
 describe.skipIf(machine === null)("a machine", () => {
-  /** Sets it, and goes on asking until the node has been told again who may do what. False: it has refused somebody. */
+  /** Steps the wall clock, and sends requests until the ACL state must have been reconfirmed. Returns false if any was refused. */
   async function isServedAllTheTime(client: RespClient): Promise<boolean> {
     const logged = cluster.log(SLEEPER).length;
     machine!.setWallClock(HOUR_SECONDS);
     let isServed = true;
-    const look = async (): Promise<void> => {
+    const probe = async (): Promise<void> => {
       const reply = await client.call("ECHO", "still here");
       if (reply instanceof RespError) expect(reply.text).toMatch(/^CLUSTERDOWN /);
       else expect(reply).toBe("still here");
       isServed &&= !(reply instanceof RespError);
     };
     await until("the clock has jumped", async () => {
-      await look();
+      await probe();
       return cluster.log(SLEEPER).slice(logged).includes("the wall clock jumped");
     });
     const endMs = Date.now() + RENEWAL_MS_MAX + 200;
     while (Date.now() < endMs) {
-      await look();
+      await probe();
       await pause(5);
     }
     return isServed;
   }
-  it("whose wall clock is set goes on serving: its clients notice nothing", async () => {
+  it("whose wall clock is stepped keeps serving its clients without errors", async () => {
     const client = await cluster.client(SLEEPER);
     for (let attempt = 1; !(await isServedAllTheTime(client)); attempt++) {
-      expect(attempt, "clocks that were set, each with refusals").toBeLessThan(ATTEMPTS_MAX);
+      expect(attempt, "clock steps that each caused a refusal").toBeLessThan(ATTEMPTS_MAX);
     }
     client.close();
   });
 
-  it("that was suspended honours nobody by the users of before, until it has asked for them anew", async () => {
+  it("that was suspended rejects all requests until it has refreshed its ACL state", async () => {
     const client = await cluster.client(SLEEPER);
     expect(await client.call("SET", "before", "sleep")).toBe("OK");
     const others = NODES.filter((node) => node !== SLEEPER);
-    // Nobody is there who could tell it what has changed while it slept.
+    // With the other nodes paused, the node cannot learn what changed during the suspension.
     for (const node of others) pauseNode(node);
     machine!.suspend(HOUR_SECONDS);
     await until(
-      "nobody is honoured",
+      "the node rejects all requests",
       async () => (await client.call("GET", "before")) instanceof RespError,
       NOTICE_MS,
     );
     const refusal = await client.call("GET", "before");
     expect(refusal).toBeInstanceOf(RespError);
-    // As much older as the sleep has taken, not only as old as the monotonic clock makes it.
+    // The reported staleness includes the suspension, which the monotonic clock does not count.
     expect((refusal as RespError).text).toMatch(
       /^CLUSTERDOWN .* for 3[56]\d{5} ms, .*\(acl-max-staleness-ms\)$/,
     );
-    await until("it is in the log", () => /"suspendedMs":3[56]\d{5},/.test(cluster.log(SLEEPER)));
+    await until("the suspension is logged", () => /"suspendedMs":3[56]\d{5},/.test(cluster.log(SLEEPER)));
     for (const node of others) resume(node);
     await until("the node serves", async () => (await client.call("GET", "before")) === "sleep");
     client.close();

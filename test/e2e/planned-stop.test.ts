@@ -1,19 +1,19 @@
-/** Nodes that are asked to stop, under load: nobody is let down, and the process ends by itself (O10). */
+/** Graceful shutdown under load: no client gets an error, and the process exits by itself (O10). */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { TestCluster, pause, report, until } from "./harness/cluster.ts";
 import { ConnectionLost, type RespClient } from "./harness/resp-client.ts";
 import { Load } from "./load/load.ts";
 
-/** Acknowledged writes that every connection must see before a node stops, while it is away, and when it is back. */
+/** The number of acknowledged writes that each connection must see before, during and after a node's downtime. */
 const WARM_WRITES = 32;
-/** So long that somebody can come meanwhile, on any machine. */
+/** Long enough for a new client to connect during the delay, even on a slow machine. */
 const SHUTDOWN_DELAY_MS = 6000;
-/** Timers count in whole milliseconds, by a coarse clock. */
+/** Timers have a coarse resolution of whole milliseconds. */
 const TIMER_SLACK_MS = 10;
-/** A client with something else to do between two requests. */
+/** A client's think time between two requests. */
 const THINKING_MS = 5;
-/** In the first its last bytes are read, then its end, which is told in the next. */
-const TURNS_TO_SEE_AN_END = 3;
+/** Event loop ticks until a close is seen: one reads the last bytes, one the end of the stream, and one emits the event. */
+const TICKS_TO_SEE_A_CLOSE = 3;
 
 let cluster: TestCluster;
 beforeAll(async () => {
@@ -23,7 +23,7 @@ afterAll(async () => {
   await cluster.close();
 });
 
-it("all nodes are restarted one after the other, and clients of the others see no error (O10)", async () => {
+it("a rolling restart causes no error for clients of the other nodes (O10)", async () => {
   const gapsMs: number[] = [];
   for (const { index } of cluster.nodes) {
     const others = cluster.nodes.map((node) => node.index).filter((other) => other !== index);
@@ -46,13 +46,12 @@ it("all nodes are restarted one after the other, and clients of the others see n
 });
 
 /**
- * Counts up until the node closes the connection. What it was answered last; rejects when a request has no answer. It looks
- * before each request whether the connection is good, as clients do: the node also sends those away who were silent for too
- * long, and this process may have stood still.
+ * Increments a key until the node closes the connection, and returns the last count. Rejects if a request gets no reply. Like a real
+ * client, it checks the connection before each request: the node also closes idle connections, and this process may have stalled.
  */
 async function countUntilClosed(client: RespClient, key: string) {
   for (let count = 0; ; count++) {
-    for (let turn = 0; turn < TURNS_TO_SEE_AN_END; turn++) await nextTurn();
+    for (let turn = 0; turn < TICKS_TO_SEE_A_CLOSE; turn++) await nextTurn();
     if (!client.isOpen) return { count, closedAtMs: performance.now() };
     expect(await client.call("INCR", key)).toBe(count + 1);
     await pause(THINKING_MS);
@@ -63,7 +62,7 @@ function nextTurn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
-it("a node that stops says so first, serves on for a while, and lets its own clients go between two replies (O10)", async () => {
+it("a stopping node first reports not ready, serves for shutdown-delay-ms, and closes its clients between requests (O10)", async () => {
   const leader = await cluster.leader();
   await cluster.end(leader, "SIGTERM");
   cluster.spawn(leader, { "shutdown-delay-ms": String(SHUTDOWN_DELAY_MS) });
@@ -76,7 +75,7 @@ it("a node that stops says so first, serves on for a while, and lets its own cli
   await until("the node is not ready", async () => {
     return (await fetch(`http://127.0.0.1:${httpPort}/readyz`)).status === 503;
   });
-  // Who comes now is served all the same.
+  // A new client is still served.
   expect(await cluster.call(leader, "SET", "late", "served")).toBe("OK");
   expect(await end).toBe(0);
   expect(performance.now() - stoppedAtMs).toBeGreaterThan(SHUTDOWN_DELAY_MS);
@@ -85,14 +84,14 @@ it("a node that stops says so first, serves on for a while, and lets its own cli
   for (const [at, { count, closedAtMs }] of counts.entries()) {
     expect(count).toBeGreaterThan(0);
     expect(closedAtMs - stoppedAtMs).toBeGreaterThan(SHUTDOWN_DELAY_MS - TIMER_SLACK_MS);
-    // A write can not be behind, as a read could.
+    // Reads with a write command, which cannot be stale.
     expect(await cluster.call(other.index, "INCRBY", `own:${at}`, "0")).toBe(count);
   }
   cluster.spawn(leader);
   await cluster.ready(leader);
 });
 
-it("SHUTDOWN hands the lead over, and ends the process with status 0 (O10)", async () => {
+it("SHUTDOWN transfers leadership, and exits with status 0 (O10)", async () => {
   const index = ((await cluster.leader()) + 1) % cluster.nodes.length;
   const other = (index + 1) % cluster.nodes.length;
   await cluster.end(index, "SIGTERM");
@@ -115,7 +114,7 @@ it("SHUTDOWN hands the lead over, and ends the process with status 0 (O10)", asy
   await cluster.ready(index);
 });
 
-it("all nodes stopped at once end by themselves too, and keep what they have answered (O10)", async () => {
+it("nodes that are all stopped at once exit with status 0, and keep their acknowledged writes (O10)", async () => {
   const nodes = cluster.nodes.map(({ index }) => index);
   const load = new Load(cluster, { name: "all", nodes });
   await load.start();

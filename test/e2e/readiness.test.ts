@@ -1,6 +1,6 @@
 /**
- * PING and /readyz say the same at every moment: programs that start take the one for ready, orchestrators the other, and
- * neither lets clients in before they are served.
+ * PING and /readyz always agree. Applications use PING as their readiness check and orchestrators use /readyz, and neither may succeed
+ * before the node serves requests.
  */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { TestCluster, pause, report, until } from "./harness/cluster.ts";
@@ -28,7 +28,7 @@ async function isReady(node: number): Promise<boolean> {
   return (await fetch(`http://127.0.0.1:${cluster.nodes[node].httpPort}/readyz`)).status === 200;
 }
 
-/** What PING says until it says `last`. Wherever /readyz says the same before and after it, they agree. */
+/** Collects replies to PING until one matches `last`. Each must agree with /readyz, if that is the same before and after it. */
 async function pings(node: number, last: RegExp): Promise<string[]> {
   const client = await cluster.client(node);
   const seen: string[] = [];
@@ -43,7 +43,7 @@ async function pings(node: number, last: RegExp): Promise<string[]> {
   return seen;
 }
 
-it("a node that starts answers LOADING to PING until it serves", async () => {
+it("a starting node replies LOADING to PING until it serves", async () => {
   expect(await cluster.call(0, "SET", "k", "v")).toBe("OK");
   await Promise.all(NODES.map((node) => cluster.end(node, "SIGKILL")));
   cluster.spawn(0);
@@ -57,14 +57,14 @@ it("a node that starts answers LOADING to PING until it serves", async () => {
   for (const node of [1, 2]) cluster.spawn(node);
   const seen = await pings(0, /^PONG$/);
   expect(await textOf(client, "GET", "k")).toBe("v");
-  // None of them where this process stood still until the others were there.
+  // There may be no LOADING reply if this process stalled until the other nodes had started.
   expect(seen.slice(0, -1).filter((text) => text !== LOADING)).toEqual([]);
   report(`${seen.length - 1} times LOADING, then PONG, and the next read was answered`);
   client.close();
   await Promise.all(NODES.map((node) => cluster.ready(node)));
 });
 
-it("an election is none of its business, the loss of the majority is", async () => {
+it("a node stays ready during an election, but not after losing the quorum", async () => {
   const leader = await cluster.leader();
   const [asked, other] = NODES.filter((node) => node !== leader);
   const client = await cluster.client(asked);

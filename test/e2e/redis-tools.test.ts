@@ -1,4 +1,4 @@
-/** What Redis's own tools and frameworks expect of one server, at the followers of a cluster. */
+/** Behavior that Redis tools and frameworks expect from a single server, tested on the followers of a cluster. */
 import { execFile } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { connect } from "node:net";
@@ -23,7 +23,7 @@ beforeAll(async () => {
 afterAll(() => cluster?.close());
 
 it.skipIf(missingRedis() !== null)(
-  "sends redis-cli an RDB file, with the permissions of an export",
+  "sends redis-cli an RDB file, and requires the same permissions as an export",
   async () => {
     const folder = mkdtempSync(join(tmpdir(), "ferrite-rdb-"));
     onTestFinished(() => rmSync(folder, { recursive: true }));
@@ -70,14 +70,14 @@ it("turns keyspace events on for all nodes, also after a restart", async () => {
   expect(
     await cluster.call(there, "CONFIG", "GET", "notify-*", "set-max-listpack-entries"),
   ).toEqual(["notify-keyspace-events", "AE", "set-max-listpack-entries", "4"]);
-  let heard = "";
+  let received = "";
   const socket = connect(cluster.nodes[there].port, "127.0.0.1").on(
     "data",
-    (bytes) => (heard += bytes.toString()),
+    (bytes) => (received += bytes.toString()),
   );
   onTestFinished(() => void socket.destroy());
   socket.write("SUBSCRIBE __keyevent@0__:new\r\n");
-  await until("the subscription is confirmed", () => heard.includes(":1"));
+  await until("the subscription is confirmed", () => received.includes(":1"));
   await call("SET session 1");
-  await until("the event arrives", () => heard.includes("session"));
+  await until("the event arrives", () => received.includes("session"));
 });

@@ -1,4 +1,4 @@
-/** A node that can not start rightly says why in one message, ends with a status that is not 0, and deletes nothing. */
+/** A node that cannot start safely prints one message with the reason, exits with a non-zero status, and deletes nothing. */
 import {
   cpSync,
   mkdirSync,
@@ -41,7 +41,7 @@ async function startedNode(settings: Readonly<Record<string, string>> = {}): Pro
   return cluster;
 }
 
-/** Runs `ferrite start` with a node's settings to its end. */
+/** Runs `ferrite start` with a node's settings until it exits. */
 function start(
   cluster: TestCluster,
   index: number,
@@ -52,7 +52,7 @@ function start(
   });
 }
 
-/** It ended by itself, with one sentence for people and no stack. */
+/** Expects exit status 1 and a one-line message without a stack trace. */
 function expectRefusal(result: ProgramResult, ...patterns: readonly RegExp[]): void {
   expect(result.exitCode, result.output + result.errorOutput).toBe(1);
   const lines = result.errorOutput.trim().split("\n");
@@ -86,7 +86,7 @@ describe("a node with wrong settings", () => {
     );
   });
 
-  it("refuses a value that is not legal and names setting and value", async () => {
+  it("refuses an invalid value, and names the setting and the value", async () => {
     const cluster = await oneNode();
     expectRefusal(await start(cluster, 0, { maxclients: "many" }), /maxclients/, /many/);
   });
@@ -103,7 +103,7 @@ describe("a node with wrong settings", () => {
 });
 
 describe("a node with wrong certificates", () => {
-  it("refuses a certificate that another authority has signed, and names file and setting", async () => {
+  it("refuses a certificate from another CA, and names the file and the setting", async () => {
     const cluster = await TestCluster.prepare();
     clusters.push(cluster);
     const foreign = await ensureDevelopmentCertificates({
@@ -115,7 +115,7 @@ describe("a node with wrong certificates", () => {
     expectRefusal(result, /node1\.crt/, /does not chain to a trusted CA/, /peer-tls-ca-cert-file/);
   });
 
-  it("refuses the certificate of another name, and names both", async () => {
+  it("refuses a certificate for another node name, and names both", async () => {
     const cluster = await TestCluster.prepare();
     clusters.push(cluster);
     const flags = cluster.flags(1).join(" ");
@@ -128,7 +128,7 @@ describe("a node with wrong certificates", () => {
     expectRefusal(result, /node2\.crt/, /is not this node's, it covers: node2/, /"node1"/);
   });
 
-  it("refuses a certificate file that is not there, and names it", async () => {
+  it("refuses a missing key file, and names it", async () => {
     const cluster = await TestCluster.prepare();
     clusters.push(cluster);
     const result = await start(cluster, 0, { "peer-tls-key-file": join(directory, "nowhere.key") });
@@ -136,7 +136,7 @@ describe("a node with wrong certificates", () => {
   });
 });
 
-describe("a node whose ports are taken", () => {
+describe("a node whose ports are in use", () => {
   it.each(["port", "http-port", "peer-port"])("names the %s", async (setting) => {
     const blocker = createServer();
     await new Promise<void>((resolve) => blocker.listen(0, "127.0.0.1", resolve));
@@ -159,7 +159,7 @@ describe("a node whose ports are taken", () => {
 });
 
 describe("a node's data directory", () => {
-  it("is refused while a living node uses it, and that node goes on", async () => {
+  it("is refused while another node uses it, and that node keeps serving", async () => {
     const cluster = await startedNode();
     const pid = cluster.pid(0);
     const result = await start(cluster, 0, { port: "0", "http-port": "no" });
@@ -176,7 +176,7 @@ describe("a node's data directory", () => {
     expect(await cluster.call(0, "GET", "a")).toBe("1");
   });
 
-  it("is refused to a node of another name", async () => {
+  it("is refused to a node with another name", async () => {
     const cluster = await startedNode();
     await ended(cluster);
     expectRefusal(
@@ -200,7 +200,7 @@ describe("a node's data directory", () => {
     expect(contents(log)).toEqual(before);
   });
 
-  it("is refused when it was made as a cluster of one and peers are set now", async () => {
+  it("is refused if it belongs to a single-node cluster and peers are now set", async () => {
     const alone = await startedNode();
     await alone.call(0, "SET", "a", "1");
     await ended(alone);
@@ -210,7 +210,7 @@ describe("a node's data directory", () => {
     expectRefusal(result, /holds a cluster of one/, /node2, node3/);
   });
 
-  it("is refused when it was made as one of three and no peers are set now", async () => {
+  it("is refused if it belongs to a three-node cluster and no peers are set", async () => {
     const trio = await TestCluster.start();
     clusters.push(trio);
     await ended(trio);
@@ -219,7 +219,7 @@ describe("a node's data directory", () => {
     expectRefusal(result, /cluster of node1, node2, node3/, /neither peers nor seeds are set/);
   });
 
-  it("is refused when a file of it is not readable, and names the file", async () => {
+  it("is refused if one of its files is invalid, and the message names the file", async () => {
     const cluster = await startedNode();
     await ended(cluster);
     const path = join(cluster.nodes[0].dataDir, "genesis.json");
@@ -231,13 +231,13 @@ describe("a node's data directory", () => {
   });
 });
 
-describe("a node with a damaged log", () => {
-  it("names file and offset of a byte that changed in an older record, and deletes nothing", async () => {
+describe("a node with a corrupt log", () => {
+  it("names the file and offset of a corrupt older record, and deletes nothing", async () => {
     const cluster = await startedNode({ "log-segment-bytes": "1mb" });
     for (let at = 0; at < 200; at++) await cluster.call(0, "SET", `k${at}`, `value-${at}-value`);
     await ended(cluster);
     const log = join(cluster.nodes[0].dataDir, "log");
-    const [path, offset] = placeOf(log, "value-100-value");
+    const [path, offset] = findInLog(log, "value-100-value");
     const bytes = readFileSync(path);
     bytes[offset + 3] = bytes[offset + 3] ^ 1;
     writeFileSync(path, bytes);
@@ -258,13 +258,13 @@ describe("a node with a damaged log", () => {
     expect(await cluster.call(0, "GET", "k199")).toBe("value-199-value");
   });
 
-  it("cuts a torn last record off and keeps what was acknowledged before it", async () => {
+  it("truncates a torn last record, and keeps the writes before it", async () => {
     const cluster = await startedNode({ "log-segment-bytes": "1mb" });
     for (let at = 0; at < 20; at++) await cluster.call(0, "SET", `k${at}`, `value-${at}-value`);
     await ended(cluster);
-    const [path, offset] = placeOf(join(cluster.nodes[0].dataDir, "log"), "value-19-value");
+    const [path, offset] = findInLog(join(cluster.nodes[0].dataDir, "log"), "value-19-value");
     const bytes = readFileSync(path);
-    // As after a power cut in the middle of the last write: its end never reached the disk.
+    // Simulates a power failure during the last write, whose end never reached the disk.
     bytes.fill(0, offset + 4);
     writeFileSync(path, bytes);
     cluster.spawn(0);
@@ -275,7 +275,7 @@ describe("a node with a damaged log", () => {
   });
 });
 
-describe("a cluster of one", () => {
+describe("a single-node cluster", () => {
   it("needs no settings but free ports: it starts, writes, and survives kill -9", async () => {
     const home = join(directory, "no-settings");
     mkdirSync(home);
@@ -292,8 +292,8 @@ describe("a cluster of one", () => {
   });
 });
 
-/** File and offset at which a text stands in the log. */
-function placeOf(log: string, text: string): [path: string, offset: number] {
+/** Returns the log file that contains a text, and its offset. */
+function findInLog(log: string, text: string): [path: string, offset: number] {
   for (const name of readdirSync(log)) {
     const path = join(log, name);
     const offset = readFileSync(path).indexOf(text);

@@ -83,7 +83,7 @@ it.each([
   ["reads alone", times(2000, "SUNION s s")],
   ["memory", ["INCR n", "SETRANGE t 150000000 x", "SETRANGE u 150000000 x"]],
 ])("refuses a transaction as a whole for %s", async (_, lines) => {
-  // A transaction runs until it reaches the limit, and the default would keep a busy machine's nodes apart for too long.
+  // A transaction runs until it reaches the limit. With the default, nodes on a busy machine would stall for too long.
   await call("CONFIG", "SET", "request-work-limit", "300");
   expect(await transaction(...lines)).toMatchObject(
     error(/^EXECABORT .* its estimate is at least/),
@@ -91,7 +91,7 @@ it.each([
   expect(await call("EXISTS", "n", "t", "u")).toBe(0);
 });
 
-it("undoes a transaction whose cost shows only while it runs", async () => {
+it("rolls back a transaction that exceeds the limit only at run time", async () => {
   await call("COPY", "s", "t");
   await call("CONFIG", "SET", "request-work-limit", "20");
   expect(await transaction("RENAME t u", ...times(100, "SUNIONSTORE t u"), "INCR n")).toMatchObject(

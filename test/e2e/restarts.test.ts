@@ -1,6 +1,6 @@
 /**
- * Every node is killed at once, again and again, under load: what was acknowledged is on disks (R40, R43).
- * A killed process leaves to the kernel what it has written; that fsync comes first is for the simulator to prove.
+ * Repeatedly kills all nodes at once under load: every acknowledged write must be on disk (R40, R43). Unsynced writes survive a process
+ * kill in the page cache, so the simulator checks that fsync precedes the acknowledgement.
  */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { TestCluster, report } from "./harness/cluster.ts";
@@ -9,13 +9,13 @@ import { Load } from "./load/load.ts";
 const ROUNDS = 20;
 /** Acknowledged writes that every connection must see in a round before the nodes are killed. */
 const WRITES_BEFORE_KILL = 20;
-/** Starting three processes 20 times takes long on a machine with other work. */
+/** Starting three processes 20 times is slow on a busy machine. */
 const TIMEOUT_MS = 900_000;
 const NODES = [0, 1, 2];
 
 let cluster: TestCluster;
 beforeAll(async () => {
-  // Small enough that rounds meet segments being changed and snapshots being taken.
+  // Small enough that kills coincide with segment rollovers and snapshots.
   cluster = await TestCluster.start({
     settings: {
       "log-segment-bytes": "1mb",

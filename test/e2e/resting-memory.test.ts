@@ -1,14 +1,14 @@
-/** A node gives memory back without being given more to do, and `used_memory_process` tells what it holds. */
+/** An idle node releases memory, and `used_memory_process` reports what it holds. */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { TestCluster } from "./harness/cluster.ts";
 
 const MEBIBYTE = 1024 * 1024;
 const VALUE_BYTES = 8000;
-/** 76 MiB: a third region is begun for them. */
+/** 76 MiB, which needs a third memory region. */
 const KEYS = 10_000;
-/** Chunks that are kept ready, the log's cache, code that was compiled meanwhile, and the young generation. */
+/** Allows for spare chunks, the log cache, newly compiled code and the young generation. */
 const OVERHEAD_BYTES_MAX = 24 * MEBIBYTE;
-/** V8 collects by itself once, some seconds after a start: that must not pass for the node's doing. */
+/** Postpones the garbage collection that V8 runs a few seconds after startup, which could be mistaken for the node's own. */
 const NO_REDUCER =
   "import{setFlagsFromString}from'node:v8';setFlagsFromString('--gc-memory-reducer-start-delay-ms=3600000');";
 
@@ -27,7 +27,7 @@ async function figure(name: string): Promise<number> {
   return Number(new RegExp(`^${name}:(\\d+)`, "m").exec(info)![1]);
 }
 
-it("holds little besides its keys at rest, and nothing of them after FLUSHALL", async () => {
+it("an idle node holds little memory besides its keys, and releases theirs after FLUSHALL", async () => {
   const bytesMax = (await figure("used_memory_process")) + OVERHEAD_BYTES_MAX;
   const client = await cluster.client(0);
   const value = "v".repeat(VALUE_BYTES);

@@ -1,4 +1,4 @@
-/** What the clients of a cluster see of a script or transaction that was undone. */
+/** What the clients of a cluster observe of a script or transaction that was rolled back. */
 import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from "vitest";
 import { TestCluster, until } from "./harness/cluster.ts";
 import type { RespClient, RespValue } from "./harness/resp-client.ts";
@@ -50,13 +50,13 @@ const KINDS = {
     ask(client, script(lines, aborts ? "redis.abort('no')" : "")),
   transaction: (client: RespClient, lines: string[], aborts = false) =>
     transact(client, ...lines, ...(aborts ? [ABORT] : [])),
-  // SELECT makes the client's node rehearse.
+  // With SELECT, the client's node first does a dry run (a rehearsal) of the transaction.
   "rehearsed transaction": (client: RespClient, lines: string[], aborts = false) =>
     transact(client, "SELECT 0", ...lines, ...(aborts ? [ABORT] : [])),
 };
 const eachKind = it.each(Object.entries(KINDS));
 
-eachKind("sends events and messages in order, and none for a stopped %s", async (_, run) => {
+eachKind("sends events and messages in order, and none for an aborted %s", async (_, run) => {
   const [client, near, far] = await Promise.all([0, 0, 1].map(connect));
   await ask(near, "SUBSCRIBE __keyevent@0__:set");
   for (const subscriber of [near, far]) await ask(subscriber, "SUBSCRIBE news");
@@ -78,7 +78,7 @@ async function tracked(node: number, options = ""): Promise<[RespClient, RespCli
   return [reader, receiver];
 }
 
-eachKind("sends no invalidation for a stopped %s", async (_, run) => {
+eachKind("sends no invalidation for an aborted %s", async (_, run) => {
   const [reader, receiver] = await tracked(0);
   const client = await connect(0);
   await ask(reader, "MGET a b");
@@ -100,14 +100,14 @@ it.each([
   expect(await invalidated).toEqual([["a"]]);
 });
 
-eachKind("keeps another client's WATCH valid after a stopped %s", async (_, run) => {
+eachKind("keeps another client's WATCH valid after an aborted %s", async (_, run) => {
   const [client, ...watchers] = await Promise.all([0, 0, 1].map(connect));
   for (const watcher of watchers) await ask(watcher, "WATCH k");
   expect(await run(client, ["SET k 1", "FLUSHALL"], true)).toMatchObject(UNDONE);
   for (const watcher of watchers) expect(await transact(watcher, "SET other 1")).toEqual(["OK"]);
 });
 
-eachKind("serves no blocked client from a stopped %s", async (_, run) => {
+eachKind("serves no blocked client from an aborted %s", async (_, run) => {
   const [client, popper, reader] = await Promise.all([0, 1, 0].map(connect));
   const served = Promise.all([ask(popper, "BLPOP l 0"), ask(reader, "XREAD BLOCK 0 STREAMS s 0")]);
   for (const node of [0, 1]) {
@@ -130,7 +130,7 @@ it("changes the connection only if its transaction commits", async () => {
   expect(await ask(client, "CLIENT INFO")).toMatch(/ name=changed .* db=3 /);
 });
 
-it("undoes a transaction on all nodes if a read-only script aborts it", async () => {
+it("rolls back a transaction on all nodes if a read-only script aborts it", async () => {
   const client = await connect(1);
   expect(await transact(client, "INCR n", "EVAL_RO redis.abort('no') 0")).toMatchObject(UNDONE);
   for (const node of [0, 1, 2]) expect(await cluster.call(node, "GET", "n")).toBeNull();

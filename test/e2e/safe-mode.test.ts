@@ -70,7 +70,7 @@ it("names the command on the TLS port, limits connections, and skips the command
   expect(await cluster.call(0, "GET", "kept")).toBe("1");
 });
 
-it("stays in safe mode across a restart, and leaves it for good after a successful retry", async () => {
+it("stays in safe mode across a restart, and leaves it permanently after a successful retry", async () => {
   const position = await crashUntilSafeMode();
   await cluster.end(0, "SIGTERM");
   environment = {};
@@ -85,7 +85,7 @@ it("stays in safe mode across a restart, and leaves it for good after a successf
   expect(cluster.log(0).split("safe mode: ")).toHaveLength(3);
 });
 
-it("blames no command for kills under load, and replaces an unreadable record", async () => {
+it("suspects no command after kills under load, and replaces an unreadable progress file", async () => {
   const file = join(cluster.nodes[0].dataDir, "apply-progress.json");
   for (let kills = 0; kills < 4; kills++) {
     const client = await cluster.client(0);

@@ -1,4 +1,4 @@
-/** A node whose files all went through editors and shells of Windows starts, serves, and opens its data again. */
+/** A node whose files were all saved by Windows editors and shells starts, serves, and reopens its data. */
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -21,21 +21,21 @@ afterAll(async () => await cluster.close());
 
 const path = (name: string): string => join(cluster.directory, name);
 
-/** `>` of Windows PowerShell: UTF-16 with a mark. */
+/** Saves a file as `>` does in Windows PowerShell: UTF-16 with a byte order mark. */
 function fromPowerShell(name: string, text: string): string {
   const lines = text.replaceAll("\n", "\r\n");
   writeFileSync(path(name), `\ufeff${lines}`, { encoding: "utf16le", mode: 0o600 });
   return path(name);
 }
 
-/** Notepad: UTF-8 with a mark. */
+/** Saves a file as Notepad does: UTF-8 with a byte order mark. */
 function fromNotepad(name: string, text: string): string {
   const lines = text.replaceAll("\n", "\r\n");
   writeFileSync(path(name), `\ufeff${lines}`, { mode: 0o600 });
   return path(name);
 }
 
-/** The certificate alone as OpenSSL's other kind of it. */
+/** Converts a certificate to OpenSSL's TRUSTED CERTIFICATE format. */
 function trusted(pem: string): string {
   return execFileSync("openssl", ["x509", "-trustout"], { input: pem, encoding: "utf8" });
 }
@@ -72,7 +72,7 @@ function ferrite(...words: readonly string[]): Promise<ProgramResult> {
   return runProgram(process.execPath, [FERRITE, ...words]);
 }
 
-it("serves with all of them, and opens its data with a key that was saved again", async () => {
+it("serves with files saved on Windows, and reopens its data after Notepad has saved the encryption key", async () => {
   const settings = await writeSettings();
   cluster.spawn(0, settings);
   await cluster.ready(0);

@@ -4,7 +4,7 @@ import { TestCluster, until } from "./harness/cluster.ts";
 import { RespError } from "./harness/resp-client.ts";
 
 const NODES = [0, 1, 2];
-/** Together enough for the vector thread. */
+/** Together large enough for the index to be built on the vector thread. */
 const DOCUMENTS = 1500;
 const DIMENSIONS = 768;
 
@@ -29,7 +29,7 @@ async function follower(): Promise<number> {
   return ((await cluster.leader()) + 1) % NODES.length;
 }
 
-it("A search sees the writes before it and none behind it, in a pipeline and in a transaction", async () => {
+it("A search sees earlier writes and no later ones, in a pipeline and in a transaction", async () => {
   const client = await cluster.client(await follower());
   const commands = [
     ["HSET", "note:1", "topic", "a"],

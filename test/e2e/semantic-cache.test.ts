@@ -1,4 +1,4 @@
-/** Answers of language models in a real cluster: whatever is agreed at one node holds at all. */
+/** The semantic cache in a real cluster: a change that is committed through one node holds on all nodes. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -59,48 +59,48 @@ async function hits(fields: Fields): Promise<readonly unknown[]> {
   return (await Promise.all(asked)).map(([, { hit }]) => hit);
 }
 
-/** All nodes come to say so. */
+/** Waits until the query has the expected `hit` result on every node. */
 async function everywhere(what: string, hit: boolean, fields: Fields): Promise<void> {
   await until(what, async () => (await hits(fields)).every((said) => said === hit));
 }
 
-it("the next query at another node finds what was inserted, and not what was removed", async () => {
-  const place = { model_id: "in-turn", threshold: 0.9 };
+it("the next query on another node finds an inserted entry, and misses a removed one", async () => {
+  const namespace = { model_id: "in-turn", threshold: 0.9 };
   const isFound = async (node: number): Promise<unknown> =>
-    (await ask(node, "POST /query", place))[1]["hit"];
+    (await ask(node, "POST /query", namespace))[1]["hit"];
   const wrong: string[] = [];
-  let judged = 0;
+  let checked = 0;
   for (let round = 0; round < 60; round++) {
     const writer = round % 3;
     const reader = (writer + 1 + (round % 2)) % 3;
     const sinceMs = performance.now();
-    const id = await insert(writer, { model_id: place.model_id });
+    const id = await insert(writer, { model_id: namespace.model_id });
     const before = await isFound(reader);
-    await ask(writer, round < 30 ? `DELETE /entry/${id}` : "POST /admin/invalidate", place);
+    await ask(writer, round < 30 ? `DELETE /entry/${id}` : "POST /admin/invalidate", namespace);
     const after = await isFound(reader);
-    // Nodes wait for each other so long and no longer.
+    // Nodes wait at most this long for each other, so slower rounds are not checked.
     if (performance.now() - sinceMs >= CATCH_UP_MS_MAX) continue;
-    judged++;
+    checked++;
     if (before !== true) wrong.push(`missed in round ${round}`);
     if (after !== false) wrong.push(`still found in round ${round}`);
   }
-  expect(judged).toBeGreaterThan(0);
+  expect(checked).toBeGreaterThan(0);
   expect(wrong).toEqual([]);
 });
 
-it("an answer is found at every node, and deleted through any at all of them", async () => {
+it("an entry is found on every node, and a delete through any node removes it from all", async () => {
   const id = await insert(0, {});
   await everywhere("it is found", true, {});
-  // Taken by one node, and at once deleted through another that may not have heard of it.
+  // Inserts through one node, and at once deletes through another that may not have applied the insert yet.
   const late = await insert(1, { cache_scope: "late" });
   expect(await ask(2, `DELETE /entry/${late}`)).toEqual([200, { deleted: true }]);
   expect(await ask(2, `DELETE /entry/${id}`)).toEqual([200, { deleted: true }]);
   await everywhere("it is gone", false, {});
-  await everywhere("the other is gone", false, { cache_scope: "late" });
+  await everywhere("the second entry is gone", false, { cache_scope: "late" });
   expect(await ask(0, `DELETE /entry/${id}`)).toEqual([404, { error: "entry not found" }]);
 });
 
-it("a program for ferrocache finds its own port, with its own forms", async () => {
+it("answers-port serves ferrocache clients with ferrocache's response formats", async () => {
   const get = async (path: string): Promise<unknown> => {
     const headers = { authorization: `Bearer ${ROOT}` };
     const answer = await fetch(`http://127.0.0.1:${ferrocachePort}${path}`, { headers });
@@ -115,20 +115,20 @@ it("a program for ferrocache finds its own port, with its own forms", async () =
   expect(await ask(1, `DELETE /entry/${id}`)).toEqual([200, { deleted: true }]);
 });
 
-it("an invalidation deletes at all nodes what any of them has taken", async () => {
-  const place = { cache_scope: "stale" };
-  const ids = await Promise.all(NODES.map((node) => insert(node, place)));
-  const [status, answer] = await ask(1, "POST /admin/invalidate", { ...place, threshold: 0.99 });
+it("an invalidation deletes the matching entries on all nodes, whichever node inserted them", async () => {
+  const namespace = { cache_scope: "stale" };
+  const ids = await Promise.all(NODES.map((node) => insert(node, namespace)));
+  const [status, answer] = await ask(1, "POST /admin/invalidate", { ...namespace, threshold: 0.99 });
   expect([status, answer["invalidated_count"]]).toEqual([200, 3]);
   expect((answer["uuids"] as readonly string[]).toSorted()).toEqual(ids.toSorted());
-  await everywhere("they are gone", false, place);
+  await everywhere("they are gone", false, namespace);
 });
 
-it("a place that all nodes begin at once has as many dimensions as one of them said", async () => {
+it("when all nodes create a namespace at once with different dimensions, exactly one insert succeeds", async () => {
   for (let round = 0; round < 5; round++) {
-    const place = { cache_scope: `begun ${round}`, response: "yes", query_text: "is it?" };
+    const namespace = { cache_scope: `begun ${round}`, response: "yes", query_text: "is it?" };
     const inserts = NODES.map((node) =>
-      ask(node, "POST /insert", { ...place, embedding: Array<number>(node + 2).fill(1) }),
+      ask(node, "POST /insert", { ...namespace, embedding: Array<number>(node + 2).fill(1) }),
     );
     const statuses = (await Promise.all(inserts)).map(([status]) => status);
     expect(statuses.toSorted((one, other) => one - other)).toEqual([200, 400, 400]);
@@ -138,7 +138,7 @@ it("a place that all nodes begin at once has as many dimensions as one of them s
   }
 });
 
-it("takes every insert of many clients into a place whose answers end as they come", async () => {
+it("accepts all concurrent inserts into a namespace whose entries expire immediately", async () => {
   const clients = Array.from({ length: 48 }, async (_, client) => {
     for (let count = 0; count < 4; count++) {
       await insert(client % NODES.length, { cache_scope: "brief", ttl_seconds: 0 });
@@ -150,27 +150,27 @@ it("takes every insert of many clients into a place whose answers end as they co
   });
 });
 
-it("a node that has just started refuses another number of dimensions", async () => {
-  const place = { cache_scope: "known before" };
-  await insert(0, place);
+it("a node that has just restarted refuses an embedding with the wrong dimension", async () => {
+  const namespace = { cache_scope: "known before" };
+  await insert(0, namespace);
   expect(await cluster.end(2, "SIGTERM")).toBe(0);
   cluster.spawn(2);
   await cluster.ready(2);
-  const wrong = { ...place, response: "no", query_text: "is it?", embedding: [1, 2] };
+  const wrong = { ...namespace, response: "no", query_text: "is it?", embedding: [1, 2] };
   expect(await ask(2, "POST /insert", wrong)).toEqual([
     400,
     { error: "dimension mismatch: expected 3, got 2" },
   ]);
 });
 
-it("an answer whose time is up is gone everywhere", async () => {
-  const place = { cache_scope: "short" };
-  await insert(2, { ...place, ttl_seconds: 8 });
-  await everywhere("it is found", true, place);
-  await everywhere("it has expired", false, place);
+it("an expired entry disappears on all nodes", async () => {
+  const namespace = { cache_scope: "short" };
+  await insert(2, { ...namespace, ttl_seconds: 8 });
+  await everywhere("it is found", true, namespace);
+  await everywhere("it has expired", false, namespace);
 });
 
-it("a user reads the scope that its rules name, at every node, and no other", async () => {
+it("a user can query only the scope that its ACL rules allow, on every node", async () => {
   await cluster.call(0, "ACL", "SETUSER", "shop", "on", "%R~answer:m:shop:*", "+get");
   await insert(1, { cache_scope: "shop", response: "for the shop" });
   await insert(1, { cache_scope: "bank", response: "for the bank" });

@@ -1,4 +1,4 @@
-/** A file of settings as people have it: written for Redis, saved by an editor of Windows, changed while the node runs. */
+/** Realistic configuration files: written for Redis, saved by a Windows editor, and rewritten while the node runs. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
@@ -10,7 +10,7 @@ afterEach(async () => {
   await Promise.all(clusters.splice(0).map((cluster) => cluster.close()));
 });
 
-/** What a shell, a compose file or an env file makes of variables that have no value. */
+/** The forms that empty variables take in a shell, a compose file and an env file. */
 const EMPTY = { FERRITE_REQUIREPASS: "", FERRITE_DIR: '""', FERRITE_TLS_CERT_FILE: "\r" };
 
 async function oneNode(): Promise<TestCluster> {
@@ -23,8 +23,8 @@ function ports({ nodes: [node] }: TestCluster): string {
   return `port ${node.port}\r\nhttp-port ${node.httpPort}\r\n`;
 }
 
-describe("a file of settings", () => {
-  it("in UTF-16 is used, its password holds, and CONFIG REWRITE carries changes over a restart", async () => {
+describe("a configuration file", () => {
+  it("in UTF-16 is loaded, its password works, and changes saved by CONFIG REWRITE survive a restart", async () => {
     const cluster = await oneNode();
     const path = join(cluster.directory, "redis.conf");
     const content =
@@ -61,7 +61,7 @@ describe("a file of settings", () => {
     again.close();
   });
 
-  it("whose aclfile is not there starts no node", async () => {
+  it("whose aclfile is missing prevents the start", async () => {
     const cluster = await oneNode();
     const path = join(cluster.directory, "redis.conf");
     writeFileSync(path, `${ports(cluster)}dir data\r\naclfile users.acl\r\n`);

@@ -1,14 +1,14 @@
-/** Commands that print more than a pipe holds, for a reader that takes its time: `ferrite audit search | less`. */
+/** CLI commands that print more than a pipe holds to a slow reader, as in `ferrite audit search | less`. */
 import { spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { once } from "node:events";
 import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { FERRITE, TestCluster, pause, until } from "./harness/cluster.ts";
 
-/** With long rules: together several times what a pipe holds. */
+/** With their long rules, these users take several times the capacity of a pipe. */
 const USERS = 400;
 const RULES = ["a", "b", "c"].map((letter) => `~${letter.repeat(1000)}`);
-/** A command that does not wait has ended by then, unless the machine is very busy. */
+/** A command that did not wait for its reader would have exited by then, unless the machine is very busy. */
 const READER_PAUSE_MS = 500;
 
 let cluster: TestCluster;
@@ -21,7 +21,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-/** It has begun to print, and nothing of that was read. */
+/** Starts a command, and returns once it has begun to print, without reading its output. */
 async function unread(line: string): Promise<ChildProcessWithoutNullStreams> {
   const port = String(cluster.nodes[0].port);
   const child = spawn(process.execPath, [FERRITE, ...line.split(" "), "--port", port]);
@@ -31,30 +31,30 @@ async function unread(line: string): Promise<ChildProcessWithoutNullStreams> {
   return child;
 }
 
-const hasEnded = (child: ChildProcessWithoutNullStreams): boolean =>
+const hasExited = (child: ChildProcessWithoutNullStreams): boolean =>
   child.exitCode !== null || child.signalCode !== null;
 
 it.each(["audit search --action acl.setuser --json", "user list --json"])(
-  "%s ends when all of it was read",
+  "%s exits only after all of its output is written",
   async (line) => {
     const child = await unread(line);
     const names = (await text(child.stdout)).match(/user\d+/g);
     expect(new Set(names).size).toBe(USERS);
-    await until("it has ended", () => hasEnded(child));
+    await until("the command has exited", () => hasExited(child));
     expect(child.exitCode).toBe(0);
   },
 );
 
-it("a command ends when its reader goes away, and says nothing of that", async () => {
+it("a command exits silently when its reader closes the pipe", async () => {
   const child = await unread("audit search --json");
   child.stdout.destroy();
   expect(await text(child.stderr)).toBe("");
-  await until("it has ended", () => hasEnded(child));
+  await until("the command has exited", () => hasExited(child));
 });
 
-it("signals end it while it waits, also after the first has only stopped its work", async () => {
+it("repeated signals terminate a command that is blocked on its output, even if the first only cancels its work", async () => {
   const child = await unread(`audit tail --follow --json --lines ${USERS}`);
-  await until("it has ended", () => !child.kill("SIGTERM") || hasEnded(child));
-  // On a busy machine the first may come before anybody listens.
+  await until("the command has exited", () => !child.kill("SIGTERM") || hasExited(child));
+  // On a busy machine, the first signal may arrive before the handler is installed.
   expect(child.exitCode ?? child.signalCode).toBeOneOf([143, "SIGTERM"]);
 });

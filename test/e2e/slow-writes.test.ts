@@ -21,7 +21,7 @@ async function startCluster(settings: Record<string, string> = {}): Promise<void
   cluster = await TestCluster.start({ settings: { "gossip-port": "0", ...settings } });
   await cluster.newestLevel();
   expect(await cluster.call(0, "CONFIG", "SET", "busy-reply-threshold", "60000")).toBe("OK");
-  // A read-only script goes through the log until the node knows it.
+  // A read-only script goes through the log until the node has cached it.
   expect(await cluster.call(0, "SCRIPT", "LOAD", READ)).toHaveLength(40);
   expect(await cluster.call(0, "ACL", "SETUSER", "app", "on", ">secret", "+@all", "~*")).toBe("OK");
   for (const node of NODES) {
@@ -140,7 +140,7 @@ it(
   },
 );
 
-it("pipelined slow writes outlast the timeouts", { timeout: TEST_TIMEOUT_MS }, async () => {
+it("pipelined slow writes succeed, although together they exceed the timeouts", { timeout: TEST_TIMEOUT_MS }, async () => {
   const pipeline = [slowWrite("queued"), slowWrite("queued"), ["GET", "queued"]];
   await expectOnlyDelays(async () =>
     (await Promise.all(NODES.map((node) => errorsOf(node, pipeline)))).flat(),
@@ -164,7 +164,7 @@ it("requests wait when a write takes longer than acl-max-staleness-ms", async ()
   await expectOnlyDelays(() => errorsOf(0, commands));
 });
 
-it("a leader that is stopped within a slow command is replaced", async () => {
+it("a leader that is paused during a slow command is replaced", async () => {
   const leader = await cluster.leader();
   const reading = cluster.call(leader, ...slowRead());
   await pause(SLOW_MS / 8);

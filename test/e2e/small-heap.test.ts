@@ -1,8 +1,8 @@
-/** A write that fills V8's heap ends every node, and again when each reads its log: so no command may take much of it for an element. */
+/** A write that exhausts V8's heap crashes every node, and again on each log replay. So commands must use little heap per element. */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { TestCluster } from "./harness/cluster.ts";
 
-/** A Buffer for each element would take twice as much. */
+/** One Buffer per element would need twice this much. */
 const HEAP_MEBIBYTES = 100;
 const ELEMENTS = 1_000_000;
 const AT_ONCE = 10_000;
@@ -28,7 +28,7 @@ it("sorts and stores a million elements in a small heap", async () => {
   expect(await cluster.call(0, "LINDEX", "sorted", "-1")).toBe("0");
 });
 
-it("unites as many members there", async () => {
+it("runs ZUNIONSTORE on a million members in a small heap", async () => {
   for (let first = 0; first < ELEMENTS; first += AT_ONCE) {
     const members = Array.from({ length: AT_ONCE }, (_, at) => `${first + at}`);
     await cluster.call(0, "SADD", "set", ...members);

@@ -1,4 +1,4 @@
-/** The members compare their data (R32): real nodes, one of which has a bit changed in its memory. */
+/** State checks between real nodes, one of which has a flipped bit in memory (R32). */
 import { writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,7 +7,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { TestCluster, until } from "./harness/cluster.ts";
 
 const PRELOAD = fileURLToPath(new URL("harness/flipped-bit.ts", import.meta.url));
-/** As `npm run build` compiles it, module by module: the preloaded file changes one that the program uses. */
+/** The unbundled output of `npm run build`, because the preload patches one of the program's modules. */
 const PROGRAM = fileURLToPath(new URL("../../packages/cli/dist/bin.js", import.meta.url));
 const WRITES = 200;
 
@@ -36,7 +36,7 @@ async function start(nodes: number): Promise<TestCluster> {
   return cluster;
 }
 
-/** What FERRITE.STATE CHECK says: the outcome, and of each member its state by name. */
+/** Runs FERRITE.STATE CHECK, and returns the outcome and each member's state by name. */
 async function check(
   target: TestCluster,
   node: number,
@@ -48,9 +48,9 @@ async function check(
   return { outcome: reply[1] as string, states: Object.fromEntries(states) };
 }
 
-describe("members that compare their data", () => {
+describe("a state check", () => {
   it.each(["a follower", "the leader"])(
-    "find a bit that changed in the memory of %s: it stops, and comes back with the data of the others (R32)",
+    "detects a flipped bit in the memory of %s, which exits and then recovers the data from its peers (R32)",
     async (who) => {
       const target = await start(3);
       expect((await check(target, 1)).outcome).toBe("equal");
@@ -62,9 +62,9 @@ describe("members that compare their data", () => {
       expect(outcome).toBe("different");
       expect(states[target.nodes[wrong].name]).toBe("different");
       expect(states[target.nodes[one].name]).toBe("equal");
-      await until("it has stopped by itself", () => !target.isRunning(wrong));
+      await until("the diverged node has exited", () => !target.isRunning(wrong));
       await target.says(wrong, "diverged from the majority");
-      await until("the alarm is agreed on", async () => {
+      await until("the alarm is committed", async () => {
         return JSON.stringify(await target.call(other, "FERRITE.MEMBER", "LIST")).includes(
           "diverged from the majority",
         );
@@ -74,14 +74,14 @@ describe("members that compare their data", () => {
       target.spawn(wrong);
       await target.ready(wrong);
       await target.says(wrong, "it was quarantined and will be fetched from the other nodes");
-      await until("it is whole again", async () => {
+      await until("the node is repaired", async () => {
         return (await target.status(wrong)).get("disk_missing_up_to") === null;
       });
       expect(await target.call(wrong, "GET", "flip-me")).toBe("whole");
       expect(await target.call(wrong, "GET", "meanwhile")).toBe("1");
       expect(await target.call(wrong, "GET", "key:99")).toBe("value 99");
       expect((await check(target, wrong)).outcome).toBe("equal");
-      await until("the alarm is over", async () => {
+      await until("the alarm is cleared", async () => {
         return !JSON.stringify(await target.call(other, "FERRITE.MEMBER", "LIST")).includes(
           "diverged from the majority",
         );

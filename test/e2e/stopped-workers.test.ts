@@ -1,15 +1,15 @@
-/** A node is stopped or removed while writes of its clients are on their way: no job is lost. */
+/** A node is stopped or removed while its clients' writes are in flight. No queued job may be lost. */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { TestCluster, pause, until } from "./harness/cluster.ts";
 import { ConnectionLost } from "./harness/resp-client.ts";
 import { settled } from "./load/outcome.ts";
 
-/** Longer than the rest of a stop that waits for no answers (`partingMs`). */
+/** Longer than the rest of a shutdown that does not wait for replies (`partingMs`). */
 const SLOW_COMMIT_MS = 600;
 
 let cluster: TestCluster;
 beforeAll(async () => {
-  // The leader outlasts the time for which it is stopped.
+  // The timeouts are longer than the time for which the test pauses the leader.
   const settings = { "election-timeout-ms": "2000", "proposal-timeout-ms": "8000" };
   cluster = await TestCluster.start({ settings });
   await cluster.newestLevel();
@@ -18,7 +18,7 @@ afterAll(async () => {
   await cluster.close();
 });
 
-/** What the workers of a follower are answered when it is stopped while their requests can not be committed. */
+/** Stops a follower while its workers' requests cannot be committed, and returns their replies. */
 async function stopUnderWorkers(
   requests: readonly string[],
   workers: "stay" | "leave",
@@ -29,17 +29,17 @@ async function stopUnderWorkers(
   const idle = await cluster.client(index);
   const clients = await Promise.all(requests.map(() => cluster.client(index)));
   for (const node of others) process.kill(cluster.pid(node.index), "SIGSTOP");
-  const answers = clients.map((client, at) =>
+  const replies = clients.map((client, at) =>
     client.call(...requests[at].split(" ")).catch((error: unknown) => error),
   );
   let end: Promise<number | null>;
   try {
-    await until("all wait", async () => {
+    await until("all workers are blocked", async () => {
       return (await cluster.info(index, "clients")).get("blocked_clients") === `${clients.length}`;
     });
     if (workers === "leave") for (const client of clients) client.close();
     end = cluster.end(index, "SIGTERM");
-    await until("clients are sent away", () => Promise.resolve(!idle.isOpen));
+    await until("the idle client is disconnected", () => Promise.resolve(!idle.isOpen));
     await pause(SLOW_COMMIT_MS);
   } finally {
     for (const node of others) process.kill(cluster.pid(node.index), "SIGCONT");
@@ -47,10 +47,10 @@ async function stopUnderWorkers(
   expect(await end).toBe(0);
   cluster.spawn(index);
   await cluster.ready(index);
-  return Promise.all(answers);
+  return Promise.all(replies);
 }
 
-it("workers of a node that stops get what is taken for them meanwhile (O10)", async () => {
+it("blocked clients of a stopping node receive the elements that are popped for them during the shutdown (O10)", async () => {
   await cluster.call(0, "RPUSH", "jobs", "first", "last");
   await cluster.call(0, "XADD", "events", "1-0", "field", "value");
   await cluster.call(0, "XGROUP", "CREATE", "events", "group", "0");
@@ -68,7 +68,7 @@ it("workers of a node that stops get what is taken for them meanwhile (O10)", as
   ]);
 });
 
-it("a node that stops puts back what is popped for workers that have just left (O10)", async () => {
+it("a stopping node pushes back the elements that were popped for clients that have just disconnected (O10)", async () => {
   await cluster.call(0, "RPUSH", "list", "job");
   await cluster.call(0, "ZADD", "set", "1", "job");
   await stopUnderWorkers(["BLPOP list 0", "BZPOPMIN set 0"], "leave");
@@ -76,16 +76,16 @@ it("a node that stops puts back what is popped for workers that have just left (
   expect(await cluster.call(0, "ZPOPMIN", "set")).toEqual(["job", "1"]);
 });
 
-it("a member that is removed has answered every write of its clients that counts (O08)", async () => {
+it("a removed member has acknowledged every write of its clients that was applied (O08)", async () => {
   const leader = await cluster.leader();
   const going = cluster.nodes[(leader + 1) % cluster.nodes.length];
   const clients = await Promise.all(Array.from({ length: 8 }, () => cluster.client(going.index)));
-  let answered = 0;
+  let acknowledged = 0;
   const counting = clients.map(async (client) => {
-    while (typeof (await settled(client.call("INCR", "count"))) === "number") answered++;
+    while (typeof (await settled(client.call("INCR", "count"))) === "number") acknowledged++;
   });
   await cluster.call(leader, "FERRITE.MEMBER", "REMOVE", going.name);
   await Promise.all(counting);
-  expect(answered).toBeGreaterThan(0);
-  expect(await cluster.call(leader, "INCRBY", "count", "0")).toBe(answered);
+  expect(acknowledged).toBeGreaterThan(0);
+  expect(await cluster.call(leader, "INCRBY", "count", "0")).toBe(acknowledged);
 });

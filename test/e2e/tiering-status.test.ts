@@ -26,7 +26,7 @@ async function fact(name: string): Promise<number> {
   return Number((await cluster.info(0, "tiering")).get(`tiering_${name}`));
 }
 
-async function placeOf(key: string, command = "FERRICSTORE.KEY_INFO"): Promise<unknown> {
+async function tierOf(key: string, command = "FERRICSTORE.KEY_INFO"): Promise<unknown> {
   const facts = (await cluster.call(0, command, key)) as readonly string[];
   return facts[facts.indexOf("hot_cache_status") + 1];
 }
@@ -34,7 +34,7 @@ async function placeOf(key: string, command = "FERRICSTORE.KEY_INFO"): Promise<u
 /** Eviction order is approximate, so an old key may still be hot. */
 async function coldKeyFrom(first: number): Promise<string> {
   for (let at = first; at < KEYS; at++) {
-    if ((await placeOf(`key:${at}`)) === "cold") return `key:${at}`;
+    if ((await tierOf(`key:${at}`)) === "cold") return `key:${at}`;
   }
   throw new Error("no key is cold");
 }
@@ -44,12 +44,12 @@ async function doctor(): Promise<string> {
   return (await runProgram(process.execPath, words)).output.replaceAll(/\s+/g, " ");
 }
 
-it("KEY_INFO tells cold values from hot ones without reading them", async () => {
+it("KEY_INFO distinguishes cold values from hot ones without reading them", async () => {
   const key = await coldKeyFrom(0);
-  expect(await placeOf(key, "KEYINFO")).toBe("cold");
+  expect(await tierOf(key, "KEYINFO")).toBe("cold");
   expect([await fact("cache_misses"), await fact("blocking_reads")]).toEqual([0, 0]);
   await cluster.call(0, "SET", key, "short");
-  expect(await placeOf(key)).toBe("hot");
+  expect(await tierOf(key)).toBe("hot");
 });
 
 it("the hit rate counts the lookups that needed no disk read, also after CONFIG RESETSTAT", async () => {

@@ -1,4 +1,4 @@
-/** Three nodes hold the same vector sets: while one is away, after a snapshot that it gets, and after all of them were killed. */
+/** Three nodes have the same vector sets after one catches up from a snapshot, and after all are killed and restarted. */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { TestCluster, until } from "./harness/cluster.ts";
 import { RespError, type RespValue } from "./harness/resp-client.ts";
@@ -47,8 +47,8 @@ async function snapshotBytesSent(node: number): Promise<number> {
   return Number((await cluster.info(node, "raft")).get("raft_snapshot_bytes_sent"));
 }
 
-/** What each node says of the set, all that can be seen of it. */
-async function answersOf(node: number): Promise<readonly RespValue[]> {
+/** A node's replies to queries that cover all observable state of the set. */
+async function repliesOf(node: number): Promise<readonly RespValue[]> {
   const search = ["VSIM", "set", ...vectorOf(5), "COUNT", "1000", "WITHSCORES", "WITHATTRIBS"];
   return [
     await cluster.call(node, ...search),
@@ -58,11 +58,11 @@ async function answersOf(node: number): Promise<readonly RespValue[]> {
   ];
 }
 
-/** Each node has them when it has applied what the others have. */
+/** Polls each node until it has caught up and returns the expected replies. */
 async function expectEverywhere(expected: readonly RespValue[]): Promise<void> {
   expect((expected[2] as readonly RespValue[]).length).toBeGreaterThan(200);
   for (const node of NODES) {
-    await expect.poll(() => answersOf(node), { timeout: 100_000, interval: 100 }).toEqual(expected);
+    await expect.poll(() => repliesOf(node), { timeout: 100_000, interval: 100 }).toEqual(expected);
   }
 }
 
@@ -70,19 +70,19 @@ it(
   "keeps vector sets through a snapshot, and through a kill of all nodes",
   async () => {
     await writeThrough(0, 0);
-    await expectEverywhere(await answersOf(0));
+    await expectEverywhere(await repliesOf(0));
     const away = ((await cluster.leader()) + 1) % NODES.length;
     await cluster.end(away, "SIGKILL");
     const there = (away + 1) % NODES.length;
-    // More than the log keeps.
+    // More writes than the log retains.
     for (let round = 1; round < ROUNDS; round++) await writeThrough(there, round * ELEMENTS);
     cluster.spawn(away);
     await cluster.ready(away);
-    await until("the one that was away has got a snapshot", async () => {
+    await until("the restarted node was sent a snapshot", async () => {
       const sent = await Promise.all(NODES.map(snapshotBytesSent));
       return sent.some((bytes) => bytes > 0);
     });
-    const before = await answersOf(there);
+    const before = await repliesOf(there);
     await expectEverywhere(before);
     await Promise.all(NODES.map((node) => cluster.end(node, "SIGKILL")));
     for (const node of NODES) cluster.spawn(node);

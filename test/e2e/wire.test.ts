@@ -1,4 +1,4 @@
-/** Nothing that clients write can be read on the wire between the nodes, and a password nowhere at all. */
+/** Client data is not readable in the traffic between nodes, and passwords appear in no log or file either. */
 import { randomBytes } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { TestCluster, report } from "./harness/cluster.ts";
@@ -68,20 +68,20 @@ function found(bytes: Buffer, texts: readonly string[]): string[] {
   return texts.filter((text) => bytes.includes(text));
 }
 
-describe("the wire between the nodes", () => {
-  it("shows no key, no value, no password and no cluster token", () => {
+describe("the traffic between nodes", () => {
+  it("reveals no key, value, password or cluster token", () => {
     const payloadBytes = [...keys, ...values].reduce((sum, text) => sum + text.length, 0);
     const recorded = Buffer.concat(peerProxies.map((proxy) => proxy.recorded));
     report(
       `${recorded.length} bytes recorded between the nodes, for ${payloadBytes} bytes of keys and values`,
     );
-    // All of it went over these proxies: to two other nodes, at least once.
+    // The data did pass through these proxies, at least once to each of the two other nodes.
     expect(recorded.length).toBeGreaterThan(2 * payloadBytes);
     for (const proxy of peerProxies) expect(proxy.recorded.length).toBeGreaterThan(0);
     expect(found(recorded, [...keys, ...values, PASSWORD, CLUSTER_TOKEN])).toEqual([]);
   });
 
-  it("would be caught: the same search finds all of it between a client and its node", () => {
+  it("canary: the same search finds keys and the password in a client's plaintext traffic", () => {
     const { recorded } = clientProxy;
     const written = keys.filter((_, at) => at % 3 === 0);
     expect(found(recorded, written)).toEqual(written);
@@ -90,7 +90,7 @@ describe("the wire between the nodes", () => {
 });
 
 describe("the password", () => {
-  it("is refused when it is wrong, and stands in no log line and in no file, even at the finest log level", async () => {
+  it("is refused if wrong, and appears in no log line or file, even at log level trace", async () => {
     const client = await cluster.client(1);
     const wrong = `wrong-${randomBytes(12).toString("hex")}`;
     const refused = await client.call("AUTH", wrong);
@@ -110,7 +110,7 @@ describe("the password", () => {
     }
   });
 
-  it("set by CONFIG SET stands in no log line and in no file", async () => {
+  it("set by CONFIG SET appears in no log line or file", async () => {
     const changed = `changed-${randomBytes(12).toString("hex")}`;
     const client = await connect(cluster.nodes[2].port);
     expect(await client.call("CONFIG", "SET", "requirepass", changed)).toBe("OK");

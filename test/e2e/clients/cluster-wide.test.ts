@@ -25,14 +25,14 @@ async function transact(client: RespClient, ...commands: string[][]): Promise<Re
 
 /** Counts the messages that the subscriber gets from now on. */
 function listen(subscriber: RespClient): { count: number } {
-  const heard = { count: 0 };
+  const received = { count: 0 };
   for (let message = 0; message < MESSAGES_MAX; message++) {
     void subscriber.next().then(
-      () => heard.count++,
+      () => received.count++,
       () => expect(subscriber.isOpen).toBe(false),
     );
   }
-  return heard;
+  return received;
 }
 
 describe("In a cluster of three nodes", () => {
@@ -48,12 +48,12 @@ describe("In a cluster of three nodes", () => {
     for (let round = 0; round < 20; round++) {
       const channel = `room:${round}`;
       const subscriber = await clientAfter(cluster, round % 3, "SUBSCRIBE", channel);
-      const heard = listen(subscriber);
+      const received = listen(subscriber);
       expect(await publisher.call("EVAL", PUBLISH, "0", String(round))).toBe(1);
       const message = ["PUBLISH", channel, "m"];
       expect(await transact(publisher, message)).toEqual([1]);
       expect(await transact(publisher, ["SET", "k", "1"], message)).toEqual(["OK", 1]);
-      await until("three messages", () => heard.count === 3);
+      await until("three messages", () => received.count === 3);
       subscriber.close();
     }
     publisher.close();
@@ -95,7 +95,7 @@ describe("In a cluster of three nodes", () => {
     for (const each of [client, ...subscribers]) each.close();
   });
 
-  it("a function that changes its library is undone", async () => {
+  it("the writes of a function that changes a variable of its library are rolled back", async () => {
     const body = "n = n + 1 redis.call('SET', 'undone', n)";
     const code = `#!lua name=l\nlocal n = 0 redis.register_function('f', function() ${body} end)`;
     await cluster.call(0, "FUNCTION", "LOAD", code);
@@ -131,14 +131,14 @@ describe("In a cluster of three nodes", () => {
     expect(new Set(await Promise.all(writes))).toEqual(new Set([1, 2, 3]));
   });
 
-  it("the loss and return of a node removes its counts and closes no other subscriber", async () => {
+  it("killing and restarting a node drops its subscriber counts, and closes no other subscriber", async () => {
     const dying = await cluster.leader();
     const staying = (dying + 1) % 3;
     const subscriber = await clientAfter(cluster, staying, "SUBSCRIBE", "room:x");
-    const heard = listen(subscriber);
+    const received = listen(subscriber);
     listen(await clientAfter(cluster, dying, "SUBSCRIBE", "room:x"));
     expect(await publish(cluster, dying, "x")).toBe(2);
-    await until("the message", () => heard.count === 1);
+    await until("the message", () => received.count === 1);
     await cluster.end(dying, "SIGKILL");
     await until("one subscriber", async () => (await publish(cluster, staying, "x")) === 1);
     cluster.spawn(dying);
@@ -177,13 +177,13 @@ describe("In a sharded cluster", () => {
     const [first, second] = cluster.shards;
     const here = await clientAfter(first, 0, "SUBSCRIBE", "room:1");
     listen(here);
-    const heard = listen(await clientAfter(second, 0, "PSUBSCRIBE", "room:*"));
+    const received = listen(await clientAfter(second, 0, "PSUBSCRIBE", "room:*"));
     expect(await publish(first, 0, "1")).toBe(2);
     expect(await publish(second, 0, "1")).toBe(2);
-    await until("both messages", () => heard.count === 2);
+    await until("both messages", () => received.count === 2);
     expect(await first.call(0, "EVAL", PUBSUB, "0", "NUMPAT")).toBe(0);
     await second.end(0, "SIGKILL");
-    // No node is left that could tell what the second shard has published.
+    // No node is left that could report what the second shard has published.
     await until("the subscriber is closed", () => !here.isOpen);
     await cluster.startShard(1);
     await until("no subscribers", async () => (await publish(first, 0, "1")) === 0);

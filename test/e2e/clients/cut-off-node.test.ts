@@ -1,4 +1,4 @@
-/** Clients that wait at a node which has lost the others are sent away, and nothing is lost by that. */
+/** A node that is partitioned from its peers disconnects its blocked and idle clients, and no data is lost. */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { TestCluster, until } from "../harness/cluster.ts";
 import { ConnectionLost } from "../harness/resp-client.ts";
@@ -28,7 +28,7 @@ async function connectionHeader(): Promise<string | null> {
   return response.headers.get("connection");
 }
 
-it("closes subscribers, workers and pools, and keeps no connection over HTTP", async () => {
+it("a partitioned node closes subscribed, blocked and idle clients, and disables HTTP keep-alive", async () => {
   const [subscriber, idle, ...workers] = await Promise.all(
     Array.from({ length: 2 + WAITING.length }, () => cluster.client(0)),
   );
@@ -44,7 +44,7 @@ it("closes subscribers, workers and pools, and keeps no connection over HTTP", a
   try {
     const lost = { status: "rejected", reason: expect.any(ConnectionLost) };
     expect(await waits).toEqual(WAITING.map(() => lost));
-    await until("the others are closed", () => !subscriber.isOpen && !idle.isOpen);
+    await until("the subscriber and the idle client are closed", () => !subscriber.isOpen && !idle.isOpen);
     expect(await connectionHeader()).toBe("close");
   } finally {
     signalOthers("SIGCONT");

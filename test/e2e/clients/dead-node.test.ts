@@ -1,4 +1,4 @@
-/** Clients that were made for Redis Cluster know all nodes, and need no change when theirs dies. */
+/** Redis Cluster clients know all nodes, so they fail over by themselves when their node dies. */
 import { Cluster } from "ioredis";
 import { createCluster } from "redis";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -13,7 +13,7 @@ afterAll(async () => {
   await cluster.close();
 });
 
-it("ioredis and node-redis go on at another node, in their database and with any keys in one request", async () => {
+it("ioredis and node-redis fail over to another node, keep their database, and run cross-slot commands", async () => {
   const ports = cluster.nodes.map(({ port }) => port);
   const ioredis = new Cluster(
     ports.map((port) => ({ host: "127.0.0.1", port })),
@@ -23,7 +23,7 @@ it("ioredis and node-redis go on at another node, in their database and with any
     rootNodes: ports.map((port) => ({ url: `redis://127.0.0.1:${port}` })),
     defaults: { database: 3 },
   });
-  // They tell of the node that has gone.
+  // Both clients emit errors about the killed node.
   ioredis.on("error", () => undefined);
   nodeRedis.on("error", () => undefined);
   try {
@@ -36,7 +36,7 @@ it("ioredis and node-redis go on at another node, in their database and with any
       await expect
         .poll(() => nodeRedis.set("b", value).catch(String), { timeout: 30_000 })
         .toBe("OK");
-      // What the other one has written may reach its node a moment later.
+      // One client's write may reach the other client's node slightly later.
       await expect.poll(() => ioredis.mget("a", "b")).toEqual([value, value]);
       await expect.poll(() => nodeRedis.mGet(["a", "b"])).toEqual([value, value]);
       expect(await ioredis.info("keyspace")).toBe(

@@ -34,20 +34,20 @@ describe("ioredis", () => {
     expect(redis.status).toBe("ready");
   });
 
-  it("runs many commands at once and gets each its own answer", async () => {
+  it("matches each of many concurrent commands with its reply", async () => {
     const test = await startTestServer();
     const redis = connect(test.port);
-    const answers = await Promise.all(
+    const replies = await Promise.all(
       Array.from({ length: 2000 }, async (_, number) => {
         await redis.set(`k${number}`, `v${number}`);
         return redis.get(`k${number}`);
       }),
     );
-    expect(answers).toEqual(Array.from({ length: 2000 }, (_, number) => `v${number}`));
+    expect(replies).toEqual(Array.from({ length: 2000 }, (_, number) => `v${number}`));
     expect(await redis.dbsize()).toBe(2000);
   });
 
-  it("logs in, and passes errors on", async () => {
+  it("authenticates, and reports error replies", async () => {
     const test = await startTestServer({ config: { requirepass: "secret" } });
     const redis = connect(test.port, { password: "secret" });
     await redis.set("a", "text");
@@ -56,7 +56,7 @@ describe("ioredis", () => {
     await expect(redis.set("a", "1")).rejects.toThrow("CLUSTERDOWN no leader");
   });
 
-  it("reconnects after it was killed", async () => {
+  it("reconnects after CLIENT KILL", async () => {
     const test = await startTestServer();
     const redis = connect(test.port);
     const id = await redis.client("ID");

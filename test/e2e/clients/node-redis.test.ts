@@ -21,7 +21,7 @@ describe.each([2, 3] as const)("node-redis with RESP%d", (RESP) => {
     return client;
   };
 
-  it("connects, announces itself, sets and gets", async () => {
+  it("connects, reports its library name, sets and gets", async () => {
     const test = await startTestServer();
     const client = await open(test.port);
     expect(await client.set("a", "1")).toBe("OK");
@@ -34,20 +34,20 @@ describe.each([2, 3] as const)("node-redis with RESP%d", (RESP) => {
     expect(view.libraryName).toMatch(/^node-redis/);
   });
 
-  it("pipelines by itself and keeps order", async () => {
+  it("pipelines automatically, and keeps the order", async () => {
     const test = await startTestServer();
     const client = await open(test.port);
-    const answers: Promise<unknown>[] = [];
+    const replies: Promise<unknown>[] = [];
     for (let number = 0; number < 1000; number++) {
-      answers.push(client.set("n", String(number)), client.get("n"));
+      replies.push(client.set("n", String(number)), client.get("n"));
     }
-    const values = await Promise.all(answers);
+    const values = await Promise.all(replies);
     values.forEach((value, index) => {
       expect(value).toBe(index % 2 === 0 ? "OK" : String((index - 1) / 2));
     });
   });
 
-  it("logs in with a password, and is told when it is wrong", async () => {
+  it("authenticates with a password, and gets WRONGPASS for a wrong one", async () => {
     const test = await startTestServer({ config: { requirepass: "secret" } });
     const client = await open(test.port, "secret");
     expect(await client.ping()).toBe("PONG");

@@ -1,9 +1,9 @@
-/** A client of people at a node that is restarted while it writes (O10). */
+/** An ioredis client keeps writing while its node restarts (O10). */
 import { Redis } from "ioredis";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { TestCluster, until } from "../harness/cluster.ts";
 
-/** Before the node stops, and when it is back. */
+/** The number of writes to wait for, both before and after the restart. */
 const WRITES = 32;
 
 let cluster: TestCluster;
@@ -14,9 +14,9 @@ afterAll(async () => {
   await cluster.close();
 });
 
-it("ioredis loses no write and doubles none (O10)", async () => {
+it("ioredis neither loses nor duplicates a write across a restart (O10)", async () => {
   const redis = new Redis({ port: cluster.nodes[0].port, maxRetriesPerRequest: null });
-  // While the node is away nobody listens there.
+  // Connections are refused while the node is down.
   redis.on("error", () => undefined);
   let count = 0;
   const over = new AbortController();

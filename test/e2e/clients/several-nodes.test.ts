@@ -1,15 +1,15 @@
-/** A program behind a balancer, whose connections are at different nodes. */
+/** An application behind a load balancer, with connections to different nodes. */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { TestCluster } from "../harness/cluster.ts";
 import type { RespClient } from "../harness/resp-client.ts";
 
 const NODES = [0, 1, 2];
-/** More than a node has had before the test. */
+/** More connections than any node has accepted before the test. */
 const CONNECTIONS = 20;
 const ELEMENTS = Array.from({ length: 2000 }, (_, index) => `element:${index}`);
 
 let cluster: TestCluster;
-/** By node. */
+/** Indexed by node. */
 let clients: RespClient[][];
 beforeAll(async () => {
   cluster = await TestCluster.start();
@@ -24,7 +24,7 @@ afterAll(async () => {
   await cluster.close();
 });
 
-it("names no stranger by the id of a connection at another node", async () => {
+it("a client ID from another node never matches a local connection", async () => {
   const [here] = clients[0];
   for (const there of clients.slice(1).flat()) {
     const id = `${(await there.call("CLIENT", "ID")) as number}`;
@@ -40,7 +40,7 @@ it.each([
   { fill: ["HSET", "h", ...ELEMENTS.flatMap((field) => [field, "1"])], scan: ["HSCAN", "h"] },
   { fill: ["SADD", "s", ...ELEMENTS], scan: ["SSCAN", "s"] },
   { fill: ["ZADD", "z", ...ELEMENTS.flatMap((member) => ["1", member])], scan: ["ZSCAN", "z"] },
-])("goes on with a cursor of $scan.0 at any node", async ({ fill, scan }) => {
+])("continues a cursor of $scan.0 on any node", async ({ fill, scan }) => {
   const inTurn = clients.map(([client]) => client);
   await inTurn[0].call(...fill);
   for (const client of inTurn) await client.call("FERRITE.CONSISTENCY", "linearizable");

@@ -15,7 +15,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { RespClient, type RespValue } from "../harness/resp-client.ts";
 import { eventually } from "../harness/eventually.ts";
 
-/** Everything temporary lies below it, so that what is left can be seen. */
+/** Holds all temporary files, so that leftovers can be detected. */
 let directory: string;
 let temporaryBefore: string | undefined;
 const clusters: Cluster[] = [];
@@ -47,7 +47,7 @@ async function call(node: { readonly url: string }, ...words: string[]): Promise
   }
 }
 
-/** What a program could find of its own changed. */
+/** Captures the process state that an embedded cluster must leave unchanged. */
 function traces(): unknown {
   return {
     listeners: process.eventNames().map((name) => [name, process.listenerCount(name)]),
@@ -78,9 +78,9 @@ describe("an embedded cluster", () => {
     expect(traces()).toEqual(before);
   });
 
-  it("goes on without its leader, which comes back where it was with what it missed", async () => {
+  it("keeps serving while its leader is stopped, and the restarted node catches up", async () => {
     const cluster = await start();
-    // An election may follow the start where the machine has much else to do.
+    // On a busy machine, an election may follow the start.
     const leader = await eventually(() => {
       const node = cluster.leader();
       expect(node).not.toBeNull();
@@ -95,20 +95,20 @@ describe("an embedded cluster", () => {
     expect(await call(leader, "GET", "a")).toBe("2");
   });
 
-  it("can be stopped and started node by node until no majority is left, and again", async () => {
+  it("can be stopped node by node, past the loss of quorum, and started again", async () => {
     const cluster = await start({ settings: { "proposal-timeout-ms": 500 } });
     const [first, second, third] = cluster.nodes as [ClusterNode, ClusterNode, ClusterNode];
     await Promise.all([first.stop(), second.stop()]);
     expect(await call(third, "SET", "a", "1")).toMatchObject({ text: expect.any(String) });
     await third.stop();
-    // Nobody could serve yet: to wait for that would be to wait for ever.
+    // There is no quorum yet, so this start must not wait for readiness.
     await first.start();
     await Promise.all([second.start(), third.start()]);
-    // Half a second is little for a machine that has much else to do.
+    // Retries, because the timeout of half a second is short for a busy machine.
     await eventually(async () => expect(await call(third, "SET", "a", "1")).toBe("OK"));
   });
 
-  it("keeps data where it is told to", async () => {
+  it("keeps its data in the configured directory", async () => {
     const settings = { dir: join(directory, "kept"), requirepass: "p w" };
     const first = await start({ settings });
     expect(first.url).toContain(":p%20w@");
@@ -134,13 +134,13 @@ describe("an embedded cluster", () => {
     [{ settings: { port: 7000 } }, /port cannot be set/],
     [{ settings: { maxclient: 7 } }, /unknown setting "maxclient"/],
     [{ settings: { "tls-cert-file": "/nowhere/node.crt" } }, /tls-key-file|\/nowhere\/node\.crt/],
-  ])("that can not start with %j says why and leaves nothing", async (options, reason) => {
+  ])("fails to start with %j, reports why, and leaves nothing behind", async (options, reason) => {
     const before = traces();
     await expect(startCluster(options)).rejects.toThrow(reason);
     expect(traces()).toEqual(before);
   });
 
-  it("ends the nodes that wait for one that can not start, and says what is wrong with that one", async () => {
+  it("stops the other nodes when one cannot start, and reports that node's error", async () => {
     const dir = join(directory, "kept");
     mkdirSync(dir);
     writeFileSync(join(dir, "node2"), "no folder");
@@ -152,7 +152,7 @@ describe("an embedded cluster", () => {
 });
 
 describe("an embedded node without a configuration", () => {
-  it("serves on a free port, and its data go with it", async () => {
+  it("serves on a free port, and deletes its data when it stops", async () => {
     const before = traces();
     const node = await startNode();
     expect(await call(node, "SET", "a", "1")).toBe("OK");
@@ -160,7 +160,7 @@ describe("an embedded node without a configuration", () => {
     expect(traces()).toEqual(before);
   });
 
-  it("keeps data where it is told to", async () => {
+  it("keeps its data in the configured directory", async () => {
     const settings = { dir: join(directory, "kept") };
     const node = await startNode({ settings });
     await call(node, "SET", "a", "1");
@@ -172,7 +172,7 @@ describe("an embedded node without a configuration", () => {
   });
 });
 
-it("a program prints nothing but its own words and ends by itself once it has stopped its nodes", async () => {
+it("a host program prints only its own output, and exits by itself after stopping its nodes", async () => {
   const program = `
     import { startCluster, startNode } from "@ferrite/cli/embedding";
     const [cluster, node] = await Promise.all([startCluster(), startNode()]);

@@ -44,7 +44,7 @@ function connect(node: NodeHandle): Promise<RespClient> {
 }
 
 describe("an embedded node", () => {
-  it("serves RESP on the port it has picked, stops when told, twice, and keeps its data", async () => {
+  it("serves RESP on an ephemeral port, can be stopped repeatedly, and keeps its data", async () => {
     const node = await start();
     expect(node.addresses.peer).toBeNull();
     expect(node.addresses.http).toBeNull();
@@ -67,7 +67,7 @@ describe("an embedded node", () => {
     other.close();
   });
 
-  it("answers what is under way before it stops", async () => {
+  it("replies to in-flight commands before it stops", async () => {
     const node = await start();
     const client = await connect(node);
     const replies = client.pipeline(Array.from({ length: 500 }, () => ["INCR", "n"]));
@@ -79,12 +79,12 @@ describe("an embedded node", () => {
     );
     const other = await connect(await start());
     expect(acknowledged.length).toBeGreaterThan(0);
-    // Everything that ran was answered, and what was not answered did not run.
+    // Exactly the acknowledged commands were applied.
     expect(await other.call("GET", "n")).toBe(String(acknowledged.length));
     other.close();
   });
 
-  it("is refused a directory that another node of the same process uses, and leaves nothing behind", async () => {
+  it("refuses a directory that another node in the same process uses, and leaves that node running", async () => {
     const node = await start();
     await expect(startNode({ config: configuration() })).rejects.toMatchObject({
       code: "directoryLocked",
@@ -94,7 +94,7 @@ describe("an embedded node", () => {
     client.close();
   });
 
-  it("can have as many neighbours in one process as there are directories", async () => {
+  it("runs beside other nodes in one process, each with its own directory", async () => {
     const nodes = await Promise.all(
       ["one", "two", "three"].map((name) =>
         start(configuration({ "node-name": name, dir: join(directory, name) })),

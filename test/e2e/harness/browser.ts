@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { chromium, type Browser, type Locator, type Page } from "playwright-core";
 import type { TestNode } from "./cluster.ts";
 
-/** Debian's package. In CI it must be there: a test that is always skipped proves nothing. */
+/** From Debian's package. It is required in CI, so that its tests cannot be skipped everywhere. */
 export const CHROMIUM = "/usr/bin/chromium";
 export const mayBeSkipped: boolean = !existsSync(CHROMIUM) && process.env["CI"] !== "true";
 export const PASSWORD = "a-password-of-the-browser-test";

@@ -1,4 +1,4 @@
-/** What a node holds, as one number: equal on two nodes that hold the same keys with the same values. */
+/** A digest of a node's data, which is equal on nodes that have the same keys and values. */
 import { createHash } from "node:crypto";
 import { until, type TestCluster } from "./cluster.ts";
 import { RespError, type RespClient, type RespValue } from "./resp-client.ts";
@@ -7,11 +7,11 @@ const KEYS_PER_SCAN = "5000";
 
 export interface Digest {
   readonly keys: number;
-  /** Exclusive or of a hash of each key with its value: does not depend on the order of SCAN. */
+  /** The XOR of a hash of each key and its value, so it does not depend on the order of SCAN. */
   readonly hash: string;
 }
 
-/** Reads every key of a node that fits the pattern, as it is there now. Nothing may be written to them meanwhile. */
+/** Digests a node's local keys that match the pattern. They must not be written meanwhile. */
 export async function digest(cluster: TestCluster, node: number, pattern = "*"): Promise<Digest> {
   const client = await cluster.client(node);
   try {
@@ -21,12 +21,12 @@ export async function digest(cluster: TestCluster, node: number, pattern = "*"):
     let cursor = "0";
     do {
       const scan = ["SCAN", cursor, "MATCH", pattern, "COUNT", KEYS_PER_SCAN];
-      const reply = await answer(client, scan);
+      const reply = await callWithRetry(client, scan);
       const [next, found] = reply as [string, string[]];
       cursor = next;
       const keys = found.filter((key) => !seen.has(key));
       if (keys.length === 0) continue;
-      const values = (await answer(client, ["MGET", ...keys])) as readonly (string | null)[];
+      const values = (await callWithRetry(client, ["MGET", ...keys])) as readonly (string | null)[];
       for (const [position, key] of keys.entries()) {
         seen.add(key);
         addHash(sum, key, values[position] ?? "");
@@ -39,12 +39,12 @@ export async function digest(cluster: TestCluster, node: number, pattern = "*"):
 }
 
 /**
- * A node that was just held up, or whose clock was set, refuses everybody until it knows again who may do what. That is over
- * soon, and large states take long enough to read to meet it.
+ * Retries on CLUSTERDOWN. After a stall or a clock step, a node briefly rejects all requests until its ACL state is current again, and
+ * reading a large dataset takes long enough to run into that.
  */
-async function answer(client: RespClient, words: readonly string[]): Promise<RespValue> {
+async function callWithRetry(client: RespClient, words: readonly string[]): Promise<RespValue> {
   let reply: RespValue = null;
-  await until(`${words[0]} is answered`, async () => {
+  await until(`${words[0]} succeeds`, async () => {
     reply = await client.call(...words);
     if (!(reply instanceof RespError)) return true;
     if (reply.text.startsWith("CLUSTERDOWN")) return false;

@@ -1,7 +1,7 @@
 /**
- * Preloaded into a node's process (NODE_OPTIONS=--import=...), never imported: when the file named by TEST_FLIP_FILE is
- * there, the next walk of the keyspace, a comparison of states, finds one bit of the key "flip-me" changed in this node's memory, as a defect or a
- * bad memory chip would leave it. The program itself knows nothing of it.
+ * Preloaded into a node (`NODE_OPTIONS=--import`), never imported. Once the file named by TEST_FLIP_FILE exists, one bit of the value
+ * of "flip-me" is flipped in memory before the next keyspace walk (a state check). This simulates a bug or bad RAM without any hook in
+ * the product.
  */
 import { existsSync, rmSync } from "node:fs";
 import { isMainThread } from "node:worker_threads";
@@ -11,11 +11,11 @@ const flipFile = process.env["TEST_FLIP_FILE"];
 if (flipFile !== undefined && isMainThread) flipBefore(flipFile);
 
 function flipBefore(file: string): void {
-  const whole: PropertyDescriptor = Object.getOwnPropertyDescriptor(
+  const descriptor: PropertyDescriptor = Object.getOwnPropertyDescriptor(
     Keyspace.prototype,
     "beginSnapshot",
   )!;
-  const begin = whole.value as (this: Keyspace) => ReturnType<Keyspace["beginSnapshot"]>;
+  const begin = descriptor.value as (this: Keyspace) => ReturnType<Keyspace["beginSnapshot"]>;
   Keyspace.prototype.beginSnapshot = function flipped(this: Keyspace) {
     if (existsSync(file)) {
       rmSync(file);

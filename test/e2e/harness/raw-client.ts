@@ -1,4 +1,4 @@
-/** A TCP client that sends exactly the bytes it is given and keeps what comes back. */
+/** A TCP client that sends exactly the given bytes and records what it receives. */
 import { connect, type Socket } from "node:net";
 import { until } from "./cluster.ts";
 
@@ -23,7 +23,7 @@ export class RawClient {
       this.#received += bytes.toString("latin1");
       this.#receivedBytes += bytes.length;
     });
-    // A reset is one of the ends that tests wait for.
+    // Tests accept a connection reset as a close.
     socket.on("error", () => undefined);
     socket.on("close", () => (this.#closed = true));
   }
@@ -40,7 +40,7 @@ export class RawClient {
     return this.#closed;
   }
 
-  /** Resolves when the kernel has taken the bytes, or when the connection is gone. */
+  /** Resolves when the kernel has accepted the bytes, or when the connection has closed. */
   send(bytes: Buffer | string): Promise<void> {
     return new Promise((resolve) => {
       if (this.#closed || this.#socket.destroyed) return resolve();
@@ -53,17 +53,17 @@ export class RawClient {
     });
   }
 
-  /** Hands bytes over without waiting for the kernel. */
+  /** Queues bytes without waiting for the kernel. */
   push(bytes: Buffer | string): void {
     this.#socket.write(bytes);
   }
 
-  /** No more reading: the receive window fills up. */
+  /** Stops reading, so that the receive window fills up. */
   stopReading(): void {
     this.#socket.pause();
   }
 
-  /** Bytes that the other side has not taken. */
+  /** Bytes that are still in the socket's write buffer. */
   get unsentBytes(): number {
     return this.#socket.writableLength;
   }

@@ -1,13 +1,13 @@
 /**
- * A RESP2 client of the tests' own, as small as it can be: it shows exactly what came over the wire, tells errors from
- * answers, and says when its connection ended with answers outstanding. (ioredis and node-redis have tests of their own.)
+ * A minimal RESP2 client for tests. It returns exactly what the server sent, distinguishes errors from other replies, and reports a
+ * connection that closes with replies outstanding. ioredis and node-redis have their own tests.
  */
 import { connect, type Socket } from "node:net";
 import { connect as connectTls, type ConnectionOptions } from "node:tls";
 
 export type RespValue = string | number | null | RespError | readonly RespValue[];
 
-/** An error reply. A value, not a throw: tests look at it. */
+/** An error reply. It is returned instead of thrown, so that tests can inspect it. */
 export class RespError {
   readonly text: string;
 
@@ -26,22 +26,22 @@ interface Waiter {
 export class RespClient {
   readonly #socket: Socket;
   #buffer: Buffer = Buffer.alloc(0);
-  /** Who waits for an answer, oldest at `#head`. */
+  /** Calls that wait for a reply. The oldest is at `#head`. */
   #waiting: Waiter[] = [];
   #head = 0;
   #ended = false;
 
-  /** Rejects when nobody listens. */
+  /** Rejects if the connection is refused. */
   static connect(port: number, host = "127.0.0.1"): Promise<RespClient> {
     return RespClient.#over(connect({ port, host, noDelay: true }));
   }
 
-  /** Over a Unix socket. Rejects when nobody listens. */
+  /** Connects over a Unix socket. Rejects if the connection is refused. */
   static connectUnix(path: string): Promise<RespClient> {
     return RespClient.#over(connect({ path }));
   }
 
-  /** Over TLS, the server's certificate verified as `options` say. Rejects when either side refuses the other's. */
+  /** Connects over TLS, and verifies the server's certificate according to `options`. Rejects if the handshake fails. */
   static connectTls(port: number, options: ConnectionOptions): Promise<RespClient> {
     const socket = connectTls({ host: "127.0.0.1", ...options, port });
     socket.setNoDelay(true);
@@ -67,24 +67,24 @@ export class RespClient {
     return !this.#ended;
   }
 
-  /** Rejects with ConnectionLost when the connection ends before the answer: the outcome is unknown. */
+  /** Rejects with ConnectionLost if the connection closes before the reply. The outcome is then unknown. */
   call(...words: readonly (string | Buffer)[]): Promise<RespValue> {
     return this.pipeline([words])[0];
   }
 
-  /** Sends all commands in one write. Each answer comes, or is lost, on its own. */
+  /** Sends all commands in one write, and returns a separate promise for each reply. */
   pipeline(commands: readonly (readonly (string | Buffer)[])[]): Promise<RespValue>[] {
     if (this.#ended) {
       return commands.map(() => Promise.reject(new ConnectionLost("the connection has ended")));
     }
-    const answers = commands.map(
+    const replies = commands.map(
       () =>
         new Promise<RespValue>((resolve, reject) => {
           this.#waiting.push({ resolve, reject });
         }),
     );
     this.#socket.write(Buffer.concat(commands.map(encodeCommand)));
-    return answers;
+    return replies;
   }
 
   /** The next message that the server sends without a request. Call it before that message can arrive. */

@@ -145,7 +145,7 @@ export class ShardedCluster {
     return reply;
   }
 
-  /** Ends every process and removes the directories. */
+  /** Kills all processes and removes the directories. */
   async close(): Promise<void> {
     const ends = await Promise.allSettled(this.shards.map((shard) => shard.close()));
     rmSync(this.certificateDirectory, { recursive: true, force: true });

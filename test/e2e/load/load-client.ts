@@ -1,4 +1,4 @@
-/** One connection that carries out a workload until it is told to stop or loses its connection, and measures the pauses. */
+/** One connection that runs a workload until it is stopped or disconnected, and measures the gaps between acknowledgements. */
 import type { RespClient } from "../harness/resp-client.ts";
 import type { Workload } from "./workload.ts";
 
@@ -12,12 +12,12 @@ export class LoadClient {
   #longestGapMs = 0;
   #hasEnded = false;
 
-  /** Begins at once. */
+  /** Starts the workload immediately. */
   constructor(client: RespClient, workload: Workload) {
     this.#client = client;
     this.#workload = workload;
     this.#ended = this.#run();
-    // Seen by `stop`; a failure before that must not end the test run.
+    // `stop` reports a failure. Until then it must not be an unhandled rejection.
     this.#ended.catch(() => undefined).finally(() => (this.#hasEnded = true));
   }
 
@@ -26,7 +26,7 @@ export class LoadClient {
     return this.#acknowledged;
   }
 
-  /** It does not write any more: stopped, disconnected, or answered with something that no test provokes. */
+  /** True once the client has stopped, lost its connection, or received an unexpected error. */
   get hasEnded(): boolean {
     return this.#hasEnded;
   }
@@ -36,13 +36,13 @@ export class LoadClient {
     return this.#longestGapMs;
   }
 
-  /** Counting and measuring begin anew. */
+  /** Resets the count and the longest gap. */
   mark(): void {
     this.#acknowledged = 0;
     this.#longestGapMs = 0;
   }
 
-  /** Lets the last write come to its end. */
+  /** Waits for the write in flight, then closes the connection. */
   async stop(): Promise<void> {
     this.#stopping = true;
     try {

@@ -1,4 +1,4 @@
-/** Nodes that are told where others may be, and not who, find each other and become one cluster, and stay one. */
+/** Nodes that know only seed addresses, without node names, discover each other and form exactly one cluster. */
 import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
@@ -6,7 +6,7 @@ import { PATIENCE, SeededCluster, type SeededNode } from "./seeded-cluster.ts";
 
 const WITH_TOKEN = { "join-token": "a token of the test, long enough" };
 const SERVICE = "_peer._tcp.ferrite.test";
-/** How often all nodes move, each time in another order. */
+/** How often all nodes restart at new addresses, each time in a different order. */
 const MOVES = Number(process.env["FERRITE_MOVES"] ?? "3");
 
 let cluster: SeededCluster;
@@ -17,7 +17,7 @@ afterEach(async () => {
   await cluster.close();
 });
 
-/** The service's records are of these nodes, wherever they are. */
+/** Publishes SRV and address records for exactly these nodes. */
 function publish(addresses: ReadonlyMap<number, string>): void {
   const { dns, peerPort } = cluster;
   for (const [index, address] of addresses) {
@@ -30,10 +30,10 @@ function publish(addresses: ReadonlyMap<number, string>): void {
   );
 }
 
-describe("Three nodes become one cluster", () => {
-  it("by SRV records that come one by one, and one more than expected joins it by the token", async () => {
+describe("Three nodes form one cluster", () => {
+  it("from SRV records that appear one by one, and a fourth node joins with the join token", async () => {
     const settings = { seeds: SERVICE, ...WITH_TOKEN };
-    // The one that may not form anything comes first.
+    // The node that must not be a founder starts first.
     const nodes = [await cluster.start(3, settings)];
     const known = new Map<number, string>();
     for (const index of [2, 0, 1, 3]) {
@@ -45,9 +45,9 @@ describe("Three nodes become one cluster", () => {
     expect(founders.map(({ name }) => name)).toEqual(["ferrite-0", "ferrite-1", "ferrite-2"]);
   });
 
-  it("by the addresses of a name, of which DNS gives each of them only some", async () => {
+  it("from DNS names that resolve to only some of the nodes", async () => {
     const nodes = [];
-    // Two of them can not find each other but through the third.
+    // Two of the nodes can find each other only through the third.
     for (const [index, found] of [
       [1, 0],
       [2, 0],
@@ -60,7 +60,7 @@ describe("Three nodes become one cluster", () => {
     await cluster.expectOne(nodes);
   });
 
-  it("by a file that is written while they wait, and stays one when all of them move", async () => {
+  it("from a seeds file that is written while they wait, and the cluster survives a change of all addresses", async () => {
     const seedsFile = join(cluster.directory, "seeds");
     const write = (addresses: readonly string[]): void => {
       const lines = addresses.map((address) => `${address}:${cluster.peerPort}\n`);
@@ -73,7 +73,7 @@ describe("Three nodes become one cluster", () => {
     write([0, 1, 2].map((index) => cluster.addressOf(index)));
     const [before] = await cluster.expectOne(nodes);
     await Promise.all(nodes.map((node) => node.stop()));
-    // Nobody is where anybody was, and the file says so late.
+    // All addresses are new, and the file is updated only after the start.
     const moved = [5, 6, 7].map((index) => cluster.addressOf(index));
     const again = [];
     for (const index of [2, 0, 1]) {
@@ -86,7 +86,7 @@ describe("Three nodes become one cluster", () => {
 });
 
 it(
-  "All three are stopped at once and started at new addresses, in any order, and are ready without a human (O05)",
+  "Three nodes that restart together at new addresses, in any order, become ready without operator action (O05)",
   { timeout: 300_000 + MOVES * 100_000 },
   async ({ annotate }) => {
     const start = async (
@@ -96,7 +96,7 @@ it(
       const nodes = [];
       const addresses = new Map<number, string>();
       for (const index of order) {
-        // By turns to where nobody was, and each to where another one was.
+        // The nodes move alternately to unused addresses and to each other's previous addresses.
         const address = cluster.addressOf(3 * (Math.floor(move / 2) % 2) + ((index + move) % 3));
         const settings = { seeds: SERVICE, "peer-bind": address };
         nodes.push(await cluster.start(index, settings));
@@ -130,7 +130,7 @@ it(
 );
 
 describe("A node whose disk is empty", () => {
-  it("waits, says for whom and forms nothing else, where too few are left to let it in", async () => {
+  it("waits, logs which members it needs and forms no new cluster, if no quorum is left to admit it", async () => {
     const settings = { seeds: SERVICE };
     publish(new Map([0, 1, 2].map((index) => [index, cluster.addressOf(index)])));
     const nodes = [];
@@ -149,7 +149,7 @@ describe("A node whose disk is empty", () => {
     }
   });
 
-  it("comes back as a new member where the old disk is gone, and says what it waits for while it is there", async () => {
+  it("logs a name conflict while the old node is running, and replaces it as a new member once it stops", async () => {
     const settings = { seeds: SERVICE };
     publish(new Map([0, 1, 2, 3].map((index) => [index, cluster.addressOf(index)])));
     const nodes = [];

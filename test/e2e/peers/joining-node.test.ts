@@ -1,4 +1,4 @@
-/** Whole nodes that come to a cluster, come back to it with another disk, or all move at once (O05, O07, R53). */
+/** Complete nodes that join a cluster, rejoin it with an empty disk, or all change their addresses at once (O05, O07, R53). */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseConfig, startNode, type NodeConfig, type NodeHandle } from "@ferrite/node";
@@ -10,25 +10,25 @@ import { PeerFixture, freeAddresses } from "./peer-fixture.ts";
 const NAMES = ["node-1", "node-2", "node-3"];
 const PATIENCE = { timeout: 60_000, interval: 50 };
 
-let room: PeerFixture;
+let fixture: PeerFixture;
 const started = new Set<NodeHandle>();
 beforeEach(() => {
-  room = new PeerFixture();
+  fixture = new PeerFixture();
 });
 afterEach(async () => {
   await Promise.all([...started].map((node) => node.stop()));
   started.clear();
-  await room.close();
+  await fixture.close();
 });
 
-const dataOf = (name: string): string => join(room.directory, name, "data");
+const dataOf = (name: string): string => join(fixture.directory, name, "data");
 
 async function configuration(
   name: string,
   addresses: Readonly<Record<string, string>>,
   more: Readonly<Record<string, string>> = {},
 ): Promise<NodeConfig> {
-  const files = await room.nodeFiles(name);
+  const files = await fixture.nodeFiles(name);
   const own = addresses[name];
   const peers = Object.entries(addresses).filter(([other]) => other !== name);
   const values: Record<string, string> = {
@@ -48,7 +48,7 @@ async function configuration(
   const flags = Object.entries(values).map(([key, value]) => ({ name: key, value, flag: key }));
   const { config } = parseConfig(
     { flags, environment: {}, file: null },
-    { hostname: "host", workingDirectory: room.directory, isTerminal: false },
+    { hostname: "host", workingDirectory: fixture.directory, isTerminal: false },
   );
   return config;
 }
@@ -73,7 +73,7 @@ async function call(node: NodeHandle, ...words: string[]): Promise<RespValue> {
   }
 }
 
-/** Retried until it succeeds: what it answers may be that there is no leader yet. */
+/** Retries a command until it has the expected reply, since there may be no leader yet. */
 async function eventually(node: NodeHandle, words: string[], expected: RespValue): Promise<void> {
   await expect.poll(() => call(node, ...words), PATIENCE).toEqual(expected);
 }
@@ -86,13 +86,13 @@ async function trio(): Promise<{ nodes: NodeHandle[]; addresses: Record<string, 
   return { nodes, addresses };
 }
 
-/** Voters by the log of this node. */
+/** The IDs of the voters according to this node's log. */
 function votersOf(node: NodeHandle): string[] {
   const members = node.replica.members();
   return members.filter(({ learner }) => !learner).map(({ id }) => id);
 }
 
-it("a new node says why it is not ready, is let in by an operator, has the data, and counts", async () => {
+it("a new node reports why it is not ready, and after MEMBER ADD gets the data and becomes a voter", async () => {
   const { nodes, addresses } = await trio();
   const own = await freeAddresses(["node-4"]);
   const [httpPort] = await freePorts(1);
@@ -100,8 +100,8 @@ it("a new node says why it is not ready, is let in by an operator, has the data,
   const config = await configuration("node-4", known, { "http-port": String(httpPort) });
   const starting = start(config);
   const readiness = async (): Promise<string> => {
-    const answer = await fetch(`http://127.0.0.1:${httpPort}/readyz`).catch(() => null);
-    return answer === null ? "" : `${answer.status} ${await answer.text()}`;
+    const response = await fetch(`http://127.0.0.1:${httpPort}/readyz`).catch(() => null);
+    return response === null ? "" : `${response.status} ${await response.text()}`;
   };
   await expect
     .poll(readiness, PATIENCE)
@@ -115,7 +115,7 @@ it("a new node says why it is not ready, is let in by an operator, has the data,
   await expect.poll(() => votersOf(joined).length, PATIENCE).toBe(4);
   await eventually(joined, ["GET", "k"], "1");
   await expect.poll(readiness, PATIENCE).toMatch(/^200/);
-  // Its genesis does not name it, and is its own: it starts with it again.
+  // The node's genesis file does not list it as a founder but names it as the owner, so it can restart with that file.
   const genesis: unknown = JSON.parse(readFileSync(join(dataOf("node-4"), "genesis.json"), "utf8"));
   expect(genesis).toMatchObject({ owner: joined.nodeId, clusterId: joined.clusterId });
   await stop(joined);
@@ -124,7 +124,7 @@ it("a new node says why it is not ready, is let in by an operator, has the data,
   expect(again.nodeId).toBe(joined.nodeId);
 });
 
-it("a member that lost its disk comes back under its name as a new one, and the old disk stays out (O07)", async () => {
+it("a member that lost its disk rejoins under its name with a new ID, and its old ID is refused (O07)", async () => {
   const { nodes, addresses } = await trio();
   const old = nodes[2];
   await stop(old);
@@ -137,7 +137,7 @@ it("a member that lost its disk comes back under its name as a new one, and the 
   await expect.poll(() => votersOf(nodes[0]).includes(renewed.nodeId), PATIENCE).toBe(true);
   await expect.poll(() => votersOf(nodes[0]).includes(old.nodeId), PATIENCE).toBe(false);
   await eventually(renewed, ["GET", "k"], "1");
-  // The old disk again, as far as it matters: its identity, and the genesis that named it.
+  // Restores the relevant parts of the old disk: its identity, and the genesis that lists it.
   const { clusterId } = renewed;
   await stop(renewed);
   const founders: unknown = JSON.parse(
@@ -155,7 +155,7 @@ it("a member that lost its disk comes back under its name as a new one, and the 
   expect(String(ended)).toMatch(/was removed from cluster .* empty data directory/);
 });
 
-it("a cluster of one grows to three, and may then be started with peers", async () => {
+it("a single-node cluster grows to three nodes, and its founder then restarts with peers configured", async () => {
   const addresses = await freeAddresses(NAMES);
   const alone = await configuration("node-1", addresses, { peers: "" });
   const first = await start(alone);
@@ -176,7 +176,7 @@ it("a cluster of one grows to three, and may then be started with peers", async 
   await eventually(nodes[1], ["GET", "k"], "2");
 });
 
-it("the last of three starts again, with its peers or without, and may be joined anew", async () => {
+it("after two of three nodes are removed, the last restarts with or without peers, and a node can join it again", async () => {
   const { nodes, addresses } = await trio();
   for (const name of ["node-3", "node-2"]) {
     await expect
@@ -194,7 +194,7 @@ it("the last of three starts again, with its peers or without, and may be joined
   await eventually(await start(await configuration("node-2", addresses)), ["GET", "k"], "2");
 });
 
-it("one of three is refused without peers, though it has certificates, and loses nothing by that", async () => {
+it("a member of a three-node cluster refuses to start with certificates but no peers, and loses no data", async () => {
   const { nodes, addresses } = await trio();
   await stop(nodes[0]);
   await expect(start(await configuration("node-1", addresses, { peers: "" }))).rejects.toThrow(
@@ -205,7 +205,7 @@ it("one of three is refused without peers, though it has certificates, and loses
   await eventually(again, ["GET", "k"], "1");
 });
 
-it("all nodes move at once, and one address that is right is enough (O05, R53)", async () => {
+it("one correct address is enough when all nodes change their addresses at once (O05, R53)", async () => {
   const { nodes, addresses } = await trio();
   for (const node of nodes) await stop(node);
   const moved = await freeAddresses(NAMES);
@@ -221,7 +221,7 @@ it("all nodes move at once, and one address that is right is enough (O05, R53)",
       .toBe(true);
   }
   await eventually(again[2], ["SET", "k", "2"], "OK");
-  // The table says so too, on every node.
+  // The member table on every node has the new addresses too.
   for (const node of again) {
     const known = (): string[] => node.replica.members().map(({ peerAddress }) => peerAddress);
     await expect.poll(known, PATIENCE).toEqual(NAMES.map((name) => moved[name]));

@@ -29,17 +29,17 @@ const GENESIS: Genesis = {
   ],
 };
 
-let room: PeerFixture;
+let fixture: PeerFixture;
 const proxies: TcpProxy[] = [];
 beforeEach(() => {
-  room = new PeerFixture();
+  fixture = new PeerFixture();
 });
 afterEach(async () => {
-  await room.close();
+  await fixture.close();
   await Promise.all(proxies.splice(0).map((proxy) => proxy.close()));
 });
 
-/** Two connected nodes; the first reaches the second over a line that carries so much. */
+/** Two connected nodes. The link from the first to the second has limited bandwidth. */
 async function slowPair(bytesPerMs: number): Promise<readonly [TestNode, TestNode]> {
   const names = ["node-1", "node-2"];
   const addresses = await freeAddresses(names);
@@ -48,7 +48,7 @@ async function slowPair(bytesPerMs: number): Promise<readonly [TestNode, TestNod
   const seen = [{ ...addresses, "node-2": proxy.address }, addresses];
   const nodes: TestNode[] = [];
   for (const [i, name] of names.entries()) {
-    nodes.push(await room.node(name, await room.nodeFiles(name), seen[i]));
+    nodes.push(await fixture.node(name, await fixture.nodeFiles(name), seen[i]));
   }
   await Promise.all(nodes.map((node) => node.network.start()));
   await Promise.all(nodes.map((node) => node.network.form()));
@@ -75,29 +75,29 @@ function isHeartbeat({ payload }: Received): boolean {
   return payload.kind === "raft" && payload.message.kind === "heartbeat";
 }
 
-describe("while a large value is on its way", () => {
-  it("heartbeats go on, and what is ordered waits behind it", async () => {
+describe("while a large value is being sent", () => {
+  it("heartbeats overtake it, and ordered messages wait behind it", async () => {
     const [first, second] = await slowPair(48 * 1024);
     const large = randomBytes(48 * MEBIBYTE);
     const to = second.identity.id;
     expect(first.network.send(to, { kind: "forward", batch: large })).toBe(true);
     expect(first.network.send(to, { kind: "copiesAnswer", requestId: 7, count: 1 })).toBe(true);
     first.network.flush();
-    // One after another: each is sent when the one before has arrived.
+    // Each heartbeat is sent once the previous one has arrived.
     let round = 0;
-    const isThere = (): boolean =>
+    const hasArrived = (): boolean =>
       second.received.some(({ payload }) => payload.kind === "forward");
-    while (!isThere()) {
+    while (!hasArrived()) {
       round++;
       expect(first.network.send(to, heartbeat(round))).toBe(true);
       first.network.flush();
-      await room.happenings.until(
-        () => second.received.filter(isHeartbeat).length === round || isThere(),
+      await fixture.eventWaiter.until(
+        () => second.received.filter(isHeartbeat).length === round || hasArrived(),
       );
     }
-    // Each waits for what the socket and the buffers of the system hold, some 4 MiB; not for the value.
+    // A heartbeat waits only for the socket and kernel buffers, about 4 MiB, and not for the whole value.
     expect(round).toBeGreaterThan(5);
-    await room.happenings.until(() => second.received.length === round + 2);
+    await fixture.eventWaiter.until(() => second.received.length === round + 2);
     const ordered = second.received.filter((received) => !isHeartbeat(received));
     expect(ordered.map(({ payload }) => payload.kind)).toEqual(["forward", "copiesAnswer"]);
     const { payload } = ordered[0];
@@ -107,7 +107,7 @@ describe("while a large value is on its way", () => {
     expect(second.network.counters.fragmentsReceived).toBe(pieces);
   });
 
-  it("a planned stop still delivers all of it", async () => {
+  it("a graceful stop still delivers all of it", async () => {
     const [first, second] = await slowPair(64 * 1024);
     const large = randomBytes(8 * MEBIBYTE);
     first.network.send(second.identity.id, { kind: "forward", batch: large });
@@ -119,20 +119,20 @@ describe("while a large value is on its way", () => {
   });
 });
 
-describe("a peer that breaks the rules of pieces", () => {
+describe("a peer that sends fragments", () => {
   let node: TestNode;
   beforeEach(async () => {
     const addresses = await freeAddresses(["node-1", "node-2"]);
     const identity = { id: SELF, name: "node-1" };
     const changes = { identity, genesis: GENESIS };
-    node = await room.node("node-1", await room.nodeFiles("node-1"), addresses, changes);
+    node = await fixture.node("node-1", await fixture.nodeFiles("node-1"), addresses, changes);
     await node.network.start();
     await node.network.form();
     node.network.activate();
   });
 
   async function rawPeer(): Promise<RawPeer> {
-    return RawPeer.connect(node.network.address, await room.nodeFiles("node-2"), "node-1");
+    return RawPeer.connect(node.network.address, await fixture.nodeFiles("node-2"), "node-1");
   }
 
   async function member(): Promise<RawPeer> {
@@ -164,9 +164,9 @@ describe("a peer that breaks the rules of pieces", () => {
     expect(node.network.counters.protocolErrors).toBe(1);
   }
 
-  it("before its hello", async () => {
+  it("is refused if it sends one before its hello", async () => {
     const peer = await rawPeer();
-    // No longer than a frame of the handshake may be.
+    // Shortens the fragment to stay within the size limit of handshake frames.
     const [head, data] = pieces()[0];
     const short = Buffer.concat([head, data]).subarray(0, 1000);
     short.writeUInt32LE(short.length - 4, 0);
@@ -174,20 +174,20 @@ describe("a peer that breaks the rules of pieces", () => {
     await isRefused(peer, /fragment arrived unexpectedly/);
   });
 
-  it("with a piece that does not follow", async () => {
+  it("is refused if it skips one", async () => {
     const peer = await member();
     const all = pieces();
     peer.write(...all[0], ...all[2]);
     await isRefused(peer, /a piece begins at/);
   });
 
-  it("with a long frame that is not cut", async () => {
+  it("is refused if it sends an oversized frame unfragmented", async () => {
     const peer = await member();
     peer.write(...frame().parts);
     await isRefused(peer, /is larger than the limit of 262144/);
   });
 
-  it("and one that does not break them is heard", async () => {
+  it("has its frame delivered if it follows the protocol", async () => {
     const peer = await member();
     for (const piece of pieces()) peer.write(...piece);
     await node.receivedCount(1);

@@ -1,4 +1,4 @@
-/** Links follow the members (O05, O07, R53): who joins, moves, gets another disk or is removed, over real TLS. */
+/** Peer links follow the membership as nodes join, move, lose their disk or are removed, over real TLS (O05, O07, R53). */
 import { randomUUID } from "node:crypto";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type {
@@ -17,12 +17,12 @@ const NAMES = ["node-1", "node-2", "node-3"];
 const limits = { joinAskIntervalMs: 50, reconnectDelayMaxMs: 100, unknownPeerDelayFactor: 1 };
 const answer = (requestId: number): PeerPayload => ({ kind: "copiesAnswer", requestId, count: 1 });
 
-let room: PeerFixture;
+let fixture: PeerFixture;
 beforeEach(() => {
-  room = new PeerFixture();
+  fixture = new PeerFixture();
 });
 afterEach(async () => {
-  await room.close();
+  await fixture.close();
 });
 
 interface Trio {
@@ -31,7 +31,7 @@ interface Trio {
 }
 
 async function trio(changes: NodeChanges = {}): Promise<Trio> {
-  const { nodes, addresses } = await room.cluster(NAMES, { limits, ...changes });
+  const { nodes, addresses } = await fixture.cluster(NAMES, { limits, ...changes });
   return { nodes: nodes as unknown as Trio["nodes"], addresses };
 }
 
@@ -41,30 +41,30 @@ function memberOf(node: TestNode): Member {
 }
 
 function linked(members: readonly TestNode[], changes: Partial<LinkedMembers> = {}): LinkedMembers {
-  const nobody = { welcome: [], removed: [], featureLevel: 0 };
-  return { members: members.map(memberOf), ...nobody, ...changes };
+  const defaults = { welcome: [], removed: [], featureLevel: 0 };
+  return { members: members.map(memberOf), ...defaults, ...changes };
 }
 
-/** A node with an empty disk that knows where the first one is. */
+/** A node with an empty disk that knows only the given peer addresses. */
 async function newcomer(name: string, known: Record<string, string>, changes: NodeChanges = {}) {
   const own = await freeAddresses([name]);
-  const files = await room.nodeFiles(name);
-  return await room.node(name, files, { ...known, ...own }, { limits, ...changes });
+  const files = await fixture.nodeFiles(name);
+  return await fixture.node(name, files, { ...known, ...own }, { limits, ...changes });
 }
 
 function requestsAt(node: TestNode): JoinRequest[] {
   const requests: JoinRequest[] = [];
   node.network.onJoinRequest((request) => {
     requests.push(request);
-    room.happenings.happened();
+    fixture.eventWaiter.happened();
   });
   return requests;
 }
 
-const seen = (condition: () => boolean): Promise<void> => room.happenings.until(condition);
+const seen = (condition: () => boolean): Promise<void> => fixture.eventWaiter.until(condition);
 
-/** What is sent arrives, both ways. */
-async function talk(a: TestNode, b: TestNode): Promise<void> {
+/** Checks that a message is delivered in each direction. */
+async function expectDelivery(a: TestNode, b: TestNode): Promise<void> {
   await a.connectedTo(b);
   await b.connectedTo(a);
   for (const [from, to] of [
@@ -78,7 +78,7 @@ async function talk(a: TestNode, b: TestNode): Promise<void> {
 }
 
 describe("a new node", () => {
-  it("that is not welcome is told how it could be, keeps asking, and takes nothing onto its disk", async () => {
+  it("that is not invited is told how to get invited, keeps retrying, and persists nothing", async () => {
     const { nodes, addresses } = await trio();
     const [a] = nodes;
     const joiner = await newcomer("node-4", { "node-1": addresses["node-1"] });
@@ -96,7 +96,7 @@ describe("a new node", () => {
     await expect(forming).rejects.toThrow(/stopped/);
   });
 
-  it("asks without payload until the members agree, adopts their genesis then, and reaches all of them (O07)", async () => {
+  it("sends only join requests until it is a member, then adopts the genesis and connects to all members (O07)", async () => {
     const { nodes, addresses } = await trio();
     const [a] = nodes;
     const requests = requestsAt(a);
@@ -135,11 +135,11 @@ describe("a new node", () => {
     for (const node of nodes) node.network.setMembers(linked(all));
     expect(await forming).toEqual(a.network.genesis);
     joiner.network.activate();
-    // It has heard of two of them only from the one that it knows.
-    for (const node of nodes) await talk(joiner, node);
+    // It has learned of two of the members only through the one that it was configured with.
+    for (const node of nodes) await expectDelivery(joiner, node);
   });
 
-  it("of any name may ask where everybody may", async () => {
+  it("with any name may ask to join if joining is open to all", async () => {
     const { nodes, addresses } = await trio();
     const [a] = nodes;
     const requests = requestsAt(a);
@@ -149,13 +149,13 @@ describe("a new node", () => {
     await seen(() => requests.some(({ name }) => name === "node-9"));
   });
 
-  it("that says it is active sends in vain as long as it only asks", async () => {
+  it("that claims to be active has its messages dropped until it is a member", async () => {
     const { nodes, addresses } = await trio();
     const [a] = nodes;
     a.network.setMembers(linked(nodes, { welcome: ["node-4"] }));
     const peer = await RawPeer.connect(
       addresses["node-1"],
-      await room.nodeFiles("node-4"),
+      await fixture.nodeFiles("node-4"),
       "node-1",
     );
     const genesis = a.network.genesis;
@@ -174,13 +174,13 @@ describe("a new node", () => {
     peer.socket.destroy();
   });
 
-  it("is refused when as many as are heard ask already", async () => {
+  it("is refused when the limit of nodes that ask to join is reached", async () => {
     const { nodes, addresses } = await trio({ limits: { ...limits, askingNodesMax: 1 } });
     const [a] = nodes;
     a.network.setMembers(linked(nodes, { welcome: "anybody" }));
     const peers: RawPeer[] = [];
     for (const name of ["node-4", "node-5"]) {
-      const peer = await RawPeer.connect(addresses["node-1"], await room.nodeFiles(name), "node-1");
+      const peer = await RawPeer.connect(addresses["node-1"], await fixture.nodeFiles(name), "node-1");
       peers.push(peer);
       peer.sayHello(helloOf(name, randomUUID()));
       if (name === "node-4") await seen(() => a.logText.includes("A node asks to join"));
@@ -190,13 +190,13 @@ describe("a new node", () => {
     peers[0].socket.destroy();
   });
 
-  it("leaves its place among those who ask when it goes, also if it says last that it was only an inquiry", async () => {
+  it("releases its join slot when it disconnects, even if its last hello was only an inquiry", async () => {
     const { nodes, addresses } = await trio({ limits: { ...limits, askingNodesMax: 1 } });
     const [a] = nodes;
     a.network.setMembers(linked(nodes, { welcome: "anybody" }));
     const requests = requestsAt(a);
     for (const name of ["node-4", "node-5"]) {
-      const peer = await RawPeer.connect(addresses["node-1"], await room.nodeFiles(name), "node-1");
+      const peer = await RawPeer.connect(addresses["node-1"], await fixture.nodeFiles(name), "node-1");
       const id = randomUUID();
       peer.sayHello(helloOf(name, id));
       await Promise.race([seen(() => requests.some((request) => request.id === id)), peer.closed]);
@@ -211,8 +211,8 @@ describe("a new node", () => {
     }
   });
 
-  it("joins a cluster of one that has certificates and a port", async () => {
-    const { nodes } = await room.cluster(["node-1"], { limits });
+  it("joins a single-node cluster that has certificates and a peer port", async () => {
+    const { nodes } = await fixture.cluster(["node-1"], { limits });
     const [a] = nodes;
     const joiner = await newcomer("node-2", { "node-1": a.network.address });
     a.network.setMembers(linked([a], { welcome: ["node-2"] }));
@@ -223,12 +223,12 @@ describe("a new node", () => {
     a.network.setMembers(linked([a, joiner]));
     expect((await forming).members).toHaveLength(1);
     joiner.network.activate();
-    await talk(a, joiner);
+    await expectDelivery(a, joiner);
   });
 });
 
-describe("another disk under a member's name", () => {
-  it("waits while the old one is connected, may ask when it is gone, and takes its place (O07)", async () => {
+describe("a node with a member's name and a different disk", () => {
+  it("waits while the old node is connected, and asks to join and replaces it once it stops (O07)", async () => {
     const { nodes, addresses } = await trio();
     const [a, b, c] = nodes;
     const requests = requestsAt(a);
@@ -246,25 +246,25 @@ describe("another disk under a member's name", () => {
     b.network.setMembers(now);
     expect(await forming).toEqual(a.network.genesis);
     renewed.network.activate();
-    await talk(renewed, a);
-    await talk(renewed, b);
+    await expectDelivery(renewed, a);
+    await expectDelivery(renewed, b);
   });
 
-  it("is told so for good when it is the old one that comes back, by members of its own cluster only", async () => {
+  it("is told by its cluster's members that it was removed, also after a restart, if it has the old disk", async () => {
     const { nodes, addresses } = await trio();
     const [a, b, c] = nodes;
-    const told: string[] = [];
+    const notices: string[] = [];
     c.network.onRemoved((text) => {
-      told.push(text);
-      room.happenings.happened();
+      notices.push(text);
+      fixture.eventWaiter.happened();
     });
     const now = linked([a, b], { removed: [c.identity.id] });
     a.network.setMembers(now);
-    await seen(() => told.length > 0);
+    await seen(() => notices.length > 0);
     b.network.setMembers(now);
-    expect(told[0]).toMatch(/"node-1" says: .* was removed from cluster .* empty data directory/);
+    expect(notices[0]).toMatch(/"node-1" says: .* was removed from cluster .* empty data directory/);
     await c.network.stop();
-    const back = await room.node("node-3", await room.nodeFiles("node-3"), addresses, {
+    const back = await fixture.node("node-3", await fixture.nodeFiles("node-3"), addresses, {
       limits,
       identity: c.identity,
       genesis: c.network.genesis,
@@ -272,7 +272,7 @@ describe("another disk under a member's name", () => {
     const again: string[] = [];
     back.network.onRemoved((text) => {
       again.push(text);
-      room.happenings.happened();
+      fixture.eventWaiter.happened();
     });
     await back.network.start();
     await back.network.form();
@@ -280,25 +280,25 @@ describe("another disk under a member's name", () => {
     await seen(() => again.length > 0);
     expect(again).toHaveLength(1);
     expect(a.network.connected(c.identity.id)).toBe(false);
-    // Whoever listens late hears it too.
+    // A listener that registers late is notified too.
     back.network.onRemoved((text) => again.push(text));
     expect(again[1]).toBe(again[0]);
   });
 
-  it("that is said to be removed by somebody who is not of its cluster goes on", async () => {
+  it("ignores a removal notice from a peer outside its cluster", async () => {
     const { nodes, addresses } = await trio();
     const [a] = nodes;
-    const told: string[] = [];
-    a.network.onRemoved((text) => told.push(text));
+    const notices: string[] = [];
+    a.network.onRemoved((text) => notices.push(text));
     const peer = await RawPeer.connect(
       addresses["node-1"],
-      await room.nodeFiles("node-2"),
+      await fixture.nodeFiles("node-2"),
       "node-1",
     );
     peer.refuse({ reason: "removed", text: "you are out" });
     await a.logged(/A peer refuses this node.*"reason":"removed"/);
     await peer.closed;
-    expect(told).toEqual([]);
+    expect(notices).toEqual([]);
   });
 });
 
@@ -312,15 +312,15 @@ describe("a member", () => {
     await a.changed(`disconnected ${c.identity.id}`);
     await b.changed(`disconnected ${c.identity.id}`);
     expect(a.network.send(c.identity.id, answer(1))).toBe(false);
-    await talk(a, b);
+    await expectDelivery(a, b);
     expect(a.network.counters.linksOpened).toBe(2);
   });
 
-  it("that is removed and still configured is told of once, and missed only while a member is", async () => {
+  it("that is removed but still configured is logged once, and reported as unreachable only while a real member is too", async () => {
     const { nodes } = await trio();
     const [a, b, c] = nodes;
-    await talk(a, b);
-    await talk(a, c);
+    await expectDelivery(a, b);
+    await expectDelivery(a, c);
     const now = linked([a, b], { removed: [c.identity.id] });
     a.network.setMembers(now);
     b.network.setMembers(now);
@@ -332,7 +332,7 @@ describe("a member", () => {
         .some(({ fields, message }) => fields["peer"] === "node-3" && message.includes("reached"));
     await c.network.stop();
     const { dials } = a.network.counters;
-    await until("it was dialed in vain", () => a.network.counters.dials > dials + 2);
+    await until("several dials have failed", () => a.network.counters.dials > dials + 2);
     expect(isMissed()).toBe(false);
     await b.network.stop();
     await seen(isMissed);
@@ -348,16 +348,16 @@ describe("a member", () => {
     expect(b.network.featureLevelOf(c.identity.id)).toBe(FEATURE_LEVEL_MAX);
   });
 
-  it("that was away while all others were replaced hears those whom the operator names", async () => {
+  it("that was down while all others were replaced accepts the configured peers under their new IDs", async () => {
     const { nodes } = await trio();
     const [a, b, c] = nodes;
-    // The table of the first one is old: it still names the disks that are gone.
+    // The first node's member table is stale: it still lists the old node IDs.
     await b.network.stop();
     await c.network.stop();
     const own = await freeAddresses(["node-2"]);
-    const renewed = await room.node(
+    const renewed = await fixture.node(
       "node-2",
-      await room.nodeFiles("node-2"),
+      await fixture.nodeFiles("node-2"),
       { ...own, "node-1": a.network.address },
       { limits, genesis: a.network.genesis },
     );
@@ -365,50 +365,50 @@ describe("a member", () => {
     await renewed.network.form();
     renewed.network.setMembers(linked([a, renewed], { removed: [b.identity.id, c.identity.id] }));
     renewed.network.activate();
-    await talk(a, renewed);
+    await expectDelivery(a, renewed);
     expect(a.network.connected(b.identity.id)).toBe(false);
   });
 });
 
 describe("addresses", () => {
-  it("may all change at one start: one that is right is enough to find all others (O05, R53)", async () => {
+  it("may all change in one restart: one correct address is enough to find all nodes (O05, R53)", async () => {
     const { nodes, addresses } = await trio();
     const genesis = nodes[0].network.genesis;
     await Promise.all(nodes.map((node) => node.network.stop()));
-    // Everybody moves. The configuration of all is right about the first one only; the genesis about nobody.
+    // All nodes move. Each configuration has the right address of the first node only, and the genesis has none.
     const moved = await freeAddresses(NAMES);
     const known = { ...addresses, "node-1": moved["node-1"] };
     const again: TestNode[] = [];
     for (const [i, name] of NAMES.entries()) {
       const { identity } = nodes[i];
       const seenBy = { ...known, [name]: moved[name] };
-      const files = await room.nodeFiles(name);
-      again.push(await room.node(name, files, seenBy, { limits, identity, genesis }));
+      const files = await fixture.nodeFiles(name);
+      again.push(await fixture.node(name, files, seenBy, { limits, identity, genesis }));
     }
     await Promise.all(again.map((node) => node.network.start()));
     await Promise.all(again.map((node) => node.network.form()));
     for (const node of again) node.network.activate();
     const [a, b, c] = again as [TestNode, TestNode, TestNode];
-    await talk(a, b);
-    await talk(b, c);
-    await talk(c, a);
+    await expectDelivery(a, b);
+    await expectDelivery(b, c);
+    await expectDelivery(c, a);
   });
 
-  it("of the table are taken from it, also when a member moves while all run", async () => {
+  it("are taken from the member table, also when a member moves while the others keep running", async () => {
     const { nodes } = await trio();
     const [a, b, c] = nodes;
     await c.network.stop();
     const own = await freeAddresses(["node-3"]);
-    const back = await room.node("node-3", await room.nodeFiles("node-3"), own, {
+    const back = await fixture.node("node-3", await fixture.nodeFiles("node-3"), own, {
       limits,
       identity: c.identity,
       genesis: c.network.genesis,
     });
-    // It knows nobody but from its genesis, whose addresses are still right.
+    // It has no configured peers, only the addresses in its genesis, which are still valid.
     await back.network.start();
     await back.network.form();
     back.network.activate();
-    await talk(back, a);
-    await talk(back, b);
+    await expectDelivery(back, a);
+    await expectDelivery(back, b);
   });
 });

@@ -8,15 +8,15 @@ const LARGE_BYTES = 300_000;
 
 export class MessageFlow {
   readonly #nodes: readonly TestNode[];
-  readonly #happenings: EventWaiter;
+  readonly #eventWaiter: EventWaiter;
   #timer: NodeJS.Timeout | null = null;
   #sent = 0;
   /** Messages that a node could not send. */
   refused = 0;
 
-  constructor(nodes: readonly TestNode[], happenings: EventWaiter) {
+  constructor(nodes: readonly TestNode[], eventWaiter: EventWaiter) {
     this.#nodes = nodes;
-    this.#happenings = happenings;
+    this.#eventWaiter = eventWaiter;
   }
 
   start(): void {
@@ -34,7 +34,7 @@ export class MessageFlow {
   async finish(): Promise<readonly string[]> {
     if (this.#timer !== null) clearInterval(this.#timer);
     const expected = this.#sent * (this.#nodes.length - 1);
-    await this.#happenings.until(() =>
+    await this.#eventWaiter.until(() =>
       this.#nodes.every((node) => node.received.length >= expected),
     );
     return this.#nodes.flatMap((node) => this.#faults(node));

@@ -8,13 +8,13 @@ import type { NodeChanges, TestNode } from "./peer-fixture.ts";
 import { TcpProxy } from "./tcp-proxy.ts";
 import { eventually } from "../harness/eventually.ts";
 
-let room: PeerFixture;
+let fixture: PeerFixture;
 const proxies: TcpProxy[] = [];
 beforeEach(() => {
-  room = new PeerFixture();
+  fixture = new PeerFixture();
 });
 afterEach(async () => {
-  await room.close();
+  await fixture.close();
   await Promise.all(proxies.splice(0).map((proxy) => proxy.close()));
 });
 
@@ -22,7 +22,7 @@ const NAMES = ["node-1", "node-2", "node-3"];
 const answer = (requestId: number): PeerPayload => ({ kind: "copiesAnswer", requestId, count: 1 });
 
 async function trio(): Promise<[TestNode, TestNode, TestNode]> {
-  return (await room.cluster(NAMES)).nodes as [TestNode, TestNode, TestNode];
+  return (await fixture.cluster(NAMES)).nodes as [TestNode, TestNode, TestNode];
 }
 
 /** Two connected nodes of a formed cluster; the first reaches the second through a proxy. */
@@ -33,8 +33,8 @@ async function proxiedPair(
   const proxy = await TcpProxy.to(addresses["node-2"]);
   proxies.push(proxy);
   const throughProxy = { ...addresses, "node-2": proxy.address };
-  const first = await room.node("node-1", await room.nodeFiles("node-1"), throughProxy, changes);
-  const second = await room.node("node-2", await room.nodeFiles("node-2"), addresses, changes);
+  const first = await fixture.node("node-1", await fixture.nodeFiles("node-1"), throughProxy, changes);
+  const second = await fixture.node("node-2", await fixture.nodeFiles("node-2"), addresses, changes);
   await Promise.all([first.network.start(), second.network.start()]);
   await Promise.all([first.network.form(), second.network.form()]);
   first.network.activate();
@@ -45,7 +45,7 @@ async function proxiedPair(
 }
 
 describe("a peer network", () => {
-  it("forms one cluster, connects each to each and carries payload", async () => {
+  it("forms one cluster, connects every pair of nodes and delivers messages", async () => {
     const nodes = await trio();
     const [a, b, c] = nodes;
     expect(b.network.genesis).toEqual(a.network.genesis);
@@ -76,7 +76,7 @@ describe("a peer network", () => {
     expect(c.received).toEqual([]);
   });
 
-  it("carries much of everything in order, small and large, stamped with the sender's time", async () => {
+  it("delivers many small and large messages in order, stamped with the sender's time", async () => {
     let timeMs = 5000;
     const { first, second } = await proxiedPair({ logicalNowMs: () => timeMs });
     const sent: PeerPayload[] = [];
@@ -95,9 +95,9 @@ describe("a peer network", () => {
     expect(second.received.map((each) => each.senderTimeMs)).toEqual(sent.map((_, i) => 5000 + i));
   });
 
-  it("sends what was queued in one turn without being asked to, in one write", async () => {
+  it("flushes the messages that were queued in one event loop tick automatically, and together", async () => {
     const [a, b] = await trio();
-    // What new links have to say first may come in between.
+    // Retries, because a new link may send its own initial frames in between.
     await eventually(async () => {
       const before = a.network.counters.bytesSent;
       const received = b.received.length;
@@ -110,7 +110,7 @@ describe("a peer network", () => {
     });
   });
 
-  it("does not send to strangers, to itself, or before it is active", async () => {
+  it("does not send to unknown nodes or to itself", async () => {
     const [a] = await trio();
     expect(a.network.send(randomUUID(), answer(1))).toBe(false);
     expect(a.network.send(a.identity.id, answer(1))).toBe(false);
@@ -118,7 +118,7 @@ describe("a peer network", () => {
     expect(a.network.counters.droppedNoLink).toBe(2);
   });
 
-  it("shows nothing of what it carries on the wire", async () => {
+  it("encrypts everything that it sends", async () => {
     const { first, second, proxy } = await proxiedPair();
     const secret = "the-secret-value-of-a-key";
     for (let i = 0; i < 100; i++) {
@@ -135,8 +135,8 @@ describe("a peer network", () => {
     expect(wire.includes("clusterId")).toBe(false);
   });
 
-  it("of one node needs no certificates and no port, and is formed at once", async () => {
-    const node = await room.node("alone", null, {});
+  it("with a single node needs no certificates or port, and forms at once", async () => {
+    const node = await fixture.node("alone", null, {});
     await node.network.start();
     const genesis = await node.network.form();
     node.network.activate();
@@ -146,9 +146,9 @@ describe("a peer network", () => {
   });
 });
 
-describe("when a peer goes away", () => {
-  it("the others are told at once that nobody listens there, and again when it is back", async () => {
-    const { nodes, addresses } = await room.cluster(NAMES);
+describe("when a peer stops or its link breaks", () => {
+  it("the others are notified of the refused connection, and of the reconnect", async () => {
+    const { nodes, addresses } = await fixture.cluster(NAMES);
     const [a, b, c] = nodes as [TestNode, TestNode, TestNode];
     await c.network.stop();
     await a.changed(`refused ${c.identity.id}`);
@@ -160,7 +160,7 @@ describe("when a peer goes away", () => {
     expect(a.network.send(c.identity.id, answer(1))).toBe(false);
     expect(a.network.connected(b.identity.id)).toBe(true);
     a.changes.length = 0;
-    const again = await room.node("node-3", await room.nodeFiles("node-3"), addresses, {
+    const again = await fixture.node("node-3", await fixture.nodeFiles("node-3"), addresses, {
       identity: c.identity,
       genesis: c.network.genesis,
     });
@@ -174,7 +174,7 @@ describe("when a peer goes away", () => {
     await again.receivedCount(1);
   });
 
-  it("a reset link is dialed anew at once and carries on", async () => {
+  it("a link that was reset is redialed and delivers messages again", async () => {
     const { first, second, proxy } = await proxiedPair();
     for (let round = 1; round <= 3; round++) {
       first.changes.length = 0;
@@ -189,7 +189,7 @@ describe("when a peer goes away", () => {
     expect(first.network.counters.linksOpened).toBe(4);
   });
 
-  it("queued frames are sent before a planned stop", async () => {
+  it("queued frames are sent before a graceful stop", async () => {
     const [a, b] = await trio();
     for (let i = 0; i < 100; i++) {
       a.network.send(b.identity.id, answer(i));
@@ -199,9 +199,9 @@ describe("when a peer goes away", () => {
     expect(b.received.at(-1)?.payload).toEqual(answer(99));
   });
 
-  it("stops while it is still waiting for its cluster", async () => {
+  it("a node can stop while it still waits for its cluster to form", async () => {
     const addresses = await freeAddresses(NAMES);
-    const node = await room.node("node-1", await room.nodeFiles("node-1"), addresses);
+    const node = await fixture.node("node-1", await fixture.nodeFiles("node-1"), addresses);
     await node.network.start();
     const forming = node.network.form();
     await node.network.stop();
@@ -210,7 +210,7 @@ describe("when a peer goes away", () => {
 });
 
 describe("a peer that does not read", () => {
-  it("costs a bounded queue: then frames are refused, and flow again when it reads", async () => {
+  it("fills a bounded queue, after which frames are refused until it reads again", async () => {
     const { first, second, proxy } = await proxiedPair({ limits: { queueBytesMax: 1_000_000 } });
     proxy.hold();
     const batch = randomBytes(100_000);
@@ -231,7 +231,7 @@ describe("a peer that does not read", () => {
     await second.receivedCount(taken + 1);
   });
 
-  it("gets one frame larger than the queue, but none larger than a frame may be", async () => {
+  it("is sent a single frame that exceeds the queue limit, but none that exceeds the frame limit", async () => {
     const limits = { queueBytesMax: 1000, frameBytesMax: 300_000 };
     const { first, second } = await proxiedPair({ limits });
     expect(
@@ -245,25 +245,25 @@ describe("a peer that does not read", () => {
     expect(first.network.counters.droppedTooLarge).toBe(1);
   });
 
-  it("for too long loses its link", async () => {
+  it("loses its link after the stall timeout", async () => {
     const { first, second, proxy } = await proxiedPair({ limits: { stallTimeoutMs: 100 } });
     proxy.hold();
     for (let i = 0; i < 20; i++) {
       first.network.send(second.identity.id, { kind: "forward", batch: randomBytes(1_000_000) });
     }
     await first.changed(`disconnected ${second.identity.id}`);
-    // A process that stood still for so long may have given up an earlier link as well.
+    // If the test process stalled, an earlier link may have timed out too.
     expect(first.network.counters.linksStalled).toBeGreaterThan(0);
     expect(first.logText).toMatch(/read nothing for 100 ms/);
   });
 });
 
-describe("O06: forming", () => {
-  it("waits for every expected node and says for whom", async () => {
+describe("O06: cluster formation", () => {
+  it("waits for every expected node, and logs which one is missing", async () => {
     const addresses = await freeAddresses(NAMES);
     const nodes: TestNode[] = [];
     for (const name of NAMES) {
-      nodes.push(await room.node(name, await room.nodeFiles(name), addresses));
+      nodes.push(await fixture.node(name, await fixture.nodeFiles(name), addresses));
     }
     const [a, b, c] = nodes as [TestNode, TestNode, TestNode];
     await Promise.all([a.network.start(), b.network.start()]);
@@ -279,12 +279,12 @@ describe("O06: forming", () => {
     expect(a.network.formationProblem).toBeNull();
   });
 
-  it("gives a late node the cluster that lists it", async () => {
-    const { nodes, addresses } = await room.cluster(NAMES);
+  it("gives a late node the genesis that lists it", async () => {
+    const { nodes, addresses } = await fixture.cluster(NAMES);
     const [a, , c] = nodes as [TestNode, TestNode, TestNode];
     await c.network.stop();
-    // It died before its disk had the cluster.
-    const late = await room.node("node-3", await room.nodeFiles("node-3"), addresses, {
+    // Simulates a node that crashed before it persisted the genesis.
+    const late = await fixture.node("node-3", await fixture.nodeFiles("node-3"), addresses, {
       identity: c.identity,
     });
     await late.network.start();
@@ -292,7 +292,7 @@ describe("O06: forming", () => {
     expect(late.persisted).toEqual([a.network.genesis]);
   });
 
-  it("joins neither of two clusters it is shown", async () => {
+  it("joins no cluster if the peers belong to two different ones", async () => {
     const addresses = await freeAddresses(NAMES);
     const ids = NAMES.map(() => randomUUID());
     const members = NAMES.map((name, i) => ({
@@ -311,13 +311,13 @@ describe("O06: forming", () => {
       const identity = { id: ids[i] as string, name };
       const genesis = clusters[i] ?? null;
       nodes.push(
-        await room.node(name, await room.nodeFiles(name), addresses, { identity, genesis }),
+        await fixture.node(name, await fixture.nodeFiles(name), addresses, { identity, genesis }),
       );
     }
     const [a, b, c] = nodes as [TestNode, TestNode, TestNode];
-    // The one that would join hears both before it decides.
+    // The unformed node hears from both peers before it decides.
     await Promise.all(nodes.map((node) => node.network.start()));
-    await room.happenings.until(() => a.network.counters.linksAccepted === 2);
+    await fixture.eventWaiter.until(() => a.network.counters.linksAccepted === 2);
     const forming = a.network.form();
     await a.logged(/The peers belong to different clusters/);
     await b.logged(/"reason":"wrongCluster"/);
@@ -327,18 +327,18 @@ describe("O06: forming", () => {
     await expect(forming).rejects.toThrow(/stopped/);
   });
 
-  it("fails with the disk, and says nothing of a cluster that is not durable", async () => {
+  it("fails if the genesis cannot be persisted, and does not expose that genesis", async () => {
     const addresses = await freeAddresses(NAMES.slice(0, 2));
-    const broken = await room.node("node-1", await room.nodeFiles("node-1"), addresses, {
+    const broken = await fixture.node("node-1", await fixture.nodeFiles("node-1"), addresses, {
       persistGenesis: async () => {
         throw new Error("the disk is gone");
       },
     });
-    const good = await room.node("node-2", await room.nodeFiles("node-2"), addresses);
+    const good = await fixture.node("node-2", await fixture.nodeFiles("node-2"), addresses);
     await Promise.all([broken.network.start(), good.network.start()]);
     const others = good.network.form();
     await expect(broken.network.form()).rejects.toThrow("the disk is gone");
-    // The other one may form: this node promised, and will find itself listed when its disk is well again.
+    // The other node may still form the cluster: the broken node has agreed to it, and is listed when its disk works again.
     expect((await others).members).toHaveLength(2);
     expect(broken.network.genesis).toBeNull();
     expect(() => {

@@ -77,31 +77,31 @@ export class TestNode {
   readonly persisted: Genesis[] = [];
   readonly refusals: PeerRefusal[] = [];
   readonly #credentials: LiveCredentials | null;
-  readonly #happenings: EventWaiter;
+  readonly #eventWaiter: EventWaiter;
 
-  constructor(options: PeerNetworkOptions, happenings: EventWaiter) {
+  constructor(options: PeerNetworkOptions, eventWaiter: EventWaiter) {
     this.identity = options.identity;
     this.#credentials = options.credentials;
-    this.#happenings = happenings;
+    this.#eventWaiter = eventWaiter;
     const events: TransportEvents = {
       onPayload: (from, payload, senderTimeMs) => {
         this.received.push({ from, payload, senderTimeMs });
-        happenings.happened();
+        eventWaiter.happened();
       },
       onConnected: (peer) => {
         this.changes.push(`connected ${peer}`);
-        happenings.happened();
+        eventWaiter.happened();
       },
       onDisconnected: (peer, { refused }) => {
         this.changes.push(`${refused ? "refused" : "disconnected"} ${peer}`);
-        happenings.happened();
+        eventWaiter.happened();
       },
     };
     const log =
       (level: string) =>
       (fields: Record<string, unknown>, message: string): void => {
         this.logs.push({ level, fields, message });
-        happenings.happened();
+        eventWaiter.happened();
       };
     const logger = {
       debug: log("debug"),
@@ -115,7 +115,7 @@ export class TestNode {
     };
     const onRefused = (refusal: PeerRefusal): void => {
       this.refusals.push(refusal);
-      happenings.happened();
+      eventWaiter.happened();
     };
     this.network = new PeerNetwork({ ...options, persistGenesis }, events, { logger, onRefused });
   }
@@ -124,14 +124,14 @@ export class TestNode {
   async reload(): Promise<ReloadOutcome> {
     if (this.#credentials === null) throw new Error("this node has no certificates");
     const outcome = await this.#credentials.reload("signal");
-    this.#happenings.happened();
+    this.#eventWaiter.happened();
     return outcome;
   }
 
   /** Waits for a refusal with this reason. */
   async refused(reason: PeerRefusal["reason"]): Promise<PeerRefusal> {
     let found: PeerRefusal | undefined;
-    await this.#happenings.until(() => {
+    await this.#eventWaiter.until(() => {
       found = this.refusals.find((refusal) => refusal.reason === reason);
       return found !== undefined;
     });
@@ -146,19 +146,19 @@ export class TestNode {
   }
 
   logged(pattern: RegExp): Promise<void> {
-    return this.#happenings.until(() => pattern.test(this.logText));
+    return this.#eventWaiter.until(() => pattern.test(this.logText));
   }
 
   connectedTo(...nodes: readonly TestNode[]): Promise<void> {
-    return this.#happenings.until(() => nodes.every((n) => this.network.connected(n.identity.id)));
+    return this.#eventWaiter.until(() => nodes.every((n) => this.network.connected(n.identity.id)));
   }
 
   receivedCount(count: number): Promise<void> {
-    return this.#happenings.until(() => this.received.length >= count);
+    return this.#eventWaiter.until(() => this.received.length >= count);
   }
 
   changed(text: string): Promise<void> {
-    return this.#happenings.until(() => this.changes.includes(text));
+    return this.#eventWaiter.until(() => this.changes.includes(text));
   }
 }
 
@@ -175,7 +175,7 @@ function withoutWatching(ports: CertificatePorts): CertificatePorts {
 /** Owns one test's nodes and files. */
 export class PeerFixture {
   readonly directory: string = mkdtempSync(join(tmpdir(), "ferrite-peers-"));
-  readonly happenings = new EventWaiter();
+  readonly eventWaiter = new EventWaiter();
   readonly #nodes: TestNode[] = [];
   readonly #credentials: LiveCredentials[] = [];
   #authority: Promise<CertificatePair> | null = null;
@@ -237,7 +237,7 @@ export class PeerFixture {
       ...changes,
       limits: { ...DEFAULT_PEER_LIMITS, repeatedLogIntervalMs: 1, ...changes.limits },
     };
-    const node = new TestNode(options, this.happenings);
+    const node = new TestNode(options, this.eventWaiter);
     this.#nodes.push(node);
     return node;
   }

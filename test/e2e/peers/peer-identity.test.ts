@@ -10,19 +10,19 @@ import { RawPeer, helloOf } from "./raw-peer.ts";
 const NAMES = ["node-1", "node-2"];
 const ANY = "spiffe://example.org/ferrite/*";
 
-let room: PeerFixture;
+let fixture: PeerFixture;
 beforeEach(() => {
-  room = new PeerFixture();
+  fixture = new PeerFixture();
 });
 afterEach(async () => {
-  await room.close();
+  await fixture.close();
 });
 
-/** A certificate that does not hold the node's name, as platforms issue them. */
+/** Issues a certificate without the node's name, as workload identity platforms do. */
 async function files(stem: string, ...uris: readonly string[]): Promise<TlsFiles> {
-  return room.files(
+  return fixture.files(
     stem,
-    await issueNodeCertificate(await room.authority(), { name: "workload", uris }),
+    await issueNodeCertificate(await fixture.authority(), { name: "workload", uris }),
   );
 }
 
@@ -35,8 +35,8 @@ describe("S31: peer-allowed-san", () => {
   async function pair(first: TlsFiles, second: TlsFiles): Promise<[TestNode, TestNode]> {
     const addresses = await freeAddresses(NAMES);
     const nodes = [
-      await room.node("node-1", first, addresses, { policy }),
-      await room.node("node-2", second, addresses, { policy }),
+      await fixture.node("node-1", first, addresses, { policy }),
+      await fixture.node("node-2", second, addresses, { policy }),
     ] as const;
     await Promise.all(nodes.map((node) => node.network.start()));
     return [...nodes];
@@ -48,23 +48,23 @@ describe("S31: peer-allowed-san", () => {
     for (const node of nodes) await node.connectedTo(...nodes.filter((other) => other !== node));
   }
 
-  it("lets nodes in whose certificates have a name that it allows, each with its own", async () => {
+  it("admits nodes whose certificates have distinct names that match it", async () => {
     allowedSan = [ANY];
     await connect(await pair(await files("a", id("a")), await files("b", id("b"))));
   });
 
-  it("with a placeholder lets each node in by its own name only", async () => {
+  it("with a {name} placeholder admits each node only under its own name", async () => {
     allowedSan = ["spiffe://example.org/ferrite/{name}"];
     const addresses = await freeAddresses(NAMES);
     const own = await files("a", id("node-1"));
     await expect(
-      room.node("node-1", await files("b", id("node-2")), addresses, { policy }),
+      fixture.node("node-1", await files("b", id("node-2")), addresses, { policy }),
     ).rejects.toThrow(/is not this node's, .*peer-allowed-san allows/);
     const nodes = await pair(own, await files("c", id("node-2")));
     await connect(nodes);
   });
 
-  it("does not let two nodes share one name, as either could speak for the other", async () => {
+  it("refuses two nodes with the same SAN, since either could impersonate the other", async () => {
     allowedSan = [ANY];
     const [a, b] = await pair(await files("a", id("same")), await files("b", id("same")));
     expect((await a.refused("wrongIdentity")).text).toMatch(/is this node's own: every node needs/);
@@ -72,15 +72,15 @@ describe("S31: peer-allowed-san", () => {
     expect(a.network.counters.linksOpened + a.network.counters.linksAccepted).toBe(0);
   });
 
-  it("does not tell which of several names is the node: such a certificate is refused at the start", async () => {
+  it("refuses at startup a certificate with several matching names, which is ambiguous", async () => {
     allowedSan = [ANY];
     const addresses = await freeAddresses(NAMES);
     await expect(
-      room.node("node-1", await files("a", id("a"), id("b")), addresses, { policy }),
+      fixture.node("node-1", await files("a", id("a"), id("b")), addresses, { policy }),
     ).rejects.toThrow(/2 names that peer-allowed-san allows/);
   });
 
-  it("that becomes narrower ends the links it does not allow any more", async () => {
+  it("closes the links that it no longer allows when it is narrowed", async () => {
     allowedSan = [ANY];
     const nodes = await pair(await files("a", id("a")), await files("b", id("b")));
     await connect(nodes);
@@ -95,7 +95,7 @@ describe("S31: peer-allowed-san", () => {
     await b.connectedTo(a);
   });
 
-  it("S32: a node that it allows can not speak for another one", async () => {
+  it("S32: an allowed node cannot impersonate another", async () => {
     allowedSan = [ANY];
     const addresses = await freeAddresses([...NAMES, "node-3"]);
     const ids = [...NAMES, "node-3"].map((name) => ({ name, id: randomUUID() }));
@@ -104,13 +104,13 @@ describe("S31: peer-allowed-san", () => {
       ids.map((each) => ({ ...each, peerAddress: "127.0.0.1:1", clientAddress: "" })),
     );
     const options = { policy, genesis, identity: ids[0] };
-    const node = await room.node("node-1", await files("a", id("a")), addresses, options);
+    const node = await fixture.node("node-1", await files("a", id("a")), addresses, options);
     await node.network.start();
     const address = addresses["node-1"];
     const hello = (i: number) => helloOf(ids[i].name, ids[i].id, { genesis, active: true });
     const second = await RawPeer.connect(address, await files("b", id("b")), "localhost");
     second.sayHello(hello(1));
-    await room.happenings.until(() => node.network.counters.linksAccepted === 1);
+    await fixture.eventWaiter.until(() => node.network.counters.linksAccepted === 1);
     const third = await RawPeer.connect(address, await files("c", id("c")), "localhost");
     third.sayHello(hello(1));
     await third.closed;

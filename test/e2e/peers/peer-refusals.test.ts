@@ -26,21 +26,21 @@ const member = (name: string, id: string) => ({
 });
 const GENESIS: Genesis = genesisOf("token", [member("node-1", SELF), member("node-2", PEER)]);
 
-let room: PeerFixture;
+let fixture: PeerFixture;
 let addresses: Record<string, string>;
 let peerFiles: TlsFiles;
 beforeEach(async () => {
-  room = new PeerFixture();
+  fixture = new PeerFixture();
   addresses = await freeAddresses(["node-1", "node-2"]);
-  peerFiles = await room.nodeFiles("node-2");
+  peerFiles = await fixture.nodeFiles("node-2");
 });
 afterEach(async () => {
-  await room.close();
+  await fixture.close();
 });
 
 async function startNode(genesis: Genesis | null, limits: NodeChanges = {}): Promise<TestNode> {
   const options = { identity: { id: SELF, name: "node-1" }, genesis, ...limits };
-  const node = await room.node("node-1", await room.nodeFiles("node-1"), addresses, options);
+  const node = await fixture.node("node-1", await fixture.nodeFiles("node-1"), addresses, options);
   await node.network.start();
   return node;
 }
@@ -57,7 +57,7 @@ const timeoutNow = (from: string): PeerPayload => ({
   message: { kind: "timeoutNow", from, to: SELF, term: 5 },
 });
 
-describe("S31, S32: a peer with a good certificate is refused, told why, logged and counted", () => {
+describe("S31, S32: a peer with a valid certificate is refused with a reason, logged and counted", () => {
   it.each<[string, Genesis | null, Hello, RefusalReason]>([
     ["as another node", null, helloOf("node-3", PEER), "wrongCertificate"],
     ["under this node's own id", null, helloOf("node-2", SELF), "sameNode"],
@@ -94,7 +94,7 @@ describe("S31, S32: a peer with a good certificate is refused, told why, logged 
     expect(node.logText).toMatch(new RegExp(`A peer was refused .*"reason":"${reason}"`));
   });
 
-  it("with another version of the protocol", async () => {
+  it("with another protocol version", async () => {
     const node = await startNode(null);
     const peer = await rawPeer();
     const hello = Buffer.alloc(28);
@@ -109,7 +109,7 @@ describe("S31, S32: a peer with a good certificate is refused, told why, logged 
     expect(node.network.counters.protocolErrors).toBe(1);
   });
 
-  it("that says it is a third node on an open link", async () => {
+  it("if it changes its node ID on an open link", async () => {
     await startNode(GENESIS);
     const peer = await rawPeer();
     peer.sayHello(formed());
@@ -118,7 +118,7 @@ describe("S31, S32: a peer with a good certificate is refused, told why, logged 
     expect(peer.refusals[0]).toMatchObject({ reason: "badFrame" });
   });
 
-  it("S32: can not speak for another node, whatever it writes", async () => {
+  it("S32: cannot impersonate another node: the sender ID comes from the link", async () => {
     const node = await startNode(GENESIS);
     node.network.activate();
     const peer = await rawPeer();
@@ -131,7 +131,7 @@ describe("S31, S32: a peer with a good certificate is refused, told why, logged 
 });
 
 describe("a TLS session", () => {
-  it("is not resumed: every link is a full handshake against the certificates of today", async () => {
+  it("is never resumed, so every link is verified against the current certificates", async () => {
     await startNode(GENESIS);
     const first = await rawPeer();
     const sessions: Buffer[] = [];
@@ -148,7 +148,7 @@ describe("a TLS session", () => {
   });
 });
 
-describe("a link ends, and nothing else does, after", () => {
+describe("only the offending link is closed after", () => {
   const forward: PeerPayload = { kind: "forward", batch: Buffer.alloc(HANDSHAKE_FRAME_BYTES_MAX) };
   it.each<[string, (peer: RawPeer) => void, RegExp]>([
     ["payload before the hello", (peer) => peer.send(timeoutNow(PEER)), /before the hello/],
@@ -210,7 +210,7 @@ describe("a link ends, and nothing else does, after", () => {
     good.socket.destroy();
   });
 
-  it("garbage, of which the node survives any amount", async () => {
+  it("random bytes, on any number of connections", async () => {
     const node = await startNode(GENESIS);
     node.network.activate();
     for (let round = 0; round < 20; round++) {
@@ -218,7 +218,7 @@ describe("a link ends, and nothing else does, after", () => {
       if (round % 2 === 0) {
         peer.sayHello(formed());
       }
-      // A length that is allowed, so that the garbage behind it is looked at.
+      // A valid frame length, so that the random bytes after it are parsed.
       const garbage = randomBytes(2000);
       garbage.writeUInt32LE(500, 0);
       peer.write(garbage);
@@ -229,13 +229,13 @@ describe("a link ends, and nothing else does, after", () => {
   });
 });
 
-describe("payload before this node is active", () => {
-  it("is dropped and counted, and flows afterwards", async () => {
+describe("a message that arrives before this node is active", () => {
+  it("is dropped and counted, and messages are delivered after activation", async () => {
     const node = await startNode(GENESIS);
     const peer = await rawPeer();
     peer.sayHello(formed());
     peer.send(timeoutNow(PEER));
-    // Whoever breaks a rule is refused, in order: by then the payload was looked at.
+    // Frames are handled in order, so the refusal of this bad frame shows that the message has been handled.
     peer.write(Buffer.alloc(20));
     await peer.closed;
     expect(node.network.counters.droppedInactive).toBe(1);
@@ -249,7 +249,7 @@ describe("payload before this node is active", () => {
   });
 });
 
-describe("strangers", () => {
+describe("unauthenticated connections", () => {
   function dialTcp(localAddress = "127.0.0.1"): Promise<{ socket: Socket; closed: Promise<void> }> {
     const [host, port] = addresses["node-1"].split(":") as [string, string];
     const socket = connectTcp({ host, port: Number(port), localAddress });
@@ -267,18 +267,18 @@ describe("strangers", () => {
     });
   }
 
-  it("that say nothing are cut off when the handshake time is over, before TLS and before the hello", async () => {
+  it("that stay silent are closed at the handshake timeout, both before TLS and before the hello", async () => {
     const node = await startNode(GENESIS, { limits: { handshakeTimeoutMs: 3000 } });
     const silentTcp = await dialTcp();
     const silentTls = await rawPeer();
     await Promise.all([silentTcp.closed, silentTls.closed]);
-    await room.happenings.until(() => node.network.counters.handshakesFailed >= 2);
+    await fixture.eventWaiter.until(() => node.network.counters.handshakesFailed >= 2);
     expect(node.network.counters).toMatchObject({ handshakesFailed: 2, linksAccepted: 0 });
-    await room.happenings.until(() => node.network.refusals.handshakeTimeout === 2);
+    await fixture.eventWaiter.until(() => node.network.refusals.handshakeTimeout === 2);
   });
 
-  // Elsewhere loopback has one address.
-  it.runIf(process.platform === "linux")("keep no member out, nor end its link", async () => {
+  // Other systems have only one loopback address.
+  it.runIf(process.platform === "linux")("neither lock a member out nor close its link", async () => {
     const limits = { pendingHandshakesMax: 3, handshakeTimeoutMs: 600_000 };
     const node = await startNode(GENESIS, { limits });
     node.network.activate();
@@ -291,13 +291,13 @@ describe("strangers", () => {
     await oldest.closed;
     expect(lone.socket.closed).toBe(false);
     for (let host = 10; host < 20; host++) await dialTcp(`127.0.0.${host}`);
-    await room.happenings.until(() => node.network.counters.handshakesRefused === 10);
+    await fixture.eventWaiter.until(() => node.network.counters.handshakesRefused === 10);
     peer.send(timeoutNow(PEER));
     await node.receivedCount(2);
     peer.socket.destroy();
   });
 
-  it("beyond the limit of pending handshakes are closed unread, and there is room again afterwards", async () => {
+  it("beyond the limit of pending handshakes are closed unread, and the slots are released afterwards", async () => {
     const node = await startNode(GENESIS, { limits: { pendingHandshakesMax: 3 } });
     node.network.activate();
     const pending = [await dialTcp(), await dialTcp(), await dialTcp()];
@@ -309,8 +309,8 @@ describe("strangers", () => {
       each.socket.destroy();
       await each.closed;
     }
-    await room.happenings.until(() => node.network.counters.handshakesFailed === 3);
-    // Members that are let in do not count: one link after another fits.
+    await fixture.eventWaiter.until(() => node.network.counters.handshakesFailed === 3);
+    // Authenticated links do not count towards the limit, so five in a row are accepted.
     const peers: RawPeer[] = [];
     for (let i = 0; i < 5; i++) {
       const peer = await rawPeer();
@@ -319,7 +319,7 @@ describe("strangers", () => {
       await node.receivedCount(i + 1);
       peers.push(peer);
     }
-    // The newest link of a peer replaces the one before.
+    // A peer's newest link replaces its previous one.
     await Promise.all(peers.slice(0, -1).map((peer) => peer.closed));
     expect(node.network.counters.handshakesRefused).toBe(1);
     peers.at(-1)?.socket.destroy();

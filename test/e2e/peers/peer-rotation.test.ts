@@ -10,15 +10,15 @@ import type { NodeChanges, TestNode } from "./peer-fixture.ts";
 
 const NAMES = ["node-1", "node-2", "node-3"];
 const DAY_MS = 24 * 60 * 60 * 1000;
-/** Certificates end at whole seconds, and links have to be made with them before. */
+/** Expiry times are whole seconds, and the links must be established before the certificate expires. */
 const SHORT_LIFE_MS = 12_000;
 
-let room: PeerFixture;
+let fixture: PeerFixture;
 beforeEach(() => {
-  room = new PeerFixture();
+  fixture = new PeerFixture();
 });
 afterEach(async () => {
-  await room.close();
+  await fixture.close();
 });
 
 interface Cluster {
@@ -32,7 +32,7 @@ async function clusterOf(files: readonly TlsFiles[], changes: NodeChanges = {}):
   const nodes: TestNode[] = [];
   for (const [i, own] of files.entries()) {
     const limits = { linkRenewalMs: 50 };
-    nodes.push(await room.node(NAMES[i], own, addresses, { limits, ...changes }));
+    nodes.push(await fixture.node(NAMES[i], own, addresses, { limits, ...changes }));
   }
   await Promise.all(nodes.map((node) => node.network.start()));
   await Promise.all(nodes.map((node) => node.network.form()));
@@ -43,51 +43,51 @@ async function clusterOf(files: readonly TlsFiles[], changes: NodeChanges = {}):
 
 async function plainCluster(): Promise<Cluster> {
   const files: TlsFiles[] = [];
-  for (const name of NAMES) files.push(await room.nodeFiles(name));
+  for (const name of NAMES) files.push(await fixture.nodeFiles(name));
   return clusterOf(files);
 }
 
 async function shortLived(name: string): Promise<CertificatePair> {
   const nowMs = Date.now() - DAY_MS + SHORT_LIFE_MS;
-  return issueNodeCertificate(await room.authority(), { name, days: 1, nowMs });
+  return issueNodeCertificate(await fixture.authority(), { name, days: 1, nowMs });
 }
 
 /**
- * Fulfilled when all links of all nodes were made with these certificates, told apart by their ends: each later than that of
- * the certificate before, as of several the first end is shown.
+ * Resolves when all links use the certificates with these expiry times. Each must be later than that of the certificate it replaces,
+ * because the earliest expiry among a peer's links is reported.
  */
 async function seenEverywhere(
   nodes: readonly TestNode[],
-  ends: ReadonlyMap<string, number>,
+  expiries: ReadonlyMap<string, number>,
 ): Promise<void> {
-  await room.happenings.until(() =>
+  await fixture.eventWaiter.until(() =>
     nodes.every((node) =>
       node.network
         .certificateExpiries()
-        .every(({ peer, validUntilMs }) => validUntilMs === ends.get(peer)),
+        .every(({ peer, validUntilMs }) => validUntilMs === expiries.get(peer)),
     ),
   );
 }
 
-function endOf(pair: CertificatePair): number {
+function expiryOf(pair: CertificatePair): number {
   return new X509Certificate(pair.certificatePem).validToDate.getTime();
 }
 
-describe("S33: new certificates while links live", () => {
-  it("twice on every node: no message is lost, and every link ends up with the newest", async () => {
+describe("S33: certificate rotation while links are open", () => {
+  it("loses no message in two rotations on every node, and every link then uses the newest certificate", async () => {
     const { nodes, files } = await plainCluster();
-    const flow = new MessageFlow(nodes, room.happenings);
+    const flow = new MessageFlow(nodes, fixture.eventWaiter);
     flow.start();
-    const ends = new Map<string, number>();
+    const expiries = new Map<string, number>();
     for (const days of [400, 500]) {
       for (const [i, node] of nodes.entries()) {
         const name = NAMES[i];
-        const pair = await issueNodeCertificate(await room.authority(), { name, days });
-        ends.set(name, endOf(pair));
+        const pair = await issueNodeCertificate(await fixture.authority(), { name, days });
+        expiries.set(name, expiryOf(pair));
         writeOwn(files[i], pair);
         expect(await node.reload()).toMatchObject({ result: "changed" });
       }
-      await seenEverywhere(nodes, ends);
+      await seenEverywhere(nodes, expiries);
     }
     expect(await flow.finish()).toEqual([]);
     expect(flow.refused).toBe(0);
@@ -98,13 +98,13 @@ describe("S33: new certificates while links live", () => {
     }
   });
 
-  it("that the others do not take: refused and told, and the old links carry on", async () => {
+  it("to a certificate that the peers do not trust is refused by them, and the old links stay open", async () => {
     const { nodes, files } = await plainCluster();
     const [a, b] = nodes as [TestNode, TestNode, TestNode];
-    const flow = new MessageFlow(nodes, room.happenings);
+    const flow = new MessageFlow(nodes, fixture.eventWaiter);
     flow.start();
     const foreign = await createAuthority();
-    writeAuthorities(files[0], await room.authority(), foreign);
+    writeAuthorities(files[0], await fixture.authority(), foreign);
     writeOwn(files[0], await issueNodeCertificate(foreign, { name: "node-1" }));
     expect(await a.reload()).toMatchObject({ result: "changed" });
     await b.refused("untrusted");
@@ -113,10 +113,10 @@ describe("S33: new certificates while links live", () => {
     expect(b.network.counters.linksLost + a.network.counters.linksLost).toBe(0);
   });
 
-  it("that are not good: the old ones stay in use", async () => {
+  it("to an invalid certificate is refused, and the old one stays in use", async () => {
     const { nodes, files } = await plainCluster();
     const [a, b] = nodes as [TestNode, TestNode, TestNode];
-    const other = await issueNodeCertificate(await room.authority(), { name: "node-2" });
+    const other = await issueNodeCertificate(await fixture.authority(), { name: "node-2" });
     writeOwn(files[0], other);
     expect(await a.reload()).toMatchObject({ result: "refused" });
     expect(a.network.connected(b.identity.id)).toBe(true);
@@ -124,13 +124,13 @@ describe("S33: new certificates while links live", () => {
   });
 });
 
-describe("S34: a new authority", () => {
-  it("by overlap, node by node, in mixed order: no message is lost", async () => {
+describe("S34: CA rotation", () => {
+  it("loses no message when done node by node, in mixed order, with both CAs trusted in between", async () => {
     const { nodes, files } = await plainCluster();
-    const old = await room.authority();
+    const old = await fixture.authority();
     const fresh = await createAuthority();
-    const flow = new MessageFlow(nodes, room.happenings);
-    const ends = new Map<string, number>();
+    const flow = new MessageFlow(nodes, fixture.eventWaiter);
+    const expiries = new Map<string, number>();
     flow.start();
     const change = async (i: number, write: (files: TlsFiles) => void): Promise<void> => {
       write(files[i]);
@@ -144,19 +144,19 @@ describe("S34: a new authority", () => {
     for (const i of [1, 2, 0]) {
       const name = NAMES[i];
       const pair = await issueNodeCertificate(fresh, { name, days: 400 + i });
-      ends.set(name, endOf(pair));
+      expiries.set(name, expiryOf(pair));
       await change(i, (own) => {
         writeOwn(own, pair);
       });
     }
-    await seenEverywhere(nodes, ends);
+    await seenEverywhere(nodes, expiries);
     for (const i of [0, 2, 1]) {
       await change(i, (own) => {
         writeAuthorities(own, fresh);
       });
     }
     const before = flow.sent;
-    await room.happenings.until(() => flow.sent > before + 20);
+    await fixture.eventWaiter.until(() => flow.sent > before + 20);
     expect(await flow.finish()).toEqual([]);
     expect(flow.refused).toBe(0);
     for (const node of nodes) {
@@ -167,15 +167,15 @@ describe("S34: a new authority", () => {
 });
 
 describe("S34: a node whose certificate is revoked", () => {
-  it("loses its links in both directions at once, and gets them back when the list lets it", async () => {
-    const authority = await room.authority();
+  it("loses its links in both directions at once, and reconnects when it is removed from the CRL", async () => {
+    const authority = await fixture.authority();
     const pairs: CertificatePair[] = [];
     const files: (TlsFiles & { readonly crlFile: string })[] = [];
     for (const name of NAMES) {
       const pair = await issueNodeCertificate(authority, { name });
       pairs.push(pair);
-      const stem = `${room.directory}/${name}`;
-      files.push(await withList(stem, await room.files(name, pair), authority));
+      const stem = `${fixture.directory}/${name}`;
+      files.push(await withList(stem, await fixture.files(name, pair), authority));
     }
     const { nodes } = await clusterOf(files);
     const [a, b, c] = nodes as [TestNode, TestNode, TestNode];
@@ -191,8 +191,8 @@ describe("S34: a node whose certificate is revoked", () => {
     await c.changed(`disconnected ${a.identity.id}`);
     await c.changed(`disconnected ${b.identity.id}`);
     expect(c.logText).toMatch(/A peer refuses this node .*wrongCertificate/);
-    // New links do not come about either, whoever dials.
-    await room.happenings.until(() => a.network.refusals.revoked >= 4);
+    // New links are refused too, whichever side dials.
+    await fixture.eventWaiter.until(() => a.network.refusals.revoked >= 4);
     expect(a.network.connected(b.identity.id)).toBe(true);
     expect(a.network.counters.linksLost).toBe(1);
     for (const i of [0, 1]) await writeList(files[i], authority, []);
@@ -202,15 +202,15 @@ describe("S34: a node whose certificate is revoked", () => {
   });
 });
 
-describe("a certificate that ends while a link lives", () => {
+describe("a certificate that expires while a link is open", () => {
   async function withShortLife(changes: NodeChanges = {}): Promise<Cluster> {
     const files: TlsFiles[] = [];
-    for (const name of NAMES.slice(0, 2)) files.push(await room.nodeFiles(name));
-    files.push(await room.files("node-3", await shortLived("node-3")));
+    for (const name of NAMES.slice(0, 2)) files.push(await fixture.nodeFiles(name));
+    files.push(await fixture.files("node-3", await shortLived("node-3")));
     return clusterOf(files, changes);
   }
 
-  it("ends the link on both sides, and the node says that it can dial nobody", async () => {
+  it("closes the link on both sides, and the node logs that it cannot dial any peer", async () => {
     const { nodes } = await withShortLife();
     const [a, b, c] = nodes as [TestNode, TestNode, TestNode];
     await Promise.all([
@@ -224,35 +224,35 @@ describe("a certificate that ends while a link lives", () => {
     await a.refused("expired");
   });
 
-  it("ends nothing when it was renewed before", async () => {
+  it("closes no link if it was renewed in time", async () => {
     const { nodes, files } = await withShortLife({
       limits: { linkRenewalMs: 10_000 },
     });
     const [a, , c] = nodes as [TestNode, TestNode, TestNode];
-    const flow = new MessageFlow(nodes, room.happenings);
+    const flow = new MessageFlow(nodes, fixture.eventWaiter);
     flow.start();
-    const pair = await issueNodeCertificate(await room.authority(), { name: "node-3" });
+    const pair = await issueNodeCertificate(await fixture.authority(), { name: "node-3" });
     writeOwn(files[2], pair);
     expect(await c.reload()).toMatchObject({ result: "changed" });
     const endMs = Date.now() + SHORT_LIFE_MS;
-    await room.happenings.until(() => Date.now() > endMs);
+    await fixture.eventWaiter.until(() => Date.now() > endMs);
     expect(await flow.finish()).toEqual([]);
     expect(flow.refused).toBe(0);
     expect(a.network.certificateExpiries()).toContainEqual({
       peer: "node-3",
-      validUntilMs: endOf(pair),
+      validUntilMs: expiryOf(pair),
     });
     for (const node of nodes) expect(node.refusals).toEqual([]);
   });
 
-  it("does not end the link when tls-close-expired says so", async () => {
+  it("does not close the link if tls-close-expired is off", async () => {
     const policy = () => ({ allowedSan: [], closeExpired: false });
     const { nodes } = await withShortLife({ policy });
     const [a, , c] = nodes as [TestNode, TestNode, TestNode];
-    const flow = new MessageFlow(nodes, room.happenings);
+    const flow = new MessageFlow(nodes, fixture.eventWaiter);
     flow.start();
     const endMs = Date.now() + SHORT_LIFE_MS + 1500;
-    await room.happenings.until(() => Date.now() > endMs);
+    await fixture.eventWaiter.until(() => Date.now() > endMs);
     expect(await flow.finish()).toEqual([]);
     expect(a.network.connected(c.identity.id)).toBe(true);
   });

@@ -1,4 +1,4 @@
-/** What an operator sees of a visitor at the peer port: in the metrics and in the audit trail of a whole node. */
+/** How a complete node reports a refused connection at its peer port: in the metrics and in the audit log. */
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "node:tls";
@@ -11,20 +11,20 @@ import { eventually } from "../harness/eventually.ts";
 
 const NAMES = ["node-1", "node-2", "node-3"];
 
-let room: PeerFixture;
+let fixture: PeerFixture;
 const started: NodeHandle[] = [];
 beforeEach(() => {
-  room = new PeerFixture();
+  fixture = new PeerFixture();
 });
 afterEach(async () => {
   await Promise.all(started.splice(0).map((node) => node.stop()));
-  await room.close();
+  await fixture.close();
 });
 
 function configuration(name: string, files: TlsFiles, peers: string): NodeConfig {
   const values: Record<string, string> = {
     "node-name": name,
-    dir: join(room.directory, name, "data"),
+    dir: join(fixture.directory, name, "data"),
     port: "0",
     "http-port": "0",
     peers,
@@ -36,7 +36,7 @@ function configuration(name: string, files: TlsFiles, peers: string): NodeConfig
   const flags = Object.entries(values).map(([key, value]) => ({ name: key, value, flag: key }));
   const { config } = parseConfig(
     { flags, environment: {}, file: null },
-    { hostname: "host", workingDirectory: room.directory, isTerminal: false },
+    { hostname: "host", workingDirectory: fixture.directory, isTerminal: false },
   );
   return config;
 }
@@ -59,27 +59,27 @@ function visit(address: string, files: TlsFiles): Promise<void> {
   });
 }
 
-/** All records of a node's trail. */
-function trailOf(name: string): string {
-  const directory = join(room.directory, name, "data", "audit");
+/** All records of a node's audit log. */
+function auditLogOf(name: string): string {
+  const directory = join(fixture.directory, name, "data", "audit");
   return readdirSync(directory)
     .filter((file) => file.endsWith(".jsonl") || file.endsWith(".log"))
     .map((file) => readFileSync(join(directory, file), "utf8"))
     .join("");
 }
 
-it("S31: a client of the same authority at the peer port is in log, metric and trail, also from before there is a cluster", async () => {
+it("S31: a client certificate at the peer port is counted and audited, even before the cluster has formed", async () => {
   const addresses = await freeAddresses(NAMES);
   const peers = NAMES.map((name) => `${name}=${addresses[name]}`).join(",");
-  const client = await room.files(
+  const client = await fixture.files(
     "client",
-    await issueClientCertificate(await room.authority(), { name: "node-2" }),
+    await issueClientCertificate(await fixture.authority(), { name: "node-2" }),
   );
   const starting = [];
   for (const name of NAMES) {
-    const config = configuration(name, await room.nodeFiles(name), peers);
+    const config = configuration(name, await fixture.nodeFiles(name), peers);
     starting.push(startNode({ config }));
-    // The first node can form nothing yet, so it has no trail.
+    // The first node cannot form the cluster alone, so its audit log is not open yet.
     if (name === "node-1") await visitWhenOpen(addresses["node-1"], client);
   }
   started.push(...(await Promise.all(starting)));
@@ -97,7 +97,7 @@ it("S31: a client of the same authority at the peer port is in log, metric and t
     }
   });
   await node.stop();
-  const record = trailOf("node-1")
+  const record = auditLogOf("node-1")
     .split("\n")
     .find((line) => line.includes("peer.refused.wrongUse"));
   expect(JSON.parse(record ?? "{}")).toMatchObject({
@@ -108,7 +108,7 @@ it("S31: a client of the same authority at the peer port is in log, metric and t
   });
 });
 
-/** The port opens soon after the start was begun. */
+/** Retries until the port is open, which is soon after startup begins. */
 async function visitWhenOpen(address: string, files: TlsFiles): Promise<void> {
   const [host, port] = address.split(":");
   for (let open = false; !open;) {

@@ -25,7 +25,7 @@ export interface SeededNode {
 export class SeededCluster {
   readonly dns: DnsServer;
   readonly peerPort: string;
-  readonly #room = new PeerFixture();
+  readonly #fixture = new PeerFixture();
   readonly #nodes = new Set<SeededNode>();
 
   static async create(): Promise<SeededCluster> {
@@ -39,7 +39,7 @@ export class SeededCluster {
   }
 
   get directory(): string {
-    return this.#room.directory;
+    return this.#fixture.directory;
   }
 
   /** The node's default address. */
@@ -54,7 +54,7 @@ export class SeededCluster {
     directory: string = `data-${index}`,
   ): Promise<SeededNode> {
     const name = `ferrite-${index}`;
-    const files = await this.#room.nodeFiles(name);
+    const files = await this.#fixture.nodeFiles(name);
     const values: Record<string, string> = {
       "node-name": name,
       dir: join(this.directory, directory),
@@ -102,7 +102,7 @@ export class SeededCluster {
   async close(): Promise<void> {
     await Promise.all([...this.#nodes].map((node) => node.stop()));
     await this.dns.close();
-    await this.#room.close();
+    await this.#fixture.close();
   }
 
   #run(name: string, starting: Starting, lines: readonly string[]): SeededNode {

@@ -1,4 +1,4 @@
-/** Links between nodes that know addresses and not names, over real TLS. */
+/** Links between nodes that know only seed addresses, without node names, over real TLS. */
 import { createServer, type Socket } from "node:net";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import type { JoinRequest } from "../../../packages/node/src/engine/membership/membership-ports.ts";
@@ -9,17 +9,17 @@ import type { NodeChanges, TestNode } from "./peer-fixture.ts";
 const FOUNDERS = ["node-0", "node-1", "node-2"];
 const limits = { joinAskIntervalMs: 50, reconnectDelayMaxMs: 100, searchDelayMaxMs: 200 };
 
-let room: PeerFixture;
+let fixture: PeerFixture;
 let addresses: Record<string, string>;
 beforeEach(async () => {
-  room = new PeerFixture();
+  fixture = new PeerFixture();
   addresses = await freeAddresses([...FOUNDERS, "node-3", "node-4"]);
 });
 afterEach(async () => {
-  await room.close();
+  await fixture.close();
 });
 
-/** `look` gives what the test says at that moment. */
+/** A seed source that calls `look` for every lookup. */
 function seedsAt(look: () => readonly string[]): SeedSource {
   return { look: async () => look(), problem: null, onChange: () => () => undefined };
 }
@@ -31,8 +31,8 @@ async function start(
 ): Promise<TestNode> {
   const discovery = { founders: FOUNDERS, seeds: seedsAt(look), joinToken: () => joinToken };
   const own = { [name]: addresses[name] };
-  const files = await room.nodeFiles(name);
-  const node = await room.node(name, files, own, { discovery, limits, ...changes });
+  const files = await fixture.nodeFiles(name);
+  const node = await fixture.node(name, files, own, { discovery, limits, ...changes });
   await node.network.start();
   return node;
 }
@@ -53,16 +53,16 @@ it("Nodes that find only one of the others form one cluster through it", async (
   expect(new Set(await form(nodes)).size).toBe(1);
 });
 
-it("Nodes behind one address that leads to each of them in turn find each other all the same", async () => {
+it("Nodes behind a round-robin load balancer find each other", async () => {
   let turn = 0;
   const nodes: TestNode[] = [];
-  // What a balancer does, seen from here: one place, and somebody else each time.
+  // Simulates the load balancer: each lookup leads to another node.
   const look = (): readonly string[] => [addresses[FOUNDERS[turn++ % FOUNDERS.length]]];
   for (const name of FOUNDERS) nodes.push(await start(name, look));
   expect(new Set(await form(nodes)).size).toBe(1);
 });
 
-it("Nodes that say an address at which nobody reaches them, as pods do that know their host name alone, are found by the seeds", async () => {
+it("Nodes that announce an unreachable address, as pods that know only their hostname do, are found through the seeds", async () => {
   const look = (): readonly string[] => FOUNDERS.map((name) => addresses[name]);
   const nodes: TestNode[] = [];
   for (const name of FOUNDERS)
@@ -72,7 +72,7 @@ it("Nodes that say an address at which nobody reaches them, as pods do that know
   const { id } = left.identity;
   const { genesis } = left.network;
   await left.network.stop();
-  // It comes back somewhere else, and says the same.
+  // The node restarts at another address, and still announces the unreachable one.
   addresses["node-0"] = addresses["node-3"];
   const back = await start("node-0", look, {
     identity: { id, name: "node-0" },
@@ -82,17 +82,17 @@ it("Nodes that say an address at which nobody reaches them, as pods do that know
   await form([back, ...others]);
 });
 
-it("A seed that is the node itself, nobody, or a node of another token is no harm, and the last is told", async () => {
+it("Seeds that are the node itself, unreachable, or a node with another cluster token do no harm, and that node logs the mismatch", async () => {
   const look = (): readonly string[] => Object.values(addresses);
   const nodes = [await start("node-4", look, { clusterToken: "another" })];
   for (const name of FOUNDERS) nodes.push(await start(name, look));
-  const [stranger, ...founders] = nodes;
+  const [outsider, ...founders] = nodes;
   expect(new Set(await form(founders)).size).toBe(1);
-  await stranger.logged(/cluster tokens of .* differ: set the same cluster-token on both/);
-  expect(stranger.network.genesis).toBeNull();
+  await outsider.logged(/cluster tokens of .* differ: set the same cluster-token on both/);
+  expect(outsider.network.genesis).toBeNull();
 });
 
-it("A newcomer with the join-token is heard without an invitation, one with another token is told why not", async () => {
+it("A new node with the join-token may ask to join without an invitation, and one with a wrong token is told why not", async () => {
   const joinToken = "the token of the cluster";
   const look = (): readonly string[] => [addresses["node-0"]];
   const nodes: TestNode[] = [];
@@ -102,54 +102,54 @@ it("A newcomer with the join-token is heard without an invitation, one with anot
   for (const { network } of nodes) {
     network.onJoinRequest((request) => {
       requests.push(request);
-      room.happenings.happened();
+      fixture.eventWaiter.happened();
     });
   }
-  const stranger = await start("node-4", look, { joinToken: "the token of another" });
-  const forming = stranger.network.form();
-  await stranger.logged(/its join-token is not that of this node/);
+  const outsider = await start("node-4", look, { joinToken: "the token of another" });
+  const forming = outsider.network.form();
+  await outsider.logged(/its join-token is not that of this node/);
   const joiner = await start("node-3", look, { joinToken });
   const joining = joiner.network.form();
-  await room.happenings.until(() => requests.length > 0);
+  await fixture.eventWaiter.until(() => requests.length > 0);
   expect(new Set(requests.map(({ name }) => name))).toEqual(new Set(["node-3"]));
   expect(requests[0].hasJoinToken).toBe(true);
-  expect(JSON.stringify([...nodes, stranger, joiner].map((node) => node.logText))).not.toContain(
+  expect(JSON.stringify([...nodes, outsider, joiner].map((node) => node.logText))).not.toContain(
     joinToken,
   );
-  await Promise.all([stranger.network.stop(), joiner.network.stop()]);
+  await Promise.all([outsider.network.stop(), joiner.network.stop()]);
   await expect(forming).rejects.toThrow(/stopped/);
   await expect(joining).rejects.toThrow(/stopped/);
 });
 
-it("News of the seeds that does not end neither keeps a node from looking, nor has it look without a pause", async () => {
+it("Continuous change notifications from the seed source neither starve lookups nor cause one lookup each", async () => {
   const discovery = { founders: FOUNDERS, joinToken: () => "" };
-  let looks = 0;
-  let tell: () => void = () => undefined;
+  let lookups = 0;
+  let notify: () => void = () => undefined;
   const look = async (): Promise<readonly string[]> => {
-    looks++;
-    room.happenings.happened();
+    lookups++;
+    fixture.eventWaiter.happened();
     return [];
   };
   const seeds: SeedSource = {
     look,
     problem: null,
     onChange: (listener) => {
-      tell = listener;
+      notify = listener;
       return () => undefined;
     },
   };
   await start("node-0", () => [], { discovery: { ...discovery, seeds } });
-  let news = 0;
+  let notifications = 0;
   const more = setInterval(() => {
-    news++;
-    tell();
+    notifications++;
+    notify();
   }, 1);
-  await room.happenings.until(() => looks >= 5);
+  await fixture.eventWaiter.until(() => lookups >= 5);
   clearInterval(more);
-  expect(news).toBeGreaterThan(looks);
+  expect(notifications).toBeGreaterThan(lookups);
 });
 
-it("Only so many addresses are asked at the same time, and one that is silent is left", async () => {
+it("Limits the number of concurrent seed inquiries, and times out a silent one", async () => {
   const inquiriesMax = 3;
   const open = new Set<Socket>();
   let most = 0;
@@ -158,35 +158,35 @@ it("Only so many addresses are asked at the same time, and one that is silent is
     open.add(socket);
     all++;
     most = Math.max(most, open.size);
-    room.happenings.happened();
+    fixture.eventWaiter.happened();
     socket.on("error", () => undefined).on("close", () => open.delete(socket));
-    // It has to be read for its end to be noticed.
+    // The socket must be read for its close to be noticed.
     socket.resume();
   });
   const port = Number(addresses["node-4"].split(":")[1]);
   await new Promise<void>((resolve) => silent.listen(port, "127.0.0.1", resolve));
   const look = (): readonly string[] => Array.from({ length: 10 }, () => addresses["node-4"]);
-  // In one turn of a process that stood still for longer, one could be given up, begun anew and given up again.
+  // The timeout is long, because a stall beyond it could make an inquiry time out, restart and time out again in one tick.
   const few = { ...limits, inquiriesMax, handshakeTimeoutMs: 1000 };
   const node = await start("node-0", look, { limits: few });
-  await room.happenings.until(() => all >= 10);
+  await fixture.eventWaiter.until(() => all >= 10);
   await node.network.stop();
   for (const socket of open) socket.destroy();
   await new Promise((resolve) => silent.close(resolve));
-  // The end of one may be noticed after the beginning of the next.
+  // The server may see one connection close only after the next has opened.
   expect(most).toBeGreaterThanOrEqual(inquiriesMax);
   expect(most).toBeLessThan(2 * inquiriesMax + 1);
 });
 
-it("A removed disk that still answers at the seeds is not taken for a peer again", async () => {
-  let looks = 0;
+it("A removed node that still responds at a seed address is not treated as a peer again", async () => {
+  let lookups = 0;
   const all = (): readonly string[] => FOUNDERS.map((name) => addresses[name]);
   const nodes = [
     await start(
       "node-0",
       () => {
-        looks++;
-        room.happenings.happened();
+        lookups++;
+        fixture.eventWaiter.happened();
         return all();
       },
       { limits: { ...limits, unknownPeerDelayFactor: 1 } },
@@ -198,16 +198,16 @@ it("A removed disk that still answers at the seeds is not taken for a peer again
   const [stays, missing, removed] = nodes;
   const { id } = removed.identity;
   const members = stays.network.genesis!.members.filter((member) => member.id !== id);
-  const someLooks = (): Promise<void> => {
-    const before = looks;
-    return room.happenings.until(() => looks > before + 2);
+  const someLookups = (): Promise<void> => {
+    const before = lookups;
+    return fixture.eventWaiter.until(() => lookups > before + 2);
   };
   await missing.network.stop();
   stays.network.setMembers({ members, welcome: [], removed: [id], featureLevel: 0 });
-  await someLooks();
+  await someLookups();
   const logged = stays.logs.length;
   await removed.network.stop();
-  await someLooks();
+  await someLookups();
   const missed = stays.logs
     .slice(logged)
     .filter(({ message }) => message === "A peer cannot be reached");

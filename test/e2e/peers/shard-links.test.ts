@@ -19,25 +19,25 @@ import type { NodeChanges, TestNode } from "./peer-fixture.ts";
 import { TcpProxy } from "./tcp-proxy.ts";
 
 const FRAME_BYTES = 128 * 1024;
-let room: PeerFixture;
-let heard: { readonly body: unknown; readonly from: LinkedNode }[];
+let fixture: PeerFixture;
+let received: { readonly body: unknown; readonly from: LinkedNode }[];
 
 beforeEach(() => {
-  room = new PeerFixture();
-  heard = [];
+  fixture = new PeerFixture();
+  received = [];
 });
 afterEach(() => {
   vi.useRealTimers();
-  return room.close();
+  return fixture.close();
 });
 
-/** A group of one. It echoes a body, except that it ignores "ignore" and replies to a number with so many bytes. */
+/** Starts a single-node group that echoes each body. It ignores "ignore", and replies to a number with that many bytes. */
 async function start(name: string, changes: NodeChanges = {}, files?: TlsFiles): Promise<TestNode> {
-  const node = await room.node(name, files ?? (await room.nodeFiles(name)), {}, changes);
+  const node = await fixture.node(name, files ?? (await fixture.nodeFiles(name)), {}, changes);
   await node.network.start();
   node.network.shards.listen(({ body }, from, reply) => {
-    heard.push({ body, from });
-    room.happenings.happened();
+    received.push({ body, from });
+    fixture.eventWaiter.happened();
     if (body === "ignore") return;
     reply({ ok: true, body: typeof body === "number" ? Buffer.alloc(body) : body });
   });
@@ -94,13 +94,13 @@ describe("requests between shards", () => {
       const { i, bytes } = body as (typeof bodies)[number];
       return `${i} ${bytes.toString("latin1")}`;
     };
-    expect(heard.map(({ body }) => digest(body))).toEqual(bodies.map(digest));
+    expect(received.map(({ body }) => digest(body))).toEqual(bodies.map(digest));
     expect(outcomes.map((each) => each.ok && digest(each.body))).toEqual(bodies.map(digest));
-    expect(heard[0].from).toEqual({ name: "a", hasJoinToken: false });
+    expect(received[0].from).toEqual({ name: "a", hasJoinToken: false });
     expect(a.network.counters.dials).toBe(1);
   });
 
-  it("show the join token only if both nodes have the same one now", async () => {
+  it("count as having the join token only while both nodes have the same one", async () => {
     let token = "secret";
     const b = await start(
       "b",
@@ -121,10 +121,10 @@ describe("requests between shards", () => {
     );
     token = "";
     await ask(a, b, "withdrawn");
-    expect(heard.map(({ from }) => from.hasJoinToken)).toEqual([true, false, false]);
+    expect(received.map(({ from }) => from.hasJoinToken)).toEqual([true, false, false]);
   });
 
-  it("fail after their timeout, and the link goes on", async () => {
+  it("fail at their timeout, and the link stays usable", async () => {
     const [a, b] = [await start("a"), await start("b")];
     await ask(a, b, "open");
     expect(await ask(a, b, "ignore", { timeoutMs: 20 })).toEqual(
@@ -136,9 +136,9 @@ describe("requests between shards", () => {
 
   it("are not sent without certificates, to a node that does not listen, or to one that has stopped", async () => {
     const a = await start("a");
-    const b = await room.node("b", await room.nodeFiles("b"), {});
+    const b = await fixture.node("b", await fixture.nodeFiles("b"), {});
     await b.network.start();
-    expect(await ask(await room.node("c", null, {}), a, "x")).toEqual(
+    expect(await ask(await fixture.node("c", null, {}), a, "x")).toEqual(
       failure(/^CLUSTERDOWN .*no peer certificates/, false),
     );
     expect(await ask(a, b, "x")).toEqual(failure(/^CLUSTERDOWN .*does not serve/, false));
@@ -156,7 +156,7 @@ describe("requests between shards", () => {
     await proxy.close();
   });
 
-  it("are refused above the frame limit, as are replies, and so is a full queue", async () => {
+  it("are refused above the frame limit or when the queue is full, as are replies", async () => {
     const limits = { frameBytesMax: FRAME_BYTES, queueBytesMax: 1000 };
     const [a, b] = [await start("a", { limits }), await start("b", { limits })];
     const tooLarge = /exceeds peer-frame-bytes-max/;
@@ -172,11 +172,11 @@ describe("requests between shards", () => {
   });
 
   it("use a new link after an idle time or a certificate renewal", async () => {
-    const files = await room.nodeFiles("b");
+    const files = await fixture.nodeFiles("b");
     const b = await start("b", {}, files);
     const [a, c] = [await start("a", { limits: { shardIdleMs: 1 } }), await start("c")];
     await Promise.all([ask(a, b, "first"), ask(c, b, "first")]);
-    writeOwn(files, await issueNodeCertificate(await room.authority(), { name: "b" }));
+    writeOwn(files, await issueNodeCertificate(await fixture.authority(), { name: "b" }));
     const dialsAfterRequest = (node: TestNode) => async (): Promise<number> => {
       expect(await ask(node, b, "next")).toMatchObject({ ok: true });
       return node.network.counters.dials;
@@ -190,35 +190,35 @@ describe("requests between shards", () => {
 
 describe("a link between shards is refused", () => {
   afterEach(() => {
-    expect(heard.filter(({ body }) => body === "refused")).toEqual([]);
+    expect(received.filter(({ body }) => body === "refused")).toEqual([]);
   });
 
-  it("S31: if the dialed node has the certificate of another", async () => {
+  it("S31: if the dialed node has another node's certificate", async () => {
     const [a, b] = [await start("a"), await start("b")];
     expect(await ask(a, b, "refused", { name: "c" })).toEqual(failure(/^CLUSTERDOWN/, false));
     expect(await a.refused("wrongIdentity")).toMatchObject({ side: "dialed", peer: "c" });
   });
 
-  it("S31: if the dialer claims the name of another", async () => {
+  it("S31: if the dialer claims another node's name", async () => {
     const b = await start("b");
     const a = await start("a", { identity: { id: crypto.randomUUID(), name: "c" } });
     expect(await ask(a, b, "refused")).toEqual(failure(/it refused the link/, false));
     expect(await b.refused("wrongIdentity")).toMatchObject({ side: "accepted", peer: "c" });
   });
 
-  it("if two nodes have one name", async () => {
-    const pair = await issueNodeCertificate(await room.authority(), { name: "a" });
-    const twin = await start("a", {}, await room.files("twin", pair));
+  it("if both nodes have the same name", async () => {
+    const pair = await issueNodeCertificate(await fixture.authority(), { name: "a" });
+    const twin = await start("a", {}, await fixture.files("twin", pair));
     expect(await ask(twin, await start("a"), "refused")).toEqual(failure(/must be unique/, false));
   });
 
   it("S31: by either side if the certificate is from another CA", async () => {
     const other = await createAuthority();
-    const files = await room.files("c", await issueNodeCertificate(other, { name: "c" }), other);
+    const files = await fixture.files("c", await issueNodeCertificate(other, { name: "c" }), other);
     const [b, c] = [await start("b"), await start("c", {}, files)];
     expect(await ask(b, c, "refused")).toEqual(failure(/^CLUSTERDOWN/, false));
-    await rawLink(b, { ...files, caFile: (await room.nodeFiles("d")).caFile });
-    await room.happenings.until(() => b.refusals.length === 2);
+    await rawLink(b, { ...files, caFile: (await fixture.nodeFiles("d")).caFile });
+    await fixture.eventWaiter.until(() => b.refusals.length === 2);
     expect(b.refusals).toMatchObject([
       { reason: "untrusted", side: "dialed" },
       { reason: "untrusted", side: "accepted" },
@@ -232,12 +232,12 @@ describe("a link between shards is refused", () => {
   });
 
   it("S34: in both directions, even if it is open, once the certificate is revoked", async () => {
-    const authority = await room.authority();
+    const authority = await fixture.authority();
     const pair = await issueNodeCertificate(authority, { name: "a" });
-    const files = await withList(room.directory, await room.nodeFiles("b"), authority);
-    const [a, b] = [await start("a", {}, await room.files("a", pair)), await start("b", {}, files)];
+    const files = await withList(fixture.directory, await fixture.nodeFiles("b"), authority);
+    const [a, b] = [await start("a", {}, await fixture.files("a", pair)), await start("b", {}, files)];
     const waiting = Promise.all([ask(a, b, "ignore"), ask(b, a, "ignore")]);
-    await room.happenings.until(() => heard.length === 2);
+    await fixture.eventWaiter.until(() => received.length === 2);
     await writeList(files, authority, [pair]);
     await b.reload();
     expect(await waiting).toEqual([failure(/^CLUSTERDOWN/, true), failure(/revoked/, true)]);
@@ -248,11 +248,11 @@ describe("a link between shards is refused", () => {
   it("even if it is open, once peer-allowed-san excludes the node", async () => {
     let allowedSan = ["*.example.org"];
     const policy = () => ({ allowedSan, closeExpired: true });
-    const pair = await issueNodeCertificate(await room.authority(), { name: "pod.example.org" });
-    const a = await start("a", { policy }, await room.files("a", pair));
+    const pair = await issueNodeCertificate(await fixture.authority(), { name: "pod.example.org" });
+    const a = await start("a", { policy }, await fixture.files("a", pair));
     const b = await start("b", { policy });
     const waiting = ask(a, b, "ignore");
-    await room.happenings.until(() => heard.length === 1);
+    await fixture.eventWaiter.until(() => received.length === 1);
     allowedSan = [];
     b.network.reviewLinks();
     expect(b.network.refusals.wrongIdentity).toBe(1);
@@ -263,7 +263,7 @@ describe("a link between shards is refused", () => {
     const b = await start("b");
     const a = await start("a");
     const waiting = ask(a, b, "ignore");
-    await room.happenings.until(() => heard.length === 1);
+    await fixture.eventWaiter.until(() => received.length === 1);
     vi.useFakeTimers({ toFake: ["Date"], now: Date.now() + 10 * 366 * 86_400_000 });
     expect(await waiting).toEqual(failure(/^CLUSTERDOWN/, true));
     expect(a.network.refusals.expired + b.network.refusals.expired).toBeGreaterThan(0);
@@ -287,7 +287,7 @@ describe("a link between shards is refused", () => {
   ] as const)("after %s", async (_what, bytes, reason) => {
     const limits = reason === "handshakeTimeout" ? { handshakeTimeoutMs: 1000 } : {};
     const b = await start("b", { limits });
-    const socket = await rawLink(b, await room.nodeFiles("a"));
+    const socket = await rawLink(b, await fixture.nodeFiles("a"));
     const closed = new Promise((resolve) => socket.once("close", resolve));
     socket.write(bytes);
     await closed;

@@ -160,7 +160,7 @@ it("A backup is a set of files that are kept, verified and exported together", a
   expect(await failure("backup", "verify", mixed)).toContain(names[1]);
 });
 
-it("What a sharded backup cannot do is refused by name", async () => {
+it("Unsupported operations on a sharded backup are refused with a specific message", async () => {
   const [, second] = readdirSync(folder).toSorted();
   const node = to(cluster.shards[1]);
   expect(await failure("backup", "one.backup", ...node)).toContain("one file for each shard");

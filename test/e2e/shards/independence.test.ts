@@ -1,4 +1,4 @@
-/** Shards of real processes that outlive the first shard, and changes that a shard misses. */
+/** Shards that keep running without the first shard, and cluster-wide changes that a shard misses. Uses real processes. */
 import { afterEach, expect, test } from "vitest";
 import { until } from "../harness/cluster.ts";
 import { RespError } from "../harness/resp-client.ts";
@@ -13,7 +13,7 @@ let cluster: ShardedCluster;
 
 afterEach(() => cluster.close());
 
-test("a shard shares the search dialect and rules with new categories", async () => {
+test("all shards share the search dialect, and ACL rules with newer categories such as @bloom", async () => {
   cluster = await ShardedCluster.start({ settings });
   const [first, second] = cluster.shards;
   const dialect = "search-default-dialect";
@@ -95,7 +95,7 @@ test("a shard serves its keys only while it is in contact with a majority of thr
   await until("shard 0 serves", async () => (await get(0)) === null);
 });
 
-test("with serve, another shard serves while the first one is down, also after a restart, and its users expire", async () => {
+test("with acl-isolated-shards serve, a shard serves without the first one, also after a restart, and its users still expire", async () => {
   cluster = await ShardedCluster.start({ settings: serving });
   const [first, second] = cluster.shards;
   expect(await second.call(0, "CONFIG", "GET", "acl-isolated-shards")).toContain("serve");
@@ -115,7 +115,7 @@ test("with serve, another shard serves while the first one is down, also after a
   await second.says(0, "keeps serving with the users that it last knew");
 });
 
-test("with serve, a change that a shard lacks is committed, reported, and applied when the shard returns", async () => {
+test("with acl-isolated-shards serve, a change that a shard misses is committed, reported, and applied when the shard returns", async () => {
   cluster = await ShardedCluster.start({ settings: serving });
   const [first, second] = cluster.shards;
   await second.end(0, "SIGKILL");

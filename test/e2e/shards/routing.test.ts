@@ -73,7 +73,7 @@ describe("requests", () => {
   });
 });
 
-describe("what all shards share", () => {
+describe("state that all shards share", () => {
   test.each([0, 1])(
     "a user changed at shard %i is changed at the other one when OK is returned",
     async (at) => {
@@ -112,7 +112,7 @@ describe("what all shards share", () => {
   });
 });
 
-describe("a move", () => {
+describe("a slot move", () => {
   const key = (name: string): string => `{moving}${name}`;
   const IDEMPOTENT_ADD = ["XADD", key("stream"), "IDMP", "producer", "message", "*", "f", "v"];
 
@@ -188,7 +188,7 @@ describe("a move", () => {
     expect(await sizes()).toBe(size);
   });
 
-  test("redirects a pipeline from one request on, and a transaction as a whole", async () => {
+  test("redirects all requests of a pipeline after the cutover, and a transaction as a whole", async () => {
     const counter = "{pipelined}n";
     const from = await cluster.ownerOf(counter);
     const [writer, queuing] = [
@@ -218,7 +218,7 @@ describe("a move", () => {
   });
 });
 
-test("without the first of two shards, the other one refuses changes of users at once and everything after the staleness limit", async () => {
+test("without the first of two shards, the other refuses ACL changes at once, and all requests after the staleness limit", async () => {
   await cluster.shards[0].end(0, "SIGKILL");
   expect(await second.call("ACL", "SETUSER", "late")).toMatchObject(
     error(/^(CLUSTERDOWN|UNKNOWNOUTCOME) /),

@@ -104,11 +104,11 @@ it("Any node finds the nearest entry of all shards, and counts all of them", asy
 
 it("The newest entry with the same text wins, and a namespace keeps its dimension", async () => {
   for (let round = 0; round < 8; round++) {
-    const place = { model_id: `model-${round}` };
-    await insert(0, place);
+    const namespace = { model_id: `model-${round}` };
+    await insert(0, namespace);
     for (const shard of [0, 1]) {
       for (const request of ["POST /insert", "POST /query", "POST /admin/invalidate"]) {
-        const other = { ...entry(0), ...place, embedding: [1, 2], query_text: "", threshold: 0.5 };
+        const other = { ...entry(0), ...namespace, embedding: [1, 2], query_text: "", threshold: 0.5 };
         const { response: _, query_text: __, ...rest } = other as Fields;
         expect(await ask(shard, request, request === "POST /insert" ? other : rest)).toEqual([
           400,
@@ -116,32 +116,32 @@ it("The newest entry with the same text wins, and a namespace keeps its dimensio
         ]);
       }
     }
-    const id = await insert(0, place);
-    expect(await query(1, { ...place, query_text: "question 0" })).toMatchObject({ id });
+    const id = await insert(0, namespace);
+    expect(await query(1, { ...namespace, query_text: "question 0" })).toMatchObject({ id });
   }
 });
 
 it("Deletes and invalidations reach every shard", async () => {
-  const place = { model_id: "gone", threshold: 0.5 };
+  const namespace = { model_id: "gone", threshold: 0.5 };
   const inserted: string[] = [];
   for (let at = 0; at < 16; at++) inserted.push(await insert(0, { model_id: "gone" }));
   for (const id of inserted.splice(0, 6)) {
     expect((await ask(1, `DELETE /entry/${id}`))[0]).toBe(200);
     expect((await ask(0, `DELETE /entry/${id}`))[0]).toBe(404);
   }
-  const [, { uuids }] = await ask(1, "POST /admin/invalidate", place);
+  const [, { uuids }] = await ask(1, "POST /admin/invalidate", namespace);
   expect((uuids as string[]).toSorted()).toEqual(inserted);
-  expect(await query(0, place)).toEqual({ hit: false });
+  expect(await query(0, namespace)).toEqual({ hit: false });
 });
 
 it("An invalidation deletes more entries than a shard names in one reply", async () => {
-  const place = { model: "many", scope: "", conversation: "" };
+  const namespace = { model: "many", scope: "", conversation: "" };
   const count = NAMED_IDS_MAX + 1;
   const embedding = Float32Array.from(direction(0));
   const answer = { embedding, question: "", answer: "", partEnds: [], tokens: 0, milliseconds: 0 };
   const record = Buffer.from(writeCacheEntry(answer));
   const { ownedSlots } = (await cluster.list(1))!;
-  const keys = Array.from({ length: 3 * count }, (_, at) => cacheEntryKey(place, `${at}`))
+  const keys = Array.from({ length: 3 * count }, (_, at) => cacheEntryKey(namespace, `${at}`))
     .filter((key) => hasSlot(ownedSlots, slotOf(Buffer.from(key))))
     .slice(0, count);
   const client = await cluster.shards[1].client(0);
@@ -178,11 +178,11 @@ it("Queries, inserts and deletes go on while slots move", async () => {
     while (state.isMoving);
   };
   const change = async (): Promise<void> => {
-    const place = { model_id: "moving" };
-    const id = await insert(2, place);
-    expect(await query(0, place)).toMatchObject({ id });
+    const namespace = { model_id: "moving" };
+    const id = await insert(2, namespace);
+    expect(await query(0, namespace)).toMatchObject({ id });
     expect((await ask(1, `DELETE /entry/${id}`))[0]).toBe(200);
-    expect(await query(2, place)).toEqual({ hit: false });
+    expect(await query(2, namespace)).toEqual({ hit: false });
   };
   await Promise.all([moved, repeat(() => expectAllFound(1)), repeat(change)]);
   await expectAllFound(2);
@@ -226,7 +226,7 @@ it.skipIf(!existsSync(CHROMIUM) && process.env["CI"] !== "true")(
   },
 );
 
-it("Without one shard there is an error, and no partial result", async () => {
+it("If a shard is down, requests fail instead of returning a partial result", async () => {
   await cluster.shards[2].end(0, "SIGKILL");
   const replies = await Promise.all([
     ask(0, "POST /query", { threshold: 0.5 }),

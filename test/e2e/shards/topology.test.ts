@@ -70,7 +70,7 @@ async function expectRedirectsToLeader(): Promise<number> {
 test("messages of commands, transactions and scripts reach every node of another shard in order", async () => {
   const subscribers = await Promise.all(second.nodes.map(({ index }) => second.client(index)));
   for (const subscriber of subscribers) await subscriber.call("SUBSCRIBE", "news");
-  const heard = subscribers.map((subscriber) =>
+  const received = subscribers.map((subscriber) =>
     Promise.all([1, 2, 3, 4].map(() => subscriber.next())),
   );
   const replies = plain.pipeline([
@@ -83,7 +83,7 @@ test("messages of commands, transactions and scripts reach every node of another
     ["PUBLISH", "news", "4"],
   ]);
   expect((await Promise.all(replies)).at(-1)).toBe(3);
-  for (const messages of await Promise.all(heard)) {
+  for (const messages of await Promise.all(received)) {
     expect(messages).toEqual(["1", "2", "3", "4"].map((text) => ["message", "news", text]));
   }
 });
@@ -117,7 +117,7 @@ test("redirects follow the leader, and a shard without a quorum is reported", as
   expect(await plain.call("CLUSTER", "INFO")).toMatch(/state:ok[^]*slots_pfail:8192/);
   const survivor = second.nodes.find(({ index }) => second.isRunning(index))!;
   await until(
-    "the survivor stands in",
+    "the survivor is listed as the master",
     async () => (await listedPorts(plain))[0] === survivor.port,
   );
   expect(await plain.call("PUBLISH", "other", "x")).toBe(0);

@@ -49,7 +49,7 @@ describe("a standby", () => {
     }
   });
 
-  it("is not announced to Sentinel clients, even by a node that has never met it", async () => {
+  it("is not announced to Sentinel clients, even by a node that has not connected to it since its start", async () => {
     const [port] = await freePorts(1);
     const [{ shard, index }] = east;
     await shard.end(west[2].index, "SIGTERM");
@@ -198,7 +198,7 @@ describe("a standby", () => {
     expect(await votersAt(west[2])).toEqual(namesOf(west));
     expect((await status(west[2])).clusterId).not.toBe(yes[1]);
     for (const node of west) expect(await call(node, "GET", "last")).toBe("new");
-    await until("the orders are deleted", () =>
+    await until("promotion.json is deleted", () =>
       west.every(({ dataDir }) => !existsSync(join(dataDir, "promotion.json"))),
     );
   });

@@ -40,7 +40,7 @@ it("all shards switch to the standby and back without a lost write", async () =>
   expect([writers.errors, await writers.missingAt(node)]).toEqual([[], []]);
 });
 
-it("a node that has heard nothing from another shard names a voter of it, also after a switch", async () => {
+it("a node without contact to another shard announces one of that shard's voters, also after a switch", async () => {
   const [east, west] = [regions.nodesOf("east"), regions.nodesOf("west")];
   const switchTo = async (region: string): Promise<void> => {
     const result = await regions.ferrite(west[0], "standby", "switch", region);

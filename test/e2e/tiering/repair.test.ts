@@ -78,7 +78,7 @@ it("replaces a file that was deleted while the node had it open", async () => {
 const COPYING = `redis.call('INCR', 'runs') redis.call('PUBLISH', 'copies', ARGV[1])
   return select(2, pcall(function() return redis.call('SET', 'copy', redis.call('GET', ARGV[1])) end))`;
 
-it("runs a script, a transaction and SORT again after the repair of a value that they have met", async () => {
+it("reruns a script, a transaction and SORT after repairing a corrupt value that they read", async () => {
   cluster = await startTiered(AT_ONCE);
   await fill(cluster, 0, KEYS);
   await cluster.call(0, "RPUSH", "ids", "150");

@@ -1,4 +1,4 @@
-/** Fills a tiered cluster with values that follow from their keys, and reads them back. */
+/** Fills a tiered cluster with values that are derived from their keys, and reads them back. */
 import { createHash } from "node:crypto";
 import { readdirSync, statSync } from "node:fs";
 import { expect } from "vitest";
@@ -103,7 +103,7 @@ export async function tieringInfo(
   return Number((await cluster.info(node, "tiering")).get(`tiering_${name}`));
 }
 
-/** Of all nodes together. */
+/** The total number of blocking reads on all nodes. */
 export async function blockingReads(cluster: TestCluster): Promise<number> {
   const counts = await Promise.all(
     cluster.nodes.map(({ index }) => tieringInfo(cluster, index, "blocking_reads")),

@@ -57,7 +57,7 @@ async function repaired(node: number): Promise<void> {
 const doctor = async (node: number): Promise<string> =>
   JSON.stringify(await cluster.call(node, "FERRITE.DOCTOR"));
 
-it("applies writes when each node has another bad bit in one segment, and restores the files", async () => {
+it("applies writes when each node has a different flipped bit in one segment, and restores the files", async () => {
   await start();
   const intact = readFileSync(segmentFiles(cluster, 0)[0]);
   for (const node of NODES) flip(node, node);
@@ -72,7 +72,7 @@ it("applies writes when each node has another bad bit in one segment, and restor
   await expectEqualStates(cluster);
 });
 
-it("merges encrypted copies that each have another bad block", async () => {
+it("merges encrypted copies that each have a different corrupt block", async () => {
   const directory = mkdtempSync(join(tmpdir(), "ferrite-key-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const keyFile = join(directory, "kek");
