@@ -1,6 +1,6 @@
 /**
- * Lines of the checklists that a running node shows over the wire and no other test names; README.md lists where each of
- * the others is shown.
+ * Security checklist items that can be checked over the wire on one node, and that no other test covers. README.md says how to find the
+ * tests of the other items.
  */
 import { createHash } from "node:crypto";
 import { spawnSync } from "node:child_process";
@@ -41,16 +41,16 @@ async function connect(): Promise<RespClient> {
   return client;
 }
 
-/** The reply as text: an error without its dash. */
-function say(reply: RespValue): string {
+/** The reply as text. An error has no leading dash. */
+function replyText(reply: RespValue): string {
   return reply instanceof RespError ? reply.text : JSON.stringify(reply);
 }
 
 async function ask(client: RespClient, ...words: readonly string[]): Promise<string> {
-  return say(await client.call(...words));
+  return replyText(await client.call(...words));
 }
 
-/** A connection of a new user with these rules. */
+/** Returns a connection that is authenticated as a new user with these rules. */
 async function userWith(...rules: readonly string[]): Promise<RespClient> {
   expect(await ask(admin, "ACL", "SETUSER", "user", "reset", "on", "nopass", ...rules)).toBe(
     '"OK"',
@@ -61,17 +61,17 @@ async function userWith(...rules: readonly string[]): Promise<RespClient> {
 }
 
 describe("Logging in", () => {
-  test("without a name, when the default user has no password, says so (F1)", async () => {
+  test("without a user name fails with a hint if the default user has no password (F1)", async () => {
     expect(await ask(await connect(), "AUTH", "any")).toBe(
       "ERR AUTH <password> called without any password configured for the default user. " +
         "Are you sure your configuration is correct?",
     );
   });
 
-  test("with what is stored of a password, or with its fast hash, fails: there is no older form that counts (D4)", async () => {
+  test("with the stored hash or a plain SHA-256 of the password fails, as no legacy format is accepted (D4)", async () => {
     const rules = ["reset", "on", `>${PASSWORD}`, "+@all", "~*"];
     expect(await ask(admin, "ACL", "SETUSER", "stored", ...rules)).toBe('"OK"');
-    const line = say(await admin.call("ACL", "LIST"));
+    const line = replyText(await admin.call("ACL", "LIST"));
     const stored = /pbkdf2-sha256\$\d+\$[0-9a-f]+\$([0-9a-f]+)/.exec(line)!;
     const sha256 = createHash("sha256").update(PASSWORD).digest("hex");
     const salt = stored[0].split("$")[2];
@@ -84,7 +84,7 @@ describe("Logging in", () => {
     expect(await ask(admin, "ACL", "DELUSER", "stored")).toBe("1");
   });
 
-  test("is needed before a write that is sent right behind it counts (F9)", async () => {
+  test("must succeed before a write in the same pipeline is run (F9)", async () => {
     const rules = ["resetpass", `>${PASSWORD}`];
     expect(await ask(admin, "ACL", "SETUSER", "default", ...rules)).toBe('"OK"');
     const client = await connect();
@@ -98,7 +98,7 @@ describe("Logging in", () => {
         ["SET", "late", "3"],
         ["GET", "late"],
       ]);
-      const replies = (await Promise.all(early)).map(say);
+      const replies = (await Promise.all(early)).map(replyText);
       expect(replies[0]).toBe("NOAUTH Authentication required.");
       expect(replies[1]).toMatch(/^WRONGPASS /);
       expect(replies.slice(2)).toEqual([replies[0], '"OK"', "0", '"OK"', '"3"']);
@@ -108,19 +108,19 @@ describe("Logging in", () => {
     }
   });
 
-  test("is not asked of those on this machine because some user has got a password (D7)", async () => {
+  test("is not required of local clients just because another user has a password (D7)", async () => {
     expect(await ask(admin, "ACL", "SETUSER", "other", "on", `>${PASSWORD}`, "+@all")).toBe('"OK"');
     expect(await ask(await connect(), "ACL", "WHOAMI")).toBe('"default"');
     expect(await ask(admin, "ACL", "DELUSER", "other")).toBe("1");
   });
 });
 
-describe("Keys", () => {
+describe("Key permissions", () => {
   beforeAll(async () => {
     expect(await ask(admin, "MSET", "read:a", "1", "write:a", "2", "both:a", "3")).toBe('"OK"');
   });
 
-  test("are written at the end of a copy and read at its beginning (F34)", async () => {
+  test("for COPY require read access to the source and write access to the destination (F34)", async () => {
     const client = await userWith("%R~read:*", "%W~write:*", "+copy");
     expect(await ask(client, "COPY", "read:a", "write:b")).toBe("1");
     expect(await ask(client, "COPY", "write:a", "write:b")).toBe(NO_KEY);
@@ -128,7 +128,7 @@ describe("Keys", () => {
     expect(await ask(client, "COPY", "read:a", "other")).toBe(NO_KEY);
   });
 
-  test("are read and written where they are renamed away, and written where they come to be (F35)", async () => {
+  test("for RENAME require read and write access to the source, and write access to the destination (F35)", async () => {
     const client = await userWith("%R~read:*", "%W~write:*", "~both:*", "+rename", "+renamenx");
     expect(await ask(client, "RENAME", "read:a", "write:b")).toBe(NO_KEY);
     expect(await ask(client, "RENAMENX", "write:a", "both:b")).toBe(NO_KEY);
@@ -136,7 +136,7 @@ describe("Keys", () => {
     expect(await ask(client, "RENAME", "both:a", "write:c")).toBe('"OK"');
   });
 
-  test("are not what KEYS, SCAN, DBSIZE and RANDOMKEY name: as in Redis the commands are what is allowed (F38)", async () => {
+  test("do not apply to KEYS, SCAN, DBSIZE and RANDOMKEY, which need only the command permission, as in Redis (F38)", async () => {
     const rules = ["~read:*", "+@read"];
     const allowed = await userWith(...rules);
     const commands = [["KEYS", "*"], ["SCAN", "0"], ["DBSIZE"], ["RANDOMKEY"]];
@@ -145,7 +145,7 @@ describe("Keys", () => {
     for (const words of commands) expect(await ask(denied, ...words)).toMatch(NO_COMMAND);
   });
 
-  test("hold nobody up: names of JavaScript's own are names like others (S27)", async () => {
+  test("work for users and keys named after JavaScript properties such as __proto__ (S27)", async () => {
     const names = ["__proto__", "constructor", "toString"];
     for (const name of names) {
       const rules = ["reset", "on", "nopass", `~${name}`, "+get", "+set"];
@@ -162,7 +162,7 @@ describe("Keys", () => {
 });
 
 describe("The default user", () => {
-  test("is held to its rules also by those who never log in (F45)", async () => {
+  test("has its rules applied to connections that never authenticate (F45)", async () => {
     const open = await connect();
     expect(await ask(admin, "ACL", "SETUSER", "boss", "on", "nopass", "~*", "&*", "+@all")).toBe(
       '"OK"',
@@ -183,8 +183,8 @@ describe("The default user", () => {
   });
 });
 
-describe("A refusal", () => {
-  test("names the command in small letters, however it was written (F46)", async () => {
+describe("An error reply", () => {
+  test("names a denied command in lower case, however it was sent (F46)", async () => {
     const client = await userWith("+get");
     expect(await ask(client, "FLUSHALL")).toMatch(
       /^NOPERM User \S+ has no permissions to run the 'flushall' command$/,
@@ -194,7 +194,7 @@ describe("A refusal", () => {
     );
   });
 
-  test("is one line, whatever bytes it repeats (S21)", async () => {
+  test("is a single line, whatever input it echoes (S21)", async () => {
     const evil = "x\r\n+OK\r\n$5\r\nhello";
     const client = await userWith("+@all", "~a");
     const raw = await RawClient.connect(cluster.nodes[0].port);
@@ -216,7 +216,7 @@ describe("A refusal", () => {
     ];
     raw.push(requests.map(encode).join("") + encode(["ECHO", "the end"]));
     await raw.receives("the end");
-    // As many lines as replies, each an error: nothing that was sent has become a reply of its own.
+    // One error line per request, so no input has injected a reply.
     const lines = raw.received.split("\r\n").slice(0, -3);
     raw.close();
     expect(lines).toHaveLength(requests.length);
@@ -224,7 +224,7 @@ describe("A refusal", () => {
     expect(await ask(client, "ACL", "WHOAMI")).toBe('"user"');
   });
 
-  test("of an empty, negative or null request costs nobody their connection who sent none (S21)", async () => {
+  test("closes only the connection that sent a null argument, and empty or negative-length requests are ignored (S21)", async () => {
     const raw = await RawClient.connect(cluster.nodes[0].port);
     await raw.send("*0\r\n\r\n   \r\n*-1\r\n");
     for (const byte of encode(["PING"])) await raw.send(byte);
@@ -236,19 +236,19 @@ describe("A refusal", () => {
   });
 });
 
-describe("Around the node", () => {
-  test("metrics and health are read without logging in, and hold no names of users (D12)", async () => {
+describe("The HTTP and peer ports", () => {
+  test("metrics and health checks need no authentication, set no cookie and reveal no ACL rules (D12)", async () => {
     await userWith("~secret-pattern", "+get");
     const { httpPort } = cluster.nodes[0];
     for (const path of ["/metrics", "/health", "/livez", "/readyz"]) {
-      const answer = await fetch(`http://127.0.0.1:${httpPort}${path}`);
-      expect(answer.status, path).toBe(200);
-      expect(answer.headers.get("set-cookie"), path).toBeNull();
-      expect(await answer.text(), path).not.toMatch(/secret-pattern|nopass/);
+      const response = await fetch(`http://127.0.0.1:${httpPort}${path}`);
+      expect(response.status, path).toBe(200);
+      expect(response.headers.get("set-cookie"), path).toBeNull();
+      expect(await response.text(), path).not.toMatch(/secret-pattern|nopass/);
     }
   });
 
-  test("a node with peers does not start without certificates: there is no secret it would make up (D14)", async () => {
+  test("a node with peers refuses to start without certificates, instead of using a default secret (D14)", async () => {
     const directory = mkdtempSync(join(tmpdir(), "ferrite-security-"));
     const [port, peerPort, otherPort] = await freePorts(3);
     const flags = ["port", String(port), "peer-port", String(peerPort), "http-port", "no"];

@@ -94,7 +94,7 @@ it.each([
   expect(await replies).toMatchObject(["OK", expected]);
 });
 
-it("prints the rules only where they restrict, and keeps them across a restart", async () => {
+it("lists database rules only where they restrict access, and keeps them across a restart", async () => {
   await as("db=5 db=2,1 (resetdbs) (db=3 alldbs)");
   await admin("SAVE");
   await cluster.end(0, "SIGKILL");

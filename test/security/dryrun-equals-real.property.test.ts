@@ -1,6 +1,6 @@
 /**
- * What ACL DRYRUN says is what happens: for made-up users and every command of the table with made-up arguments, the same
- * request is asked about and then really sent by that user (S12). SECURITY_RUNS=n runs more, SECURITY_SEED=n others.
+ * ACL DRYRUN must predict the real outcome. For random users, and every command with random arguments, each request is first checked
+ * with DRYRUN and then sent by that user (S12). SECURITY_RUNS sets the number of runs, and SECURITY_SEED the seed.
  */
 import * as fc from "fast-check";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -19,7 +19,7 @@ const RUNS = Number(process.env["SECURITY_RUNS"] ?? scaled(40));
 const SEED = Number(process.env["SECURITY_SEED"] ?? 1);
 const TIMEOUT_MS = 1_000_000;
 const USER = "alice";
-/** A command that says nothing when it may run: what comes later is not waited for. */
+/** How long to wait for a reply from an allowed command, which may send none. */
 const SILENCE_MS = 300;
 
 const ARGUMENTS = [
@@ -38,16 +38,13 @@ const ARGUMENTS = [
   "GET",
   "\xe9",
 ];
-/**
- * Ends the connection, changes whom it belongs to or what it says to what comes later, or goes on answering: each gets a connection
- * of its own.
- */
+/** Commands that close the connection, change its user or reply mode, or stream replies. Each gets its own connection. */
 const ON_ITS_OWN =
   /^(auth|hello|quit|reset|multi|monitor|[ps]?(un)?subscribe|fetch_or_compute|client\|kill|client\|reply|ferrite\.audit\|follow)$/;
-/** May end the node, or change users, files or settings for what comes after: sent only where it will be denied. */
+/** Commands that may stop the node, or change users, files or settings. They are sent only if they will be denied. */
 const NOT_WHEN_ALLOWED =
   /^(shutdown|failover|client\|pause|acl\|(load|save|setuser|deluser)|config\|(set|rewrite))$/;
-/** Else they would wait for longer. */
+/** With other arguments, these commands would block. */
 const FIXED_ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
   wait: ["0", "0"],
   waitaof: ["0", "0", "0"],
@@ -56,9 +53,9 @@ const MOMENT = "0.001";
 const TIMEOUT_IS_FIRST = /^b[lz]mpop$/;
 const TIMEOUT_IS_LAST = /^(b[lr]pop|brpoplpush|blmove|bzpop(min|max))$/;
 
-interface Story {
+interface Scenario {
   readonly rules: readonly string[];
-  /** Chooses the arguments. */
+  /** The seed for the arguments. */
   readonly seed: number;
 }
 
@@ -78,7 +75,7 @@ afterAll(async () => {
   await cluster?.close();
 });
 
-/** Every command and sub-command with some arguments, and requests that make sense. */
+/** Every command and subcommand with random arguments, and some well-formed requests. */
 function requestsOf(random: Prng): string[][] {
   const all = [...words.commands, ...words.containers, ...words.subcommands].map((name) => {
     const some = Array.from({ length: random.below(5) }, () => random.pick(ARGUMENTS));
@@ -95,7 +92,7 @@ function nameOf([name, second = ""]: readonly string[]): string {
   return words.subcommands.includes(full) ? full : name.toLowerCase();
 }
 
-/** The first thing that is said to a request on a connection of its own; null when nothing is, which only one that may run can be told. */
+/** Returns the first reply to a request on a new connection, or null if there is none. Only an allowed request may time out. */
 async function firstReply(request: readonly string[], mayRun: boolean): Promise<string | null> {
   const session = await node.open(2);
   await session.exchange([encodeWords(["AUTH", USER, "any"])]);
@@ -116,7 +113,7 @@ async function ask(session: Session, requests: readonly (readonly string[])[]): 
   return replies.map((reply) => reply.toString("latin1"));
 }
 
-/** What DRYRUN's answer has to mean for the real one. */
+/** The real outcome that a DRYRUN reply predicts. */
 function expectedOf(dryRun: string): "runs" | "command" | "key" | "channel" | "no request" {
   if (dryRun === "+OK\r\n") return "runs";
   if (dryRun.startsWith("-ERR ")) return "no request";
@@ -126,7 +123,7 @@ function expectedOf(dryRun: string): "runs" | "command" | "key" | "channel" | "n
   throw new Error(`DRYRUN said ${dryRun}`);
 }
 
-/** EXEC puts its own refusals into other words. */
+/** Whether the real reply contradicts DRYRUN. EXEC wraps its errors in EXECABORT, which is removed first. */
 function contradicts(dryRun: string, answer: string | null): boolean {
   const real =
     answer?.replace(
@@ -143,13 +140,13 @@ function contradicts(dryRun: string, answer: string | null): boolean {
     : !real.includes(`No permissions to access a ${expected}`);
 }
 
-/** The words of a real denial: those of DRYRUN. */
+/** The expected text of a real denial, derived from the DRYRUN reply. */
 function noPermission(dryRun: string): string {
   const text = dryRun.slice(dryRun.indexOf("\r\n") + 2);
   return `-noperm ${text.toLowerCase()}`;
 }
 
-async function tell({ rules, seed }: Story): Promise<{ denied: number; asked: number }> {
+async function runScenario({ rules, seed }: Scenario): Promise<{ denied: number; asked: number }> {
   const random = new Prng(seed);
   const setUp = rules.map((rule) => ["ACL", "SETUSER", USER, rule]);
   await ask(admin, [["ACL", "DELUSER", USER], ...setUp, ["ACL", "SETUSER", USER, "on", "nopass"]]);
@@ -186,21 +183,21 @@ async function tell({ rules, seed }: Story): Promise<{ denied: number; asked: nu
 }
 
 test(
-  "ACL DRYRUN equals the real decision, for made-up users and every command (S12)",
+  "ACL DRYRUN matches the real decision, for random users and every command (S12)",
   { timeout: TIMEOUT_MS },
   async () => {
     let denied = 0;
     let asked = 0;
     const rule = fc.noShrink(fc.nat()).map((seed) => makeRule(new Prng(seed), words));
-    const stories = fc.record({
+    const scenarios = fc.record({
       rules: fc.array(rule, { maxLength: 12, size: "max" }),
       seed: fc.noShrink(fc.nat()),
     });
     await fc.assert(
-      fc.property(stories, async (story) => {
-        const told = await tell(story);
-        denied += told.denied;
-        asked += told.asked;
+      fc.property(scenarios, async (scenario) => {
+        const counts = await runScenario(scenario);
+        denied += counts.denied;
+        asked += counts.asked;
       }),
       { seed: SEED, numRuns: RUNS },
     );
@@ -210,7 +207,7 @@ test(
   },
 );
 
-test("canary: an answer that contradicts what DRYRUN said is found", () => {
+test("canary: a reply that contradicts DRYRUN is detected", () => {
   const command = "$57\r\nUser ada has no permissions to run the 'del' command\r\n";
   const real = "-NOPERM User ada has no permissions to run the 'del' command\r\n";
   expect(contradicts(command, real)).toBe(false);

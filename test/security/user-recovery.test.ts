@@ -130,7 +130,7 @@ describe("ferrite user recover", () => {
       settings: { port: "0", "tls-auth-clients": "yes", "tls-auth-clients-user": "CN" },
     });
     onTestFinished(() => cluster.close());
-    const { options } = cluster.room.client("jürgen");
+    const { options } = cluster.pki.client("jürgen");
     expect(await cluster.attempt(0, options)).toContain("NOAUTH");
     passwordOf(
       await recover("jürgen", "--config", configFile(cluster.base, 0, cluster.settings(0))),

@@ -1,4 +1,4 @@
-/** What clients store is in no file of any node, also not for a moment (S40). */
+/** Client data never appears in plaintext in any file of any node, not even briefly (S40). */
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -32,15 +32,15 @@ beforeAll(async () => {
 
 afterAll(() => world.cluster.close());
 
-describe("three nodes that encrypt what they keep", () => {
-  it("hold no key, value, user or pattern in any file, while they write and snapshot (S40)", async () => {
+describe("three nodes with encryption at rest", () => {
+  it("store no key or value in plaintext while they write and take snapshots, and users and patterns only in logs (S40)", async () => {
     const { cluster } = world;
     await cluster.call(0, "ACL", "SETUSER", USER, "on", ">pw-of-nobody", `~${PATTERN}:*`, "+get");
     const found: string[] = [];
     const load = { isWriting: true };
-    const looking = (async () => {
+    const scanning = (async () => {
       while (load.isWriting) {
-        // Segments that are being filled and snapshots that are being written are looked at, too.
+        // This also scans segments and snapshots while they are being written.
         for (const word of [KEY, VALUE]) found.push(...filesWith(cluster.directory, word));
         await new Promise((resolve) => setTimeout(resolve, 50));
       }
@@ -49,7 +49,7 @@ describe("three nodes that encrypt what they keep", () => {
       await fill(cluster, 0, { prefix: KEY, text: VALUE, count: 3000 });
     } finally {
       load.isWriting = false;
-      await looking;
+      await scanning;
     }
     for (const node of NODES) {
       expect(await cluster.call(node, "ACL", "SAVE")).toBe("OK");
@@ -60,16 +60,16 @@ describe("three nodes that encrypt what they keep", () => {
     }
     for (const word of [KEY, VALUE]) expect(filesWith(cluster.directory, word)).toEqual([]);
     expect(found).toEqual([]);
-    // Who may do what is told by the audit trail, which is there to be read; it has no keys and no values.
+    // Users and patterns may appear in the audit log and the server log, which are meant to be read. Keys and values may not.
     for (const word of [USER, PATTERN]) {
-      const places = filesWith(cluster.directory, word);
+      const paths = filesWith(cluster.directory, word);
       expect(
-        places.filter((path) => !/\/audit\/|\.log$/.test(path) || /\/log\//.test(path)),
+        paths.filter((path) => !/\/audit\/|\.log$/.test(path) || /\/log\//.test(path)),
       ).toEqual([]);
     }
   });
 
-  it("say so in FERRITE.ATREST STATUS, FERRITE.STATUS, INFO and metrics", async () => {
+  it("report it in FERRITE.ATREST STATUS, FERRITE.STATUS, INFO and the metrics", async () => {
     const { cluster } = world;
     for (const node of NODES) {
       const facts = await atRestStatus(cluster, node);
@@ -91,10 +91,10 @@ describe("three nodes that encrypt what they keep", () => {
     }
   });
 
-  it("give a node that fell behind a snapshot, which it encrypts with keys of its own (S40)", async () => {
+  it("send a snapshot to a lagging node, which encrypts it with its own keys (S40)", async () => {
     const { cluster } = world;
     await cluster.end(2, "SIGKILL");
-    // More than the log that is kept for nodes that lag behind, which is about as large as the state.
+    // More than the log retains for lagging nodes, which is about the size of the state.
     for (let round = 0; round < 5; round++) {
       await fill(cluster, 0, { prefix: `${KEY}:more`, text: VALUE, count: 3000 });
     }
@@ -106,7 +106,7 @@ describe("three nodes that encrypt what they keep", () => {
     expect((await atRestStatus(cluster, 2)).get("plain_files")).toBe(0);
   });
 
-  it("come back with all of it after being killed", async () => {
+  it("keep their data and users after being killed", async () => {
     const { cluster } = world;
     await Promise.all(NODES.map((node) => cluster.end(node, "SIGKILL")));
     await world.start();
@@ -116,14 +116,14 @@ describe("three nodes that encrypt what they keep", () => {
     }
   });
 
-  it("do not read each other's files, though they share the key-encryption key (S40)", async () => {
+  it("cannot read each other's files, although they share the key-encryption key (S40)", async () => {
     const { cluster, keyFile } = world;
     await world.stop();
     const theirs = namesIn(cluster, 0, "log").at(-1)!;
     const ours = namesIn(cluster, 1, "log").at(-1)!;
     const path = join(cluster.nodes[1].dataDir, "log", ours);
     const kept = readFileSync(path);
-    // Under the name and number that the file has on the other node, in case they are not the same.
+    // Keeps the name that the file has on the source node, in case the two nodes' names differ.
     copyFileSync(
       join(cluster.nodes[0].dataDir, "log", theirs),
       join(cluster.nodes[1].dataDir, "log", theirs),

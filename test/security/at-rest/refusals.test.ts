@@ -1,4 +1,4 @@
-/** Wrong, missing and forgotten keys: a clear refusal, and nothing on disk is touched (S40). */
+/** With a wrong or missing key, a node refuses to start with a clear message, and changes nothing on disk (S40). */
 import { copyFileSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -31,8 +31,8 @@ beforeAll(async () => {
 afterAll(() => world.cluster.close());
 
 /**
- * A start that fails, and the message it fails with; every byte of the data directory is as before. What is found in the log
- * is found after the start was counted.
+ * Expects a start to fail, and returns its output. Only the files in `counted` may change: a problem in the log is found only after the
+ * start has been counted in identity.json.
  */
 async function refusal(
   more: Readonly<Record<string, string>>,
@@ -54,7 +54,7 @@ describe("an encrypted data directory", () => {
     );
   });
 
-  it("does not open without one (S40)", async () => {
+  it("does not open without a key-encryption key (S40)", async () => {
     const missing = join(world.cluster.directory, "no-kek");
     expect(await refusal(encrypted(missing))).toMatch(
       /at-rest-key-file .*no-kek cannot be read: it does not exist/,
@@ -62,11 +62,11 @@ describe("an encrypted data directory", () => {
     expect(await refusal({ "at-rest-encryption": "yes" })).toMatch(/needs a key-encryption key/);
   });
 
-  it("is not taken for a plain one (S40)", async () => {
+  it("does not open with encryption turned off (S40)", async () => {
     expect(await refusal({})).toMatch(/at-rest\.json is there.*at-rest-encryption is no/);
   });
 
-  it("does not open without its keyring, with encryption and without (S40)", async () => {
+  it("does not open without its keyring, whether encryption is on or off (S40)", async () => {
     const keyring = join(dataDir, "at-rest.json");
     renameSync(keyring, `${keyring}.away`);
     try {
@@ -81,21 +81,21 @@ describe("an encrypted data directory", () => {
 
   it("does not open when a byte of the keyring was changed (S40)", async () => {
     const keyring = join(dataDir, "at-rest.json");
-    const whole = readFileSync(keyring, "utf8");
+    const original = readFileSync(keyring, "utf8");
     try {
       writeFileSync(
         keyring,
-        whole.replace(/"sealed": "(.)/, (text) => `${text.slice(0, -1)}~`),
+        original.replace(/"sealed": "(.)/, (text) => `${text.slice(0, -1)}~`),
       );
       expect(await refusal(encrypted(world.keyFile))).toMatch(/at-rest\.json cannot be used/);
-      writeFileSync(keyring, whole.replace(/("clusterId": ")./, "$1-"));
+      writeFileSync(keyring, original.replace(/("clusterId": ")./, "$1-"));
       expect(await refusal(encrypted(world.keyFile))).toMatch(/at-rest\.json/);
     } finally {
-      writeFileSync(keyring, whole);
+      writeFileSync(keyring, original);
     }
   });
 
-  it("notices swapped segments, and an older one in the place of a newer (S40)", async () => {
+  it("does not open if an older log segment has replaced a newer one (S40)", async () => {
     const log = join(dataDir, "log");
     const [first, second] = namesIn(world.cluster, 0, "log");
     expect(second).toBeDefined();
@@ -112,7 +112,7 @@ describe("an encrypted data directory", () => {
     await world.stop();
   });
 
-  it("takes no plain file any more once all are encrypted, also its own of before (S40)", async () => {
+  it("refuses a plaintext file once all files are encrypted, even its own former segment (S40)", async () => {
     const once = await prepareCluster(1);
     try {
       await once.start({});
@@ -139,7 +139,7 @@ describe("an encrypted data directory", () => {
 });
 
 describe("a new node", () => {
-  it("makes nothing when its key-encryption key can not be used", async () => {
+  it("creates no file if its key-encryption key is unusable", async () => {
     const fresh = await prepareCluster(1);
     try {
       const missing = encrypted(join(fresh.cluster.directory, "no-kek"));
@@ -151,7 +151,7 @@ describe("a new node", () => {
     }
   });
 
-  it("does not take over the keyring of another", async () => {
+  it("refuses the keyring of another node", async () => {
     const fresh = await prepareCluster(1);
     try {
       await fresh.start(encrypted(world.keyFile));

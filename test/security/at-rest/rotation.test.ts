@@ -1,4 +1,4 @@
-/** Keys change under load, encryption is switched on for nodes that have data, Vault comes and goes (S40). */
+/** Key rotation under load, enabling encryption on nodes that have data, and Vault outages (S40). */
 import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
@@ -32,8 +32,8 @@ afterEach(async () => {
   vault = null;
 });
 
-describe("switching encryption on", () => {
-  it("rewrites what three nodes have, one node after the other, without a write (S40)", async () => {
+describe("enabling encryption", () => {
+  it("encrypts the existing data of three nodes in a rolling restart, without any new write (S40)", async () => {
     world = await prepareCluster(3);
     const { cluster, keyFile } = world;
     await world.start({});
@@ -52,7 +52,7 @@ describe("switching encryption on", () => {
     for (const node of NODES) expect(await cluster.call(node, "DBSIZE")).toBe(1000);
   });
 
-  it("goes on where a kill has interrupted it (S40)", async () => {
+  it("resumes after a kill has interrupted it (S40)", async () => {
     world = await prepareCluster(1);
     const { cluster, keyFile } = world;
     await world.start({});
@@ -74,7 +74,7 @@ describe("switching encryption on", () => {
 });
 
 describe("rotation under load", () => {
-  it("changes node keys and key-encryption keys on all nodes, and no write fails (S40)", async () => {
+  it("rotates node keys and key-encryption keys on all nodes, and no write fails (S40)", async () => {
     world = await prepareCluster(3);
     const { cluster, keyFile } = world;
     await world.start();
@@ -113,14 +113,14 @@ describe("rotation under load", () => {
     for (const node of NODES) {
       expect(await cluster.call(node, "DBSIZE")).toBe(writes);
       expect(filesWith(cluster.nodes[node].dataDir, CANARY)).toEqual([]);
-      const trail = [...filesBelow(join(cluster.nodes[node].dataDir, "audit")).values()].join("");
+      const auditLog = [...filesBelow(join(cluster.nodes[node].dataDir, "audit")).values()].join("");
       for (const action of ["created", "rotate", "rewrap", "settled"]) {
-        expect(trail).toContain(`"at-rest.${action}"`);
+        expect(auditLog).toContain(`"at-rest.${action}"`);
       }
     }
   });
 
-  it("leaves the old keyring useless for files of the new key: a replay does not open (S40)", async () => {
+  it("retires the old key: restoring the old keyring or an old segment makes the start fail (S40)", async () => {
     world = await prepareCluster(1);
     const { cluster, keyFile } = world;
     await world.start();
@@ -139,7 +139,7 @@ describe("rotation under load", () => {
       /encrypted with node key 2, which this node does not have/,
     );
     writeFileSync(keyring, current);
-    // A file as it was before does not open with the keys of now.
+    // A file from before the rotation cannot be opened with the current keys.
     const kept = readFileSync(replayed);
     copyFileSync(join(cluster.directory, "old-segment"), replayed);
     expect((await failedStart(world, 0, encrypted(keyFile))).said).toMatch(
@@ -152,7 +152,7 @@ describe("rotation under load", () => {
 });
 
 describe("a key-encryption key in the environment", () => {
-  it("opens the node, and is shown nowhere", async () => {
+  it("starts the node, and appears neither in CONFIG GET nor in any file", async () => {
     const key = newKeyText();
     world = await prepareCluster(1, { environment: { FERRITE_AT_REST_KEY: key } });
     const { cluster } = world;
@@ -169,7 +169,7 @@ describe("a key-encryption key in the environment", () => {
 });
 
 describe("a key-encryption key in Vault", () => {
-  it("opens nodes that wait for it, is rotated, and can be moved while nodes run (S40)", async () => {
+  it("delays the start while Vault is sealed, and can be rotated and moved to a file while the node runs (S40)", async () => {
     vault = await FakeVault.start();
     world = await prepareCluster(1);
     const { cluster, keyFile } = world;
@@ -194,7 +194,7 @@ describe("a key-encryption key in Vault", () => {
     const first = textOf((await atRestStatus(cluster, 0)).get("key_encryption_key"));
     expect(first).toBe("transit/ferrite:v1");
 
-    // Vault is gone for a while: what runs goes on, new node keys too; the keyring can not be wrapped anew.
+    // While Vault is sealed, the node keeps running and can rotate its node key, but cannot rewrap the keyring.
     vault.isSealed = true;
     expect(await cluster.call(0, "FERRITE.ATREST", "ROTATE")).toBe("OK");
     await rewritten(cluster, 0);

@@ -1,6 +1,6 @@
 /**
- * acl.conf and requirepass: what a new cluster begins with, and what is carried into a living one only when somebody says
- * so. A file that is wrong stops the start (F50, F52 to F55, F59, F64, F99, D6, D8, S08).
+ * acl.conf and requirepass seed the users of a new cluster, and change an existing one only on an explicit command. An invalid file
+ * prevents the start (F50, F52 to F55, F59, F64, F99, D6, D8, S08).
  */
 import { createHash } from "node:crypto";
 import {
@@ -74,12 +74,12 @@ describe("ACL SAVE and ACL LOAD on one of three nodes", () => {
     await cluster?.close();
   });
 
-  it("LOAD without a file says so and changes nothing (F52)", async () => {
+  it("LOAD without a file fails and changes nothing (F52)", async () => {
     expect(errorText(await administrator.call("ACL", "LOAD"))).toMatch(/^ERR There is no ACL file/);
     expect(await administrator.call("ACL", "USERS")).toEqual(["default"]);
   });
 
-  it("SAVE writes a file of that node that only it may read, sorted, hashed, with nothing left beside it (F50)", async () => {
+  it("SAVE writes a sorted file with hashed passwords and mode 0600, on that node only, and leaves no temporary file (F50)", async () => {
     for (const name of ["zoe", "adam"]) {
       expect(
         await administrator.call(
@@ -108,7 +108,7 @@ describe("ACL SAVE and ACL LOAD on one of three nodes", () => {
     expect(existsSync(fileOf(cluster, 1))).toBe(false);
   });
 
-  it("LOAD changes the users of all nodes, ends who is gone everywhere, and leaves the others alone (F99, S08, D8)", async () => {
+  it("LOAD changes the users on all nodes, and disconnects only the removed users (F99, S08, D8)", async () => {
     const zoe = await cluster.client(2);
     expect(await zoe.call("AUTH", "zoe", "zoe-password")).toBe("OK");
     const adam = await cluster.client(1);
@@ -129,7 +129,7 @@ describe("ACL SAVE and ACL LOAD on one of three nodes", () => {
     adam.close();
   });
 
-  it("LOAD of a file with one bad line, a password in plain, or no default user changes nothing and names the line (F53, F54, F55)", async () => {
+  it("LOAD of a file with a bad line, a plaintext password or no default user changes nothing and names the problem (F53, F54, F55)", async () => {
     const good = readFileSync(fileOf(cluster, 0));
     const before = await cluster.call(1, "ACL", "LIST");
     for (const [lines, text] of [
@@ -147,13 +147,13 @@ describe("ACL SAVE and ACL LOAD on one of three nodes", () => {
     writeFileSync(fileOf(cluster, 0), good);
   });
 
-  it("a living cluster is not overruled by the file of a node that starts, which says that it differs", async () => {
+  it("the file of a restarting node does not override the cluster's users, and the node logs the difference", async () => {
     writeFile(cluster, 2, [DEFAULT_LINE, userLine("stale", "stale-password")]);
     const before = await cluster.call(0, "ACL", "LIST");
     await cluster.end(2, "SIGTERM");
     cluster.spawn(2);
     await cluster.ready(2);
-    await until("the difference is told", () =>
+    await until("the difference is logged", () =>
       cluster.log(2).includes("the ACL file differs from the users of the cluster"),
     );
     for (const node of NODES) expect(await cluster.call(node, "ACL", "LIST")).toEqual(before);
@@ -163,12 +163,12 @@ describe("ACL SAVE and ACL LOAD on one of three nodes", () => {
 
   it.each<[string, (file: string) => void, RegExp]>([
     [
-      "a line that is none",
+      "an invalid line",
       (file) => writeFileSync(file, `${DEFAULT_LINE}\n\nnonsense\n`),
       /acl\.conf:3: /,
     ],
     [
-      "a password in plain",
+      "a plaintext password",
       (file) => writeFileSync(file, `${DEFAULT_LINE}\nuser x on >plain\n`),
       /acl\.conf:2: /,
     ],
@@ -178,7 +178,7 @@ describe("ACL SAVE and ACL LOAD on one of three nodes", () => {
       /acl\.conf.*default/,
     ],
     [
-      "a symbolic link that leads nowhere",
+      "a dangling symbolic link",
       (file) => {
         unlinkSync(file);
         symlinkSync(`${file}.gone`, file);
@@ -186,7 +186,7 @@ describe("ACL SAVE and ACL LOAD on one of three nodes", () => {
       /acl\.conf.*symbolic link/,
     ],
   ])(
-    "a node whose file is wrong does not start, and says where: %s (D6, F54, F59, F64)",
+    "a node with an invalid file does not start, and names the problem: %s (D6, F54, F59, F64)",
     async (_what, spoil, text) => {
       await cluster.end(1, "SIGTERM");
       writeFile(cluster, 1, [DEFAULT_LINE]);
@@ -195,7 +195,7 @@ describe("ACL SAVE and ACL LOAD on one of three nodes", () => {
       cluster.spawn(1);
       expect(await cluster.ended(1)).not.toBe(0);
       expect(cluster.log(1).slice(logged)).toMatch(text);
-      // The others serve, and so does this one when the file is gone.
+      // The other nodes keep serving, and this one starts once the file is removed.
       expect(await administrator.call("SET", "serving", "1")).toBe("OK");
       unlinkSync(fileOf(cluster, 1));
       cluster.spawn(1);
@@ -217,20 +217,20 @@ describe("a new cluster", () => {
     return cluster;
   }
 
-  it("takes its first users from the file of one node, with the passwords that Redis has hashed (F99, S15)", async () => {
+  it("takes its initial users from one node's file, with Redis's SHA-256 password hashes (F99, S15)", async () => {
     const seeded = await prepared();
     writeFile(seeded, 1, ["user default off nopass", userLine("first", "first-password")]);
     await startAll(seeded);
     for (const node of NODES) {
       await until(
-        "the users are there",
+        "the user can log in",
         async () => await mayLogIn(seeded, node, "first", "first-password"),
       );
       expect(errorText(await seeded.call(node, "GET", "a"))).toMatch(/^NOAUTH /);
     }
   });
 
-  it("takes them from one of several files, whichever was first; the other nodes tell that theirs differ", async () => {
+  it("takes its initial users from just one of several files, and the other nodes log that theirs differ", async () => {
     const seeded = await prepared();
     for (const node of NODES) {
       writeFile(seeded, node, [
@@ -250,14 +250,14 @@ describe("a new cluster", () => {
       ]);
       expect(await mayLogIn(seeded, node, "shared", "shared-password")).toBe(true);
       if (node === winner) continue;
-      await until("the difference is told", () =>
+      await until("the difference is logged", () =>
         seeded.log(node).includes("the ACL file differs from the users of the cluster"),
       );
     }
     expect(seeded.log(winner)).not.toContain("the ACL file differs");
   });
 
-  it("takes requirepass from one node, whichever was first; others tell that theirs differs, and none of them says which", async () => {
+  it("takes requirepass from just one node, and the others log that theirs differs without revealing it", async () => {
     const seeded = await prepared({
       environmentOf: (name) => ({ FERRITE_REQUIREPASS: `password-of-${name}` }),
     });
@@ -274,11 +274,11 @@ describe("a new cluster", () => {
       );
       expect(seeded.log(node)).not.toContain("password-of-");
       if (node === winners[0]) continue;
-      await until("the difference is told", () =>
+      await until("the difference is logged", () =>
         seeded.log(node).includes("requirepass differs from the default user's password"),
       );
     }
-    // CONFIG GET goes by the cluster too.
+    // CONFIG GET reports the cluster-wide value too.
     const client = await seeded.client(0);
     await client.call("AUTH", `password-of-node${winners[0] + 1}`);
     expect(await client.call("CONFIG", "SET", "requirepass", "")).toBe("OK");
@@ -291,7 +291,7 @@ describe("a new cluster", () => {
     client.close();
   });
 
-  it("is not formed by nodes of which one has a wrong file, and forms when it is right (D6, F64)", async () => {
+  it("does not form while a founder has an invalid file, and forms once that is fixed (D6, F64)", async () => {
     const seeded = await prepared();
     writeFile(seeded, 0, [DEFAULT_LINE, "user broken on +nosuchcommand"]);
     for (const node of [1, 2]) seeded.spawn(node);
@@ -302,7 +302,7 @@ describe("a new cluster", () => {
     seeded.spawn(0);
     await Promise.all(NODES.map((node) => seeded.ready(node)));
     await until(
-      "the users are there",
+      "the user can log in",
       async () => await mayLogIn(seeded, 1, "mended", "mended-password"),
     );
   });

@@ -1,6 +1,6 @@
 /**
- * What happens on any node is found from every one of them, each node's chain is witnessed by the others, and the files
- * of a node prove themselves when it is stopped: a changed byte is named (S50, S51, F94).
+ * The audit log of three nodes. Any node can search the records of all, and the cluster stores anchors of each node's hash chain. A
+ * stopped node's files can be verified offline, which locates a changed byte (S50, S51, F94).
  */
 import { createHmac } from "node:crypto";
 import { cpSync, readdirSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
@@ -53,7 +53,7 @@ async function search(node: number, ...words: readonly string[]): Promise<AuditR
     .map((line) => JSON.parse(line) as AuditRecord);
 }
 
-/** What FERRITE.AUDIT STATUS says, and the sequence that the cluster has witnessed of each node. */
+/** From FERRITE.AUDIT STATUS: the node's ID and sequence number, and the anchored sequence number of each node. */
 async function auditStatus(node: number): Promise<{
   readonly nodeId: string;
   readonly sequence: number;
@@ -81,23 +81,23 @@ function textOf(value: RespValue | undefined): string {
   return value;
 }
 
-function trailOf(node: number): string {
+function auditDirectoryOf(node: number): string {
   return join(cluster.nodes[node].dataDir, "audit");
 }
 
-/** A copy that a test may spoil. */
-function copyOfTrail(
+/** Copies a node's audit log, so that a test can tamper with it. */
+function copyOfAuditLog(
   node: number,
   name: string,
 ): { readonly directory: string; readonly file: string } {
   const directory = join(cluster.directory, name);
-  cpSync(trailOf(node), directory, { recursive: true });
+  cpSync(auditDirectoryOf(node), directory, { recursive: true });
   const files = readdirSync(directory).filter((each) => each.endsWith(".jsonl"));
   return { directory, file: join(directory, files.sort().at(-1)!) };
 }
 
-describe("the trail of a cluster", () => {
-  it("is found from any node: logins, denials, users and settings of all of them, with who did it (S50, F87, F94)", async () => {
+describe("the audit log of a cluster", () => {
+  it("returns the logins, denials, ACL changes and setting changes of all nodes from any node, each with its user (S50, F87, F94)", async () => {
     await cluster.call(
       0,
       "ACL",
@@ -146,13 +146,13 @@ describe("the trail of a cluster", () => {
     for (const name of ["node1", "node2", "node3"]) expect(tail.output).toContain(name);
   });
 
-  it("has a change of users on every node, as that of its client may never learn of it", async () => {
+  it("records an ACL change on every node, since the client's node may never learn the outcome", async () => {
     await cluster.call(1, "ACL", "SETUSER", "mallory", "on", ">mallory-password", "+@all");
     await cluster.caughtUp();
     const records = await search(0, "--action", "acl.*");
     const about = records.filter(({ after }) => String(after).startsWith("user mallory "));
-    const told = about.map(({ node, action, user }) => `${node.name} ${action} ${user}`);
-    expect(told.toSorted()).toEqual([
+    const summaries = about.map(({ node, action, user }) => `${node.name} ${action} ${user}`);
+    expect(summaries.toSorted()).toEqual([
       "node1 acl.applied null",
       "node2 acl.applied null",
       "node2 acl.setuser default",
@@ -162,7 +162,7 @@ describe("the trail of a cluster", () => {
     expect(JSON.stringify(records)).not.toMatch(/mallory-password|pbkdf2/);
   });
 
-  it("lays to each client its own change alone, when many change one user at once", async () => {
+  it("attributes to each client only its own change, when many change one user at once", async () => {
     const changes = Array.from({ length: 12 }, (_, at) => `~k${at}`);
     await Promise.all(
       changes.map((rule, at) => cluster.call(at % 3, "ACL", "SETUSER", "carol", rule)),
@@ -177,7 +177,7 @@ describe("the trail of a cluster", () => {
     expect(added.toSorted()).toEqual(changes.toSorted());
   });
 
-  it("has what was denied to a script, on the node of its client alone, and 16 of one script", async () => {
+  it("records a script's denials only on the client's node, and ACL LOG keeps at most 16 per script", async () => {
     const node = ((await cluster.leader()) + 1) % 3;
     await cluster.call(node, "ACL", "SETUSER", "bob", "on", "nopass", "+@all", "~own");
     const bob = await cluster.client(node);
@@ -195,11 +195,11 @@ describe("the trail of a cluster", () => {
     bob.close();
   });
 
-  it("hashes a key name equally on all nodes, but not with anything that a record contains", async () => {
+  it("hashes a key name identically on all nodes, with a secret that is not derived from the cluster ID", async () => {
     await cluster.newestLevel();
     await cluster.call(0, "ACL", "SETUSER", "nokeys", "on", ">a-long-password", "+get");
     const hashOfNode = new Map<string, string>();
-    // A node that has just recorded many denials from this address only counts further ones for some seconds.
+    // After many denials from one address, a node only counts further ones for a few seconds, so this retries.
     await until("every node has recorded a denial", async () => {
       for (const node of NODES) {
         const client = await cluster.client(node);
@@ -221,7 +221,7 @@ describe("the trail of a cluster", () => {
     expect(hashes[0]).not.toContain(guess.digest("hex").slice(0, 32));
   });
 
-  it("records no credentials of a URL, and neither does the slow log", async () => {
+  it("records no credentials from a URL, and neither does the slow log", async () => {
     await cluster.call(0, "CONFIG", "SET", "slowlog-log-slower-than", "0");
     for (const url of [
       "https://user:canary@host/",
@@ -241,15 +241,15 @@ describe("the trail of a cluster", () => {
     }
   });
 
-  it("is witnessed: every node knows an anchor of every other's chain, and the same (S51)", async () => {
-    await until("all nodes know all heads", async () => {
+  it("is anchored: every node has an anchor of each node's hash chain (S51)", async () => {
+    await until("all nodes have an anchor of every chain", async () => {
       const statuses = await Promise.all(NODES.map(auditStatus));
       const ids = statuses.map(({ nodeId }) => nodeId);
       return statuses.every(({ anchors }) => ids.every((id) => (anchors.get(id) ?? 0) > 0));
     });
   });
 
-  it("says which node it could not ask", async () => {
+  it("search fails and names a node that is down, but returns the other records", async () => {
     await cluster.end(2, "SIGKILL");
     const result = await ferrite(
       "audit",
@@ -267,11 +267,11 @@ describe("the trail of a cluster", () => {
   });
 });
 
-describe("the files of a node that is stopped", () => {
+describe("the audit files of a stopped node", () => {
   let witness: readonly string[];
   beforeAll(async () => {
-    // Everything up to the stop has been witnessed, so that a cut is noticed.
-    await until("node3's chain is witnessed", async () => {
+    // Waits until the records so far are anchored, so that a truncation can be detected.
+    await until("node3's chain is anchored", async () => {
       const [own, other] = await Promise.all([auditStatus(2), auditStatus(0)]);
       return (other.anchors.get(own.nodeId) ?? 0) >= own.sequence - 1;
     });
@@ -279,16 +279,16 @@ describe("the files of a node that is stopped", () => {
     witness = ["--node", `127.0.0.1:${cluster.nodes[0].port}`];
   });
 
-  it("verify, also against what the cluster has witnessed, after a kill and a stop (S51)", async () => {
-    const result = await ferrite("audit", "verify", trailOf(2), ...witness);
+  it("pass verification, also against the cluster's anchor, after a kill and a graceful stop (S51)", async () => {
+    const result = await ferrite("audit", "verify", auditDirectoryOf(2), ...witness);
     expect(result.errorOutput).toBe("");
     expect(result.output).toMatch(/^ok .* anchor \d+ matches/);
     expect(result.exitCode).toBe(0);
     report(result.output.trim());
   });
 
-  it("do not when one byte was changed, and the record is named (S51)", async () => {
-    const { directory, file } = copyOfTrail(2, "changed");
+  it("fail verification if one byte was changed, and the record is named (S51)", async () => {
+    const { directory, file } = copyOfAuditLog(2, "changed");
     const lines = readFileSync(file, "utf8").split("\n");
     const at = Math.floor(lines.length / 2);
     const { seq } = JSON.parse(lines[at]) as AuditRecord;
@@ -300,8 +300,8 @@ describe("the files of a node that is stopped", () => {
     expect(result.output).toMatch(/^BROKEN .*changed/);
   });
 
-  it("do not when a record was taken out (S51)", async () => {
-    const { directory, file } = copyOfTrail(2, "taken-out");
+  it("fail verification if a record was removed (S51)", async () => {
+    const { directory, file } = copyOfAuditLog(2, "taken-out");
     const lines = readFileSync(file, "utf8").split("\n");
     lines.splice(Math.floor(lines.length / 2), 1);
     writeFileSync(file, lines.join("\n"));
@@ -310,8 +310,8 @@ describe("the files of a node that is stopped", () => {
     expect(result.output).toMatch(/^BROKEN .*missing/);
   });
 
-  it("do not when their end was cut off, which only the cluster can tell (S51)", async () => {
-    const { directory, file } = copyOfTrail(2, "cut");
+  it("fail verification after a truncation, but only against the cluster's anchor (S51)", async () => {
+    const { directory, file } = copyOfAuditLog(2, "cut");
     const bytes = readFileSync(file);
     const half = bytes.indexOf("\n", Math.floor(bytes.length / 2)) + 1;
     truncateSync(file, half);
@@ -322,14 +322,14 @@ describe("the files of a node that is stopped", () => {
     expect(witnessed.output).toMatch(/^BROKEN .*ends at/);
   });
 
-  it("that were changed while it was stopped are noticed by the node itself when it starts (S51)", async () => {
-    const files = readdirSync(trailOf(2)).filter((name) => name.endsWith(".jsonl"));
-    const file = join(trailOf(2), files.sort().at(-1)!);
+  it("are checked at the next start, and a truncation is recorded as an anchor mismatch (S51)", async () => {
+    const files = readdirSync(auditDirectoryOf(2)).filter((name) => name.endsWith(".jsonl"));
+    const file = join(auditDirectoryOf(2), files.sort().at(-1)!);
     const bytes = readFileSync(file);
     truncateSync(file, bytes.indexOf("\n", Math.floor(bytes.length / 2)) + 1);
     cluster.spawn(2);
     await cluster.ready(2);
-    await until("the mismatch is in the trail", async () => {
+    await until("the mismatch is audited", async () => {
       const records = await search(0, "--category", "audit");
       return records.some(
         (each) => each.action === "audit.anchor.mismatch" && each.node.name === "node3",

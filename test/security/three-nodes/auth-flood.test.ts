@@ -1,6 +1,6 @@
 /**
- * Ten thousand wrong passwords, as fast as they can be sent: the cluster keeps its leader and serves everybody else as if
- * nothing were (S25). How fast is the benchmark's question; here it is whether anything goes wrong.
+ * Sends 10,000 wrong passwords as fast as possible. The cluster must keep its leader and serve all other clients without errors (S25).
+ * The benchmarks measure the slowdown.
  */
 import { readdirSync } from "node:fs";
 import { constants, getPriority } from "node:os";
@@ -10,26 +10,26 @@ import { RespClient, RespError, type RespValue } from "../../e2e/harness/resp-cl
 import { settled } from "../../e2e/load/outcome.ts";
 import { Load } from "../../e2e/load/load.ts";
 
-/** More than may wait for a hash: those beyond are told so at once, and try the next password. */
+/** More than the password hashing queue holds. The excess attempts are refused at once. */
 const CONNECTIONS = 5000;
 const ATTEMPTS = 10_000;
-/** Beyond 511 that a busy node has not accepted yet, the system drops them. */
+/** The kernel drops connections beyond the accept backlog of 511. */
 const CONNECTING_MAX = 400;
 const TIMEOUT_MS = 900_000;
-/** What a wrong password may be answered with: it is wrong, or there are too many at once. */
+/** The allowed replies: the password is wrong, or too many are being checked. */
 const REFUSAL =
   /^(WRONGPASS invalid username-password pair|ERR too many passwords are being checked)/;
 
 let cluster: TestCluster;
 beforeAll(async () => {
-  // Hashes that keep the thread busy all the time: that is what the flood is about. What the disk does is not: all three share the
-  // machine's, and a leader whose disk hangs for longer than an election timeout would rightly give up its office (R50).
+  // Enough iterations to keep the hashing thread busy. Disk stalls are not under test: the three nodes share one disk, and a leader
+  // whose disk stalls for an election timeout would correctly step down (R50).
   cluster = await TestCluster.start({
     settings: {
       "password-hash-iterations": "20000",
       "proposal-timeout-ms": "30000",
       "disk-stall-timeout-ms": "30000",
-      // Beside other suites heartbeats come late without a flood too.
+      // When other suites run in parallel, heartbeats are late even without a flood.
       "election-timeout-ms": "5000",
     },
   });
@@ -44,7 +44,7 @@ async function term(node: number): Promise<number> {
   return Number((await cluster.status(node)).get("term"));
 }
 
-/** Sends all attempts without waiting, over all connections; what came back, by text. */
+/** Pipelines all attempts over all connections, and counts the replies by their text. */
 async function flood(port: number): Promise<Map<string, number>> {
   const clients: RespClient[] = [];
   while (clients.length < CONNECTIONS) {
@@ -53,12 +53,12 @@ async function flood(port: number): Promise<Map<string, number>> {
     clients.push(...(await Promise.all(connected)));
   }
   const perClient = ATTEMPTS / CONNECTIONS;
-  const answers = clients.flatMap((client, number) =>
+  const pending = clients.flatMap((client, number) =>
     client.pipeline(
       Array.from({ length: perClient }, (_, at) => ["AUTH", "victim", `wrong-${number}-${at}`]),
     ),
   );
-  const replies = await Promise.all(answers.map(settled));
+  const replies = await Promise.all(pending.map(settled));
   for (const client of clients) client.close();
   const texts = new Map<string, number>();
   for (const reply of replies) {
@@ -79,14 +79,14 @@ function threadsOfLowestPriority(node: number): number {
     try {
       return getPriority(thread) === constants.priority.PRIORITY_LOW;
     } catch {
-      // It has just ended.
+      // The thread has just exited.
       return false;
     }
   }).length;
 }
 
 it.runIf(process.platform === "linux" && getPriority() < constants.priority.PRIORITY_LOW)(
-  "passwords are hashed at the lowest priority while they are guessed, and only then",
+  "password hashing runs at the lowest thread priority only during repeated failed logins",
   async () => {
     const client = await cluster.client(0);
     expect(await client.call("AUTH", "victim", "right")).toBe("OK");
@@ -105,7 +105,7 @@ it.each([
   ["a follower", async () => ((await cluster.leader()) + 1) % 3],
   ["the leader", () => cluster.leader()],
 ])(
-  "10,000 wrong passwords against %s cause no election and no error for anybody else (S25)",
+  "10,000 wrong passwords against %s cause no election and no error for other clients (S25)",
   async (what, find) => {
     const node = await find();
     const before = await term(node);
@@ -119,16 +119,16 @@ it.each([
     const gapMs = load.longestGapMs();
     await load.acknowledged(1);
     await load.stop();
-    const told = [...texts].map(([text, count]) => `${count} x ${text}`).join("; ");
+    const summary = [...texts].map(([text, count]) => `${count} x ${text}`).join("; ");
     report(
-      `${ATTEMPTS} wrong passwords against ${what} in ${Math.round(tookMs)} ms: ${told}; ${load.count("acknowledged")} writes ` +
+      `${ATTEMPTS} wrong passwords against ${what} in ${Math.round(tookMs)} ms: ${summary}; ${load.count("acknowledged")} writes ` +
         `of others meanwhile, longest pause ${Math.round(gapMs)} ms`,
     );
     expect([...texts.keys()].filter((text) => !REFUSAL.test(text))).toEqual([]);
     expect(load.count("refused") + load.count("unknown")).toBe(0);
     for (const other of [0, 1, 2]) expect(await load.violations(other)).toEqual([]);
     expect(await term(node)).toBe(before);
-    // Whoever has the right password gets in, on the node that was flooded and elsewhere.
+    // The right password still works on every node, including the flooded one.
     for (const each of cluster.nodes) {
       const client = await cluster.client(each.index);
       expect(await client.call("AUTH", "victim", "right")).toBe("OK");

@@ -1,7 +1,7 @@
 /**
- * Passwords and tokens come in through every door that takes one. Afterwards they are in no file, no log, no answer, no
- * traffic between nodes, and not in the memory of threads and nodes that had no business with them; neither is a fast
- * hash of passwords, which would be as good to guess from (S13, F19, F101, D2).
+ * Sends unique passwords and tokens through every entry point that accepts one. Afterwards they must appear in no file, log, reply or
+ * peer traffic, nor in the memory of threads and nodes that did not need them. The same holds for fast hashes of the passwords, which
+ * would allow offline guessing (S13, F19, F101, D2).
  */
 import { createHash } from "node:crypto";
 import {
@@ -25,13 +25,13 @@ import { forEachPiece, isMemoryReadable } from "./support/process-memory.ts";
 const NODES = [0, 1, 2];
 const PRELOAD = fileURLToPath(new URL("support/heap-snapshots.cjs", import.meta.url));
 const WRITES = 1500;
-/** Below the folder of the cluster. */
+/** Relative to the cluster's directory. */
 const TOKEN_FILE = "http-tokens";
-/** What must be found, or the search finds nothing at all. */
+/** A harmless text that must be found, to prove that the search works. */
 const BAIT = "bait-that-may-be-found-everywhere";
-/** Logs in at every node, and so with no canary: what a node was told stays in its freed memory until that is used again. */
-const ASKER = ["asker", "told-to-every-node"] as const;
-/** The main thread keeps the configuration that is in force: what the node was started with, and its CONFIG SET. */
+/** This user logs in on every node, so its password is no canary: client input stays in a node's freed memory until reused. */
+const INSPECTOR = ["asker", "told-to-every-node"] as const;
+/** The main thread keeps the current configuration: the node's startup settings, and its CONFIG SET values. */
 const OWN_CONFIGURATION =
   /^(requirepass-file|requirepass-environment|config-set|cluster-token|join-token|auth-token) \(plain\) in the heap of main\./;
 
@@ -39,12 +39,12 @@ const canaries = new Canaries();
 const proxies: RecordingProxy[] = [];
 let cluster: TestCluster;
 let heaps: string;
-/** Of the default user. */
+/** The default user's current password. */
 let password: string;
-/** The node that is told all of them. */
-let told: number;
+/** The node to which the test's clients send the secrets. */
+let entryNode: number;
 let administrator: RespClient;
-/** Is shown what the clients of that node ask for. */
+/** A MONITOR connection to that node. */
 let monitor: RawClient;
 
 const inFile = canaries.password("requirepass-file");
@@ -61,7 +61,7 @@ beforeAll(async () => {
       "audit-anchor-interval-ms": "1000",
       "audit-stdout": "yes",
       "audit-keys": "names",
-      // Every request is in SLOWLOG, and every delay in LATENCY.
+      // Records every request in SLOWLOG, and every delay in LATENCY.
       "slowlog-log-slower-than": "0",
       "slowlog-max-len": "100000",
       "latency-monitor-threshold": "1",
@@ -87,8 +87,8 @@ beforeAll(async () => {
   writeFileSync(join(cluster.directory, "node1.conf"), `requirepass ${inFile}\n`, { mode: 0o600 });
   for (const node of NODES) cluster.spawn(node);
   await Promise.all(NODES.map((node) => cluster.ready(node)));
-  told = 2;
-  administrator = await cluster.client(told);
+  entryNode = 2;
+  administrator = await cluster.client(entryNode);
 });
 afterAll(async () => {
   administrator?.close();
@@ -109,32 +109,32 @@ async function ok(...words: readonly string[]): Promise<void> {
   expect(await administrator.call(...words)).toBe("OK");
 }
 
-/** A connection of its own that nobody has logged in on. */
-async function stranger(...commands: readonly (readonly string[])[]): Promise<string[]> {
-  const client = await cluster.client(told);
+/** Sends commands on a new, unauthenticated connection, and returns the replies as text. */
+async function onNewConnection(...commands: readonly (readonly string[])[]): Promise<string[]> {
+  const client = await cluster.client(entryNode);
   const replies = await Promise.all(client.pipeline(commands));
   client.close();
   return replies.map(errorText);
 }
 
 async function logIn(name: string, secret: string): Promise<void> {
-  const client = await cluster.client(told);
+  const client = await cluster.client(entryNode);
   expect(await client.call("AUTH", name, secret), name).toBe("OK");
   client.close();
 }
 
-describe("passwords that are right", () => {
-  it("of the configuration: one of them is the cluster's", async () => {
-    const replies = await stranger(["AUTH", inFile], ["AUTH", inEnvironment]);
+describe("valid passwords are accepted", () => {
+  it("from the configuration, where exactly one node's requirepass applies", async () => {
+    const replies = await onNewConnection(["AUTH", inFile], ["AUTH", inEnvironment]);
     expect(replies.filter((reply) => reply === 'no error: "OK"')).toHaveLength(1);
     password = replies[0].startsWith("no error") ? inFile : inEnvironment;
     await ok("AUTH", password);
-    monitor = await RawClient.connect(cluster.nodes[told].port);
+    monitor = await RawClient.connect(cluster.nodes[entryNode].port);
     await monitor.send(`AUTH ${password}\r\nMONITOR\r\n`);
     await monitor.receives("+OK\r\n+OK\r\n");
   });
 
-  it("of users: given as they are, as SHA-256, removed again", async () => {
+  it("from ACL SETUSER, as plaintext or SHA-256, and can be removed again", async () => {
     const plain = canaries.password("setuser");
     const second = canaries.password("setuser-second");
     const hashed = canaries.password("setuser-hash");
@@ -146,10 +146,10 @@ describe("passwords that are right", () => {
     await ok("ACL", "SETUSER", "plain", `<${second}`);
     await ok("ACL", "SETUSER", "hashed", `!${sha256(hashed)}`, `>${hashed}`);
     await logIn("hashed", hashed);
-    expect(await stranger(["HELLO", "2", "AUTH", "plain", plain])).not.toContain("WRONGPASS");
+    expect(await onNewConnection(["HELLO", "2", "AUTH", "plain", plain])).not.toContain("WRONGPASS");
   });
 
-  it("of the default user, by CONFIG SET requirepass", async () => {
+  it("from CONFIG SET requirepass", async () => {
     password = canaries.password("config-set");
     await ok("CONFIG", "SET", "requirepass", password);
     await ok("AUTH", password);
@@ -159,9 +159,9 @@ describe("passwords that are right", () => {
     );
   });
 
-  it("of the ACL file, by ACL LOAD, which ACL SAVE then writes anew", async () => {
+  it("from ACL LOAD, and ACL SAVE then writes them as PBKDF2 hashes", async () => {
     const loaded = canaries.password("acl-file");
-    const file = join(cluster.nodes[told].dataDir, "acl.conf");
+    const file = join(cluster.nodes[entryNode].dataDir, "acl.conf");
     await ok("ACL", "SAVE");
     const lines = readFileSync(file, "utf8");
     writeFileSync(file, `${lines}user loaded on #${sha256(loaded)} ~* +@all\n`);
@@ -173,8 +173,8 @@ describe("passwords that are right", () => {
     expect(readFileSync(file, "utf8")).toMatch(/^user loaded .*#pbkdf2/m);
   });
 
-  it("of a file that is refused because they stand there in plain", async () => {
-    const file = join(cluster.nodes[told].dataDir, "acl.conf");
+  it("except as plaintext in an ACL file, and the error does not repeat them", async () => {
+    const file = join(cluster.nodes[entryNode].dataDir, "acl.conf");
     const good = readFileSync(file);
     const plain = canaries.password("acl-file-plain");
     writeFileSync(file, `user default on nopass ~* +@all\nuser x on >${plain}\n`);
@@ -185,10 +185,10 @@ describe("passwords that are right", () => {
   });
 });
 
-describe("passwords that are wrong, or at a wrong place", () => {
+describe("wrong or misplaced passwords are sent", () => {
   it("in AUTH and HELLO", async () => {
     const wrong = canaries.password("wrong");
-    const replies = await stranger(
+    const replies = await onNewConnection(
       ["AUTH", wrong],
       ["AUTH", "plain", wrong],
       ["AUTH", "nobody", wrong],
@@ -200,9 +200,9 @@ describe("passwords that are wrong, or at a wrong place", () => {
     expect(canaries.in(replies.join("\n"), "the errors")).toEqual([]);
   });
 
-  it("typed by hand, and in a command that is none", async () => {
+  it("in inline commands, including a misspelled AUTH", async () => {
     const typed = canaries.password("inline");
-    const client = await RawClient.connect(cluster.nodes[told].port);
+    const client = await RawClient.connect(cluster.nodes[entryNode].port);
     await client.send(`AUTH plain ${typed}\r\n`);
     await client.receives("-WRONGPASS");
     await client.send(`AUHT plain ${typed}\r\n`);
@@ -210,7 +210,7 @@ describe("passwords that are wrong, or at a wrong place", () => {
     client.close();
   });
 
-  it("in rules that are refused", async () => {
+  it("in invalid ACL rules", async () => {
     const refused = canaries.password("refused-rule");
     const texts: string[] = [];
     for (const rules of [
@@ -223,19 +223,19 @@ describe("passwords that are wrong, or at a wrong place", () => {
       texts.push(errorText(await administrator.call("ACL", "SETUSER", "plain", ...rules)));
     }
     for (const text of texts) expect(text).toMatch(/^ERR Error in ACL SETUSER modifier/);
-    // Redis names the rule that is wrong, and so its client sees what it has sent; the trail and the log do not.
+    // As in Redis, the error repeats the bad rule to the client that sent it. The audit log and the server log must not.
   });
 
-  it("from who may not, and from who has not logged in", async () => {
+  it("by unauthenticated and unauthorized clients", async () => {
     const denied = canaries.password("denied");
-    const asStranger = await stranger(
+    const asStranger = await onNewConnection(
       ["ACL", "SETUSER", "x", `>${denied}`],
       ["CONFIG", "SET", "requirepass", denied],
     );
     for (const text of asStranger) expect(text).toMatch(/^NOAUTH /);
     const secret = canaries.password("limited");
     await ok("ACL", "SETUSER", "limited", "on", `>${secret}`, "+get", "~*");
-    const asLimited = await stranger(
+    const asLimited = await onNewConnection(
       ["AUTH", "limited", secret],
       ["ACL", "SETUSER", "x", `>${denied}`],
       ["CONFIG", "SET", "requirepass", denied],
@@ -244,7 +244,7 @@ describe("passwords that are wrong, or at a wrong place", () => {
     expect(asLimited.slice(1, 3).every((text) => text.startsWith("NOPERM "))).toBe(true);
   });
 
-  it("in questions about rules", async () => {
+  it("in ACL DRYRUN and ACL EXPLAIN", async () => {
     const asked = canaries.password("asked");
     await administrator.call("ACL", "DRYRUN", "limited", "AUTH", "limited", asked);
     await administrator.call("ACL", "DRYRUN", "limited", "CONFIG", "SET", "requirepass", asked);
@@ -252,17 +252,17 @@ describe("passwords that are wrong, or at a wrong place", () => {
   });
 });
 
-describe("tokens over HTTP", () => {
+describe("HTTP tokens are never echoed", () => {
   const statusWith = async (request: string, shown: string): Promise<number> => {
     const [method, path] = request.split(" ");
-    const url = `http://127.0.0.1:${cluster.nodes[told].httpPort}${path}`;
+    const url = `http://127.0.0.1:${cluster.nodes[entryNode].httpPort}${path}`;
     const headers = { authorization: `Bearer ${shown}`, connection: "close" };
-    const answer = await fetch(url, { method, headers });
-    expect(canaries.in(await answer.text(), `the answer to ${request}`)).toEqual([]);
-    return answer.status;
+    const response = await fetch(url, { method, headers });
+    expect(canaries.in(await response.text(), `the answer to ${request}`)).toEqual([]);
+    return response.status;
   };
 
-  it("of the environment and of a file, right and wrong", async () => {
+  it("whether they come from the environment or a file, or are wrong", async () => {
     const inFile = canaries.secret("token-file");
     const file = join(cluster.directory, TOKEN_FILE);
     writeFileSync(file, `ops read,admin ${inFile}\n`, { mode: 0o600 });
@@ -275,7 +275,7 @@ describe("tokens over HTTP", () => {
     expect(await statusWith("GET /stats", canaries.secret("wrong-token"))).toBe(401);
   });
 
-  it("of a file that is refused, and in a path", async () => {
+  it("if they are in an invalid token file, or in a URL", async () => {
     const spoiled = canaries.secret("token-spoiled");
     const file = join(cluster.directory, TOKEN_FILE);
     writeFileSync(file, `ops read,admin "${spoiled}"\n`);
@@ -287,10 +287,10 @@ describe("tokens over HTTP", () => {
 
 describe("afterwards", () => {
   beforeAll(async () => {
-    await ok("ACL", "SETUSER", ASKER[0], "on", `>${ASKER[1]}`, "~*", "+@all");
+    await ok("ACL", "SETUSER", INSPECTOR[0], "on", `>${INSPECTOR[1]}`, "~*", "+@all");
     await ok("SET", "bait", BAIT);
     await administrator.call("CLIENT", "SETNAME", BAIT);
-    await stranger(["AUTH", BAIT, "wrong"]);
+    await onNewConnection(["AUTH", BAIT, "wrong"]);
     for (let first = 0; first < WRITES; first += 100) {
       const writes = Array.from({ length: 100 }, (_, at) => [
         "SET",
@@ -306,12 +306,12 @@ describe("afterwards", () => {
     });
   });
 
-  it("none of them is in an answer of any node, nor in its metrics (S13, F19)", async () => {
+  it("no secret is in any node's replies or metrics (S13, F19)", async () => {
     let baits = 0;
     for (const node of NODES) {
       const client = await cluster.client(node);
-      expect(await client.call("AUTH", ...ASKER)).toBe("OK");
-      const answers = client.pipeline([
+      expect(await client.call("AUTH", ...INSPECTOR)).toBe("OK");
+      const pending = client.pipeline([
         ["INFO", "everything"],
         ["CONFIG", "GET", "*"],
         ["CLIENT", "LIST"],
@@ -332,7 +332,7 @@ describe("afterwards", () => {
         ["LATENCY", "HISTOGRAM"],
       ]);
       const text = JSON.stringify(
-        (await Promise.all(answers)).map((reply) =>
+        (await Promise.all(pending)).map((reply) =>
           reply instanceof RespError ? reply.text : reply,
         ),
       );
@@ -345,7 +345,7 @@ describe("afterwards", () => {
     expect(baits).toBeGreaterThan(0);
   });
 
-  it("none of them was shown to who watches requests (S13)", async () => {
+  it("no secret was sent to MONITOR (S13)", async () => {
     await ok("SET", "the end", "of what is watched");
     await monitor.receives('"SET" "the end" "of what is watched"');
     expect(monitor.received).toContain(`"SET" "bait" "${BAIT}"`);
@@ -354,14 +354,14 @@ describe("afterwards", () => {
     expect(canaries.in(monitor.received, "MONITOR")).toEqual([]);
   });
 
-  it("none of them is in the traffic between the nodes (F101, D2)", () => {
+  it("no secret is in the traffic between the nodes (F101, D2)", () => {
     const recorded = Buffer.concat(proxies.map((proxy) => proxy.recorded));
     expect(recorded.length).toBeGreaterThan(WRITES * 500);
     expect(canaries.in(recorded, "the traffic")).toEqual([]);
     expect(recorded.includes(BAIT)).toBe(false);
   });
 
-  it("none of them is in the heap of the log's thread, nor in that of any other but for the configuration (F101)", async () => {
+  it("no secret is in any thread's heap, except for the current configuration in the main thread (F101)", async () => {
     // The hashing thread runs only for a while after a job.
     await ok("ACL", "SETUSER", "hashed", ">a password that is no canary");
     for (const node of NODES) process.kill(cluster.pid(node), "SIGUSR2");
@@ -374,7 +374,7 @@ describe("afterwards", () => {
       for (const name of readdirSync(join(heaps, node.name))) {
         const bytes = readFileSync(join(heaps, node.name, name));
         kinds.add(name);
-        // The search would find something: a thread knows its own file.
+        // Shows that the search works: each heap contains its thread's file name.
         expect(bytes.includes(name.replace(".heapsnapshot", ""))).toBe(true);
         found.push(...canaries.in(bytes, `the heap of ${name} of ${node.name}`));
       }
@@ -388,7 +388,7 @@ describe("afterwards", () => {
     expect(found.filter((each) => !OWN_CONFIGURATION.test(each))).toEqual([]);
   });
 
-  it("none of those that one node was told is in the memory of another (F101)", () => {
+  it("no secret that was sent to one node is in the process memory of another (F101)", () => {
     const other = 0;
     const pid = cluster.pid(other);
     if (!isMemoryReadable(pid)) {
@@ -403,24 +403,24 @@ describe("afterwards", () => {
     });
     report(`searched ${Math.round(bytes / 1024 ** 2)} MiB of memory of a node that was not told`);
     expect(hasBait).toBe(true);
-    // What it was started with is in its memory in more forms than strings.
+    // The node's own startup secrets may be in its memory in any encoding.
     const own = /^(requirepass-file|cluster-token|join-token) /;
-    const strange = [...found].filter((each) => !own.test(each));
-    expect(strange, strange.join("\n")).toEqual([]);
+    const leaked = [...found].filter((each) => !own.test(each));
+    expect(leaked, leaked.join("\n")).toEqual([]);
   });
 
-  it("none of them is in a file of any node, also when they have stopped: log, snapshots, ACL file, trail, output (S13, F101, D2)", async () => {
+  it("no secret is in any file after the nodes stop: log, snapshots, ACL file, audit log and output (S13, F101, D2)", async () => {
     administrator.close();
     await Promise.all(NODES.map((node) => cluster.end(node, "SIGTERM")));
     const own = [...["node1.conf", TOKEN_FILE].map((name) => join(cluster.directory, name)), heaps];
-    const isLookedAt = (path: string): boolean => !own.some((each) => path.startsWith(each));
-    expect(canaries.below(cluster.directory, isLookedAt)).toEqual([]);
-    const places = cluster.nodes.map(({ dataDir }) => dataDir);
+    const isSearched = (path: string): boolean => !own.some((each) => path.startsWith(each));
+    expect(canaries.below(cluster.directory, isSearched)).toEqual([]);
+    const dataDirs = cluster.nodes.map(({ dataDir }) => dataDir);
     const bait = new Canaries();
     bait.bait(BAIT);
-    for (const place of places) expect(bait.below(place).length).toBeGreaterThan(1);
-    expect(bait.below(join(places[told], "audit")).length).toBeGreaterThan(0);
-    // The configuration is where this one was put.
+    for (const place of dataDirs) expect(bait.below(place).length).toBeGreaterThan(1);
+    expect(bait.below(join(dataDirs[entryNode], "audit")).length).toBeGreaterThan(0);
+    // Shows that the search works: the test itself wrote this secret to the configuration file.
     expect(canaries.below(cluster.directory)).toContain(
       `requirepass-file (plain) in ${join(cluster.directory, "node1.conf")}`,
     );

@@ -1,6 +1,6 @@
 /**
- * Clients that come from the network, where nobody is known by being there: protected mode (S24), guessing passwords
- * (S14, S26), and connections that never log in (S23). This machine's own clients are the way in that stays.
+ * Remote clients, which get no implicit trust: protected mode (S24), password guessing (S14, S26), and connections that never
+ * authenticate (S23). Local clients must always be able to connect.
  */
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
@@ -11,16 +11,16 @@ import { SilentClient } from "./support/silent-client.ts";
 
 const address = ownAddress();
 const NODES = [0, 1, 2];
-/** The node that clients from the network come to. */
+/** The node that the remote clients connect to. */
 const NODE = 1;
 const WRONGPASS = "WRONGPASS invalid username-password pair or user is disabled.";
-/** Three that cost nothing, and the one after which the next has to wait. */
+/** Failures that are not delayed: three free ones, and the one that starts the throttling. */
 const FREE_FAILURES = 4;
-/** What the next ones have to wait, in turn (auth-throttle). */
+/** The delays of the following attempts (auth-throttle). */
 const DELAYS_MS = [100, 200, 400, 800];
 /** auth-throttle-max-delay-ms */
 const DELAY_MS_MAX = 10_000;
-/** Timers may be this much early. */
+/** Timers may fire this much early. */
 const CLOCK_SLACK_MS = 5;
 
 let cluster: TestCluster;
@@ -33,7 +33,7 @@ beforeAll(async () => {
   cluster = await TestCluster.prepare({
     settings: {
       bind: `127.0.0.1 ${address}`,
-      // What a login costs is not what is looked at: others have to be in before the next guess is checked.
+      // Keeps hashing cheap, so that other clients can log in before the next guess is checked.
       "password-hash-iterations": "1000",
     },
   });
@@ -72,18 +72,18 @@ async function ok(answer: Promise<RespValue>): Promise<void> {
   expect(await answer).toBe("OK");
 }
 
-async function trail(): Promise<string> {
+async function auditLog(): Promise<string> {
   return JSON.stringify(await administrator.call("FERRITE.AUDIT", "RECENT", "200"));
 }
 
 /**
- * A delay counts from the failure before it, which a busy machine tells late. So all of them are measured from one moment: before the
- * last free guess was sent.
+ * A delay counts from the previous failure, whose reply may arrive late on a busy machine. So the delays are summed, and measured from
+ * just before the last undelayed guess was sent.
  */
 class Guesses {
   readonly #startedAtMs = performance.now();
   #owedMs = 0;
-  /** So much has to lie before the answer that has just come; how long it took since the first. */
+  /** Call after a reply. Adds its delay, expects that the sum has elapsed, and returns the elapsed time. */
   answeredAfter(delayMs: number): number {
     this.#owedMs += delayMs - CLOCK_SLACK_MS;
     const tookMs = performance.now() - this.#startedAtMs;
@@ -98,13 +98,13 @@ async function timed<Value>(work: () => Promise<Value>): Promise<{ value: Value;
 }
 
 describe.skipIf(address === null)("protected mode", () => {
-  it("refuses clients from the network while no user has a password, says how to open up, and is in the trail (S24, F68, F95)", async () => {
-    const words = await (await silentFromNetwork()).lastWords();
+  it("refuses remote clients while no user has a password, explains the remedy, and audits the refusal (S24, F68, F95)", async () => {
+    const words = await (await silentFromNetwork()).readUntilClosed();
     expect(words).toMatch(/^-DENIED .*protected mode.*ACL SETUSER .*\r\n$/);
-    await until("the trail has it", async () => (await trail()).includes("protected"));
+    await until("the event is audited", async () => (await auditLog()).includes("protected"));
   });
 
-  it("serves every client of this machine: loopback, the whole 127/8, the Unix socket (S24, F67, F71)", async () => {
+  it("serves local clients on loopback, all of 127/8 and the Unix socket (S24, F67, F71)", async () => {
     expect(await administrator.call("ACL", "WHOAMI")).toBe("default");
     const other = kept(
       await SilentClient.connect(cluster.nodes[NODE].port, "127.0.0.1", "127.9.8.7"),
@@ -116,7 +116,7 @@ describe.skipIf(address === null)("protected mode", () => {
     await ok(unix.call("SET", "over", "unix"));
   });
 
-  it("ends on every node with the first password, and does not hand out the default user: who comes in has to log in (S24, D7, F69, F73)", async () => {
+  it("ends once a user gets a password on any node, but remote clients cannot use the passwordless default user (S24, D7, F69, F73)", async () => {
     await ok(cluster.call(0, "ACL", "SETUSER", "alice", "on", ">alice-password", "~*", "+@all"));
     const client = await fromNetwork();
     expect(errorText(await client.call("GET", "over"))).toMatch(/^NOAUTH /);
@@ -130,10 +130,10 @@ describe.skipIf(address === null)("protected mode", () => {
     expect(await administrator.call("ACL", "WHOAMI")).toBe("default");
   });
 
-  it("comes back with the last password: users that are disabled or have none do not count (F70)", async () => {
+  it("resumes when no enabled user has a password (F70)", async () => {
     await ok(cluster.call(2, "ACL", "SETUSER", "open", "on", "~*", "+@all"));
     await ok(cluster.call(2, "ACL", "SETUSER", "alice", "off"));
-    expect(await (await silentFromNetwork()).lastWords()).toMatch(/^-DENIED /);
+    expect(await (await silentFromNetwork()).readUntilClosed()).toMatch(/^-DENIED /);
     await ok(cluster.call(2, "ACL", "SETUSER", "alice", "on"));
     const client = await fromNetwork();
     await ok(client.call("AUTH", "alice", "alice-password"));
@@ -141,8 +141,8 @@ describe.skipIf(address === null)("protected mode", () => {
   });
 });
 
-describe.skipIf(address === null)("guessing a password from the network", () => {
-  it("takes longer and longer for one user from one address, also through HELLO, and nobody else has to wait (S26, F15)", async () => {
+describe.skipIf(address === null)("remote password guessing", () => {
+  it("is delayed exponentially per user and address, also through HELLO, without delaying other clients (S26, F15)", async () => {
     const working = await fromNetwork();
     await ok(working.call("AUTH", "alice", "alice-password"));
     await ok(cluster.call(0, "ACL", "SETUSER", "bob", "on", ">bob-password", "~*", "+@all"));
@@ -165,7 +165,7 @@ describe.skipIf(address === null)("guessing a password from the network", () => 
       `guesses after the free ones were answered after ${answers.map(Math.round).join(", ")} ms`,
     );
 
-    // While the next guess waits: who is in stays in, this machine gets in at once, others too, the owner after a while.
+    // While the next guess is delayed, existing connections, local logins and other users are served at once.
     const othersAreServed = async (): Promise<void> => {
       expect(await working.call("GET", "over")).toBe("unix");
       const local = kept(await cluster.client(NODE));
@@ -179,9 +179,9 @@ describe.skipIf(address === null)("guessing a password from the network", () => 
     };
     let delayMs = DELAYS_MS.at(-1)!;
     const state = { isOver: true };
-    // A machine that stood still meanwhile has told nothing; the next guess waits twice as long.
+    // If the delay ends before these checks do, the machine stalled. Retry with the next guess, which waits twice as long.
     while (state.isOver) {
-      expect(delayMs, "none of these waits for the guesser").toBeLessThan(DELAY_MS_MAX);
+      expect(delayMs, "other clients must not wait for the guesser").toBeLessThan(DELAY_MS_MAX);
       delayMs = Math.min(2 * delayMs, DELAY_MS_MAX);
       state.isOver = false;
       const waiting = guesser.call("AUTH", "alice", "the next guess");
@@ -203,7 +203,7 @@ describe.skipIf(address === null)("guessing a password from the network", () => 
     expect(await metrics.text()).toMatch(/auth\w*throttl|throttl\w*auth/i);
   });
 
-  it("takes as long for a user that there is not, or that is off: same text, same delays (S14, S26, F14)", async () => {
+  it("gets the same error and delays for an unknown or disabled user (S14, S26, F14)", async () => {
     await ok(
       cluster.call(0, "ACL", "SETUSER", "resting", "off", ">resting-password", "~*", "+@all"),
     );
@@ -222,24 +222,24 @@ describe.skipIf(address === null)("guessing a password from the network", () => 
   });
 });
 
-describe.skipIf(address === null)("clients that never log in", () => {
-  it("are refused beyond unauthenticated-clients-max, while there is room for this machine and for who is in (S23)", async () => {
+describe.skipIf(address === null)("clients that never authenticate", () => {
+  it("are refused beyond unauthenticated-clients-max, while local and authenticated clients are still served (S23)", async () => {
     const alice = await fromNetwork();
     await ok(alice.call("AUTH", "alice", "alice-password"));
     await ok(administrator.call("CONFIG", "SET", "unauthenticated-clients-max", "3"));
-    const strangers = [];
-    for (let count = 0; count < 3; count++) strangers.push(await silentFromNetwork());
-    const beyond = await (await silentFromNetwork()).lastWords();
+    const unauthenticated = [];
+    for (let count = 0; count < 3; count++) unauthenticated.push(await silentFromNetwork());
+    const beyond = await (await silentFromNetwork()).readUntilClosed();
     expect(beyond).toMatch(/^-ERR max number of clients that have not logged in reached\r\n$/);
     expect(await alice.call("GET", "over")).toBe("unix");
     const local = kept(await cluster.client(NODE));
     expect(await local.call("ACL", "WHOAMI")).toBe("default");
-    expect(strangers.map(({ isClosed }) => isClosed)).toEqual([false, false, false]);
-    await until("the trail has it", async () => {
-      return (await trail()).includes("unauthenticated-clients-max");
+    expect(unauthenticated.map(({ isClosed }) => isClosed)).toEqual([false, false, false]);
+    await until("the event is audited", async () => {
+      return (await auditLog()).includes("unauthenticated-clients-max");
     });
-    strangers[0].close();
-    await until("there is room for another one", async () => {
+    unauthenticated[0].close();
+    await until("a connection slot is free again", async () => {
       const client = await silentFromNetwork();
       await pause(20);
       return !client.isClosed;
@@ -247,14 +247,14 @@ describe.skipIf(address === null)("clients that never log in", () => {
     await ok(administrator.call("CONFIG", "SET", "unauthenticated-clients-max", "1000"));
   });
 
-  it("are closed after auth-timeout-ms; who is logged in is not (S23)", async () => {
+  it("are closed after auth-timeout-ms, unlike authenticated ones (S23)", async () => {
     const alice = await fromNetwork();
     await ok(alice.call("AUTH", "alice", "alice-password"));
     await ok(administrator.call("CONFIG", "SET", "auth-timeout-ms", "600"));
-    const { tookMs } = await timed(async () => (await silentFromNetwork()).lastWords());
+    const { tookMs } = await timed(async () => (await silentFromNetwork()).readUntilClosed());
     report(`a client that says nothing was closed after ${Math.round(tookMs)} ms`);
     expect(tookMs).toBeGreaterThanOrEqual(600 - CLOCK_SLACK_MS);
-    // One that talks without logging in is no better; on a busy machine its time may be over before it has said anything.
+    // A client that sends commands without authenticating is closed too. On a busy machine, it may time out before it sends any.
     let refused = 0;
     while (refused === 0) {
       const talking = await fromNetwork();
@@ -268,7 +268,7 @@ describe.skipIf(address === null)("clients that never log in", () => {
       }
     }
     expect(await alice.call("GET", "over")).toBe("unix");
-    await until("the trail has it", async () => (await trail()).includes("auth-timeout-ms"));
+    await until("the event is audited", async () => (await auditLog()).includes("auth-timeout-ms"));
     await ok(administrator.call("CONFIG", "SET", "auth-timeout-ms", "10000"));
   });
 });

@@ -1,6 +1,6 @@
 /**
- * A user is who it is, not what it is called: one that is deleted and made again is another one. Whoever acted as the
- * old one is cut off on every node, also when nobody deleted it but its time was up (S09, D16, F44).
+ * A user's identity is not its name: a user that is deleted and recreated is a different user. The old user's connections are closed on
+ * every node, also when it expires instead of being deleted (S09, D16, F44).
  */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { TestCluster, report, until } from "../../e2e/harness/cluster.ts";
@@ -9,10 +9,10 @@ import { settled } from "../../e2e/load/outcome.ts";
 
 const NODES = [0, 1, 2];
 const WORKER_RULES = ["on", ">worker-password", "~*", "+@all"];
-/** Rounds in which a user is deleted and made again while its writes are on their way. */
+/** Rounds in which a user is deleted and recreated while its writes are in flight. */
 const ROUNDS = 20;
-const WRITES_ON_THEIR_WAY = 200;
-/** Long enough to log in everywhere. */
+const WRITES_IN_FLIGHT = 200;
+/** Long enough to log in on every node. */
 const LIFE_SECONDS = 8;
 
 let cluster: TestCluster;
@@ -40,16 +40,16 @@ function errorText(reply: RespValue): string {
   return reply instanceof RespError ? reply.text : `no error: ${JSON.stringify(reply)}`;
 }
 
-describe("a user that is deleted and made again", () => {
-  it("has none of its old connections left on any node, idle ones neither (S09, D16)", async () => {
+describe("a user that is deleted and recreated", () => {
+  it("loses all its old connections on every node, including idle ones (S09, D16)", async () => {
     await ok(administrators[0].call("ACL", "SETUSER", "worker", ...WORKER_RULES));
     const old = await Promise.all(NODES.map((node) => loggedIn(node, "worker")));
     for (const client of old) expect(await client.call("ACL", "WHOAMI")).toBe("worker");
-    const answers = administrators[1].pipeline([
+    const replies = administrators[1].pipeline([
       ["ACL", "DELUSER", "worker"],
       ["ACL", "SETUSER", "worker", ...WORKER_RULES],
     ]);
-    expect(await Promise.all(answers)).toEqual([1, "OK"]);
+    expect(await Promise.all(replies)).toEqual([1, "OK"]);
     await until("the old connections are closed", () => old.every((client) => !client.isOpen));
     for (const node of NODES) {
       const client = await loggedIn(node, "worker");
@@ -61,15 +61,15 @@ describe("a user that is deleted and made again", () => {
     }
   });
 
-  it("does not get the writes of the old one that are on their way (S09)", async () => {
+  it("does not authorize the old user's in-flight writes (S09)", async () => {
     await ok(administrators[0].call("ACL", "SETUSER", "worker", ...WORKER_RULES));
     let before = 0;
     let lost = 0;
     for (let round = 0; round < ROUNDS; round++) {
       const key = `order:${round}`;
       const old = await Promise.all(NODES.map((node) => loggedIn(node, "worker")));
-      const answers = old.flatMap((client) =>
-        client.pipeline(Array.from({ length: WRITES_ON_THEIR_WAY }, () => ["APPEND", key, "o"])),
+      const replies = old.flatMap((client) =>
+        client.pipeline(Array.from({ length: WRITES_IN_FLIGHT }, () => ["APPEND", key, "o"])),
       );
       const administrator = administrators[round % 3];
       const changes = administrator.pipeline([
@@ -78,11 +78,11 @@ describe("a user that is deleted and made again", () => {
         ["APPEND", key, "|"],
       ]);
       expect((await Promise.all(changes)).slice(0, 2)).toEqual([1, "OK"]);
-      await Promise.all(answers.map(settled));
+      await Promise.all(replies.map(settled));
       const order = (await administrator.call("GET", key)) as string;
       expect(order).toMatch(/^o*\|$/);
       before += order.length - 1;
-      lost += answers.length - (order.length - 1);
+      lost += replies.length - (order.length - 1);
       for (const client of old) client.close();
     }
     report(
@@ -94,8 +94,8 @@ describe("a user that is deleted and made again", () => {
   });
 });
 
-describe("a user that lives for some seconds", () => {
-  it("is removed by the cluster itself, its connections are closed on all nodes, and nobody logs in as it any more", async () => {
+describe("a user with expire-in", () => {
+  it("is removed when it expires, which closes its connections on all nodes and prevents further logins", async () => {
     const startedAtMs = performance.now();
     const life = ["expire-in", String(LIFE_SECONDS)];
     await ok(administrators[0].call("ACL", "SETUSER", "guest", ...WORKER_RULES, ...life));
@@ -104,21 +104,21 @@ describe("a user that lives for some seconds", () => {
     await until("the guest's connections are closed", () => guests.every(({ isOpen }) => !isOpen));
     const tookMs = performance.now() - startedAtMs;
     report(`a user of ${LIFE_SECONDS} s was cut off on all nodes after ${Math.round(tookMs)} ms`);
-    // Its end is a whole second.
+    // The expiry time is rounded to a whole second.
     expect(tookMs).toBeGreaterThan((LIFE_SECONDS - 1) * 1000 - 100);
     for (const administrator of administrators) {
       expect(await administrator.call("ACL", "GETUSER", "guest")).toBeNull();
       expect(errorText(await administrator.call("AUTH", "guest", "worker-password"))).toMatch(
         /^WRONGPASS /,
       );
-      // A failed login leaves the connection what it was.
+      // A failed login leaves the connection's user unchanged.
       expect(await administrator.call("ACL", "WHOAMI")).toBe("default");
       const names = await administrator.call("ACL", "USERS");
       expect(names).not.toContain("guest");
     }
   });
 
-  it("stays gone when all nodes are started again, and its name is free", async () => {
+  it("stays deleted after all nodes restart, and its name can be reused", async () => {
     for (const administrator of administrators) administrator.close();
     await Promise.all(NODES.map((node) => cluster.end(node, "SIGKILL")));
     for (const node of NODES) cluster.spawn(node);

@@ -1,14 +1,14 @@
-/** The leader is killed while it takes a user's rights away: what is answered with OK holds all the same (S09, R12, F100). */
+/** The leader is killed during a revocation. A revocation that was acknowledged must still hold (S09, R12, F100). */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { scaled } from "../../depth.ts";
 import { TestCluster, pause, report } from "../../e2e/harness/cluster.ts";
 import { RespError, type RespClient } from "../../e2e/harness/resp-client.ts";
 import { REVOCATIONS, Revocations, type Revocation } from "./support/revocations.ts";
 
-/** FERRITE_LEADER_KILLS=20 for the whole proof. */
+/** FERRITE_LEADER_KILLS=20 selects the full run. */
 const KILLS = Number(process.env["FERRITE_LEADER_KILLS"] ?? scaled(5));
 const NODES = [0, 1, 2];
-/** The leader dies at a moment within this time from the question on; a revocation takes about as long. */
+/** Delays between the request and the kill. They span about the duration of a revocation. */
 const MOMENTS_MS = [0, 1, 2, 4, 8, 16];
 const RETRY_MS = 5;
 const TIMEOUT_MS = 600_000;
@@ -21,7 +21,7 @@ afterAll(async () => {
   await cluster?.close();
 });
 
-/** Asks until somebody answers OK; how often nobody did. */
+/** Kills the leader during a revocation, and retries until it is acknowledged. Returns the number of retries. */
 async function revokeWhileKilled(
   revocations: Revocations,
   revocation: Revocation,
@@ -54,13 +54,13 @@ async function revokeWhileKilled(
 }
 
 it(
-  "a revocation that is answered with OK holds on every node when the leader is killed at that moment, and on the killed one when it is back (S09, R12, F100)",
+  "an acknowledged revocation survives a concurrent kill of the leader, also on the killed node after its restart (S09, R12, F100)",
   async () => {
     const revocations = new Revocations(cluster);
     let unanswered = 0;
     for (let round = 0; round < KILLS; round++) {
       const leader = await cluster.leader();
-      // The leader itself is asked, and each of the others.
+      // Sends the revocation to the leader and to each follower in turn.
       const asked = (leader + round) % 3;
       const administrator: RespClient = await cluster.client((leader + 1) % 3);
       await revocations.grant(administrator);

@@ -1,7 +1,6 @@
 /**
- * A node that is cut off from both others can not learn of a revocation. It honours credentials until
- * acl-max-staleness-ms are over and nobody's afterwards, says why, and follows the new rules when it is reached again
- * (S09; design: one set of rules, everywhere at once).
+ * A partitioned node cannot learn of a revocation. It accepts the old credentials for acl-max-staleness-ms, then rejects all requests
+ * with the reason, and applies the new rules once the partition heals (S09). This keeps one set of rules in force across the cluster.
  */
 import { Redis } from "ioredis";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
@@ -16,13 +15,13 @@ import {
   type Revocation,
 } from "./support/revocations.ts";
 
-/** FERRITE_PARTITIONS=8 for each way to revoke, twice, with either role. */
+/** FERRITE_PARTITIONS=8 runs each kind of revocation twice for each role. */
 const PARTITIONS = Number(process.env["FERRITE_PARTITIONS"] ?? 2);
 const STALENESS_MS = 2000;
 const NODES = [0, 1, 2];
 const TIMEOUT_MS = 600_000;
 const STALE = /^CLUSTERDOWN this node has had no contact with a majority .*acl-max-staleness-ms/;
-/** Writes wait for the cluster where there is none: those who only read must not stand behind them. */
+/** Writes block on a partitioned node, so reads use separate connections. */
 const SHAPES: readonly LoadShape[] = [
   { name: "reads", batch: ["read", "read", "read", "read"] },
   { name: "writes", batch: ["write", "write"] },
@@ -51,7 +50,7 @@ function errorText(reply: RespValue): string {
   return reply instanceof RespError ? reply.text : `no error: ${JSON.stringify(reply)}`;
 }
 
-/** Asks until the majority has agreed, which it may have to find a leader for. */
+/** Retries until the majority commits the revocation, which may need an election first. */
 async function revokeOn(
   administrator: RespClient,
   revocations: Revocations,
@@ -67,8 +66,8 @@ async function revokeOn(
   }
 }
 
-/** Logs in with the right password, and without one, on connections of their own. */
-async function answersToNewcomers(node: number): Promise<string[]> {
+/** On a new connection, sends the right password and several commands. Returns the error texts. */
+async function errorsOnNewConnection(node: number): Promise<string[]> {
   const client = await cluster.client(node);
   const replies = client.pipeline([
     ["AUTH", CREDENTIALS.user, CREDENTIALS.password],
@@ -84,7 +83,7 @@ async function answersToNewcomers(node: number): Promise<string[]> {
 
 interface Round {
   readonly answerMs: number;
-  /** From the cut to the newest command of that node that succeeded, and from the OK. */
+  /** When the node's last successful command was sent, relative to the partition and to the revocation's OK. */
   readonly servedAfterCutMs: number;
   readonly servedAfterOkMs: number;
 }
@@ -104,14 +103,14 @@ async function partition(
   await revocations.refusedOn(others);
   await revocations.refusedOn([cut]);
   const lastMs = revocations.ledger.lastSuccessOf(`${cluster.nodes[cut].name}:`);
-  for (const text of await answersToNewcomers(cut)) expect(text).toMatch(STALE);
+  for (const text of await errorsOnNewConnection(cut)) expect(text).toMatch(STALE);
   const open = await cluster.client(cut);
   expect(errorText(await open.call("PING"))).toMatch(STALE);
   expect(await open.call("INFO", "replication")).toContain("role:");
   open.close();
 
   links.heal();
-  await until("the node honours somebody again", async () => {
+  await until("the node serves requests again", async () => {
     const reply = await cluster.call(cut, "GET", "load");
     return !(reply instanceof RespError);
   });
@@ -129,9 +128,9 @@ async function partition(
 describe.each([
   ["a follower", async () => ((await cluster.leader()) + 1) % 3],
   ["the leader", () => cluster.leader()],
-])("cut off from both others, %s", (role, find) => {
+])("when partitioned from both other nodes, %s", (role, find) => {
   it(
-    `honours nobody ${STALENESS_MS} ms after the OK of a revocation, says so, and follows the new rules afterwards (S09)`,
+    `rejects all requests at most ${STALENESS_MS} ms after a revocation's OK, with the reason, and applies the new rules once healed (S09)`,
     async () => {
       const revocations = new Revocations(cluster, SHAPES);
       const rounds: Round[] = [];
@@ -160,7 +159,7 @@ describe.each([
   );
 });
 
-it("cut off from the leader alone, a node lets a revoked user neither publish nor hear what the third one sends", async () => {
+it("a node that is partitioned only from the leader lets a revoked user neither publish nor receive the third node's messages", async () => {
   await until("the first node leads", async () => {
     await cluster.call(0, "FERRITE.LEADER", "TRANSFER", cluster.nodes[0].name);
     return (await cluster.leader()) === 0;
@@ -176,9 +175,9 @@ it("cut off from the leader alone, a node lets a revoked user neither publish no
   onTestFinished(() => {
     for (const client of [publisher, revoked, other]) client.disconnect();
   });
-  const heard = { revoked: [] as string[], other: [] as string[] };
-  revoked.on("message", (_, text) => heard.revoked.push(text));
-  other.on("message", (_, text) => heard.other.push(text));
+  const received = { revoked: [] as string[], other: [] as string[] };
+  revoked.on("message", (_, text) => received.revoked.push(text));
+  other.on("message", (_, text) => received.other.push(text));
   await Promise.all([revoked.subscribe("c"), other.subscribe("c")]);
   await publisher.publish("c", "before");
 
@@ -190,6 +189,6 @@ it("cut off from the leader alone, a node lets a revoked user neither publish no
 
   links.heal();
   await expect.poll(() => cluster.call(1, "PUBLISH", "c", "after")).toBe(1);
-  await expect.poll(() => heard.other.at(-1)).toBe("after");
-  expect(heard).toEqual({ revoked: ["before"], other: ["before", "after"] });
+  await expect.poll(() => received.other.at(-1)).toBe("after");
+  expect(received).toEqual({ revoked: ["before"], other: ["before", "after"] });
 });

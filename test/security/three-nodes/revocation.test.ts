@@ -1,6 +1,6 @@
 /**
- * A right taken away on one node is gone on all of them when the OK is seen, whatever its
- * owner is sending to whichever node at that time (S03, S09, F42, F44, F96, F97).
+ * Once a revocation is acknowledged on one node, it holds on all nodes, whatever the user is sending to them at that time (S03, S09,
+ * F42, F44, F96, F97).
  */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { scaled } from "../../depth.ts";
@@ -8,7 +8,7 @@ import { TestCluster, report } from "../../e2e/harness/cluster.ts";
 import type { RespClient } from "../../e2e/harness/resp-client.ts";
 import { REVOCATIONS, Revocations } from "./support/revocations.ts";
 
-/** FERRITE_REVOCATIONS=1000 for the whole proof. */
+/** FERRITE_REVOCATIONS=1000 selects the full run. */
 const COUNT = Number(process.env["FERRITE_REVOCATIONS"] ?? scaled(100));
 const NODES = [0, 1, 2];
 const TIMEOUT_MS = 600_000;
@@ -25,7 +25,7 @@ afterAll(async () => {
 });
 
 it(
-  "a user that is revoked on another node than it was made on does nothing more on any node after the OK (S03, S09, F42, F44, F96, F97)",
+  "after the OK, no request of a user succeeds on any node, if it was created on one and revoked on another (S03, S09, F42, F44, F96, F97)",
   async () => {
     const revocations = new Revocations(cluster);
     const startedAtMs = performance.now();
@@ -58,7 +58,7 @@ it(
   TIMEOUT_MS,
 );
 
-it("the watch itself notices a user that goes on after a revocation that never was, and its writes", async () => {
+it("canary: the checker reports the reads and writes of a user whose revocation was never sent", async () => {
   const revocations = new Revocations(cluster);
   await revocations.grant(administrators[0]);
   revocations.revoked(REVOCATIONS[0]);

@@ -1,6 +1,6 @@
 /**
- * Users are part of the state that the nodes agree on: they outlive leaders, restarts and logs, without any ACL SAVE, and
- * a node that does not have them yet honours nobody (F100, D8).
+ * Users are part of the replicated state, so they survive failovers, restarts and log compaction without ACL SAVE. A node rejects all
+ * requests until it has the current users (F100, D8).
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -12,7 +12,7 @@ import { RespClient, RespError, type RespValue } from "../../e2e/harness/resp-cl
 const NODES = [0, 1, 2];
 const LOADING = /^LOADING /;
 const VALUE = "x".repeat(1000);
-/** More than the log goes back. */
+/** More writes than the log retains. */
 const WRITES = 4000;
 const BATCH = 200;
 
@@ -55,7 +55,7 @@ function errorText(reply: RespValue): string {
   return reply instanceof RespError ? reply.text : `no error: ${JSON.stringify(reply)}`;
 }
 
-/** The users of a node are those of the test, with their passwords and rules. */
+/** Expects that the node has the test's users, with their passwords and rules. */
 async function expectUsers(node: number): Promise<void> {
   const client = await cluster.client(node);
   expect(await client.call("AUTH", "kept", "kept-password")).toBe("OK");
@@ -68,13 +68,13 @@ async function expectUsers(node: number): Promise<void> {
 }
 
 describe("users of three nodes, never saved to a file (F100, D8)", () => {
-  it("are on every node, whichever made them (F96)", async () => {
+  it("exist on every node, whichever node created them (F96)", async () => {
     for (const node of NODES) await expectUsers(node);
     expect(await userLines(1)).toEqual(await userLines(0));
     expect(await userLines(2)).toEqual(await userLines(0));
   });
 
-  it("survive the leader", async () => {
+  it("survive a kill of the leader", async () => {
     const lines = await userLines(0);
     const leader = await cluster.leader();
     await cluster.end(leader, "SIGKILL");
@@ -101,8 +101,8 @@ describe("users of three nodes, never saved to a file (F100, D8)", () => {
   });
 });
 
-describe("a node that comes back when the log does not go back to what it has", () => {
-  it("gets users and revocations with the snapshot, and honours nobody by the old ones meanwhile (F100, S09)", async () => {
+describe("a node that restarts after the entries it needs were compacted", () => {
+  it("gets users and revocations with the snapshot, and never accepts a deleted user meanwhile (F100, S09)", async () => {
     const leader = await cluster.leader();
     const lagging = (leader + 1) % 3;
     expect(
@@ -124,7 +124,7 @@ describe("a node that comes back when the log does not go back to what it has", 
     ).toBe("OK");
     const writer = await cluster.client(leader);
     for (let first = 0; first < WRITES; first += BATCH) {
-      // The same keys: a leader keeps as much log as its state is large.
+      // Overwrites the same keys, because a leader retains as much log as the size of its state.
       const writes = Array.from({ length: BATCH }, (_, at) => ["SET", `w:${at}`, VALUE]);
       expect(new Set(await Promise.all(writer.pipeline(writes)))).toEqual(new Set(["OK"]));
     }
@@ -144,7 +144,7 @@ describe("a node that comes back when the log does not go back to what it has", 
   });
 });
 
-/** Logs in again and again from the first moment at which the node listens, until it is not told LOADING any more. */
+/** Retries a login from the moment the node listens, until the reply is no longer LOADING. Returns all replies. */
 async function askUntilServed(node: number, user: string, password: string): Promise<string[]> {
   const seen: string[] = [];
   await until("the node serves", async () => {
@@ -163,8 +163,8 @@ async function askUntilServed(node: number, user: string, password: string): Pro
   return seen;
 }
 
-describe("a node that listens and does not reach the others", () => {
-  it("honours nobody from its first connection on, not even this machine's default user, until it has caught up (F100)", async () => {
+describe("a node that starts while partitioned", () => {
+  it("rejects all requests, even those of the local default user, until it has caught up (F100)", async () => {
     const alone = ((await cluster.leader()) + 1) % 3;
     const others = NODES.filter((node) => node !== alone);
     await cluster.end(alone, "SIGKILL");

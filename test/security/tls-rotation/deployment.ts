@@ -1,6 +1,6 @@
 /**
- * Certificates as an operator keeps and deploys them: made by `ferrite certs` in directories of their own (one per
- * authority), then copied to where each node looks, first the certificate and a moment later its key.
+ * Deploys certificates as an operator would. `ferrite certs` creates them in one directory per CA. They are then copied to each node's
+ * files, first the certificate and shortly afterwards its key.
  */
 import { copyFileSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -9,14 +9,14 @@ import type { ConnectionOptions } from "node:tls";
 import { FERRITE } from "../../e2e/harness/cluster.ts";
 import { runProgram } from "../../e2e/harness/program.ts";
 
-/** Between the two files of a pair, as an agent that writes one after the other leaves it. */
+/** The delay between the two files of a pair, as with an agent that writes them one by one. */
 const HALF_WRITTEN_MS = 150;
 
 export class Deployment {
   readonly directory: string;
-  /** Directory of the authority whose certificates are deployed. */
+  /** The directory of the CA that issues new certificates. */
   #authority = "";
-  /** Files of all authorities that are trusted now. */
+  /** The directories of all currently trusted CAs. */
   #trusted: string[] = [];
   readonly #clients = new Map<string, { readonly cert: Buffer; readonly key: Buffer }>();
 
@@ -24,7 +24,7 @@ export class Deployment {
     this.directory = directory;
   }
 
-  /** What a node is started with. Its own names of files never change, only what is in them. */
+  /** A node's TLS settings. The file names never change, only their contents. */
   settingsOf(node: string): Record<string, string> {
     const live = this.live(node);
     return {
@@ -32,7 +32,7 @@ export class Deployment {
       "tls-key-file": join(live, "tls.key"),
       "tls-ca-cert-file": join(live, "ca.crt"),
       "tls-crl-file": join(live, "ca.crl"),
-      // The peers use the same files: their own settings are left out.
+      // With their own settings empty, peer links use the same files.
       "peer-tls-cert-file": "",
       "peer-tls-key-file": "",
       "peer-tls-ca-cert-file": "",
@@ -52,14 +52,14 @@ export class Deployment {
     if (result.exitCode !== 0) throw new Error(`ferrite certs ${words[0]}: ${result.errorOutput}`);
   }
 
-  /** A new authority; certificates come from it from now on. Nobody trusts it yet. */
+  /** Creates a CA that issues all further certificates. It is not trusted yet. */
   async newAuthority(name: string): Promise<void> {
     this.#authority = join(this.directory, name);
     await this.certs("init", "--out", this.#authority, "--name", name);
     await this.certs("crl", "--out", this.#authority);
   }
 
-  /** Sets who is trusted: the nodes read it from a bundle with its revocation lists, clients with their next connection. */
+  /** Sets the trusted CAs. Nodes get a bundle and its revocation lists, and clients use it from their next connection. */
   trust(authorities: readonly string[], nodes: readonly string[]): void {
     this.#trusted = authorities.map((name) => join(this.directory, name));
     for (const node of nodes) {
@@ -68,7 +68,7 @@ export class Deployment {
     }
   }
 
-  /** A new pair for a node, deployed in two steps. */
+  /** Issues a new key pair for a node, and deploys it in two steps. */
   async deployNode(node: string): Promise<void> {
     const pair = join(this.#authority, node);
     await this.certs("node", node, "--out", this.#authority, "--host", "127.0.0.1", "--force");
@@ -78,7 +78,7 @@ export class Deployment {
     this.#copy(`${pair}.key`, join(live, "tls.key"));
   }
 
-  /** A new certificate for a client program, which it shows from its next connection on. */
+  /** Issues a new certificate for a client, which presents it from its next connection. */
   async issueClient(user: string): Promise<void> {
     await this.certs("client", user, "--out", this.#authority, "--force");
     const pair = join(this.#authority, `client-${user}`);
@@ -93,7 +93,7 @@ export class Deployment {
     for (const node of nodes) this.#write(join(this.live(node), "ca.crl"), this.#all("ca.crl"));
   }
 
-  /** How a client connects now: its newest certificate, and today's authorities. */
+  /** A client's current TLS options: its newest certificate, and the trusted CAs. */
   connection(user: string, node: string): ConnectionOptions {
     return { ...this.#clients.get(user), ca: this.#all("ca.crt"), servername: node };
   }

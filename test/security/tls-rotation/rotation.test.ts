@@ -1,9 +1,9 @@
 /**
- * Nobody notices a rotation: while clients work at a fixed rate over mutual TLS on all nodes, every leaf certificate is
- * exchanged twice, the authority by overlapping bundles, and one client is revoked (S33, S34, S35). Only the revoked one's
- * operations fail, and it is gone from all nodes within a second.
+ * Certificate rotation must be invisible to clients. While they run at a fixed rate over mutual TLS on all nodes, every leaf
+ * certificate is replaced twice, the CA is replaced through overlapping bundles, and one client is revoked (S33, S34, S35). Only that
+ * client's operations may fail. The time until all nodes have closed it is reported.
  *
- * FERRITE_ROTATION_SECONDS and FERRITE_ROTATION_RATE make it as long and as fast as wanted.
+ * FERRITE_ROTATION_SECONDS and FERRITE_ROTATION_RATE set the duration and the rate.
  */
 import type { ConnectionOptions } from "node:tls";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -18,14 +18,14 @@ const OPERATIONS_PER_SECOND = Number(process.env["FERRITE_ROTATION_RATE"] ?? 3_0
 const NODES = [0, 1, 2];
 const CLIENTS_PER_NODE = 5;
 const INTERVAL_MS = 50;
-/** Every second client connects again and again: new connections are what sees a certificate first. */
+/** Every second client reconnects regularly, because only new connections see a new certificate. */
 const PIPELINES_PER_CONNECTION = 20;
-/** As it is printed. */
+/** The reply as `pingOver` formats it. */
 const PONG = '"PONG"';
 let cluster: TestCluster;
 let deployment: Deployment;
 let tlsPorts: number[];
-/** How a client connected before the first rotation. */
+/** A client's TLS options from before the first rotation. */
 let old: ConnectionOptions;
 
 beforeAll(async () => {
@@ -62,7 +62,7 @@ function clientOf(user: string, node: number, number: number): SteadyClient {
   });
 }
 
-/** What PING is answered over TLS, or why it is not. In TLS 1.3 a client is refused after its own handshake is done. */
+/** Returns the reply to PING over TLS, or the error. In TLS 1.3, a client is refused only after its side of the handshake. */
 async function pingOver(port: number, options: ConnectionOptions): Promise<string> {
   try {
     const client = await RespClient.connectTls(port, options);
@@ -74,7 +74,7 @@ async function pingOver(port: number, options: ConnectionOptions): Promise<strin
   }
 }
 
-/** Serial numbers of what each node serves, as it says itself. */
+/** The serial number of each node's current certificate, from INFO. */
 async function serials(): Promise<string[]> {
   return await Promise.all(
     NODES.map(async (node) => {
@@ -84,7 +84,7 @@ async function serials(): Promise<string[]> {
   );
 }
 
-/** Deploys a new pair on one node after the other, in this order, and waits until each serves it. */
+/** Deploys a new pair on each node in this order, and waits until the node serves it. */
 async function rotateLeaves(order: readonly number[]): Promise<void> {
   for (const node of order) {
     const [before] = [(await serials())[node]];
@@ -96,8 +96,8 @@ async function rotateLeaves(order: readonly number[]): Promise<void> {
   }
 }
 
-describe("while clients work over mutual TLS on all nodes", () => {
-  it("leaves rotate twice, the authority once, one client is revoked, and no other operation fails (S33, S34, S35)", async () => {
+describe("under load over mutual TLS on all nodes", () => {
+  it("leaf certificates rotate twice, the CA rotates once, one client is revoked, and no other client fails (S33, S34, S35)", async () => {
     const workers = NODES.flatMap((node) =>
       Array.from({ length: CLIENTS_PER_NODE }, (_, number) => clientOf("worker", node, number)),
     );
@@ -113,14 +113,14 @@ describe("while clients work over mutual TLS on all nodes", () => {
     await pause(Math.max(0, leftMs() * 0.2));
     await rotateLeaves([2, 0, 1]);
 
-    // The authority: both are trusted, then everybody shows one of the new, then the old one is dropped.
+    // CA rotation: trust both CAs, switch all nodes and clients to the new one, then drop the old one.
     await deployment.newAuthority("second");
     for (const name of names.toReversed()) deployment.trust(["first", "second"], [name]);
     await pause(Math.max(3_000, leftMs() * 0.2));
     await rotateLeaves([1, 2, 0]);
     for (const user of ["worker", "victim"]) await deployment.issueClient(user);
     for (const client of [...workers, ...victims]) client.reconnect();
-    await until("all clients show new certificates", () =>
+    await until("all clients present new certificates", () =>
       [...workers, ...victims].every(
         (client) => client.hasReconnected || client.failures.length > 0,
       ),
@@ -131,7 +131,7 @@ describe("while clients work over mutual TLS on all nodes", () => {
     const revokedAtMs = performance.now();
     await deployment.revokeClient("victim", names);
     const deployedAtMs = performance.now();
-    await until("the revoked client is gone", () =>
+    await until("the revoked client is disconnected", () =>
       victims.every((victim) => victim.failures.length > 0),
     );
     const goneMs = Math.max(...victims.map((victim) => victim.lastAnswerAtMs)) - deployedAtMs;
@@ -148,7 +148,7 @@ describe("while clients work over mutual TLS on all nodes", () => {
         `${Math.round(goneMs)} ms after its list was there (made in ${Math.round(deployedAtMs - revokedAtMs)} ms)`,
     );
     expect(workers.flatMap((client) => client.failures)).toEqual([]);
-    // Nothing was lost or done twice. This node may not have heard yet of what the others have acknowledged last.
+    // No increment was lost or duplicated. The read is linearizable, because this node may lag behind the last acknowledgements.
     const reader = await cluster.client(0);
     expect(await reader.call("FERRITE.CONSISTENCY", "linearizable")).toBe("OK");
     for (const client of [...workers, ...victims]) {
@@ -161,16 +161,16 @@ describe("while clients work over mutual TLS on all nodes", () => {
     expect(last.every((serial, node) => serial !== first[node])).toBe(true);
   });
 
-  it("the revoked client does not come in again, on no node, and what the first authority has signed neither", async () => {
+  it("every node then refuses the revoked client, and certificates from the old CA", async () => {
     for (const node of NODES) {
       for (const [user, connection] of [["victim", null] as const, ["worker", old] as const]) {
-        // It trusts the node: what is refused is its own certificate.
-        const today = deployment.connection(user, cluster.nodes[node].name);
+        // Uses the current CA bundle, so that only the client's own certificate can be refused.
+        const current = deployment.connection(user, cluster.nodes[node].name);
         const options = {
-          ...today,
+          ...current,
           ...connection,
-          ca: today.ca,
-          servername: today.servername,
+          ca: current.ca,
+          servername: current.servername,
         };
         expect(await pingOver(tlsPorts[node], options)).not.toBe(PONG);
       }

@@ -1,6 +1,6 @@
 /**
- * One user's connection that works at a fixed rate: a pipeline of counters, writes and reads every so often, each answer
- * looked at. It connects anew when it is told to, between two pipelines, as a program that reloads its certificate does.
+ * A client that sends pipelines of INCR, SET and GET at a fixed rate, and checks every reply. On request it reconnects between two
+ * pipelines, like an application that reloads its certificate.
  */
 import { setTimeout as pause } from "node:timers/promises";
 import { type RespClient, RespError } from "../../e2e/harness/resp-client.ts";
@@ -10,7 +10,7 @@ export interface SteadyClientOptions {
   readonly connect: () => Promise<RespClient>;
   readonly operationsPerPipeline: number;
   readonly intervalMs: number;
-  /** Connects anew after so many pipelines; 0: only when told to. */
+  /** Reconnects after this many pipelines. With 0, it reconnects only on request. */
   readonly pipelinesPerConnection: number;
 }
 
@@ -20,7 +20,7 @@ export class SteadyClient {
   #client: RespClient | null = null;
   #running: Promise<void> | null = null;
   #stopping = false;
-  /** How often it was told to connect anew, and how often before it began the connection that it has. */
+  /** The number of reconnect requests in total, and the number when the current connection was started. */
   #renewalsAsked = 0;
   #renewalsDone = 0;
   #answered = 0;
@@ -33,12 +33,12 @@ export class SteadyClient {
     this.#options = options;
   }
 
-  /** Operations that were answered as they should be. */
+  /** The number of operations that got the expected reply. */
   get answered(): number {
     return this.#answered;
   }
 
-  /** INCRs that were acknowledged: what the counter has to say. */
+  /** The number of acknowledged INCRs, which is the counter's expected value. */
   get increments(): number {
     return this.#increments;
   }
@@ -51,7 +51,7 @@ export class SteadyClient {
     return this.#slowestMs;
   }
 
-  /** `performance.now()` of the last good answer. */
+  /** `performance.now()` at the last successful pipeline. */
   get lastAnswerAtMs(): number {
     return this.#lastAnswerAtMs;
   }
@@ -60,18 +60,18 @@ export class SteadyClient {
     return `counter:${this.#options.name}`;
   }
 
-  /** Connects, then works until it is stopped or something goes wrong. Rejects when the first connection fails. */
+  /** Connects, then runs until it is stopped or fails. Rejects if the first connection fails. */
   async start(): Promise<void> {
     await this.#connect();
     this.#running = this.#work();
   }
 
-  /** The next pipeline goes over a new connection. */
+  /** Makes the next pipeline use a new connection. */
   reconnect(): void {
     this.#renewalsAsked++;
   }
 
-  /** Whether its connection was begun after the last `reconnect`: one that was on its way then shows the certificate of before. */
+  /** Whether the connection was started after the last `reconnect`. One that was already opening has the old certificate. */
   get hasReconnected(): boolean {
     return this.#renewalsDone === this.#renewalsAsked;
   }
@@ -107,7 +107,7 @@ export class SteadyClient {
         this.failures.push(error instanceof Error ? error.message : String(error));
         return;
       }
-      // A fixed rate: what came late is caught up on.
+      // Keeps a fixed rate by catching up after delays.
       dueMs += intervalMs;
       const waitMs = dueMs - performance.now();
       if (waitMs > 0) await pause(waitMs);

@@ -1,6 +1,6 @@
 /**
- * Files of certificates that are not good when a node starts: it does not, says which file and what to do, and touches
- * nothing of its data (F85, S33). Afterwards, with good files, everything is there.
+ * Invalid certificate files at startup: the node exits, names the file and the remedy, and leaves its data unchanged (F85, S33). With
+ * valid files, it then starts with all its data.
  */
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
@@ -13,7 +13,7 @@ import { TlsCluster, type Use } from "./tls-cluster.ts";
 const NODES = [0, 1, 2];
 const SETTINGS: Readonly<Record<Use, string>> = { tls: "tls", peer: "peer-tls" };
 
-/** One start at a time and node. */
+/** Allows one start at a time on each node. */
 const lanes = new Lanes(NODES);
 
 let cluster: TlsCluster;
@@ -29,7 +29,7 @@ afterAll(async () => {
   await cluster?.close();
 });
 
-/** Names and contents of everything below a directory. */
+/** A hash of the names and contents of all files below a directory. */
 function digestOf(directory: string): string {
   const hash = createHash("sha256");
   const entries = readdirSync(directory, { recursive: true, withFileTypes: true });
@@ -53,22 +53,22 @@ const rows = (["tls", "peer"] as const).flatMap((use) =>
   })),
 );
 
-/** Starts one node and waits for its end. What it has said. */
+/** Starts a node, expects it to fail, and returns its output. */
 async function failedStart(
   node: number,
   settings: Readonly<Record<string, string>>,
 ): Promise<string> {
   const child = cluster.spawn(node, settings);
-  let told = "";
+  let output = "";
   for (const stream of [child.stdout, child.stderr]) {
-    stream?.on("data", (bytes: Buffer) => (told += bytes.toString()));
+    stream?.on("data", (bytes: Buffer) => (output += bytes.toString()));
   }
   const code = await new Promise<number | null>((resolve) => {
     child.once("close", (exitCode) => resolve(exitCode));
   });
   expect(code).not.toBe(0);
   expect(code).not.toBe(null);
-  return told;
+  return output;
 }
 
 async function refusesToStart(node: number, use: Use, bad: BadFiles): Promise<void> {
@@ -76,16 +76,16 @@ async function refusesToStart(node: number, use: Use, bad: BadFiles): Promise<vo
   try {
     bad.spoil(place);
     const setting = bad.file === "certFile" ? "cert-file" : "key-file";
-    const told = await failedStart(
+    const output = await failedStart(
       node,
       bad.hasPassphrase === true
         ? { [`${SETTINGS[use]}-key-passphrase-file`]: place.passphraseFile }
         : {},
     );
-    expect(told).toMatch(bad.says);
-    expect(told).toContain(place[bad.file]);
-    expect(told).toContain(`${SETTINGS[use]}-${setting}`);
-    expect(told).not.toContain("    at ");
+    expect(output).toMatch(bad.says);
+    expect(output).toContain(place[bad.file]);
+    expect(output).toContain(`${SETTINGS[use]}-${setting}`);
+    expect(output).not.toContain("    at ");
     expect(digestOf(cluster.base.nodes[node].dataDir)).toBe(digests[node]);
   } finally {
     putGoodPair(place);
@@ -94,42 +94,42 @@ async function refusesToStart(node: number, use: Use, bad: BadFiles): Promise<vo
 
 describe("a node does not start (F85, S33)", () => {
   it.concurrent.each(rows)(
-    "with $what for $setting, says so, and leaves its data alone (F85, S33)",
+    "with $what for $setting, reports the cause, and leaves its data unchanged (F85, S33)",
     async ({ use, bad }) => await lanes.use((node) => refusesToStart(node, use, bad)),
   );
 
-  it("with authorities that are none, for clients and for peers (F85, S33)", async () => {
-    const path = cluster.write(1, "not-authorities.crt", cluster.room.node("node2").pem);
+  it("with a CA file that holds a leaf certificate, for clients and for peers (F85, S33)", async () => {
+    const path = cluster.write(1, "not-authorities.crt", cluster.pki.node("node2").pem);
     for (const setting of ["tls-ca-cert-file", "peer-tls-ca-cert-file"]) {
-      const told = await failedStart(1, { [setting]: path });
-      expect(told).toContain(path);
-      expect(told).toMatch(/is not a CA/);
+      const output = await failedStart(1, { [setting]: path });
+      expect(output).toContain(path);
+      expect(output).toMatch(/is not a CA/);
       expect(digestOf(cluster.base.nodes[1].dataDir)).toBe(digests[1]);
     }
   });
 
-  it("with a revocation list that is none, for clients and for peers (F85, S35)", async () => {
-    const path = cluster.write(2, "not-a-list.crl", cluster.room.authority.pem);
+  it("with a CRL file that holds no revocation list, for clients and for peers (F85, S35)", async () => {
+    const path = cluster.write(2, "not-a-list.crl", cluster.pki.authority.pem);
     for (const setting of ["tls-crl-file", "peer-tls-crl-file"]) {
-      const told = await failedStart(2, { [setting]: path });
-      expect(told).toContain(path);
-      expect(told).toMatch(/revocation list/);
+      const output = await failedStart(2, { [setting]: path });
+      expect(output).toContain(path);
+      expect(output).toMatch(/revocation list/);
       expect(digestOf(cluster.base.nodes[2].dataDir)).toBe(digests[2]);
     }
   });
 
-  it("with a TLS port and no certificate, instead of going without TLS (F85)", async () => {
-    const told = await failedStart(0, { "tls-cert-file": "", "tls-key-file": "" });
-    expect(told).toContain("tls-port");
-    expect(told).toContain("tls-cert-file");
+  it("with a TLS port but no certificate, instead of falling back to plaintext (F85)", async () => {
+    const output = await failedStart(0, { "tls-cert-file": "", "tls-key-file": "" });
+    expect(output).toContain("tls-port");
+    expect(output).toContain("tls-cert-file");
     expect(digestOf(cluster.base.nodes[0].dataDir)).toBe(digests[0]);
   });
 });
 
-it("with good files all start, show new certificates, and have what was written before (F78)", async () => {
+it("with valid files, all nodes start and serve their earlier data over TLS (F78)", async () => {
   for (const node of NODES) cluster.spawn(node);
   await Promise.all(NODES.map((node) => cluster.ready(node)));
-  const client = cluster.room.client("alice");
+  const client = cluster.pki.client("alice");
   for (const node of NODES) {
     expect(await cluster.attempt(node, client.options, "GET kept\r\n")).toBe("$5");
   }

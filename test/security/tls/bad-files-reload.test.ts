@@ -1,6 +1,6 @@
 /**
- * Files of certificates that go bad while nodes run, for clients and for peers: the pair from before goes on serving, and
- * log, metric, trail, INFO and readiness say so until there is a good one (S33, F84).
+ * Certificate files for clients or peers become invalid while a node runs. The previous pair stays in use, and the log, metrics, audit
+ * log, INFO and /readyz report the problem until there is a valid pair (S33, F84).
  */
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { until } from "../../e2e/harness/cluster.ts";
@@ -18,15 +18,15 @@ import { fingerprintOf, shownBy } from "./support/shown-certificate.ts";
 import { TlsCluster, type Use } from "./tls-cluster.ts";
 
 const NODES = [0, 1, 2];
-/** As metrics, INFO, logs and the trail call it. */
+/** The name of each use in metrics, INFO, the log and the audit log. */
 const NAMES: Readonly<Record<Use, "clients" | "peers">> = { tls: "clients", peer: "peers" };
 const PREFIXES: Readonly<Record<Use, string>> = { tls: "tls", peer: "peer-tls" };
 
-/** As many as there are lanes: these tests wait for seconds and compute for nothing. */
+/** One per lane. These tests wait for seconds and use little CPU. */
 vi.setConfig({ maxConcurrency: 6 });
 
 let cluster: TlsCluster;
-/** Nodes whose pair of that use is nobody's at the moment. */
+/** For each use, the nodes whose key pair no test is currently changing. */
 const lanes: Readonly<Record<Use, Lanes<number>>> = {
   tls: new Lanes(NODES),
   peer: new Lanes(NODES),
@@ -39,14 +39,14 @@ afterAll(async () => {
   await cluster?.close();
 });
 
-/** Clients and peers by turns, so that all lanes are in use. */
+/** Alternates between client and peer certificates, to keep all lanes busy. */
 const rows = BAD_FILES.filter(({ hasPassphrase }) => hasPassphrase !== true).flatMap((bad) =>
   (bad.uses ?? (["tls", "peer"] as const)).map((use) => {
     return { what: bad.what, setting: PREFIXES[use], use, bad };
   }),
 );
 
-/** The fingerprint of what a new connection is shown. */
+/** The fingerprint of the certificate that the node presents to a new connection. */
 function serves(node: number, use: Use): Promise<string> {
   const port = use === "tls" ? cluster.tlsPorts[node] : cluster.base.nodes[node].peerPort;
   return shownBy(port);
@@ -61,7 +61,7 @@ async function info(node: number, use: Use, field: string): Promise<string | und
   return fields.get(`tls_${NAMES[use]}_${field}`);
 }
 
-/** Everything that has to tell of files that are not good, tells. */
+/** Expects that the metric, INFO, /readyz, the log and the audit log all report the invalid files. */
 async function isReported(node: number, use: Use, file: string, says: RegExp): Promise<void> {
   const name = NAMES[use];
   expect(await cluster.metric(node, "ferrite_certificate_refused", { use: name })).toBe(1);
@@ -72,12 +72,12 @@ async function isReported(node: number, use: Use, file: string, says: RegExp): P
   expect(ready.status).toBe(200);
   expect(ready.text).toContain(`the certificate files for ${name} are invalid`);
   expect(ready.text).not.toContain(file);
-  await until("the log tells", () =>
+  await until("the log reports the files", () =>
     cluster.log(node).some(({ level, use: told, reason }) => {
       return level === "error" && told === name && says.test(String(reason));
     }),
   );
-  await until("the trail tells", () =>
+  await until("the audit log reports the files", () =>
     cluster.audit(node).some(({ action, reason }) => {
       return (
         action === "certificate.refused" && reason?.startsWith(`${name}: `) && says.test(reason)
@@ -86,8 +86,8 @@ async function isReported(node: number, use: Use, file: string, says: RegExp): P
   );
 }
 
-/** CONFIG SET of files that could not serve is refused in words that name one, and changes nothing. */
-async function isNotTakenByConfigSet(
+/** Expects that CONFIG SET refuses invalid files with an error that names the file, and changes nothing. */
+async function isRefusedByConfigSet(
   node: number,
   use: Use,
   bad: BadFiles,
@@ -99,14 +99,14 @@ async function isNotTakenByConfigSet(
   const certSetting = `${prefix}-cert-file`;
   const before = await cluster.admin(node, "CONFIG", "GET", certSetting);
   const words = [certSetting, place.certFile, `${prefix}-key-file`, place.keyFile, ...extra];
-  const answer = await cluster.base.call(node, "CONFIG", "SET", ...words);
-  expect(answer).toBeInstanceOf(RespError);
-  expect((answer as RespError).text).toMatch(bad.says);
-  expect((answer as RespError).text).toContain(place[bad.file]);
+  const reply = await cluster.base.call(node, "CONFIG", "SET", ...words);
+  expect(reply).toBeInstanceOf(RespError);
+  expect((reply as RespError).text).toMatch(bad.says);
+  expect((reply as RespError).text).toContain(place[bad.file]);
   expect(await cluster.admin(node, "CONFIG", "GET", certSetting)).toEqual(before);
 }
 
-/** Files of the same node that no setting names yet. */
+/** Alternative file paths for the same node, which no setting refers to yet. */
 function elsewhere(node: number, use: Use): Place {
   const place = cluster.place(node, use);
   return {
@@ -117,12 +117,12 @@ function elsewhere(node: number, use: Use): Place {
   };
 }
 
-async function goesOnWithTheOldPair(node: number, use: Use, bad: BadFiles): Promise<void> {
+async function keepsTheOldPair(node: number, use: Use, bad: BadFiles): Promise<void> {
   const place = cluster.place(node, use);
   const before = await serves(node, use);
   const refused = await reloads(node, use, "refused");
 
-  await isNotTakenByConfigSet(node, use, bad);
+  await isRefusedByConfigSet(node, use, bad);
   expect(await serves(node, use)).toBe(before);
 
   bad.spoil(place);
@@ -132,13 +132,13 @@ async function goesOnWithTheOldPair(node: number, use: Use, bad: BadFiles): Prom
 
   const afterFile = await reloads(node, use, "refused");
   process.kill(cluster.base.pid(node), "SIGHUP");
-  await until("SIGHUP reads again", async () => (await reloads(node, use, "refused")) > afterFile);
+  await until("SIGHUP triggers a reload", async () => (await reloads(node, use, "refused")) > afterFile);
   expect(await serves(node, use)).toBe(before);
 
-  const mended = putGoodPair(place);
+  const valid = putGoodPair(place);
   await until(
-    "a good pair serves",
-    async () => (await serves(node, use)) === fingerprintOf(mended.pem),
+    "the valid pair is in use",
+    async () => (await serves(node, use)) === fingerprintOf(valid.pem),
   );
   expect(await cluster.metric(node, "ferrite_certificate_refused", { use: NAMES[use] })).toBe(0);
   expect(await info(node, use, "last_reload_error")).toBe("");
@@ -150,8 +150,8 @@ async function goesOnWithTheOldPair(node: number, use: Use, bad: BadFiles): Prom
 
 describe("a running node (S33, F84)", () => {
   it.concurrent.each(rows)(
-    "with $what for $setting goes on with the pair from before, says so, and takes the next good one (S33, F84)",
-    async ({ use, bad }) => await lanes[use].use((node) => goesOnWithTheOldPair(node, use, bad)),
+    "with $what for $setting keeps its previous pair, reports the problem, and loads the next valid pair (S33, F84)",
+    async ({ use, bad }) => await lanes[use].use((node) => keepsTheOldPair(node, use, bad)),
   );
 });
 
@@ -159,12 +159,12 @@ describe("a key with a passphrase (S33)", () => {
   const wrong = BAD_FILES.find(({ hasPassphrase }) => hasPassphrase === true)!;
 
   it.each(["tls", "peer"] as const)(
-    "is taken by CONFIG SET with the right passphrase only, for %s, and kept when the passphrase file goes bad (S33, F81)",
+    "is accepted by CONFIG SET for %s only with the right passphrase, and stays in use if the passphrase file turns wrong (S33, F81)",
     async (use) => {
       const prefix = PREFIXES[use];
       const place = elsewhere(1, use);
       const passphrase = [`${prefix}-key-passphrase-file`, place.passphraseFile];
-      await isNotTakenByConfigSet(1, use, wrong, passphrase);
+      await isRefusedByConfigSet(1, use, wrong, passphrase);
 
       const made = putEncryptedPair(place);
       const files = [`${prefix}-cert-file`, place.certFile, `${prefix}-key-file`, place.keyFile];
@@ -172,7 +172,7 @@ describe("a key with a passphrase (S33)", () => {
       expect(await serves(1, use)).toBe(fingerprintOf(made.pem));
 
       writeSecret(place.passphraseFile, "wrong\n");
-      await until("it is noticed", async () => {
+      await until("the wrong passphrase is detected", async () => {
         return (await info(1, use, "last_reload_error"))?.includes(place.passphraseFile) === true;
       });
       await isReported(1, use, place.keyFile, wrong.says);
@@ -181,7 +181,7 @@ describe("a key with a passphrase (S33)", () => {
       expect(told).not.toContain("correct horse");
 
       const next = putEncryptedPair(place);
-      await until("the next pair serves", async () => {
+      await until("the next pair is in use", async () => {
         return (await serves(1, use)) === fingerprintOf(next.pem);
       });
       expect(await info(1, use, "last_reload_error")).toBe("");
@@ -189,8 +189,8 @@ describe("a key with a passphrase (S33)", () => {
   );
 });
 
-it("after all of that, the cluster serves on every node, and no link was lost for it (S33)", async () => {
-  const client = cluster.room.client("alice");
+it("afterwards, every node still serves, and no peer link was lost (S33)", async () => {
+  const client = cluster.pki.client("alice");
   for (const node of NODES) {
     expect(await cluster.attempt(node, client.options, "SET after 1\r\n")).toBe("+OK");
     expect(await cluster.metric(node, "ferrite_peer_links_lost_total")).toBe(0);

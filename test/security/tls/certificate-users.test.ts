@@ -1,6 +1,6 @@
 /**
- * Who a client is by its certificate (S30, F86): exactly one name of the kind that was asked for, of a user who exists; in
- * every other case nobody, and never the default user.
+ * Authentication by client certificate (S30, F86). The certificate must have exactly one name of the configured kind, and that user
+ * must exist. Otherwise the client is refused, and never falls back to the default user.
  */
 import { X509Certificate } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -69,18 +69,18 @@ async function whoIs(node: number, { options }: ClientFiles): Promise<RespValue>
   }
 }
 
-/** On every node: turned away in these words, counted, and told in ACL LOG, INFO and the trail. */
-async function isNobody(client: ClientFiles, words: string | RegExp): Promise<void> {
+/** Expects that every node refuses the client with this error, and records that in INFO, ACL LOG and the audit log. */
+async function expectRefused(client: ClientFiles, words: string | RegExp): Promise<void> {
   for (const node of NODES) {
     const before = await denials(node);
     const recorded = refusals(node, client).length;
-    const answer = await cluster.attempt(node, client.options, "ACL WHOAMI\r\n");
-    if (typeof words === "string") expect(answer).toBe(words);
-    else expect(answer).toMatch(words);
+    const reply = await cluster.attempt(node, client.options, "ACL WHOAMI\r\n");
+    if (typeof words === "string") expect(reply).toBe(words);
+    else expect(reply).toMatch(words);
     expect(await denials(node)).toBe(before + 1);
     const [entry] = (await cluster.admin(node, "ACL", "LOG", "1")) as readonly RespValue[][];
     expect(entry).toContain("tls-cert");
-    await until("the trail has it", () => refusals(node, client).length === recorded + 1);
+    await until("the event is audited", () => refusals(node, client).length === recorded + 1);
     expect(refusals(node, client).at(-1)).toMatchObject({
       method: "certificate",
       client: { tls: true, cert_serial: serialOf(client) },
@@ -106,12 +106,12 @@ function serialOf({ made }: ClientFiles): string {
 }
 
 describe("the common name (S30, F86)", () => {
-  it("makes a client its user from the first command on, on every node, and the trail says by what (F86, S50)", async () => {
-    const alice = cluster.room.client("alice");
+  it("authenticates a client from its first command on every node, and the audit log names the certificate (F86, S50)", async () => {
+    const alice = cluster.pki.client("alice");
     const fingerprint = new X509Certificate(alice.made.pem).fingerprint256.replaceAll(":", "");
     for (const node of NODES) {
       expect(await whoIs(node, alice)).toBe("alice");
-      await until("the trail has it", () =>
+      await until("the event is audited", () =>
         cluster.audit(node).some(({ action, user, method, client }) => {
           return (
             action === "auth.accepted" &&
@@ -125,64 +125,64 @@ describe("the common name (S30, F86)", () => {
     }
   });
 
-  it("may be a string of several kinds, which name the same user", async () => {
+  it("names the same user as a UTF8String and as a BMPString", async () => {
     const wide = Buffer.from("jürgen", "utf16le").swap16();
     for (const value of [utf8("jürgen"), der(BMP, wide)]) {
-      const client = cluster.room.client("", { subject: sequence(commonName(value)) });
+      const client = cluster.pki.client("", { subject: sequence(commonName(value)) });
       expect(await whoIs(1, client)).toBe("jürgen");
     }
   });
 
   const ambiguous: readonly (readonly [string, Buffer])[] = [
-    ["a zero byte in it", sequence(commonName(utf8("alice\0.evil.example")))],
-    ["a line end in it", sequence(commonName(utf8("alice\r\n")))],
-    ["two of them", sequence(commonName(utf8("bob")), commonName(utf8("alice")))],
-    ["the same one twice", sequence(commonName(utf8("alice")), commonName(utf8("alice")))],
+    ["a NUL byte in it", sequence(commonName(utf8("alice\0.evil.example")))],
+    ["a line break in it", sequence(commonName(utf8("alice\r\n")))],
+    ["two common names", sequence(commonName(utf8("bob")), commonName(utf8("alice")))],
+    ["the same common name twice", sequence(commonName(utf8("alice")), commonName(utf8("alice")))],
     [
-      "a part that it shares with another name",
+      "another attribute in the same RDN",
       sequence(set(attribute(COMMON_NAME, utf8("alice")), attribute(ORGANIZATION, utf8("x")))),
     ],
     [
-      "two in one part",
+      "two common names in one RDN",
       sequence(set(attribute(COMMON_NAME, utf8("alice")), attribute(COMMON_NAME, utf8("bob")))),
     ],
     ["a T61String", sequence(commonName(der(T61, Buffer.from("alice"))))],
     [
-      "a BMPString with a zero character",
+      "a BMPString with a NUL character",
       sequence(commonName(der(BMP, Buffer.from("alice\0", "utf16le").swap16()))),
     ],
-    ["none", sequence(set(attribute(ORGANIZATION, utf8("alice"))))],
-    ["nothing at all", sequence()],
+    ["a subject that lacks it", sequence(set(attribute(ORGANIZATION, utf8("alice"))))],
+    ["an empty subject", sequence()],
   ];
-  it.each(ambiguous)("names nobody with %s, on any node (S30)", async (_what, subject) => {
-    const client = cluster.room.client("", { subject });
-    await isNobody(client, /^-NOAUTH this certificate names no user: /);
+  it.each(ambiguous)("is refused on every node with %s (S30)", async (_what, subject) => {
+    const client = cluster.pki.client("", { subject });
+    await expectRefused(client, /^-NOAUTH this certificate names no user: /);
   });
 
   it.each([
-    ["that there is not", "mallory"],
-    ["in another case", "Alice"],
-    ["with what looks like a further name", "alice, CN=bob"],
-    ["with a space at its end", "alice "],
+    ["that does not exist", "mallory"],
+    ["in different letter case", "Alice"],
+    ["followed by text that looks like a second name", "alice, CN=bob"],
+    ["with a trailing space", "alice "],
     ["that is disabled", "sleeper"],
-  ])("of a user %s is refused on every node, in the same words (S30, S14)", async (_what, name) => {
-    await isNobody(cluster.room.client(name), NO_SUCH_USER);
+  ])("of a user %s is refused on every node, with the same error (S30, S14)", async (_what, name) => {
+    await expectRefused(cluster.pki.client(name), NO_SUCH_USER);
   });
 
-  it("never makes anybody the default user but who is called so (S30)", async () => {
-    const defaultUser = cluster.room.client("default");
+  it("authenticates a client as the default user only if it is \"default\" (S30)", async () => {
+    const defaultUser = cluster.pki.client("default");
     for (const node of NODES) expect(await whoIs(node, defaultUser)).toBe("default");
-    const told = NODES.flatMap((node) => cluster.audit(node)).filter(
+    const logins = NODES.flatMap((node) => cluster.audit(node)).filter(
       ({ action, user, client }) =>
         action === "auth.accepted" && user === "default" && client?.tls === true,
     );
-    expect(told.every(({ client }) => client?.cert_serial === serialOf(defaultUser))).toBe(true);
+    expect(logins.every(({ client }) => client?.cert_serial === serialOf(defaultUser))).toBe(true);
   });
 });
 
-describe("alternative names (S30, F86)", () => {
+describe("subject alternative names (S30, F86)", () => {
   const alternatives = (...names: readonly Buffer[]): ClientFiles =>
-    cluster.room.client("", {
+    cluster.pki.client("", {
       subject: nameOf("bob"),
       alternativeNames: sequence(...names),
     });
@@ -233,28 +233,28 @@ describe("alternative names (S30, F86)", () => {
     ],
   ];
   it.each(kinds)(
-    "%s names exactly one user or nobody, on every node, live by CONFIG SET (S30, F86)",
+    "%s, enabled by CONFIG SET, accepts only a certificate with exactly one valid name, on every node (S30, F86)",
     async (kind, good, user, bad) => {
       await cluster.configureAll("tls-auth-clients-user", kind);
       for (const node of NODES) expect(await whoIs(node, good())).toBe(user);
-      for (const client of bad()) await isNobody(client, /^-NOAUTH /);
+      for (const client of bad()) await expectRefused(client, /^-NOAUTH /);
     },
   );
 
-  it("stand for other users where a rule says so, by prefix or as a whole (S30)", async () => {
+  it("are mapped to users by a prefix rule in tls-auth-clients-user-map (S30)", async () => {
     await cluster.configureAll("tls-auth-clients-user", "SAN-URI");
     await cluster.configureAll("tls-auth-clients-user-map", "spiffe://example.org/app/*=bob");
     const app = alternatives(uri("spiffe://example.org/app/billing"));
     for (const node of NODES) expect(await whoIs(node, app)).toBe("bob");
-    await isNobody(alternatives(uri("spiffe://example.net/app/billing")), NO_SUCH_USER);
+    await expectRefused(alternatives(uri("spiffe://example.net/app/billing")), NO_SUCH_USER);
     await cluster.configureAll("tls-auth-clients-user-map", "");
     await cluster.configureAll("tls-auth-clients-user", "CN");
   });
 });
 
-describe("a client that is logged in by its certificate", () => {
-  it("may become somebody else by AUTH, is again who the certificate says after RESET, and stays who it was after a wrong password (S30)", async () => {
-    const client = await cluster.connect(1, cluster.room.client("alice").options);
+describe("a client that is authenticated by its certificate", () => {
+  it("can switch users with AUTH, keeps its user after a wrong password, and returns to the certificate's user on RESET (S30)", async () => {
+    const client = await cluster.connect(1, cluster.pki.client("alice").options);
     expect(await client.call("AUTH", "bob", "password")).toBe("OK");
     expect(await client.call("ACL", "WHOAMI")).toBe("bob");
     expect(await client.call("AUTH", "alice", "wrong")).toMatchObject({
@@ -267,13 +267,13 @@ describe("a client that is logged in by its certificate", () => {
   });
 
   async function connected(name: string): Promise<readonly RespClient[]> {
-    const { options } = cluster.room.client(name);
+    const { options } = cluster.pki.client(name);
     const clients = await Promise.all(NODES.map((node) => cluster.connect(node, options)));
     for (const client of clients) expect(await client.call("ACL", "WHOAMI")).toBe(name);
     return clients;
   }
 
-  it("is closed on all nodes when its user is deleted on one, and a new user of that name does not bring it back (S30, S03)", async () => {
+  it("is disconnected on all nodes when its user is deleted, even if the user is recreated at once (S30, S03)", async () => {
     await cluster.admin(0, "ACL", "SETUSER", "shortlived", "on", ">p", "~*", "+@all");
     await allNodesKnow("shortlived");
     const clients = await connected("shortlived");
@@ -289,24 +289,24 @@ describe("a client that is logged in by its certificate", () => {
     for (const client of await connected("shortlived")) client.close();
   });
 
-  it("is closed on all nodes when its user is disabled, and does not come in again until it is enabled (S30)", async () => {
+  it("is disconnected on all nodes when its user is disabled, and refused until it is enabled again (S30)", async () => {
     const clients = await connected("shortlived");
     await cluster.admin(1, "ACL", "SETUSER", "shortlived", "off");
     await until("all are closed", () => clients.every((client) => !client.isOpen));
-    await isNobody(cluster.room.client("shortlived"), NO_SUCH_USER);
+    await expectRefused(cluster.pki.client("shortlived"), NO_SUCH_USER);
     await cluster.admin(1, "ACL", "SETUSER", "shortlived", "on");
-    await until("it comes in again", async () => {
-      const answers = await Promise.all(
-        NODES.map((node) => cluster.attempt(node, cluster.room.client("shortlived").options)),
+    await until("the client is accepted again", async () => {
+      const replies = await Promise.all(
+        NODES.map((node) => cluster.attempt(node, cluster.pki.client("shortlived").options)),
       );
-      return answers.every((answer) => answer === "+PONG");
+      return replies.every((reply) => reply === "+PONG");
     });
   });
 
-  it("has the rights of its user and no others (F86)", async () => {
+  it("has exactly the permissions of its user (F86)", async () => {
     await cluster.admin(0, "ACL", "SETUSER", "reader", "on", "~r:*", "+get", "+acl|whoami");
     await allNodesKnow("reader");
-    const { options } = cluster.room.client("reader");
+    const { options } = cluster.pki.client("reader");
     for (const node of NODES) {
       const client = await cluster.connect(node, options);
       expect(await client.call("GET", "r:1")).toBe(null);

@@ -1,6 +1,6 @@
 /**
- * Who may make a connection at all: certificates that are missing, foreign, over, early, for something else, self-made or
- * revoked, on the real listener of every node; and what is left to do without TLS when TLS is required.
+ * Client certificate checks on every node's real listener, with certificates that are missing, untrusted, expired, not yet valid, for
+ * another use, self-signed or revoked. Also covers what plaintext clients can still do when TLS is required.
  */
 import { join } from "node:path";
 import type { ConnectionOptions } from "node:tls";
@@ -26,16 +26,16 @@ const TLS_REQUIRED = "-ERR TLS required: plaintext connections are not permitted
 
 interface BadClient {
   readonly what: string;
-  /** Label of the metric, and of the log line. */
+  /** The reason in the metric's label and in the log line. */
   readonly reason: string;
-  /** Ids of the checklists. */
+  /** The IDs from test/ids.md. */
   readonly ids: string;
-  readonly make: (room: TestAuthority) => ConnectionOptions;
+  readonly make: (pki: TestAuthority) => ConnectionOptions;
 }
 
 const REVOKED_SERIAL = 4711n;
-const stranger = makeAuthority("Another authority");
-/** The same name as the good one's: only its key tells it apart. */
+const otherAuthority = makeAuthority("Another authority");
+/** A CA with the same name as the trusted one, but another key. */
 const impostor = makeAuthority("Test authority");
 
 const BAD_CLIENTS: readonly BadClient[] = [
@@ -43,50 +43,50 @@ const BAD_CLIENTS: readonly BadClient[] = [
     what: "no certificate",
     reason: "missing",
     ids: "F82, D1",
-    make: (room) => room.anonymous,
+    make: (pki) => pki.anonymous,
   },
   {
-    what: "a certificate of another authority",
+    what: "a certificate from another CA",
     reason: "untrusted",
     ids: "F80",
-    make: (room) => room.client("alice", { issuer: stranger }).options,
+    make: (pki) => pki.client("alice", { issuer: otherAuthority }).options,
   },
   {
-    what: "a certificate of another authority with the same name",
+    what: "a certificate from another CA with the same name",
     reason: "untrusted",
     ids: "F80",
-    make: (room) => room.client("alice", { issuer: impostor }).options,
+    make: (pki) => pki.client("alice", { issuer: impostor }).options,
   },
   {
-    what: "a certificate that it has signed itself",
+    what: "a self-signed certificate",
     reason: "untrusted",
     ids: "F80",
-    make: (room) =>
-      room.files(makeCertificate({ subject: nameOf("alice"), usages: [CLIENT_AUTH] })).options,
+    make: (pki) =>
+      pki.files(makeCertificate({ subject: nameOf("alice"), usages: [CLIENT_AUTH] })).options,
   },
   {
     what: "an expired certificate",
     reason: "expired",
     ids: "F80",
-    make: (room) => room.client("alice", { untilMs: Date.now() - 1000 }).options,
+    make: (pki) => pki.client("alice", { untilMs: Date.now() - 1000 }).options,
   },
   {
     what: "a certificate that is not valid yet",
     reason: "notYetValid",
     ids: "F80",
-    make: (room) => room.client("alice", { fromMs: Date.now() + DAY_MS }).options,
+    make: (pki) => pki.client("alice", { fromMs: Date.now() + DAY_MS }).options,
   },
   {
-    what: "a certificate that may be a server only",
+    what: "a server-only certificate",
     reason: "wrongUse",
     ids: "F80",
-    make: (room) => room.client("alice", { usages: [SERVER_AUTH] }).options,
+    make: (pki) => pki.client("alice", { usages: [SERVER_AUTH] }).options,
   },
   {
     what: "a revoked certificate",
     reason: "revoked",
     ids: "F80, S35",
-    make: (room) => room.client("alice", { serial: REVOKED_SERIAL }).options,
+    make: (pki) => pki.client("alice", { serial: REVOKED_SERIAL }).options,
   },
 ];
 
@@ -101,11 +101,11 @@ beforeAll(async () => {
       unixsocket: socketOf(made, node),
     }),
     before: (made) => {
-      const list = makeList(made.room.authority, { revoked: [REVOKED_SERIAL] });
+      const list = makeList(made.pki.authority, { revoked: [REVOKED_SERIAL] });
       for (const node of made.nodes) made.write(node, "clients.crl", list);
     },
   });
-  alice = cluster.room.client("alice");
+  alice = cluster.pki.client("alice");
 });
 afterAll(async () => {
   await cluster?.close();
@@ -117,8 +117,8 @@ function socketOf(made: TlsCluster, node: number): string {
 
 const REASONS = [...new Set(BAD_CLIENTS.map(({ reason }) => reason)), "staleRevocationList"];
 
-/** Refused by that node, and told of: metric, log and trail. */
-async function isRefusedAndTold(
+/** Expects that the node refuses the client, and reports that in the metric, the log and the audit log. */
+async function isRefusedAndReported(
   node: number,
   options: ConnectionOptions,
   reason: string,
@@ -128,40 +128,40 @@ async function isRefusedAndTold(
   const count = (): Promise<number> => countOf(reason);
   const refusals = (): number =>
     cluster.audit(node).filter(({ action }) => action === "connection.refused.certificate").length;
-  // The trail's file comes a little later than the refusal: those of the tests before have to be there.
-  await until("the trail has all that were refused before", async () => {
+  // The audit log is written with a delay, so wait for the records of earlier tests first.
+  await until("all earlier refusals are audited", async () => {
     const counts = await Promise.all(REASONS.map(countOf));
     return refusals() === counts.reduce((sum, one) => sum + one, 0);
   });
   const [counted, recorded] = [await count(), refusals()];
   expect(await cluster.attempt(node, options)).toMatch(REFUSED);
   expect(await count()).toBe(counted + 1);
-  await until("the trail has it", () => refusals() === recorded + 1);
-  await until("the log has it", () => cluster.log(node).some((line) => line["reason"] === reason));
+  await until("the refusal is audited", () => refusals() === recorded + 1);
+  await until("the refusal is logged", () => cluster.log(node).some((line) => line["reason"] === reason));
 }
 
-describe("tls-auth-clients yes, which is the default as soon as there are authorities", () => {
-  it("lets good certificates in, on every node (F80)", async () => {
+describe("tls-auth-clients yes, the default once a CA is configured", () => {
+  it("accepts a valid certificate on every node (F80)", async () => {
     for (const node of NODES) expect(await cluster.attempt(node, alice.options)).toBe("+PONG");
   });
 
   it.each(BAD_CLIENTS)(
-    "refuses a client with $what on every node, and tells why in log, metric and trail ($ids)",
+    "refuses a client with $what on every node, and logs, counts and audits the reason ($ids)",
     async ({ make, reason }) => {
-      const options = make(cluster.room);
+      const options = make(cluster.pki);
       for (const node of NODES) {
         for (const maxVersion of ["TLSv1.2", "TLSv1.3"] as const) {
-          await isRefusedAndTold(node, { ...options, maxVersion }, reason);
+          await isRefusedAndReported(node, { ...options, maxVersion }, reason);
         }
       }
     },
   );
 
-  it("has nothing run of what a refused client sent in its first bytes (F80, F82)", async () => {
-    const options = BAD_CLIENTS[1].make(cluster.room);
+  it("runs no command that a refused client sent right after its handshake (F80, F82)", async () => {
+    const options = BAD_CLIENTS[1].make(cluster.pki);
     for (const node of NODES) {
       expect(await cluster.attempt(node, options, "SET sneaked 1\r\n")).toMatch(REFUSED);
-      expect(await cluster.attempt(node, cluster.room.anonymous, "SET sneaked 1\r\n")).toMatch(
+      expect(await cluster.attempt(node, cluster.pki.anonymous, "SET sneaked 1\r\n")).toMatch(
         REFUSED,
       );
       expect(await cluster.admin(node, "EXISTS", "sneaked")).toBe(0);
@@ -171,14 +171,14 @@ describe("tls-auth-clients yes, which is the default as soon as there are author
 
 describe("a revocation list that is past its next update (S35)", () => {
   function publish(changes: Parameters<typeof makeList>[1]): void {
-    const list = makeList(cluster.room.authority, { revoked: [REVOKED_SERIAL], ...changes });
+    const list = makeList(cluster.pki.authority, { revoked: [REVOKED_SERIAL], ...changes });
     for (const node of NODES) cluster.write(node, "clients.crl", list);
   }
 
   const revoked = (): ConnectionOptions =>
-    cluster.room.client("alice", { serial: REVOKED_SERIAL }).options;
+    cluster.pki.client("alice", { serial: REVOKED_SERIAL }).options;
 
-  it("counts as it is with tls-crl-stale accept, and is told as a warning (S35)", async () => {
+  it("stays in force with tls-crl-stale accept, and /readyz shows a warning (S35)", async () => {
     publish({
       thisUpdateMs: Date.now() - 2 * DAY_MS,
       nextUpdateMs: Date.now() - DAY_MS,
@@ -194,14 +194,14 @@ describe("a revocation list that is past its next update (S35)", () => {
     }
   });
 
-  it("closes and refuses everybody of its authority with tls-crl-stale refuse, until there is a fresh one (S35)", async () => {
+  it("closes and refuses all clients of its CA with tls-crl-stale refuse, until there is a fresh list (S35)", async () => {
     const open = await Promise.all(NODES.map((node) => cluster.connect(node, alice.options)));
     await cluster.configureAll("tls-crl-stale", "refuse");
     await until("they are closed", () => open.every((client) => !client.isOpen));
-    for (const node of NODES) await isRefusedAndTold(node, alice.options, "staleRevocationList");
+    for (const node of NODES) await isRefusedAndReported(node, alice.options, "staleRevocationList");
     publish({ number: 3 });
     for (const node of NODES) {
-      await until("a fresh list lets them in", async () => {
+      await until("the client is accepted with a fresh list", async () => {
         return (await cluster.attempt(node, alice.options)) === "+PONG";
       });
       expect(await cluster.attempt(node, revoked())).toMatch(REFUSED);
@@ -212,31 +212,31 @@ describe("a revocation list that is past its next update (S35)", () => {
   });
 });
 
-describe("tls-auth-clients, live by CONFIG SET", () => {
-  it("optional: nobody has to show a certificate, but one that is shown has to be good (F80, F81)", async () => {
+describe("tls-auth-clients, changed with CONFIG SET", () => {
+  it("optional: accepts a client without a certificate, but refuses an invalid one (F80, F81)", async () => {
     await cluster.configureAll("tls-auth-clients", "optional");
     for (const node of NODES) {
-      expect(await cluster.attempt(node, cluster.room.anonymous)).toBe("+PONG");
+      expect(await cluster.attempt(node, cluster.pki.anonymous)).toBe("+PONG");
       expect(await cluster.attempt(node, alice.options)).toBe("+PONG");
       for (const { make, reason, what } of BAD_CLIENTS) {
         if (reason === "missing") continue;
-        expect(await cluster.attempt(node, make(cluster.room)), what).toMatch(REFUSED);
+        expect(await cluster.attempt(node, make(cluster.pki)), what).toMatch(REFUSED);
       }
     }
   });
 
-  it("no: nobody is asked, whatever is brought along (F81)", async () => {
+  it("no: accepts clients whatever certificate they have (F81)", async () => {
     await cluster.configureAll("tls-auth-clients", "no");
     for (const node of NODES) {
       for (const { make, what } of BAD_CLIENTS) {
-        expect(await cluster.attempt(node, make(cluster.room)), what).toBe("+PONG");
+        expect(await cluster.attempt(node, make(cluster.pki)), what).toBe("+PONG");
       }
     }
   });
 
-  it("yes again: those without a certificate who are connected go, at once and on every node (F81, F82)", async () => {
+  it("yes again: closes the existing connections without a certificate on every node (F81, F82)", async () => {
     const without = await Promise.all(
-      NODES.map((node) => cluster.connect(node, cluster.room.anonymous)),
+      NODES.map((node) => cluster.connect(node, cluster.pki.anonymous)),
     );
     for (const client of without) expect(await client.call("PING")).toBe("PONG");
     await cluster.configureAll("tls-auth-clients", "yes");
@@ -246,13 +246,13 @@ describe("tls-auth-clients, live by CONFIG SET", () => {
         "tls-auth-clients",
         "yes",
       ]);
-      expect(await cluster.attempt(node, cluster.room.anonymous)).toMatch(REFUSED);
+      expect(await cluster.attempt(node, cluster.pki.anonymous)).toMatch(REFUSED);
     }
   });
 });
 
 describe("require-tls (F75, S38)", () => {
-  /** Everything that comes back in the clear until the server ends the connection. */
+  /** Sends a request to the plaintext port, and returns all that arrives until the server closes the connection. */
   async function inTheClear(node: number, request: string): Promise<string> {
     const client = await RawClient.connect(cluster.base.nodes[node].port);
     await client.send(request);
@@ -260,11 +260,11 @@ describe("require-tls (F75, S38)", () => {
     return client.received;
   }
 
-  it("no: the plain port serves (F75)", async () => {
+  it("no: the plaintext port serves commands (F75)", async () => {
     for (const node of NODES) expect(await cluster.admin(node, "SET", "plain", "1")).toBe("OK");
   });
 
-  it("yes, set while clients are connected: they are refused with their next command, and closed (F75, F81)", async () => {
+  it("yes: existing plaintext connections get an error for their next command, and are closed (F75, F81)", async () => {
     const before = await Promise.all(NODES.map((node) => cluster.base.client(node)));
     for (const client of before) expect(await client.call("GET", "plain")).toBe("1");
     for (const node of NODES) {
@@ -285,10 +285,10 @@ describe("require-tls (F75, S38)", () => {
     ["HELLO with a password", "HELLO 2 AUTH default secret\r\n"],
     ["INFO", "INFO\r\n"],
     ["CONFIG SET require-tls no", "CONFIG SET require-tls no\r\n"],
-    ["a command that there is not", "NOSUCH\r\n"],
+    ["an unknown command", "NOSUCH\r\n"],
     ["FERRITE.STATUS", "FERRITE.STATUS\r\n"],
   ])(
-    "yes: %s is refused in the clear on every node, and the connection closed (F75)",
+    "yes: %s in plaintext is refused on every node, and the connection is closed (F75)",
     async (_what, request) => {
       for (const node of NODES) {
         expect(await inTheClear(node, `${request}PING\r\n`)).toBe(TLS_REQUIRED);
@@ -296,7 +296,7 @@ describe("require-tls (F75, S38)", () => {
     },
   );
 
-  it("yes: PING, HELLO and QUIT are answered in the clear, and health checks go on (F75)", async () => {
+  it("yes: PING, HELLO and QUIT still work in plaintext, as do HTTP health checks (F75)", async () => {
     for (const node of NODES) {
       expect(await inTheClear(node, "PING\r\nQUIT\r\n")).toBe("+PONG\r\n+OK\r\n");
       expect(await inTheClear(node, "HELLO 2\r\nQUIT\r\n")).toMatch(/^\*14\r\n[^]*\+OK\r\n$/);
@@ -306,14 +306,14 @@ describe("require-tls (F75, S38)", () => {
     }
   });
 
-  it("yes: TLS serves, the Unix socket too, and what was refused is counted and in the trail (F75, F95)", async () => {
+  it("yes: TLS and the Unix socket still work, and refusals are counted and audited (F75, F95)", async () => {
     for (const node of NODES) {
       expect(await cluster.attempt(node, alice.options, "GET plain\r\n")).toBe("$1");
       const local = await RespClient.connectUnix(socketOf(cluster, node));
       expect(await local.call("GET", "plain")).toBe("1");
       local.close();
       expect(await cluster.metric(node, "ferrite_tls_required_refusals_total")).toBeGreaterThan(5);
-      await until("the trail has it", () =>
+      await until("the refusal is audited", () =>
         cluster.audit(node).some(({ action, client }) => {
           return action === "connection.refused.tls" && client?.tls === false;
         }),
@@ -321,7 +321,7 @@ describe("require-tls (F75, S38)", () => {
     }
   });
 
-  it("no again, over TLS: the plain port serves as before (F75, F81)", async () => {
+  it("no again, set over TLS: the plaintext port serves as before (F75, F81)", async () => {
     for (const node of NODES) {
       const secure = await cluster.connect(node, alice.options);
       expect(await secure.call("CONFIG", "GET", "require-tls")).toEqual(["require-tls", "yes"]);

@@ -1,4 +1,4 @@
-/** Libraries that have to log in, at a node that has started and has not heard from the others yet. */
+/** Client libraries that authenticate at a restarted node before it has reached its peers. */
 import { Redis } from "ioredis";
 import { createClient } from "redis";
 import { expect, it, onTestFinished } from "vitest";
@@ -6,10 +6,10 @@ import { EARLY_LOGINS_MS } from "../../../packages/node/src/security/authorizati
 import { pause } from "../../e2e/harness/cluster.ts";
 import { TlsCluster } from "./tls-cluster.ts";
 
-/** In which logins reach the node. */
+/** How long the peers stay paused, so that the logins reach the node first. */
 const ALONE_MS = 300;
 
-it("keep the commands that they have queued, and are judged by the users of now", async () => {
+it("clients that log in during startup keep their queued commands, and are checked against the current users", async () => {
   const cluster = await TlsCluster.start({ settings: { "tls-auth-clients-user": "CN" } });
   onTestFinished(() => cluster.close());
   const { base } = cluster;
@@ -20,7 +20,7 @@ it("keep the commands that they have queued, and are judged by the users of now"
   }
   await base.end(node, "SIGKILL");
   await cluster.admin(leader, "ACL", "DELUSER", "gone");
-  const { options: tls } = cluster.room.client("shop");
+  const { options: tls } = cluster.pki.client("shop");
   const others = cluster.nodes.filter((each) => each !== node).map((each) => base.pid(each));
   for (const pid of others) process.kill(pid, "SIGSTOP");
   const startedAtMs = performance.now();
@@ -33,7 +33,7 @@ it("keep the commands that they have queued, and are judged by the users of now"
   );
   const ofNodeRedis = [
     createClient({ url: `redis://shop:sesame@${host}:${port}`, RESP: 3 }),
-    // By certificate. ioredis would keep its queue anyway, as a refusal closes the connection.
+    // Certificate login is tested only with node-redis. ioredis would keep its queue anyway, as a refusal closes the connection.
     createClient({ socket: { ...tls, tls: true, host, port: cluster.tlsPorts[node] }, RESP: 3 }),
   ];
   onTestFinished(() => {
@@ -41,10 +41,10 @@ it("keep the commands that they have queued, and are judged by the users of now"
     for (const client of ofNodeRedis) client.destroy();
   });
   const clients = [...ofIoredis, ...ofNodeRedis];
-  // What fails in these two lines shows in the answers.
+  // Errors that the next two lines ignore still show in the replies.
   for (const client of clients) client.on("error", () => undefined);
   for (const client of ofNodeRedis) client.connect().catch(() => undefined);
-  const answers = clients.map(async (client) => ({
+  const replies = clients.map(async (client) => ({
     text: await client.set("a", "1").catch(String),
     afterMs: performance.now() - startedAtMs,
   }));
@@ -52,8 +52,8 @@ it("keep the commands that they have queued, and are judged by the users of now"
   for (const pid of others) process.kill(pid, "SIGCONT");
 
   for (const [at, expected] of ["^OK$", "WRONGPASS", "^OK$", "^OK$"].entries()) {
-    const { text, afterMs } = await answers[at];
-    // A machine may be too busy for an election within that time.
+    const { text, afterMs } = await replies[at];
+    // On a busy machine, the election may take longer than the node holds early logins.
     const late = afterMs >= EARLY_LOGINS_MS ? "|LOADING" : "";
     expect.soft(text, `client ${at}`).toMatch(new RegExp(expected + late));
   }

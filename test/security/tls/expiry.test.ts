@@ -1,4 +1,4 @@
-/** Certificates that live for seconds: what ends with them, what goes on, and what mends it (S33, F79). */
+/** Certificates that expire within seconds: which connections close, what keeps working, and how renewal restores service (S33, F79). */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { pause, until } from "../../e2e/harness/cluster.ts";
 import { fingerprintOf, shownBy } from "./support/shown-certificate.ts";
@@ -7,12 +7,12 @@ import { eventually } from "../../e2e/harness/eventually.ts";
 import type { RespClient } from "../../e2e/harness/resp-client.ts";
 
 const NODES = [0, 1, 2];
-/** Long enough to be taken over and to make links with, short enough to be waited for. Where it is too short, the next lives longer. */
+/** Long enough to load a certificate and open links, and short enough to wait for. If it is too short, the test doubles it. */
 const LIFE_MS = 6000;
-/** More for a node that starts with it. */
+/** Extra lifetime for a node that starts with the certificate. */
 const START_MS = 9000;
-/** Certificates end on whole seconds, and what is open is looked at once a second. */
-const LOOK_MS = 2500;
+/** Certificates expire on whole seconds, and open connections are checked once a second. */
+const CHECK_DELAY_MS = 2500;
 let cluster: TlsCluster;
 
 beforeAll(async () => {
@@ -22,13 +22,13 @@ afterAll(async () => {
   await cluster?.close();
 });
 
-/** When a certificate ends that is made now; whole seconds, as they are written. */
+/** The expiry time of a certificate that is issued now, rounded up to a whole second. */
 function soonMs(lifeMs: number): number {
   return Math.ceil((Date.now() + lifeMs) / 1000) * 1000;
 }
 
-/** Does something with a certificate that ends then; again, with one that lives twice as long, when it has ended meanwhile. */
-async function beforeItsEnd<Done>(
+/** Runs `work` with an expiry time. If that passes before `work` is done, retries with twice the lifetime. */
+async function beforeExpiry<Done>(
   lifeMs: number,
   work: (untilMs: number) => Promise<Done>,
 ): Promise<{ readonly untilMs: number; readonly done: Done }> {
@@ -41,37 +41,37 @@ async function beforeItsEnd<Done>(
     if (done !== null && Date.now() < untilMs) return { untilMs, done };
   }
 }
-async function isOver(untilMs: number): Promise<void> {
+async function waitUntilTime(untilMs: number): Promise<void> {
   await pause(Math.max(0, untilMs - Date.now()));
 }
 
-describe("a client's certificate that ends while it is connected (S33)", () => {
-  /** A client at each node, with a certificate that ends then. */
+describe("a client certificate that expires while it is in use (S33)", () => {
+  /** Connects to each node with a certificate that expires at `untilMs`. */
   async function connectAll(untilMs: number): Promise<readonly RespClient[]> {
-    const { options } = cluster.room.client("brief", { untilMs });
+    const { options } = cluster.pki.client("brief", { untilMs });
     const clients = await Promise.all(NODES.map((node) => cluster.connect(node, options)));
     for (const client of clients) expect(await client.call("PING")).toBe("PONG");
     return clients;
   }
 
-  it("ends its connections on every node, and nobody else's (S33)", async () => {
+  it("closes its connections on every node, and no others (S33)", async () => {
     const others = await Promise.all(
-      NODES.map((node) => cluster.connect(node, cluster.room.client("alice").options)),
+      NODES.map((node) => cluster.connect(node, cluster.pki.client("alice").options)),
     );
     const closed = (node: number): Promise<number> =>
       cluster.metric(node, "ferrite_tls_certificates_closed_total");
     let before: readonly number[] = [];
-    const { untilMs, done: clients } = await beforeItsEnd(LIFE_MS, async (endMs) => {
+    const { untilMs, done: clients } = await beforeExpiry(LIFE_MS, async (endMs) => {
       before = await Promise.all(NODES.map(closed));
       return await connectAll(endMs);
     });
-    await isOver(untilMs);
+    await waitUntilTime(untilMs);
     await until("all are closed", () => clients.every((client) => !client.isOpen));
     for (const node of NODES) {
       expect(await others[node].call("PING")).toBe("PONG");
       others[node].close();
       expect(await closed(node)).toBeGreaterThan(before[node]);
-      await until("the trail tells", () =>
+      await until("the event is audited", () =>
         cluster.audit(node).some(({ action, reason }) => {
           return action === "connection.revoked" && reason?.includes("expired") === true;
         }),
@@ -79,37 +79,37 @@ describe("a client's certificate that ends while it is connected (S33)", () => {
     }
   });
 
-  it("ends nothing with tls-close-expired no, but makes no new connection (S33)", async () => {
+  it("keeps its connections with tls-close-expired no, but cannot open new ones (S33)", async () => {
     await cluster.configureAll("tls-close-expired", "no");
-    const { untilMs, done: clients } = await beforeItsEnd(LIFE_MS, connectAll);
-    await isOver(untilMs + LOOK_MS);
-    const { options } = cluster.room.client("brief", { untilMs });
+    const { untilMs, done: clients } = await beforeExpiry(LIFE_MS, connectAll);
+    await waitUntilTime(untilMs + CHECK_DELAY_MS);
+    const { options } = cluster.pki.client("brief", { untilMs });
     for (const node of NODES) {
       expect(await clients[node].call("PING")).toBe("PONG");
       expect(await cluster.attempt(node, options)).not.toBe("+PONG");
     }
     await cluster.configureAll("tls-close-expired", "yes");
-    await until("yes counts at once", () => clients.every((client) => !client.isOpen));
+    await until("the setting closes the expired connections", () => clients.every((client) => !client.isOpen));
   });
 });
 
-describe("a node's certificate for clients that ends (F79)", () => {
-  it("is refused by clients that verify, while the node goes on, says so, and is mended by a new one (F79, S33)", async () => {
-    const alice = cluster.room.client("alice");
+describe("a node's server certificate that expires (F79)", () => {
+  it("is refused by verifying clients, while the node keeps running and warns until it is renewed (F79, S33)", async () => {
+    const alice = cluster.pki.client("alice");
     const open = await cluster.connect(0, alice.options);
-    const { untilMs } = await beforeItsEnd(LIFE_MS, async (endMs) => {
+    const { untilMs } = await beforeExpiry(LIFE_MS, async (endMs) => {
       const made = cluster.writeCertificate(
         0,
         "tls",
-        cluster.room.node("node1", { untilMs: endMs }),
+        cluster.pki.node("node1", { untilMs: endMs }),
       );
-      await until("it serves, or is over", async () => {
+      await until("the certificate is in use, or has expired", async () => {
         const shown = await shownBy(cluster.tlsPorts[0]);
         return shown === fingerprintOf(made.pem) || Date.now() > endMs;
       });
       expect(await cluster.attempt(0, alice.options)).toBe("+PONG");
     });
-    await isOver(untilMs);
+    await waitUntilTime(untilMs);
     await until("clients refuse it", async () => {
       return (await cluster.attempt(0, alice.options)) === "CERT_HAS_EXPIRED";
     });
@@ -121,16 +121,16 @@ describe("a node's certificate for clients that ends (F79)", () => {
       expect(ready.text).toContain("the certificate for clients has expired");
     });
     cluster.writeCertificate(0, "tls");
-    await until("a new one serves", async () => {
+    await until("the new certificate is in use", async () => {
       return (await cluster.attempt(0, alice.options)) === "+PONG";
     });
-    await until("it says so no more", async () => {
+    await until("the warning is gone", async () => {
       return !(await cluster.http(0, "/readyz?verbose")).text.includes("has expired");
     });
   });
 });
 
-describe("a node's certificate for other nodes that ends (S31, S33)", () => {
+describe("a node's peer certificate that expires (S31, S33)", () => {
   const BRIEF = 2;
 
   async function isReady(): Promise<boolean> {
@@ -138,21 +138,21 @@ describe("a node's certificate for other nodes that ends (S31, S33)", () => {
     return answer?.status === 200;
   }
 
-  /** Starts node3 with a certificate that ends soon; all its links are made with it. */
+  /** Restarts node3 with a certificate that expires soon, so that all its links use it. Returns the expiry time. */
   async function startedWithBriefCertificate(closeExpired: "yes" | "no"): Promise<number> {
     await cluster.configureAll("tls-close-expired", closeExpired);
-    const started = await beforeItsEnd(START_MS + LIFE_MS, async (untilMs) => {
+    const started = await beforeExpiry(START_MS + LIFE_MS, async (untilMs) => {
       await cluster.base.end(BRIEF, "SIGTERM");
-      cluster.writeCertificate(BRIEF, "peer", cluster.room.node("node3", { untilMs }));
+      cluster.writeCertificate(BRIEF, "peer", cluster.pki.node("node3", { untilMs }));
       cluster.spawn(BRIEF, { "tls-close-expired": closeExpired });
       await until(
-        "it is ready, or too late",
+        "the node is ready, or its certificate has expired",
         async () => (await isReady()) || Date.now() > untilMs,
       );
       for (const node of [0, 1]) {
         const name = "ferrite_peer_certificate_expiry_timestamp_seconds";
         const shown = (): Promise<number> => cluster.metric(node, name, { peer: "node3" });
-        await until("it was shown, or is over", async () => {
+        await until("the peer has seen the certificate, or it has expired", async () => {
           return (await shown()) === untilMs / 1000 || Date.now() > untilMs;
         });
       }
@@ -160,28 +160,28 @@ describe("a node's certificate for other nodes that ends (S31, S33)", () => {
     return started.untilMs;
   }
 
-  it("leaves its links alone with tls-close-expired no (S33)", async () => {
+  it("keeps its links with tls-close-expired no (S33)", async () => {
     const untilMs = await startedWithBriefCertificate("no");
-    await isOver(untilMs + LOOK_MS);
+    await waitUntilTime(untilMs + CHECK_DELAY_MS);
     await until("it is ready", isReady);
     expect(await cluster.admin(BRIEF, "SET", "after-its-end", "1")).toBe("OK");
   });
 
-  it("ends its links, on both sides and with a reason, until there is a new one (S31, S33)", async () => {
+  it("closes its links on both sides with a reason, until it is renewed (S31, S33)", async () => {
     const untilMs = await startedWithBriefCertificate("yes");
-    await isOver(untilMs);
+    await waitUntilTime(untilMs);
     await until("it knows no leader", async () => !(await isReady()));
     for (const node of [0, 1]) {
-      await until("its links have ended", async () => {
+      await until("the peer has refused the expired certificate", async () => {
         return (
           (await cluster.metric(node, "ferrite_peer_refusals_total", { reason: "expired" })) > 0
         );
       });
-      await until("the trail tells", () =>
+      await until("the event is audited", () =>
         cluster.audit(node).some(({ action }) => action === "peer.refused.expired"),
       );
     }
-    await until("it says itself why", () =>
+    await until("the node logs that its own certificate has expired", () =>
       cluster.log(BRIEF).some(({ reason }) => reason === "ownExpired"),
     );
     await until("the others serve", async () => {
@@ -190,7 +190,7 @@ describe("a node's certificate for other nodes that ends (S31, S33)", () => {
     });
     cluster.writeCertificate(BRIEF, "peer");
     await until("it is a member again", isReady);
-    await until("it has what it missed", async () => {
+    await until("the node has caught up", async () => {
       return (await cluster.base.call(BRIEF, "GET", "meanwhile")) === "2";
     });
   });

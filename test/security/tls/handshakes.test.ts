@@ -1,4 +1,4 @@
-/** Programs that people have, over TLS, on every node: openssl, redis-cli, ioredis and node-redis. */
+/** Common clients over TLS, against every node: openssl, redis-cli, ioredis and node-redis. */
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -14,7 +14,7 @@ import { sClient, skipOpenssl, type HandshakeOptions } from "./support/openssl.t
 import { TlsCluster } from "./tls-cluster.ts";
 
 const NODES = [0, 1, 2];
-/** A certificate that ECDSA ciphers are for: what is refused is refused for its weakness. */
+/** The nodes have ECDSA certificates, so the ECDSA ciphers here are refused only because they are weak. */
 const WEAK_CIPHERS = [
   "AES128-SHA",
   "AES256-GCM-SHA384",
@@ -24,7 +24,7 @@ const WEAK_CIPHERS = [
   "AECDH-AES128-SHA",
 ];
 const STRONG_CIPHERS = ["ECDHE-ECDSA-AES128-GCM-SHA256", "ECDHE-ECDSA-CHACHA20-POLY1305"];
-/** Whatever the system forbids its programs is allowed to this one: the server is to refuse it. */
+/** Lifts the system's restrictions on the client, so that the server is the side that refuses. */
 const ANYTHING = "@SECLEVEL=0";
 
 const REDIS_CLI = findProgram("redis-cli");
@@ -42,7 +42,7 @@ beforeAll(async () => {
     },
   });
   directory = mkdtempSync(join(tmpdir(), "ferrite-handshakes-"));
-  alice = cluster.room.client("alice");
+  alice = cluster.pki.client("alice");
   await cluster.admin(0, "ACL", "SETUSER", "alice", "on", ">alice-password", "~*", "+@all");
   await cluster.admin(0, "ACL", "SETUSER", "bob", "on", ">bob-password", "~*", "+@all");
   await until("all nodes know alice", async () => {
@@ -65,14 +65,14 @@ describe.skipIf(skipOpenssl)("openssl s_client", () => {
     ["1.2", "-tls1_2", "TLSv1.2"],
     ["1.3", "-tls1_3", "TLSv1.3"],
   ])(
-    "speaks TLS %s to every node, which proves who it is (F74, S36)",
-    async (_name, word, told) => {
+    "connects to every node with TLS %s, and verifies its certificate (F74, S36)",
+    async (_name, word, protocol) => {
       for (const node of NODES) {
         const text = await handshake(node, {
           words: [word, "-verify_return_error", "-verify_ip", "127.0.0.1"],
         });
         expect(text).toContain("+PONG");
-        expect(text).toMatch(new RegExp(`Protocol\\s*: ${told}|New, ${told}`));
+        expect(text).toMatch(new RegExp(`Protocol\\s*: ${protocol}|New, ${protocol}`));
         expect(text).toContain("Verification: OK");
       }
     },
@@ -91,7 +91,7 @@ describe.skipIf(skipOpenssl)("openssl s_client", () => {
     }
   });
 
-  it("may not renegotiate with TLS 1.2, and loses its connection when it insists (S36)", async () => {
+  it("cannot renegotiate with TLS 1.2 (S36)", async () => {
     for (const node of NODES) {
       const text = await handshake(node, {
         words: ["-tls1_2"],
@@ -103,7 +103,7 @@ describe.skipIf(skipOpenssl)("openssl s_client", () => {
     }
   });
 
-  it("gets no compression, also when it asks for it (S36)", async () => {
+  it("gets no compression, even if it asks for it (S36)", async () => {
     for (const word of ["-tls1_2", "-tls1_3"]) {
       const text = await handshake(0, { words: [word, "-comp"] });
       expect(text).toContain("+PONG");
@@ -117,7 +117,7 @@ describe.skipIf(skipOpenssl)("openssl s_client", () => {
     expect(text).toMatch(new RegExp(`Cipher( is|\\s*:) ${cipher}`));
   });
 
-  it.each(WEAK_CIPHERS)("is refused with nothing better than %s (S36)", async (cipher) => {
+  it.each(WEAK_CIPHERS)("is refused if it offers only %s (S36)", async (cipher) => {
     const before = await failures(1, "cipher");
     const words = ["-tls1_2", "-cipher", `${cipher}:${ANYTHING}`];
     const text = await handshake(1, { words });
@@ -142,7 +142,7 @@ describe.skipIf(skipOpenssl)("openssl s_client", () => {
     }
   });
 
-  it("is told by an alert that a certificate is missing, with either version (F82, D1)", async () => {
+  it("gets an alert if it has no certificate, with TLS 1.2 and 1.3 (F82, D1)", async () => {
     for (const node of NODES) {
       const before = await failures(node, "missing");
       const modern = await handshake(node, { client: null, words: ["-tls1_3"] });
@@ -164,7 +164,7 @@ describe.skipIf(skipRedisCli)("redis-cli --tls", () => {
     return result.output.trimEnd();
   }
 
-  it("is who its certificate says, on every node, and reads on all what it wrote on one (F74, F86, S30)", async () => {
+  it("is authenticated by its certificate on every node, and reads on all what it wrote on one (F74, F86, S30)", async () => {
     expect(await cli(0, ["SET", "cli:key", "välue"])).toBe("OK");
     for (const node of NODES) {
       expect(await cli(node, ["PING"])).toBe("PONG");
@@ -174,7 +174,7 @@ describe.skipIf(skipRedisCli)("redis-cli --tls", () => {
     }
   });
 
-  it("pipelines, sets a time to live and takes large values back whole (F74)", async () => {
+  it("pipelines, sets a TTL, and reads a large value back intact (F74)", async () => {
     const large = "x".repeat(4 * 1024 * 1024);
     expect(await cli(1, ["-x", "SET", "cli:large"], large)).toBe("OK");
     expect(await cli(2, ["GET", "cli:large"])).toBe(large);
@@ -187,7 +187,7 @@ describe.skipIf(skipRedisCli)("redis-cli --tls", () => {
 });
 
 describe("libraries over mutual TLS", () => {
-  it("ioredis: every node, as its user; pipelines, binary values, AUTH as somebody else (F74, F86)", async () => {
+  it("ioredis is authenticated by its certificate on every node, and handles pipelines, binary values and AUTH (F74, F86)", async () => {
     const binary = Buffer.from(Array.from({ length: 256 }, (_, at) => at));
     for (const node of NODES) {
       const redis = new IoRedis({ port: cluster.tlsPorts[node], tls: alice.options });
@@ -207,7 +207,7 @@ describe("libraries over mutual TLS", () => {
     }
   });
 
-  it("node-redis with RESP3: every node, HELLO with a password, reads its writes (F74, F86)", async () => {
+  it("node-redis with RESP3 logs in with a password on every node, and reads its own writes (F74, F86)", async () => {
     for (const node of NODES) {
       const client = createClient({
         RESP: 3,
@@ -227,7 +227,7 @@ describe("libraries over mutual TLS", () => {
     }
   });
 
-  it("give up on a server whose certificate is not of their authority (F79)", async () => {
+  it("reject a server certificate from a CA that they do not trust (F79)", async () => {
     const { ca: _ca, ...withoutAuthority } = alice.options;
     for (const node of NODES) {
       expect(await cluster.attempt(node, withoutAuthority)).toMatch(
@@ -238,7 +238,7 @@ describe("libraries over mutual TLS", () => {
 });
 
 describe("no downgrade (S38)", () => {
-  it("what is in the clear on the TLS port runs nothing, is counted and logged, on every node (S38)", async () => {
+  it("plaintext on the TLS port runs no command, and is counted and logged on every node (S38)", async () => {
     for (const node of NODES) {
       const before = await failures(node, "notTls");
       const client = await RawClient.connect(cluster.tlsPorts[node]);
@@ -247,7 +247,7 @@ describe("no downgrade (S38)", () => {
       expect(client.received).not.toContain("OK");
       expect(client.received).not.toContain("PONG");
       expect(await failures(node, "notTls")).toBe(before + 1);
-      await until("the log tells what to do", () =>
+      await until("the log has a hint", () =>
         cluster.log(node).some(({ reason, hint }) => {
           return reason === "notTls" && String(hint).includes("--tls");
         }),
@@ -256,15 +256,15 @@ describe("no downgrade (S38)", () => {
     }
   });
 
-  it("a handshake on the plain port gets an end, and a line in the log that says where TLS is (S38)", async () => {
+  it("a TLS handshake on the plaintext port fails, and the node logs a hint (S38)", async () => {
     for (const node of NODES) {
       const outcome = await attempt(cluster.base.nodes[node].port, alice.options);
       expect(outcome).toMatch(/^ERR_SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG)/);
-      await until("the log tells", () => cluster.base.log(node).includes("port without TLS"));
+      await until("the log has a hint", () => cluster.base.log(node).includes("port without TLS"));
     }
   });
 
-  it("there is no way to switch to TLS in the middle of a connection: STARTTLS is no command (S38)", async () => {
+  it("STARTTLS is an unknown command, so a connection cannot switch to TLS (S38)", async () => {
     const client = await RawClient.connect(cluster.base.nodes[0].port);
     await client.send("STARTTLS\r\n");
     await client.receives("-ERR unknown command 'STARTTLS'");

@@ -1,6 +1,6 @@
 /**
- * The port between nodes as a stranger meets it: with a client's certificate of the same authority, with none, with those
- * of others. Every refusal is in metric, log and trail, no link is lost for it, and no certificate stops a node (S30 to S32).
+ * Unauthorized connections to the peer port: with a client certificate from the same CA, with none, or with one from another CA. Every
+ * refusal is counted, logged and audited, no link is lost, and no certificate crashes a node (S30 to S32).
  */
 import { createSecureContext, type ConnectionOptions } from "node:tls";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -42,51 +42,51 @@ afterAll(async () => {
   await cluster?.close();
 });
 
-interface Stranger {
+interface BadPeer {
   readonly what: string;
   readonly reason: string;
   readonly make: () => ClientFiles | null;
   readonly words?: readonly string[];
 }
 
-const STRANGERS: readonly Stranger[] = [
+const BAD_PEERS: readonly BadPeer[] = [
   { what: "no certificate", reason: "missing", make: () => null },
   {
-    what: "a client's certificate of the same authority",
+    what: "a client certificate from the same CA",
     reason: "wrongUse",
-    make: () => cluster.room.client("node1", { dnsNames: ["node1"] }),
+    make: () => cluster.pki.client("node1", { dnsNames: ["node1"] }),
   },
   {
-    what: "a certificate of the same authority that may be a server only",
+    what: "a server-only certificate from the same CA",
     reason: "wrongUse",
-    make: () => cluster.room.files(cluster.room.node("node1", { usages: [SERVER_AUTH] })),
+    make: () => cluster.pki.files(cluster.pki.node("node1", { usages: [SERVER_AUTH] })),
   },
   {
     what: "a node's certificate that has expired",
     reason: "expired",
-    make: () => cluster.room.files(cluster.room.node("node1", { untilMs: Date.now() - 1000 })),
+    make: () => cluster.pki.files(cluster.pki.node("node1", { untilMs: Date.now() - 1000 })),
   },
   {
     what: "a node's certificate that is not valid yet",
     reason: "notYetValid",
-    make: () => cluster.room.files(cluster.room.node("node1", { fromMs: Date.now() + DAY_MS })),
+    make: () => cluster.pki.files(cluster.pki.node("node1", { fromMs: Date.now() + DAY_MS })),
   },
   {
     what: "a node's certificate of another cluster",
     reason: "untrusted",
     make: () =>
-      cluster.room.files(cluster.room.node("node1", { issuer: makeAuthority("Another cluster") })),
+      cluster.pki.files(cluster.pki.node("node1", { issuer: makeAuthority("Another cluster") })),
   },
   {
-    what: "a node's certificate of another authority with the same name",
+    what: "a node's certificate from another CA with the same name",
     reason: "untrusted",
     make: () =>
-      cluster.room.files(cluster.room.node("node1", { issuer: makeAuthority("Test authority") })),
+      cluster.pki.files(cluster.pki.node("node1", { issuer: makeAuthority("Test authority") })),
   },
   {
     what: "TLS 1.2, whatever its certificate",
     reason: "tlsVersion",
-    make: () => cluster.room.files(cluster.room.node("node1")),
+    make: () => cluster.pki.files(cluster.pki.node("node1")),
     words: ["-tls1_2"],
   },
 ];
@@ -96,19 +96,19 @@ function refusals(node: number, reason: string): Promise<number> {
 }
 
 async function isReported(node: number, reason: string): Promise<void> {
-  await until("the log tells", () =>
+  await until("the refusal is logged", () =>
     cluster
       .log(node)
       .some((line) => line.msg === "A peer was refused" && line["reason"] === reason),
   );
-  await until("the trail tells", () =>
+  await until("the refusal is audited", () =>
     cluster.audit(node).some(({ action }) => action === `peer.refused.${reason}`),
   );
 }
 
-describe("a stranger at the peer port (S31)", () => {
-  it.skipIf(skipOpenssl).each(STRANGERS)(
-    "with $what is refused by every node, and metric, log and trail say why (S31)",
+describe("an unauthorized connection to the peer port (S31)", () => {
+  it.skipIf(skipOpenssl).each(BAD_PEERS)(
+    "with $what is refused by every node, which counts, logs and audits the reason (S31)",
     async ({ reason, make, words = [] }) => {
       const client = make();
       for (const node of NODES) {
@@ -125,8 +125,8 @@ describe("a stranger at the peer port (S31)", () => {
     },
   );
 
-  it("with a good certificate of one member may not speak for another (S32, S31)", async () => {
-    const files = cluster.room.files(cluster.room.node("node2"));
+  it("with one member's valid certificate cannot impersonate another member (S32, S31)", async () => {
+    const files = cluster.pki.files(cluster.pki.node("node2"));
     const { peerPort } = cluster.base.nodes[0];
     const peer = await RawPeer.connect(`127.0.0.1:${peerPort}`, files, "localhost");
     peer.sayHello(helloOf("node3", "11111111-1111-4111-8111-111111111111"));
@@ -137,8 +137,8 @@ describe("a stranger at the peer port (S31)", () => {
     await isReported(0, "wrongCertificate");
   });
 
-  it("with a good certificate of a member and another disk is no member (S31)", async () => {
-    const files = cluster.room.files(cluster.room.node("node2"));
+  it("with a member's valid certificate but another node ID is refused (S31)", async () => {
+    const files = cluster.pki.files(cluster.pki.node("node2"));
     const { peerPort } = cluster.base.nodes[0];
     const peer = await RawPeer.connect(`127.0.0.1:${peerPort}`, files, "localhost");
     peer.sayHello(helloOf("node2", "11111111-1111-4111-8111-111111111111"));
@@ -147,7 +147,7 @@ describe("a stranger at the peer port (S31)", () => {
     expect(peer.hellos).toEqual([]);
   });
 
-  it("in the clear gets nothing, and is counted as what it is (S38)", async () => {
+  it("in plaintext gets no reply, and is counted as notTls (S38)", async () => {
     for (const node of NODES) {
       const client = await RawClient.connect(cluster.base.nodes[node].peerPort);
       await client.send("PING\r\n");
@@ -158,7 +158,7 @@ describe("a stranger at the peer port (S31)", () => {
   });
 });
 
-describe("no certificate stops a node (S30)", () => {
+describe("no certificate crashes a node (S30)", () => {
   const hostile: readonly (readonly [string, () => ConnectionOptions])[] = [
     [
       "no subject and no issuer",
@@ -168,8 +168,8 @@ describe("no certificate stops a node (S30)", () => {
       },
     ],
     [
-      "no subject, of the right authority",
-      () => cluster.room.files(cluster.room.node("node1", { subject: sequence() })).options,
+      "no subject, from the trusted CA",
+      () => cluster.pki.files(cluster.pki.node("node1", { subject: sequence() })).options,
     ],
     [
       "names full of control characters",
@@ -188,7 +188,7 @@ describe("no certificate stops a node (S30)", () => {
       },
     ],
     [
-      "a time that never was",
+      "an expiry in the year 9999",
       () => {
         const made = makeCertificate({ subject: nameOf("x"), untilMs: 253_402_300_799_000 });
         return { cert: made.pem, key: made.keyPem };
@@ -196,23 +196,23 @@ describe("no certificate stops a node (S30)", () => {
     ],
   ];
 
-  /** At every port of the node that looks at certificates. */
-  async function knocks(node: number, options: ConnectionOptions): Promise<void> {
+  /** Connects to each of the node's ports that verifies certificates. */
+  async function connectToEachPort(node: number, options: ConnectionOptions): Promise<void> {
     for (const port of [cluster.tlsPorts[node], cluster.base.nodes[node].peerPort]) {
       await attempt(port, { ...options, rejectUnauthorized: false });
     }
   }
 
-  it.each(hostile)("with %s, at any port (S30)", async (_what, make) => {
+  it.each(hostile)("with %s, on any port (S30)", async (_what, make) => {
     for (const node of NODES) {
-      await knocks(node, make());
+      await connectToEachPort(node, make());
       expect(cluster.base.isRunning(node)).toBe(true);
       expect(await cluster.admin(node, "PING")).toBe("PONG");
     }
   });
 
-  it("with any byte of it changed, at any port (S30)", async () => {
-    const made = cluster.room.client("alice", { dnsNames: ["alice"] }).made;
+  it("with a flipped bit at any position, on any port (S30)", async () => {
+    const made = cluster.pki.client("alice", { dnsNames: ["alice"] }).made;
     let shown = 0;
     for (let at = 0; at < MUTATIONS; at++) {
       const bytes = Buffer.from(made.der);
@@ -221,9 +221,9 @@ describe("no certificate stops a node (S30)", () => {
       const options = { cert: pem("CERTIFICATE", bytes), key: made.keyPem };
       if (!isLoadable(options)) continue;
       shown++;
-      await knocks(at % NODES.length, options);
+      await connectToEachPort(at % NODES.length, options);
     }
-    // The others OpenSSL does not even send.
+    // OpenSSL refuses to send the other mutations.
     expect(shown).toBeGreaterThan(MUTATIONS / 4);
     for (const node of NODES) {
       expect(cluster.base.isRunning(node)).toBe(true);
@@ -241,10 +241,10 @@ describe("no certificate stops a node (S30)", () => {
   }
 });
 
-it("after all of that the cluster is whole: no link was lost, and writes reach every node (S31)", async () => {
+it("afterwards, no peer link was lost, and writes reach every node (S31)", async () => {
   await cluster.admin(0, "SET", "whole", "yes");
   for (const node of NODES) {
-    await until("it is there", async () => (await cluster.admin(node, "GET", "whole")) === "yes");
+    await until("the node has the write", async () => (await cluster.admin(node, "GET", "whole")) === "yes");
     expect(await cluster.metric(node, "ferrite_peer_links_lost_total")).toBe(0);
   }
 });

@@ -1,6 +1,6 @@
 /**
- * `ferrite certs revoke`: connections of the client end within a second on all nodes, its sessions resume nowhere, and
- * nobody else notices (S35). The same for a node: its links end, and it is no member again before it has a new certificate.
+ * `ferrite certs revoke`: all nodes close a revoked client's connections and refuse to resume its sessions, without affecting other
+ * clients (S35). A revoked node loses its links, and cannot rejoin until it has a new certificate.
  */
 import { copyFileSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
@@ -33,7 +33,7 @@ beforeAll(async () => {
       "tls-key-file": join(directory, made.name(node), "key.pem"),
       "tls-ca-cert-file": join(directory, "ca.pem"),
       "tls-crl-file": made.path(node, "ca.crl"),
-      // Peers have the files of clients: what is not set is theirs too.
+      // With their own settings empty, peer links use the same files.
       "peer-tls-cert-file": "",
       "peer-tls-key-file": "",
       "peer-tls-ca-cert-file": "",
@@ -51,7 +51,7 @@ afterAll(async () => {
   await cluster?.close();
 });
 
-/** `ferrite certs ...` in the directory of the authority. */
+/** Runs `ferrite certs` in the CA's directory. */
 async function certs(command: string, ...words: readonly string[]): Promise<string> {
   const arguments_ = [FERRITE, "certs", command, ...words, "--out", directory];
   const result = await runProgram(process.execPath, arguments_);
@@ -59,7 +59,7 @@ async function certs(command: string, ...words: readonly string[]): Promise<stri
   return result.output;
 }
 
-/** Brings a node the list as it is now, whole at once. */
+/** Atomically deploys the current revocation list to a node. */
 function publish(made: TlsCluster, node: number): void {
   const next = made.write(node, "ca.crl.next", "");
   copyFileSync(join(directory, "ca.crl"), next);
@@ -76,7 +76,7 @@ function optionsOf(name: string): ConnectionOptions {
   };
 }
 
-/** A session that was made before, which a client may come back with. */
+/** Connects once, and returns a TLS session that a client could resume. */
 function sessionOf(node: number, options: ConnectionOptions): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const socket: TLSSocket = connect({
@@ -94,8 +94,8 @@ function sessionOf(node: number, options: ConnectionOptions): Promise<Buffer> {
   });
 }
 
-describe("a client that is revoked (S35)", () => {
-  it("loses its connections on all nodes within a second, and comes back nowhere, also not on a session; others stay (S35)", async () => {
+describe("a revoked client (S35)", () => {
+  it("is disconnected on all nodes and can neither reconnect nor resume a session, while other clients stay connected (S35)", async () => {
     const [alice, bob] = [optionsOf("alice"), optionsOf("bob")];
     const connectAll = async (options: ConnectionOptions): Promise<RespClient[]> => {
       const clients = NODES.flatMap((node) =>
@@ -118,7 +118,7 @@ describe("a client that is revoked (S35)", () => {
     expect(await certs("revoke", "client-alice", "--reason", "keyCompromise")).toContain("Revoked");
     const beganMs = performance.now();
     for (const node of NODES) publish(cluster, node);
-    await until("alice's connections end", () => ofAlice.every((client) => !client.isOpen));
+    await until("alice's connections are closed", () => ofAlice.every((client) => !client.isOpen));
     const tookMs = performance.now() - beganMs;
     report(`${ofAlice.length} connections on 3 nodes ended ${tookMs.toFixed(0)} ms after the list`);
     for (const client of ofBob) {
@@ -140,7 +140,7 @@ describe("a client that is revoked (S35)", () => {
     const reason = { reason: "revoked" };
     expect(await cluster.metric(node, "ferrite_tls_handshake_failures_total", reason)).toBe(4);
     expect(await cluster.metric(node, "ferrite_tls_certificates_closed_total")).toBe(2);
-    await until("the trail has both ends", () => {
+    await until("both closed connections are audited", () => {
       const closed = cluster.audit(node).filter(({ action }) => action === "connection.revoked");
       return closed.length === 2 && closed.every(({ client }) => client?.cert_serial !== null);
     });
@@ -154,14 +154,14 @@ describe("a client that is revoked (S35)", () => {
   }
 });
 
-describe("a node that is revoked (S35, S31)", () => {
+describe("a revoked node (S35, S31)", () => {
   const REVOKED = 2;
   const OTHERS = [0, 1];
 
-  it("loses its links, is refused whatever it does, also after a restart, and the others serve on (S35, S31)", async () => {
+  it("loses its links and is refused, also after a restart, while the others keep serving (S35, S31)", async () => {
     await cluster.admin(0, "SET", "before", "1");
     await certs("revoke", "node3");
-    // The node itself does not get the list: it is the others that have to keep it out.
+    // The revoked node does not get the list, so that the others must enforce it.
     for (const node of OTHERS) publish(cluster, node);
     await until("node3 knows no leader", async () => !(await isReady(REVOKED)));
     for (const node of OTHERS) {
@@ -169,12 +169,12 @@ describe("a node that is revoked (S35, S31)", () => {
         const labels = { reason: "revoked" };
         return (await cluster.metric(node, "ferrite_peer_refusals_total", labels)) > 0;
       });
-      await until("the log tells", () =>
+      await until("the refusal is logged", () =>
         cluster
           .log(node)
           .some((line) => line["reason"] === "revoked" && line["side"] !== undefined),
       );
-      await until("the trail tells", () => JSON.stringify(cluster.audit(node)).includes("revoked"));
+      await until("the refusal is audited", () => JSON.stringify(cluster.audit(node)).includes("revoked"));
     }
     await until("the others serve", async () => {
       const answer = await cluster.base.call(OTHERS[0], "SET", "while", "2").catch(() => null);
@@ -183,14 +183,14 @@ describe("a node that is revoked (S35, S31)", () => {
     expect(await cluster.base.end(REVOKED, "SIGTERM")).toBe(0);
     cluster.spawn(REVOKED);
     const refusals = await refusalsOf(0);
-    await until("it was refused anew", async () => (await refusalsOf(0)) > refusals);
+    await until("the node is refused again", async () => (await refusalsOf(0)) > refusals);
     expect(await isReady(REVOKED)).toBe(false);
   });
 
-  it("is a member again with a new certificate, while it runs, and has what it missed (S35, S33)", async () => {
+  it("rejoins with a new certificate without a restart, and catches up (S35, S33)", async () => {
     await certs("node", "node3", "--force");
     await cluster.ready(REVOKED);
-    await until("it has what it missed", async () => {
+    await until("the node has caught up", async () => {
       return (await cluster.base.call(REVOKED, "GET", "while")) === "2";
     });
   });

@@ -1,6 +1,6 @@
 /**
- * New certificates as they really come: a link that Kubernetes turns over, two files that Vault's agent writes one after
- * the other, and HTTP with the same pair. New connections show the new one, old ones live on (S33, F76, F77, F84).
+ * Certificate rotation as real tools do it: Kubernetes swaps a symlink, and the Vault agent writes two files one after the other. New
+ * connections, including HTTPS, get the new certificate, and existing ones stay open (S33, F76, F77, F84).
  */
 import { mkdirSync, renameSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
@@ -17,10 +17,10 @@ import { fingerprintOf, shownBy } from "./support/shown-certificate.ts";
 import { getOverTls, TlsCluster } from "./tls-cluster.ts";
 
 const NODES = [0, 1, 2];
-/** Between the two files of a rotation: longer than what is taken for one change, shorter than what raises an alarm. */
+/** The delay between the two files: long enough to be seen as two changes, and too short to be reported as an error. */
 const BETWEEN_FILES_MS = 700;
 
-/** A directory as Kubernetes mounts a secret: names are links through `..data`, which is turned over in one step. */
+/** A directory laid out like a Kubernetes secret volume: its files are symlinks through `..data`, which is swapped atomically. */
 class MountedSecret {
   readonly #directory: string;
   #version = 0;
@@ -59,7 +59,7 @@ beforeAll(async () => {
     before: (made) => {
       for (const node of made.nodes) {
         const secret = new MountedSecret(made.path(node, "secret"));
-        secret.writePair(made.room.node(made.name(node)), made.room.authority);
+        secret.writePair(made.pki.node(made.name(node)), made.pki.authority);
         secrets.set(node, secret);
       }
     },
@@ -69,28 +69,28 @@ beforeAll(async () => {
       "tls-ca-cert-file": made.path(node, "secret/ca.crt"),
     }),
   });
-  alice = cluster.room.client("alice");
+  alice = cluster.pki.client("alice");
 });
 afterAll(async () => {
   await cluster?.close();
 });
 
 function renewed(node: number): Made {
-  return cluster.room.node(cluster.name(node));
+  return cluster.pki.node(cluster.name(node));
 }
 
-describe("a secret of Kubernetes that is turned over (S33, F76, F84)", () => {
-  it("is shown by every node to new connections, for clients and HTTPS, and open connections go on (S33, F76, F84)", async () => {
+describe("an updated Kubernetes secret (S33, F76, F84)", () => {
+  it("is presented to new RESP and HTTPS connections on every node, and existing connections stay open (S33, F76, F84)", async () => {
     const open = await Promise.all(NODES.map((node) => cluster.connect(node, alice.options)));
     for (let turn = 0; turn < 2; turn++) {
       const made = NODES.map(renewed);
-      for (const node of NODES) secrets.get(node)!.writePair(made[node], cluster.room.authority);
+      for (const node of NODES) secrets.get(node)!.writePair(made[node], cluster.pki.authority);
       for (const node of NODES) {
         const wanted = fingerprintOf(made[node].pem);
-        await until("clients are shown it", async () => {
+        await until("the TLS port presents the new certificate", async () => {
           return (await shownBy(cluster.tlsPorts[node])) === wanted;
         });
-        await until("HTTPS shows it too", async () => {
+        await until("the HTTPS port presents the new certificate", async () => {
           return (await shownBy(cluster.base.nodes[node].httpPort)) === wanted;
         });
         expect(await cluster.attempt(node, alice.options)).toBe("+PONG");
@@ -105,7 +105,7 @@ describe("a secret of Kubernetes that is turned over (S33, F76, F84)", () => {
       expect(info.get("tls_clients_reloads")).toBe("2");
       expect(info.get("tls_clients_reloads_refused")).toBe("0");
       expect(info.get("tls_clients_generation")).toBe("3");
-      await until("the trail has both", () => {
+      await until("both reloads are audited", () => {
         const reloaded = cluster.audit(node).filter(({ action, reason }) => {
           return action === "certificate.reloaded" && reason?.startsWith("clients: identity");
         });
@@ -114,7 +114,7 @@ describe("a secret of Kubernetes that is turned over (S33, F76, F84)", () => {
     }
   });
 
-  it("with another authority in it ends who is trusted no more, and lets in who is (S33, S34)", async () => {
+  it("with another CA admits that CA's clients, and disconnects those that are no longer trusted (S33, S34)", async () => {
     const secret = secrets.get(0)!;
     const open = await cluster.connect(0, alice.options);
     const directory = join(cluster.base.directory, "other");
@@ -124,18 +124,18 @@ describe("a secret of Kubernetes that is turned over (S33, F76, F84)", () => {
     secret.write({
       "tls.crt": made.pem,
       "tls.key": made.keyPem,
-      "ca.crt": cluster.room.authority.pem + other.authority.pem,
+      "ca.crt": cluster.pki.authority.pem + other.authority.pem,
     });
     const { ca } = alice.options;
-    await until("the new authority counts", async () => {
+    await until("the new CA is trusted", async () => {
       return (await cluster.attempt(0, { ...bob.options, ca })) === "+PONG";
     });
     expect(await open.call("PING")).toBe("PONG");
     secret.writePair(made, other.authority);
-    await until("the connection of the old one ends", () => !open.isOpen);
+    await until("the old CA's client is disconnected", () => !open.isOpen);
     expect(await cluster.attempt(0, alice.options)).not.toBe("+PONG");
     expect(await cluster.attempt(0, { ...bob.options, ca })).toBe("+PONG");
-    secret.writePair(made, cluster.room.authority);
+    secret.writePair(made, cluster.pki.authority);
     await until("alice is back", async () => {
       return (await cluster.attempt(0, alice.options)) === "+PONG";
     });
@@ -147,7 +147,7 @@ describe("two files that are written one after the other, as Vault's agent does 
     ["the key first", ["key", "crt"]],
     ["the certificate first", ["crt", "key"]],
   ] as const)(
-    "are taken when both are there, and not before, without an alarm: %s (S33, F77, F84)",
+    "are loaded only once both are written, and no error is reported: %s (S33, F77, F84)",
     async (_name, order) => {
       const open = await Promise.all(NODES.map((node) => cluster.connect(node, alice.options)));
       const refusedBefore = await refusals();
@@ -157,11 +157,11 @@ describe("two files that are written one after the other, as Vault's agent does 
         what === "key" ? made[node].keyPem : made[node].pem;
       for (const node of NODES) cluster.write(node, `peer.${order[0]}`, contents(node, order[0]));
       await pause(BETWEEN_FILES_MS);
-      // Half of it is there: the old pair serves.
+      // With only one file written, the old pair stays in use.
       for (const node of NODES) expect(await shownByPeerPort(node)).toBe(before[node]);
       for (const node of NODES) cluster.write(node, `peer.${order[1]}`, contents(node, order[1]));
       for (const node of NODES) {
-        await until("the new pair is shown", async () => {
+        await until("the peer port presents the new certificate", async () => {
           return (await shownByPeerPort(node)) === fingerprintOf(made[node].pem);
         });
       }
@@ -190,25 +190,25 @@ describe("two files that are written one after the other, as Vault's agent does 
 
 describe("HTTP over TLS (S33, S38)", () => {
   it.each(["/readyz", "/livez", "/health", "/metrics"])(
-    "answers %s on every node, without asking for a certificate",
+    "serves %s on every node, without asking for a client certificate",
     async (path) => {
       for (const node of NODES) {
         const { httpPort } = cluster.base.nodes[node];
-        const answer = await getOverTls(httpPort, path, cluster.room.anonymous);
-        expect(answer.status).toBe(200);
-        if (path === "/metrics") expect(answer.text).toContain("ferrite_certificate_expiry");
+        const response = await getOverTls(httpPort, path, cluster.pki.anonymous);
+        expect(response.status).toBe(200);
+        if (path === "/metrics") expect(response.text).toContain("ferrite_certificate_expiry");
       }
     },
   );
 
-  it("proves who it is: a client with another authority gives up", async () => {
+  it("is rejected by a client that does not trust its CA", async () => {
     const { httpPort } = cluster.base.nodes[0];
     await expect(getOverTls(httpPort, "/readyz", { servername: "localhost" })).rejects.toThrow(
       /self-signed|unable to (verify|get)/,
     );
   });
 
-  it("tells nothing to who asks in the clear (S38)", async () => {
+  it("reveals nothing to a plaintext request (S38)", async () => {
     for (const node of NODES) {
       const client = await RawClient.connect(cluster.base.nodes[node].httpPort);
       await client.send("GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n");
@@ -218,9 +218,9 @@ describe("HTTP over TLS (S33, S38)", () => {
     }
   });
 
-  it("speaks no TLS below 1.2 (F83, S36)", async () => {
+  it("refuses TLS versions below 1.2 (F83, S36)", async () => {
     const outcome = await attempt(cluster.base.nodes[0].httpPort, {
-      ...cluster.room.anonymous,
+      ...cluster.pki.anonymous,
       minVersion: "TLSv1",
       maxVersion: "TLSv1.1",
       ciphers: "DEFAULT:@SECLEVEL=0",

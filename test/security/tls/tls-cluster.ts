@@ -37,7 +37,7 @@ const RELOAD_INTERVAL_SECONDS = "3600";
 
 export class TlsCluster {
   readonly base: TestCluster;
-  readonly room: TestAuthority;
+  readonly pki: TestAuthority;
   readonly tlsPorts: readonly number[];
   readonly #options: TlsClusterOptions;
 
@@ -54,14 +54,14 @@ export class TlsCluster {
     }
   }
 
-  /** Makes directories, ports, and good certificates for all; starts nothing. */
+  /** Creates directories, ports and valid certificates for all nodes, without starting them. */
   static async prepare(options: TlsClusterOptions = {}): Promise<TlsCluster> {
     const base = await TestCluster.prepare(options);
     const cluster = new TlsCluster(base, await freePorts(base.nodes.length), options);
     for (const node of cluster.nodes) {
       cluster.writeCertificate(node, "tls");
       cluster.writeCertificate(node, "peer");
-      cluster.write(node, "ca.crt", cluster.room.authority.pem);
+      cluster.write(node, "ca.crt", cluster.pki.authority.pem);
     }
     await options.before?.(cluster);
     return cluster;
@@ -71,7 +71,7 @@ export class TlsCluster {
     this.base = base;
     this.tlsPorts = tlsPorts;
     this.#options = options;
-    this.room = new TestAuthority(join(base.directory, "tls"));
+    this.pki = new TestAuthority(join(base.directory, "tls"));
   }
 
   /** The nodes' indexes. */
@@ -93,7 +93,7 @@ export class TlsCluster {
   }
 
   /** Writes a node's key and then its certificate. The default is a new valid pair. */
-  writeCertificate(node: number, use: Use, made: Made = this.room.node(this.name(node))): Made {
+  writeCertificate(node: number, use: Use, made: Made = this.pki.node(this.name(node))): Made {
     this.write(node, `${use}.key`, made.keyPem);
     this.write(node, `${use}.crt`, made.pem);
     return made;
@@ -102,7 +102,7 @@ export class TlsCluster {
   /** The paths of a node's pair for one use, for support/bad-files.ts. */
   place(node: number, use: Use): Place {
     return {
-      room: this.room,
+      pki: this.pki,
       name: this.name(node),
       certFile: this.path(node, `${use}.crt`),
       keyFile: this.path(node, `${use}.key`),
@@ -194,7 +194,7 @@ export class TlsCluster {
     path: string,
   ): Promise<{ readonly status: number; readonly text: string }> {
     const { httpPort } = this.base.nodes[node];
-    if (this.#isHttps) return await getOverTls(httpPort, path, this.room.anonymous);
+    if (this.#isHttps) return await getOverTls(httpPort, path, this.pki.anonymous);
     const answer = await fetch(`http://127.0.0.1:${httpPort}${path}`);
     return { status: answer.status, text: await answer.text() };
   }

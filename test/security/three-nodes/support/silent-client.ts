@@ -1,4 +1,4 @@
-/** Connects, says nothing, and listens to what it is told. */
+/** A client that connects, sends nothing, and records what it receives. */
 import { connect, type Socket } from "node:net";
 import { until } from "../../../e2e/harness/cluster.ts";
 
@@ -7,7 +7,7 @@ export class SilentClient {
   #received = "";
   #isClosed = false;
 
-  /** `localAddress`: where it comes from. */
+  /** `localAddress` is the source address. */
   static async connect(port: number, host: string, localAddress?: string): Promise<SilentClient> {
     const from = localAddress === undefined ? {} : { localAddress };
     const socket = connect({ port, host, ...from });
@@ -22,7 +22,7 @@ export class SilentClient {
   private constructor(socket: Socket) {
     this.#socket = socket;
     socket.on("data", (bytes: Buffer) => (this.#received += bytes.toString("latin1")));
-    // A reset is an end like any other.
+    // A reset counts as a normal close.
     socket.on("error", () => undefined);
     socket.on("close", () => (this.#isClosed = true));
   }
@@ -31,8 +31,8 @@ export class SilentClient {
     return this.#isClosed;
   }
 
-  /** All it was told until the node closed the connection. */
-  async lastWords(): Promise<string> {
+  /** Waits until the node closes the connection, and returns all that was received. */
+  async readUntilClosed(): Promise<string> {
     await until("the node closes the connection", () => this.#isClosed);
     return this.#received;
   }

@@ -1,12 +1,12 @@
 /**
- * A client of one user on one node that never gives up: it connects, logs in and sends batch after batch, and begins
- * anew when its connection ends. Everything it sends and is told goes into the ledger.
+ * A client of one user on one node. It connects, logs in and sends batches continuously, and reconnects when its connection closes. It
+ * records every request and reply in the ledger.
  */
 import { pause } from "../../../e2e/harness/cluster.ts";
 import { RespClient, RespError, type RespValue } from "../../../e2e/harness/resp-client.ts";
 import type { Command, Ledger, Sent } from "./ledger.ts";
 
-/** Before the next attempt to connect or to log in. */
+/** The delay before the next attempt to connect or log in. */
 const RETRY_MS = 5;
 
 export interface Credentials {
@@ -18,13 +18,13 @@ export interface UserClientOptions {
   readonly port: number;
   readonly credentials: Credentials;
   readonly ledger: Ledger;
-  /** Tells it from others in reports. */
+  /** Identifies the client in reports. */
   readonly name: string;
-  /** Begins the keys of its writes, which nobody else writes. */
+  /** The prefix of the keys that it writes, unique to this client. */
   readonly keyPrefix: string;
-  /** What one batch consists of, in one write to the socket. */
+  /** The commands of one batch, which is sent as one pipeline. */
   readonly batch: readonly ("read" | "write")[];
-  /** Called when one of its counts has changed. */
+  /** Called when one of the client's counters changes. */
   readonly onProgress: () => void;
 }
 
@@ -40,7 +40,7 @@ export class UserClient {
   #succeeded = 0;
   #refused = 0;
 
-  /** Begins at once. */
+  /** Starts immediately. */
   constructor(options: UserClientOptions) {
     this.#options = options;
     this.#running = this.#run();
@@ -50,7 +50,7 @@ export class UserClient {
     return this.#options.name;
   }
 
-  /** Batches that succeeded as a whole since the last `mark`. */
+  /** Batches in which every command succeeded, since the last `mark`. */
   get succeeded(): number {
     return this.#succeeded;
   }
@@ -65,7 +65,7 @@ export class UserClient {
     this.#refused = 0;
   }
 
-  /** Sends nothing more; resolves when everything is answered or lost. */
+  /** Stops sending, and resolves when no request is pending. */
   async pause(): Promise<void> {
     if (this.#state === "running") this.#state = "paused";
     if (this.#wake !== null) return;
@@ -77,7 +77,7 @@ export class UserClient {
     this.#wake?.();
   }
 
-  /** Gives up its connection: what is outstanding is lost. */
+  /** Closes the connection. Pending requests are lost. */
   disconnect(): void {
     this.#connection?.close();
   }
@@ -135,7 +135,7 @@ export class UserClient {
       this.#succeeded++;
       this.#options.onProgress();
     }
-    // A node that is down or refuses everything is not asked in a busy loop.
+    // Avoids a busy loop while the node is down or refuses everything.
     if (!successes.some(Boolean)) await pause(RETRY_MS);
   }
 
@@ -143,7 +143,7 @@ export class UserClient {
     return { client: this.name, sent, sentAtMs: performance.now(), key };
   }
 
-  /** Takes down what came of it; whether it succeeded. */
+  /** Records the outcome in the ledger, and returns whether the command succeeded. */
   async #settle(command: Command, answer: Promise<RespValue>): Promise<boolean> {
     const { ledger, onProgress } = this.#options;
     ledger.wasSent(command);

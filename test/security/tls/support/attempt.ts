@@ -1,12 +1,12 @@
-/** One attempt to be served over TLS: what a client is told, whichever side of the handshake it is told on. */
+/** Tries one request over TLS, and reports the outcome, whether it fails during or after the handshake. */
 import { connect, type ConnectionOptions } from "node:tls";
 
 const TIMEOUT_MS = 100_000;
 
 /**
- * Connects and sends PING. The first line that is answered ("+PONG", "-NOAUTH ..."), else OpenSSL's code of the alert
- * ("ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED"), else "closed". With TLS 1.3 a client is done before the server has
- * looked at its certificate, so that a refusal may come after the handshake.
+ * Connects and sends a request, PING by default. Returns the first reply line ("+PONG", "-NOAUTH ..."), or else OpenSSL's alert code
+ * ("ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED"), or else "closed". In TLS 1.3, the client finishes its handshake before the server
+ * checks its certificate, so a refusal may come afterwards.
  */
 export function attempt(
   port: number,
@@ -36,6 +36,6 @@ export function attempt(
   });
 }
 
-/** What a client is told whose certificate is not taken: an alert, an answer in words, or nothing more than the end. */
+/** The outcomes for a client whose certificate is refused: an alert, an error reply, or just a close. */
 export const REFUSED: RegExp =
   /^(ERR_SSL_|ECONNRESET$|EPIPE$|closed$|-ERR TLS client certificate refused: |-NOAUTH )/;

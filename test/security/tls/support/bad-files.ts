@@ -15,7 +15,7 @@ import { writeSecret, type TestAuthority } from "./test-authority.ts";
 
 /** The certificate and key files of one node for one use. */
 export interface Place {
-  readonly room: TestAuthority;
+  readonly pki: TestAuthority;
   /** The node's name. */
   readonly name: string;
   readonly certFile: string;
@@ -57,12 +57,12 @@ export function putPair(place: Place, made: Made): Made {
 }
 
 export function putGoodPair(place: Place): Made {
-  return putPair(place, place.room.node(place.name));
+  return putPair(place, place.pki.node(place.name));
 }
 
 /** Writes a pair with an encrypted key, and the passphrase file. */
 export function putEncryptedPair(place: Place, passphrase: string = PASSPHRASE): Made {
-  const made = place.room.node(place.name);
+  const made = place.pki.node(place.name);
   const keyPem = made.keys.privateKey.export({
     type: "pkcs8",
     format: "pem",
@@ -74,34 +74,34 @@ export function putEncryptedPair(place: Place, passphrase: string = PASSPHRASE):
 }
 
 function certificate(changes: CertificateOptions): BadFiles["spoil"] {
-  return (place) => void putPair(place, place.room.node(place.name, changes));
+  return (place) => void putPair(place, place.pki.node(place.name, changes));
 }
 
 function content(file: "certFile" | "keyFile", make: (good: Made) => string): BadFiles["spoil"] {
   return (place) => {
-    const good = place.room.node(place.name);
+    const good = place.pki.node(place.name);
     putPair(place, { ...good, [file === "certFile" ? "pem" : "keyPem"]: make(good) });
   };
 }
 
 export const BAD_FILES: readonly BadFiles[] = [
   {
-    what: "a key that is another certificate's",
+    what: "a key that belongs to another certificate",
     file: "keyFile",
     says: /does not belong to/,
     spoil: (place) => {
-      const { keyPem } = place.room.node(place.name);
-      putPair(place, { ...place.room.node(place.name), keyPem });
+      const { keyPem } = place.pki.node(place.name);
+      putPair(place, { ...place.pki.node(place.name), keyPem });
     },
   },
   {
-    what: "a certificate that is cut off",
+    what: "a truncated certificate",
     file: "certFile",
     says: /truncated/,
     spoil: content("certFile", ({ pem }) => pem.slice(0, pem.length / 2)),
   },
   {
-    what: "a key that is cut off",
+    what: "a truncated key",
     file: "keyFile",
     says: /truncated/,
     spoil: content("keyFile", ({ keyPem }) => keyPem.slice(0, keyPem.length / 2)),
@@ -135,7 +135,7 @@ export const BAD_FILES: readonly BadFiles[] = [
     file: "certFile",
     says: /does not exist/,
     spoil: (place) => {
-      const { keyPem } = place.room.node(place.name);
+      const { keyPem } = place.pki.node(place.name);
       removePair(place);
       writeSecret(place.keyFile, keyPem);
     },
@@ -145,7 +145,7 @@ export const BAD_FILES: readonly BadFiles[] = [
     file: "keyFile",
     says: /is a directory/,
     spoil: (place) => {
-      const { pem } = place.room.node(place.name);
+      const { pem } = place.pki.node(place.name);
       removePair(place);
       writeSecret(place.certFile, pem);
       mkdirSync(place.keyFile);
@@ -171,7 +171,7 @@ export const BAD_FILES: readonly BadFiles[] = [
     spoil: certificate({ usages: [CLIENT_AUTH] }),
   },
   {
-    what: "a certificate that may be a server only",
+    what: "a server-only certificate",
     file: "certFile",
     says: /does not allow clientAuth/,
     uses: ["peer"],
@@ -185,7 +185,7 @@ export const BAD_FILES: readonly BadFiles[] = [
     spoil: certificate({ alternativeNames: sequence(dnsName("another-node")) }),
   },
   {
-    what: "a certificate of another authority",
+    what: "a certificate from another CA",
     file: "certFile",
     says: /does not chain to a CA/,
     uses: ["peer"],
@@ -211,11 +211,11 @@ function unreadable(): readonly BadFiles[] {
   if (process.getuid?.() === 0) return [];
   return [
     {
-      what: "a key that may not be read",
+      what: "an unreadable key",
       file: "keyFile",
       says: /permission denied/,
       spoil: (place) => {
-        const { pem, keyPem } = place.room.node(place.name);
+        const { pem, keyPem } = place.pki.node(place.name);
         removePair(place);
         writeSecret(place.certFile, pem);
         writeFileSync(place.keyFile, keyPem, { mode: 0 });
