@@ -1,15 +1,15 @@
-/** The ids of `ids.md`, by which tests and comments name known faults and expectations. */
+/** The IDs in `ids.md`, by which tests and comments refer to known faults and expectations. */
 import { readFileSync } from "node:fs";
 
-/** As the page writes them: R, C, S and O with two digits, D and F as they are counted. */
+/** The format in that file: R, C, S and O have two digits, while D and F are not zero-padded. */
 const ID = /\b(?:[RCSO]\d{2}|D\d{1,2}|F\d{1,3})\b/g;
 const ROW = /^\| ((?:[RCSO]\d{2}|D\d{1,2}|F\d{1,3})) \| .+ \|$/gm;
 const WAITING = "## Waiting for what they are about";
 
 export interface ExplainedIds {
-  /** What a test has to show. */
+  /** IDs that some test must cover. */
   readonly shown: readonly string[];
-  /** What no test can show yet. */
+  /** IDs that no test can cover yet. */
   readonly waiting: readonly string[];
 }
 

@@ -1,14 +1,14 @@
 /**
- * With `STALLS` set a test's own thread stands still now and then, where a busy machine does most harm: right after a look at the
- * clock, and right after a short timer was set, until that is due. A test that fails by it would fail by itself one day.
+ * With `STALLS` set, a test's thread is paused at random, at the points where a busy machine does most harm: right after reading the
+ * clock, and right after setting a short timer, until that is due. A test that fails under these stalls is flaky.
  */
 import { afterEach, beforeEach } from "vitest";
 
-const STALLS_A_TEST = 12;
-/** Longer than any slice of work. */
-const AFTER_LOOK_MS = 15;
+const STALLS_PER_TEST = 12;
+/** Longer than any time slice. */
+const AFTER_CLOCK_READ_MS = 15;
 const TIMER_MS = { min: 5, max: 400 };
-/** Of the stack: this file's frames, then the callers. */
+/** The stack lines to check. They follow this file's own frames. */
 const CALLERS = { from: 3, to: 6 };
 const OUR_CODE = /\/(?:packages\/\w+\/src|test)\//;
 
@@ -17,13 +17,13 @@ interface Stalls {
   occasions: number;
 }
 
-/** This file runs anew for each file of tests, also where they share a process. */
+/** This module is evaluated again for each test file, even if the files share a process. */
 const shared = globalThis as { stalls?: Stalls };
 
 function install(): Stalls {
   const stalls: Stalls = { left: 0, occasions: 0 };
   const cell = new Int32Array(new SharedArrayBuffer(4));
-  /** The first occasions of a test most likely, so that short tests have some and long ones get on. */
+  /** Stalls are most likely early in a test, so that short tests get some and long ones still finish. */
   const mayStall = (durationMs: number): void => {
     if (stalls.left === 0 || Math.random() * (2 + stalls.occasions++ / 3) >= 1) return;
     const callers = new Error().stack!.split("\n").slice(CALLERS.from, CALLERS.to);
@@ -34,7 +34,7 @@ function install(): Stalls {
   const now = performance.now.bind(performance);
   performance.now = () => {
     const nowMs = now();
-    mayStall(AFTER_LOOK_MS);
+    mayStall(AFTER_CLOCK_READ_MS);
     return nowMs;
   };
   globalThis.setTimeout = new Proxy(setTimeout, {
@@ -50,6 +50,6 @@ function install(): Stalls {
 
 if (process.env["STALLS"] !== undefined) {
   const stalls = (shared.stalls ??= install());
-  beforeEach(() => void Object.assign(stalls, { left: STALLS_A_TEST, occasions: 0 }));
+  beforeEach(() => void Object.assign(stalls, { left: STALLS_PER_TEST, occasions: 0 }));
   afterEach(() => void Object.assign(stalls, { left: 0 }));
 }

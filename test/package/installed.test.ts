@@ -1,4 +1,4 @@
-/** The package as others install it: elsewhere, with their package manager, from a file or a git address. */
+/** The package as users install it: outside the repository, with npm or pnpm, from a file or a git URL. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -15,7 +15,7 @@ const VITEST = join(repository, "node_modules/vitest/vitest.mjs");
 const COMPILER = join(repository, "node_modules/typescript/bin/tsc");
 
 const outside = new Outside();
-/** Installed side by side: most of it is waiting. Each has its folder, and fails only the tests that need it. */
+/** The installations run concurrently, as they mostly wait. Each has its own folder, and fails only the tests that need it. */
 const installed = { npmFile: later(), pnpmFile: later(), npmGit: later(), pnpmGit: later() };
 
 beforeAll(async () => {
@@ -23,7 +23,7 @@ beforeAll(async () => {
   const { address, commit } = await outside.publish();
   const allowed = `ferrite-server@${address}#${commit}`;
   const denied = "--allow-build=!msgpackr-extract";
-  // By itself: what pnpm says first is the refusal, and not that somebody else holds what it needs.
+  // Runs alone, so that pnpm's first message is the refusal and not a wait for another process's lock.
   const refused = await outside.refusal(outside.folder("pnpm-refused"), "pnpm", "add", address);
   installed.npmFile.begin(() => install("npm-file", ["npm", "install", file]));
   installed.pnpmFile.begin(() => install("pnpm-file", ["pnpm", "add", denied, file]));
@@ -40,10 +40,10 @@ afterAll(async () => {
   outside.remove();
 });
 
-/** A folder that is being filled. */
+/** A promise of an installation's folder. `begin` starts the installation. */
 function later(): { readonly folder: Promise<string>; begin(work: () => Promise<string>): void } {
   const { promise, resolve } = Promise.withResolvers<string>();
-  // The test that needs it is told; until then nobody listens.
+  // Avoids an unhandled rejection. The test that awaits the folder gets the error.
   promise.catch(() => undefined);
   return { folder: promise, begin: (work) => resolve(work()) };
 }
@@ -80,15 +80,15 @@ async function expectItWorks(folder: string): Promise<void> {
 }
 
 describe("the package", () => {
-  test("works where npm installed it from a file", async () => {
+  test("works when installed by npm from a file", async () => {
     await expectItWorks(await installed.npmFile.folder);
   });
 
-  test("works where pnpm installed it from a file", async () => {
+  test("works when installed by pnpm from a file", async () => {
     await expectItWorks(await installed.pnpmFile.folder);
   });
 
-  test("brings `ferrite dev`: three nodes that share their keys, gossip, and have the console", async () => {
+  test("includes `ferrite dev`, whose three nodes replicate keys, gossip and serve the console", async () => {
     const folder = await installed.npmFile.folder;
     const ports = await freeClusterPorts(3);
     const ferrite = await LaunchedFerrite.start({
@@ -104,7 +104,7 @@ describe("the package", () => {
       }
       for (const client of clients) {
         expect(await client.call("EXISTS", "key0", "key1", "key2")).toBe(3);
-        await until("both others hear it", async () => {
+        await until("the node has two gossip neighbours", async () => {
           const fields = (await client.call("FERRITE.GOSSIP")) as unknown[];
           return fields[fields.indexOf("neighbours") + 1] === 2;
         });
@@ -165,7 +165,7 @@ describe("the package", () => {
     await expectEndsWithLauncher(single, ports.base);
   });
 
-  test("runs the manual's examples in both languages, and the compiler knows its types", async () => {
+  test("runs the manual's examples as TypeScript and JavaScript, and they type-check", async () => {
     const folder = await installed.npmFile.folder;
     lendTools(folder);
     const tested = writeExample(folder, "Tests with Vitest", "vitest.test");
@@ -186,11 +186,11 @@ describe("the package", () => {
     await outside.run(folder, process.execPath, COMPILER, ...strict, "--types", "node", ...typed);
   });
 
-  test("works where npm compiled it from a git address", async () => {
+  test("works when built by npm from a git URL", async () => {
     await expectItWorks(await installed.npmGit.folder);
   });
 
-  test("works where pnpm did so, allowed by the line that its refusal prints", async () => {
+  test("works when built by pnpm from a git URL, with the --allow-build value from pnpm's error message", async () => {
     await expectItWorks(await installed.pnpmGit.folder);
   });
 });

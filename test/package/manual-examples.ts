@@ -1,16 +1,16 @@
-/** The examples of docs/using/embedding.md as the files that a reader makes of them, in both languages. */
+/** Extracts the examples of docs/using/embedding.md into TypeScript and JavaScript files, as a reader would. */
 import { readFileSync, symlinkSync, writeFileSync, mkdirSync, existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { repository } from "../repository/planted-tree.ts";
 
-/** What the examples use besides the package, where it lies here: nothing is fetched for it. */
+/** The examples' other dependencies, with their paths in this repository, so that nothing is downloaded. */
 const TOOLS: Readonly<Record<string, string>> = {
   redis: "test/node_modules/redis",
   vitest: "node_modules/vitest",
   "@types/node": "node_modules/@types/node",
 };
 
-/** The first block of code below a heading. @throws when there is none */
+/** Returns the first code block below a heading. Throws if there is none. */
 function exampleBelow(heading: string): string {
   const page = readFileSync(join(repository, "docs/using/embedding.md"), "utf8");
   const chapter = page.split(/^## /m).find((text) => text.startsWith(`${heading}\n`));
@@ -27,11 +27,11 @@ export function writeExample(folder: string, heading: string, name: string): [st
   return files;
 }
 
-/** Lets the folder's programs find the tools. */
+/** Symlinks those dependencies into the folder's node_modules. */
 export function lendTools(folder: string): void {
-  for (const [name, place] of Object.entries(TOOLS)) {
+  for (const [name, path] of Object.entries(TOOLS)) {
     const link = join(folder, "node_modules", name);
     mkdirSync(dirname(link), { recursive: true });
-    if (!existsSync(link)) symlinkSync(join(repository, place), link);
+    if (!existsSync(link)) symlinkSync(join(repository, path), link);
   }
 }

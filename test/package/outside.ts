@@ -1,4 +1,4 @@
-/** A place outside the repository, with the package in the two forms in which others get it. */
+/** A directory outside the repository, with the package as a tarball and as a git repository. */
 import { execFile } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -10,10 +10,10 @@ import { repository } from "../repository/planted-tree.ts";
 const PNPM = join(repository, "toolchain/node_modules/pnpm/bin/pnpm.mjs");
 
 /**
- * What `npm test` tells its own children of this repository, and no stranger's shell knows. With the log level of
- * `npm run --silent` pnpm refuses without a word.
+ * Variables that `npm test` passes to its children, but that a user's shell would not have. With the log level of `npm run --silent`,
+ * for example, pnpm fails without a message.
  */
-const OF_THIS_RUN =
+const TEST_RUN_VARIABLES =
   /^(npm_(package|lifecycle|config_(local_prefix|ignore_scripts|loglevel))|FERRITE_|NODE_(OPTIONS|ENV)$|VITEST|INIT_CWD|CI$)/i;
 
 export interface Output {
@@ -26,29 +26,29 @@ export class Outside {
   readonly #environment: NodeJS.ProcessEnv;
 
   constructor() {
-    const kept = Object.entries(process.env).filter(([name]) => !OF_THIS_RUN.test(name));
+    const kept = Object.entries(process.env).filter(([name]) => !TEST_RUN_VARIABLES.test(name));
     const tools = [dirname(process.execPath), join(repository, "toolchain/node_modules/.bin")];
     const path = [...tools, process.env["PATH"]].join(delimiter);
     this.#environment = { ...Object.fromEntries(kept), PATH: path, NO_COLOR: "1" };
   }
 
-  /** An empty folder. */
+  /** Creates an empty folder. */
   folder(name: string): string {
     const path = join(this.root, name);
     mkdirSync(path);
     return path;
   }
 
-  /** Rejects with what the program printed when it fails. */
+  /** Runs a program. Rejects with its output if it fails. */
   run(folder: string, program: string, ...args: readonly string[]): Promise<Output> {
     return promisify(execFile)(program, args, { cwd: folder, env: this.#environment });
   }
 
-  /** What a program printed, in either stream, before it failed. */
+  /** Runs a program that must fail, and returns its stdout and stderr. */
   async refusal(folder: string, program: string, ...args: readonly string[]): Promise<string> {
     try {
       const { stdout } = await this.run(folder, program, ...args);
-      throw new Error(`${program} ${args.join(" ")} did what it was to refuse:\n${stdout}`);
+      throw new Error(`${program} ${args.join(" ")} succeeded, but should have failed:\n${stdout}`);
     } catch (error) {
       if (!(error instanceof Error && "stdout" in error && "stderr" in error)) throw error;
       return `${String(error.stdout)}${String(error.stderr)}`;
@@ -71,7 +71,7 @@ export class Outside {
     return join(folder, "node_modules", name, "bin/node");
   }
 
-  /** The `.tgz`, as `npm run package` makes it from what is compiled. */
+  /** Builds the `.tgz` from the compiled output, as `npm run package` does. */
   async pack(): Promise<string> {
     await this.run(repository, process.execPath, "scripts/package/build.mjs");
     await this.run(repository, process.execPath, PNPM, "pack", "--pack-destination", this.root);
@@ -79,7 +79,7 @@ export class Outside {
     return join(this.root, `${name}-${version}.tgz`);
   }
 
-  /** A git address of the tree as it is now, committed or not, and the commit that has it. */
+  /** Commits the working tree, with uncommitted changes, to a separate repository. Returns its URL and the commit. */
   async publish(): Promise<{ readonly address: string; readonly commit: string }> {
     const store = join(this.root, "ferrite.git");
     const git = (...args: readonly string[]): Promise<Output> =>
