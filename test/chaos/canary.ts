@@ -18,7 +18,7 @@ export const CANARIES: Readonly<Record<string, Canary | undefined>> = {
     // Read through a write, because a read might not wait for entries that the node lacks.
     const value = await ask(machines, "GETSET", key, "");
     await ask(machines, "SET", key, value.replace(token, ""));
-    return `the acknowledged token ${token} is taken out of ${key}`;
+    return `the acknowledged token ${token} is removed from ${key}`;
   },
   "doubled-write": async (machines, history) => {
     const { key, call } = lastAppend(history);
@@ -36,14 +36,14 @@ export const CANARIES: Readonly<Record<string, Canary | undefined>> = {
     const { operations } = history;
     const counted = operations.filter((each) => each.key === key && each.outcome === "ok");
     await ask(machines, "SET", key, String(counted.filter(isWrite).length - 1));
-    return `${key} is set to one less than was acknowledged`;
+    return `${key} is set to one less than its acknowledged increments`;
   },
   "stale-read": (_machines, history) => {
     const read = last(history, (each) => {
       return isLinearizableRead(each) && hasWriteBefore(history, each);
     });
     read.result = null;
-    return Promise.resolve(`a linearizable read of ${read.key} is said to have found nothing`);
+    return Promise.resolve(`a linearizable read of ${read.key} is recorded as a miss`);
   },
 };
 

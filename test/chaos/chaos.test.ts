@@ -1,4 +1,4 @@
-/** The whole program, briefly: it finds nothing in a cluster that keeps its promises, and everything in one that does not. */
+/** Short runs of `pnpm chaos`. It must find no violation in a correct cluster, and must find every injected one. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -11,11 +11,11 @@ import { isPossible } from "./own-namespaces.ts";
 const MAIN = fileURLToPath(new URL("main.ts", import.meta.url));
 const CONDITIONS = ["--conditions=@ferrite/source", "--disable-warning=ExperimentalWarning"];
 const MINUTES = process.env["FERRITE_CHAOS_MINUTES"] ?? "1.2";
-const SECONDS_OF_A_CANARY = "0.1";
-/** A run that lasts so much longer than the time it was given is stuck: it says where, and is ended. */
+const CANARY_MINUTES = "0.1";
+/** A run that exceeds its requested duration by this much is stuck. The test prints diagnostics and kills it. */
 const STUCK_AFTER_MS = 150_000;
 const DUMP_MS = 5000;
-const GIST_LINE_CHARACTERS_MAX = 200;
+const SUMMARY_LINE_CHARACTERS_MAX = 200;
 
 interface Run {
   readonly child: ChildProcess;
@@ -40,7 +40,7 @@ function chaos(...words: readonly string[]): Run {
   running.add(child);
   const limitMs = minutesOf(words) * 60_000 + STUCK_AFTER_MS;
   let output = "";
-  const watch = setTimeout(() => void tellAndEnd(child, dumps, output), limitMs);
+  const watch = setTimeout(() => void diagnoseAndKill(child, dumps, output), limitMs);
   for (const stream of [child.stdout, child.stderr])
     stream.on("data", (bytes: Buffer) => (output += bytes.toString()));
   const ended = new Promise<number | null>((resolve) => {
@@ -53,53 +53,53 @@ function chaos(...words: readonly string[]): Run {
   return { child, output: () => output, ended };
 }
 
-/** 0 when it is given none, or no number. */
+/** Returns 0 if `--minutes` is missing or not a number. */
 function minutesOf(words: readonly string[]): number {
   const at = words.indexOf("--minutes");
   return (at < 0 ? 0 : Number(words[at + 1])) || 0;
 }
 
-/** Shows what a run that does not end is doing: what it said last, how long it has computed, and what it waits for, if it waits. */
-async function tellAndEnd(child: ChildProcess, dumps: string, said: string): Promise<void> {
-  report(`chaos: ${child.spawnargs.slice(-4).join(" ")} did not end\n${said.slice(-2000)}`);
+/** Prints a stuck run's last output, CPU time, stack and open handles, and then kills it. */
+async function diagnoseAndKill(child: ChildProcess, dumps: string, lastOutput: string): Promise<void> {
+  report(`chaos: ${child.spawnargs.slice(-4).join(" ")} did not exit\n${lastOutput.slice(-2000)}`);
   const scheduling = `/proc/${child.pid}/schedstat`;
   if (existsSync(scheduling)) {
     const [computedNs] = readFileSync(scheduling, "utf8").split(" ");
-    report(`its main thread has computed for ${Math.round(Number(computedNs) / 1e6)} ms`);
-  } else report("it has ended itself: something that it started holds its output open");
+    report(`its main thread has used ${Math.round(Number(computedNs) / 1e6)} ms of CPU time`);
+  } else report("it has exited, but one of its child processes holds its output open");
   child.kill("SIGUSR2");
   await pause(DUMP_MS);
-  // One that is already being taken apart writes none, and ends with the signal.
+  // A process that is already shutting down writes no diagnostic report, and the signal kills it.
   for (const name of existsSync(dumps) ? readdirSync(dumps) : []) {
     const dump = JSON.parse(readFileSync(join(dumps, name), "utf8"));
     report(JSON.stringify({ stack: dump.javascriptStack, handles: dump.libuv }));
   }
   child.kill("SIGKILL");
-  // Whoever else holds them: the run is over, and `close` has to come.
+  // Another process may still hold the pipes. Destroy them, so that `close` is emitted.
   child.stdout?.destroy();
   child.stderr?.destroy();
 }
 
-/** What a run that found something leaves for people to look at. */
+/** The directory in which a failed run keeps its logs and data. Registers it for cleanup. */
 function keptDirectory(output: string): string {
   const directory = /logs and data are kept in (\S+)/.exec(output)?.[1] ?? "";
   if (directory.startsWith(tmpdir())) kept.push(directory);
   return directory;
 }
 
-/** Its seed, its faults and what it found, on one line: the sum of a CI run repeats few lines of a failure. */
-function gistOf(output: string): string {
+/** The run's seed, faults and violations on one line, because the CI summary shows only a few lines of a failure. */
+function summaryOf(output: string): string {
   const lines = output.split("\n").filter((line) => line !== "" && !line.startsWith("|"));
-  return lines.map((line) => line.trim().slice(0, GIST_LINE_CHARACTERS_MAX)).join(" / ");
+  return lines.map((line) => line.trim().slice(0, SUMMARY_LINE_CHARACTERS_MAX)).join(" / ");
 }
 
-it(`${MINUTES} minutes of every kind of fault on three nodes break no promise`, async () => {
+it(`finds no violation in ${MINUTES} minutes of all kinds of faults on three nodes`, async () => {
   const { output, ended } = chaos("--minutes", MINUTES);
   const code = await ended;
   const text = output();
   for (const line of text.split("\n")) report(line);
   keptDirectory(text);
-  expect(text, gistOf(text)).toContain("chaos: nothing found");
+  expect(text, summaryOf(text)).toContain("chaos: nothing found");
   expect(code).toBe(0);
 });
 
@@ -114,11 +114,11 @@ it("reads without leases stay linearizable through partitions, pauses and crashe
   );
   const code = await ended;
   keptDirectory(output());
-  expect(output(), gistOf(output())).toContain("chaos: nothing found");
+  expect(output(), summaryOf(output())).toContain("chaos: nothing found");
   expect(code).toBe(0);
 });
 
-describe("a promise broken on purpose is found", () => {
+describe("an injected violation is detected", () => {
   it.each([
     ["lost-write", /lists? .*: /],
     ["doubled-write", /duplicate: list:/],
@@ -126,45 +126,45 @@ describe("a promise broken on purpose is found", () => {
     ["lost-increment", /counters .*: counter:/],
     ["stale-read", /registers linearizable: register:/],
   ])("%s", async (canary, finding) => {
-    const { output, ended } = chaos("--minutes", SECONDS_OF_A_CANARY, "--canary", canary);
+    const { output, ended } = chaos("--minutes", CANARY_MINUTES, "--canary", canary);
     const code = await ended;
-    expect(output(), gistOf(output())).toMatch(finding);
+    expect(output(), summaryOf(output())).toMatch(finding);
     expect(code).toBe(1);
     const directory = keptDirectory(output());
     expect(readdirSync(directory)).toEqual(expect.arrayContaining(["node1", "node1.log"]));
   });
 });
 
-describe("however it ends, nothing of it goes on", () => {
-  it.each(["SIGINT", "SIGTERM"] as const)("by %s", async (signal) => {
+describe("a run leaves no process or mount behind", () => {
+  it.each(["SIGINT", "SIGTERM"] as const)("after %s", async (signal) => {
     const { child, output, ended } = chaos("--minutes", "1", "--faults", "disk-full,pause");
-    await until("a fault was made", () => / s {2}(disk|pause)/.test(output()));
+    await until("a fault was injected", () => / s {2}(disk|pause)/.test(output()));
     const nodes = nodesOf(child.pid!);
     expect(nodes).toHaveLength(3);
     child.kill(signal);
     expect(await ended).toBe(1);
-    expect(output()).toContain("it was ended before its time");
+    expect(output()).toContain("the run was interrupted");
     await until("its nodes are gone", () => nodes.every((pid) => !existsSync(`/proc/${pid}`)));
     expect(readFileSync("/proc/mounts", "utf8")).not.toContain("ferrite-small-disk");
     keptDirectory(output());
   });
 
-  it("by SIGKILL", async () => {
+  it("after SIGKILL", async () => {
     const { child, output, ended } = chaos("--minutes", "1", "--faults", "pause,disk");
-    await until("a fault was made", () => / s {2}(disk|pause)/.test(output()));
+    await until("a fault was injected", () => / s {2}(disk|pause)/.test(output()));
     const nodes = nodesOf(child.pid!);
     const directories = nodes.flatMap(workingDirectory);
     child.kill("SIGKILL");
     await ended;
-    // One that stands still ends when it goes on.
-    for (const pid of nodes) resumeIfThere(pid);
+    // A paused node exits only once it is resumed.
+    for (const pid of nodes) resumeIfAlive(pid);
     await until("its nodes are gone", () => nodes.every((pid) => !existsSync(`/proc/${pid}`)));
     expect(readFileSync("/proc/mounts", "utf8")).not.toContain("ferrite-small-disk");
     kept.push(...directories);
   });
 });
 
-it("says what is wrong with its arguments", async () => {
+it("exits with 2 and names the invalid argument", async () => {
   for (const words of [
     ["--faults", "earthquake"],
     ["--nodes", "4"],
@@ -178,7 +178,7 @@ it("says what is wrong with its arguments", async () => {
 
 const canUseNamespaces = isPossible({ network: true });
 if (!canUseNamespaces) report("no network namespaces here: the run in them is skipped");
-it.skipIf(!canUseNamespaces)("works in network namespaces as well", async () => {
+it.skipIf(!canUseNamespaces)("finds no violation when the nodes run in network namespaces", async () => {
   const { output, ended } = chaos(
     "--network",
     "namespaces",
@@ -189,7 +189,7 @@ it.skipIf(!canUseNamespaces)("works in network namespaces as well", async () => 
   );
   const code = await ended;
   keptDirectory(output());
-  expect(output(), gistOf(output())).toContain("chaos: nothing found");
+  expect(output(), summaryOf(output())).toContain("chaos: nothing found");
   expect(code).toBe(0);
 });
 
@@ -199,7 +199,7 @@ function nodesOf(pid: number): number[] {
   return children.split(" ").filter(Boolean).map(Number);
 }
 
-/** None of a process that has ended since: a helper of the run, or a node that a fault has ended. */
+/** Returns an empty list if the process has exited, such as a helper of the run or a node that a fault killed. */
 function workingDirectory(pid: number): string[] {
   try {
     const words = readFileSync(`/proc/${pid}/environ`, "utf8").split("\0");
@@ -211,8 +211,8 @@ function workingDirectory(pid: number): string[] {
   }
 }
 
-/** Those that do not stand still are ending at this moment. */
-function resumeIfThere(pid: number): void {
+/** Nodes that were not paused may have exited already. */
+function resumeIfAlive(pid: number): void {
   try {
     process.kill(pid, "SIGCONT");
   } catch (error) {

@@ -12,28 +12,28 @@ const FAULT: MadeFault = {
   wellMs: 4000,
 };
 
-describe("the gap that a fault made", () => {
-  it("is the longest time between two acknowledged writes that it touches", () => {
+describe("the unavailability window of a fault", () => {
+  it("is the longest interval between two acknowledged writes that overlaps the fault", () => {
     const acknowledgedMs = [100, 900, 1400, 3900, 4300, 9000];
     expect(gapsOf(FAULT, [{ node: 1, acknowledgedMs }])).toEqual([2500]);
   });
 
-  it("may have begun before it, and goes on to the end of what is known", () => {
+  it("may start before the fault, and lasts until recovery if no later write is acknowledged", () => {
     expect(gapsOf(FAULT, [{ node: 1, acknowledgedMs: [200, 2200] }])).toEqual([2000]);
     expect(gapsOf(FAULT, [{ node: 1, acknowledgedMs: [950] }])).toEqual([3050]);
   });
 
-  it("is not that of clients of the node it hit", () => {
+  it("ignores the clients of the node that the fault hit", () => {
     expect(gapsOf(FAULT, [{ node: 0, acknowledgedMs: [] }])).toEqual([]);
   });
 
-  it("is the time to the first write behind its end, for everybody, when it leaves no majority", () => {
+  it("is the time from the fault's end to each client's first write if the fault leaves no quorum", () => {
     const fault = { ...FAULT, keepsMajority: false };
     expect(gapsOf(fault, [{ node: 0, acknowledgedMs: [900, 3250, 3300] }])).toEqual([250]);
   });
 });
 
-it("two faults at once leave no majority when together they hit one", () => {
+it("two overlapping faults leave no quorum if together they hit a majority of the nodes", () => {
   const other = { ...FAULT, hit: [1], startedMs: 500, endedMs: 2000 };
   expect(joined([FAULT, other], 3)).toMatchObject({
     hit: [0, 1],
@@ -45,7 +45,7 @@ it("two faults at once leave no majority when together they hit one", () => {
   expect(joined([FAULT], 3).keepsMajority).toBe(true);
 });
 
-it("statistics name gaps that there were, and none of none", () => {
+it("the statistics are percentiles of the measured windows, or null if there are none", () => {
   expect(statisticsOf([])).toBeNull();
   expect(statisticsOf([5, 1, 3])).toEqual({ count: 3, p50Ms: 3, p99Ms: 5, maxMs: 5 });
 });

@@ -98,7 +98,7 @@ export class Machines {
     });
     child.once("exit", (code, signal) => {
       if (this.#ending.has(index)) return;
-      this.unexpectedEnds.push(`${this.name(index)} ended by itself: ${signal ?? `code ${code}`}`);
+      this.unexpectedEnds.push(`${this.name(index)} exited unexpectedly: ${signal ?? `code ${code}`}`);
     });
   }
 

@@ -6,17 +6,17 @@ import { ALL_FAULTS, faultsNamed } from "./faults/all-faults.ts";
 import type { FaultKind } from "./faults/fault.ts";
 
 export const USAGE = `usage: pnpm chaos [options]
-  --minutes N       how long faults are made (default 1)
+  --minutes N       how long faults are injected (default 1)
   --nodes 3|5       how many nodes (default 3)
-  --seed S          of the schedule and of what clients ask for (default: drawn, and printed)
+  --seed S          seed of the fault schedule and the requests (default: random, and printed)
   --faults A,B      only these kinds, or only these families (partition, line, pause, kill, disk ...)
   --network KIND    proxy (default) or namespaces
   --clients N       clients per node (default 10)
-  --think MS        middle of a client's pause between two requests (default 30)
-  --canary NAME     break a promise on purpose, so that the run has to fail: ${Object.keys(CANARIES).join(", ")}
+  --think MS        a client's mean pause between two requests (default 30)
+  --canary NAME     inject a violation, so that the run must fail: ${Object.keys(CANARIES).join(", ")}
   --reads LEVEL     set default-read-consistency to linearizable or session (default: not set, which gives lease)
-  --keep            keep logs and data of a run that found nothing as well
-  --list            print the kinds of faults and end`;
+  --keep            keep logs and data even if the run finds no violation
+  --list            print the kinds of faults and exit`;
 
 export interface ChaosOptions {
   readonly minutes: number;

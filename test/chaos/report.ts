@@ -73,10 +73,10 @@ export function renderReport(report: ChaosReport): string {
   return [
     `${report.nodes} nodes, ${report.clients} clients, ${seconds} s, seed ${report.seed}; ${report.network}`,
     `${made} faults, ${operations} operations`,
-    ...Object.entries(report.missing).map(([kind, why]) => `not made: ${kind}, ${why}`),
+    ...Object.entries(report.missing).map(([kind, why]) => `skipped: ${kind}, ${why}`),
     "",
     ...table(
-      ["fault", "made", "gap p50", "p99", "max", "ready again p50", "max"],
+      ["fault", "count", "gap p50", "p99", "max", "ready again p50", "max"],
       report.faults.map(({ kind, made: count, gaps, recovery }) => [
         kind,
         String(count),

@@ -128,7 +128,7 @@ export class ChaosRun {
 
   async #check(machines: Machines, history: History): Promise<void> {
     if (this.#ports.abort.aborted)
-      return this.#addVerdict("run", 0, ["it was ended before its time"]);
+      return this.#addVerdict("run", 0, ["the run was interrupted"]);
     if (this.#verdicts.some(({ violations }) => violations.length > 0)) return;
     const canary = this.#options.canary;
     if (canary !== null) this.#ports.print(`canary: ${await canary(machines, history)}`);
@@ -187,7 +187,7 @@ export class ChaosRun {
     const which = fault.keepsMajority ? "longest write gap" : "first write after";
     const gap =
       gaps === null
-        ? "no client was spared"
+        ? "all clients were affected"
         : `${which} ${Math.round(gaps.maxMs)} ms, of ${gaps.count} probes`;
     const lasted = inSeconds(endedMs - startedMs);
     const ready = inSeconds(wellMs - endedMs);

@@ -1,6 +1,6 @@
 /**
- * One machine of three runs into everything that an ordinary machine runs into: a full disk, a full volume for its log
- * lines, no file descriptor left, a minute in which it stands still. The others' clients notice nothing.
+ * One of three nodes suffers common machine problems: a full data disk, a full log volume, file descriptor exhaustion and a one-minute
+ * pause. The clients of the other nodes must see no error.
  */
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { connect } from "node:net";
@@ -16,12 +16,15 @@ const MEBIBYTE = 1024 ** 2;
 const TROUBLED = 0;
 const OTHERS = [1, 2];
 const NODES = [TROUBLED, ...OTHERS];
-/** Enough for all that is written here, when nothing else fills it. */
+/** Large enough for all writes of these tests, unless a test fills it. */
 const DISK_BYTES = 256 * MEBIBYTE;
 const SEGMENT_BYTES = MEBIBYTE;
 const DESCRIPTORS_MAX = 256;
 const SUSPENDED_MS = 60_000;
-/** For so long a node goes on answering reads that can take nothing more in: longer than a busy machine takes to ask, and less than that. */
+/**
+ * How long a node that cannot store new entries keeps serving reads. It is longer than a busy machine needs to send the test's reads,
+ * and shorter than SUSPENDED_MS.
+ */
 const STALENESS_MS = 50_000;
 const VALUE = "x".repeat(10_000);
 const TIMEOUT_MS = 900_000;
@@ -65,7 +68,7 @@ afterAll(async () => {
   if (directory !== undefined) rmSync(directory, { recursive: true });
 });
 
-/** More than the log reserves ahead, through another node. */
+/** Writes more than the log preallocates, through a healthy node. */
 async function writeSegments(prefix: string): Promise<void> {
   const client = await cluster.client(OTHERS[0]);
   for (let at = 0; at < (4 * SEGMENT_BYTES) / VALUE.length; at++) {
@@ -78,8 +81,8 @@ function textOf(reply: RespValue): string {
   return reply instanceof RespError ? reply.text : JSON.stringify(reply);
 }
 
-/** By itself it takes part again, and has all that the others have. */
-async function isBack(): Promise<void> {
+/** Waits until the node has rejoined without help and has caught up. */
+async function waitUntilCaughtUp(): Promise<void> {
   await cluster.ready(TROUBLED);
   const client = await cluster.client(OTHERS[0]);
   const mark = `back:${Date.now()}`;
@@ -90,51 +93,51 @@ async function isBack(): Promise<void> {
   });
 }
 
-/** No client of the others got an error, and nobody lost anything. */
-async function othersNoticedNothing(): Promise<void> {
+/** Checks that no write through the healthy nodes was refused or had an unknown outcome. */
+async function expectNoErrorsOnOthers(): Promise<void> {
   await load.acknowledged(20);
   expect(load.count("refused") + load.count("unknown")).toBe(0);
   load.mark();
 }
 
 it.skipIf(!canMount)(
-  "goes on without room for data and log lines, serves local reads, and takes writes again by itself",
+  "serves local reads while its data and log disks are full, and recovers when space is freed",
   async () => {
     data.fill();
     logs.fill();
     await writeSegments("full");
-    await until("the node refuses writes for want of room", async () => {
+    await until("the node refuses writes for lack of disk space", async () => {
       return textOf(await cluster.call(TROUBLED, "SET", "refused", "1")).startsWith("NOSPACE ");
     });
     const client = await cluster.client(TROUBLED);
     // The node cannot store the latest writes, so it must not serve a linearizable read.
     expect(textOf(await client.call("STRLEN", "full:0"))).toMatch(/^CLUSTERDOWN /);
     expect(await client.call("FERRITE.CONSISTENCY", "local")).toBe("OK");
-    await until("it serves what it has", async () => {
+    await until("the node serves a local read", async () => {
       return (await client.call("STRLEN", "full:0")) === VALUE.length;
     });
     client.close();
     const { httpPort } = cluster.nodes[TROUBLED];
     const alive = await fetch(`http://127.0.0.1:${httpPort}/livez`);
     expect(`${alive.status} ${await alive.text()}`).toBe("200 ok\n");
-    await othersNoticedNothing();
+    await expectNoErrorsOnOthers();
     data.relieve();
     logs.relieve();
-    await isBack();
+    await waitUntilCaughtUp();
   },
   TIMEOUT_MS,
 );
 
 it.skipIf(!canMount)(
-  "keeps its log when clients have taken every descriptor that there is",
+  "keeps appending to its Raft log when clients have used up all file descriptors",
   async () => {
     const { port, httpPort } = cluster.nodes[TROUBLED];
     for (let at = 0; at < DESCRIPTORS_MAX; at++) {
-      // Refused once there is no descriptor left: that is what this comes to.
+      // Connections are refused once no descriptor is left, which is the goal here.
       const client = await RespClient.connect(port, "127.0.0.1").catch(() => null);
       if (client !== null) idle.push(client);
     }
-    // `maxclients` keeps some back from those; nothing does from connections to another port.
+    // `maxclients` reserves some descriptors, but it does not limit connections to the HTTP port.
     const others = Array.from({ length: DESCRIPTORS_MAX }, () => connect(httpPort, "127.0.0.1"));
     for (const socket of others) socket.on("error", () => socket.destroy());
     const descriptors = `/proc/${cluster.pid(TROUBLED)}/fd`;
@@ -142,20 +145,20 @@ it.skipIf(!canMount)(
       return readdirSync(descriptors).length >= DESCRIPTORS_MAX;
     });
     await writeSegments("descriptors");
-    await othersNoticedNothing();
-    const greeted = idle.find((client) => client.isOpen);
-    await until("who is connected is served", async () => {
-      return (await greeted?.call("STRLEN", "descriptors:0")) === VALUE.length;
+    await expectNoErrorsOnOthers();
+    const openClient = idle.find((client) => client.isOpen);
+    await until("an open connection is served", async () => {
+      return (await openClient?.call("STRLEN", "descriptors:0")) === VALUE.length;
     });
     for (const client of idle.splice(0)) client.close();
     for (const socket of others) socket.destroy();
-    await isBack();
+    await waitUntilCaughtUp();
   },
   TIMEOUT_MS,
 );
 
 it.skipIf(!canMount)(
-  "honours nobody who was revoked while it stood still for a minute",
+  "rejects a user who was deleted while the node was paused for a minute",
   async () => {
     const administrator = await cluster.client(OTHERS[0]);
     expect(
@@ -163,7 +166,7 @@ it.skipIf(!canMount)(
     ).toBe("OK");
     await administrator.call("SET", "greeting", "old");
     const guest = await cluster.client(TROUBLED);
-    // Both were told to another node, and this one may have stood still meanwhile.
+    // Both writes went to another node, so this one may lag.
     await until("the guest is known", async () => {
       return (await guest.call("AUTH", "guest", "secret")) === "OK";
     });
@@ -172,24 +175,24 @@ it.skipIf(!canMount)(
     });
 
     process.kill(cluster.pid(TROUBLED), "SIGSTOP");
-    const answers = Array.from({ length: 50 }, () => guest.call("GET", "greeting"));
+    const replies = Array.from({ length: 50 }, () => guest.call("GET", "greeting"));
     const fromMs = performance.now();
     expect(await administrator.call("ACL", "DELUSER", "guest")).toBe(1);
     const revokedMs = Math.round(performance.now() - fromMs);
     await administrator.call("SET", "greeting", "new");
     await pause(SUSPENDED_MS - (performance.now() - fromMs));
-    await othersNoticedNothing();
+    await expectNoErrorsOnOthers();
     process.kill(cluster.pid(TROUBLED), "SIGCONT");
 
-    const served = (await Promise.allSettled(answers)).filter(
+    const served = (await Promise.allSettled(replies)).filter(
       ({ status, ...rest }) =>
         status === "fulfilled" && !("value" in rest && rest.value instanceof RespError),
     );
     expect(served).toEqual([]);
     report(
-      `the revocation was confirmed after ${revokedMs} ms, with one of three nodes standing still`,
+      `the revocation was confirmed after ${revokedMs} ms, with one of three nodes paused`,
     );
-    await isBack();
+    await waitUntilCaughtUp();
     expect(await cluster.call(TROUBLED, "GET", "greeting")).toBe("new");
     administrator.close();
     guest.close();
@@ -197,7 +200,7 @@ it.skipIf(!canMount)(
   TIMEOUT_MS,
 );
 
-it.skipIf(!canMount)("has lost no acknowledged write, nor has any other node", async () => {
+it.skipIf(!canMount)("no node has lost an acknowledged write", async () => {
   await load.stop();
   for (const node of NODES) expect(await load.violations(node)).toEqual([]);
 });

@@ -83,7 +83,7 @@ function invalidate(
   return operation(times, input, { output: { ended }, ...more });
 }
 
-/** What stands before the colon. */
+/** The kinds of the anomalies, which precede the colon in each message. */
 function kindsIn(operations: readonly AnswerOperation[]): string[] {
   return checkAnswers(operations).map((sentence) => /^answers, ([^:]+)/.exec(sentence)![1]);
 }
@@ -92,8 +92,8 @@ const elsewhere = { node: "b" };
 const everywhere = { node: "b", isLinearizable: true };
 const unknown = { outcome: "unknown", endMs: Infinity } as const;
 
-describe("answers that are kept", () => {
-  it("are found, deleted, invalidated and expire, and nobody has anything to say", () => {
+describe("the semantic cache checker", () => {
+  it("accepts a valid history of inserts, searches, deletions, invalidations and expiry", () => {
     const operations = [
       insert([0, 1], answer("x")),
       insert([0, 1], answer("up", { embedding: UP })),
@@ -114,42 +114,42 @@ describe("answers that are kept", () => {
   });
 
   it.each([
-    ["where it was deleted", remove([2, 3], "x"), {}],
-    ["anywhere, by a linearizable search", remove([2, 3], "x"), everywhere],
-    ["when it was invalidated", invalidate([2, 3], ["x"]), {}],
+    ["on the node that deleted it", remove([2, 3], "x"), {}],
+    ["on another node, with a linearizable search", remove([2, 3], "x"), everywhere],
+    ["after an invalidation that listed it", invalidate([2, 3], ["x"]), {}],
     [
-      "when it was there before all of its kind were invalidated",
+      "after a matching invalidation that did not list it",
       invalidate([2, 3], []),
       everywhere,
     ],
-  ])("are not found once they are gone, %s", (_where, end, more) => {
+  ])("rejects a search that finds a removed entry: %s", (_where, end, more) => {
     expect(kindsIn([insert([0, 1], answer("x")), end, search([4, 5], near("x"), more)])).toContain(
       "gone",
     );
   });
 
-  it("are not found when their time is up", () => {
+  it("rejects a search that finds an expired entry", () => {
     const kept = insert([0, 1], answer("x", { lifeMs: 10 }));
     expect(kindsIn([kept, search([12, 13], near("x"))])).toEqual(["gone"]);
   });
 
   it.each([
-    ["by their meaning", search([2, 3], null), ["missed"]],
+    ["a search by vector", search([2, 3], null), ["missed"]],
     [
-      "by their text",
+      "a search by question",
       search([2, 3], null, { asks: { embedding: UP, question: "x?" } }),
       ["missed"],
     ],
-    ["at any node, by a linearizable search", search([2, 3], null, everywhere), ["missed"]],
-    ["by their id", operation([2, 3], { kind: "look up", text: "x" }), ["missed"]],
-    ["to be deleted, at any node", remove([2, 3], "x", { ...elsewhere, output: {} }), ["missed"]],
-    ["to be invalidated, at any node", invalidate([2, 3], [], elsewhere), ["missed"]],
-    ["at another node, which may be behind", search([2, 3], null, elsewhere), []],
-  ])("are found as long as they are there: %s", (_how, asked, kinds) => {
+    ["a linearizable search on another node", search([2, 3], null, everywhere), ["missed"]],
+    ["a lookup by ID", operation([2, 3], { kind: "look up", text: "x" }), ["missed"]],
+    ["a deletion on another node", remove([2, 3], "x", { ...elsewhere, output: {} }), ["missed"]],
+    ["an invalidation on another node", invalidate([2, 3], [], elsewhere), ["missed"]],
+    ["a search on another node, which may lag", search([2, 3], null, elsewhere), []],
+  ])("reports a miss only if the operation had to see the entry: %s", (_how, asked, kinds) => {
     expect(kindsIn([insert([0, 1], answer("x")), asked])).toEqual(kinds);
   });
 
-  it("that expire are missed only while the node has them", () => {
+  it("reports a miss of an expiring entry only while the node still holds it", () => {
     const kept = insert([0, 1], answer("x", { lifeMs: 10 }));
     const held = { output: { held: new Set(["x"]) } };
     expect(kindsIn([kept, search([2, 3], null, held)])).toEqual(["missed"]);
@@ -157,32 +157,32 @@ describe("answers that are kept", () => {
   });
 
   it.each([
-    ["a farther one", { embedding: NEARLY_RIGHT }, near("far", 10 / Math.sqrt(101)), {}],
-    ["one to another question", {}, near("far"), { question: "x?" }],
+    ["a more distant entry", { embedding: NEARLY_RIGHT }, near("far", 10 / Math.sqrt(101)), {}],
+    ["an entry for another question", {}, near("far"), { question: "x?" }],
     [
-      "one of a place that comes later",
+      "an entry from a later namespace",
       { place: "all" },
       near("far", 1, "all"),
       { places: ["shop", "all"] },
     ],
-  ])("are not hidden by %s", (_which, more, found, asks) => {
+  ])("rejects a search that returns %s instead of the best match", (_which, more, found, asks) => {
     const both = [insert([0, 1], answer("x")), insert([0, 1], answer("far", more))];
     expect(kindsIn([...both, search([2, 3], found, { asks })])).toEqual(["hidden"]);
     expect(kindsIn([...both, remove([2, 4], "x"), search([2, 3], found, { asks })])).toEqual([]);
   });
 
   it.each([
-    ["a similarity that is none", near("x", 0.95), {}],
-    ["less than was asked for", near("x", 0), { embedding: UP }],
-    ["a place that was not asked", near("x"), { places: ["all"] }],
-    ["another question as the same", { ...near("x"), isExact: true }, { question: "y?" }],
-  ])("are not told with %s", (_what, found, asks) => {
+    ["a wrong similarity", near("x", 0.95), {}],
+    ["a similarity below the threshold", near("x", 0), { embedding: UP }],
+    ["a namespace that was not requested", near("x"), { places: ["all"] }],
+    ["a different question marked as an exact match", { ...near("x"), isExact: true }, { question: "y?" }],
+  ])("rejects a hit with %s", (_what, found, asks) => {
     expect(kindsIn([insert([0, 1], answer("x")), search([2, 3], found, { asks })])).toEqual([
       "untrue",
     ]);
   });
 
-  it("are those that somebody has inserted", () => {
+  it("rejects a hit on an entry whose insert is missing, failed or started later", () => {
     const found = search([2, 3], near("x"));
     expect(kindsIn([found])).toEqual(["phantom"]);
     expect(kindsIn([insert([0, 1], answer("x"), { outcome: "fail" }), found])).toEqual(["phantom"]);
@@ -193,14 +193,14 @@ describe("answers that are kept", () => {
   it.each([
     ["deletion", remove([2, 3], "x", unknown)],
     ["invalidation", invalidate([2, 3], [], unknown)],
-  ])("may be there or not after a %s of unknown outcome", (_what, end) => {
+  ])("accepts both a hit and a miss after a %s with an unknown outcome", (_what, end) => {
     const kept = insert([0, 1], answer("x"));
     expect(kindsIn([kept, end, search([5, 6], null)])).toEqual([]);
     expect(kindsIn([kept, end, search([5, 6], near("x"))])).toEqual([]);
     expect(kindsIn([kept, end, search([5, 6], near("x")), search([7, 8], null)])).toEqual([]);
   });
 
-  it("stay when their end was refused", () => {
+  it("requires an entry to remain if its deletion was refused", () => {
     const refused = remove([2, 3], "x", { outcome: "fail" });
     expect(kindsIn([insert([0, 1], answer("x")), refused, search([5, 6], null)])).toEqual([
       "missed",

@@ -103,7 +103,7 @@ export function checkAnswers(operations: readonly AnswerOperation[]): string[] {
     lives.set(answer.text, { answer, insert, seen: [], ended: [], endings: [] });
   }
   for (const operation of operations) noteWhatIsSeen(operation, lives);
-  for (const operation of operations) noteEndings(operation, lives);
+  for (const operation of operations) noteRemovals(operation, lives);
   return operations.flatMap((operation) => {
     const problem = operation.outcome === "ok" ? problemOf(operation, lives) : null;
     return problem === null ? [] : [`answers, ${problem} (${describe(operation)})`];
@@ -117,11 +117,11 @@ function noteWhatIsSeen(operation: AnswerOperation, lives: ReadonlyMap<string, L
   for (const text of texts) lives.get(text)?.seen.push({ node, ms });
 }
 
-function noteEndings(operation: AnswerOperation, lives: ReadonlyMap<string, Life>): void {
+function noteRemovals(operation: AnswerOperation, lives: ReadonlyMap<string, Life>): void {
   const { input, output, outcome, node, endMs: ms } = operation;
   if (outcome === "fail" || (input.kind !== "remove" && input.kind !== "invalidate")) return;
   for (const life of lives.values()) {
-    if (!mayEnd(operation, life)) continue;
+    if (!mayRemove(operation, life)) continue;
     life.endings.push(operation);
     // An entry is gone if the reply lists it as deleted, or if it existed before and matches the request.
     const isReported = output?.ended.includes(life.answer.text) === true;
@@ -131,7 +131,7 @@ function noteEndings(operation: AnswerOperation, lives: ReadonlyMap<string, Life
   }
 }
 
-function mayEnd({ input }: AnswerOperation, { answer }: Life): boolean {
+function mayRemove({ input }: AnswerOperation, { answer }: Life): boolean {
   if (input.kind === "remove") return input.text === answer.text;
   return input.kind === "invalidate" && input.place === answer.place && mayMatch(input, answer);
 }
@@ -145,21 +145,21 @@ function problemOf(operation: AnswerOperation, lives: ReadonlyMap<string, Life>)
       const life = lives.get(input.text)!;
       const isFound = textsIn(output).includes(input.text);
       if (isFound)
-        return wasOver(operation, life) ? `gone: ${input.text} is found by its id` : null;
-      return isThere(operation, life, false)
+        return wasRemoved(operation, life) ? `gone: ${input.text} is found by its id` : null;
+      return mustBeVisible(operation, life, false)
         ? `missed: ${input.text} is not found by its id`
         : null;
     }
     case "remove": {
       const life = lives.get(input.text)!;
-      if (textsIn(output).length > 0 || !isThere(operation, life, true)) return null;
-      return `missed: ${input.text} is there, and nothing was deleted`;
+      if (textsIn(output).length > 0 || !mustBeVisible(operation, life, true)) return null;
+      return `missed: ${input.text} exists, but the deletion removed nothing`;
     }
     case "invalidate": {
       const left = [...lives.values()].find((life) => {
         const isAsked = life.answer.place === input.place && surelyMatches(input, life.answer);
         return (
-          isAsked && !textsIn(output).includes(life.answer.text) && isThere(operation, life, true)
+          isAsked && !textsIn(output).includes(life.answer.text) && mustBeVisible(operation, life, true)
         );
       });
       return left === undefined ? null : `missed: ${left.answer.text} was not invalidated`;
@@ -175,28 +175,28 @@ function problemOfSearch(
   lives: ReadonlyMap<string, Life>,
 ): string | null {
   const [found] = operation.output!.found;
-  const inPlaces = [...lives.values()].filter(({ answer }) => search.places.includes(answer.place));
+  const inNamespaces = [...lives.values()].filter(({ answer }) => search.places.includes(answer.place));
   if (found === undefined) {
-    const missed = inPlaces.find(
+    const missed = inNamespaces.find(
       ({ answer }) => isWanted(search, answer) && isReported(answer.text),
     );
-    return missed === undefined ? null : `missed: nothing is found where ${missed.answer.text} is`;
+    return missed === undefined ? null : `missed: nothing is found although ${missed.answer.text} matches`;
   }
   const life = lives.get(found.text);
   const flaw = life === undefined ? "phantom" : flawOf(operation, search, found, life);
   if (life === undefined || flaw !== null) return `${flaw}: ${found.text} is found`;
-  const better = inPlaces.find(({ answer }) => {
+  const better = inNamespaces.find(({ answer }) => {
     return (
       isBetter(search, answer, found, life.answer) &&
-      isThere(operation, lives.get(answer.text)!, false)
+      mustBeVisible(operation, lives.get(answer.text)!, false)
     );
   });
   return better === undefined
     ? null
-    : `hidden: ${found.text} is found where ${better.answer.text} is`;
+    : `hidden: ${found.text} is found although ${better.answer.text} is a better match`;
 
   function isReported(text: string): boolean {
-    return isThere(operation, lives.get(text)!, operation.isLinearizable);
+    return mustBeVisible(operation, lives.get(text)!, operation.isLinearizable);
   }
 }
 
@@ -208,7 +208,7 @@ function flawOf(
 ): string | null {
   const { answer, insert } = life;
   if (insert.outcome === "fail" || insert.startMs > operation.endMs) return "phantom";
-  if (wasOver(operation, life)) return "gone";
+  if (wasRemoved(operation, life)) return "gone";
   if (found.place !== answer.place || !search.places.includes(answer.place)) return "untrue";
   if (found.isExact) return found.similarity === 1 && isAskedFor(search, answer) ? null : "untrue";
   const isTrue = isSame(found.similarity, similarityOf(search.embedding, answer.embedding));
@@ -237,16 +237,16 @@ function isBetter(
 }
 
 /** Whether the entry existed throughout the operation, and the operation must reflect that. */
-function isThere(operation: AnswerOperation, life: Life, goesByAll: boolean): boolean {
+function mustBeVisible(operation: AnswerOperation, life: Life, seesAllNodes: boolean): boolean {
   const { startMs, endMs, node, output } = operation;
-  const isKnown = life.seen.some((seen) => seen.ms < startMs && (goesByAll || seen.node === node));
-  const mayBeOver = life.endings.some((end) => end !== operation && end.startMs <= endMs);
+  const isKnown = life.seen.some((seen) => seen.ms < startMs && (seesAllNodes || seen.node === node));
+  const mayBeRemoved = life.endings.some((end) => end !== operation && end.startMs <= endMs);
   const isHeld = life.answer.lifeMs === null || output!.held.has(life.answer.text);
-  return isKnown && isHeld && !mayBeOver;
+  return isKnown && isHeld && !mayBeRemoved;
 }
 
 /** Whether the entry was removed before the operation began, and the operation must reflect that. */
-function wasOver(operation: AnswerOperation, { answer, insert, ended }: Life): boolean {
+function wasRemoved(operation: AnswerOperation, { answer, insert, ended }: Life): boolean {
   const { startMs, node, clock, isLinearizable } = operation;
   const isOld = answer.lifeMs !== null && clock.startMs > insert.clock.endMs + answer.lifeMs;
   if (isOld && insert.outcome === "ok") return true;

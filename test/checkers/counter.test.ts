@@ -15,46 +15,46 @@ function operation(
   return { client: 0, connection: 0, key: "c", startMs, endMs, outcome, input: { kind }, output };
 }
 
-const lostAnswer = operation("increment", [0, Infinity], null, "unknown");
+const lostReply = operation("increment", [0, Infinity], null, "unknown");
 
-describe("an exactly-once counter", () => {
-  it("has nothing to say when every increment counted once, and those without an answer at most once", () => {
+describe("the counter checker", () => {
+  it("accepts a history in which acknowledged increments count once and those without a reply at most once", () => {
     const history = [
       operation("increment", [0, 1], 1),
       operation("increment", [0, 1], 2),
       operation("increment", [0, 1], null, "fail"),
-      lostAnswer,
+      lostReply,
       operation("read", [5, 6], 2),
       operation("increment", [7, 8], 4),
     ];
     expect(checkCounter(history, 4)).toEqual([]);
-    expect(checkCounter([lostAnswer], 0)).toEqual([]);
-    expect(checkCounter([lostAnswer], 1)).toEqual([]);
+    expect(checkCounter([lostReply], 0)).toEqual([]);
+    expect(checkCounter([lostReply], 1)).toEqual([]);
   });
 
   it("rejects an increment that a retry has applied twice (R12)", () => {
     expect(checkCounter([operation("increment", [0, 1], 1)], 2)).toHaveLength(1);
     expect(checkCounter([operation("increment", [0, 1], 2)], null)).toHaveLength(1);
-    expect(checkCounter([lostAnswer], 2)).toHaveLength(1);
+    expect(checkCounter([lostReply], 2)).toHaveLength(1);
   });
 
-  it("rejects an acknowledged increment that is gone", () => {
+  it("rejects the loss of an acknowledged increment", () => {
     expect(checkCounter([operation("increment", [0, 1], 1)], 0)).toHaveLength(1);
     expect(
       checkCounter([operation("increment", [0, 1], 1), operation("read", [2, 3], 0)], null),
     ).not.toEqual([]);
   });
 
-  it("rejects two increments with one answer", () => {
+  it("rejects two increments with the same reply", () => {
     const history = [operation("increment", [0, 9], 1), operation("increment", [0, 9], 1)];
-    expect(checkCounter(history, null)).toEqual(["two increments were answered with 1"]);
+    expect(checkCounter(history, null)).toEqual(["two increments returned 1"]);
   });
 
-  it("rejects one that failed for sure and counts", () => {
+  it("rejects a failed increment that was applied", () => {
     expect(checkCounter([operation("increment", [0, 1], null, "fail")], 1)).toHaveLength(1);
   });
 
-  it("rejects answers that go back in time", () => {
+  it("rejects a value that is lower than one returned earlier", () => {
     const history = [
       operation("increment", [0, 9], 2),
       operation("increment", [0, 20], 1),

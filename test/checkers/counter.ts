@@ -18,11 +18,11 @@ export function checkCounter(
   const increments = operations.filter(({ input }) => input.kind === "increment");
   const answered = increments.filter(({ outcome }) => outcome === "ok");
   const unknown = increments.filter(({ outcome }) => outcome === "unknown");
-  checkAnswersDiffer(answered, problems);
+  checkRepliesDiffer(answered, problems);
   for (const operation of operations) {
     if (operation.outcome === "ok") checkBounds(operation, { answered, unknown }, problems);
   }
-  checkNeverBack(operations, problems);
+  checkMonotonic(operations, problems);
   const most = answered.length + unknown.length;
   if (finalValue !== null && (finalValue < answered.length || finalValue > most)) {
     problems.push(
@@ -33,11 +33,11 @@ export function checkCounter(
 }
 
 /** Two increments with the same reply mean that one was lost. */
-function checkAnswersDiffer(answered: readonly CounterOperation[], problems: string[]): void {
+function checkRepliesDiffer(answered: readonly CounterOperation[], problems: string[]): void {
   const values = new Set<number>();
   for (const { output } of answered) {
     const { value } = output!;
-    if (values.has(value)) problems.push(`two increments were answered with ${value}`);
+    if (values.has(value)) problems.push(`two increments returned ${value}`);
     values.add(value);
   }
 }
@@ -59,13 +59,13 @@ function checkBounds(
     own +
     [...others, ...increments.unknown].filter(({ startMs }) => startMs <= operation.endMs).length;
   if (value < least)
-    problems.push(`${operation.input.kind} gave ${value} where ${least} had been acknowledged`);
+    problems.push(`${operation.input.kind} returned ${value}, but ${least} increments had been acknowledged`);
   if (value > most)
-    problems.push(`${operation.input.kind} gave ${value} where at most ${most} had begun`);
+    problems.push(`${operation.input.kind} returned ${value}, but at most ${most} increments had begun`);
 }
 
 /** A value is never below one that was returned before the operation began. */
-function checkNeverBack(operations: readonly CounterOperation[], problems: string[]): void {
+function checkMonotonic(operations: readonly CounterOperation[], problems: string[]): void {
   const known = operations.filter(({ outcome }) => outcome === "ok");
   const byStart = [...known].sort((left, right) => left.startMs - right.startMs);
   const byEnd = [...known].sort((left, right) => left.endMs - right.endMs);
@@ -76,6 +76,6 @@ function checkNeverBack(operations: readonly CounterOperation[], problems: strin
       highest = Math.max(highest, byEnd[at].output!.value);
     const { value } = operation.output!;
     const isBack = operation.input.kind === "increment" ? value <= highest : value < highest;
-    if (isBack) problems.push(`${operation.input.kind} gave ${value} behind ${highest}`);
+    if (isBack) problems.push(`${operation.input.kind} returned ${value} after an earlier reply of ${highest}`);
   }
 }

@@ -46,18 +46,18 @@ function verdictOf(...operations: readonly RegisterOperation[]): string {
 }
 
 describe("linearizability of a register", () => {
-  it("takes a history in which everything happens one after the other", () => {
+  it("accepts a sequential history", () => {
     expect(verdictOf(get([0, 1], null), set([2, 3], "a"), get([4, 5], "a"))).toBe("linearizable");
   });
 
-  it("takes either order of two writes that are beside each other, as long as all reads agree", () => {
+  it("accepts either order of two concurrent writes if all reads agree on it", () => {
     const writes = [set([0, 10], "a"), set([0, 10], "b")];
     expect(verdictOf(...writes, get([11, 12], "a"), get([13, 14], "a"))).toBe("linearizable");
     expect(verdictOf(...writes, get([11, 12], "b"))).toBe("linearizable");
     expect(verdictOf(...writes, get([11, 12], "a"), get([13, 14], "b"))).toBe("violation");
   });
 
-  it("rejects a read that shows what was overwritten before it began", () => {
+  it("rejects a read of a value that was overwritten before the read began", () => {
     const verdict = checkLinearizable(
       [set([0, 1], "a"), set([2, 3], "b"), get([4, 5], "a")],
       REGISTER,
@@ -65,17 +65,17 @@ describe("linearizability of a register", () => {
     expect(verdict).toEqual({ kind: "violation", operation: 2, placed: 2 });
   });
 
-  it("rejects two reads in a row of which the second shows the older value (R20)", () => {
+  it("rejects two consecutive reads if the second returns the older value (R20)", () => {
     const history = [set([0, 1], "a"), set([2, 20], "b"), get([3, 5], "b"), get([6, 8], "a")];
     expect(verdictOf(...history)).toBe("violation");
   });
 
-  it("rejects a read of a write that failed for sure (R06)", () => {
+  it("rejects a read of a failed write (R06)", () => {
     expect(verdictOf(set([0, 1], "a", "fail"), get([2, 3], "a"))).toBe("violation");
     expect(verdictOf(set([0, 1], "a", "fail"), get([2, 3], null))).toBe("linearizable");
   });
 
-  it("lets a write of unknown outcome take effect late, or never, and not before it began", () => {
+  it("lets a write with an unknown outcome take effect late or never, but not before it began", () => {
     const unknown = set([5, Infinity], "a", "unknown");
     expect(verdictOf(unknown, get([6, 7], null), get([100, 101], "a"))).toBe("linearizable");
     expect(verdictOf(unknown, get([100, 101], null))).toBe("linearizable");
@@ -83,12 +83,12 @@ describe("linearizability of a register", () => {
     expect(verdictOf(unknown, get([6, 7], "a"), get([8, 9], null))).toBe("violation");
   });
 
-  it("holds what begins in the moment in which another ends for beside it", () => {
+  it("treats an operation that starts exactly when another ends as concurrent with it", () => {
     expect(verdictOf(set([0, 5], "a"), get([5, 6], null))).toBe("linearizable");
     expect(verdictOf(set([0, 5], "a"), get([5.001, 6], null))).toBe("violation");
   });
 
-  it("judges the answer of a compare-and-set", () => {
+  it("checks the reply of a compare-and-set", () => {
     const swap = (value: "0" | "1"): RegisterOperation =>
       operation<RegisterInput, RegisterOutput>(
         [2, 3],
@@ -99,13 +99,13 @@ describe("linearizability of a register", () => {
     expect(verdictOf(set([0, 1], "a"), swap("0"), get([4, 5], "a"))).toBe("violation");
   });
 
-  it("gives up at its bound instead of searching for ever", () => {
+  it("returns undecided when the search reaches its step limit", () => {
     const writes = Array.from({ length: 14 }, (_, at) => set([0, 100], `v${at}`));
     const verdict = checkLinearizable([...writes, get([101, 102], "none of them")], REGISTER, 1000);
     expect(verdict.kind).toBe("undecided");
   });
 
-  it("gets through a long history with many at a time", () => {
+  it("accepts a long history with concurrent writes", () => {
     const history: RegisterOperation[] = [];
     for (let round = 0; round < 500; round++) {
       const at = round * 10;
@@ -117,7 +117,7 @@ describe("linearizability of a register", () => {
   });
 });
 
-describe("linearizability of a list that grows", () => {
+describe("linearizability of an append-only list", () => {
   type ListOperation = Operation<AppendInput, AppendOutput>;
   const append = (
     times: readonly [number, number],
@@ -141,7 +141,7 @@ describe("linearizability of a list that grows", () => {
     return checkLinearizable(relevant, appendModel(order)).kind;
   };
 
-  it("takes appends in the order that reads show", () => {
+  it("accepts appends in the order that reads show", () => {
     const appends = [append([0, 10], "a"), append([0, 10], "b"), append([11, 12], "c")];
     expect(verdict(...appends, read([5, 6], "b"), read([13, 14], "b", "a", "c"))).toBe(
       "linearizable",
@@ -152,17 +152,17 @@ describe("linearizability of a list that grows", () => {
     expect(verdict(append([0, 1], "a"), read([2, 3]))).toBe("violation");
   });
 
-  it("rejects an order against time", () => {
+  it("rejects an order of appends that contradicts real time", () => {
     const history = [append([0, 1], "a"), append([2, 3], "b"), read([4, 5], "b", "a")];
     expect(verdict(...history)).toBe("violation");
   });
 
-  it("rejects a length that can not be: something was applied twice (R12)", () => {
+  it("rejects a returned length that shows that an append was applied twice (R12)", () => {
     expect(verdict(append([0, 1], "a", { length: 2 }), read([2, 3], "a"))).toBe("violation");
     expect(verdict(append([0, 1], "a", { length: 1 }), read([2, 3], "a"))).toBe("linearizable");
   });
 
-  it("does not double its search with every unknown append that nobody saw", () => {
+  it("stays within the step limit with many unread appends of unknown outcome", () => {
     const lost = Array.from({ length: 60 }, (_, at) =>
       append([at, Infinity], `lost${at}`, { outcome: "unknown" }),
     );

@@ -19,7 +19,7 @@ function transaction(
   return { client: 0, connection: 0, startMs, endMs, outcome, steps };
 }
 
-/** Beside each other, all of them: only what they read orders them. */
+/** Makes all transactions concurrent, so that only their reads order them. */
 function kindsOf(...steps: readonly (readonly ListStep[])[]): string[] {
   return kindsIn(steps.map((each) => transaction([0, 100], each)));
 }
@@ -28,8 +28,8 @@ function kindsIn(history: readonly ListTransaction[], realtime = true): string[]
   return checkListAppend(history, realtime).map(({ kind }) => kind);
 }
 
-describe("list append, in the manner of Elle", () => {
-  it("has nothing to say about a history that some order explains", () => {
+describe("the Elle-style list-append checker", () => {
+  it("accepts a strictly serializable history", () => {
     const history = [
       transaction([0, 1], [append("x", "1"), append("y", "1")]),
       transaction([2, 3], [read("x", "1"), append("x", "2"), read("x", "1", "2")]),
@@ -40,20 +40,20 @@ describe("list append, in the manner of Elle", () => {
     expect(kindsIn(history)).toEqual([]);
   });
 
-  it("finds a read that contradicts the transaction it is in", () => {
+  it("finds a read that contradicts earlier steps of its own transaction", () => {
     expect(kindsOf([append("x", "1"), read("x")])).toContain("internal");
     expect(kindsOf([append("x", "1")], [read("x"), read("x", "1")])).toContain("internal");
   });
 
-  it("finds what was never appended", () => {
+  it("finds an element that was never appended", () => {
     expect(kindsOf([read("x", "1")])).toEqual(["phantom"]);
   });
 
-  it("finds what is there twice (R12)", () => {
+  it("finds a duplicate element (R12)", () => {
     expect(kindsOf([append("x", "1")], [read("x", "1", "1")])).toContain("duplicate");
   });
 
-  it("finds two reads of which none is the beginning of the other", () => {
+  it("finds two reads of which neither is a prefix of the other", () => {
     const writes = [[append("x", "1")], [append("x", "2")]];
     expect(kindsOf(...writes, [read("x", "1", "2")], [read("x", "2")])).toContain(
       "incompatible order",
@@ -72,7 +72,7 @@ describe("list append, in the manner of Elle", () => {
     expect(kindsOf([append("x", "1"), append("x", "2")], [read("x", "1")])).toContain("G1b");
   });
 
-  it("finds a lost update: both read the same, both appended", () => {
+  it("finds a lost update: two transactions read the same list and both append to it", () => {
     const kinds = kindsOf(
       [read("x"), append("x", "1")],
       [read("x"), append("x", "2")],
@@ -82,7 +82,7 @@ describe("list append, in the manner of Elle", () => {
     expect(kinds).toContain("G-single");
   });
 
-  it("does not take a write that read nothing before for a lost update", () => {
+  it("reports no lost update for an append that follows no read", () => {
     const kinds = kindsOf(
       [append("x", "1"), read("x", "1")],
       [read("x", "1"), append("x", "2")],
@@ -91,7 +91,7 @@ describe("list append, in the manner of Elle", () => {
     expect(kinds).toEqual([]);
   });
 
-  it("finds writes that lie between each other: G0", () => {
+  it("finds a cycle of interleaved writes: G0", () => {
     const kinds = kindsOf(
       [append("x", "1"), append("y", "1")],
       [append("x", "2"), append("y", "2")],
@@ -101,7 +101,7 @@ describe("list append, in the manner of Elle", () => {
     expect(kinds).toContain("G0");
   });
 
-  it("finds two that each saw the other: G1c", () => {
+  it("finds two transactions that each read the other's write: G1c", () => {
     const kinds = kindsOf([append("x", "1"), read("y", "1")], [append("y", "1"), read("x", "1")]);
     expect(kinds).toContain("G1c");
   });
@@ -130,7 +130,7 @@ describe("list append, in the manner of Elle", () => {
     expect(kindsIn(history, false)).toEqual([]);
   });
 
-  it("finds an order of writes against time", () => {
+  it("finds an order of writes that contradicts real time", () => {
     const history = [
       transaction([0, 1], [append("x", "1")]),
       transaction([2, 3], [append("x", "2")]),
@@ -139,7 +139,7 @@ describe("list append, in the manner of Elle", () => {
     expect(kindsIn(history)).toEqual(["G0-realtime"]);
   });
 
-  it("finds a stale read between others, through transactions that are between them in time", () => {
+  it("finds a stale read when unrelated transactions ran between the write and the read", () => {
     const history = [
       transaction([0, 1], [append("x", "1")]),
       transaction([2, 3], [append("z", "1")]),
@@ -150,7 +150,7 @@ describe("list append, in the manner of Elle", () => {
     expect(kindsIn(history)).toEqual(["G-single-realtime"]);
   });
 
-  it("does not order what has no known end before anything", () => {
+  it("does not order a transaction with an unknown outcome before any other", () => {
     const history = [
       transaction([0, 1], [append("x", "1")], "unknown"),
       transaction([2, 3], [read("x")]),
@@ -159,7 +159,7 @@ describe("list append, in the manner of Elle", () => {
     expect(kindsIn(history)).toEqual([]);
   });
 
-  it("gets through thousands of transactions", () => {
+  it("accepts a history of thousands of transactions", () => {
     const history: ListTransaction[] = [];
     const elements: string[] = [];
     for (let at = 0; at < 3000; at++) {

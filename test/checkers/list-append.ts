@@ -124,7 +124,7 @@ class ListAppendCheck {
     if (endsWithOwn && isAsBefore) return;
     this.#report(
       "internal",
-      `${before.key}: a transaction reads [${elements.join(" ")}] behind its own steps`,
+      `${before.key}: a transaction reads [${elements.join(" ")}], which contradicts its own earlier steps`,
       [at],
     );
   }
@@ -148,7 +148,7 @@ class ListAppendCheck {
       isReported = true;
       this.#report(
         "incompatible order",
-        `${key}: [${read.elements.join(" ")}] is no beginning of [${longest.elements.join(" ")}]`,
+        `${key}: [${read.elements.join(" ")}] is not a prefix of [${longest.elements.join(" ")}]`,
         [read.by, longest.by],
       );
     }
@@ -166,7 +166,7 @@ class ListAppendCheck {
         this.#report("phantom", `${key}: ${element} was never appended`, [by]);
       } else if (this.#transactions[append.by].outcome === "fail") {
         const both = [append.by, by];
-        this.#report("G1a", `${key}: ${element} was read, and its transaction failed`, both);
+        this.#report("G1a", `${key}: ${element} was read although its transaction failed`, both);
       } else continue;
       notifiedOf.add(element);
     }
@@ -223,7 +223,7 @@ class ListAppendCheck {
       if (writers.length > 1)
         this.#report(
           "lost update",
-          `${key}: ${writers.length} transactions read its first ${length} elements and appended behind them`,
+          `${key}: ${writers.length} transactions read its first ${length} elements and then appended to it`,
           writers,
         );
     }

@@ -26,8 +26,8 @@ function brokenBy(...operations: readonly ListOperation[]): string[] {
   return checkSessions(operations, new Map([["k", ORDER]])).map(({ guarantee }) => guarantee);
 }
 
-describe("the guarantees of a session", () => {
-  it("has nothing to say when a connection goes forward only", () => {
+describe("the checker of session guarantees", () => {
+  it("accepts a connection whose reads and writes never go back in time", () => {
     expect(brokenBy(read(0), append("b"), read(2), read(2), append("d"), read(4))).toEqual([]);
   });
 
@@ -35,7 +35,7 @@ describe("the guarantees of a session", () => {
     expect(brokenBy(append("c"), read(2))).toEqual(["read your writes"]);
   });
 
-  it("does not ask for a write without an answer, or one that failed", () => {
+  it("does not require a read to show a failed write or one with an unknown outcome", () => {
     expect(brokenBy(append("c", { outcome: "unknown" }), read(2))).toEqual([]);
     expect(brokenBy(append("x", { outcome: "fail" }), read(2))).toEqual([]);
   });
@@ -44,15 +44,15 @@ describe("the guarantees of a session", () => {
     expect(brokenBy(read(3), read(2))).toEqual(["monotonic reads"]);
   });
 
-  it("rejects writes that overtake each other", () => {
+  it("rejects writes that take effect out of order", () => {
     expect(brokenBy(append("c"), append("b"))).toContain("monotonic writes");
   });
 
-  it("rejects a write that comes before what the connection had read", () => {
+  it("rejects a write that is ordered before data that the connection had read", () => {
     expect(brokenBy(read(3), append("b"))).toEqual(["writes follow reads"]);
   });
 
-  it("lets a pipeline of unknown outcome be seen as a whole, and no write overtake a read that was answered before", () => {
+  it("lets a read show a pipelined write of unknown outcome, unless the read returned before the write was sent", () => {
     const unknown = append("b", { outcome: "unknown" });
     expect(brokenBy(read(3), unknown)).toEqual([]);
     expect(brokenBy(read(3), { ...unknown, startMs: 5, endMs: Infinity })).toEqual([
@@ -60,7 +60,7 @@ describe("the guarantees of a session", () => {
     ]);
   });
 
-  it("promises nothing from one connection to the next", () => {
+  it("requires nothing across connections", () => {
     expect(brokenBy(append("c"), read(4), read(1, 2), append("b", { connection: 2 }))).toEqual([]);
   });
 });

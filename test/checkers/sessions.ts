@@ -34,29 +34,29 @@ export function checkSessions(
 ): SessionAnomaly[] {
   const sessions = new Map<string, ListOperation[]>();
   for (const operation of operations) {
-    const place = `${operation.client}.${operation.connection} ${operation.key}`;
-    const session = sessions.get(place) ?? [];
+    const sessionName = `${operation.client}.${operation.connection} ${operation.key}`;
+    const session = sessions.get(sessionName) ?? [];
     session.push(operation);
-    sessions.set(place, session);
+    sessions.set(sessionName, session);
   }
   const positions = new Map(
     [...orders].map(([key, order]) => {
       return [key, new Map(order.map((element, position) => [element, position]))] as const;
     }),
   );
-  return [...sessions].flatMap(([place, session]) => {
-    return checkSession(place, session, positions.get(session[0].key) ?? new Map());
+  return [...sessions].flatMap(([sessionName, session]) => {
+    return checkSession(sessionName, session, positions.get(session[0].key) ?? new Map());
   });
 }
 
 function checkSession(
-  place: string,
+  sessionName: string,
   session: readonly ListOperation[],
   positions: ReadonlyMap<string, number>,
 ): SessionAnomaly[] {
   const anomalies: SessionAnomaly[] = [];
   const report = (guarantee: SessionGuarantee, sentence: string): void => {
-    anomalies.push({ guarantee, sentence: `${place}: ${sentence}` });
+    anomalies.push({ guarantee, sentence: `${sessionName}: ${sentence}` });
   };
   /** The session's successful reads so far. */
   const reads: { readonly length: number; readonly endMs: number }[] = [];
@@ -69,10 +69,10 @@ function checkSession(
       const position = positions.get(input.element);
       if (position === undefined) continue;
       if (position < lastAppend)
-        report("monotonic writes", `${input.element} overtook an earlier one`);
-      const known = outcome === "ok" ? read : answered(reads, startMs);
+        report("monotonic writes", `${input.element} took effect before an earlier append`);
+      const known = outcome === "ok" ? read : longestReadBefore(reads, startMs);
       if (position < known)
-        report("writes follow reads", `${input.element} is in what was read before`);
+        report("writes follow reads", `${input.element} is ordered before the end of an earlier read`);
       lastAppend = Math.max(lastAppend, position);
       // An append with an unknown outcome may take effect at any time.
       if (outcome === "ok") written = Math.max(written, position + 1);
@@ -81,8 +81,8 @@ function checkSession(
     if (outcome !== "ok" || output === null || !("elements" in output)) continue;
     const { length } = output.elements;
     if (length < written)
-      report("read your writes", `${length} elements where ${written} were written`);
-    if (length < read) report("monotonic reads", `${length} elements where ${read} were read`);
+      report("read your writes", `read ${length} elements after appending element number ${written}`);
+    if (length < read) report("monotonic reads", `read ${length} elements after an earlier read of ${read}`);
     read = Math.max(read, length);
     reads.push({ length, endMs });
   }
@@ -90,7 +90,7 @@ function checkSession(
 }
 
 /** The longest list that a read returned before this time. */
-function answered(
+function longestReadBefore(
   reads: readonly { readonly length: number; readonly endMs: number }[],
   beforeMs: number,
 ): number {

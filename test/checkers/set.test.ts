@@ -29,8 +29,8 @@ function read(times: readonly [number, number], ...elements: string[]): SetOpera
   };
 }
 
-describe("a set", () => {
-  it("has nothing to say when all that was acknowledged is there", () => {
+describe("the set checker", () => {
+  it("accepts a history in which every acknowledged element is present", () => {
     const history = [
       add([0, 1], "a"),
       add([0, 50], "b"),
@@ -47,19 +47,19 @@ describe("a set", () => {
     expect(checkSet([add([0, 1], "a"), read([2, 3])])).toEqual([{ kind: "lost", element: "a" }]);
   });
 
-  it("finds a read that was too old: the element is back in the next one", () => {
+  it("finds a stale read, which lacks an element that the next read has", () => {
     const history = [add([0, 1], "a"), read([2, 3]), read([4, 5], "a")];
     expect(checkSet(history)).toEqual([{ kind: "stale", element: "a" }]);
   });
 
-  it("finds an element that was seen and is gone, acknowledged or not", () => {
+  it("finds an element that was read and then vanished, even if its add was not acknowledged", () => {
     const unknown = add([0, Infinity], "a", "unknown");
     expect(checkSet([unknown, read([2, 3], "a"), read([4, 5])])).toEqual([
       { kind: "vanished", element: "a" },
     ]);
   });
 
-  it("finds what nobody added, or not yet, or not for sure", () => {
+  it("finds an element whose add is missing, started later or failed", () => {
     expect(checkSet([read([0, 1], "a")])).toEqual([{ kind: "phantom", element: "a" }]);
     expect(checkSet([read([0, 1], "a"), add([2, 3], "a")])).toEqual([
       { kind: "phantom", element: "a" },
@@ -69,7 +69,7 @@ describe("a set", () => {
     ]);
   });
 
-  it("finds what is there twice", () => {
+  it("finds a duplicate element", () => {
     expect(checkSet([add([0, 1], "a"), read([2, 3], "a", "a")])).toEqual([
       { kind: "duplicate", element: "a" },
     ]);

@@ -14,13 +14,13 @@ function report(
 }
 
 describe("state hashes (R32)", () => {
-  it("has nothing to say when nodes agree, and nothing about different indexes", () => {
+  it("accepts equal hashes, and does not compare hashes of different indexes", () => {
     expect(
       checkStateHashes([report("n1", 5, "x"), report("n2", 5, "x"), report("n3", 6, "y")]),
     ).toEqual([]);
   });
 
-  it("names the node that is not with the majority", () => {
+  it("names the node that differs from the majority", () => {
     const reports = [report("n1", 5, "x"), report("n2", 5, "y"), report("n3", 5, "x")];
     expect(checkStateHashes(reports)).toEqual([
       {
@@ -34,7 +34,7 @@ describe("state hashes (R32)", () => {
     ]);
   });
 
-  it("suspects all of them where there is no majority: no node is right because it leads", () => {
+  it("suspects all nodes if no hash has a majority", () => {
     const [{ suspects }] = checkStateHashes([report("n1", 5, "x"), report("n2", 5, "y")]);
     expect(suspects).toEqual(["n1", "n2"]);
   });

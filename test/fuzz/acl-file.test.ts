@@ -1,6 +1,6 @@
 /**
- * ACL files with changed bytes: they give users, all of them, or are refused with the lines that are wrong. Nothing else
- * is thrown, no password is repeated, and what is written of the users is read back as the same.
+ * Mutated ACL files. The parser either returns all users or reports the invalid lines. It never throws or echoes a password, and the
+ * users survive a save and reload unchanged.
  */
 import { beforeAll, describe, expect, test } from "vitest";
 import {
@@ -19,10 +19,10 @@ import { announceSeed, roundName, roundRandom, rounds } from "./fuzz-seed.ts";
 import { mutateStream } from "./mutate.ts";
 import { threadMs } from "./thread-time.ts";
 
-/** FUZZ_FACTOR=10 makes it two hundred thousand. */
+/** FUZZ_FACTOR=10 gives 200,000 rounds. */
 const ROUNDS = rounds(20_000);
 const PARSE_MS_MAX = 1000;
-/** As Redis keeps a password. */
+/** An unsalted SHA-256 hash, as Redis stores passwords. */
 const FAST_HASH = "2bb80d537b1da3e38bd30361aa855686bde0eacd7162fef6a25fe97bf527a25b";
 
 const TOKENS = [
@@ -70,7 +70,7 @@ const NAMES = [
   "(x)",
 ];
 
-/** As SAVE writes it, or as Redis and people do. */
+/** A file in the format of ACL SAVE, or in the style of Redis and of hand-written files. */
 function exampleFile(random: Prng): string {
   const rules = (): string[] =>
     Array.from({ length: random.below(6) }, () => makeRule(random, VOCABULARY));
@@ -106,8 +106,8 @@ interface Verdict {
   readonly isTaken: boolean;
 }
 
-/** What is wrong with how a file was taken, or null. */
-async function judge(read: Parse, bytes: Buffer): Promise<Verdict> {
+/** Parses the file. `problem` describes a violation, or is null. */
+async function checkFile(read: Parse, bytes: Buffer): Promise<Verdict> {
   const startedMs = threadMs();
   let parsed: ParsedAclFile;
   try {
@@ -117,24 +117,24 @@ async function judge(read: Parse, bytes: Buffer): Promise<Verdict> {
   }
   const tookMs = threadMs() - startedMs;
   if (tookMs > PARSE_MS_MAX) return { problem: `it took ${tookMs} ms`, isTaken: parsed.ok };
-  const problem = parsed.ok ? await judgeUsers(parsed.users) : judgeErrors(parsed.errors, bytes);
+  const problem = parsed.ok ? await checkUsers(parsed.users) : checkErrors(parsed.errors, bytes);
   return { problem, isTaken: parsed.ok };
 }
 
-/** Only whole, right files come here: what they say has to be taken by the table, and be read back from what SAVE writes. */
-async function judgeUsers(users: readonly AclFileUser[]): Promise<string | null> {
+/** Checks the users of an accepted file: the user table must accept them, and they must survive a save and reload. */
+async function checkUsers(users: readonly AclFileUser[]): Promise<string | null> {
   const lines = await linesOf(users);
   if (typeof lines === "string") return lines;
   const table = createUserTable(CATALOGUE);
   const taken = table.seed(lines, NOW_MS);
-  // A time that has passed is no mistake of the file.
+  // The table may reject an expiry time in the past, which is not a syntax error.
   if (!taken.ok) return lines.some((line) => line.includes("expire-at=")) ? null : taken.errorText;
   if (table.get("default") === undefined) return "there is no default user";
   if (table.all().some((user) => user.passwords.join().includes(FAST_HASH))) {
-    return "a fast hash is kept";
+    return "an unsalted hash is stored";
   }
   const written = parse(formatAclFile(table.all(), { generatedAt: "now" }));
-  if (!written.ok) return `what is written of it is refused: ${written.errors[0].message}`;
+  if (!written.ok) return `the saved file is refused: ${written.errors[0].message}`;
   const readBack = await linesOf(written.users);
   if (typeof readBack === "string") return readBack;
   const copy = createUserTable(CATALOGUE);
@@ -147,10 +147,10 @@ async function judgeUsers(users: readonly AclFileUser[]): Promise<string | null>
   );
   return one === other
     ? null
-    : `what is written of it is read back as other users: ${one}\n${other}`;
+    : `the saved file yields different users: ${one}\n${other}`;
 }
 
-/** The lines of users, passwords hashed; or why there are none. */
+/** Returns the users' lines with hashed passwords, or an error text. */
 async function linesOf(users: readonly AclFileUser[]): Promise<string[] | string> {
   const lines: string[] = [];
   for (const { name, rules } of users) {
@@ -161,7 +161,7 @@ async function linesOf(users: readonly AclFileUser[]): Promise<string[] | string
   return lines;
 }
 
-function judgeErrors(
+function checkErrors(
   errors: readonly { readonly lineNumber: number; readonly message: string }[],
   bytes: Buffer,
 ): string | null {
@@ -169,17 +169,17 @@ function judgeErrors(
   const lines = text.split("\n");
   if (errors.length === 0) return "it is refused without a reason";
   for (const { lineNumber, message } of errors) {
-    if (!(lineNumber >= 0 && lineNumber <= lines.length)) return `line ${lineNumber} is nowhere`;
-    if (!/^[^\r\n]+$/.test(message)) return `no words: ${JSON.stringify(message)}`;
-    if (message.includes(SECRET) && isInItsPlace(lines[lineNumber - 1] ?? "")) {
-      return `a password is repeated: ${message}`;
+    if (!(lineNumber >= 0 && lineNumber <= lines.length)) return `line ${lineNumber} does not exist`;
+    if (!/^[^\r\n]+$/.test(message)) return `not a one-line error: ${JSON.stringify(message)}`;
+    if (message.includes(SECRET) && isOnlyInPasswordRules(lines[lineNumber - 1] ?? "")) {
+      return `a password is echoed: ${message}`;
     }
   }
   return null;
 }
 
-/** A password that stands anywhere else in its line, or within quotes, is none to the parser. */
-function isInItsPlace(line: string): boolean {
+/** Whether the secret occurs only as a password rule. Elsewhere in the line, or in quotes, the parser cannot recognize it. */
+function isOnlyInPasswordRules(line: string): boolean {
   if (/["']/.test(line)) return false;
   return line
     .split(SECRET)
@@ -187,16 +187,16 @@ function isInItsPlace(line: string): boolean {
     .every((before) => / [<>]$/.test(before));
 }
 
-describe("An ACL file with changed bytes", () => {
+describe("A mutated ACL file", () => {
   beforeAll(() => announceSeed("ACL file"));
 
-  test("gives all its users, or is refused with its lines (F55, F58, F59, D6)", async () => {
+  test("yields all its users, or is refused with line numbers (F55, F58, F59, D6)", async () => {
     let taken = 0;
     for (let round = 1; round <= ROUNDS; round++) {
       const random = roundRandom(round);
       const file = Buffer.from(exampleFile(random), "latin1");
       const bytes = random.oneIn(6) ? file : mutateStream(file, random, TOKENS);
-      const { problem, isTaken } = await judge(parse, bytes);
+      const { problem, isTaken } = await checkFile(parse, bytes);
       if (problem !== null) {
         throw new Error(
           `${roundName(round)}: ${JSON.stringify(bytes.toString("latin1"))}: ${problem}`,
@@ -204,12 +204,12 @@ describe("An ACL file with changed bytes", () => {
       }
       if (isTaken) taken++;
     }
-    report(`${ROUNDS} ACL files, ${taken} of them taken`);
+    report(`${ROUNDS} ACL files, ${taken} of them accepted`);
     expect(taken).toBeGreaterThan(ROUNDS / 50);
     expect(taken).toBeLessThan(ROUNDS * 0.8);
   });
 
-  test("may be as long as it likes", async () => {
+  test("is parsed in bounded time even if it is very long", async () => {
     for (const piece of [
       "user a on\n",
       '"',
@@ -227,21 +227,21 @@ describe("An ACL file with changed bytes", () => {
         `user default off ${piece.repeat(200_000)}`,
         `${piece.repeat(200_000)}x`,
       ]) {
-        expect((await judge(parse, Buffer.from(text, "latin1"))).problem, piece).toBeNull();
+        expect((await checkFile(parse, Buffer.from(text, "latin1"))).problem, piece).toBeNull();
       }
     }
   });
 
-  test("canary: another error, a slow parser, a line that is not there, a repeated password, lost users are found", async () => {
+  test("canary: detects an exception, a slow parser, a wrong line number, an echoed password and lost users", async () => {
     const refusing =
       (lineNumber: number, message: string): Parse =>
       () => ({ ok: false, errors: [{ lineNumber, message }] });
     const file = Buffer.from(`user default off\nuser a >${SECRET}\n`);
-    const found = async (read: Parse): Promise<string> => (await judge(read, file)).problem ?? "";
+    const found = async (read: Parse): Promise<string> => (await checkFile(read, file)).problem ?? "";
     expect(await found(() => JSON.parse("{"))).toMatch(/^it threw SyntaxError/);
-    expect(await found(refusing(9, "bad"))).toBe("line 9 is nowhere");
-    expect(await found(refusing(2, ""))).toMatch(/^no words/);
-    expect(await found(refusing(2, `not >${SECRET}`))).toMatch(/^a password is repeated/);
+    expect(await found(refusing(9, "bad"))).toBe("line 9 does not exist");
+    expect(await found(refusing(2, ""))).toMatch(/^not a one-line error/);
+    expect(await found(refusing(2, `not >${SECRET}`))).toMatch(/^a password is echoed/);
     expect(await found(() => ({ ok: true, users: [] }))).not.toBe("");
     const slow: Parse = (bytes) => {
       const untilMs = threadMs() + PARSE_MS_MAX + 10;

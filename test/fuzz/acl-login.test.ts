@@ -1,6 +1,6 @@
 /**
- * Names and passwords with changed bytes, given to what checks every login: who is let in is told by a model that knows
- * the passwords. Nothing is thrown, all refusals read the same, and what is stored of a password opens nothing.
+ * Sends mutated user names and passwords to the authenticator, and compares its decisions with a model that knows the passwords. It
+ * never throws, all refusals have the same text, and a stored hash never works as a password.
  */
 import { beforeAll, describe, expect, test } from "vitest";
 import { createUserTable, fastDigest, hashDigestSync } from "@ferrite/acl";
@@ -18,13 +18,13 @@ import { announceSeed, roundName, roundRandom, rounds } from "./fuzz-seed.ts";
 import { mutateStream, randomBytes } from "./mutate.ts";
 import { threadMs } from "./thread-time.ts";
 
-/** FUZZ_FACTOR=10 makes it four hundred thousand. */
+/** FUZZ_FACTOR=10 gives 400,000 rounds. */
 const ROUNDS = rounds(40_000);
-/** Logins at the same time, so that checks of the same password meet. */
-const AT_ONCE = 20;
+/** Concurrent logins, so that checks of the same password overlap. */
+const CONCURRENT_LOGINS = 20;
 const LOGIN_MS_MAX = 1000;
 
-/** Byte strings; what a client may send as a password, and may not be able to type. */
+/** Byte strings, including some that a client can send but a person cannot type. */
 const PASSWORDS = [
   "",
   "secret",
@@ -83,7 +83,7 @@ function tableOf(accounts: readonly Account[]): UserTable {
   return table;
 }
 
-/** What a login with a stored form, or the digits of one, must never be. */
+/** The stored hashes, whole and in part. None of them may work as a password. */
 function storedTexts(table: UserTable): string[] {
   return table
     .all()
@@ -113,11 +113,11 @@ function changed(text: string, random: Prng): string {
   return mutateStream(Buffer.from(text, "latin1"), random).toString("latin1");
 }
 
-/** Whether the account that the model knows is to be let in. */
+/** Whether the model accepts this login. */
 function isRight({ name, password }: { name: string; password: string }): boolean {
   const account = ACCOUNTS.find((each) => each.name === name);
   if (account === undefined || !account.isEnabled) return false;
-  // To the server a password is bytes.
+  // The server compares passwords as bytes.
   return (
     account.isOpen || account.passwords.includes(Buffer.from(password, "latin1").toString("latin1"))
   );
@@ -138,7 +138,7 @@ function authenticator(table: UserTable): Authenticator {
     monotonicNowMs: () => sleeps++,
     sleep: () => Promise.resolve(),
     onRehash: () => {
-      throw new Error("nothing is to be hashed anew");
+      throw new Error("unexpected rehash");
     },
     logger: { ...silentLogger, error: fail, warn: fail },
     cacheEntriesMax: 5,
@@ -149,11 +149,11 @@ function fail(fields: Record<string, unknown>, message: string): never {
   throw new Error(`it logged ${message}: ${JSON.stringify(fields)}`);
 }
 
-/** The one thing that a refused client is told. */
+/** The only error that a refused client may get. */
 const REFUSAL = "WRONGPASS invalid username-password pair or user is disabled.";
 
-/** What is wrong with the answer to a login, or null. */
-async function judge(
+/** Attempts the login. `problem` describes a violation, or is null. */
+async function checkLogin(
   check: Check,
   { name, password }: { readonly name: string; readonly password: string },
 ): Promise<{ readonly problem: string | null; readonly isIn: boolean }> {
@@ -172,9 +172,9 @@ async function judge(
       isIn !== isRight({ name, password })
         ? `it is ${result.kind}`
         : isIn && result.user.name !== name
-          ? `it is in as ${result.user.name}`
+          ? `it is authenticated as ${result.user.name}`
           : !isIn && authenticationError(result) !== REFUSAL
-            ? `it is told ${authenticationError(result)}`
+            ? `it gets the error ${authenticationError(result)}`
             : tookMs > LOGIN_MS_MAX
               ? `it took ${tookMs} ms`
               : null;
@@ -184,41 +184,41 @@ async function judge(
   }
 }
 
-describe("A login with changed bytes", () => {
+describe("A login with a mutated name or password", () => {
   beforeAll(() => announceSeed("ACL login"));
 
-  test("is let in with the right password and no other, and told the same in all other cases (F16, S13, S14)", async () => {
+  test("succeeds only with the right password, and otherwise always gets the same error (F16, S13, S14)", async () => {
     const table = tableOf(ACCOUNTS);
     const stolen = storedTexts(table);
     const check = authenticator(table);
-    let letIn = 0;
-    for (let round = 1; round <= ROUNDS; round += AT_ONCE) {
+    let acceptedCount = 0;
+    for (let round = 1; round <= ROUNDS; round += CONCURRENT_LOGINS) {
       const random = roundRandom(round);
-      const attempts = Array.from({ length: AT_ONCE }, () => attemptOf(random, stolen));
-      const verdicts = await Promise.all(attempts.map((attempt) => judge(check, attempt)));
+      const attempts = Array.from({ length: CONCURRENT_LOGINS }, () => attemptOf(random, stolen));
+      const verdicts = await Promise.all(attempts.map((attempt) => checkLogin(check, attempt)));
       for (const [at, { problem, isIn }] of verdicts.entries()) {
         if (problem !== null) {
           throw new Error(`${roundName(round)}: ${JSON.stringify(attempts[at])}: ${problem}`);
         }
-        if (isIn) letIn++;
+        if (isIn) acceptedCount++;
       }
     }
-    report(`${ROUNDS} logins, ${letIn} of them let in`);
+    report(`${ROUNDS} logins, ${acceptedCount} of them accepted`);
     expect(check.checksInFlight).toBe(0);
-    expect(letIn).toBeGreaterThan(ROUNDS / 20);
-    expect(letIn).toBeLessThan(ROUNDS / 2);
+    expect(acceptedCount).toBeGreaterThan(ROUNDS / 20);
+    expect(acceptedCount).toBeLessThan(ROUNDS / 2);
   });
 
-  test("canary: one that lets in by a prefix, tells who is there, or throws is found", async () => {
+  test("canary: detects an authenticator that decides wrongly, returns a different error or throws", async () => {
     const table = tableOf(ACCOUNTS);
     const user = table.get("alice")!;
     const wrong = { name: "alice", password: "sec" };
     const found = async (check: Check): Promise<string> =>
-      (await judge(check, wrong)).problem ?? "";
+      (await checkLogin(check, wrong)).problem ?? "";
     expect(await found({ authenticate: () => ({ kind: "accepted", user }) })).toBe(
       "it is accepted",
     );
-    expect(await found({ authenticate: () => ({ kind: "failed" }) })).toMatch(/^it is told/);
+    expect(await found({ authenticate: () => ({ kind: "failed" }) })).toMatch(/^it gets the error/);
     expect(await found({ authenticate: () => Promise.reject(new Error("no")) })).toMatch(
       /^it threw/,
     );
@@ -226,6 +226,6 @@ describe("A login with changed bytes", () => {
     const refusing: Check = {
       authenticate: () => ({ kind: "refused", reason: "wrong-password" }),
     };
-    expect((await judge(refusing, right)).problem).toBe("it is refused");
+    expect((await checkLogin(refusing, right)).problem).toBe("it is refused");
   });
 });

@@ -1,6 +1,6 @@
 /**
- * Rules of users with changed words and bytes, given to the table that every node applies them with, and to what prepares
- * them for the log. A change is taken whole, or refused in one line of words without secrets and nothing is changed.
+ * Sends mutated ACL rules to the user table, which applies them on every node, and to `prepareRules`, which prepares them for the log.
+ * A change is either applied completely, or refused without effect and with a one-line error that contains no secret.
  */
 import { beforeAll, describe, expect, test } from "vitest";
 import { createUserTable, prepareRules } from "@ferrite/acl";
@@ -22,12 +22,12 @@ import { announceSeed, roundName, roundRandom, rounds } from "./fuzz-seed.ts";
 import { mutateStream, randomBytes } from "./mutate.ts";
 import { threadMs } from "./thread-time.ts";
 
-/** FUZZ_FACTOR=10 makes it four hundred thousand. */
+/** FUZZ_FACTOR=10 gives 400,000 rounds. */
 const ROUNDS = rounds(40_000);
 const PREPARED_ROUNDS = rounds(5000);
 const REPLICA_ROUNDS = rounds(5000);
 const TABLE_ROUNDS = 200;
-/** One change, of a few hundred bytes, on a busy machine. */
+/** The limit for one change of a few hundred bytes, on a busy machine. */
 const CHANGE_MS_MAX = 1000;
 
 const TOKENS = [
@@ -102,7 +102,7 @@ function mutated(rule: string, random: Prng): string {
   return mutateStream(Buffer.from(rule, "latin1"), random, TOKENS).toString("latin1");
 }
 
-/** Every form a rule can have that is taken, in words of this test's own: what is none of them is garbage. */
+/** An independent grammar of the valid rules. An accepted rule must match one of these forms. */
 const KEYWORD = new RegExp(
   `^(?:on|off|nopass|resetpass|reset|clearselectors|(?:skip-)?sanitize-payload|${[
     "(?:all|no)commands",
@@ -124,8 +124,8 @@ function isKnownForm(rule: string): boolean {
   );
 }
 
-/** As they reach the table: a selector may have been split at its blanks. */
-function inOnePiece(rules: readonly string[]): string[] {
+/** Rejoins selectors that were split at their spaces. */
+function joinSelectors(rules: readonly string[]): string[] {
   const whole: string[] = [];
   let open = false;
   for (const rule of rules) {
@@ -140,8 +140,8 @@ const DEFAULT_LINE = "user default off";
 
 type SetUser = Pick<UserTable, "setUser">;
 
-/** What is wrong with how a change was taken, or null. */
-function judge(
+/** Applies the change. `problem` describes a violation, or is null. */
+function checkChange(
   table: UserTable,
   { name, rules }: Change,
   subject: SetUser = table,
@@ -160,54 +160,54 @@ function judge(
     tookMs > CHANGE_MS_MAX
       ? `it took ${tookMs} ms`
       : outcome.ok
-        ? judgeTaken(table, { name, rules })
-        : judgeRefusal(outcome.errorText, rules, before === table.stateHash());
+        ? checkAccepted(table, { name, rules })
+        : checkRefusal(outcome.errorText, rules, before === table.stateHash());
   return { problem, isTaken };
 }
 
-function judgeTaken(table: UserTable, { name, rules }: Change): string | null {
-  const garbage = inOnePiece(rules).find((rule) => !isKnownForm(rule));
-  if (garbage !== undefined) return `it takes ${JSON.stringify(garbage)}`;
+function checkAccepted(table: UserTable, { name, rules }: Change): string | null {
+  const garbage = joinSelectors(rules).find((rule) => !isKnownForm(rule));
+  if (garbage !== undefined) return `it accepts ${JSON.stringify(garbage)}`;
   const user = table.get(name);
   if (user === undefined) return "there is no such user";
   const line = user.describe();
   const copy = createUserTable(CATALOGUE);
   const read = copy.seed(name === "default" ? [line] : [line, DEFAULT_LINE], NOW_MS);
-  if (!read.ok) return `its line is not read back: ${line}: ${read.errorText}`;
+  if (!read.ok) return `the user's line cannot be parsed: ${line}: ${read.errorText}`;
   const twin = copy.get(name);
-  if (twin === undefined) return `its line is of another user: ${line}`;
-  if (twin.describe() !== line) return `its line is read back as another: ${twin.describe()}`;
-  if (decisionsOf(twin) !== decisionsOf(user)) return `its line decides otherwise: ${line}`;
+  if (twin === undefined) return `the user's line names another user: ${line}`;
+  if (twin.describe() !== line) return `the user's line changes when it is parsed: ${twin.describe()}`;
+  if (decisionsOf(twin) !== decisionsOf(user)) return `the user's line gives different permissions: ${line}`;
   return null;
 }
 
-function judgeRefusal(text: string, rules: readonly string[], isUnchanged: boolean): string | null {
+function checkRefusal(text: string, rules: readonly string[], isUnchanged: boolean): string | null {
   if (!isUnchanged) return "a refused change changed something";
-  if (!/^[A-Z]+ [^\r\n]+$/.test(text)) return `no line of words: ${JSON.stringify(text)}`;
-  if (text.includes(SECRET) && isSecretInPlace(rules)) return "it repeats a password";
+  if (!/^[A-Z]+ [^\r\n]+$/.test(text)) return `not a one-line error: ${JSON.stringify(text)}`;
+  if (text.includes(SECRET) && isSecretInPlace(rules)) return "it echoes a password";
   return null;
 }
 
-describe("Rules with changed words", () => {
+describe("Mutated ACL rules", () => {
   beforeAll(() => announceSeed("ACL rules"));
 
-  test("are taken whole and mean what is printed of them, or nothing is changed (F27, S06)", () => {
+  test("are applied completely and survive printing and parsing, or change nothing (F27, S06)", () => {
     let taken = 0;
     let table = createUserTable(CATALOGUE);
     for (let round = 1; round <= ROUNDS; round++) {
       if (round % TABLE_ROUNDS === 0) table = createUserTable(CATALOGUE);
       const change = changeOf(roundRandom(round));
-      const { problem, isTaken } = judge(table, change);
+      const { problem, isTaken } = checkChange(table, change);
       if (problem !== null)
         throw new Error(`${roundName(round)}: ${JSON.stringify(change)}: ${problem}`);
       if (isTaken) taken++;
     }
-    report(`${ROUNDS} changes of rules, ${taken} of them taken`);
+    report(`${ROUNDS} changes of rules, ${taken} of them accepted`);
     expect(taken).toBeGreaterThan(ROUNDS / 20);
     expect(taken).toBeLessThan(ROUNDS * 0.9);
   });
 
-  test("leave the same users on a node that replayed all changes and on one that began with a snapshot", () => {
+  test("give the same users on a node that replayed all changes and on one that restored a snapshot", () => {
     let table = createUserTable(CATALOGUE);
     let other = createUserTable(CATALOGUE);
     for (let round = 1; round <= REPLICA_ROUNDS; round++) {
@@ -230,7 +230,7 @@ describe("Rules with changed words", () => {
     }
   });
 
-  test("leave a password nowhere on the way to the log (S13)", async () => {
+  test("contain no plaintext password once they are prepared for the log (S13)", async () => {
     let prepared = 0;
     for (let round = 1; round <= PREPARED_ROUNDS; round++) {
       const { rules } = changeOf(roundRandom(-round));
@@ -245,8 +245,8 @@ describe("Rules with changed words", () => {
     expect(prepared).toBeGreaterThan(PREPARED_ROUNDS / 20);
   });
 
-  test("may be as many and as long as they like: the time grows with their bytes, not faster", () => {
-    const soups = [
+  test("are processed in bounded time even if they are very many or very long", () => {
+    const fragments = [
       "+@all",
       "-get",
       "(~a",
@@ -258,23 +258,23 @@ describe("Rules with changed words", () => {
       "\\",
       "expire-at=1",
     ];
-    for (const word of soups) {
+    for (const word of fragments) {
       const table = createUserTable(CATALOGUE);
       for (const rules of [
         [word.repeat(30_000)],
         Array.from({ length: 20_000 }, () => word),
         [`(${`${word} `.repeat(20_000)})`],
       ]) {
-        const { problem } = judge(table, { name: "alice", rules });
+        const { problem } = checkChange(table, { name: "alice", rules });
         expect(problem, word).toBeNull();
       }
     }
   });
 
-  test("canary: a table that throws, changes half, repeats a password, takes garbage or is slow is found", () => {
+  test("canary: detects a table that throws, applies half a change, echoes a password, accepts garbage or is slow", () => {
     const table = createUserTable(CATALOGUE);
     const found = (setUser: UserTable["setUser"], rules: readonly string[] = ["on"]): string => {
-      return judge(table, { name: "alice", rules }, { setUser }).problem ?? "";
+      return checkChange(table, { name: "alice", rules }, { setUser }).problem ?? "";
     };
     const refuse =
       (errorText: string): UserTable["setUser"] =>
@@ -285,10 +285,10 @@ describe("Rules with changed words", () => {
       return { ok: false, errorText: "ERR no" };
     };
     expect(found(halfDone)).toBe("a refused change changed something");
-    expect(found(refuse(`ERR not '>${SECRET}'`), [`>${SECRET}`])).toBe("it repeats a password");
-    expect(found(refuse("ERR a\r\nb"))).toMatch(/^no line of words/);
+    expect(found(refuse(`ERR not '>${SECRET}'`), [`>${SECRET}`])).toBe("it echoes a password");
+    expect(found(refuse("ERR a\r\nb"))).toMatch(/^not a one-line error/);
     const lenient: UserTable["setUser"] = (name) => table.setUser(name, ["on"], NOW_MS);
-    expect(found(lenient, ["onn"])).toBe('it takes "onn"');
+    expect(found(lenient, ["onn"])).toBe('it accepts "onn"');
     const slow: UserTable["setUser"] = (...change) => {
       const untilMs = threadMs() + CHANGE_MS_MAX + 10;
       while (threadMs() < untilMs);

@@ -23,7 +23,7 @@ export class Witness {
     this.#count++;
     const key = "witness:counter";
     const late = new Promise<never>((_resolve, reject) => {
-      setTimeout(() => reject(new Error("the witness got no answer")), ANSWER_TIMEOUT_MS).unref();
+      setTimeout(() => reject(new Error("the witness got no reply")), ANSWER_TIMEOUT_MS).unref();
     });
     const answers = Promise.all(
       this.#client.pipeline([
@@ -34,7 +34,7 @@ export class Witness {
     );
     const expected = JSON.stringify([this.#count, `round ${this.#count}`, String(this.#count)]);
     const actual = JSON.stringify(await Promise.race([answers, late]));
-    if (actual !== expected) throw new Error(`the witness heard ${actual}, not ${expected}`);
+    if (actual !== expected) throw new Error(`the witness received ${actual}, not ${expected}`);
   }
 
   close(): void {

@@ -1,6 +1,6 @@
 /**
- * What clients really send, with changed bytes, into a running node over TCP: the node lives, other connections get right
- * answers all the while, memory stays bounded, and no connection is left behind.
+ * Sends mutated client traffic to a running node over TCP. The node must stay up, reply correctly to other connections, use bounded
+ * memory and leak no connection.
  */
 import { readFileSync } from "node:fs";
 import { createServer } from "node:net";
@@ -21,7 +21,7 @@ const REQUESTS = 12;
 const MEBIBYTE = 1024 ** 2;
 const RSS_GROWTH_BYTES_MAX = 250 * MEBIBYTE;
 
-/** Pieces of the protocol, right and wrong. */
+/** Valid and invalid fragments of RESP. */
 const TOKENS = [
   "\r\n",
   "\r",
@@ -58,7 +58,7 @@ const TOKENS = [
   "*2\r\n$7\r\nCOMMAND\r\n$4\r\nDOCS\r\n",
 ];
 
-/** May make a value of half a gigabyte, and rightly so. */
+/** SETRANGE may legitimately create a value of 512 MB. */
 const NOT_SENT = /^setrange$/i;
 
 function traffic(random: Prng): Buffer {
@@ -70,8 +70,8 @@ function traffic(random: Prng): Buffer {
   while (requests.length < REQUESTS) {
     const words = generator.next();
     if (NOT_SENT.test(words[0])) continue;
-    const isTyped = random.oneIn(8) && words.every((word) => /^[\w:.*-]+$/.test(word));
-    requests.push(isTyped ? Buffer.from(`${words.join(" ")}\r\n`) : encodeWords(words));
+    const isInline = random.oneIn(8) && words.every((word) => /^[\w:.*-]+$/.test(word));
+    requests.push(isInline ? Buffer.from(`${words.join(" ")}\r\n`) : encodeWords(words));
   }
   return Buffer.concat(requests);
 }
@@ -86,7 +86,7 @@ function attackOf(random: Prng): Attack {
   return { connections };
 }
 
-describe("A node that is sent broken requests", () => {
+describe("A node that receives malformed requests", () => {
   let cluster: TestCluster;
   let witness: Witness;
   let startRssBytes: number;
@@ -108,7 +108,7 @@ describe("A node that is sent broken requests", () => {
     return Number(/VmRSS:\s+(\d+) kB/.exec(status)![1]) * 1024;
   }
 
-  test("lives, answers others rightly, keeps its memory and forgets the connections", async () => {
+  test("stays up, serves other clients correctly, and leaks neither memory nor connections", async () => {
     const { port } = cluster.nodes[0];
     let answered = 0;
     let closed = 0;
@@ -123,30 +123,30 @@ describe("A node that is sent broken requests", () => {
     }
     const attackers = ROUNDS * CONNECTIONS;
     report(
-      `${attackers} connections: ${answered} were answered, ${closed} were closed by the node`,
+      `${attackers} connections: ${answered} got a reply, ${closed} were closed by the node`,
     );
     report(`memory grew by ${Math.round((rssBytes() - startRssBytes) / MEBIBYTE)} MiB`);
-    // Else the bytes would be too broken, or too whole, to try much.
+    // Otherwise the mutations are too heavy or too light to test much.
     expect(answered).toBeGreaterThan(attackers / 4);
     expect(closed).toBeGreaterThan(attackers / 20);
     await until("only the witness and the asking client are connected", async () => {
       return (await cluster.info(0, "clients")).get("connected_clients") === "2";
     });
-    // That the machine's disk stood still is no fault of the requests.
-    const told = cluster.log(0).split("\n");
-    expect(told.filter((line) => !line.includes('"stalledMs"')).join("\n")).not.toMatch(
+    // Ignore log lines about disk stalls, which the requests do not cause.
+    const logLines = cluster.log(0).split("\n");
+    expect(logLines.filter((line) => !line.includes('"stalledMs"')).join("\n")).not.toMatch(
       /"level":"(error|fatal)"/,
     );
   });
 
-  test("canary: a server that loses connections, mixes up answers or dies is found", async () => {
+  test("canary: detects a server that drops connections or sends wrong replies", async () => {
     const one = attackOf(roundRandom(1));
     const broken: Attack = { connections: [...one.connections, [Buffer.from("*-9\r\n")]] };
     const expectFound = async (defect: Defect, words: RegExp): Promise<void> => {
       const server = await startDefective(defect);
       const other = await Witness.connect(server.port);
       await other.check();
-      // Sockets of one process are not served in the order of what was written to them: a witness may come first once.
+      // Sockets are not served in the order of the writes, so the witness may be served before the first attack takes effect.
       const attackTwice = async (): Promise<unknown> => {
         await attack(server.port, other, broken);
         return attack(server.port, other, broken);
@@ -156,13 +156,13 @@ describe("A node that is sent broken requests", () => {
       server.close();
     };
     await expectFound("dies", /ended|ECONNREFUSED|ECONNRESET/);
-    await expectFound("mixes", /the witness heard/);
+    await expectFound("mixes", /the witness received/);
   });
 });
 
 type Defect = "dies" | "mixes";
 
-/** Serves the witness rightly, until somebody sends a negative count. */
+/** A server that replies correctly to the witness until any client sends a negative array length. */
 async function startDefective(defect: Defect): Promise<{ port: number; close(): void }> {
   const sockets = new Set<Socket>();
   let isBroken = false;

@@ -54,13 +54,13 @@ async function fuzz(
   return outcome;
 }
 
-test("corrupt encrypted files are refused, or hold what was stored", async () => {
+test("a read of a corrupt encrypted file fails or returns the stored bytes", async () => {
   const { failed, altered } = await fuzz("encrypted", keysOf(1));
   expect(altered).toEqual([]);
   expect(failed).toBeGreaterThan(ROUNDS / 4);
 });
 
-test("canary: the same corruption alters the bytes of plain files, which fail cleanly otherwise", async () => {
+test("canary: the same corruption makes some reads of unencrypted files return altered bytes", async () => {
   const { failed, altered } = await fuzz("plain", null);
   expect(altered.length).toBeGreaterThan(0);
   expect(failed).toBeGreaterThan(ROUNDS / 4);

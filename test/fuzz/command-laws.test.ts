@@ -1,4 +1,4 @@
-/** Reads and writes with arguments as they describe them, and at their edges: what holds for all commands holds for each. */
+/** Checks the properties of command-laws.ts for every read and write command, with documented and edge-case arguments. */
 import { expect, test, vi } from "vitest";
 import type {
   WriteCommand,
@@ -20,7 +20,7 @@ function brokenIn(random: Prng, among = commands): string[] {
   return laws.brokenBy(requests.slice(0, BEFORE_SNAPSHOT), requests.slice(BEFORE_SNAPSHOT));
 }
 
-test("no command breaks a law, and nearly all get arguments that they take", () => {
+test("no command violates a property, and over 95% of the commands succeed at least once", () => {
   announceSeed("command laws");
   for (let round = 0; round < ROUNDS; round++) {
     expect(brokenIn(roundRandom(round)), roundName(round)).toEqual([]);
@@ -40,13 +40,13 @@ function scribble({ keyspace, nowMs }: WriteContext): void {
 }
 
 const CANARIES: readonly (readonly [law: string, command: string, ...steps: Run[]])[] = [
-  ["has no single answer", "append", runAppend, runAppend],
-  ["tells nobody", "append", (context) => runAppend({ ...context, changed: () => undefined })],
-  ["changes and fails", "append", ({ reply }) => reply.error("ERR no"), runAppend],
-  ["changes unchecked", "append", scribble],
-  ["is no read", "get", scribble],
-  ["is not of its moment", "get", scribble],
-  ["answers otherwise", "append", ({ reply }) => reply.ok()],
+  ["does not send exactly one reply", "append", runAppend, runAppend],
+  ["without a notification", "append", (context) => runAppend({ ...context, changed: () => undefined })],
+  ["changes a key but returns an error", "append", ({ reply }) => reply.error("ERR no"), runAppend],
+  ["changes a key without an ACL check", "append", scribble],
+  ["is a read that changes data", "get", scribble],
+  ["includes later changes", "get", scribble],
+  ["replies differently", "append", ({ reply }) => reply.ok()],
   ["the states differ", "append", ({ reply }) => reply.ok()],
 ];
 

@@ -56,11 +56,11 @@ export class CommandLaws {
     restoring.write(finish(snapshot, new CollectedBytes()));
     restoring.end();
     if (follower.keyspace.stateHash() !== hash)
-      this.#broken.push("the snapshot is not of its moment");
+      this.#broken.push("the snapshot includes later changes");
     for (const [at, request] of second.entries()) {
       if (request.command.kind !== "write") continue;
       if (!this.#run(follower, request).equals(replies[at])) {
-        this.#breaks(request, "answers otherwise behind a snapshot");
+        this.#breaks(request, "replies differently after a restore");
       }
     }
     if (follower.keyspace.stateHash() !== node.keyspace.stateHash()) {
@@ -91,15 +91,15 @@ export class CommandLaws {
     const after = this.#values(atMs);
     const isError = reply.toString("latin1", 0, 1) === "-";
     if (!isError) this.succeeded.add(command.name);
-    if (readReply(reply)?.end !== reply.length) this.#breaks(request, "has no single answer");
-    if (hash !== null && keyspace.stateHash() !== hash) this.#breaks(request, "is no read");
+    if (readReply(reply)?.end !== reply.length) this.#breaks(request, "does not send exactly one reply");
+    if (hash !== null && keyspace.stateHash() !== hash) this.#breaks(request, "is a read that changes data");
     if (told.includes(ALL_KEYS)) return reply;
     for (const key of KEYS.filter((_, at) => before[at] !== after[at])) {
       // Even a failing write may delete a hash whose last field has expired.
       if (isError && !events.includes(`hexpired ${key}`))
-        this.#breaks(request, "changes and fails");
-      if (!told.includes(key)) this.#breaks(request, "changes and tells nobody");
-      if (!this.#writtenKeys(command).includes(key)) this.#breaks(request, "changes unchecked");
+        this.#breaks(request, "changes a key but returns an error");
+      if (!told.includes(key)) this.#breaks(request, "changes a key without a notification");
+      if (!this.#writtenKeys(command).includes(key)) this.#breaks(request, "changes a key without an ACL check");
     }
     return reply;
   }

@@ -1,6 +1,6 @@
 /**
- * Configuration files with changed bytes: they give a configuration, or an error that names every line it is about.
- * Nothing else is thrown, and it never takes long.
+ * Mutated configuration files. The parser returns a configuration or throws a ConfigError that names the invalid lines. It throws
+ * nothing else, and finishes in bounded time.
  */
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
@@ -56,7 +56,7 @@ const TOKENS = [
   "é",
 ];
 
-/** Every setting with its default, and a redis.conf as people have them. */
+/** A random selection of settings with their defaults, and of typical redis.conf lines. */
 function exampleFile(random: Prng): string {
   const settings = Object.values(SETTINGS).map(({ name, defaultText }) => {
     return `${name} ${random.oneIn(2) ? JSON.stringify(defaultText) : defaultText || '""'}`;
@@ -66,16 +66,16 @@ function exampleFile(random: Prng): string {
   return lines.join(random.pick(["\n", "\r\n"]));
 }
 
-/** A password that stands anywhere else is no password to the parser. */
-function isInItsPlace(content: string): boolean {
+/** Whether the password occurs only after `requirepass`. Elsewhere the parser cannot recognize it as a secret. */
+function isOnlyAfterRequirepass(content: string): boolean {
   const lines = content.split("\n").filter((line) => line.includes(PASSWORD));
   return lines.every((line) => /^\s*"?requirepass"?\s/i.test(line));
 }
 
 type Parse = (sources: ConfigSources, host: HostFacts) => unknown;
 
-/** What is wrong with how a file was taken, or null. */
-function judge(parse: Parse, content: string): { problem: string | null; refused: boolean } {
+/** Parses the file. `problem` describes a violation, or is null. */
+function checkFile(parse: Parse, content: string): { problem: string | null; refused: boolean } {
   const startedMs = threadMs();
   let refused = false;
   try {
@@ -87,23 +87,23 @@ function judge(parse: Parse, content: string): { problem: string | null; refused
     for (const { source, text } of error.problems) {
       const match = /^ferrite\.conf:(\d+)$/.exec(source);
       const line = Number(match?.[1]);
-      // Settings that do not fit together may blame a default.
-      const isPlaced = source === "default" || (line >= 1 && line <= lines);
-      if (!isPlaced || text === "") return { problem: `a problem of nowhere: ${source}`, refused };
+      // A conflict between settings may be attributed to a default value.
+      const hasValidSource = source === "default" || (line >= 1 && line <= lines);
+      if (!hasValidSource || text === "") return { problem: `a problem without a valid line or text: ${source}`, refused };
     }
     if (error.problems.length === 0) return { problem: "refused without a problem", refused };
-    if (error.message.includes(PASSWORD) && isInItsPlace(content)) {
-      return { problem: "a password is repeated", refused };
+    if (error.message.includes(PASSWORD) && isOnlyAfterRequirepass(content)) {
+      return { problem: "a password is echoed", refused };
     }
   }
   const tookMs = threadMs() - startedMs;
   return { problem: tookMs > PARSE_MS_MAX ? `it took ${tookMs} ms` : null, refused };
 }
 
-describe("A configuration file with changed bytes", () => {
+describe("A mutated configuration file", () => {
   beforeAll(() => announceSeed("configuration file"));
 
-  test("gives a configuration, or is refused with its lines", () => {
+  test("yields a configuration, or is refused with line numbers", () => {
     let refused = 0;
     for (let round = 1; round <= ROUNDS; round++) {
       const random = roundRandom(round);
@@ -111,7 +111,7 @@ describe("A configuration file with changed bytes", () => {
       const content = mutateStream(file, random, TOKENS).toString(
         random.oneIn(2) ? "utf8" : "latin1",
       );
-      const verdict = judge(parseConfig, content);
+      const verdict = checkFile(parseConfig, content);
       expect(verdict.problem, `${roundName(round)}:\n${content}`).toBeNull();
       if (verdict.refused) refused++;
     }
@@ -119,32 +119,32 @@ describe("A configuration file with changed bytes", () => {
     expect(refused).toBeLessThan(ROUNDS);
   });
 
-  test("may be as long as it likes", () => {
+  test("is parsed in bounded time even if it is very long", () => {
     for (const line of ["port 6379\n", '"\n', "'", '"\\x', "# ", "bind ", "peers a=h:1,"]) {
       const content = line.repeat(100_000);
-      expect(judge(parseConfig, content).problem, line).toBeNull();
+      expect(checkFile(parseConfig, content).problem, line).toBeNull();
     }
   });
 
-  test("canary: another error, a slow parser, a line that is not there, a repeated password are found", () => {
+  test("canary: detects an unexpected exception, a slow parser, a wrong line number and an echoed password", () => {
     const refusing =
       (source: string, text: string): Parse =>
       () => {
         throw new ConfigError([{ setting: null, source, text }]);
       };
     const crashing: Parse = () => JSON.parse("{");
-    expect(judge(crashing, "a").problem).toMatch(/^threw SyntaxError/);
-    expect(judge(refusing(`${FILE}:9`, "bad"), "a\nb").problem).toMatch(/^a problem of nowhere/);
-    expect(judge(refusing("somewhere", "bad"), "a").problem).toMatch(/^a problem of nowhere/);
-    expect(judge(refusing(`${FILE}:1`, "no hunter2"), "a").problem).toBe("a password is repeated");
+    expect(checkFile(crashing, "a").problem).toMatch(/^threw SyntaxError/);
+    expect(checkFile(refusing(`${FILE}:9`, "bad"), "a\nb").problem).toMatch(/^a problem without a valid line or text/);
+    expect(checkFile(refusing("somewhere", "bad"), "a").problem).toMatch(/^a problem without a valid line or text/);
+    expect(checkFile(refusing(`${FILE}:1`, "no hunter2"), "a").problem).toBe("a password is echoed");
     const slow: Parse = () => {
       const untilMs = threadMs() + PARSE_MS_MAX + 10;
       while (threadMs() < untilMs);
     };
-    expect(judge(slow, "a").problem).toMatch(/^it took/);
+    expect(checkFile(slow, "a").problem).toMatch(/^it took/);
   });
 
-  test("the settings are those of the documentation: the fuzz reaches every one", () => {
+  test("every setting is documented, and three generated files cover more than half of them", () => {
     const path = fileURLToPath(new URL("../../docs/reference/configuration.md", import.meta.url));
     const documentation = readFileSync(path, "utf8");
     const names = Object.values(SETTINGS).map(({ name }) => name);

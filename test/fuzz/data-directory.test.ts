@@ -1,7 +1,6 @@
 /**
- * The data directory of a real node, damaged between two starts: the node either refuses to start, with the name of a
- * file and every byte as it was, or comes up with a prefix of what it had acknowledged. A node alone is the hard case: no
- * other node could give back what it has lost.
+ * Corrupts a real node's data directory between two starts. The node either refuses to start, names a file and changes nothing, or
+ * starts with a prefix of its acknowledged writes. A single node is the hard case, because no peer can restore lost data.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -18,7 +17,7 @@ const VALUE_BYTES = 3000;
 const READY_TIMEOUT_MS = 120_000;
 const POLL_MS = 20;
 
-/** A value that tells its key, so that a wrong one is seen. */
+/** Each value contains its key's number, so that a wrong value is detected. */
 function valueOf(number: number): string {
   return `value ${number} `.padEnd(VALUE_BYTES, String(number));
 }
@@ -26,13 +25,13 @@ function valueOf(number: number): string {
 const home = mkdtempSync(join(tmpdir(), "ferrite-fuzz-data-"));
 const dataDir = join(home, "data");
 
-/** What a start of the node came to. */
+/** The result of starting the node. */
 type Outcome =
   | { readonly kind: "refused"; readonly log: string }
-  /** How many of the writes are there; -1 when they are not a prefix, or one is wrong. */
+  /** `count` is the number of surviving writes, or -1 if they are not a prefix or a value is wrong. */
   | { readonly kind: "started"; readonly count: number };
 
-describe("A node whose data directory was damaged", () => {
+describe("A node with a corrupt data directory", () => {
   let cluster: TestCluster;
   let whole: Files;
 
@@ -98,8 +97,8 @@ describe("A node whose data directory was damaged", () => {
     return isPrefix && size === count ? count : -1;
   }
 
-  /** What is wrong with how the node met the damage, or null. */
-  function judge(damage: Damage, outcome: Outcome): string | null {
+  /** Describes a violation in the node's reaction to the corruption, or returns null. */
+  function checkOutcome(damage: Damage, outcome: Outcome): string | null {
     if (outcome.kind === "refused") {
       const named = [...whole.keys()].some((name) => outcome.log.includes(name));
       if (!named && !outcome.log.includes(dataDir)) return `no file is named: ${outcome.log}`;
@@ -110,12 +109,12 @@ describe("A node whose data directory was damaged", () => {
     if (outcome.count === WRITES) return null;
     return hasLostBytes(whole, damage.files) || isEmptied(damage.files)
       ? null
-      : `${WRITES - outcome.count} writes were cut, nothing lost`;
+      : `${WRITES - outcome.count} writes were cut without a torn write`;
   }
 
   /**
-   * The node writes its identity anew and takes its lock before it looks at its data, and removes a snapshot that was
-   * being written when it was killed.
+   * Compares only data files. The node rewrites its identity and takes its lock before it reads its data, and it deletes a snapshot
+   * that was incomplete when it was killed.
    */
   function changedFiles(files: Files): string[] {
     const after = readFiles(dataDir);
@@ -125,26 +124,26 @@ describe("A node whose data directory was damaged", () => {
     );
   }
 
-  /** Who removes everything has a new node. */
+  /** If all data files are gone, the node legitimately starts as a new one. */
   function isEmptied(files: Files): boolean {
     const ours = /^identity\.json$|^genesis\.json$|\.log$|\/snapshot-\d+-\d+$/;
     return ![...files.keys()].some((path) => ours.test(path));
   }
 
-  test("has a log and a snapshot, and undamaged gives all back", async () => {
+  test("starts with all writes from the intact fixture, which has a log and a snapshot", async () => {
     const names = [...whole.keys()];
     expect(names.filter((name) => name.endsWith(".log")).length).toBeGreaterThan(0);
     expect(names.filter((name) => name.includes("snapshot-")).length).toBeGreaterThan(0);
     expect(await start()).toEqual({ kind: "started", count: WRITES });
   });
 
-  test("refuses with the file's name, or has a prefix of what was acknowledged", async () => {
+  test("refuses to start and names the file, or serves a prefix of the acknowledged writes", async () => {
     const outcomes = { refused: 0, whole: 0, prefix: 0 };
     for (let round = 1; round <= ROUNDS; round++) {
       const damage = damageFiles(whole, roundRandom(round));
       writeFiles(dataDir, damage.files);
       const outcome = await start();
-      expect(judge(damage, outcome), `${roundName(round)}: ${damage.what}`).toBeNull();
+      expect(checkOutcome(damage, outcome), `${roundName(round)}: ${damage.what}`).toBeNull();
       if (outcome.kind === "refused") outcomes.refused++;
       else if (outcome.count === WRITES) outcomes.whole++;
       else outcomes.prefix++;
@@ -153,7 +152,7 @@ describe("A node whose data directory was damaged", () => {
     expect(outcomes.refused).toBeGreaterThan(ROUNDS / 5);
   });
 
-  test("refuses without its whole log, or without knowing who it is", async () => {
+  test("refuses to start if all log files or its identity file are missing", async () => {
     const without = (gone: RegExp): Damage => ({
       what: `removed ${gone}`,
       files: new Map([...whole].filter(([path]) => !gone.test(path))),
@@ -168,20 +167,20 @@ describe("A node whose data directory was damaged", () => {
       writeFiles(dataDir, damage.files);
       const outcome = await start();
       expect(outcome.kind, damage.what).toBe("refused");
-      expect(judge(damage, outcome), damage.what).toBeNull();
+      expect(checkOutcome(damage, outcome), damage.what).toBeNull();
     }
   });
 
-  test("canary: a node that gives something else, or less without a reason, is found", () => {
+  test("canary: detects wrong data, unexplained loss, and a refusal that names no file or changes files", () => {
     const damage = { what: "nothing", files: whole };
-    expect(judge(damage, { kind: "started", count: -1 })).toBe("wrong data");
-    expect(judge(damage, { kind: "started", count: WRITES - 1 })).toMatch(/^1 writes were cut/);
-    expect(judge(damage, { kind: "refused", log: "it does not work" })).toMatch(
+    expect(checkOutcome(damage, { kind: "started", count: -1 })).toBe("wrong data");
+    expect(checkOutcome(damage, { kind: "started", count: WRITES - 1 })).toMatch(/^1 writes were cut/);
+    expect(checkOutcome(damage, { kind: "refused", log: "it does not work" })).toMatch(
       /^no file is named/,
     );
     const [name] = [...whole.keys()].filter((one) => one.endsWith(".log"));
     writeFiles(dataDir, new Map([...whole].filter(([one]) => one !== name)));
-    expect(judge(damage, { kind: "refused", log: name })).toMatch(/^refused, but changed/);
+    expect(checkOutcome(damage, { kind: "refused", log: name })).toMatch(/^refused, but changed/);
   });
 });
 

@@ -1,6 +1,6 @@
 /**
- * What DUMP answers with changed bytes, its checksum made right again: RESTORE takes it, or refuses it and leaves the key as it was.
- * Nothing else is thrown, and memory is taken for what is there, not for what is announced.
+ * Mutated DUMP payloads with a recomputed checksum. RESTORE either accepts one, or refuses it and leaves the key unchanged. It never
+ * throws, and allocates memory for the bytes present rather than for declared lengths.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { payloadFooter } from "@ferrite/node/rdb";
@@ -15,11 +15,11 @@ import { threadMs } from "./thread-time.ts";
 const ROUNDS = rounds(2000);
 const FOOTER_BYTES = 10;
 const RESTORE_MS_MAX = 1000;
-/** The most that LZF makes of a byte, and each one-byte element an entry of a tree; and a slab for blocks of each size. */
+/** Allows for LZF's highest expansion with a tree entry per one-byte element, plus one slab per block size. */
 const GROWTH_MAX = 200;
-const GROWTH_ROOM_BYTES = 1024 * 1024;
+const GROWTH_SLACK_BYTES = 1024 * 1024;
 
-/** Small ones are packed, the others are not. */
+/** Covers both the packed encodings of small values and the encodings of large ones. */
 const VALUES: readonly (readonly string[])[] = [
   ["SET", "string", "compresses well ".repeat(20)],
   ["RPUSH", "list", "one", "2", "-70000", "x".repeat(100)],
@@ -39,7 +39,7 @@ const VALUES: readonly (readonly string[])[] = [
 
 const missing = missingRedis();
 
-describe.skipIf(missing !== null)("Dumped values with changed bytes", () => {
+describe.skipIf(missing !== null)("Mutated DUMP payloads", () => {
   const ours = new Evaluator({ nowMs: () => 1_700_000_000_000 });
   const payloads: Buffer[] = [];
   let redis: RedisServer;
@@ -69,12 +69,12 @@ describe.skipIf(missing !== null)("Dumped values with changed bytes", () => {
   });
   afterAll(() => redis.stop());
 
-  test("are restored, or refused and nothing is lost", () => {
+  test("are restored, or refused without changing the key", () => {
     let restored = 0;
     for (let round = 0; round < ROUNDS; round++) {
       const random = roundRandom(round);
-      const whole = random.pick(payloads);
-      const value = damageFile(whole.subarray(0, -FOOTER_BYTES), random);
+      const intact = random.pick(payloads);
+      const value = damageFile(intact.subarray(0, -FOOTER_BYTES), random);
       ours.clear();
       ask("SADD", "key", "old", "values");
       const before = ours.keyspace.usedBytes;
@@ -83,7 +83,7 @@ describe.skipIf(missing !== null)("Dumped values with changed bytes", () => {
       const reply = ask("RESTORE", "key", "0", payload, "REPLACE");
       expect(threadMs() - began, roundName(round)).toBeLessThan(RESTORE_MS_MAX);
       const grown = ours.keyspace.usedBytes - before;
-      expect(grown, roundName(round)).toBeLessThan(value.length * GROWTH_MAX + GROWTH_ROOM_BYTES);
+      expect(grown, roundName(round)).toBeLessThan(value.length * GROWTH_MAX + GROWTH_SLACK_BYTES);
       if (reply === "+OK\r\n") restored++;
       else {
         expect(reply, roundName(round)).toMatch(/^-ERR (Bad data format|DUMP payload)/u);
@@ -93,7 +93,7 @@ describe.skipIf(missing !== null)("Dumped values with changed bytes", () => {
       }
       ours.keyspace.checkInvariants();
     }
-    // Both ends are reached: damage that is noticed, and damage that only changes a value.
+    // Both cases must occur: corruption that is detected, and corruption that only changes a value.
     expect(restored).toBeGreaterThan(ROUNDS / 100);
     expect(restored).toBeLessThan(ROUNDS);
   });

@@ -76,7 +76,7 @@ function valuesIn(value: JsonValue): JsonValue[] {
 
 beforeAll(() => announceSeed("JSON"));
 
-test("a text is accepted if JSON.parse accepts it, and means the same", () => {
+test("the parser accepts the same texts as JSON.parse, apart from its stricter limits, and returns the same value", () => {
   const count = rounds(40_000);
   let accepted = 0;
   for (let round = 0; round < count; round++) {
@@ -87,7 +87,7 @@ test("a text is accepted if JSON.parse accepts it, and means the same", () => {
   expect(accepted).toBeGreaterThan(count / 50);
 });
 
-test("the check finds a parser that accepts too much, too little or the wrong value", () => {
+test("canary: detects a parser that accepts too much or too little, or returns the wrong value", () => {
   const refuse: Parse = () => {
     throw new JsonError("expected value");
   };
@@ -96,7 +96,7 @@ test("the check finds a parser that accepts too much, too little or the wrong va
   expect(() => checkText(Buffer.from("1"), () => 2, "canary")).toThrow("canary");
 });
 
-test("a path selects only parts of the document, charges for each and changes nothing", () => {
+test("a path selects only values of the document, charges the budget for each and changes nothing", () => {
   const root = parseJson(Buffer.from(TEXTS[0]));
   const before = printJson(root);
   const parts = new Set(valuesIn(root));

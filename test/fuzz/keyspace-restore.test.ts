@@ -1,7 +1,6 @@
 /**
- * A snapshot of the keyspace with changed bytes (it has no checksum of its own; the store that keeps it has): it is
- * refused and leaves nothing behind, or gives a keyspace whose parts agree with each other. Memory is taken for what
- * arrives, never for what is announced.
+ * Mutated keyspace snapshots, which have no checksum of their own (the snapshot store adds one). A restore either fails and leaves no
+ * keys, or gives a consistent keyspace. It allocates memory for the bytes received rather than for declared lengths.
  */
 import { beforeAll, describe, expect, test } from "vitest";
 import { Keyspace, KeyspaceError, type ColdRecord } from "@ferrite/storage";
@@ -14,12 +13,12 @@ import { mutateStream, piecesOf } from "./mutate.ts";
 
 const ROUNDS = rounds(1500);
 const MEBIBYTE = 1024 ** 2;
-/** A keyspace prepares its index for what is announced, up to 9 MiB (EXPECTED_DEPTH_MAX). */
+/** A keyspace presizes its index for the declared key count, up to 9 MiB (EXPECTED_DEPTH_MAX). */
 const USED_BYTES_MAX = 16 * MEBIBYTE;
 const REFUSALS = new Set(["RESTORE_MALFORMED", "RESTORE_INVALID_VALUES"]);
 const KEYS = ["", "a", "key:1", "key:2", "\xff\x00", "long".repeat(300), "K".repeat(17_000)];
 
-/** What the fuzz needs of a keyspace; the canary gives a broken one. */
+/** The part of a keyspace that the test uses. The canaries pass defective implementations. */
 type Subject = Pick<Keyspace, "restore" | "size" | "usedBytes" | "checkInvariants" | "forEach">;
 
 function exampleSnapshot(random: Prng): Buffer {
@@ -42,7 +41,7 @@ function exampleSnapshot(random: Prng): Buffer {
   return snapshotOf(keyspace);
 }
 
-/** Its stubs and their headers make up most of its bytes. */
+/** A snapshot that consists mostly of the stubs of cold values and their headers. */
 function coldSnapshot(random: Prng): { bytes: Buffer; record: ColdRecord } {
   const keyspace = new Keyspace({ hashSeed: 7 });
   for (let at = 0; at < 12; at++) {
@@ -99,16 +98,16 @@ function contradictionIn(keyspace: Subject, refused: boolean): string | null {
   }
 }
 
-describe("A snapshot of the keyspace with changed bytes", () => {
+describe("A mutated keyspace snapshot", () => {
   beforeAll(() => announceSeed("keyspace restore"));
 
-  test("is refused and leaves nothing, or gives a keyspace that agrees with itself", () => {
+  test("is refused and leaves no keys, or gives a consistent keyspace", () => {
     let refused = 0;
-    let whole = exampleSnapshot(roundRandom(0));
+    let intact = exampleSnapshot(roundRandom(0));
     for (let round = 1; round <= ROUNDS; round++) {
       const random = roundRandom(round);
-      if (round % 100 === 0) whole = exampleSnapshot(random);
-      const pieces = piecesOf(mutateStream(whole, random), random);
+      if (round % 100 === 0) intact = exampleSnapshot(random);
+      const pieces = piecesOf(mutateStream(intact, random), random);
       const verdict = restoreInto(new Keyspace({ hashSeed: 7 }), pieces);
       expect(verdict.problem, roundName(round)).toBeNull();
       if (verdict.refused) refused++;
@@ -141,7 +140,7 @@ describe("A snapshot of the keyspace with changed bytes", () => {
     expect(refused).toBeLessThan(ROUNDS);
   });
 
-  test("takes no memory for what it only announces", () => {
+  test("allocates no memory for huge declared lengths", () => {
     const before = process.memoryUsage().arrayBuffers;
     for (let round = 0; round < 20; round++) {
       const bytes = exampleSnapshot(roundRandom(round)).subarray(0, 40);
@@ -153,19 +152,19 @@ describe("A snapshot of the keyspace with changed bytes", () => {
     }
   });
 
-  test("canary: a restore that keeps what it read of a refused snapshot is found", () => {
-    const whole = exampleSnapshot(roundRandom(1));
+  test("canary: detects a restore that keeps the keys of a refused snapshot", () => {
+    const intact = exampleSnapshot(roundRandom(1));
     const forgetful = new Keyspace({ hashSeed: 7 });
     const subject = withoutValues(forgetful);
     subject.restore = () => {
       const session = forgetful.restore();
       return { write: (bytes) => session.write(bytes), end: () => refuse() };
     };
-    expect(restoreInto(subject, [whole]).problem).toMatch(/keys are left/);
+    expect(restoreInto(subject, [intact]).problem).toMatch(/keys are left/);
   });
 
-  test("canary: a keyspace whose index has lost a key, and another error than a refusal, are found", () => {
-    const whole = exampleSnapshot(roundRandom(1));
+  test("canary: detects a key missing from the index, and an unexpected exception", () => {
+    const intact = exampleSnapshot(roundRandom(1));
     const lossy = new Keyspace({ hashSeed: 7 });
     let isFirst = true;
     lossy.forEach = (nowMs, visit) =>
@@ -173,10 +172,10 @@ describe("A snapshot of the keyspace with changed bytes", () => {
         if (!isFirst) visit(ref);
         isFirst = false;
       });
-    expect(restoreInto(lossy, [whole]).problem).toMatch(/keys are found/);
+    expect(restoreInto(lossy, [intact]).problem).toMatch(/keys are found/);
     const crashing = new Keyspace({ hashSeed: 7 });
     crashing.restore = () => ({ write: () => JSON.parse("{"), end: () => undefined });
-    expect(restoreInto(crashing, [whole]).problem).toMatch(/SyntaxError/);
+    expect(restoreInto(crashing, [intact]).problem).toMatch(/SyntaxError/);
   });
 });
 

@@ -1,7 +1,6 @@
 /**
- * A real log directory with a known history, damaged in every way a disk or a person may: opening it either refuses with
- * an error that names the file and changes nothing, or gives a state that the log once had on disk. It never gives
- * anything else and never removes a file.
+ * Corrupts a real log directory with a known history, as a disk or an operator might. Opening it either fails with an error that names
+ * the file and changes nothing, or recovers a state that was once durable. It never deletes a file.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -24,7 +23,7 @@ const SECTOR_BYTES = 512;
 const RECORD_HEADER_BYTES = 64;
 const SALT_AT = 56;
 
-/** What recovery gives, comparable. */
+/** The recovered state, in a comparable form. */
 interface State {
   readonly entries: readonly unknown[];
   readonly hardState: unknown;
@@ -32,7 +31,7 @@ interface State {
 
 interface KnownLog {
   readonly files: Files;
-  /** After each record that was made durable, oldest first. */
+  /** The state after each synced record, oldest first. */
   readonly states: readonly State[];
 }
 
@@ -51,7 +50,7 @@ const openReally: Open = (directory) => {
   return recovered;
 };
 
-/** Appends, sometimes over what is there, sometimes a vote; each write is synced, and the state after it noted. */
+/** Writes entries, some of which overwrite earlier ones, and votes. Syncs each write and records the state after it. */
 function makeLog(random: Prng): KnownLog {
   const directory = join(home, "original");
   rmSync(directory, { recursive: true, force: true });
@@ -76,8 +75,8 @@ function makeLog(random: Prng): KnownLog {
   return { files: readFiles(directory), states };
 }
 
-/** What is wrong with how a damaged log was opened, or null. */
-function judge(known: KnownLog, damage: Damage, open: Open): string | null {
+/** Opens the corrupt log, and describes a violation or returns null. */
+function checkRecovery(known: KnownLog, damage: Damage, open: Open): string | null {
   const directory = join(home, "damaged");
   writeFiles(directory, damage.files);
   let state: State;
@@ -85,22 +84,22 @@ function judge(known: KnownLog, damage: Damage, open: Open): string | null {
     const recovered = open(directory);
     state = { entries: plain(recovered.entries), hardState: recovered.hardState };
   } catch (error) {
-    return judgeRefusal(error, directory, damage.files);
+    return checkRefusal(error, directory, damage.files);
   }
   const isLast = isDeepStrictEqual(state, known.states.at(-1));
-  if (!isLast && !hasLostBytes(known.files, damage.files)) return "something was cut, nothing lost";
+  if (!isLast && !hasLostBytes(known.files, damage.files)) return "the log was cut without a torn write";
   if (!known.states.some((one) => isDeepStrictEqual(one, state))) {
-    return `a state that never was: ${state.entries.length} entries`;
+    return `a state that never existed: ${state.entries.length} entries`;
   }
   const after = readFiles(directory);
   const missing = [...damage.files.keys()].filter((name) => !after.has(name));
   if (missing.length > 0) return `removed ${missing.join(", ")}`;
   const again = openReally(directory);
   const repeated = { entries: plain(again.entries), hardState: again.hardState };
-  return isDeepStrictEqual(repeated, state) ? null : "the second opening gives something else";
+  return isDeepStrictEqual(repeated, state) ? null : "a second recovery gives a different state";
 }
 
-function judgeRefusal(error: unknown, directory: string, files: Files): string | null {
+function checkRefusal(error: unknown, directory: string, files: Files): string | null {
   if (!(error instanceof StorageError)) return `not a StorageError: ${String(error)}`;
   const isNamed = error.message.includes(directory) && error.message.includes(".log");
   if (!isNamed) return `the refusal names no file: ${error.message}`;
@@ -109,19 +108,19 @@ function judgeRefusal(error: unknown, directory: string, files: Files): string |
     : `refused, but changed files: ${error.message}`;
 }
 
-describe("A damaged log", () => {
+describe("A corrupt log", () => {
   let known: KnownLog;
   beforeAll(() => {
     announceSeed("log recovery");
     known = makeLog(roundRandom(0));
   });
 
-  test("is known: it has several segments, and undamaged gives its last state", () => {
+  test("recovers the last state from the intact fixture, which has several segments", () => {
     expect(known.files.size).toBeGreaterThan(4);
-    expect(judge(known, { what: "nothing", files: known.files }, openReally)).toBeNull();
+    expect(checkRecovery(known, { what: "nothing", files: known.files }, openReally)).toBeNull();
   });
 
-  test("is refused, with the file's name, or gives a state it once had", () => {
+  test("is refused with the file's name, or recovers a state that it once had", () => {
     let refused = 0;
     for (let round = 1; round <= ROUNDS; round++) {
       const random = roundRandom(round);
@@ -135,42 +134,42 @@ describe("A damaged log", () => {
           throw error;
         }
       };
-      const problem = judge(known, damage, open);
+      const problem = checkRecovery(known, damage, open);
       expect(problem, `${roundName(round)}: ${damage.what}`).toBeNull();
     }
-    // Else the damage would be harmless, and the test prove nothing.
+    // Otherwise the corruption is too mild for the test to prove anything.
     expect(refused).toBeGreaterThan(ROUNDS / 4);
   });
 
-  test("canary: wrong data under a right checksum is told from data that was written", () => {
+  test("canary: detects altered data with a valid checksum", () => {
     const files = withForgedRecord(known.files);
-    expect(judge(known, { what: "forged", files }, openReally)).toMatch(/cut|never was/);
+    expect(checkRecovery(known, { what: "forged", files }, openReally)).toMatch(/cut|never existed/);
   });
 
-  test("canary: recovery that gives less, changes files when it refuses, or removes one is found", () => {
+  test("canary: detects a recovery that loses an entry, deletes a file, or changes files when it refuses", () => {
     const less: Open = (directory) => {
       const recovered = openReally(directory);
       return { ...recovered, entries: recovered.entries.slice(0, -1) };
     };
-    const whole = { what: "nothing", files: known.files };
-    expect(judge(known, whole, less)).toBe("something was cut, nothing lost");
+    const intact = { what: "nothing", files: known.files };
+    expect(checkRecovery(known, intact, less)).toBe("the log was cut without a torn write");
     const removing: Open = (directory) => {
       const recovered = openReally(directory);
       rmSync(join(directory, [...known.files.keys()][0]));
       return recovered;
     };
-    expect(judge(known, whole, removing)).toMatch(/^removed 0+1\.log/);
+    expect(checkRecovery(known, intact, removing)).toMatch(/^removed 0+1\.log/);
     const silent: Open = (directory) => {
       rmSync(join(directory, [...known.files.keys()][0]));
       throw new StorageError("damaged", "refused", {
         place: { file: join(directory, "1.log"), offsetBytes: 0 },
       });
     };
-    expect(judge(known, whole, silent)).toMatch(/changed files/);
+    expect(checkRecovery(known, intact, silent)).toMatch(/changed files/);
   });
 });
 
-/** Changes the body of the last record and makes its checksums right again, as if they were never checked. */
+/** Alters the body of the last record and recomputes its checksums, which imitates a recovery that does not verify them. */
 function withForgedRecord(files: Files): Files {
   const name = [...files].findLast(([, bytes]) => lastRecordAt(bytes) !== null)![0];
   const bytes = Buffer.from(files.get(name)!);
@@ -183,7 +182,7 @@ function withForgedRecord(files: Files): Files {
   return new Map([...files, [name, bytes]]);
 }
 
-/** Where the last record with a body begins; null in a segment without one. */
+/** The offset of the last record with a body, or null if the segment has none. */
 function lastRecordAt(bytes: Buffer): number | null {
   let last: number | null = null;
   for (let at = SECTOR_BYTES; at + RECORD_HEADER_BYTES <= bytes.length;) {

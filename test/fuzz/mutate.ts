@@ -4,7 +4,7 @@ import type { Prng } from "../compat/prng.ts";
 type Mutator = (bytes: Buffer, random: Prng) => Buffer;
 
 /** A random offset, biased towards the start and the end. */
-function place(bytes: Buffer, random: Prng): number {
+function randomOffset(bytes: Buffer, random: Prng): number {
   if (bytes.length === 0) return 0;
   if (random.oneIn(6)) return random.below(Math.min(bytes.length, 64));
   if (random.oneIn(6)) return bytes.length - 1 - random.below(Math.min(bytes.length, 64));
@@ -12,7 +12,7 @@ function place(bytes: Buffer, random: Prng): number {
 }
 
 function range(bytes: Buffer, random: Prng): [start: number, end: number] {
-  const start = place(bytes, random);
+  const start = randomOffset(bytes, random);
   const longest = random.pick([4, 64, 600, bytes.length]);
   return [start, Math.min(bytes.length, start + 1 + random.below(longest))];
 }
@@ -29,7 +29,7 @@ export function randomBytes(length: number, random: Prng): Buffer {
 function flipBits(bytes: Buffer, random: Prng): Buffer {
   const copy = Buffer.from(bytes);
   for (let count = 1 + random.below(8); count > 0 && copy.length > 0; count--) {
-    const at = place(copy, random);
+    const at = randomOffset(copy, random);
     copy[at] ^= 1 << random.below(8);
   }
   return copy;
@@ -37,7 +37,7 @@ function flipBits(bytes: Buffer, random: Prng): Buffer {
 
 function setByte(bytes: Buffer, random: Prng): Buffer {
   const copy = Buffer.from(bytes);
-  if (copy.length > 0) copy[place(copy, random)] = random.pick([0, 1, 0x7f, 0x80, 0xff, 0x2a]);
+  if (copy.length > 0) copy[randomOffset(copy, random)] = random.pick([0, 1, 0x7f, 0x80, 0xff, 0x2a]);
   return copy;
 }
 
@@ -49,7 +49,7 @@ function zeroRange(bytes: Buffer, random: Prng): Buffer {
 
 function zeroTail(bytes: Buffer, random: Prng): Buffer {
   const copy = Buffer.from(bytes);
-  copy.fill(0, place(copy, random));
+  copy.fill(0, randomOffset(copy, random));
   return copy;
 }
 
@@ -64,11 +64,11 @@ function overwriteRange(bytes: Buffer, random: Prng): Buffer {
 function copyRange(bytes: Buffer, random: Prng): Buffer {
   const copy = Buffer.from(bytes);
   const [start, end] = range(bytes, random);
-  bytes.copy(copy, place(copy, random), start, end);
+  bytes.copy(copy, randomOffset(copy, random), start, end);
   return copy;
 }
 
-const truncate: Mutator = (bytes, random) => Buffer.from(bytes.subarray(0, place(bytes, random)));
+const truncate: Mutator = (bytes, random) => Buffer.from(bytes.subarray(0, randomOffset(bytes, random)));
 
 const extend: Mutator = (bytes, random) => {
   const length = 1 + random.below(random.pick([1, 64, 5000]));
@@ -79,7 +79,7 @@ const extend: Mutator = (bytes, random) => {
 };
 
 const insert: Mutator = (bytes, random) =>
-  spliced(bytes, place(bytes, random), 0, randomBytes(1 + random.below(16), random));
+  spliced(bytes, randomOffset(bytes, random), 0, randomBytes(1 + random.below(16), random));
 
 const remove: Mutator = (bytes, random) => {
   const [start, end] = range(bytes, random);
@@ -128,7 +128,7 @@ export function mutateStream(bytes: Buffer, random: Prng, tokens: readonly strin
   for (let count = 1 + random.below(4); count > 0; count--) {
     if (tokens.length > 0 && random.oneIn(2)) {
       const token = Buffer.from(random.pick(tokens), "latin1");
-      mutated = spliced(mutated, place(mutated, random), random.below(token.length + 1), token);
+      mutated = spliced(mutated, randomOffset(mutated, random), random.below(token.length + 1), token);
     } else {
       mutated = random.pick(STREAM_MUTATORS)(mutated, random);
     }

@@ -1,6 +1,6 @@
 /**
- * Frames between nodes with changed bytes, in this process: they are decoded, waited for, or refused with a PeerError;
- * what is decoded can be encoded again and comes out the same. So no bytes make a message that the format could not say.
+ * Decodes mutated peer frames in this process. The decoder returns a message, waits for more bytes or throws a PeerError. Every decoded
+ * message must survive encoding and decoding unchanged, so no input yields a message that the format cannot represent.
  */
 import * as fc from "fast-check";
 import { beforeAll, describe, expect, test } from "vitest";
@@ -55,8 +55,8 @@ function decode(pieces: readonly Buffer[], read: Read): Decoded[] {
   return decoded;
 }
 
-/** What is wrong with how the bytes were taken, or null. */
-function judge(pieces: readonly Buffer[], read: Read): { problem: string | null; frames: number } {
+/** Decodes the bytes. `problem` describes a violation, or is null. */
+function checkFrames(pieces: readonly Buffer[], read: Read): { problem: string | null; frames: number } {
   let decoded: Decoded[];
   try {
     decoded = decode(pieces, read);
@@ -68,13 +68,13 @@ function judge(pieces: readonly Buffer[], read: Read): { problem: string | null;
       const [again] = decode([encode(payload, senderTimeMs)], readPayload);
       expect(again).toEqual({ payload, senderTimeMs });
     } catch (error) {
-      return { problem: `not a message of ours: ${String(error)}`, frames: decoded.length };
+      return { problem: `the message cannot be encoded again: ${String(error)}`, frames: decoded.length };
     }
   }
   return { problem: null, frames: decoded.length };
 }
 
-describe("Frames between nodes", () => {
+describe("The peer frame decoder", () => {
   let samples: Buffer[];
   beforeAll(async () => {
     announceSeed("peer frames");
@@ -82,52 +82,52 @@ describe("Frames between nodes", () => {
     samples = payloads.map((payload, at) => encode(payload, 1000 + at));
   });
 
-  test("with changed bytes are refused, waited for, or messages that can be said", () => {
+  test("refuses a mutated frame, waits for more bytes, or returns a message that can be encoded again", () => {
     let frames = 0;
     for (let round = 1; round <= ROUNDS; round++) {
       const random = roundRandom(round);
       const some = Array.from({ length: 1 + random.below(3) }, () => random.pick(samples));
       const pieces = piecesOf(mutateStream(Buffer.concat(some), random), random);
-      const verdict = judge(pieces, readPayload);
+      const verdict = checkFrames(pieces, readPayload);
       expect(verdict.problem, roundName(round)).toBeNull();
       frames += verdict.frames;
     }
-    // Many a change hits only contents: those frames must still come through.
+    // Many mutations change only the contents, and those frames must still be decoded.
     expect(frames).toBeGreaterThan(ROUNDS / 10);
   });
 
-  test("of random bytes are refused or waited for", () => {
+  test("throws only PeerError on random bytes", () => {
     for (let round = 1; round <= ROUNDS; round++) {
       const random = roundRandom(-round);
       const bytes = randomBytes(1 + random.below(200), random);
-      // A length that is possible leads further in than chance would.
+      // A plausible header gets further into the decoder than random bytes would.
       if (random.oneIn(2) && bytes.length >= 8) {
         bytes.writeUInt32LE(bytes.length - 4, 0);
         bytes.writeUInt32LE(random.below(60), 4);
         if (bytes.length >= 20) bytes.fill(0, 8, 20);
       }
-      const verdict = judge(piecesOf(bytes, random), readPayload);
+      const verdict = checkFrames(piecesOf(bytes, random), readPayload);
       expect(verdict.problem, roundName(round)).toBeNull();
     }
   });
 
-  test("canary: a reader that does not check where its frame ends is found", () => {
+  test("canary: detects a reader without a bounds check", () => {
     const careless: Read = (kind, reader, ends) => {
       const raw = Object.create(reader) as FrameReader;
-      // What the check of the end is for: without it, reading goes on into foreign bytes or beyond the buffer.
+      // Imitates a missing bounds check by reading beyond the buffer.
       raw.u8 = () => Buffer.alloc(0).readUInt8(0);
       return readPayload(kind, raw, ends);
     };
     const vote = samples.find((bytes) => [16, 17, 18, 19].includes(bytes[4]))!;
-    expect(judge([vote], careless).problem).toMatch(/^threw /);
+    expect(checkFrames([vote], careless).problem).toMatch(/^threw /);
   });
 
-  test("canary: a message that the format can not say is found", () => {
+  test("canary: detects a message that the format cannot represent", () => {
     const inventive: Read = () => ({
       kind: "copiesAnswer",
       requestId: 1,
       count: -1,
     });
-    expect(judge([samples[0]], inventive).problem).toMatch(/^not a message of ours/);
+    expect(checkFrames([samples[0]], inventive).problem).toMatch(/^the message cannot be encoded again/);
   });
 });

@@ -1,11 +1,9 @@
 /**
- * Bytes that no node would send, over a real TLS link and with a certificate that every node accepts, into the nodes of a
- * real cluster. A node ends the link that broke the rules and nothing else: it lives, its cluster takes writes, and what
- * was written is there.
+ * Sends malformed bytes to the nodes of a real cluster, over TLS and with a valid certificate. A node must close only the offending
+ * link: it stays up, the cluster accepts writes, and no write is lost.
  *
- * Well-formed messages with lies in them are no matter of this test: Raft trusts members to crash, not to lie, and a
- * member that contradicts what was agreed stops the node that notices, on purpose. So messages here are of term 0, which
- * every node has left behind.
+ * Well-formed but false messages are out of scope. Raft tolerates crashes, not Byzantine faults, and a node deliberately stops when a
+ * member contradicts committed entries. So the Raft messages here have term 0, which is stale on every node.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -43,23 +41,23 @@ import { announceSeed, fuzzSeed, roundRandom, rounds } from "./fuzz-seed.ts";
 import { mutateStream, piecesOf, randomBytes } from "./mutate.ts";
 
 const ROUNDS = rounds(120);
-/** The node whose place is taken. */
-const OUTSIDER = 2;
+/** The node that the test impersonates. */
+const IMPERSONATED = 2;
 const HEADER_BYTES = 20;
-/** Later than those of its first start, earlier than those of its second (INCARNATIONS_PER_START). */
+/** Above the incarnations of that node's first start and below those of its second (INCARNATIONS_PER_START). */
 const OWN_INCARNATION = 2 ** 30 + 1000;
 const NO_CONFIGURATION = { voters: [], votersOutgoing: [], learners: [], learnersNext: [] };
 const COUNTER = "counted";
 const MEBIBYTE = 1024 ** 2;
 const RSS_GROWTH_BYTES_MAX = 200 * MEBIBYTE;
 
-describe("A node that is sent broken frames by a holder of a right certificate", async () => {
+describe("A node that receives malformed frames from a peer with a valid certificate", async () => {
   let cluster: TestCluster;
   let genesis: Genesis;
   let ownId: string;
   let written = 0;
   let startRssBytes: number[];
-  /** Links that were ended because of a frame. */
+  /** The number of links that were closed because of a frame. */
   let refused = 0;
   const payloads = await fc.sample(anyPayload, { numRuns: 200, seed: fuzzSeed | 0 });
 
@@ -67,10 +65,10 @@ describe("A node that is sent broken frames by a holder of a right certificate",
     announceSeed("peer link");
     cluster = await TestCluster.start();
     await write();
-    const { dataDir } = cluster.nodes[OUTSIDER];
+    const { dataDir } = cluster.nodes[IMPERSONATED];
     genesis = JSON.parse(readFileSync(join(dataDir, "genesis.json"), "utf8")) as Genesis;
-    ownId = genesis.members.find(({ name }) => name === cluster.nodes[OUTSIDER].name)!.id;
-    await cluster.end(OUTSIDER, "SIGKILL");
+    ownId = genesis.members.find(({ name }) => name === cluster.nodes[IMPERSONATED].name)!.id;
+    await cluster.end(IMPERSONATED, "SIGKILL");
     await cluster.leader();
     startRssBytes = [0, 1].map(rssBytes);
   });
@@ -95,7 +93,7 @@ describe("A node that is sent broken frames by a holder of a right certificate",
     client.close();
   }
 
-  async function livesOn(): Promise<void> {
+  async function expectHealthy(): Promise<void> {
     for (const index of [0, 1]) {
       expect(cluster.isRunning(index), cluster.log(index).slice(-2000)).toBe(true);
       expect(await cluster.call(index, "PING")).toBe("PONG");
@@ -110,7 +108,7 @@ describe("A node that is sent broken frames by a holder of a right certificate",
   }
 
   function connect(index: number): Promise<RawPeer> {
-    const flags = cluster.flags(OUTSIDER);
+    const flags = cluster.flags(IMPERSONATED);
     const setting = (name: string): string =>
       flags.find((flag) => flag.startsWith(`${name}=`))!.slice(name.length + 1);
     const files = {
@@ -149,18 +147,18 @@ describe("A node that is sent broken frames by a holder of a right certificate",
     };
   }
 
-  /** Another id under this name is well-formed: the member has lost its disk, and is taken in anew in the place of the old one. */
+  /** A hello with another node ID is valid: it means that the member lost its disk, and the new ID would replace the old one. */
   function isOfAnotherDisk(bytes: Buffer): boolean {
     const [, id] =
       /"nodeId":"([\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})"/i.exec(bytes.toString("latin1")) ?? [];
     return id !== undefined && id !== ownId;
   }
 
-  /** A link on which frames are taken. */
+  /** Opens a link and completes the handshake. */
   async function admitted(index: number): Promise<RawPeer> {
     const peer = await connect(index);
     peer.sayHello(hello());
-    await until("the hello is answered", () => peer.hellos.length > 0 || peer.refusals.length > 0);
+    await until("the hello gets a reply", () => peer.hellos.length > 0 || peer.refusals.length > 0);
     expect(peer.refusals).toEqual([]);
     return peer;
   }
@@ -172,23 +170,23 @@ describe("A node that is sent broken frames by a holder of a right certificate",
     refused += peer.refusals.length;
   }
 
-  test("before the hello, it ends the link and lives on", async () => {
+  test("closes the link and stays up if they arrive before the handshake", async () => {
     const writer = new FrameWriter();
     writeHello(writer, hello(), 1);
-    const whole = Buffer.concat(writer.take());
+    const intact = Buffer.concat(writer.take());
     for (let round = 1; round <= ROUNDS; round++) {
       const random = roundRandom(round);
       const bytes = random.oneIn(4)
         ? randomBytes(1 + random.below(3000), random)
-        : mutateStream(whole, random, ["\\u0000", '"', "null", "[", "{", "1e999", "\x00", "true"]);
+        : mutateStream(intact, random, ["\\u0000", '"', "null", "[", "{", "1e999", "\x00", "true"]);
       if (!isOfAnotherDisk(bytes)) await sendAll(await connect(round % 2), piecesOf(bytes, random));
-      if (round % 20 === 0) await livesOn();
+      if (round % 20 === 0) await expectHealthy();
     }
-    await livesOn();
+    await expectHealthy();
     expect(refused).toBeGreaterThan(ROUNDS / 4);
   });
 
-  test("after the hello, it ends the link and lives on", async () => {
+  test("closes the link and stays up if they arrive after the handshake", async () => {
     refused = 0;
     for (let round = 1; round <= ROUNDS; round++) {
       const random = roundRandom(1000 + round);
@@ -197,77 +195,77 @@ describe("A node that is sent broken frames by a holder of a right certificate",
       );
       const bytes = random.oneIn(5) ? randomBytes(2000, random) : Buffer.concat(frames);
       await sendAll(await admitted(round % 2), piecesOf(bytes, random));
-      if (round % 20 === 0) await livesOn();
+      if (round % 20 === 0) await expectHealthy();
     }
-    await livesOn();
-    // Both happen: frames that end the link, and frames that are taken.
+    await expectHealthy();
+    // Both cases must occur: frames that close the link, and frames that are accepted.
     expect(refused).toBeGreaterThan(ROUNDS / 4);
     expect(refused).toBeLessThan(ROUNDS);
   });
 
-  test("in pieces that do not fit together, it ends the link and lives on", async () => {
+  test("closes the link and stays up if the fragments of a frame do not fit together", async () => {
     refused = 0;
     const pieceRounds = Math.ceil(ROUNDS / 4);
     for (let round = 1; round <= pieceRounds; round++) {
       const random = roundRandom(3000 + round);
       const pieces = damagedPieces(round % 5, random);
       await sendAll(await admitted(round % 2), piecesOf(Buffer.concat(pieces), random));
-      if (round % 20 === 0) await livesOn();
+      if (round % 20 === 0) await expectHealthy();
     }
-    await livesOn();
+    await expectHealthy();
     expect(refused).toBeGreaterThan(pieceRounds / 4);
     expect(refused).toBeLessThan(pieceRounds);
   });
 
-  test("batches with changed bytes harm nobody, and whole ones behind them are applied", async () => {
+  test("survives corrupt batches, and applies the intact batches that follow", async () => {
     let counted = 0;
     for (let round = 1; round <= ROUNDS; round++) {
       const random = roundRandom(2000 + round);
       const incarnation = OWN_INCARNATION + round;
-      const office = await officeOf(await cluster.leader());
-      const peer = await admitted(office.leader);
+      const leadership = await leadershipOf(await cluster.leader());
+      const peer = await admitted(leadership.leader);
       peer.send({ kind: "forward", batch: damagedBatch(sealedBatch(incarnation, 1), random) });
-      // The damaged one may have been taken for the first.
+      // The corrupt batch may or may not have been accepted as sequence number 1.
       peer.send({ kind: "forward", batch: sealedBatch(incarnation, 1) });
       peer.send({ kind: "forward", batch: sealedBatch(incarnation, 2) });
       await sendAll(peer, []);
-      if (round % 20 === 0) await livesOn();
-      // Nobody but a leader takes batches, and those that it has may be lost with its office.
-      if ((await officeOf(office.leader)).term === office.term) counted++;
+      if (round % 20 === 0) await expectHealthy();
+      // Only a leader accepts batches, and it may lose them if it steps down.
+      if ((await leadershipOf(leadership.leader)).term === leadership.term) counted++;
     }
-    await livesOn();
+    await expectHealthy();
     expect(counted).toBeGreaterThan(ROUNDS / 2);
     const leader = await cluster.leader();
     expect(Number(await cluster.call(leader, "GET", COUNTER))).toBeGreaterThanOrEqual(counted);
-    // A node that starts again reads it all again, and the owner of the place finds it free.
+    // A restarted node must be able to replay these entries, and the impersonated node must be able to rejoin.
     await cluster.end(leader, "SIGKILL");
     cluster.spawn(leader);
-    cluster.spawn(OUTSIDER);
-    await Promise.all([cluster.ready(leader), cluster.ready(OUTSIDER)]);
-    await livesOn();
-    expect(await cluster.call(OUTSIDER, "SET", "back", "1")).toBe("OK");
+    cluster.spawn(IMPERSONATED);
+    await Promise.all([cluster.ready(leader), cluster.ready(IMPERSONATED)]);
+    await expectHealthy();
+    expect(await cluster.call(IMPERSONATED, "SET", "back", "1")).toBe("OK");
   });
 
-  async function officeOf(node: number): Promise<{ leader: number; term: unknown }> {
+  async function leadershipOf(node: number): Promise<{ leader: number; term: unknown }> {
     return { leader: node, term: (await cluster.status(node)).get("term") };
   }
 
-  test("canary: a node that has died is noticed", async () => {
+  test("canary: detects a node that has died", async () => {
     await cluster.end(0, "SIGKILL");
-    await expect(livesOn()).rejects.toThrow();
+    await expect(expectHealthy()).rejects.toThrow();
     cluster.spawn(0);
     await cluster.ready(0);
-    await livesOn();
+    await expectHealthy();
   });
 
-  /** A frame of term 0 whose bytes behind the term are changed, or whose header is. */
+  /** A frame of term 0, usually with a mutation in its header or in the bytes after the term. */
   function damagedFrame(payload: LinkPayload, random: Prng): Buffer {
-    const frame = wholeFrame(payload);
+    const frame = intactFrame(payload);
     if (random.oneIn(4)) return frame;
     const kept = random.oneIn(2) ? 0 : Math.min(frame.length, HEADER_BYTES + 8);
     const head = Buffer.from(frame.subarray(0, HEADER_BYTES + 8));
     if (kept === 0) {
-      // Length, kind, group, time; never the term behind them.
+      // Flip a bit in the length, kind, group or time, but never in the term that follows them.
       head[random.below(HEADER_BYTES)] ^= 1 << random.below(8);
       return Buffer.concat([head, frame.subarray(HEADER_BYTES + 8)]);
     }
@@ -276,7 +274,7 @@ describe("A node that is sent broken frames by a holder of a right certificate",
     return Buffer.concat([head, body]);
   }
 
-  /** The pieces of a snapshot chunk of term 0, sometimes as they should be, with whole frames between them. */
+  /** The fragments of a snapshot chunk of term 0, interleaved with complete frames. `damage` selects a corruption, or none. */
   function damagedPieces(damage: number, random: Prng): Buffer[] {
     const meta = { index: 1, term: 0, sizeBytes: 2 ** 30, configuration: NO_CONFIGURATION };
     const data = Buffer.alloc(FRAGMENT_BYTES * 2 + random.below(1000), 7);
@@ -295,7 +293,7 @@ describe("A node that is sent broken frames by a holder of a right certificate",
     const pieces: Buffer[] = [];
     while (cut.remainingBytes > 0) {
       pieces.push(Buffer.concat(cut.next(1)));
-      if (random.oneIn(3)) pieces.push(wholeFrame(random.pick(payloads)));
+      if (random.oneIn(3)) pieces.push(intactFrame(random.pick(payloads)));
     }
     const at = random.below(pieces.length);
     switch (damage) {
@@ -315,8 +313,8 @@ describe("A node that is sent broken frames by a holder of a right certificate",
     }
   }
 
-  /** Of term 0, if it is one of Raft's. */
-  function wholeFrame(payload: LinkPayload): Buffer {
+  /** Encodes an intact frame. A Raft message gets term 0. */
+  function intactFrame(payload: LinkPayload): Buffer {
     const stale: LinkPayload =
       payload.kind === "raft"
         ? { kind: "raft", message: { ...payload.message, term: 0 } }
@@ -326,7 +324,7 @@ describe("A node that is sent broken frames by a holder of a right certificate",
     return Buffer.concat(writer.take());
   }
 
-  /** Changed anywhere but in the incarnation: a lie about that is well-formed. */
+  /** Mutates anything except the incarnation, because a batch with a false incarnation is well-formed. */
   function damagedBatch(batch: Buffer, random: Prng): Buffer {
     const damaged = mutateStream(batch, random, ["\xff\xff\xff\xff", "*", "$", "\r\n", "-1"]);
     if (damaged.length >= 32) batch.copy(damaged, 24, 24, 32);

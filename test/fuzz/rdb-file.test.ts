@@ -1,6 +1,6 @@
 /**
- * RDB files with changed bytes, their checksum made right again: they are read to the end, or refused with a place that is in
- * them. Nothing else is thrown, and neither time nor memory is spent on what is only announced.
+ * Mutated RDB files with a recomputed checksum. The reader either reaches the end or fails with an offset inside the file. It throws
+ * nothing else, and spends neither time nor memory on declared lengths.
  */
 import { readFileSync } from "node:fs";
 import { inspect } from "node:util";
@@ -17,7 +17,7 @@ const ROUNDS = rounds(10_000);
 const READ_MS_MAX = 1000;
 const CHECKSUM_BYTES = 8;
 const VALUE_BYTES_MAX = 512 * 1024 * 1024;
-/** What a file of a kilobyte can become, by the most that LZF makes of a byte. */
+/** The most that a file of one kilobyte can yield at LZF's highest expansion. */
 const HELD_BYTES_MAX = 1024 * 1024;
 
 const FILES = ["redis-6.2", "redis-7.0", "redis-7.2", "redis-7.4", "redis-8.8", "valkey-9.1"].map(
@@ -25,7 +25,7 @@ const FILES = ["redis-6.2", "redis-7.0", "redis-7.2", "redis-7.4", "redis-8.8", 
     readFileSync(new URL(`../../packages/cli/test/rdb/fixtures/${name}.dump`, import.meta.url)),
 );
 
-/** The damage is then found by what reads the parts, and not by the sum over all. */
+/** Recomputes the file's checksum, so that the parsers themselves must detect the corruption. */
 function withRightChecksum(bytes: Buffer): Buffer {
   const copy = Buffer.from(bytes);
   const end = Math.max(0, copy.length - CHECKSUM_BYTES);
@@ -56,8 +56,8 @@ async function read(bytes: Buffer): Promise<Outcome> {
   }
 }
 
-/** Why the outcome is not right, or null. */
-function complaint({ error, heldBytes }: Outcome, bytes: Buffer): string | null {
+/** Describes a violation, or returns null. */
+function problemOf({ error, heldBytes }: Outcome, bytes: Buffer): string | null {
   if (heldBytes > HELD_BYTES_MAX) return `${heldBytes} bytes came out of ${bytes.length}`;
   if (error === null) return null;
   if (!(error instanceof RdbError)) return `it threw ${inspect(error)}`;
@@ -65,29 +65,29 @@ function complaint({ error, heldBytes }: Outcome, bytes: Buffer): string | null 
   return isInside ? null : `byte ${error.offset} is not in the file`;
 }
 
-describe("RDB files with changed bytes", () => {
+describe("Mutated RDB files", () => {
   beforeAll(() => announceSeed("rdb files"));
 
-  test("are read, or refused with the place", async () => {
+  test("are read to the end, or refused with an offset inside the file", async () => {
     let readWhole = 0;
     for (let round = 0; round < ROUNDS; round++) {
       const random = roundRandom(round);
       const bytes = withRightChecksum(damageFile(random.pick(FILES), random));
       const began = threadMs();
       const outcome = await read(bytes);
-      expect(complaint(outcome, bytes), roundName(round)).toBeNull();
+      expect(problemOf(outcome, bytes), roundName(round)).toBeNull();
       expect(threadMs() - began, roundName(round)).toBeLessThan(READ_MS_MAX);
       if (outcome.error === null) readWhole++;
     }
-    // Both ends are reached: damage that is noticed, and damage that only changes a value.
+    // Both cases must occur: corruption that is detected, and corruption that only changes a value.
     expect(readWhole).toBeGreaterThan(ROUNDS / 100);
     expect(readWhole).toBeLessThan(ROUNDS);
   });
 
-  test("are judged by something that finds what is wrong", () => {
+  test("canary: detects an unexpected exception, an offset outside the file and excessive output", () => {
     const bytes = Buffer.alloc(10);
-    expect(complaint({ error: new TypeError("x"), heldBytes: 0 }, bytes)).toContain("it threw");
-    expect(complaint({ error: new RdbError(11, "x"), heldBytes: 0 }, bytes)).toContain("byte 11");
-    expect(complaint({ error: null, heldBytes: 2 ** 30 }, bytes)).toContain("came out of 10");
+    expect(problemOf({ error: new TypeError("x"), heldBytes: 0 }, bytes)).toContain("it threw");
+    expect(problemOf({ error: new RdbError(11, "x"), heldBytes: 0 }, bytes)).toContain("byte 11");
+    expect(problemOf({ error: null, heldBytes: 2 ** 30 }, bytes)).toContain("came out of 10");
   });
 });

@@ -205,7 +205,7 @@ test("a mutated definition is refused, or can be restored, described and searche
   expect(accepted / DEFINITION_ROUNDS).toBeLessThan(0.85);
 });
 
-test("canary: a search that replies twice is noticed", () => {
+test("canary: detects a search that replies twice", () => {
   const node = filledNode();
   const command = node.evaluator.table.byName("ft.search") as ReadCommand;
   vi.spyOn(command, "run").mockImplementation(({ reply }) => {

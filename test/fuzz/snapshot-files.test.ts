@@ -1,6 +1,6 @@
 /**
- * A real snapshot directory, damaged: opening it and reading what it offers either refuses with an error that names the
- * file and changes nothing, or gives a snapshot that was stored, byte for byte. Finished snapshots are never removed.
+ * Corrupts a real snapshot directory. Opening and reading it either fails with an error that names the file and changes nothing, or
+ * returns exactly the bytes of a stored snapshot. Complete snapshots are never deleted.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -26,7 +26,7 @@ afterAll(() => rmSync(home, { recursive: true, force: true }));
 
 interface Known {
   readonly files: Files;
-  /** By index. */
+  /** By snapshot index. */
   readonly bodies: ReadonlyMap<number, Buffer>;
 }
 
@@ -58,19 +58,19 @@ async function readBody(opened: SnapshotStore): Promise<Buffer> {
   });
 }
 
-/** What is wrong with how damaged snapshots were opened, or null. */
-async function judge(known: Known, damage: Damage, open: Open): Promise<string | null> {
+/** Opens the corrupt snapshots, and describes a violation or returns null. */
+async function checkOpening(known: Known, damage: Damage, open: Open): Promise<string | null> {
   const directory = join(home, "damaged");
   writeFiles(directory, damage.files);
   try {
     const opened = await open(directory);
     const newest = newestIndex(damage.files);
     const meta = opened.latest();
-    if (meta === null) return newest === null ? null : "no snapshot, but one is there";
+    if (meta === null) return newest === null ? null : "no snapshot is returned although one exists";
     if (meta.index !== newest) return `snapshot ${meta.index} in place of ${newest}`;
     const body = known.bodies.get(meta.index);
-    if (body === undefined) return `a snapshot that never was: ${meta.index}`;
-    if (!(await readBody(opened)).equals(body)) return "another body";
+    if (body === undefined) return `a snapshot that was never stored: ${meta.index}`;
+    if (!(await readBody(opened)).equals(body)) return "the body differs";
   } catch (error) {
     if (!(error instanceof StorageError)) return `not a StorageError: ${String(error)}`;
     const isNamed = error.file?.startsWith(directory) === true;
@@ -87,23 +87,23 @@ function newestIndex(files: Files): number | null {
   return indexes.length === 0 ? null : Math.max(...indexes);
 }
 
-describe("Damaged snapshots", () => {
+describe("A corrupt snapshot directory", () => {
   let known: Known;
   beforeAll(async () => {
     announceSeed("snapshot files");
     known = await makeSnapshots();
   });
 
-  test("are known: undamaged, the newest is there and whole", async () => {
+  test("returns the newest snapshot from the intact fixture", async () => {
     expect(known.files.size).toBe(BODY_BYTES.length);
-    expect(await judge(known, { what: "nothing", files: known.files }, openReally)).toBeNull();
+    expect(await checkOpening(known, { what: "nothing", files: known.files }, openReally)).toBeNull();
   });
 
-  test("are refused, with the file's name, or are what was stored", async () => {
+  test("is refused with the file's name, or returns the stored bytes", async () => {
     let refused = 0;
     for (let round = 1; round <= ROUNDS; round++) {
       const damage = damageFiles(known.files, roundRandom(round));
-      const problem = await judge(known, damage, async (directory) => {
+      const problem = await checkOpening(known, damage, async (directory) => {
         try {
           return await openReally(directory);
         } catch (error) {
@@ -116,7 +116,7 @@ describe("Damaged snapshots", () => {
     expect(refused).toBeGreaterThan(ROUNDS / 4);
   });
 
-  test("canary: a body that was changed under right checksums is found", async () => {
+  test("canary: detects an altered body with valid checksums", async () => {
     const [name, original] = [...known.files].at(-1)!;
     const bytes = Buffer.from(original);
     const bodyBytes = BODY_BYTES.at(-1)!;
@@ -128,16 +128,16 @@ describe("Damaged snapshots", () => {
     bytes.writeUInt32LE(crc32(bytes.subarray(checksumsAt, trailerAt)), trailerAt + 16);
     bytes.writeUInt32LE(crc32(bytes.subarray(trailerAt, trailerAt + 24)), trailerAt + 24);
     const files = new Map([...known.files, [name, bytes]]);
-    expect(await judge(known, { what: "forged", files }, openReally)).toBe("another body");
+    expect(await checkOpening(known, { what: "forged", files }, openReally)).toBe("the body differs");
   });
 
-  test("canary: a store that passes over a damaged snapshot is found", async () => {
+  test("canary: detects a store that skips a corrupt snapshot", async () => {
     const [name, bytes] = [...known.files].at(-1)!;
     const files = new Map([...known.files, [name, bytes.subarray(0, 100)]]);
     const lenient: Open = async (directory) => {
       rmSync(join(directory, name));
       return await openReally(directory);
     };
-    expect(await judge(known, { what: "cut", files }, lenient)).toMatch(/^snapshot 20 in place/);
+    expect(await checkOpening(known, { what: "cut", files }, lenient)).toMatch(/^snapshot 20 in place/);
   });
 });

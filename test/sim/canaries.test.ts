@@ -18,7 +18,7 @@ const KNOWN_SEEDS: Readonly<Record<string, number | undefined>> = {
 
 describe("the simulated cluster", () => {
   it.each(Object.entries(CANARIES))(
-    "catches a core that is broken on purpose: %s",
+    "detects the planted defect %s",
     async (name, canary) => {
       const all = Array.from({ length: SEEDS_MAX }, (_, at) => at + 1);
       for (const seed of new Set([KNOWN_SEEDS[name] ?? 1, ...all])) {

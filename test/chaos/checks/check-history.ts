@@ -41,13 +41,13 @@ function linearizable<State>(
 ): Verdict[] {
   const keys = groupByKey(operations.filter(isFresh).map(checkedOperation));
   const found = [...keys].map(([key, ofKey]) => {
-    return sentenceOf(key, ofKey, checkLinearizable(forgetUseless(ofKey), model));
+    return findingOf(key, ofKey, checkLinearizable(withoutFailed(ofKey), model));
   });
-  return [inOne(checker, found)];
+  return [combinedVerdict(checker, found)];
 }
 
 /** Failed operations had no effect and returned nothing. */
-function forgetUseless(operations: readonly CheckedOperation[]): CheckedOperation[] {
+function withoutFailed(operations: readonly CheckedOperation[]): CheckedOperation[] {
   return operations.filter(({ outcome }) => outcome !== "fail");
 }
 
@@ -56,7 +56,7 @@ interface Finding {
   readonly isUndecided: boolean;
 }
 
-function sentenceOf(
+function findingOf(
   key: string,
   operations: readonly Checked<unknown, unknown>[],
   found: ReturnType<typeof checkLinearizable>,
@@ -68,12 +68,12 @@ function sentenceOf(
   ];
   const what = `${JSON.stringify(input)} of client ${client} (${outcome}, ${JSON.stringify(output)})`;
   return {
-    sentence: `${key}: ${what} fits nowhere behind ${found.placed} others`,
+    sentence: `${key}: ${what} cannot be linearized after ${found.placed} other operations`,
     isUndecided: false,
   };
 }
 
-function inOne(checker: string, found: readonly Finding[]): Verdict {
+function combinedVerdict(checker: string, found: readonly Finding[]): Verdict {
   const violations = found.flatMap(({ sentence }) => (sentence === null ? [] : [sentence]));
   return verdict(
     checker,
@@ -112,7 +112,7 @@ function lists(operations: readonly Operation[]): Verdict[] {
   const anyTime = checkListAppend(all.map(listTransaction), false);
   const sessions = checkSessions(all, orders);
   return [
-    inOne(
+    combinedVerdict(
       "lists linearizable",
       [...keys].map(([key, ofKey]) => listFinding(key, ofKey, orders.get(key)!)),
     ),
@@ -136,7 +136,7 @@ function listFinding(
   order: readonly string[],
 ): Finding {
   const relevant = withoutUnseenAppends(operations, order);
-  return sentenceOf(key, relevant, checkLinearizable(relevant, appendModel(order)));
+  return findingOf(key, relevant, checkLinearizable(relevant, appendModel(order)));
 }
 
 /** All elements form one set. The final reads of one connection count as a single read of it. */

@@ -25,7 +25,7 @@ export async function sameState(machines: Machines): Promise<Verdict> {
     }
     await pause(RECHECK_MS);
   } while (performance.now() < deadlineMs);
-  const text = `nodes did not come to one position within ${TIMEOUT_MS} ms: ${applied.join(", ")}`;
+  const text = `nodes did not reach the same applied index within ${TIMEOUT_MS} ms: ${applied.join(", ")}`;
   return verdict(CHECKER, applied.length, [text]);
 }
 

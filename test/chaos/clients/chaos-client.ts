@@ -90,7 +90,7 @@ export class ChaosClient {
     this.#hasRead = false;
     try {
       // A node that has just started rejects this until it has loaded its users.
-      if (isSession && (await inTime(client.call("FERRITE.CONSISTENCY", "session"))) !== "OK")
+      if (isSession && (await withTimeout(client.call("FERRITE.CONSISTENCY", "session"))) !== "OK")
         return await pause(this.#reconnectMs());
       while (client.isOpen && !this.#stopping) {
         await this.#ask(client, connection, this.plan.role.next(this.#random));
@@ -117,7 +117,7 @@ export class ChaosClient {
       key,
       call,
     });
-    const reply = await inTime(client.call(...request.words));
+    const reply = await withTimeout(client.call(...request.words));
     this.#note(operation, reply);
     // Close after a timeout, so that a late reply is not mistaken for that of the next request.
     if (reply instanceof ConnectionLost) client.close();
@@ -126,9 +126,9 @@ export class ChaosClient {
 
   #note(operation: Operation, reply: RespValue | ConnectionLost): void {
     const { history } = this.#world;
-    const told = this.#outcome(operation, reply);
+    const reported = this.#outcome(operation, reply);
     // A read without a reply has no effect, so it counts as failed.
-    const outcome = told === "unknown" && !isWrite(operation) ? "fail" : told;
+    const outcome = reported === "unknown" && !isWrite(operation) ? "fail" : reported;
     const result = typeof reply === "string" || typeof reply === "number" ? reply : null;
     history.returned(operation, outcome, result);
     if (outcome === "ok" && !isWrite(operation)) this.#hasRead = true;
@@ -148,12 +148,12 @@ export class ChaosClient {
   /** Sends the request's WAIT, and checks that it counts no more replicas than exist. */
   async #wait(client: RespClient, { waitFor, key }: Request): Promise<void> {
     if (waitFor === undefined) return;
-    const reply = await inTime(client.call("WAIT", String(waitFor), String(WAIT_TIMEOUT_MS)));
+    const reply = await withTimeout(client.call("WAIT", String(waitFor), String(WAIT_TIMEOUT_MS)));
     if (reply instanceof ConnectionLost) return client.close();
     if (reply instanceof RespError) return;
     const copies = Number(reply);
     if (copies >= 0 && copies < this.#world.nodes) return;
-    this.violations.push(`WAIT behind ${key} says ${copies} of ${this.#world.nodes - 1} others`);
+    this.violations.push(`WAIT after ${key} counts ${copies} of ${this.#world.nodes - 1} replicas`);
   }
 
   #reconnectMs(): number {
@@ -162,7 +162,7 @@ export class ChaosClient {
 }
 
 /** Treats a timeout as a lost connection. */
-async function inTime(answer: Promise<RespValue>): Promise<RespValue | ConnectionLost> {
+async function withTimeout(answer: Promise<RespValue>): Promise<RespValue | ConnectionLost> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<ConnectionLost>((resolve) => {
     timer = setTimeout(() => resolve(new ConnectionLost("no reply in time")), REPLY_TIMEOUT_MS);

@@ -19,28 +19,28 @@ const RESET_MAX_MS = 600;
 export const badLinks: readonly FaultKind[] = [
   {
     name: "line-delay",
-    missing: ({ network }) => (network.can.has("delay") ? null : "this network can not delay"),
+    missing: ({ network }) => (network.can.has("delay") ? null : "this network cannot add latency"),
     aim: (aim) => {
       const delayMs = drawMs(aim.random, DELAY_MIN_MS, DELAY_MAX_MS);
       const jitterMs = drawMs(aim.random, 0, delayMs);
-      return badLink(aim, `${delayMs} to ${delayMs + jitterMs} ms late`, { delayMs, jitterMs });
+      return badLink(aim, `delayed by ${delayMs} to ${delayMs + jitterMs} ms`, { delayMs, jitterMs });
     },
   },
   {
     name: "line-thin",
-    missing: ({ network }) => (network.can.has("rate") ? null : "this network can not be slow"),
+    missing: ({ network }) => (network.can.has("rate") ? null : "this network cannot limit bandwidth"),
     aim: (aim) => {
       const bytesPerMs = aim.random.between(THIN_MIN_BYTES_PER_MS, THIN_MAX_BYTES_PER_MS);
-      return badLink(aim, `no faster than ${bytesPerMs} kB/s`, { bytesPerMs });
+      return badLink(aim, `limited to ${bytesPerMs} kB/s`, { bytesPerMs });
     },
   },
   {
     name: "line-resets",
-    missing: ({ network }) => (network.can.has("reset") ? null : "this network breaks nothing"),
+    missing: ({ network }) => (network.can.has("reset") ? null : "this network cannot reset connections"),
     aim: ({ machines, random }) => {
       const node = random.pick(machines.nodeIndexes);
       return {
-        about: `connections of ${machines.name(node)} break again and again`,
+        about: `connections of ${machines.name(node)} are reset repeatedly`,
         hit: [],
         keepsMajority: true,
         durationMs: drawMs(random, SHORT_MS, LONG_MS),
@@ -56,17 +56,17 @@ export const badLinks: readonly FaultKind[] = [
 /** Affects all links, or those of one node. */
 function badLink({ machines, random }: Aim, how: string, change: Partial<LinkChange>): AimedFault {
   const node = random.chance(0.5) ? null : random.pick(machines.nodeIndexes);
-  const whose = node === null ? "everything" : `what ${machines.name(node)} sends and gets`;
+  const whose = node === null ? "all traffic" : `the traffic of ${machines.name(node)}`;
   return {
     about: `${whose} is ${how}`,
     hit: [],
     keepsMajority: true,
     durationMs: drawMs(random, SHORT_MS, LONG_MS),
-    ...impairment(machines, linesOf(machines, node, change)),
+    ...impairment(machines, linksOf(machines, node, change)),
   };
 }
 
-function linesOf(
+function linksOf(
   machines: Machines,
   node: number | null,
   change: Partial<LinkChange>,

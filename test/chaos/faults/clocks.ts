@@ -20,7 +20,7 @@ export const clocks: readonly FaultKind[] = [
       const isAhead = random.chance(0.5);
       const seconds = random.between(1, isAhead ? AHEAD_MAX_SECONDS : BACK_MAX_SECONDS);
       return {
-        about: `the clock of ${machines.name(node)} jumps ${seconds} s ${isAhead ? "ahead" : "back"}, and back`,
+        about: `the clock of ${machines.name(node)} jumps ${seconds} s ${isAhead ? "ahead" : "back"}, and is then reset`,
         hit: [],
         keepsMajority: true,
         durationMs: drawMs(random, MIN_MS, MAX_MS),

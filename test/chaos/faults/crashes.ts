@@ -54,7 +54,7 @@ export const crashes: readonly FaultKind[] = [
       if (free.length === 0) return null;
       const node = random.pick(free);
       return {
-        about: `${machines.name(node)} is killed and started again and again`,
+        about: `${machines.name(node)} is killed and restarted repeatedly`,
         hit: [node],
         keepsMajority: true,
         durationMs: drawMs(random, LOOP_MIN_MS, LOOP_MAX_MS),
@@ -68,7 +68,7 @@ export const crashes: readonly FaultKind[] = [
   },
   {
     name: "power-cut",
-    missing: ({ network }) => (network.can.has("cut") ? null : "this network can not cut lines"),
+    missing: ({ network }) => (network.can.has("cut") ? null : "this network cannot cut links"),
     aim: ({ machines, free, random }) => {
       if (free.length === 0) return null;
       return powerCut(machines, random.pick(free), random);
@@ -95,7 +95,7 @@ function crash(machines: Machines, nodes: readonly number[], random: Prng): Aime
 function powerCut(machines: Machines, node: number, random: Prng): AimedFault {
   let heal: Heal | null = null;
   return {
-    about: `${machines.name(node)} loses its power: dead, and nobody is told`,
+    about: `${machines.name(node)} loses power without closing its connections`,
     hit: [node],
     keepsMajority: true,
     durationMs: drawMs(random, DOWN_MIN_MS, DOWN_MAX_MS),

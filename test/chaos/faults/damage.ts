@@ -20,7 +20,7 @@ export const damage: readonly FaultKind[] = [
       const node = random.pick(free);
       const flips = random.between(1, FLIPS_MAX + 1);
       return {
-        about: `${machines.name(node)} is killed, and ${flips} of the bits on its disk are not what they were`,
+        about: `${machines.name(node)} is killed, and ${flips} of the bits on its disk are flipped`,
         hit: [node],
         keepsMajority: true,
         durationMs: drawMs(random, DOWN_MIN_MS, DOWN_MAX_MS),

@@ -1,4 +1,4 @@
-/** A fault of the membership ends when nothing of it can happen any more, whatever another fault does meanwhile. */
+/** A membership fault ends only when none of its changes is pending, even if another fault overlaps with it. */
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { pause, until } from "../../e2e/harness/cluster.ts";
 import { Prng } from "../../sim/world/prng.ts";
@@ -8,7 +8,7 @@ import type { AimedFault } from "./fault.ts";
 import { membership } from "./membership.ts";
 import { others } from "./partitions.ts";
 
-/** Long enough for a fault that ends too early to do so. */
+/** Long enough to expose a membership fault that ends too early. */
 const OTHER_FAULT_MS = 1_500;
 
 let machines: Machines;
@@ -18,7 +18,7 @@ beforeEach(async () => {
   const network = new ProxyNetwork(() => 0);
   machines = await Machines.start(network, { nodes: 3, settings: {}, smallDisks: [] });
   await Promise.all(machines.nodeIndexes.map((node) => machines.cluster.ready(node)));
-  await until("one leads", async () => {
+  await until("a leader is elected", async () => {
     const leader = await machines.leader();
     if (leader !== null) followers = others(machines, leader);
     return leader !== null;
@@ -34,20 +34,20 @@ function aimed(name: string, node: number): AimedFault {
   return kind.aim({ machines, random: new Prng(1), free: [node], leader: null })!;
 }
 
-it("waits for a removal that a hung disk holds up, and brings the node back", async () => {
+it("waits for a removal that a hung disk delays, and then adds the node back", async () => {
   const [removed, hung] = followers;
   const pidBefore = machines.cluster.pid(removed);
   const fault = aimed("member-removed", removed);
   machines.disks[hung].hang();
   await fault.begin();
-  const mended = pause(OTHER_FAULT_MS).then(() => machines.disks[hung].mend());
-  await Promise.all([fault.end(), mended]);
+  const diskRecovered = pause(OTHER_FAULT_MS).then(() => machines.disks[hung].mend());
+  await Promise.all([fault.end(), diskRecovered]);
   expect(machines.cluster.pid(removed)).not.toBe(pidBefore);
   await machines.cluster.ready(removed);
   expect(machines.unexpectedEnds).toEqual([]);
 });
 
-it("leaves the start of a demoted node to the fault that has killed it", async () => {
+it("does not restart a demoted node that another fault has killed", async () => {
   const [demoted] = followers;
   const fault = aimed("member-demoted", demoted);
   await fault.begin();

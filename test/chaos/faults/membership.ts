@@ -10,7 +10,7 @@ import { others } from "./partitions.ts";
 
 const DOWN_MIN_MS = 300;
 const DOWN_MAX_MS = 4_000;
-const ANSWER_TIMEOUT_MS = 5_000;
+const REPLY_TIMEOUT_MS = 5_000;
 /** The time within which a node must be a voter again, regardless of other faults. */
 const RETURN_TIMEOUT_MS = 90_000;
 const ASK_AGAIN_MS = 300;
@@ -123,7 +123,7 @@ async function votesAgain(
     await pause(ASK_AGAIN_MS);
   }
   const name = machines.name(node);
-  throw new Error(`${name} is no voter for good within ${RETURN_TIMEOUT_MS} ms; last: ${role}`);
+  throw new Error(`${name} did not become a stable voter within ${RETURN_TIMEOUT_MS} ms; last: ${role}`);
 }
 
 /**
@@ -133,8 +133,8 @@ async function votesAgain(
 async function staysVoter(machines: Machines, node: number): Promise<boolean> {
   const asked = others(machines, node);
   for (const other of asked)
-    if ((await answerOf(machines, other, "SET", FENCE_KEY, "")) === null) return false;
-  const list = mapOf(await answerOf(machines, asked.at(-1)!, "FERRITE.MEMBER", "LIST"));
+    if ((await replyOf(machines, other, "SET", FENCE_KEY, "")) === null) return false;
+  const list = mapOf(await replyOf(machines, asked.at(-1)!, "FERRITE.MEMBER", "LIST"));
   const change = mapOf(list?.get("change") ?? null);
   if (change !== null && !PHASES_OF_AN_ENDED_CHANGE.has(textOf(change.get("phase")))) return false;
   return roleIn(list, machines.name(node)) === "voter" && machines.cluster.isRunning(node);
@@ -169,14 +169,14 @@ async function askAnother(
   ...words: readonly string[]
 ): Promise<RespValue> {
   for (const other of others(machines, node)) {
-    const reply = await answerOf(machines, other, "FERRITE.MEMBER", ...words);
+    const reply = await replyOf(machines, other, "FERRITE.MEMBER", ...words);
     if (reply !== null) return reply;
   }
   return null;
 }
 
 /** Returns null on an error or a timeout. */
-async function answerOf(
+async function replyOf(
   machines: Machines,
   node: number,
   ...words: readonly string[]
@@ -184,7 +184,7 @@ async function answerOf(
   if (!machines.cluster.isRunning(node)) return null;
   // Another fault may kill the node or its connection at any time. Callers retry until their own deadline.
   const answer = machines.cluster.call(node, ...words).catch(() => null);
-  const reply = await Promise.race([answer, pause(ANSWER_TIMEOUT_MS).then(() => null)]);
+  const reply = await Promise.race([answer, pause(REPLY_TIMEOUT_MS).then(() => null)]);
   return reply instanceof RespError ? null : reply;
 }
 

@@ -35,7 +35,7 @@ export const partitions: readonly FaultKind[] = [
     const deaf = random.pick(machines.nodeIndexes);
     const cuts = others(machines, deaf).map((from) => cut(from, deaf));
     return {
-      about: `${machines.name(deaf)} hears nobody`,
+      about: `${machines.name(deaf)} receives nothing`,
       hit: [deaf],
       keepsMajority: true,
       cuts,
@@ -45,7 +45,7 @@ export const partitions: readonly FaultKind[] = [
     const mute = random.pick(machines.nodeIndexes);
     const cuts = others(machines, mute).map((to) => cut(mute, to));
     return {
-      about: `nobody hears ${machines.name(mute)}`,
+      about: `no node receives from ${machines.name(mute)}`,
       hit: [mute],
       keepsMajority: true,
       cuts,
@@ -55,7 +55,7 @@ export const partitions: readonly FaultKind[] = [
     const [bridge, ...rest] = sample(random, machines.nodeIndexes, machines.nodeIndexes.length);
     const half = Math.ceil(rest.length / 2);
     const sides = [rest.slice(0, half), rest.slice(half)];
-    const about = `${names(machines, sides[0])} and ${names(machines, sides[1])} meet only at ${machines.name(bridge)}`;
+    const about = `${names(machines, sides[0])} and ${names(machines, sides[1])} are connected only through ${machines.name(bridge)}`;
     // Writes are forwarded directly to the leader, so a node that cannot reach it waits even if it could reach a
     // quorum.
     const hit =
@@ -83,7 +83,7 @@ export const partitions: readonly FaultKind[] = [
       const node = random.pick(machines.nodeIndexes);
       const cuts = between([node], others(machines, node));
       return {
-        about: `the line of ${machines.name(node)} comes and goes`,
+        about: `the links of ${machines.name(node)} flap`,
         hit: [node],
         keepsMajority: true,
         durationMs: drawMs(random, SHORT_MS, LONG_MS),
@@ -137,7 +137,7 @@ function flapping(
 }
 
 function apart(machines: Machines, few: readonly number[], many: readonly number[]): Cuts {
-  const about = `${names(machines, few)} cut off from ${names(machines, many)}`;
+  const about = `${names(machines, few)} partitioned from ${names(machines, many)}`;
   return { about, hit: few, keepsMajority: true, cuts: between(few, many) };
 }
 
@@ -150,7 +150,7 @@ function cut(from: number, to: number): LinkChange {
 }
 
 function unlessCuts(machines: Machines): string | null {
-  return machines.network.can.has("cut") ? null : "this network can not cut lines";
+  return machines.network.can.has("cut") ? null : "this network cannot cut links";
 }
 
 export function others(machines: Machines, node: number): number[] {

@@ -4,7 +4,7 @@ import { always, drawMs, minorityOf, sample, type AimedFault, type FaultKind } f
 import { names } from "./partitions.ts";
 
 /** Shorter than the election timeout of a run. */
-const BLINK_MAX_MS = 400;
+const SHORT_MAX_MS = 400;
 const LONG_MIN_MS = 1_500;
 const LONG_MAX_MS = 8_000;
 
@@ -14,7 +14,7 @@ export const pauses: readonly FaultKind[] = [
     missing: always,
     aim: ({ machines, free, random }) => {
       if (free.length === 0) return null;
-      return pauseFault(machines, [random.pick(free)], drawMs(random, 50, BLINK_MAX_MS));
+      return pauseFault(machines, [random.pick(free)], drawMs(random, 50, SHORT_MAX_MS));
     },
   },
   {
@@ -29,9 +29,9 @@ export const pauses: readonly FaultKind[] = [
     name: "pause-minority",
     missing: always,
     aim: ({ machines, free, random }) => {
-      const still = sample(random, free, minorityOf(machines.nodeIndexes.length));
-      if (still.length === 0) return null;
-      return pauseFault(machines, still, drawMs(random, LONG_MIN_MS, LONG_MAX_MS));
+      const paused = sample(random, free, minorityOf(machines.nodeIndexes.length));
+      if (paused.length === 0) return null;
+      return pauseFault(machines, paused, drawMs(random, LONG_MIN_MS, LONG_MAX_MS));
     },
   },
   {
@@ -40,15 +40,15 @@ export const pauses: readonly FaultKind[] = [
     aim: ({ machines, free, random }) => {
       const count = machines.nodeIndexes.length - minorityOf(machines.nodeIndexes.length);
       if (free.length < count) return null;
-      const still = sample(random, free, count);
-      return pauseFault(machines, still, drawMs(random, LONG_MIN_MS, LONG_MAX_MS));
+      const paused = sample(random, free, count);
+      return pauseFault(machines, paused, drawMs(random, LONG_MIN_MS, LONG_MAX_MS));
     },
   },
 ];
 
 function pauseFault(machines: Machines, nodes: readonly number[], durationMs: number): AimedFault {
   return {
-    about: `${names(machines, nodes)} ${nodes.length === 1 ? "stands" : "stand"} still`,
+    about: `${names(machines, nodes)} ${nodes.length === 1 ? "is" : "are"} paused`,
     hit: nodes,
     keepsMajority: nodes.length <= minorityOf(machines.nodeIndexes.length),
     durationMs,

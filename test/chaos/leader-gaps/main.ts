@@ -10,10 +10,10 @@ import { renderHistogram } from "./histogram.ts";
 import { ENDS, measureGaps, type GapOptions } from "./measure.ts";
 
 const USAGE = `usage: pnpm bench failover [options]
-  --end SIGNAL       what ends the leader: ${ENDS.join(", ")} (default SIGTERM)
-  --rounds N         how often (default 20)
+  --end SIGNAL       the signal for the leader: ${ENDS.join(", ")} (default SIGTERM)
+  --rounds N         number of failovers (default 20)
   --clients N        connections to each of the other nodes (default 2)
-  --rest MS          before each end (default 3000)
+  --rest MS          pause before each round (default 3000)
   --set name=value   a setting of all nodes; may be repeated. gossip-port=no: without pings`;
 
 function print(line: string): void {

@@ -83,7 +83,7 @@ export class NamespaceNetwork implements ChaosNetwork {
   }
 
   reset(): void {
-    throw new ChaosError("notPossible", "namespaces do not break connections; the proxy does");
+    throw new ChaosError("notPossible", "only the proxy network can reset connections");
   }
 
   /** The namespaces end with the run. */

@@ -1,4 +1,4 @@
-/** The proxy does to connections what it says, and only in the direction it says. */
+/** The proxy applies each link fault, and only in the requested direction. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";
@@ -7,7 +7,7 @@ import { freePorts } from "../../e2e/harness/free-ports.ts";
 import { until, type TestCluster, type TestNode } from "../../e2e/harness/cluster.ts";
 import { ProxyNetwork } from "./proxy-network.ts";
 
-/** A process that connects to a port, passes on what it hears to its parent and sends what its parent says. */
+/** A process that connects to a port, reports socket events to its parent and writes the parent's messages to the socket. */
 const DIALER = `
   const socket = require("node:net").connect(Number(process.argv[1]), "127.0.0.1");
   socket.on("connect", () => process.send("connected"));
@@ -21,19 +21,19 @@ const nodes = [0, 1, 2].map((index) => ({ index })) as unknown as TestNode[];
 let network: ProxyNetwork;
 let listener: Server;
 let accepted: Socket[];
-let heard: string;
+let received: string;
 let port: number;
 const children = new Map<number, ChildProcess>();
-const told = new Map<number, string[]>();
+const reported = new Map<number, string[]>();
 
 beforeEach(async () => {
   network = new ProxyNetwork(() => 0);
   accepted = [];
-  heard = "";
+  received = "";
   listener = createServer((socket) => {
     accepted.push(socket);
     socket.on("error", () => undefined);
-    socket.on("data", (bytes) => (heard += bytes.toString()));
+    socket.on("data", (bytes) => (received += bytes.toString()));
   });
   const [target] = await freePorts(1);
   await new Promise<void>((resolve) => listener.listen(target, "127.0.0.1", resolve));
@@ -53,65 +53,65 @@ beforeEach(async () => {
 afterEach(async () => {
   for (const child of children.values()) child.kill("SIGKILL");
   children.clear();
-  told.clear();
+  reported.clear();
   await network.close();
   for (const socket of accepted) socket.destroy();
   listener.close();
 });
 
-/** A process that stands for a node, and has dialed node 0. */
+/** Starts a process that acts as the given node and dials node 0. */
 function dial(node: number): ChildProcess {
   const child = spawn(process.execPath, ["-e", DIALER, String(port)], {
     stdio: ["ignore", "inherit", "inherit", "ipc"],
   });
   children.set(node, child);
   const words: string[] = [];
-  told.set(node, words);
+  reported.set(node, words);
   child.on("message", (text: string) => words.push(text));
   return child;
 }
 
-function tells(node: number, text: string): Promise<void> {
-  return until(`node ${node} tells "${text}"`, () => told.get(node)!.includes(text));
+function reports(node: number, text: string): Promise<void> {
+  return until(`node ${node} reports "${text}"`, () => reported.get(node)!.includes(text));
 }
 
-/** Something that goes another way has arrived: what was sent before it has had its time. */
+/** Dials node 0 and waits until the connection has passed through the proxy. */
 async function connected(node: number): Promise<ChildProcess> {
   const before = accepted.length;
   const child = dial(node);
-  await until("the connection is through", () => accepted.length > before);
+  await until("the connection is accepted", () => accepted.length > before);
   return child;
 }
 
 it("passes bytes in both directions", async () => {
   const child = await connected(1);
   child.send("hello");
-  await until("it is heard", () => heard === "hello");
+  await until("the bytes arrive", () => received === "hello");
   accepted[0].write("well");
-  await tells(1, "heard well");
+  await reports(1, "heard well");
 });
 
-it("holds back one direction while it is cut, and delivers late what was sent meanwhile", async () => {
+it("holds the bytes of a cut direction, and delivers them when the cut heals", async () => {
   const child = await connected(1);
   const heal = await network.impair([{ from: 1, to: 0, isCut: true }]);
   child.send("lost?");
   accepted[0].write("the other way");
-  await tells(1, "heard the other way");
-  expect(heard).toBe("");
+  await reports(1, "heard the other way");
+  expect(received).toBe("");
   await heal();
-  await until("it is delivered late", () => heard === "lost?");
+  await until("it is delivered late", () => received === "lost?");
 });
 
-it("tells whose connection it is: a cut of one node's line leaves the other's alone", async () => {
+it("identifies the dialing node, so cutting one node's link does not affect another's", async () => {
   const first = await connected(1);
   const second = await connected(2);
   await network.impair([{ from: 1, to: 0, isCut: true }]);
   first.send("one");
   second.send("two");
-  await until("the second is heard", () => heard === "two");
+  await until("the second node's bytes arrive", () => received === "two");
 });
 
-it("leaves a node with half a connection when the other end dies behind a cut, until the cut ends", async () => {
+it("leaves a connection half-open until the cut heals if the peer dies during the cut", async () => {
   const child = await connected(1);
   const heal = await network.impair([
     { from: 1, to: 0, isCut: true },
@@ -126,55 +126,55 @@ it("leaves a node with half a connection when the other end dies behind a cut, u
   await closed;
 });
 
-it("adds up what several faults do, and takes back only what one of them did", async () => {
+it("combines overlapping faults, and healing one leaves the other in effect", async () => {
   const child = await connected(1);
   const healFirst = await network.impair([{ from: 1, to: 0, isCut: true }]);
   const healSecond = await network.impair([{ from: 1, to: 0, isCut: true, delayMs: 10 }]);
   child.send("x");
   await healFirst();
   accepted[0].write("still?");
-  await tells(1, "heard still?");
-  expect(heard).toBe("");
+  await reports(1, "heard still?");
+  expect(received).toBe("");
   await healSecond();
-  await until("it is heard", () => heard === "x");
+  await until("the bytes arrive", () => received === "x");
 });
 
-it("delays, without changing the order", async () => {
+it("delays bytes without reordering them", async () => {
   const child = await connected(1);
   await network.impair([{ from: 1, to: 0, delayMs: 300 }]);
   const sentMs = performance.now();
   for (const text of ["a", "b", "c"]) child.send(text);
-  await until("all are heard", () => heard === "abc");
+  await until("all bytes arrive", () => received === "abc");
   expect(performance.now() - sentMs).toBeGreaterThanOrEqual(300);
 });
 
-it("breaks the connections of two nodes, and no others", async () => {
+it("resets only the connections between the two given nodes", async () => {
   await connected(1);
   const second = await connected(2);
   network.reset(0, 1);
-  await tells(1, "closed");
-  expect(told.get(1)).toContain("ECONNRESET");
+  await reports(1, "closed");
+  expect(reported.get(1)).toContain("ECONNRESET");
   second.send("there");
-  await until("the second is heard", () => heard === "there");
+  await until("the second node's bytes arrive", () => received === "there");
 });
 
-it("refuses dials of a node that is gone, and answers none of one whose lines are cut", async () => {
+it("refuses connections to a stopped node, but stays silent while its link is cut", async () => {
   listener.close();
   await network.nodeEnded(0);
   dial(1);
-  await tells(1, "ECONNREFUSED");
+  await reports(1, "ECONNREFUSED");
   const heal = await network.impair([{ from: 2, to: 0, isCut: true }]);
   dial(2);
-  await tells(2, "connected");
+  await reports(2, "connected");
   expect(accepted).toHaveLength(0);
   await heal();
-  await tells(2, "closed");
+  await reports(2, "closed");
 });
 
-it("lets nobody through that is none of the nodes", async () => {
+it("closes a connection from a process that is not a node", async () => {
   const child = dial(1);
   children.delete(1);
-  await tells(1, "closed");
+  await reports(1, "closed");
   expect(accepted).toHaveLength(0);
   child.kill("SIGKILL");
 });

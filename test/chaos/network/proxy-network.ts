@@ -19,7 +19,7 @@ interface ProxyListener {
 }
 
 export class ProxyNetwork implements ChaosNetwork {
-  readonly description = "a proxy before each node's peer port";
+  readonly description = "a proxy in front of each node's peer port";
   readonly can: ReadonlySet<LinkFault> = new Set<LinkFault>(["cut", "delay", "rate", "reset"]);
   readonly settings: Readonly<Record<string, string>> = {};
   readonly clusterOptions: Pick<TestClusterOptions, "peerAddress">;
