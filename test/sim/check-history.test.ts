@@ -32,8 +32,8 @@ function problemsOf(
   return checkHistory(history, new Map([["k", final]]));
 }
 
-describe("the oracle that holds clients' histories against the final values", () => {
-  it("has nothing to say about a history in which all went well", () => {
+describe("the check of the clients' history against the final values", () => {
+  it("accepts a valid history", () => {
     const appends = [append("a"), append("b", { startMs: 11, endMs: 12 })];
     const reads = [
       read(["a"], { startMs: 10.5, endMs: 10.6 }),
@@ -46,13 +46,13 @@ describe("the oracle that holds clients' histories against the final values", ()
     expect(problemsOf([append("a")], [], [])).toEqual(["k: acknowledged a is lost"]);
   });
 
-  it("allows a write of unknown outcome to be there or not", () => {
+  it("accepts a write with an unknown outcome whether or not it was applied", () => {
     const unknown = append("a", { outcome: "unknown", endMs: Infinity });
     expect(problemsOf([unknown], [], [])).toEqual([]);
     expect(problemsOf([unknown], [], ["a"])).toEqual([]);
   });
 
-  it("finds a write that failed for sure and was applied all the same", () => {
+  it("finds a write that definitely failed but was applied", () => {
     expect(problemsOf([append("a", { outcome: "failed" })], [], ["a"])).toHaveLength(1);
   });
 
@@ -60,7 +60,7 @@ describe("the oracle that holds clients' histories against the final values", ()
     expect(problemsOf([append("a")], [], ["a", "a"])).toEqual(["k: a write was applied twice"]);
   });
 
-  it("finds a value that nobody wrote", () => {
+  it("finds a value that no client wrote", () => {
     expect(problemsOf([], [read(["x"])], ["x"])).toEqual(["k: x was never written"]);
   });
 
@@ -69,9 +69,9 @@ describe("the oracle that holds clients' histories against the final values", ()
     expect(problemsOf(appends, [], ["b", "a"])).toHaveLength(1);
   });
 
-  it("finds a read of something that never was the value", () => {
+  it("finds a read of a value that the key never had", () => {
     expect(problemsOf([append("a"), append("b")], [read(["b"])], ["a", "b"])[0]).toContain(
-      "never was the value",
+      "the key never held",
     );
   });
 
@@ -86,7 +86,7 @@ describe("the oracle that holds clients' histories against the final values", ()
     expect(problemsOf([append("a")], reads, ["a"])[0]).toContain("went back in time");
   });
 
-  it("R21: finds a node on which reads go back in time, over whatever connections", () => {
+  it("R21: finds a node on which reads go back in time across connections", () => {
     const reads = [read(["a"]), read([], { connection: 2, client: 7, startMs: 30, endMs: 31 })];
     expect(problemsOf([append("a")], reads, ["a"])[0]).toContain("node node1 went back in time");
   });
@@ -96,7 +96,7 @@ describe("the oracle that holds clients' histories against the final values", ()
     expect(problemsOf([append("a")], reads, ["a"])).toEqual([]);
   });
 
-  it("finds a linearizable read that misses what was acknowledged before it began", () => {
+  it("finds a linearizable read that misses a write acknowledged before it began", () => {
     expect(problemsOf([append("a")], [read([], { mode: "linearizable" })], ["a"])[0]).toContain(
       "saw 0 writes",
     );
@@ -107,7 +107,7 @@ describe("the oracle that holds clients' histories against the final values", ()
     expect(problemsOf([late], [read(["a"], { mode: "linearizable" })], ["a"])).not.toEqual([]);
   });
 
-  it("takes values apart into tokens of their fixed length", () => {
+  it("splits a value into fixed-length tokens", () => {
     expect(splitTokens("0000000100000002")).toEqual(["00000001", "00000002"]);
   });
 });

@@ -105,7 +105,7 @@ export const TIERING_FAULTS: readonly string[] = [
   "incomplete state dropped",
 ];
 
-/** Each of those must occur within this many seeds with tiering. */
+/** Each kind in TIERING_FAULTS must occur within this many seeds with tiering. */
 export const TIERING_FAULTS_WITHIN_SEEDS = 25;
 
 /** Every fault kind must occur within this many seeds. */

@@ -44,15 +44,15 @@ function vote(kind: "voteRequest" | "voteResponse", more: object): Message {
 
 const ID = (letter: string): string => `${letter.repeat(8)}-0000-4000-8000-000000000000`;
 
-describe("one change at a time", () => {
-  it("lets a leader append a configuration once the one before is committed", () => {
+describe("the invariant of one membership change at a time", () => {
+  it("lets a leader append a configuration once the previous one is committed", () => {
     const invariant = new OneChangeAtATime();
     expect(() =>
       invariant.logWritten(leader, mirror(4), [configuration(7, [ID("a")])]),
     ).not.toThrow();
   });
 
-  it("rejects a second one before that", () => {
+  it("rejects a configuration while the previous one is uncommitted", () => {
     const invariant = new OneChangeAtATime();
     expect(() => invariant.logWritten(leader, mirror(6), [configuration(7, [ID("a")])])).toThrow(
       Violation,
@@ -61,7 +61,7 @@ describe("one change at a time", () => {
     expect(() => invariant.logWritten(leader, mirror(), both)).toThrow(Violation);
   });
 
-  it("has nothing to say about what a follower is sent", () => {
+  it("ignores the entries that a follower receives", () => {
     const invariant = new OneChangeAtATime();
     const follower = { ...leader, role: "follower" };
     expect(() =>
@@ -70,8 +70,8 @@ describe("one change at a time", () => {
   });
 });
 
-describe("votes in bounds", () => {
-  it("lets founders vote, and those that a configuration counts", () => {
+describe("the invariant that limits voting", () => {
+  it("accepts votes from founders and from voters of a logged configuration", () => {
     const invariant = new VotesInBounds([ID("a")]);
     const granted = vote("voteResponse", { granted: true });
     invariant.sent(ID("a"), ID("b"), granted, null);
@@ -79,7 +79,7 @@ describe("votes in bounds", () => {
     expect(() => invariant.sent(ID("c"), ID("b"), granted, null)).not.toThrow();
   });
 
-  it("rejects a vote of a disk that no configuration has ever counted (O07)", () => {
+  it("rejects a vote from a node that was never a voter in any configuration (O07)", () => {
     const invariant = new VotesInBounds([ID("a")]);
     const refused = vote("voteResponse", { granted: false });
     expect(() => invariant.sent(ID("n"), ID("a"), refused, null)).not.toThrow();
@@ -87,7 +87,7 @@ describe("votes in bounds", () => {
     expect(() => invariant.sent(ID("n"), ID("a"), granted, null)).toThrow(Violation);
   });
 
-  it("rejects a vote for a log that does not reach the voter's floor (R58)", () => {
+  it("rejects a vote for a candidate whose log is behind the voter's log before corruption (R58)", () => {
     const invariant = new VotesInBounds([ID("a")]);
     const granted = vote("voteResponse", { granted: true });
     invariant.delivered(ID("b"), ID("a"), vote("voteRequest", { lastIndex: 9, lastTerm: 2 }));

@@ -72,7 +72,7 @@ function report(result: SimulationResult): void {
     `seed ${result.seed} FAILED after ${(result.virtualMs / 1000).toFixed(1)} virtual seconds, trace ${result.traceHash}`,
   );
   for (const problem of result.problems.slice(0, 10)) print(`  ${problem}`);
-  print(`  again: pnpm sim --seed ${result.seed} --trace`);
+  print(`  to repeat: pnpm sim --seed ${result.seed} --trace`);
 }
 
 /** Options for the full run, or for a prefix of it. */
@@ -98,7 +98,7 @@ async function runOne(seed: number): Promise<number> {
     print(`  the second run differs: ${second.traceHash}`);
     return 1;
   }
-  print("  the second run is the same to the byte");
+  print("  the second run is identical");
   return first.problems.length === 0 ? 0 : 1;
 }
 
@@ -115,7 +115,7 @@ async function runShrink(seed: number): Promise<number> {
     ...(strikesMax === undefined ? [] : [`--skip-faults-after ${strikesMax}`]),
     ...(safetyMs === undefined ? [] : [`--safety-ms ${safetyMs}`]),
   ];
-  print(`  smaller, after ${runs} runs: pnpm sim --seed ${seed} ${parts.join(" ")} --trace`);
+  print(`  shrunk after ${runs} runs: pnpm sim --seed ${seed} ${parts.join(" ")} --trace`);
   return 1;
 }
 
@@ -129,7 +129,7 @@ async function runKept(tally: Tally): Promise<void> {
     }
     tally.failed++;
     report(result);
-    print(`  once: ${history}`);
+    print(`  originally found: ${history}`);
   }
 }
 
@@ -168,7 +168,7 @@ async function runMany(count: number, from: number): Promise<number> {
     return 0;
   }
   if (values.kept) await runKept(tally);
-  notify(tally, performance.now() - startedMs);
+  printTotals(tally, performance.now() - startedMs);
   const missing = expectedFaults(count, from).filter((kind) => tally.faults[kind] === undefined);
   for (const kind of missing) print(`no seed had this fault: ${kind}`);
   return tally.failed === 0 && missing.length === 0 ? 0 : 1;
@@ -179,13 +179,13 @@ function expectedFaults(count: number, from: number): readonly string[] {
   return count < ALL_FAULTS_WITHIN_SEEDS ? [] : [...COMMON_FAULTS, ...RARE_FAULTS];
 }
 
-function notify(tally: Tally, wallMs: number): void {
+function printTotals(tally: Tally, wallMs: number): void {
   const { virtualMs, cpuMs } = tally;
   const byName = Object.entries(tally.faults).sort(([left], [right]) => left.localeCompare(right));
   for (const [kind, times] of byName) print(`  ${kind}: ${times}`);
   print(
     `${(virtualMs / 3_600_000).toFixed(2)} virtual hours, ${tally.operations} operations, ${tally.steps} steps ` +
-      `in ${(wallMs / 1000).toFixed(0)} s, ${(cpuMs / 1000).toFixed(0)} s of a core ` +
+      `in ${(wallMs / 1000).toFixed(0)} s, ${(cpuMs / 1000).toFixed(0)} s of CPU time ` +
       `(${(virtualMs / cpuMs).toFixed(0)} times real time on one core)`,
   );
   print(`sim: ${tally.passed} passed, ${tally.failed} failed`);

@@ -92,7 +92,7 @@ function runPiece(
     child.on("exit", (code, signal) => {
       running.delete(child);
       if (tally !== null) resolve(tally);
-      else reject(new Error(`the process with seeds from ${from} ended: ${signal ?? code}`));
+      else reject(new Error(`the process with seeds from ${from} exited without results: ${signal ?? code}`));
     });
   });
 }

@@ -31,17 +31,17 @@ const FAMILIES: readonly Profile[] = [
 /** A node's commands and keyspace. The random generator is reseeded for each request, as it is for each log entry. */
 class Node {
   readonly evaluator: Evaluator;
-  #chance = new Prng(0);
+  #random = new Prng(0);
 
   constructor() {
     this.evaluator = new Evaluator({
       nowMs: () => NOW_MS,
-      random: () => this.#chance.below(1 << 30) / (1 << 30),
+      random: () => this.#random.below(1 << 30) / (1 << 30),
     });
   }
 
   run(words: readonly string[], number: number): string {
-    this.#chance = new Prng(number);
+    this.#random = new Prng(number);
     this.evaluator.keyspace.makeRoom();
     return this.evaluator.run(encodeWords(words)).toString("latin1");
   }
@@ -68,7 +68,7 @@ function restored(from: Keyspace): Keyspace {
   return keyspace;
 }
 
-describe("A restored node is the same as one that has replayed the log", () => {
+describe("A node restored from a snapshot equals one that replayed the log", () => {
   it.each(FAMILIES)("with %s", (profile) => {
     for (let seed = 1; seed <= SEEDS; seed++) {
       const generator = new CommandGenerator(new Prng(seed), profile);

@@ -20,7 +20,7 @@ async function firstRun(seed: number): Promise<SimulationResult> {
 }
 
 describe("the simulated cluster", () => {
-  it("keeps its promises under faults, for every one of some seeds", async () => {
+  it("violates no guarantee under faults in a sample of seeds", async () => {
     for (let seed = 1; seed <= SEEDS; seed++) {
       const { problems } = await firstRun(seed);
       expect({ seed, problems }).toEqual({ seed, problems: [] });
@@ -31,7 +31,7 @@ describe("the simulated cluster", () => {
     { disks: "plain", seed: 4 },
     { disks: "encrypted", seed: 2 },
   ])(
-    "replays a seed to the byte, what is on its $disks disks included",
+    "replays a seed byte for byte, including the contents of its $disks disks",
     async ({ disks, seed }) => {
       const first = await firstRun(seed);
       expect(first.faults.has("node key rotated")).toBe(disks === "encrypted");
@@ -40,7 +40,7 @@ describe("the simulated cluster", () => {
     },
   );
 
-  it("keeps them with the first faults only, too: the beginning of a run is the same", async () => {
+  it("passes with only the first half of a run's faults, and gives the same trace with no fault limit", async () => {
     const whole = await firstRun(5);
     const part = await simulate({ seed: 5, strikesMax: Math.floor(whole.strikes / 2) });
     expect(part.problems).toEqual([]);
@@ -48,12 +48,12 @@ describe("the simulated cluster", () => {
     expect((await simulate({ seed: 5, strikesMax: Infinity })).traceHash).toBe(whole.traceHash);
   });
 
-  it("knows the seeds that once found something", () => {
+  it("parses the dated regression seeds of seeds.txt", () => {
     expect(keptSeeds().length).toBeGreaterThan(0);
     for (const { history } of keptSeeds()) expect(history).toMatch(/^\d{4}-\d\d-\d\d\s+\S/);
   });
 
-  it("really strikes: every kind of fault happens within some seeds", async () => {
+  it("injects every common kind of fault within a bounded number of seeds", async () => {
     const missing = new Set(COMMON_FAULTS);
     for (let seed = 1; seed <= FAULT_SEEDS_MAX && missing.size > 0; seed++) {
       for (const kind of (await firstRun(seed)).faults.keys()) missing.delete(kind);

@@ -36,7 +36,7 @@ export function undetectedCorruption(node: StoppedNode, prng: Prng, cuts: boolea
     const place = flipBit(node, disk, prng, cuts);
     return isDetectedOrHarmless(node, disk, whole)
       ? []
-      : [`damage is told: ${node.name} starts with another state after a bit changed at ${place}`];
+      : [`damage is told: ${node.name} starts with a different state after a bit flip at ${place}`];
   }).flat();
 }
 

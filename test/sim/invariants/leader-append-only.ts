@@ -9,7 +9,7 @@ export class LeaderAppendOnly implements Invariant {
     if (first.index <= log.lastIndex && first.term === node.term) {
       throw new Violation(
         "leader append-only",
-        `${node.name} writes ${first.index} over its log's ${log.lastIndex}`,
+        `${node.name} overwrites index ${first.index} of a log that ends at ${log.lastIndex}`,
       );
     }
   }

@@ -10,7 +10,7 @@ export class MonotonicReads implements Invariant {
     if (node.appliedIndex < shown) {
       throw new Violation(
         "no way back",
-        `${node.name} answers reads at ${node.appliedIndex}, it has done so at ${shown}`,
+        `${node.name} serves reads at index ${node.appliedIndex} after serving them at ${shown}`,
       );
     }
     this.#shown.set(node.name, node.appliedIndex);

@@ -17,7 +17,7 @@ export function valuesInTheClear(node: string, disk: VirtualDisk): string[] {
     if (QUARANTINED.test(path)) continue;
     const found = VALUES.exec(bytes.toString("latin1"));
     if (found !== null) {
-      problems.add(`nothing in the clear: ${path} of ${node} shows ${found[0]}`);
+      problems.add(`nothing in the clear: ${path} of ${node} contains ${found[0]}`);
     }
   }
   return [...problems];

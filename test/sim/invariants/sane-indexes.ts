@@ -9,7 +9,7 @@ export class SaneIndexes implements Invariant {
     if (before !== undefined && node.term < before.term && before.role === "leader") {
       throw new Violation(
         "sane indexes",
-        `${node.name} led term ${before.term} and came back in ${node.term}`,
+        `${node.name} led term ${before.term} but restarted in term ${node.term}`,
       );
     }
     this.#before.delete(node.name);

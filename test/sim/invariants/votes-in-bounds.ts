@@ -41,14 +41,14 @@ export class VotesInBounds implements Invariant {
     if (!this.#everVoter.has(from)) {
       throw new Violation(
         "votes in bounds",
-        `${from} votes in term ${message.term} and never was a voter`,
+        `${from} votes in term ${message.term} but was never a voter`,
       );
     }
     const candidate = this.#asked.get(`${from} ${to} ${message.term}`);
     if (floor === null || candidate === undefined || !isBefore(candidate, floor)) return;
     throw new Violation(
       "votes in bounds",
-      `${from} votes for a log up to ${candidate.index}.${candidate.term}, its own once went to ${floor.index}.${floor.term}`,
+      `${from} votes for a log up to ${candidate.index}.${candidate.term}, but its own log once reached ${floor.index}.${floor.term}`,
     );
   }
 }

@@ -34,7 +34,7 @@ export function loadMutation(mutation: Mutation): LoadedMutation {
   return {
     checkLoaded: () => {
       for (const url of waiting.keys()) {
-        if (!loaded.has(url)) throw new PatchError(`${url} was not loaded: nothing was mutated`);
+        if (!loaded.has(url)) throw new PatchError(`${url} was never loaded, so nothing was mutated`);
       }
     },
   };

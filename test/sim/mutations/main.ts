@@ -89,7 +89,7 @@ function list(): void {
   for (const { id, title, hunts } of MUTATIONS) {
     print(`${id.padEnd(12)} ${title}  (${hunts.map((each) => each.in).join(", ")})`);
   }
-  for (const [id, reason] of NOT_APPLICABLE) print(`${id.padEnd(12)} not here: ${reason}`);
+  for (const [id, reason] of NOT_APPLICABLE) print(`${id.padEnd(12)} not applicable: ${reason}`);
 }
 
 interface Hunted {
@@ -125,7 +125,7 @@ async function huntAll(prepared: string): Promise<Hunted> {
 function jobs(): number {
   const count = Number(values.jobs);
   if (Number.isSafeInteger(count) && count > 0) return count;
-  throw new RangeError(`--jobs takes a whole number from 1 on, not "${values.jobs}"`);
+  throw new RangeError(`--jobs takes a positive integer, not "${values.jobs}"`);
 }
 
 /** Checks that the same runs pass without any mutation. */
@@ -141,13 +141,13 @@ async function proveHarmless(catches: readonly Catch[]): Promise<boolean> {
   const { caught, runs, elapsedMs } = await hunt("none", PROOF_SECONDS_MAX, hunts);
   const planned = hunts.reduce((sum, { seedsMax }) => sum + seedsMax, 0);
   if (caught === null && runs === planned) {
-    print(`the code as it is passes the same ${runs} runs (${(elapsedMs / 1000).toFixed(1)} s)`);
+    print(`the unmodified code passes the same ${runs} runs (${(elapsedMs / 1000).toFixed(1)} s)`);
     return true;
   }
   print(
     caught === null
-      ? `the code as it is: only ${runs} of ${planned} runs in time`
-      : `the code as it is FAILS ${caught.in} seed ${caught.seed}: ${caught.problem}`,
+      ? `the unmodified code: only ${runs} of ${planned} runs in time`
+      : `the unmodified code FAILS ${caught.in} seed ${caught.seed}: ${caught.problem}`,
   );
   return false;
 }

@@ -30,7 +30,7 @@ function mutationOf(id: string): Mutation {
 
 describe("the mutations", () => {
   it.each(MUTATIONS.map((mutation) => [mutation.id, mutation] as const))(
-    "%s fits the source as it is, and what it makes of it can be read",
+    "%s applies to the current source, and the result parses",
     (_id, mutation) => {
       for (const [file, patches] of patchesByFile(mutation)) {
         expect(() => stripTypeScriptTypes(patchSource(sourceOf(file), patches))).not.toThrow();
@@ -38,7 +38,7 @@ describe("the mutations", () => {
     },
   );
 
-  it("touch production code only, one id each, and are looked for where there is something to run", () => {
+  it("patch only production code, have unique IDs and name existing kinds of run", () => {
     expect(new Set(MUTATIONS.map(({ id }) => id)).size).toBe(MUTATIONS.length);
     for (const { patches, hunts } of MUTATIONS) {
       for (const { file } of patches) expect(file).toMatch(/^packages\/\w+\/src\/.+\.ts$/);
@@ -47,40 +47,40 @@ describe("the mutations", () => {
     }
   });
 
-  it("stand for every known bug but those that have a reason", () => {
-    const put = new Set(MUTATIONS.flatMap(({ bugs }) => bugs));
-    expect(put.size).toBeGreaterThanOrEqual(30);
-    expect([...put].filter((bug) => NOT_APPLICABLE.has(bug))).toEqual([]);
-    expect(KNOWN_BUGS.filter((bug) => !put.has(bug) && !NOT_APPLICABLE.has(bug))).toEqual([]);
+  it("cover every known bug that is not listed as not applicable", () => {
+    const covered = new Set(MUTATIONS.flatMap(({ bugs }) => bugs));
+    expect(covered.size).toBeGreaterThanOrEqual(30);
+    expect([...covered].filter((bug) => NOT_APPLICABLE.has(bug))).toEqual([]);
+    expect(KNOWN_BUGS.filter((bug) => !covered.has(bug) && !NOT_APPLICABLE.has(bug))).toEqual([]);
   });
 });
 
 describe("the scenarios", () => {
-  it.each([...SCENARIOS.keys()])("%s holds in the code as it is", async (name) => {
+  it.each([...SCENARIOS.keys()])("%s passes without a mutation", async (name) => {
     const run = runOf(name);
     for (let seed = 1; seed <= 3; seed++) expect(await run(seed)).toEqual([]);
   });
 
-  it("are all looked into for some mutation", () => {
+  it("are each used by at least one mutation", () => {
     const used = new Set(MUTATIONS.flatMap(({ hunts }) => hunts.map((each) => each.in)));
     expect(used).toContain("bootstraps");
     expect([...SCENARIOS.keys()].filter((name) => !used.has(name))).toEqual([]);
   });
 });
 
-describe("hunting", () => {
-  it("catches a mutation in a process of its own", () => {
+describe("the process that runs one mutation", () => {
+  it("reports the check that caught the mutation", () => {
     const child = hunt("R12", mutationOf("R12").hunts);
     const { caught } = JSON.parse(String(child.stdout)) as HuntResult;
     expect(caught?.check).toBe("history: applied once");
   });
 
-  it("says so when nothing is noticed", () => {
+  it("reports no catch if all runs pass", () => {
     const child = hunt("none", [inScenario("sent-twice", 2)]);
     expect(JSON.parse(String(child.stdout))).toMatchObject({ caught: null, runs: 2 });
   });
 
-  it("fails for a mutation or a scenario that there is not", () => {
+  it("fails for an unknown mutation or scenario", () => {
     expect(hunt("nobody", []).status).not.toBe(0);
     expect(hunt("none", [inScenario("nowhere", 1)]).status).not.toBe(0);
   });
@@ -89,32 +89,32 @@ describe("hunting", () => {
 describe("a patch", () => {
   const patch = (find: string, replace: string): Patch => ({ file: "a.ts", find, replace });
 
-  it("is put in its place, with the others of its file", () => {
+  it("is applied together with the other patches of its file, in any order", () => {
     expect(patchSource("one two three", [patch("three", "3"), patch("one", "1")])).toBe("1 two 3");
   });
 
   it.each([
-    ["is not there", "x", [patch("four", "4")]],
-    ["is there twice", "one one", [patch("one", "1")]],
+    ["is missing", "x", [patch("four", "4")]],
+    ["occurs twice", "one one", [patch("one", "1")]],
     ["is empty", "one", [patch("", "1")]],
-    ["changes nothing", "one", [patch("one", "one")]],
+    ["equals its replacement", "one", [patch("one", "one")]],
     ["overlaps another", "one two", [patch("one t", "1"), patch("two", "2")]],
-  ])("is an error when what it replaces %s", (_why, source, patches) => {
+  ])("throws if the text to replace %s", (_why, source, patches) => {
     expect(() => patchSource(source, patches)).toThrow(PatchError);
   });
 });
 
-describe("what noticed a problem", () => {
+describe("the name of the check that reported a problem", () => {
   it.each([
     ["InvariantError: raft: committedEntryCut: a committed entry", "assertion committedEntryCut"],
     ["node1 stopped: ReplicaError: log matching: node1 and node2 differ", "log matching"],
     ["a: acknowledged 0.00001; is lost", "history: acknowledged writes stay"],
     ["liveness: a request did not end", "liveness"],
-  ])("is named from the sentence %s", (sentence, name) => {
+  ])("is derived from the message %s", (sentence, name) => {
     expect(checkName(sentence)).toBe(name);
   });
 
-  it("is nobody when the patch itself does not run", () => {
+  it("is null if the patched code itself is broken", () => {
     expect(checkName("node1 stopped: TypeError: x is not a function")).toBeNull();
   });
 });

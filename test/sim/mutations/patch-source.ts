@@ -37,10 +37,10 @@ export function patchSource(source: string, patches: readonly Patch[]): string {
 function placeOf(source: string, patch: Patch): number {
   const at = source.indexOf(patch.find);
   if (patch.find === "" || at < 0) {
-    throw new PatchError(`${patch.file}: there is no "${patch.find}" any more`);
+    throw new PatchError(`${patch.file}: "${patch.find}" was not found`);
   }
   if (source.indexOf(patch.find, at + 1) >= 0) {
-    throw new PatchError(`${patch.file}: "${patch.find}" stands there more than once`);
+    throw new PatchError(`${patch.file}: "${patch.find}" occurs more than once`);
   }
   if (patch.replace === patch.find) {
     throw new PatchError(`${patch.file}: the patch for "${patch.find}" changes nothing`);

@@ -38,7 +38,7 @@ function checkAppends(
     if (append.outcome === "applied" && !there)
       problems.push(`${key}: acknowledged ${append.token} is lost`);
     if (append.outcome === "failed" && there)
-      problems.push(`${key}: ${append.token} failed for sure and was applied`);
+      problems.push(`${key}: ${append.token} definitely failed but was applied`);
   }
 }
 
@@ -82,7 +82,7 @@ function checkReads(
 ): void {
   for (const read of reads) {
     if (read.tokens.some((token, position) => facts.final[position] !== token)) {
-      problems.push(`${key}: a read saw [${read.tokens.join(" ")}], which never was the value`);
+      problems.push(`${key}: a read saw [${read.tokens.join(" ")}], which the key never held`);
     }
     for (const token of read.ownAcknowledged) {
       if ((facts.positions.get(token) ?? Infinity) >= read.tokens.length) {
@@ -90,7 +90,7 @@ function checkReads(
       }
     }
   }
-  checkNeverBack(key, reads, problems);
+  checkMonotonicReads(key, reads, problems);
   checkLinearizable(
     key,
     reads.filter((read) => read.mode === "linearizable"),
@@ -100,7 +100,7 @@ function checkReads(
 }
 
 /** Reads are monotonic on each connection, and on each node even across restarts (R21). */
-function checkNeverBack(key: string, reads: readonly ReadRecord[], problems: string[]): void {
+function checkMonotonicReads(key: string, reads: readonly ReadRecord[], problems: string[]): void {
   const longest: Map<string, number> = new Map();
   for (const read of [...reads].sort((left, right) => left.endMs - right.endMs)) {
     for (const place of [`session ${read.client}.${read.connection}`, `node ${read.node}`]) {
@@ -131,7 +131,7 @@ function checkLinearizable(
       needed = Math.max(needed, ends[at].length);
     if (read.tokens.length < needed) {
       problems.push(
-        `${key}: a linearizable read saw ${read.tokens.length} writes, ${needed} were there before it`,
+        `${key}: a linearizable read saw ${read.tokens.length} writes, but ${needed} had completed before it began`,
       );
     }
   }

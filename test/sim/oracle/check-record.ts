@@ -30,7 +30,7 @@ export interface FinalValues {
 }
 
 /** Step limit of one linearizability search. Beyond it, the result is undecided. */
-const LOOKS_MAX = 300_000;
+const STEPS_MAX = 300_000;
 
 /** Returns one message per violation. */
 export function checkRecord(record: ClientRecord, final: FinalValues): string[] {
@@ -86,11 +86,11 @@ function verifyOrder(
   order: readonly string[],
 ): string[] {
   const relevant = withoutUnseenAppends(operations, order);
-  const verdict = checkLinearizable(relevant, appendModel(order), LOOKS_MAX);
+  const verdict = checkLinearizable(relevant, appendModel(order), STEPS_MAX);
   if (verdict.kind === "undecided") record.undecided++;
   if (verdict.kind !== "violation") return [];
   return [
-    `linearizability of ${key}: ${describeOperation(relevant[verdict.operation])} has no place`,
+    `linearizability of ${key}: ${describeOperation(relevant[verdict.operation])} cannot be linearized`,
   ];
 }
 
@@ -165,11 +165,11 @@ function verifyRegisters(record: ClientRecord, final: FinalValues): string[] {
       output: { value },
     };
     const relevant = withoutUnseenSets([...strong, end]);
-    const verdict = checkLinearizable(relevant, REGISTER, LOOKS_MAX);
+    const verdict = checkLinearizable(relevant, REGISTER, STEPS_MAX);
     if (verdict.kind === "undecided") record.undecided++;
     if (verdict.kind === "violation")
       problems.push(
-        `linearizability of ${key}: ${describeOperation(relevant[verdict.operation])} has no place`,
+        `linearizability of ${key}: ${describeOperation(relevant[verdict.operation])} cannot be linearized`,
       );
   }
   return problems;

@@ -24,7 +24,7 @@ export interface ProposedChange {
 export interface AuthenticatingNode {
   readonly member: { readonly name: string };
   /** Ids of the users that the node accepts now. Empty if it rejects all credentials. */
-  honouredUsers(): readonly number[];
+  acceptedUsers(): readonly number[];
 }
 
 /** The current state of the cluster. */
@@ -89,7 +89,7 @@ export class UsersOracle {
     // An entry holds many writes, so the user may have been enabled earlier in the same entry.
     if (turns.some((candidate) => candidate.index === index && candidate.allowed)) return;
     this.problems.push(
-      `acl: ${token} of user ${userId} took effect at ${index}, behind the end of its rights at ${turn.index}`,
+      `acl: ${token} of user ${userId} took effect at ${index}, after its access ended at ${turn.index}`,
     );
   }
 
@@ -102,11 +102,11 @@ export class UsersOracle {
   /** Checks that no node still accepts a user whose deletion was acknowledged. */
   check({ nodes, nowMs, allInContact }: Moment): void {
     for (const node of nodes) {
-      for (const id of node.honouredUsers()) {
+      for (const id of node.acceptedUsers()) {
         const sinceMs = nowMs - (this.#deletedAtMs.get(id) ?? Infinity);
         if (sinceMs > this.#boundMs || (allInContact && sinceMs >= 0)) {
           this.problems.push(
-            `acl: ${node.member.name} honours user ${id}, ${sinceMs} ms after its deletion was answered`,
+            `acl: ${node.member.name} accepts user ${id}, ${sinceMs} ms after its deletion was acknowledged`,
           );
         }
       }
@@ -120,7 +120,7 @@ export class UsersOracle {
       const applied = this.#tagsApplied.has(tag);
       if (outcome === "ok" && !applied) this.problems.push(`acl: change ${tag} is lost`);
       if (outcome === "failed" && applied)
-        this.problems.push(`acl: change ${tag} failed for sure and was applied`);
+        this.problems.push(`acl: change ${tag} definitely failed but was applied`);
     }
     return this.problems;
   }

@@ -53,7 +53,7 @@ it.each(SCENARIOS)(
   300_000,
 );
 
-it("the other shards serve without interruption when the first one stops replying", () => {
+it("the other shards serve without interruption when the first shard stops replying", () => {
   const shards = startCluster(11);
   isolate(shards, 0);
   for (let look = 0; look < 200; look++) {
@@ -64,7 +64,7 @@ it("the other shards serve without interruption when the first one stops replyin
   shards.until("the restart", () => servingNodes(shards, 1) + servingNodes(shards, 2) === 6);
 });
 
-it("the first shard refuses keys without a majority, and accepts the commands that repair the cluster", () => {
+it("the first shard refuses key commands without a majority of the shards, but accepts repair commands", () => {
   const shards = startCluster(12);
   isolate(shards, 0);
   shards.run(STALENESS_MS);
@@ -77,7 +77,7 @@ it("the first shard refuses keys without a majority, and accepts the commands th
   shards.until("the majority", () => !firstService(shards).isMinority);
 });
 
-it("of two shards, the first serves alone and the second does not", () => {
+it("when two shards are partitioned, the first shard keeps serving and the second stops", () => {
   const shards = startCluster(13, 2);
   isolate(shards, 1);
   shards.run(STALENESS_MS);
@@ -140,7 +140,7 @@ it("a restored first shard takes no write while a shard that was empty at its ba
   expect(saveState(shards.groups[1].leader.replica!.machine).keys.has("{a}old")).toBe(true);
 });
 
-it("a shard that was given up does not take its slots back until an operator invites it", () => {
+it("a shard that a repair has given up regains its slots only after an operator adds it again", () => {
   const shards = startCluster(16);
   const [first, , absent] = shards.groups;
   const backup = saveState(first.leader.replica!.machine);
@@ -168,7 +168,7 @@ it("a shard that was given up does not take its slots back until an operator inv
   shards.until("its return", () => String(firstMap(shards)!.shards.at(2)?.slots) === String(slots));
 });
 
-it("a shard serves without the first one, also after a restart, but only with its own quorum", () => {
+it("a shard with a quorum serves without the first shard, even after a restart", () => {
   const shards = startCluster(1);
   const [first, second] = shards.groups;
   for (const node of first.nodes) node.kill();
@@ -181,7 +181,7 @@ it("a shard serves without the first one, also after a restart, but only with it
   expect(servingNodes(shards, 1)).toBe(0);
 });
 
-it("with serve, a restarted shard waits only briefly for a first shard that does not reply", () => {
+it("with the isolation rule serve, a restarted shard waits only briefly for an unreachable first shard", () => {
   const shards = startWithServe(8);
   isolate(shards, 2);
   restart(shards.groups[2].nodes);
@@ -190,7 +190,7 @@ it("with serve, a restarted shard waits only briefly for a first shard that does
   shards.until("the restart", () => servingNodes(shards, 2) === 3, 2 * FIRST_CONTACT_MS);
 });
 
-it("with serve, a group that was replaced while it was isolated stops as soon as it reaches the first shard", () => {
+it("with the isolation rule serve, a group that was replaced while isolated stops once it reaches the first shard", () => {
   const shards = startWithServe(9);
   const former = shards.groups[2];
   const backup = saveState(former.leader.replica!.machine);
@@ -227,7 +227,7 @@ it("a restored first shard that does not know a majority of the shards yet does 
   expect(servingNodes(shards, 1)).toBe(3);
 });
 
-it("with serve, a user expires on an isolated shard", () => {
+it("with the isolation rule serve, a user expires on an isolated shard", () => {
   const shards = startWithServe(2);
   const { leader } = shards.groups[2];
   const rules = [
@@ -237,12 +237,12 @@ it("with serve, a user expires on an isolated shard", () => {
   ];
   expect(changeUsers(shards, { ...NEW_USER, rules })).toBeNull();
   isolate(shards, 2);
-  expect(leader.honouredUsers()).toHaveLength(1);
+  expect(leader.acceptedUsers()).toHaveLength(1);
   shards.run(2 * STALENESS_MS);
-  expect([servingNodes(shards, 2), leader.honouredUsers()]).toEqual([3, []]);
+  expect([servingNodes(shards, 2), leader.acceptedUsers()]).toEqual([3, []]);
 });
 
-it("with serve, a change waits only briefly for an isolated shard, which is reported as behind until it returns", () => {
+it("with the isolation rule serve, an ACL change waits only briefly for an isolated shard, which is reported as behind until it returns", () => {
   const shards = startWithServe(3);
   const behind = (): unknown => shards.services.get(shards.groups[0].leader)!.shardsBehind;
   const waitedMs = (): number => {
@@ -262,7 +262,7 @@ it("with serve, a change waits only briefly for an isolated shard, which is repo
   expect(behind()).toEqual([2]);
   shards.links.isCut = () => false;
   shards.until("shard 2 catches up", () => String(behind()) === "");
-  expect(shards.groups[2].leader.honouredUsers()).toHaveLength(1);
+  expect(shards.groups[2].leader.acceptedUsers()).toHaveLength(1);
 });
 
 it("the first shard remembers across a restart which shards stop when isolated", () => {
@@ -275,7 +275,7 @@ it("the first shard remembers across a restart which shards stop when isolated",
   expect(servingNodes(shards, 2)).toBe(0);
 });
 
-it("a replaced group that returns serves no client, also after another restart without the first shard", () => {
+it("a replaced group that returns serves no client, even after another restart without the first shard", () => {
   const shards = startCluster(5);
   const [first, , former] = shards.groups;
   const backup = saveState(former.leader.replica!.machine);
@@ -313,7 +313,7 @@ it("a removed shard stops serving, and reports the refusal although other nodes 
   }
 });
 
-it("a call reports the reply of one member instead of the failed connections to the others", () => {
+it("a call to another shard returns one member's error reply rather than the connection failures of the others", () => {
   const shards = startCluster(7);
   for (const node of shards.groups[2].nodes.slice(1)) node.kill();
   shards.services.get(shards.groups[2].nodes[0])!.stop();

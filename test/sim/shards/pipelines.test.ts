@@ -84,7 +84,7 @@ const PIPELINE = {
   late: ["RPUSH {b} 4", "GET {f}"],
 };
 
-it("the requests run in their order if the move is abandoned", () => {
+it("pipelined requests run in order if the slot move is abandoned", () => {
   expect(run({ isAbandoned: true, ...PIPELINE })).toEqual({
     replies: [
       2,
@@ -122,7 +122,7 @@ it.each([
   expect(run(scene)).toEqual({ replies, list });
 });
 
-it("a write fails for good if its node forwards a later one before it hears of the pause", () => {
+it("a write fails definitely if its node forwards a later write before it learns that the slot is frozen", () => {
   const requests = { early: ["RPUSH {b} 1"], late: ["RPUSH {b} 2"] };
   expect(run({ isAbandoned: true, ...requests, deafMs: 900 })).toEqual({
     replies: [OVERTAKEN, 2],

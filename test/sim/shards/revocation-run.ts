@@ -120,16 +120,16 @@ const RUNS: Record<Scenario, (shards: SimShards) => void> = {
 export function runRevocation(seed: number): void {
   const scenario = SCENARIOS[(seed - 1) % SCENARIOS.length];
   const shards = startCluster(seed, scenario.includes("five shards") ? 5 : 3);
-  const honouring = (): number =>
-    shards.nodes.filter((node) => node.honouredUsers().length > 0).length;
+  const accepting = (): number =>
+    shards.nodes.filter((node) => node.acceptedUsers().length > 0).length;
   const added = changeUsers(shards, { kind: "set", name: "shop", rules: ["on", "nopass"] }, () => {
-    if (honouring() < shards.nodes.length)
+    if (accepting() < shards.nodes.length)
       throw new Violation("shared users", "a node lacks a new user");
   });
   expectReply(added, null);
   RUNS[scenario](shards);
   shards.links.isCut = () => false;
-  shards.until("the deletion everywhere", () => isLeaderIdle(shards) && honouring() === 0);
+  shards.until("the deletion everywhere", () => isLeaderIdle(shards) && accepting() === 0);
 }
 
 /** `lacking` names the shards that the reply must list. It is null for OK, and undefined for any reply. */

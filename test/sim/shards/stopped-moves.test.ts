@@ -73,7 +73,7 @@ it("a value that does not fit into a frame moves in chunks", () => {
   expect(client.ask("GETRANGE", `${KEY}large`, "-2", "-1")).toMatchObject({ text: "\0x" });
 });
 
-it("a key whose name does not fit into a frame stops the move, which names it", () => {
+it("a key whose name does not fit into a frame stops the move with an error that names the key", () => {
   const { client, move } = scene();
   client.ask("SET", KEY.padEnd(800_000, "k"), "value");
   expect(move()).toEqual(
@@ -84,7 +84,7 @@ it("a key whose name does not fit into a frame stops the move, which names it", 
 it.each([
   ["allkeys-lru", { failure: null, owner: 1, value: "value" }],
   ["noeviction", stopped(/earlier chunks of its value are missing/)],
-])("an unfinished value that disappears at the target under %s", (policy, outcome) => {
+])("if a partly copied value disappears at the target, the outcome depends on the eviction policy: %s", (policy, outcome) => {
   const { shards, client, send, move } = scene();
   const { nodes, leader } = shards.groups[1];
   send(leader, "CONFIG", "SET", "maxmemory-policy", policy);
@@ -109,13 +109,13 @@ it.each([3000, -3000])("a target whose clock is off by %i ms gets no slots", (of
   expect(move()).toEqual(stopped(/clocks of the two shards differ/));
 });
 
-it("a target without memory gets no slots", () => {
+it("a target at its memory limit gets no slots", () => {
   const { shards, move } = scene();
   shards.memoryRefusal = "OOM";
   expect(move()).toEqual(stopped(/memory limit/));
 });
 
-it("a move stops if more keys change than it can remember", () => {
+it("a move stops if more keys change than it can track", () => {
   const { shards, once, send, move } = scene();
   const pairs = Array.from({ length: CHANGED_KEYS_MAX + 1 }, (_, index) => [`${KEY}${index}`, ""]);
   shards.links.latencyMs = { low: 20, high: 20 };
@@ -195,7 +195,7 @@ it.each([
   [0, null],
   [1, "value"],
 ])(
-  "a flush of shard %i during the copy begins the move again, which then leaves the value %s",
+  "a flush of shard %i during the copy restarts the move, and the key's final value is %s",
   (id, value) => {
     const { shards, once, send, move } = scene();
     shards.links.latencyMs = { low: 20, high: 20 };
@@ -204,7 +204,7 @@ it.each([
   },
 );
 
-it("a request waits for an undecided move for a limited time, and does not run", () => {
+it("a request for a slot whose move is undecided times out without running", () => {
   const { shards, once, send, begin } = scene();
   let replies: string[] = [];
   // The target has the keys, and the source cannot tell it of the decision.

@@ -6,7 +6,7 @@ import { Prng } from "../world/prng.ts";
 import { StandbyWorld, type StandbyNode } from "./standby-world.ts";
 
 const FAULTY_MS = 60_000;
-/** After the faults, the command is repeated this many times at most. */
+/** The maximum number of times that the command is repeated after the faults end. */
 const LAST_ATTEMPTS = 5;
 const SETTLE_MS = 15_000;
 /** More than the longest chain of promises that one event starts. */

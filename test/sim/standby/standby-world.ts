@@ -90,7 +90,7 @@ export class StandbyWorld {
     }
     const running: NonNullable<StandbyNode["running"]> = { promotion: this.#promotionOf(node) };
     node.running = running;
-    running.promotion.sharedLinks().listen(() => this.problems.push("a request of another kind"));
+    running.promotion.sharedLinks().listen(() => this.problems.push("an unexpected kind of request"));
   }
 
   #promotionOf(node: StandbyNode): Promotion {

@@ -95,7 +95,7 @@ function play(script: (cluster: Cluster) => void): void {
   expect(playScenario(scenario, 1)).toEqual([]);
 }
 
-describe("a popular value returns to memory", () => {
+describe("a frequently read cold value returns to memory", () => {
   const element = (n: number): string => String(n).padEnd(500, "e");
   it.each<[string, Words[], Words[]]>([
     ["strings", sets(300), gets(0, 30)],
@@ -126,7 +126,7 @@ describe("a popular value returns to memory", () => {
     });
   });
 
-  it("also if only the leader reads it, and under an LFU policy", () => {
+  it("even if only the leader reads it, under an LFU policy", () => {
     play((cluster) => {
       cluster.set("maxMemoryPolicy", "allkeys-lfu");
       cluster.ask(sets(300));
@@ -138,7 +138,7 @@ describe("a popular value returns to memory", () => {
   });
 });
 
-it("a scan that reads each value several times in a row moves nothing", () => {
+it("a scan that reads each value several times in a row moves no value back to memory", () => {
   play((cluster) => {
     cluster.ask(sets(300));
     cluster.stage.run(5000);
@@ -151,7 +151,7 @@ it("a scan that reads each value several times in a row moves nothing", () => {
   });
 });
 
-it("a popular set that exceeds memory causes few moves", () => {
+it("a working set larger than memory causes few moves to disk", () => {
   play((cluster) => {
     cluster.ask(sets(200));
     cluster.stage.run(1000);

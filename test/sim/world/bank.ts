@@ -77,17 +77,17 @@ export class Bank {
         this.#next(teller);
       };
       const serve = prng.pick([
-        () => this.#look(teller, done),
+        () => this.#readAll(teller, done),
         () => this.#move(teller, done),
-        () => this.#moveCarefully(teller, done),
-        () => this.#moveCarefully(teller, done),
+        () => this.#moveWithWatch(teller, done),
+        () => this.#moveWithWatch(teller, done),
         () => this.#moveByScript(teller, done),
       ]);
       serve();
     });
   }
 
-  #look(teller: TellerConnection, done: () => void): void {
+  #readAll(teller: TellerConnection, done: () => void): void {
     const read = ACCOUNTS.map((account) => ["GET", account]);
     teller.transact(read, (answer) => {
       if (answer !== null) this.#audit(answer, "a client");
@@ -104,7 +104,7 @@ export class Bank {
     teller.transact(commands, (answer) => this.#moved(answer, done));
   }
 
-  #moveCarefully(teller: TellerConnection, done: () => void): void {
+  #moveWithWatch(teller: TellerConnection, done: () => void): void {
     const { scheduler, prng } = this.#options;
     const { amount, from, to } = this.#order();
     const requests = [
@@ -164,6 +164,6 @@ export class Bank {
     const values = answer.items.map(textOf);
     const sum = values.reduce((total, value) => total + Number(value), 0);
     if (sum === 0) return;
-    this.#options.problem(`${who} finds accounts that do not add up: ${values.join(", ")}`);
+    this.#options.problem(`${who} reads balances that do not sum to zero: ${values.join(", ")}`);
   }
 }

@@ -36,8 +36,8 @@ const STREAM: GrowingType = {
   tokensIn: (reply) => itemsOf(reply).map((entry) => textOf(itemsOf(itemsOf(entry)[1])[1])),
   flawIn: (reply) => {
     const ids = itemsOf(reply).map((entry) => textOf(itemsOf(entry)[0]));
-    const at = ids.findIndex((id, place) => place > 0 && !isBehind(id, ids[place - 1]));
-    return at < 0 ? null : `${ids[at]} comes behind ${ids[at - 1]}`;
+    const at = ids.findIndex((id, place) => place > 0 && !isAfter(id, ids[place - 1]));
+    return at < 0 ? null : `${ids[at]} is not greater than the previous ID ${ids[at - 1]}`;
   },
 };
 
@@ -61,7 +61,7 @@ function integerOf(reply: SimReply, unit: number): number | null {
   return reply.kind === "integer" ? reply.value / unit : null;
 }
 
-function isBehind(id: string, other: string): boolean {
+function isAfter(id: string, other: string): boolean {
   const [ms, sequence] = id.split("-").map(Number);
   const [otherMs, otherSequence] = other.split("-").map(Number);
   return ms > otherMs || (ms === otherMs && sequence > otherSequence);

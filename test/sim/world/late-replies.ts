@@ -17,6 +17,6 @@ export function lateReplies(record: ClientRecord, time: ServedTime): string[] {
     })
     .map(({ input, outcome, startMs, endMs }) => {
       const what = input.kind === "append" ? input.element : "a read";
-      return `${what} was ${outcome} after ${endMs - startMs} ms`;
+      return `${what} had the outcome ${outcome} after ${endMs - startMs} ms`;
     });
 }

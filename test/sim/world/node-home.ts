@@ -70,7 +70,7 @@ export class NodeHome {
 
   #moveIn(): void {
     const { newId } = this.#options;
-    if (newId === undefined) throw new Error(`${this.label} has no other id to take`);
+    if (newId === undefined) throw new Error(`${this.label} cannot get a new id`);
     this.member = { ...this.member, id: newId() };
     this.#disks++;
     this.label = `${this.member.name}.${this.#disks}`;

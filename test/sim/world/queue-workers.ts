@@ -99,14 +99,14 @@ export class QueueWorkers {
     let lost = 0;
     for (const [job, became] of this.#pushed) {
       const count = times.get(job) ?? 0;
-      if (count > 1) problems.push(`queue: job ${job} was there ${count} times`);
-      if (count > 0 && became === "refused") problems.push(`queue: job ${job} had been refused`);
+      if (count > 1) problems.push(`queue: job ${job} exists ${count} times`);
+      if (count > 0 && became === "refused") problems.push(`queue: refused job ${job} exists`);
       if (count === 0 && became === "taken in") lost++;
     }
     const unknown =
       this.#unknown + [...this.#left].filter(({ request }) => request.isUnknown).length;
     if (lost > unknown) {
-      problems.push(`queue: ${lost} jobs are lost, and of ${unknown} workers nobody knows`);
+      problems.push(`queue: ${lost} jobs are lost, but only ${unknown} pops have no known outcome`);
     }
     return problems;
   }
@@ -185,7 +185,7 @@ export class QueueWorkers {
 
   #answered(wait: Wait, answer: string): void {
     if (wait.isOver) {
-      if (!answer.startsWith("-")) this.problems.push("queue: a worker was answered who had left");
+      if (!answer.startsWith("-")) this.problems.push("queue: a disconnected worker got a reply");
       return;
     }
     const job = /(job\d+)\r\n$/.exec(answer)?.[1];

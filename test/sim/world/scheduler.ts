@@ -20,7 +20,7 @@ export class Scheduler {
 
   after(delayMs: number, run: () => void): void {
     // A NaN delay would silently end the simulation.
-    if (!(delayMs >= 0)) throw new RangeError(`an event can not come after ${delayMs} ms`);
+    if (!(delayMs >= 0)) throw new RangeError(`invalid delay for an event: ${delayMs} ms`);
     const atUs = this.#nowUs + Math.round(delayMs * 1000);
     this.#push({ atUs, order: this.#order++, run });
   }

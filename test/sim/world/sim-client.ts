@@ -234,7 +234,7 @@ export class SimClient {
       const request = this.#pending.shift();
       if (request === undefined) {
         // A server that rejects a connection sends an error without a request.
-        if (reply.kind !== "error") this.#problem(`client ${this.#id} got an answer to nothing`);
+        if (reply.kind !== "error") this.#problem(`client ${this.#id} got an unrequested reply`);
         continue;
       }
       this.#answers++;
@@ -275,7 +275,7 @@ export class SimClient {
       this.#scheduler.after(ANSWER_WITHIN_MS, () => {
         if (isOverdue())
           this.#problem(
-            `client ${this.#id} gets no answer to ${token.text}, which its node has applied`,
+            `client ${this.#id} gets no reply to ${token.text}, which its node has applied`,
           );
       });
     });
@@ -405,7 +405,7 @@ export class SimClient {
       ["SADD", SET_KEY, element],
       (reply) => {
         const isNew = reply.kind === "integer" && reply.value === 1;
-        if (!isNew) this.#problem(`set ${SET_KEY}: ${element} was there before it was added`);
+        if (!isNew) this.#problem(`set ${SET_KEY}: ${element} existed before it was added`);
         return null;
       },
     );

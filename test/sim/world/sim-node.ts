@@ -115,7 +115,7 @@ export class SimNode {
   }
 
   /** Ids of the users that the server would accept now. Empty while it rejects all credentials. */
-  honouredUsers(): number[] {
+  acceptedUsers(): number[] {
     const { replica } = this;
     if (replica === null || this.#paused) return [];
     if (!this.#options.canary.honourStale && replica.access.credentialsRefusal() !== null)

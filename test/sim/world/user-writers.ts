@@ -53,7 +53,7 @@ export class UserWriters {
 
   start(): void {
     this.#write();
-    this.#look();
+    this.#checkLater();
   }
 
   stop(): void {
@@ -65,7 +65,7 @@ export class UserWriters {
     for (const node of this.#nodes) {
       const user = node.replica?.access.users().get(name);
       if (user === undefined || !this.#prng.chance(0.7)) continue;
-      if (node.honouredUsers().includes(user.id)) this.#append(node, user.id);
+      if (node.acceptedUsers().includes(user.id)) this.#append(node, user.id);
     }
   }
 
@@ -89,20 +89,20 @@ export class UserWriters {
     this.#scheduler.after(this.#prng.next() * PAUSE_MS_MAX, () => {
       if (this.#stopped) return;
       const node = this.#prng.pick(this.#nodes);
-      const honoured = node.isUp && !node.isPaused ? node.honouredUsers() : [];
-      if (honoured.length > 0) this.#append(node, this.#prng.pick(honoured));
+      const accepted = node.isUp && !node.isPaused ? node.acceptedUsers() : [];
+      if (accepted.length > 0) this.#append(node, this.#prng.pick(accepted));
       this.#write();
     });
   }
 
-  #look(): void {
+  #checkLater(): void {
     this.#scheduler.after(LOOK_MS, () => {
       this.#oracle.check({
         nowMs: this.#scheduler.nowMs,
         nodes: this.#nodes,
         allInContact: this.#allInContact(),
       });
-      if (!this.#stopped) this.#look();
+      if (!this.#stopped) this.#checkLater();
     });
   }
 

@@ -92,7 +92,7 @@ export class UsersPart {
       .filter(({ startMs }) => startMs >= window.fromMs && startMs <= window.untilMs)
       .filter(({ startMs, endMs }) => endMs - startMs > window.answerMs)
       .map(({ tag, startMs, endMs }) => {
-        return `liveness: long after the faults change ${tag} was answered after ${endMs - startMs} ms`;
+        return `liveness: long after the faults, change ${tag} got its reply after ${endMs - startMs} ms`;
       });
   }
 

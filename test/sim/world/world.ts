@@ -367,7 +367,7 @@ class World {
     await this.#runUntil(this.#scheduler.nowMs + MEMBERSHIP_MS, isLeaderIdle);
     if (this.#membership.isSettled || this.#problems.length > 0) return;
     this.#problems.push(
-      `liveness: the membership did not come to rest:\n    ${this.#membership.describe()}`,
+      `liveness: the membership did not settle:\n    ${this.#membership.describe()}`,
     );
   }
 
@@ -421,7 +421,7 @@ class World {
   #checkAnswers(fromMs: number, when: string): void {
     const time = { fromMs, untilMs: fromMs + SERVICE_MS - ANSWER_MS, answerMs: ANSWER_MS };
     for (const late of lateReplies(this.#record, time)) {
-      this.#problems.push(`liveness: ${when} ${late}, ${statesOf(this.#nodes)}`);
+      this.#problems.push(`liveness: ${when}, ${late}, ${statesOf(this.#nodes)}`);
     }
   }
 
@@ -452,9 +452,9 @@ class World {
     await this.#runUntil(endMs, isAllDone);
     if (this.#problems.length > 0) return;
     if (!this.#isQuiet())
-      this.#problems.push("liveness: a request did not end after the faults did");
+      this.#problems.push("liveness: a request is still pending after the faults");
     if (!this.#atRest.isSettled)
-      this.#problems.push("liveness: files at rest were not brought under the newest key");
+      this.#problems.push("liveness: not all files were re-encrypted with the newest key");
     this.#problems.push(...differences(this.#nodes));
   }
 
@@ -471,7 +471,7 @@ class World {
     this.#answers.audit();
     await this.#runUntil(this.#scheduler.nowMs + LIVENESS_MS, () => this.#answers.isAudited);
     if (this.#answers.isAudited || this.#problems.length > 0) return;
-    this.#problems.push("liveness: an index of answers does not say what it knows");
+    this.#problems.push("liveness: the audit of a semantic cache index did not finish");
   }
 
   async #checkSubscribers(): Promise<void> {

@@ -8,13 +8,13 @@ const SEARCH = "packages/node/src/search/semantic-cache/cache-search.ts";
 const PLACE = "packages/node/src/search/semantic-cache/cache-namespace.ts";
 const SERVICE = "packages/node/src/server/http/semantic-cache/cache-service.ts";
 
-const SOURCE = "The index says what the keyspace has now, and nothing else";
+const SOURCE = "The index matches the current keyspace exactly";
 
 export const answers: readonly Mutation[] = [
   {
     id: "answers-early",
     bugs: [],
-    title: "A search does not wait for answers that are still to be read",
+    title: "A search does not wait for cache entries that are not indexed yet",
     source: SOURCE,
     patches: [
       {
@@ -28,8 +28,8 @@ export const answers: readonly Mutation[] = [
   {
     id: "answers-glued",
     bugs: [],
-    title: "Names with colons stand in keys as they are",
-    source: "A name reaches no place but its own",
+    title: "Colons in namespace names are not escaped in keys",
+    source: "Namespaces never collide",
     patches: [
       {
         file: PLACE,
@@ -42,7 +42,7 @@ export const answers: readonly Mutation[] = [
   {
     id: "answers-kept",
     bugs: [],
-    title: "The index does not forget what is deleted",
+    title: "The index keeps deleted entries",
     source: SOURCE,
     patches: [
       {
@@ -57,8 +57,8 @@ export const answers: readonly Mutation[] = [
     id: "answers-row",
     bugs: [],
     title:
-      "The thread with the vectors is not told of an answer that is gone, whose row another one gets",
-    source: "A row is used again when its answer is gone",
+      "The vector worker is not notified of a deleted entry, whose row is then reused",
+    source: "The row of a deleted entry is reused",
     patches: [
       {
         file: FEEDER,
@@ -71,7 +71,7 @@ export const answers: readonly Mutation[] = [
   {
     id: "answers-snapshot",
     bugs: [],
-    title: "The index stays as it was when a snapshot takes the place of the keys",
+    title: "The index is not rebuilt when a snapshot replaces the keys",
     source: SOURCE,
     patches: [
       {
@@ -86,8 +86,8 @@ export const answers: readonly Mutation[] = [
     id: "answers-tenant",
     bugs: [],
     title:
-      "Vectors of answers that are gone stay, and a candidate is what has their row by now: another tenant's answer",
-    source: "A row is used again when its answer is gone",
+      "Vectors of deleted entries remain, so a reused row returns another tenant's entry",
+    source: "The row of a deleted entry is reused",
     patches: [
       {
         file: FEEDER,
@@ -116,8 +116,8 @@ export const answers: readonly Mutation[] = [
   {
     id: "answers-unconfirmed",
     bugs: [],
-    title: "What is invalidated is what the asked node knows, and not what the cluster has",
-    source: "An invalidation counts in the whole cluster",
+    title: "An invalidation uses the node's local index without a linearizable read",
+    source: "An invalidation applies to the whole cluster",
     patches: [
       {
         file: SERVICE,

@@ -6,7 +6,7 @@ const SETS = "packages/storage/src/keyspace/values/set/sets.ts";
 const STREAM_ROWS = "packages/storage/src/keyspace/values/stream/stream-rows.ts";
 const HINCRBY = "packages/node/src/engine/commands/hash/field-writes.ts";
 
-const SOURCE = "What clients see of collections has to be judged, too";
+const SOURCE = "Client histories of collections must be checked too";
 /** The line that moves the elements of a packed list into the first page. */
 const SPREAD = '    this.#tree.add(root, "end", moved);\n';
 
@@ -14,7 +14,7 @@ export const collections: readonly Mutation[] = [
   {
     id: "list-lost",
     bugs: [],
-    title: "The first element of a list is lost when it gets pages",
+    title: "A list loses its first element when it is converted to pages",
     source: SOURCE,
     patches: [
       {
@@ -30,7 +30,7 @@ export const collections: readonly Mutation[] = [
   {
     id: "list-doubled",
     bugs: [],
-    title: "What a short list holds is there twice when it gets pages",
+    title: "A list's elements are duplicated when it is converted to pages",
     source: SOURCE,
     patches: [{ file: LISTS, find: SPREAD, replace: `${SPREAD}${SPREAD}` }],
     hunts: [inFaults(20)],
@@ -38,7 +38,7 @@ export const collections: readonly Mutation[] = [
   {
     id: "list-order",
     bugs: [],
-    title: "Now and then an element comes to the wrong end of a list with pages",
+    title: "An element is occasionally pushed to the wrong end of a paged list",
     source: SOURCE,
     patches: [
       {
@@ -52,7 +52,7 @@ export const collections: readonly Mutation[] = [
   {
     id: "set-lost",
     bugs: [],
-    title: "A member whose set has to move in memory is lost",
+    title: "A member is occasionally lost when its set grows in memory",
     source: SOURCE,
     patches: [
       {
@@ -68,7 +68,7 @@ export const collections: readonly Mutation[] = [
   {
     id: "hash-counter-lost",
     bugs: [],
-    title: "An increment of a field is lost when the number gets another digit",
+    title: "HINCRBY loses an increment that adds a digit to the number",
     source: SOURCE,
     patches: [
       {
@@ -84,7 +84,7 @@ export const collections: readonly Mutation[] = [
   {
     id: "stream-ids",
     bugs: [],
-    title: "Entries of a stream that come in one millisecond get one id",
+    title: "Stream entries added in the same millisecond get the same ID",
     source: SOURCE,
     patches: [{ file: STREAM_ROWS, find: "    head.lastId.copyOf(id);\n", replace: "" }],
     hunts: [inFaults(20)],

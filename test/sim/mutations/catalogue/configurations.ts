@@ -10,7 +10,7 @@ export const configurations: readonly Mutation[] = [
   {
     id: "R03",
     bugs: ["R03"],
-    title: "A leader counts a change of the members as committed when it has it",
+    title: "A leader commits a membership change as soon as it appends it",
     source: "https://github.com/RedisLabs/redisraft/issues/17",
     patches: [
       {
@@ -25,7 +25,7 @@ export const configurations: readonly Mutation[] = [
   {
     id: "R17",
     bugs: ["R17"],
-    title: "A message of a node that is in no configuration stops the leader",
+    title: "A message from a node outside the configuration crashes the leader",
     source: "https://github.com/RedisLabs/redisraft/issues/643",
     patches: [
       {
@@ -73,7 +73,7 @@ export const configurations: readonly Mutation[] = [
   {
     id: "C12",
     bugs: [],
-    title: "Learners count for a commit",
+    title: "Learners count towards the commit quorum",
     source: "Thesis, 4.2.1",
     patches: [
       {
@@ -88,7 +88,7 @@ export const configurations: readonly Mutation[] = [
   {
     id: "C13",
     bugs: [],
-    title: "A configuration stays in force when the log is cut before it",
+    title: "A configuration stays in force after its log entry is truncated",
     source: "https://github.com/canonical/raft/issues/323",
     patches: [{ file: STATE, find: "    this.configurations.cutFrom(index);\n", replace: "" }],
     hunts: [inScenario("taken-back")],
@@ -96,7 +96,7 @@ export const configurations: readonly Mutation[] = [
   {
     id: "C19",
     bugs: [],
-    title: "A change of the members begins before an entry of the leader's term is committed",
+    title: "A membership change begins before an entry of the leader's term is committed",
     source: "https://roastidio.us/topic/10998507",
     patches: [
       {

@@ -12,7 +12,7 @@ export const disk: readonly Mutation[] = [
   {
     id: "R14",
     bugs: ["R14"],
-    title: "A record that a crash cut off is taken for whole",
+    title: "A torn log record is accepted as intact",
     source: "https://github.com/RedisLabs/redisraft/issues/54",
     patches: [
       {
@@ -27,7 +27,7 @@ export const disk: readonly Mutation[] = [
   {
     id: "R25",
     bugs: ["R25"],
-    title: "The log is written and not synced",
+    title: "The log is written but not synced",
     source: "https://github.com/etcd-io/etcd/issues/14140",
     patches: [
       {
@@ -41,7 +41,7 @@ export const disk: readonly Mutation[] = [
   {
     id: "R43",
     bugs: ["R43"],
-    title: "What is handed to the log's worker counts as durable at once",
+    title: "A write counts as durable as soon as it is submitted to the log worker",
     source: "https://github.com/nats-io/nats-server/issues/7564",
     patches: [
       {
@@ -56,7 +56,7 @@ export const disk: readonly Mutation[] = [
   {
     id: "R43-order",
     bugs: ["R43"],
-    title: "An acknowledgement with nothing to write overtakes the write that it speaks of",
+    title: "An acknowledgement that needs no write overtakes the pending write that it covers",
     source: "https://github.com/nats-io/nats-server/issues/7564",
     patches: [
       {
@@ -70,7 +70,7 @@ export const disk: readonly Mutation[] = [
   {
     id: "R42",
     bugs: ["R42"],
-    title: "A snapshot that can not be read is deleted, and the node goes on with what is left",
+    title: "An unreadable snapshot is deleted, and the node starts with the remaining data",
     source: "https://github.com/nats-io/nats-server/issues/7556",
     patches: [
       {
@@ -95,7 +95,7 @@ export const disk: readonly Mutation[] = [
   {
     id: "R58",
     bugs: ["R58"],
-    title: "A damaged record is cut like a torn tail, with all that was committed behind it",
+    title: "A corrupt record is truncated like a torn tail, with all committed entries after it",
     source:
       "https://blog.acolyer.org/2018/02/27/protocol-aware-recovery-for-consensus-based-storage/",
     patches: [
@@ -111,7 +111,7 @@ export const disk: readonly Mutation[] = [
   {
     id: "C27",
     bugs: [],
-    title: "A record read back after kill -9 is answered for before it is synced",
+    title: "A record that is read back after kill -9 is acknowledged before it is synced",
     source: "Found here by the model test of the log",
     patches: [
       {
@@ -125,7 +125,7 @@ export const disk: readonly Mutation[] = [
   {
     id: "C28",
     bugs: [],
-    title: "A start forgets that later records overwrite earlier ones",
+    title: "Recovery ignores that later records overwrite earlier ones",
     source: "Raft paper, 5.3",
     patches: [
       {

@@ -14,7 +14,7 @@ export const elections: readonly Mutation[] = [
   {
     id: "R05",
     bugs: ["R05"],
-    title: "A follower that lost sight of its leader never learns again who leads",
+    title: "A follower that loses contact with its leader never learns of a leader again",
     source: "https://github.com/RedisLabs/redisraft/issues/21",
     patches: [{ file: FOLLOWER, find: "      state.leader = leader;\n", replace: "" }],
     hunts: [inFaults(10)],
@@ -22,7 +22,7 @@ export const elections: readonly Mutation[] = [
   {
     id: "R07",
     bugs: ["R07"],
-    title: "Half of the voters are taken for a majority: split brain",
+    title: "Half of the voters count as a quorum, which causes split brain",
     source: "https://github.com/RedisLabs/redisraft/issues/28",
     patches: [
       {
@@ -36,7 +36,7 @@ export const elections: readonly Mutation[] = [
   {
     id: "R34-vote",
     bugs: ["R34"],
-    title: "No pre-vote: a node that hears nobody raises the term of all",
+    title: "Without pre-vote, an isolated node raises the whole cluster's term",
     source: "https://blog.cloudflare.com/a-byzantine-failure-in-the-real-world/",
     patches: [
       {
@@ -51,7 +51,7 @@ export const elections: readonly Mutation[] = [
   {
     id: "R34-stick",
     bugs: ["R34"],
-    title: "Followers leave a live leader for whoever asks",
+    title: "Followers grant votes although their leader is alive",
     source: "https://blog.cloudflare.com/a-byzantine-failure-in-the-real-world/",
     patches: [
       { file: VOTING, find: "  if (request.transfer) {", replace: "  if (request.term > 0) {" },
@@ -61,7 +61,7 @@ export const elections: readonly Mutation[] = [
   {
     id: "R40",
     bugs: ["R40"],
-    title: "The vote is not written to disk: kill -9 forgets it",
+    title: "The vote is not persisted, so kill -9 loses it",
     source: "https://github.com/nats-io/nats-server/issues/6888",
     patches: [
       {
@@ -76,7 +76,7 @@ export const elections: readonly Mutation[] = [
   {
     id: "R40-term",
     bugs: ["R40"],
-    title: "The term is not written to disk before entries come",
+    title: "The term is not persisted until entries arrive",
     source: "https://github.com/nats-io/nats-server/issues/6888",
     patches: [
       {
@@ -95,7 +95,7 @@ export const elections: readonly Mutation[] = [
   {
     id: "R44",
     bugs: ["R44"],
-    title: "A vote leaves before it is on disk: a power failure takes it back",
+    title: "A vote is sent before it is durable, so a power failure loses it",
     source: "https://github.com/nats-io/nats-server/issues/7567",
     patches: [
       {
@@ -110,7 +110,7 @@ export const elections: readonly Mutation[] = [
   {
     id: "R44-twice",
     bugs: ["R44"],
-    title: "A node votes for everyone who asks in a term",
+    title: "A node votes for every candidate in a term",
     source: "Raft paper, 5.2",
     patches: [
       {
@@ -129,7 +129,7 @@ export const elections: readonly Mutation[] = [
   {
     id: "R55",
     bugs: ["R55", "R34"],
-    title: "A leader that hears nobody goes on as leader",
+    title: "A leader without contact to a quorum does not step down",
     source: "https://github.com/jgroups-extras/jgroups-raft/issues/79",
     patches: [
       { file: LEADER, find: "    if (!this.#hearsQuorum()) {", replace: "    if (false) {" },
@@ -139,7 +139,7 @@ export const elections: readonly Mutation[] = [
   {
     id: "C02",
     bugs: [],
-    title: "Logs are compared by length, not by the term of their end",
+    title: "Logs are compared by length instead of by their last term",
     source: "Raft paper, 5.4.1",
     patches: [
       {
@@ -168,7 +168,7 @@ export const elections: readonly Mutation[] = [
   {
     id: "C31",
     bugs: [],
-    title: "An idle leader sleeps for longer than its followers wait",
+    title: "An idle leader's heartbeat interval exceeds the election timeout",
     source: "Raft paper, 5.2: heartbeats come in time",
     patches: [
       {

@@ -11,7 +11,7 @@ export const leadership: readonly Mutation[] = [
   {
     id: "R50",
     bugs: ["R50"],
-    title: "A leader whose log hangs keeps its office, as its heartbeats go on",
+    title: "A leader whose disk hangs stays leader, because its heartbeats continue",
     source: "https://github.com/hashicorp/raft/issues/503",
     patches: [
       {
@@ -25,7 +25,7 @@ export const leadership: readonly Mutation[] = [
   {
     id: "R50-only-asks",
     bugs: ["R50"],
-    title: "A leader whose log hangs asks another to lead and waits for it for ever",
+    title: "A leader whose disk hangs waits forever for a leadership transfer",
     source: "https://github.com/hashicorp/raft/pull/683",
     patches: [
       {
@@ -39,7 +39,7 @@ export const leadership: readonly Mutation[] = [
   {
     id: "C14",
     bugs: ["R29"],
-    title: "A lease is counted in ticks, and a process that stood still has not ticked",
+    title: "A lease is measured in ticks, which do not advance while the process is paused",
     source: "Thesis, 6.4.1; https://github.com/hashicorp/consul/issues/54",
     patches: [
       {
@@ -53,7 +53,7 @@ export const leadership: readonly Mutation[] = [
   {
     id: "S09-sleep",
     bugs: [],
-    title: "The time for which a machine sleeps does not age what its node knows",
+    title: "Time during which the machine is suspended does not count towards ACL staleness",
     source: "clock_gettime(2): CLOCK_MONOTONIC does not count time that the system is suspended",
     patches: [
       {
@@ -67,7 +67,7 @@ export const leadership: readonly Mutation[] = [
   {
     id: "C14-restart",
     bugs: [],
-    title: "A restart ends the promise that a leader's lease rests on",
+    title: "A restarted follower forgets its promise not to vote during the leader's lease",
     source: "Thesis, 6.4.1",
     patches: [
       {
@@ -82,7 +82,7 @@ export const leadership: readonly Mutation[] = [
   {
     id: "C15",
     bugs: ["R58", "R42"],
-    title: "A node that has lost the end of its log votes as if that had never been",
+    title: "A node that has lost the end of its log votes as if it had never had those entries",
     source:
       "https://blog.acolyer.org/2018/02/27/protocol-aware-recovery-for-consensus-based-storage/",
     patches: [

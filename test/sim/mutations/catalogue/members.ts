@@ -11,7 +11,7 @@ export const members: readonly Mutation[] = [
   {
     id: "R11",
     bugs: ["R11"],
-    title: "Who becomes a voter stays a learner beside it",
+    title: "A promoted learner is listed as both voter and learner",
     source: "https://github.com/RedisLabs/redisraft/issues/48",
     patches: [
       {
@@ -25,7 +25,7 @@ export const members: readonly Mutation[] = [
   {
     id: "R15",
     bugs: ["R15"],
-    title: "Who asked to join before there was a cluster is not told of it later",
+    title: "A node that asked to join before the cluster formed is never admitted",
     source: "https://github.com/RedisLabs/redisraft/issues/187",
     patches: [
       {
@@ -39,7 +39,7 @@ export const members: readonly Mutation[] = [
   {
     id: "R30",
     bugs: ["R30"],
-    title: "A member's promotion is in the configuration and not in the table of members",
+    title: "A promotion is recorded in the Raft configuration but not in the member table",
     source: "https://github.com/etcd-io/etcd/issues/19557",
     patches: [
       {
@@ -54,7 +54,7 @@ export const members: readonly Mutation[] = [
   {
     id: "R31",
     bugs: ["R31"],
-    title: "Who was to stay a learner becomes a voter",
+    title: "A node that was added as a learner becomes a voter",
     source: "https://github.com/etcd-io/etcd/issues/21694",
     patches: [
       { file: WANTED, find: "      return !change.asLearner;", replace: "      return true;" },
@@ -69,7 +69,7 @@ export const members: readonly Mutation[] = [
   {
     id: "R31-again",
     bugs: ["R31"],
-    title: "A removed disk is taken in again when its name is",
+    title: "A removed node's old disk is admitted when its name is added again",
     source: "https://github.com/etcd-io/etcd/issues/20340",
     patches: [
       {
@@ -83,7 +83,7 @@ export const members: readonly Mutation[] = [
   {
     id: "R45",
     bugs: ["R45"],
-    title: "An empty disk that starts first makes a cluster with whom it hears",
+    title: "A wiped node that starts first forms a cluster with the nodes that it reaches",
     source: "https://github.com/nats-io/nats-server/issues/2792",
     patches: [
       {
@@ -97,7 +97,7 @@ export const members: readonly Mutation[] = [
   {
     id: "C29",
     bugs: ["R30"],
-    title: "Members are not part of what a snapshot restores",
+    title: "Restoring a snapshot does not restore the member table",
     source: "https://github.com/etcd-io/etcd/issues/20793",
     patches: [
       {

@@ -17,7 +17,7 @@ export const messages: readonly Mutation[] = [
     id: "R27",
     bugs: ["R27"],
     title:
-      "Messages overtake the log: who is told of a write and reads the key finds what was before",
+      "A Pub/Sub message overtakes the log, so its subscriber reads the value from before the write",
     source: "Redis Cluster sends messages and writes on links of their own",
     patches: [
       {
@@ -33,7 +33,7 @@ export const messages: readonly Mutation[] = [
     find: "if (count > stream.count) this.#ports.missed(stream.kind, beforeAtMs);",
     replace: "",
   }),
-  gap("last-message", "A node reports only its own position, and not what it has heard", {
+  gap("last-message", "A node reports only its own position, and not those that it has received", {
     file: GAP_WATCH,
     find: "nowMs - heard.atMs < POSITION_REPORT_MS",
     replace: "false",

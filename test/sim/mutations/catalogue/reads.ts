@@ -24,7 +24,7 @@ export const reads: readonly Mutation[] = [
   {
     id: "R04-noop",
     bugs: ["R04"],
-    title: "A new leader appends nothing of its own: what is there stays uncommitted",
+    title: "A new leader appends no no-op, so entries of earlier terms stay uncommitted",
     source: "https://github.com/RedisLabs/redisraft/pull/22",
     patches: [
       {
@@ -38,7 +38,7 @@ export const reads: readonly Mutation[] = [
   {
     id: "R20",
     bugs: ["R20"],
-    title: "A leader answers reads from its own state without asking anybody",
+    title: "A leader serves reads without confirming its leadership",
     source: "https://github.com/etcd-io/etcd/issues/741",
     patches: [
       {
@@ -53,7 +53,7 @@ export const reads: readonly Mutation[] = [
   {
     id: "R21",
     bugs: ["R21"],
-    title: "Reads are answered while the log is replayed after a start",
+    title: "Reads are served while the log is being replayed after a start",
     source: "https://github.com/etcd-io/etcd/issues/3879",
     patches: [{ file: SERVICE, find: "  isCaughtUp = false;", replace: "  isCaughtUp = true;" }],
     hunts: [inFaults(30)],
@@ -61,7 +61,7 @@ export const reads: readonly Mutation[] = [
   {
     id: "R29",
     bugs: ["R29"],
-    title: "Reads that wait when leadership is lost are answered as if it were not",
+    title: "Pending reads are served although leadership was lost",
     source: "https://github.com/etcd-io/etcd/issues/20418",
     patches: [
       {
@@ -75,7 +75,7 @@ export const reads: readonly Mutation[] = [
   {
     id: "R54",
     bugs: ["R54"],
-    title: "A read is served when one follower has answered, or none yet",
+    title: "A read is served before a quorum has confirmed the leader",
     source: "https://github.com/deventlab/d-engine/issues/381",
     patches: [
       {
@@ -90,7 +90,7 @@ export const reads: readonly Mutation[] = [
   {
     id: "C18",
     bugs: [],
-    title: "A confirmed read is served before the state has come so far",
+    title: "A confirmed read is served before its read index is applied",
     source: "Thesis, 6.4, step 4",
     patches: [
       {
@@ -105,7 +105,7 @@ export const reads: readonly Mutation[] = [
     id: "C24",
     bugs: [],
     title:
-      "Read requests are numbered from 1 at every start: an old confirmation counts for a new one",
+      "Read request IDs restart at 1, so an old confirmation matches a new request",
     source: "Thesis, 6.4; found here by review",
     patches: [
       {

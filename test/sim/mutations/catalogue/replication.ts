@@ -15,7 +15,7 @@ export const replication: readonly Mutation[] = [
   {
     id: "R08",
     bugs: ["R08"],
-    title: "What was committed before a restart of all is taken for applied",
+    title: "After a restart, committed entries count as applied without being replayed",
     source: "https://github.com/RedisLabs/redisraft/issues/30",
     patches: [
       {
@@ -30,7 +30,7 @@ export const replication: readonly Mutation[] = [
   {
     id: "R13",
     bugs: ["R13"],
-    title: "An append is taken without looking at the entry before it",
+    title: "An append is accepted without checking the term of the previous entry",
     source: "https://github.com/RedisLabs/redisraft/issues/53",
     patches: [
       {
@@ -92,7 +92,7 @@ export const replication: readonly Mutation[] = [
   {
     id: "R52",
     bugs: ["R52"],
-    title: "A late append cuts entries that agree with it",
+    title: "A delayed append truncates entries that match it",
     source: "https://github.com/canonical/dqlite/issues/258",
     patches: [
       {
@@ -106,7 +106,7 @@ export const replication: readonly Mutation[] = [
   {
     id: "R51",
     bugs: ["R51"],
-    title: "A transfer of leadership that can not succeed is never given up: writes wait for good",
+    title: "A leadership transfer that cannot succeed never times out, so writes block forever",
     source: "https://github.com/hashicorp/raft/pull/581",
     patches: [
       {
@@ -139,7 +139,7 @@ export const replication: readonly Mutation[] = [
   {
     id: "C04",
     bugs: [],
-    title: "The answer to an append of an earlier term moves what a follower is known to have",
+    title: "An append response from an earlier term advances a follower's match index",
     source: "Raft paper, 5.1; thesis, 3.8",
     patches: [
       {
@@ -154,7 +154,7 @@ export const replication: readonly Mutation[] = [
   {
     id: "C05",
     bugs: [],
-    title: "Acknowledged appends stay in the window: it fills up for good",
+    title: "Acknowledged appends stay in the in-flight window, which fills up permanently",
     source: "Flow control; etcd-raft's Inflights",
     patches: [
       { file: REPLICATOR, find: "    progress.inflights.freeTo(matchIndex);\n", replace: "" },
@@ -164,7 +164,7 @@ export const replication: readonly Mutation[] = [
   {
     id: "C10",
     bugs: [],
-    title: "What was cut from the log still counts as durable",
+    title: "Truncated entries still count as durable",
     source: "Raft paper, 5.3",
     patches: [
       {
@@ -183,7 +183,7 @@ export const replication: readonly Mutation[] = [
   {
     id: "C16",
     bugs: [],
-    title: "A heartbeat names a commit index that the follower's log need not reach",
+    title: "A heartbeat carries a commit index beyond the follower's match index",
     source: "etcd-raft, bcastHeartbeat: min(match, committed)",
     patches: [
       {
@@ -197,7 +197,7 @@ export const replication: readonly Mutation[] = [
   {
     id: "C17",
     bugs: [],
-    title: "A follower commits beyond what the append has shown to agree",
+    title: "A follower commits beyond the last entry that is known to match the leader's log",
     source: "Raft paper, figure 2, AppendEntries 5",
     patches: [
       {

@@ -34,7 +34,7 @@ export const shards: readonly Mutation[] = [
   {
     id: "move-failover",
     bugs: [],
-    title: "A source's new leader does not tell the target of slots that were given away",
+    title: "A source's new leader does not notify the target of slots that were given away",
     source: "valkey #2724",
     patches: [
       {
@@ -92,7 +92,7 @@ export const shards: readonly Mutation[] = [
   {
     id: "move-replicas",
     bugs: [],
-    title: "Only the node that hears from the source learns that the import has ended",
+    title: "Only the node that the source contacts learns that the import has ended",
     source: "redis #10933",
     patches: [
       {
@@ -141,7 +141,7 @@ export const shards: readonly Mutation[] = [
   {
     id: "move-search",
     bugs: [],
-    title: "A search accepts the shards' parts although a slot was in none of them, or in two",
+    title: "A search accepts the shards' partial results although they miss a slot or cover it twice",
     source: "Redis 8.4's known limitations; valkey-search #181",
     patches: [
       {
@@ -166,7 +166,7 @@ export const shards: readonly Mutation[] = [
   {
     id: "move-fencing",
     bugs: [],
-    title: "The target keeps its own count of changes, so fencing tokens fall",
+    title: "The target keeps its own change counter, so fencing tokens decrease",
     source: "Fencing tokens keep rising",
     patches: [
       { file: MOVES, find: "  parts.changes.stamps.advanceTo(write.changeCount);\n", replace: "" },
@@ -308,7 +308,7 @@ export const shards: readonly Mutation[] = [
   ),
   ofRevocation(
     "shards-serve-stops",
-    "An isolated shard stops serving although the rule is serve",
+    "An isolated shard stops serving although the isolation rule is serve",
     {
       file: `${SERVICES}/secondary-shard.ts`,
       find: 'this.#node.isolationRule !== "serve";',
@@ -384,7 +384,7 @@ export const shards: readonly Mutation[] = [
   ),
   ofRevocation(
     "shards-rule-unconfirmed",
-    "The first shard assumes that an isolated shard has the switch from serve",
+    "The first shard assumes that an isolated shard knows that the rule is no longer serve",
     {
       file: `${SERVICES}/change-spreading.ts`,
       find: "node.record!.strictRule?.confirmed.includes(clusterId) ?? true",

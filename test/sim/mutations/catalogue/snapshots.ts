@@ -15,7 +15,7 @@ export const snapshots: readonly Mutation[] = [
   {
     id: "R02",
     bugs: ["R02"],
-    title: "The keys of a snapshot are not restored: a failover drops them",
+    title: "The keys of a snapshot are not restored, so a failover loses them",
     source: "https://github.com/RedisLabs/redisraft/issues/14",
     patches: [
       {
@@ -35,8 +35,8 @@ export const snapshots: readonly Mutation[] = [
   {
     id: "databases-lost",
     bugs: [],
-    title: "Snapshots do not say in which database a key is: a restored node has all of them in 0",
-    source: "A restored node holds what one that replayed the log does",
+    title: "Snapshots omit each key's database, so a restored node has all keys in database 0",
+    source: "A restored node equals one that replayed the log",
     patches: [
       {
         file: "packages/storage/src/keyspace/entries/snapshot-writer.ts",
@@ -49,7 +49,7 @@ export const snapshots: readonly Mutation[] = [
   {
     id: "R09",
     bugs: ["R09"],
-    title: "Appends are taken while a snapshot takes the place of the log",
+    title: "Appends are accepted while a snapshot is being installed",
     source: "https://github.com/RedisLabs/redisraft/issues/42",
     patches: [
       {
@@ -64,7 +64,7 @@ export const snapshots: readonly Mutation[] = [
   {
     id: "R28",
     bugs: ["R28"],
-    title: "A snapshot that is older than what is committed is installed",
+    title: "A snapshot older than the commit index is installed",
     source: "https://github.com/etcd-io/etcd/issues/18055",
     patches: [
       {
@@ -78,7 +78,7 @@ export const snapshots: readonly Mutation[] = [
   {
     id: "C06",
     bugs: [],
-    title: "Chunks of two leaders' snapshots are put together",
+    title: "Chunks of two leaders' snapshots are combined",
     source: "Raft paper, section 7; found here by review",
     patches: [
       {
@@ -98,8 +98,8 @@ export const snapshots: readonly Mutation[] = [
   {
     id: "C30",
     bugs: [],
-    title: "Chunks of two nodes' snapshots of one position are put together",
-    source: "Found here while followers were taught to lend snapshots",
+    title: "Chunks of two nodes' snapshots of the same index are combined",
+    source: "Found here while adding snapshot transfers from followers",
     patches: [
       {
         file: RECEIVER,
@@ -112,7 +112,7 @@ export const snapshots: readonly Mutation[] = [
   {
     id: "R10",
     bugs: ["R10"],
-    title: "The log is cut before the snapshot that replaces it is on disk",
+    title: "The log is compacted before the snapshot that replaces it is durable",
     source: "https://github.com/RedisLabs/redisraft/issues/43",
     patches: [
       {
@@ -127,7 +127,7 @@ export const snapshots: readonly Mutation[] = [
   {
     id: "R16",
     bugs: ["R16"],
-    title: "A snapshot takes its name before its bytes are on disk",
+    title: "A snapshot file is renamed before its contents are synced",
     source: "https://github.com/RedisLabs/redisraft/issues/654",
     patches: [
       {
@@ -141,7 +141,7 @@ export const snapshots: readonly Mutation[] = [
   {
     id: "R16-name",
     bugs: ["R16"],
-    title: "The log is cut before the name of the snapshot is on disk",
+    title: "The log is compacted before the snapshot's directory entry is synced",
     source: "https://github.com/RedisLabs/redisraft/issues/654",
     patches: [
       {
@@ -155,7 +155,7 @@ export const snapshots: readonly Mutation[] = [
   {
     id: "R22",
     bugs: ["R22"],
-    title: "A snapshot says that it holds an entry more than it does",
+    title: "A snapshot's index is one higher than its last applied entry",
     source: "https://github.com/etcd-io/etcd/issues/13766",
     patches: [
       {
@@ -169,7 +169,7 @@ export const snapshots: readonly Mutation[] = [
   {
     id: "R22-mix",
     bugs: ["R22"],
-    title: "A snapshot holds writes that came after its index",
+    title: "A snapshot's header omits the sessions, so it does not match its index",
     source: "https://github.com/etcd-io/etcd/issues/13766",
     patches: [
       {
@@ -184,7 +184,7 @@ export const snapshots: readonly Mutation[] = [
   {
     id: "R22-room",
     bugs: ["R22"],
-    title: "A snapshot is taken while the keys have made room for a received one",
+    title: "A snapshot is taken after the keys were dropped to free memory for a received snapshot",
     source: "Thesis, 5.1",
     patches: [{ file: KEEPER, find: "    if (this.#entries.lacksKeys) return;\n", replace: "" }],
     hunts: [inScenario("no-room-for-both")],
@@ -206,7 +206,7 @@ export const snapshots: readonly Mutation[] = [
   {
     id: "C25",
     bugs: ["R12"],
-    title: "Sessions are not part of what a snapshot restores",
+    title: "Restoring a snapshot does not restore the sessions",
     source: "Thesis, 6.3",
     patches: [
       {

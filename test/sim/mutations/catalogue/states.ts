@@ -12,7 +12,7 @@ export const states: readonly Mutation[] = [
   {
     id: "R32-silent",
     bugs: ["R32"],
-    title: "Who has not said what its state is counts as equal",
+    title: "A node that has not reported its state hash counts as equal",
     source: SOURCE,
     patches: [
       {
@@ -28,7 +28,7 @@ export const states: readonly Mutation[] = [
   {
     id: "R32-answered",
     bugs: ["R32"],
-    title: "The majority of those who have answered is taken for the majority",
+    title: "The majority is computed over the nodes that replied instead of all voters",
     source: SOURCE,
     patches: [
       {
@@ -43,7 +43,7 @@ export const states: readonly Mutation[] = [
   {
     id: "R32-half",
     bugs: ["R32"],
-    title: "Half of the voters say which state is right",
+    title: "Half of the voters suffice to decide which state is correct",
     source: "A majority is more than half",
     patches: [
       {
@@ -57,7 +57,7 @@ export const states: readonly Mutation[] = [
   {
     id: "R32-busy",
     bugs: ["R32"],
-    title: "Nodes that could not hash their states agree with each other",
+    title: "Nodes that were too busy to hash their state count as agreeing",
     source: SOURCE,
     patches: [
       {
@@ -71,8 +71,8 @@ export const states: readonly Mutation[] = [
   {
     id: "R32-leader",
     bugs: ["R32"],
-    title: "The leader's state is taken for the right one, whatever the others say",
-    source: "etcd before its check went by quorum: the leader was right",
+    title: "The leader's state counts as correct regardless of the other nodes",
+    source: "etcd trusted the leader's hash before its check used a quorum",
     patches: [
       {
         file: PORTS,
@@ -92,7 +92,7 @@ export const states: readonly Mutation[] = [
   {
     id: "R32-serves",
     bugs: ["R32"],
-    title: "A node that knows that its state is wrong goes on serving it",
+    title: "A node keeps serving although it knows that its state has diverged",
     source: "https://github.com/etcd-io/etcd/issues/8313",
     patches: [
       {
@@ -106,7 +106,7 @@ export const states: readonly Mutation[] = [
   {
     id: "R32-restart",
     bugs: ["R32"],
-    title: "A node that was started again is judged by what its earlier process has said",
+    title: "A restarted node stops because of the hash that its previous process reported",
     source: "Found here by test",
     patches: [
       {
@@ -120,8 +120,8 @@ export const states: readonly Mutation[] = [
   {
     id: "R32-alarm",
     bugs: ["R32"],
-    title: "The alarm about a leader whose state is wrong goes with its office",
-    source: "Only who leads can write; another one may lead by then",
+    title: "The alarm about a diverged leader is lost when that leader steps down",
+    source: "Only the leader can log an alarm, and leadership may change first",
     patches: [
       {
         file: CHECKS,
@@ -134,7 +134,7 @@ export const states: readonly Mutation[] = [
   {
     id: "R32-late",
     bugs: ["R32"],
-    title: "A part of the state is hashed when there is time, and not as of the entry",
+    title: "Part of the state is hashed later instead of at the check's log index",
     source: "Only hashes of one log position can be compared",
     patches: [
       {
@@ -149,7 +149,7 @@ export const states: readonly Mutation[] = [
   {
     id: "R32-mixed",
     bugs: ["R32"],
-    title: "What was said of an earlier comparison is an answer to the next one",
+    title: "A report for an earlier comparison counts for the next one",
     source: "Only hashes of one log position can be compared",
     patches: [
       {
@@ -163,7 +163,7 @@ export const states: readonly Mutation[] = [
   {
     id: "R32-order",
     bugs: ["R32"],
-    title: "The hash depends on the order of fields: who has restored a snapshot differs",
+    title: "The hash depends on the order of fields, so a node restored from a snapshot differs",
     source: "Found here by the simulator",
     patches: [
       {

@@ -163,7 +163,7 @@ export const tiering: readonly Mutation[] = [
   {
     id: "segments-fetched-again",
     bugs: [],
-    title: "A follower fetches the segments that it has, too",
+    title: "A follower also fetches the segments that it already has",
     source: "A follower that catches up fetches only the segments that it lacks",
     patches: [
       {
@@ -234,7 +234,7 @@ export const tiering: readonly Mutation[] = [
     id: "member-ahead-ignored",
     bugs: [],
     title: "A node that lacks a value does not notice that a member has applied the entry",
-    source: "Apply never waits without an end",
+    source: "Apply never waits forever",
     patches: [{ file: LOST, find: "replies.some(({ isAhead }) => isAhead)", replace: "false" }],
     hunts: [inScenario("lost-value-applied", 3)],
   },

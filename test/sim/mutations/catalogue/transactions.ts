@@ -8,7 +8,7 @@ export const transactions: readonly Mutation[] = [
   {
     id: "script-torn",
     bugs: [],
-    title: "Now and then a command of a script does nothing",
+    title: "A command in a script is occasionally skipped",
     source: "A script takes effect as a whole, unless it fails",
     patches: [
       {
@@ -24,8 +24,8 @@ export const transactions: readonly Mutation[] = [
   {
     id: "scripts-forgotten",
     bugs: [],
-    title: "A node that begins with a snapshot does not know the scripts of the cluster",
-    source: "What apply goes by has to be in snapshots",
+    title: "Restoring a snapshot does not restore the cached scripts",
+    source: "Snapshots must hold all state that apply depends on",
     patches: [
       {
         file: HEADER,
@@ -38,7 +38,7 @@ export const transactions: readonly Mutation[] = [
   {
     id: "transaction-torn",
     bugs: [],
-    title: "Now and then the last command of a transaction is left out",
+    title: "The last command of a transaction is occasionally skipped",
     source: "All of a transaction takes effect, or nothing",
     patches: [
       {
@@ -55,8 +55,8 @@ export const transactions: readonly Mutation[] = [
     id: "watch-early",
     bugs: [],
     title:
-      "Whether a watched key has changed is judged when EXEC comes, and not when it is applied",
-    source: "What another node wrote meanwhile is overwritten",
+      "Watched keys are checked when EXEC arrives, but not when it is applied",
+    source: "EXEC must not overwrite a concurrent write to a watched key",
     patches: [
       {
         file: IN_APPLY,
@@ -69,8 +69,8 @@ export const transactions: readonly Mutation[] = [
   {
     id: "watch-forgotten",
     bugs: [],
-    title: "A node that begins with a snapshot does not know when keys changed last",
-    source: "What apply goes by has to be in snapshots",
+    title: "Restoring a snapshot does not restore when keys last changed",
+    source: "Snapshots must hold all state that apply depends on",
     patches: [
       {
         file: HEADER,

@@ -13,7 +13,7 @@ export const waiters: readonly Mutation[] = [
   {
     id: "waiter-gone",
     bugs: [],
-    title: "The first in line is served whether its node is there or not",
+    title: "The first blocked client is served even if its node is down",
     source: SOURCE,
     patches: [
       {
@@ -27,7 +27,7 @@ export const waiters: readonly Mutation[] = [
   {
     id: "waiter-left",
     bugs: [],
-    title: "What a client was given who had left is lost",
+    title: "An element that is popped for a disconnected client is lost",
     source: SOURCE,
     patches: [
       {
@@ -41,7 +41,7 @@ export const waiters: readonly Mutation[] = [
   {
     id: "waiter-sent-away",
     bugs: [],
-    title: "A client is sent away unanswered before the cluster has agreed that it gets nothing",
+    title: "A blocked client is released without a reply before its withdrawal is committed",
     source: SOURCE,
     patches: [
       {
@@ -55,7 +55,7 @@ export const waiters: readonly Mutation[] = [
   {
     id: "waiter-timeout",
     bugs: [],
-    title: "A client whose time is up is told so before the cluster has agreed",
+    title: "A blocked client gets its timeout reply before the timeout is committed",
     source: SOURCE,
     patches: [
       {
@@ -74,7 +74,7 @@ export const waiters: readonly Mutation[] = [
   {
     id: "waiter-snapshot",
     bugs: [],
-    title: "Snapshots do not say who stands in line",
+    title: "Snapshots omit the blocked clients",
     source: SOURCE,
     patches: [
       {

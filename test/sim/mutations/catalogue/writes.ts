@@ -12,7 +12,7 @@ export const writes: readonly Mutation[] = [
   {
     id: "R01",
     bugs: ["R01"],
-    title: "A forwarded write is proposed again and again, under new numbers",
+    title: "A forwarded write is proposed repeatedly under new sequence numbers",
     source: "https://github.com/RedisLabs/redisraft/issues/13",
     patches: [
       {
@@ -27,7 +27,7 @@ export const writes: readonly Mutation[] = [
   {
     id: "R06",
     bugs: ["R06"],
-    title: "A write that may be in a log is answered with an error that means not applied",
+    title: "A write that may be in a log gets an error that means it was not applied",
     source: "https://github.com/RedisLabs/redisraft/issues/23",
     patches: [
       {
@@ -55,7 +55,7 @@ export const writes: readonly Mutation[] = [
   {
     id: "R57",
     bugs: ["R57"],
-    title: "A write with an unknown outcome is tried again by the node, as a new one",
+    title: "A node retries a write with an unknown outcome as a new write",
     source: "Jepsen on TiDB 2.1.7",
     patches: [
       {
@@ -110,7 +110,7 @@ export const writes: readonly Mutation[] = [
   {
     id: "R56",
     bugs: ["R56"],
-    title: "Apply believes what the edge has checked, whatever became of the user since",
+    title: "Apply trusts the earlier permission check although the user has changed since",
     source: "https://github.com/redis/redis/issues/8370",
     patches: [
       {

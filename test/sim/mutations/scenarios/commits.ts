@@ -7,7 +7,7 @@ import type { Scenario } from "./scenario.ts";
 const figure8: Scenario = {
   name: "figure-8",
   about:
-    "an entry of an earlier term reaches a majority, and a node without it has a later term in its log",
+    "an entry of an earlier term reaches a majority, while a node without it has a later term in its log",
   members: 3,
   limits: { appendBytesMax: 1, inflightMessagesMax: 1 },
   play(stage) {
@@ -55,7 +55,7 @@ const figure8: Scenario = {
 const lostTransfer: Scenario = {
   name: "lost-transfer",
   about:
-    "leadership is to be handed over and the target never hears of it; writes wait and then go on",
+    "the target of a leadership transfer never gets TimeoutNow; writes wait and then resume",
   members: 3,
   play(stage) {
     const leader = stage.servingLeader();
@@ -73,7 +73,7 @@ const lostTransfer: Scenario = {
 const unsyncedRecord: Scenario = {
   name: "unsynced-record",
   about:
-    "a sync fails, the process dies, the record is read back and acknowledged; then the power goes",
+    "a sync fails, the process dies, and the record is read back and acknowledged; then power fails",
   members: 3,
   expectsDiskFaults: true,
   play(stage) {

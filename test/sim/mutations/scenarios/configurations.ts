@@ -35,7 +35,7 @@ function change(stage: Stage, to: Configuration): void {
 /** The leader and both learners are partitioned from the other two voters. */
 const learnersDoNotCount: Scenario = {
   name: "learners-do-not-count",
-  about: "the leader is alone with two learners; the two other voters go on without it",
+  about: "the leader and two learners are partitioned; the other two voters continue without it",
   members: 3,
   joiners: 2,
   play(stage) {
@@ -54,7 +54,7 @@ const learnersDoNotCount: Scenario = {
 const halfOfJoint: Scenario = {
   name: "half-of-joint",
   about:
-    "a leader has the new half of a joint configuration on its side, the old half goes on without it",
+    "a leader is partitioned with the new half of a joint configuration; the old half continues without it",
   members: 3,
   joiners: 2,
   play(stage) {
@@ -74,7 +74,7 @@ const halfOfJoint: Scenario = {
 /** A configuration stops applying when its log entry is overwritten. */
 const takenBack: Scenario = {
   name: "taken-back",
-  about: "a leader that is cut off appends a change that nobody else gets; it is overwritten",
+  about: "an isolated leader appends a configuration that no other node receives; it is overwritten",
   members: 3,
   play(stage) {
     const leader = stage.servingLeader();
@@ -91,7 +91,7 @@ const takenBack: Scenario = {
 const twoChangesInTwoTerms: Scenario = {
   name: "two-changes-in-two-terms",
   about:
-    "a change of an earlier term is on one node, a new leader begins another before its term has an entry committed",
+    "a change from an earlier term is uncommitted, and a new leader begins another before committing an entry of its term",
   members: 4,
   joiners: 1,
   play(stage) {
@@ -136,7 +136,7 @@ const twoChangesInTwoTerms: Scenario = {
 /** A partitioned leader tries to remove the unreachable members one by one. */
 const lonelyRemoval: Scenario = {
   name: "lonely-removal",
-  about: "a leader that is cut off is asked to remove the others and to write",
+  about: "an isolated leader is asked to remove the other members and then to write",
   members: 3,
   play(stage) {
     const leader = stage.servingLeader();
@@ -156,7 +156,7 @@ const lonelyRemoval: Scenario = {
 /** The voters' pre-vote requests are dropped, so only a learner could win. */
 const quietLearner: Scenario = {
   name: "quiet-learner",
-  about: "the leader dies and no voter's campaign gets through; the learner does not campaign",
+  about: "the leader dies and the voters' pre-vote requests are dropped; the learner does not campaign",
   members: 3,
   joiners: 1,
   play(stage) {
@@ -165,12 +165,12 @@ const quietLearner: Scenario = {
     const leader = stage.servingLeader();
     stage.kill(leader);
     stage.network.rule((from, _to, payload) => {
-      const isQuestion = messageOf(payload)?.kind === "preVoteRequest";
-      return isQuestion && from !== learner.member.id ? "drop" : "pass";
+      const isPreVoteRequest = messageOf(payload)?.kind === "preVoteRequest";
+      return isPreVoteRequest && from !== learner.member.id ? "drop" : "pass";
     });
     stage.wait(() => learner.replica?.role() === "leader", 2000);
     if (learner.replica?.role() === "leader") {
-      stage.violated("leaders are voters", `${learner.member.name} leads and is a learner`);
+      stage.violated("leaders are voters", `${learner.member.name} is leader although it is a learner`);
     }
   },
 };
@@ -178,7 +178,7 @@ const quietLearner: Scenario = {
 /** A node outside the configuration sends messages, before and after an election. */
 const strangers: Scenario = {
   name: "strangers",
-  about: "a node that nobody knows answers, asks and votes at random",
+  about: "a node outside the configuration sends random requests, responses and votes",
   members: 3,
   play(stage) {
     const stranger = "99999999-0000-4000-8000-000000000009";
@@ -186,7 +186,7 @@ const strangers: Scenario = {
       for (const node of stage.nodes) {
         const term = node.replica!.core.term();
         const ends = { from: stranger, to: node.member.id, term };
-        for (const message of stage.prng.chance(0.5) ? strayAnswers(ends) : strayQuestions(ends)) {
+        for (const message of stage.prng.chance(0.5) ? strayResponses(ends) : strayRequests(ends)) {
           node.replica!.onPayload(stranger, { kind: "raft", message }, 0);
         }
       }
@@ -209,7 +209,7 @@ interface Ends {
   readonly term: number;
 }
 
-function strayAnswers(ends: Ends): Parameters<typeof strayList>[0] {
+function strayResponses(ends: Ends): Parameters<typeof strayList>[0] {
   const refused = { success: false, matchIndex: 0, rejectedIndex: 0, hintIndex: 0, hintTerm: 0 };
   return strayList([
     { kind: "appendResponse", ...ends, ...refused },
@@ -222,7 +222,7 @@ function strayAnswers(ends: Ends): Parameters<typeof strayList>[0] {
   ]);
 }
 
-function strayQuestions(ends: Ends): Parameters<typeof strayList>[0] {
+function strayRequests(ends: Ends): Parameters<typeof strayList>[0] {
   return strayList([
     { kind: "readIndexRequest", ...ends, requestId: 7 },
     { kind: "preVoteRequest", ...ends, lastIndex: 0, lastTerm: 0, transfer: false },

@@ -35,7 +35,7 @@ function expectLast(stage: Stage, connection: StageConnection, kind: string): vo
   stage.until("a reply", () => connection.isAnswered());
   const last = connection.replies.at(-1)!;
   if (last.kind === kind) return;
-  // The history comes first, because a stale read says more than an unexpected reply.
+  // Check the history first, because a stale read is more informative than an unexpected reply.
   stage.end();
   stage.violated("replies", `expected ${kind}, but got ${JSON.stringify(last)}`);
 }

@@ -9,7 +9,7 @@ import type { Stage } from "./stage.ts";
 
 const KEYS = keyRange(0, 80);
 
-/** The places of those keys whose values are in a sealed segment. */
+/** The disk locations of the keys whose values are in a sealed segment. */
 function placesOf(node: SimNode, keys: readonly string[]): Map<string, ColdPlace> {
   const { keyspace } = node.replica!;
   return new Map(
@@ -158,7 +158,7 @@ const valuesCorruptEverywhere: Scenario = {
   },
 };
 
-/** Every node has a snapshot with cold values, one of which is returned. */
+/** Gives every node a snapshot with cold values, and returns one cold key with its location. */
 function fill(stage: Stage): { data: TieredData; leader: SimNode; key: string; place: ColdPlace } {
   const data = new TieredData(stage);
   const leader = stage.servingLeader();

@@ -36,7 +36,7 @@ function heldNode(stage: Stage, count = 2): { node: SimNode; place: CommandPosit
   const held = (): SimNode[] => stage.nodes.filter(({ crashLoop }) => crashLoop.heldAt !== null);
   supervise(stage, "safe mode", () => held().length >= count);
   const endMs = stage.nowMs + 1000;
-  supervise(stage, "a quiet second", () => stage.nowMs > endMs);
+  supervise(stage, "a one-second wait", () => stage.nowMs > endMs);
   const [node] = held();
   return { node, place: node.crashLoop.heldAt! };
 }

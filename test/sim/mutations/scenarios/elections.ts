@@ -8,7 +8,7 @@ import type { Stage } from "./stage.ts";
 /** A follower that returns from a partition must not cause an election. */
 const loneFollower: Scenario = {
   name: "lone-follower",
-  about: "a follower is cut off for seconds and comes back; the leader stays",
+  about: "a follower is partitioned for seconds and returns; the leader does not change",
   members: 3,
   play(stage) {
     const leader = stage.servingLeader();
@@ -19,7 +19,7 @@ const loneFollower: Scenario = {
     stage.network.heal();
     stage.run(1000);
     if (stage.elections !== before) {
-      stage.violated("stable leader", `${stage.elections - before} elections for a lone follower`);
+      stage.violated("stable leader", `${stage.elections - before} elections caused by an isolated follower`);
     }
   },
 };
@@ -27,7 +27,7 @@ const loneFollower: Scenario = {
 /** Idle nodes tick less often, but the leader must still send heartbeats in time. */
 const idleCluster: Scenario = {
   name: "idle-cluster",
-  about: "nobody does anything for half a minute; the leader stays",
+  about: "the cluster is idle for 30 seconds; the leader does not change",
   members: 3,
   play(stage) {
     stage.servingLeader();
@@ -52,7 +52,7 @@ const brokenLink: Scenario = {
     if (stage.prng.chance(0.5)) stage.network.cut(follower.member.id, leader.member.id);
     stage.run(stage.prng.between(3000, 5000));
     if (stage.elections !== before) {
-      stage.violated("stable leader", `${stage.elections - before} elections for a broken link`);
+      stage.violated("stable leader", `${stage.elections - before} elections caused by a broken link`);
     }
   },
 };
@@ -61,7 +61,7 @@ const brokenLink: Scenario = {
 const isolatedLeader: Scenario = {
   name: "isolated-leader",
   about:
-    "the leader is cut off: it steps down, and its clients hear that it is not known what became of their writes",
+    "the leader is isolated; it steps down, and its pending write gets a reply",
   members: 3,
   limits: { timeoutMs: 1500 },
   play(stage) {
@@ -72,14 +72,14 @@ const isolatedLeader: Scenario = {
     stage.until("stepping down", () => leader.replica?.role() !== "leader", 1000);
     const next = stage.servingLeader(stage.others(leader));
     stage.write(next);
-    stage.until("an answer to the lost write", () => append.endMs !== Infinity, 5000);
+    stage.until("a reply to the lost write", () => append.endMs !== Infinity, 5000);
   },
 };
 
 /** All nodes restart and no client writes, so only the no-op can establish the commit index. */
 const quietRestart: Scenario = {
   name: "quiet-restart",
-  about: "all nodes lose power; without any write what was acknowledged is read again",
+  about: "all nodes lose power; acknowledged writes are readable again without a new write",
   members: 3,
   play(stage) {
     const leader = stage.servingLeader();
@@ -115,7 +115,7 @@ function campaignTogether(stage: Stage, rivals: readonly SimNode[], voter: SimNo
       if (kind === "voteRequest") return "hold";
       return kind === "preVoteResponse" && from === voter.member.id ? "hold" : "pass";
     });
-    stage.until("two who ask", () => ids.every((id) => held("preVoteResponse", id).length > 0));
+    stage.until("the pre-votes of both rivals", () => ids.every((id) => held("preVoteResponse", id).length > 0));
     network.releaseSome((_from, _to, payload) => messageOf(payload)?.kind === "preVoteResponse");
     const requests = (): Message[] => ids.flatMap((id) => held("voteRequest", id));
     if (!stage.wait(() => requests().length === ids.length, 30)) continue;
@@ -156,7 +156,7 @@ const lateVotes: Scenario = {
 const longOldLog: Scenario = {
   name: "long-old-log",
   about:
-    "a deposed leader has a long log that nobody else has, the others have committed a short one",
+    "a deposed leader has a long unreplicated log, and the others have committed a shorter one",
   members: 3,
   play(stage) {
     const old = stage.servingLeader();
@@ -183,7 +183,7 @@ const longOldLog: Scenario = {
 const twoCandidates: Scenario = {
   name: "two-candidates",
   about:
-    "two nodes campaign in one term; the third votes, loses power at once and is asked by the other",
+    "two nodes campaign in one term; the third votes for one, loses power and gets the other's request",
   members: 3,
   // With leases, a restarted node does not vote for an election timeout, which would hide a forgotten vote.
   limits: { leaseReads: false },

@@ -9,7 +9,7 @@ const WRITES_PER_ROUND = 3;
 const slowHolders: Scenario = {
   name: "slow-holders",
   about:
-    "large entries leave the leader's cache while its disk, and then a link, still has to take them",
+    "large entries leave the leader's cache while its disk, and then a link, still needs their buffers",
   members: 3,
   limits: { logCacheBytesMax: 2 * VALUE_BYTES, electionTimeoutMs: 1000, leaseReads: false },
   play(stage) {

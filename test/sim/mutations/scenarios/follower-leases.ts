@@ -54,7 +54,7 @@ function isRelease(payload: PeerPayload): boolean {
 export const followerLeaseScenarios: readonly Scenario[] = [
   scenario(
     "holder-unapplied",
-    "a holder has stored a write but has not heard of its commit",
+    "a holder has stored a write but does not know that it is committed",
     (stage, { leader, holder }) => {
       for (let round = 0; round < 10; round++) writeThenRead(stage, leader, holder);
     },

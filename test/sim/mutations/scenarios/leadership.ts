@@ -14,7 +14,7 @@ function holdLease(stage: Stage, leader: SimNode): void {
 const leaseAfterPause: Scenario = {
   name: "lease-after-pause",
   about:
-    "a leader with a lease stands still until another has written; its first step after that is a read",
+    "a leader with a lease is paused until its successor has written; it resumes with a read",
   members: 3,
   limits: { leaseReads: true },
   play(stage) {
@@ -33,7 +33,7 @@ const leaseAfterPause: Scenario = {
 /** A follower restarts after it has promised not to vote. */
 const leaseAfterRestart: Scenario = {
   name: "lease-after-restart",
-  about: "a follower on whose promise a lease rests is restarted and asked for its vote at once",
+  about: "a follower that promised not to vote during a lease restarts and gets a vote request at once",
   members: 3,
   limits: { leaseReads: true },
   play(stage) {
@@ -70,20 +70,20 @@ const leaseAfterRestart: Scenario = {
 const usersAfterSleep: Scenario = {
   name: "users-after-sleep",
   about:
-    "a follower's machine sleeps for longer than acl-max-staleness-ms; cut off from the others it is asked whom it honours",
+    "an isolated follower is suspended for longer than acl-max-staleness-ms, and must then reject all users",
   members: 3,
   limits: { aclMaxStalenessMs: 1000 },
   play(stage) {
     const leader = stage.servingLeader();
     stage.write(leader);
     const [sleeper] = stage.others(leader);
-    const honours = (): boolean => sleeper.replica?.access.credentialsRefusal() === null;
-    stage.until("the follower knows the users", honours, 2000);
+    const acceptsUsers = (): boolean => sleeper.replica?.access.credentialsRefusal() === null;
+    stage.until("the follower's ACL state", acceptsUsers, 2000);
     stage.isolate(sleeper);
     sleeper.pause(true);
     stage.run(stage.prng.between(1100, 5000));
     sleeper.resume();
-    if (honours()) stage.problems.push("a node honours users by what it knew before its sleep");
+    if (acceptsUsers()) stage.problems.push("a node accepts users from its ACL state before a suspension");
   },
 };
 
@@ -91,7 +91,7 @@ const usersAfterSleep: Scenario = {
 const hungDisk: Scenario = {
   name: "hung-disk",
   about:
-    "the leader's disk hangs while its heartbeats go on: another leads soon, and keeps the office",
+    "the leader's disk hangs while its heartbeats continue; another node soon becomes leader",
   members: 3,
   play(stage) {
     const old = stage.servingLeader();
@@ -100,7 +100,7 @@ const hungDisk: Scenario = {
     stage.client.write(old);
     const next = (): SimNode | undefined =>
       stage.others(old).find((node) => node.replica?.role() === "leader");
-    stage.until("a leader whose disk answers", () => next() !== undefined, 1500);
+    stage.until("electing a leader with a working disk", () => next() !== undefined, 1500);
     stage.write(stage.servingLeader(stage.others(old)));
     stage.kill(old);
     old.disk.slowness = 1;
@@ -111,7 +111,7 @@ const hungDisk: Scenario = {
 const hungDiskAlone: Scenario = {
   name: "hung-disk-alone",
   about:
-    "the leader's disk hangs and its wish that another leads is lost: it steps down all the same",
+    "the leader's disk hangs and its TimeoutNow is lost; it steps down anyway",
   members: 3,
   play(stage) {
     const old = stage.servingLeader();
@@ -132,7 +132,7 @@ const hungDiskAlone: Scenario = {
 function loseLog({ disk, places }: SimNode): void {
   const damage = { file: places.log.directory, offsetBytes: 0, reason: "all is lost" };
   const plan = planEmptyLog(disk, places, damage);
-  if (plan.kept === null) throw new RangeError("its votes are to be known");
+  if (plan.kept === null) throw new RangeError("the repair must keep the vote");
   carryOutRepair(disk, places, { ...plan, kept: plan.kept });
 }
 
@@ -140,7 +140,7 @@ function loseLog({ disk, places }: SimNode): void {
 const damagedVoter: Scenario = {
   name: "damaged-voter",
   about:
-    "a follower has lost its log, whose end the leader committed with it; only the third one, without it, is there",
+    "a follower loses a committed entry with its log, and the only other running node never had that entry",
   members: 3,
   play(stage) {
     const leader = stage.servingLeader();

@@ -16,14 +16,14 @@ function propose(stage: Stage, write: MemberWrite): Outcome {
   leader.replica!.members.propose(write, null, (answer) => {
     outcome = answer;
   });
-  stage.until("a word about a member", () => outcome !== null);
+  stage.until("the reply to a membership write", () => outcome !== null);
   return outcome!;
 }
 
 /** Waits until the leader has raised the feature level, which membership changes require. */
 export function readyToChange(stage: Stage): void {
   const leader = stage.servingLeader();
-  stage.until("a feature level", () => !leader.replica!.members.table.awaitsRaise);
+  stage.until("raising the feature level", () => !leader.replica!.members.table.awaitsRaise);
 }
 
 /** Proposes the join request that the node's handshake would trigger. */
@@ -71,7 +71,7 @@ const joins: Scenario = {
     const phase = carryOut(stage, { kind: "add", name: newcomer.member.name }, newcomer);
     const { voters } = stage.leader().replica!.core.status().configuration;
     if (phase !== "done" || !voters.includes(newcomer.member.id)) {
-      stage.violated("members", `what was to be added is not there: ${phase}, ${voters.length}`);
+      stage.violated("members", `the new node is not a voter: ${phase}, ${voters.length} voters`);
     }
     const old = stage.leader();
     stage.kill(old);
@@ -98,7 +98,7 @@ const staysLearner: Scenario = {
     stage.run(1000);
     const { voters } = stage.leader().replica!.core.status().configuration;
     if (voters.includes(newcomer.member.id)) {
-      stage.violated("members", "who was to be a learner has become a voter");
+      stage.violated("members", "a node added as a learner has become a voter");
     }
   },
 };
@@ -106,7 +106,7 @@ const staysLearner: Scenario = {
 const removedStaysOut: Scenario = {
   name: "a-removed-disk-stays-out",
   about:
-    "a member is removed; its disk asks to come back, then its name is invited and the old disk asks again",
+    "a member is removed; its name is added again, and its old disk asks to join",
   members: 3,
   joiners: 1,
   play(stage) {
@@ -116,7 +116,7 @@ const removedStaysOut: Scenario = {
     const phase = carryOut(stage, { kind: "remove", name: gone.member.name });
     if (phase !== "done") stage.violated("members", `a removal ended as ${phase}`);
     invite(stage, gone.member.name);
-    if (requestJoin(stage, gone).ok) stage.violated("members", "a removed disk was taken in again");
+    if (requestJoin(stage, gone).ok) stage.violated("members", "a removed disk was admitted again");
   },
 };
 

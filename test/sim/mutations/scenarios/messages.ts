@@ -35,14 +35,14 @@ function numberIn(reply: SimReply | undefined): number {
 
 const toldOfAWrite: Scenario = {
   name: "told-of-a-write",
-  about: "a client is told of a write at a node that hears late of commits, and reads the key",
+  about: "a subscriber on a lagging node gets a message about a write, and then reads the key",
   members: 3,
   hasServers: true,
   play(stage) {
     const leader = stage.servingLeader();
     stage.write(leader);
     const [near, far] = stage.others(leader);
-    stage.until("knowing the users", () =>
+    stage.until("the followers' ACL state", () =>
       [near, far].every((node) => node.replica?.access.credentialsRefusal() === null),
     );
     const heard: number[] = [];
@@ -51,13 +51,13 @@ const toldOfAWrite: Scenario = {
       const wanted = expected.shift() ?? 0;
       const found = numberIn(reply);
       if (found >= wanted) return;
-      stage.problems.push(`messages: told of ${wanted}, a client of the same node reads ${found}`);
+      stage.problems.push(`messages: after message ${wanted}, a client of the same node reads ${found}`);
     });
     const listen = talk(stage, far, (reply) => {
       if (reply.kind !== "list" || numberIn(reply.items[2]) < 0) return;
       const reported = numberIn(reply.items[2]);
       if (reported !== heard.length + 1)
-        stage.problems.push("messages: they are not in their order");
+        stage.problems.push("messages: they arrive out of order");
       heard.push(reported);
       expected.push(reported);
       read("GET", "k");

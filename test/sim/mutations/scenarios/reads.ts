@@ -8,12 +8,12 @@ import type { Stage } from "./stage.ts";
 const deposedLeader: Scenario = {
   name: "deposed-leader",
   about:
-    "leadership is handed over, the old leader does not hear of it and is asked for a value that has changed",
+    "leadership is transferred, and the old leader, unaware of it, gets a read of a changed value",
   members: 3,
   play(stage) {
     const old = stage.servingLeader();
     stage.write(old);
-    stage.until("all the same", () => stage.nodes.every((node) => isCaughtUp(node, old)));
+    stage.until("catching up", () => stage.nodes.every((node) => isCaughtUp(node, old)));
     const rest = stage.others(old);
     let reported = false;
     stage.network.rule((from, to, payload) => {
@@ -61,7 +61,7 @@ export function electUnsureLeader(stage: Stage, old: SimNode): SimNode {
 const unsureLeader: Scenario = {
   name: "unsure-leader",
   about:
-    "a leader that has just been elected, whose own entry is not committed yet, is asked for an acknowledged value",
+    "a new leader whose no-op is not committed yet gets a read of an acknowledged value",
   members: 3,
   play(stage) {
     const old = stage.servingLeader();
@@ -78,13 +78,13 @@ const unsureLeader: Scenario = {
 /** A follower gets ReadIndex responses, but not the entries up to that index. */
 const followerBehind: Scenario = {
   name: "follower-behind",
-  about: "a follower whose appends are lost is asked for a value that was acknowledged elsewhere",
+  about: "a follower whose appends are dropped gets a read of a value that was acknowledged elsewhere",
   members: 3,
   play(stage) {
     const leader = stage.servingLeader();
     const [follower] = stage.others(leader);
     stage.write(leader);
-    stage.until("all the same", () => isCaughtUp(follower, leader));
+    stage.until("catching up", () => isCaughtUp(follower, leader));
     stage.network.rule((_from, to, payload) => {
       const lost = to === follower.member.id && messageOf(payload)?.kind === "append";
       return lost ? "drop" : "pass";
@@ -101,7 +101,7 @@ const followerBehind: Scenario = {
 const answerToTheDead: Scenario = {
   name: "answer-to-the-dead",
   about:
-    "confirmations of reads are held back until the node that asked for them has been restarted",
+    "ReadIndex responses are delayed until the node that requested them has restarted",
   members: 3,
   play(stage) {
     const asker = stage.nodes[stage.prng.between(0, 3)];
@@ -112,7 +112,7 @@ const answerToTheDead: Scenario = {
     const leader = stage.servingLeader();
     if (leader === asker) return;
     stage.write(leader);
-    stage.until("all the same", () => isCaughtUp(asker, leader));
+    stage.until("catching up", () => isCaughtUp(asker, leader));
     stage.until("a held confirmation", () => stage.network.heldCount > 0);
     stage.killProcess(asker);
     stage.write(leader);

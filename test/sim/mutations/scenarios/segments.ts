@@ -194,7 +194,7 @@ const segmentsAfterReadErrors: Scenario = {
 const segmentSourceGone: Scenario = {
   ...TIERED,
   name: "segment-source-gone",
-  about: "a follower has a whole snapshot when the only node with its segments dies",
+  about: "a follower has received a complete snapshot when the only node with its segments dies",
   expectsDiskFaults: true,
   play(stage) {
     const { data, leader, follower, third } = fill(stage);

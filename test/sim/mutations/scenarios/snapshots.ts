@@ -88,7 +88,7 @@ const oldSnapshot: Scenario = {
     stage.until("catching up", isCaughtUp);
     stage.network.passAll();
     for (let count = 0; count < 4; count++) stage.write(leader);
-    stage.until("being abreast", isCaughtUp);
+    stage.until("catching up again", isCaughtUp);
     for (const send of again) send();
     stage.run(300);
     stage.write(stage.servingLeader());
@@ -98,7 +98,7 @@ const oldSnapshot: Scenario = {
 /** A new leader with the full log sends appends while the old leader's snapshot is being installed. */
 const appendsMeanwhile: Scenario = {
   name: "appends-meanwhile",
-  about: "a whole snapshot is being installed when a new leader comes and sends the log instead",
+  about: "a snapshot is being installed when a new leader sends the log instead",
   members: 3,
   syncMs: { low: 2, high: 4 },
   play(stage) {
@@ -150,7 +150,7 @@ const snapshotAndPower: Scenario = {
 const lentSnapshot: Scenario = {
   name: "lent-snapshot",
   about:
-    "half of a snapshot that a follower lends has arrived when that one dies; the leader's own is of the same position",
+    "a follower that serves a snapshot dies halfway; the leader's own snapshot has the same index",
   members: 3,
   limits: { snapshotChunkBytes: 1500 },
   play(stage) {
@@ -178,13 +178,13 @@ const lentSnapshot: Scenario = {
 const noRoomForBoth: Scenario = {
   name: "no-room-for-both",
   about:
-    "a follower drops its keys for a snapshot, is asked for one of its own meanwhile, and may lose power",
+    "a follower drops its keys to receive a snapshot, is asked to take a snapshot meanwhile, and may lose power",
   members: 3,
   stepMs: 2,
   play(stage) {
-    // A write before the first raise would make that an upgrade, after which every node has a snapshot.
+    // A write before the feature level is first raised would turn the raise into an upgrade, after which every node has a snapshot.
     const { members } = stage.servingLeader().replica!.machine;
-    stage.until("the first raise", () => !members.awaitsRaise);
+    stage.until("raising the feature level", () => !members.awaitsRaise);
     const { follower } = lagBehind(stage);
     const replica = follower.replica!;
     replica.eviction.limits.own = 1;

@@ -205,8 +205,8 @@ export class Stage {
       if (node.isPaused) node.resume();
       if (!node.isUp) node.start();
     }
-    this.until("coming together", () => this.#isTogether(), SETTLE_MS);
-    this.until("answers", () => this.client.isIdle, SETTLE_MS);
+    this.until("convergence", () => this.#hasConverged(), SETTLE_MS);
+    this.until("the pending replies", () => this.client.isIdle, SETTLE_MS);
     const members = this.#members(this.leader());
     const hashes = new Set(members.map((node) => node.replica?.machine.stateHash()));
     if (hashes.size !== 1) this.problems.push("the nodes hold different states");
@@ -214,7 +214,7 @@ export class Stage {
       members.map(({ replica }) => JSON.stringify(replica?.core.status().configuration)),
     );
     if (configurations.size !== 1) {
-      this.problems.push("equal configurations: nodes with one log follow different ones");
+      this.problems.push("equal configurations: nodes with the same log use different configurations");
     }
     const tokens = splitTokens(members[0].valueFrom(STAGE_KEY, 0));
     this.problems.push(...checkHistory(this.client.history, new Map([[STAGE_KEY, tokens]])));
@@ -240,7 +240,7 @@ export class Stage {
   }
 
   /** Whether there is one leader and every member of its configuration has applied its whole log. */
-  #isTogether(): boolean {
+  #hasConverged(): boolean {
     const leaders = this.nodes.filter((node) => node.replica?.role() === "leader");
     if (leaders.length !== 1) return false;
     const lastIndex = leaders[0].replica!.core.lastIndex();

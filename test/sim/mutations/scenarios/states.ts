@@ -15,7 +15,7 @@ const VERDICT_WITHIN_MS = 70_000;
 function fill(stage: Stage): void {
   readyToChange(stage);
   for (let count = 0; count < 3; count++) stage.write(stage.servingLeader());
-  stage.until("being abreast", () => {
+  stage.until("catching up", () => {
     const ends = stage.nodes.map(({ replica }) => replica?.machine.appliedIndex);
     return new Set(ends).size === 1 && stage.leader().replica!.core.lastIndex() === ends[0];
   });
@@ -35,8 +35,8 @@ function onlyTheseStop(stage: Stage, wrong: readonly SimNode[]): ReadonlySet<Sim
   stage.expectsStop = (node, error) => {
     if ((error as { code?: unknown }).code !== "STATE_DIVERGED") return false;
     const { name } = node.member;
-    if (!wrong.includes(node)) stage.violated("states", `${name} stopped, and its state is right`);
-    if (stopped.has(node)) stage.violated("states", `${name} was judged by an earlier process`);
+    if (!wrong.includes(node)) stage.violated("states", `${name} stopped with a correct state`);
+    if (stopped.has(node)) stage.violated("states", `${name} stopped on an old process's hash`);
     stopped.add(node);
     return true;
   };
@@ -81,16 +81,16 @@ function differs(stage: Stage, wrong: SimNode): void {
   const stopped = onlyTheseStop(stage, [wrong]);
   flipBit(wrong);
   begin(right[0]);
-  const hasJudged = (node: SimNode): boolean => {
+  const hasSeenMismatch = (node: SimNode): boolean => {
     const members = node.replica!.checks.verdict?.members ?? [];
     return members.some(({ id, state }) => id === wrong.member.id && state === "different");
   };
-  stage.until("a verdict", () => right.every(hasJudged));
+  stage.until("a verdict", () => right.every(hasSeenMismatch));
   stage.wait(() => stopped.has(wrong), 500);
   const read = stage.client.read(wrong);
   stage.wait(() => read.outcome !== null, 500);
   if (Array.isArray(read.outcome)) {
-    stage.violated("states", "a node that knows that its state is wrong goes on serving it");
+    stage.violated("states", "a node keeps serving although it knows that its state has diverged");
   }
   stage.killProcess(wrong);
   stage.write(stage.servingLeader(right));
@@ -104,7 +104,7 @@ function differs(stage: Stage, wrong: SimNode): void {
 
 const aFollowerDiffers: Scenario = {
   name: "a-follower-differs",
-  about: "a bit of a follower's memory changes; states are compared; it is started again",
+  about: "a bit flips in a follower's memory; states are compared, and the follower restarts",
   members: 3,
   play(stage) {
     fill(stage);
@@ -114,7 +114,7 @@ const aFollowerDiffers: Scenario = {
 
 const theLeaderDiffers: Scenario = {
   name: "the-leader-differs",
-  about: "a bit of the leader's memory changes; states are compared; another one leads",
+  about: "a bit flips in the leader's memory; states are compared, and another node becomes leader",
   members: 3,
   play(stage) {
     fill(stage);
@@ -124,7 +124,7 @@ const theLeaderDiffers: Scenario = {
 
 const aSilentNode: Scenario = {
   name: "a-silent-node",
-  about: "the node whose memory is wrong can not be reached while states are compared",
+  about: "the node with corrupt memory is unreachable while states are compared",
   members: 3,
   play(stage) {
     fill(stage);
@@ -136,7 +136,7 @@ const aSilentNode: Scenario = {
     const verdict = compare(stage, leader);
     expectOutcome(stage, verdict, "incomplete");
     const states = verdict.members.filter(({ id }) => id === silent.member.id);
-    if (states[0]?.state !== "unknown") stage.violated("states", "silence is taken for an answer");
+    if (states[0]?.state !== "unknown") stage.violated("states", "a missing report counts as a reply");
     // A late report still counts.
     stage.heal();
     stage.until("a late verdict", () => stopped.has(silent));
@@ -146,7 +146,7 @@ const aSilentNode: Scenario = {
 
 const twoDifferAlike: Scenario = {
   name: "two-of-five-differ-alike",
-  about: "two memories are wrong in the same way, and two of the others answer later",
+  about: "two of five nodes have the same memory corruption, and two correct nodes report late",
   members: 5,
   play(stage) {
     fill(stage);
@@ -157,7 +157,7 @@ const twoDifferAlike: Scenario = {
     flipBit(second);
     stage.isolate(...late);
     begin(leader);
-    stage.until("three answers", () => {
+    stage.until("three reports", () => {
       const members = leader.replica!.checks.verdict?.members ?? [];
       return members.filter(({ report }) => report !== null).length === 3;
     });
@@ -170,7 +170,7 @@ const twoDifferAlike: Scenario = {
 
 const halfDiffer: Scenario = {
   name: "half-of-them-differ",
-  about: "two of four memories are wrong in the same way: nobody can say who is right",
+  about: "two of four nodes have the same memory corruption, so no state has a majority",
   members: 4,
   play(stage) {
     fill(stage);
@@ -188,7 +188,7 @@ const halfDiffer: Scenario = {
 
 const twoAreBusy: Scenario = {
   name: "two-are-busy",
-  about: "two of three take snapshots when states are compared, and can not hash theirs",
+  about: "two of three nodes are taking snapshots during a comparison, and cannot hash their states",
   members: 3,
   play(stage) {
     fill(stage);
@@ -207,7 +207,7 @@ const twoAreBusy: Scenario = {
 
 const comparedUnderLoad: Scenario = {
   name: "compared-under-load",
-  about: "equal states are compared, again and again, while all nodes write",
+  about: "equal states are compared repeatedly while all nodes write",
   members: 3,
   play(stage) {
     fill(stage);
@@ -218,7 +218,7 @@ const comparedUnderLoad: Scenario = {
       for (const node of stage.nodes) stage.client.write(node);
       stage.run(stage.prng.next() * 8);
     }
-    stage.until("answers", () => stage.client.isIdle);
+    stage.until("the pending replies", () => stage.client.isIdle);
     expectOutcome(stage, compare(stage, stage.servingLeader()), "equal");
   },
 };

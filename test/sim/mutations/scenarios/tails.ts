@@ -53,7 +53,7 @@ function growTail(
 const lateAcknowledgement: Scenario = {
   name: "late-acknowledgement",
   about:
-    "acknowledgements are held back until their receiver leads a later term and the entries are gone",
+    "acknowledgements are delayed until their receiver leads a later term and the entries are overwritten",
   members: 5,
   limits: ENTRY_PER_WRITE,
   play(stage) {
@@ -86,7 +86,7 @@ const lateAcknowledgement: Scenario = {
 const countsWhatIsCut: Scenario = {
   name: "counts-what-is-cut",
   about:
-    "a node whose durable tail was overwritten leads with a slow disk: only what is on it now counts",
+    "a node whose durable tail was overwritten leads with a slow disk; the old tail must not count as durable",
   members: 5,
   limits: ENTRY_PER_WRITE,
   play(stage) {
@@ -96,7 +96,7 @@ const countsWhatIsCut: Scenario = {
     stage.kill(first);
     stage.network.heal();
     const lastIndexOf = (node: SimNode): number => node.replica!.core.lastIndex();
-    stage.until("being overwritten", () => lastIndexOf(follower) === lastIndexOf(next));
+    stage.until("overwriting the tail", () => lastIndexOf(follower) === lastIndexOf(next));
     stage.run(30);
     handTo(stage, follower);
     // The new leader's disk is slow, and only two of the five nodes receive its entries.
@@ -121,7 +121,7 @@ const countsWhatIsCut: Scenario = {
 const tailOfTheDeposed: Scenario = {
   name: "tail-of-the-deposed",
   about:
-    "a follower has a deposed leader's tail while the new one's commit index passes its agreeing part",
+    "a follower has a deposed leader's tail while the new leader's commit index passes their common prefix",
   members: 5,
   limits: { ...ENTRY_PER_WRITE, appendBytesMax: 1 },
   play(stage) {
@@ -159,7 +159,7 @@ const tailOfTheDeposed: Scenario = {
 const longTail: Scenario = {
   name: "long-tail",
   about:
-    "a deposed leader's tail is longer than the log of a leader two terms later, whose first append meets it",
+    "the first append of a leader two terms later falls inside a deposed leader's long tail",
   members: 3,
   play(stage) {
     const old = stage.servingLeader();

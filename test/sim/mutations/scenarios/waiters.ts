@@ -47,8 +47,8 @@ function push(node: SimNode, element: string): void {
   node.replica!.submit(bytes, 0, bytes.length, client, DEFAULT_USER);
 }
 
-function inLine(stage: Stage, count: number): void {
-  stage.until(`${count} in line`, () =>
+function waitUntilBlocked(stage: Stage, count: number): void {
+  stage.until(`blocking ${count} clients`, () =>
     stage.nodes.every(({ replica }) => replica?.machine.waiting.clients.count === count),
   );
 }
@@ -56,22 +56,22 @@ function inLine(stage: Stage, count: number): void {
 /** The first blocked client's node has died, so the second client must get the element. */
 const goneWaiter: Scenario = {
   name: "gone-waiter",
-  about: "an element comes for a client whose node has just died; the next in line gets it",
+  about: "an element arrives for a blocked client whose node has just died; the next client gets it",
   members: 3,
   play(stage) {
     readyToChange(stage);
     const leader = stage.servingLeader();
     const [dying, other] = stage.others(leader);
     wait(dying);
-    inLine(stage, 1);
+    waitUntilBlocked(stage, 1);
     const next = wait(other);
-    inLine(stage, 2);
+    waitUntilBlocked(stage, 2);
     stage.kill(dying);
     stage.run(stage.prng.between(0, 3));
     push(leader, "a");
-    stage.until("an answer", () => next.answers.length > 0, 5000);
+    stage.until("a reply", () => next.answers.length > 0, 5000);
     if (!next.answers[0].includes("$1\r\na\r\n")) {
-      stage.violated("queue", `the next in line was told ${JSON.stringify(next.answers[0])}`);
+      stage.violated("queue", `the next blocked client got ${JSON.stringify(next.answers[0])}`);
     }
   },
 };
@@ -79,13 +79,13 @@ const goneWaiter: Scenario = {
 /** The client disconnects while an element is being delivered to it. */
 const leftWaiter: Scenario = {
   name: "left-waiter",
-  about: "a client leaves while an element is on its way to it; the list has it again",
+  about: "a blocked client disconnects while an element is being delivered; the element returns to the list",
   members: 3,
   play(stage) {
     readyToChange(stage);
     const [node] = stage.others(stage.servingLeader());
     const client = wait(node);
-    inLine(stage, 1);
+    waitUntilBlocked(stage, 1);
     push(node, "a");
     client.leave();
     stage.until("the element", () => {
@@ -98,7 +98,7 @@ const leftWaiter: Scenario = {
 /** The node stops as soon as it has unblocked its client. */
 const withdrawnWaiter: Scenario = {
   name: "withdrawn-waiter",
-  about: "a node sends a client away while an element comes for it; the client has it, or the list",
+  about: "a node unblocks a client while an element arrives; either the client or the list has the element",
   members: 3,
   play(stage) {
     readyToChange(stage);
@@ -106,13 +106,13 @@ const withdrawnWaiter: Scenario = {
     const [node] = stage.others(leader);
     const client = wait(node);
     const { answers } = client;
-    inLine(stage, 1);
+    waitUntilBlocked(stage, 1);
     push(leader, "a");
     const { clients } = leader.replica!.machine.waiting;
     if (stage.prng.chance(0.5)) stage.until("the pop", () => clients.count === 0);
-    let isSentAway = false;
-    client.withdraw(() => void (isSentAway = true));
-    stage.until("an end of the wait", () => isSentAway || answers.length > 0);
+    let isUnblocked = false;
+    client.withdraw(() => void (isUnblocked = true));
+    stage.until("an end of the wait", () => isUnblocked || answers.length > 0);
     stage.kill(node);
     stage.run(1000);
     const given = answers.filter((answer) => answer.includes("$1\r\na\r\n")).length;

@@ -6,7 +6,7 @@ import type { Scenario } from "./scenario.ts";
 const sentTwice: Scenario = {
   name: "sent-twice",
   about:
-    "a leader dies with a forwarded write in the others' logs, whose node sends it to the next leader again",
+    "a leader dies after replicating a forwarded write, and the write's node resends it to the next leader",
   members: 3,
   play(stage) {
     const leader = stage.servingLeader();
@@ -33,7 +33,7 @@ const sentTwice: Scenario = {
 /** A write times out at its origin and is committed afterwards. */
 const givenUp: Scenario = {
   name: "given-up",
-  about: "a forwarded write is in the leader's log, its node gives it up, then it is committed",
+  about: "a forwarded write is in the leader's log, times out at its node, and is then committed",
   members: 3,
   limits: { timeoutMs: 400, resendAfterMs: 100_000 },
   play(stage) {
@@ -42,7 +42,7 @@ const givenUp: Scenario = {
     stage.write(origin);
     stage.network.rule((_from, _to, payload) => (bringsEntries(payload) ? "drop" : "pass"));
     const append = stage.client.write(origin);
-    stage.until("giving up", () => append.endMs !== Infinity, 5000);
+    stage.until("the write's timeout", () => append.endMs !== Infinity, 5000);
     stage.run(stage.prng.between(1, 50));
     stage.network.passAll();
     stage.write(stage.servingLeader());
@@ -54,7 +54,7 @@ const givenUp: Scenario = {
 const overtaken: Scenario = {
   name: "overtaken",
   about:
-    "of two forwarded batches the first is lost on the way; it comes again and nothing is passed over",
+    "the first of two forwarded batches is lost; it is resent, and no batch is skipped",
   members: 3,
   play(stage) {
     const old = stage.servingLeader();
@@ -64,7 +64,7 @@ const overtaken: Scenario = {
     old.replica!.core.transferLeadership(third.member.id);
     stage.until("a transfer", () => third.replica?.role() === "leader");
     stage.servingLeader([third]);
-    stage.until("the new leader's name", () => origin.replica?.core.leader() === third.member.id);
+    stage.until("learning of the new leader", () => origin.replica?.core.leader() === third.member.id);
     stage.network.rule((_from, _to, payload) => (payload.kind === "forward" ? "drop" : "pass"));
     const first = stage.client.write(origin);
     stage.run(stage.prng.between(2, 20));

@@ -23,21 +23,21 @@ const CLIENTS = 3;
 const PAUSE_MS_MAX = 250;
 const LOST_THREAD_RATE = 0.01;
 /** The share of inserts that are invalidated at once on another node, which may not have applied them yet. */
-const TAKEN_BACK_RATE = 0.1;
+const INVALIDATED_AT_ONCE_RATE = 0.1;
 const BEHIND_MS = 0.01;
 
 export class CacheClients {
   readonly turns: MicrotaskRunner = new MicrotaskRunner();
   readonly #options: CacheClientsOptions;
-  readonly #askings: CacheRequestTracker;
-  readonly #book = new KnownCacheEntries();
+  readonly #requests: CacheRequestTracker;
+  readonly #known = new KnownCacheEntries();
   readonly #audit: IndexAudit;
   #isStopped = false;
 
   constructor(options: CacheClientsOptions) {
     this.#options = options;
-    this.#askings = new CacheRequestTracker(options, this.#book, (ended) => {
-      if (!this.#takesBack(ended)) this.#next();
+    this.#requests = new CacheRequestTracker(options, this.#known, (ended) => {
+      if (!this.#invalidatesAtOnce(ended)) this.#next();
     });
     this.#audit = new IndexAudit({ ...options, turns: this.turns });
   }
@@ -52,21 +52,21 @@ export class CacheClients {
   }
 
   get isIdle(): boolean {
-    return this.#askings.isIdle;
+    return this.#requests.isIdle;
   }
 
   /** Called after an event in a node, which may have settled a promise. */
   touched(node: SimNode): void {
-    if (this.#askings.isAsked(node) || !this.#audit.isDone) this.turns.isDue = true;
+    if (this.#requests.isAsked(node) || !this.#audit.isDone) this.turns.isDue = true;
   }
 
   nodeDied(node: SimNode): void {
-    this.#askings.nodeDied(node);
+    this.#requests.nodeDied(node);
   }
 
   /** Compares each index with its keyspace. Call when the clients have stopped and the nodes have converged. */
   audit(): void {
-    if (this.#askings.operations.length > 0) this.#audit.begin();
+    if (this.#requests.operations.length > 0) this.#audit.begin();
   }
 
   get isAudited(): boolean {
@@ -74,7 +74,7 @@ export class CacheClients {
   }
 
   check(): readonly string[] {
-    return checkAnswers(this.#askings.operations);
+    return checkAnswers(this.#requests.operations);
   }
 
   #next(): void {
@@ -86,15 +86,15 @@ export class CacheClients {
       if (prng.chance(LOST_THREAD_RATE) && node.answers.loseThread()) {
         this.#options.count("thread with vectors lost");
       }
-      this.#askings.ask(node, this.#draw());
+      this.#requests.ask(node, this.#draw());
       this.turns.isDue = true;
     });
   }
 
-  #takesBack({ input, node: label, outcome }: AnswerOperation): boolean {
+  #invalidatesAtOnce({ input, node: label, outcome }: AnswerOperation): boolean {
     const { prng, nodes, scheduler } = this.#options;
     if (this.#isStopped || input.kind !== "insert" || outcome !== "ok") return false;
-    if (!prng.chance(TAKEN_BACK_RATE)) return false;
+    if (!prng.chance(INVALIDATED_AT_ONCE_RATE)) return false;
     const others = nodes.filter(({ label: other, isPaused, answers }) => {
       return other !== label && !isPaused && answers !== null;
     });
@@ -103,7 +103,7 @@ export class CacheClients {
     // Without a delay, the checker would treat this request as concurrent with the insert.
     scheduler.after(BEHIND_MS, () => {
       if (node.isPaused || node.answers === null) return this.#next();
-      this.#askings.ask(node, invalidateRequest(prng, this.#book, input.answer));
+      this.#requests.ask(node, invalidateRequest(prng, this.#known, input.answer));
       this.turns.isDue = true;
     });
     return true;
@@ -112,15 +112,15 @@ export class CacheClients {
   #draw(): AnswerRequest {
     const { prng } = this.#options;
     const kind = prng.between(0, 20);
-    if (kind < 8) return insertRequest(prng, this.#book, this.#allJudge());
-    if (kind === 8) return invalidateRequest(prng, this.#book);
-    const { ids } = this.#book;
-    if (kind < 11 && ids.length > 0) return removeRequest(this.#book, prng.pick(ids));
-    if (kind === 11 && ids.length > 0) return lookUpRequest(this.#book, prng.pick(ids));
-    return searchRequest(prng, this.#book);
+    if (kind < 8) return insertRequest(prng, this.#known, this.#allCheckDimensions());
+    if (kind === 8) return invalidateRequest(prng, this.#known);
+    const { ids } = this.#known;
+    if (kind < 11 && ids.length > 0) return removeRequest(this.#known, prng.pick(ids));
+    if (kind === 11 && ids.length > 0) return lookUpRequest(this.#known, prng.pick(ids));
+    return searchRequest(prng, this.#known);
   }
 
-  #allJudge(): boolean {
+  #allCheckDimensions(): boolean {
     return this.#options.nodes.every(({ replica }) => {
       return replica === null || replica.machine.members.level >= RELEASED_LEVEL;
     });

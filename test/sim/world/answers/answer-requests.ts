@@ -31,7 +31,7 @@ export interface AnswerRequest {
   /** A search uses the service named by `searcher`. */
   ask(
     answers: NodeSemanticCache,
-    asker: CacheCaller,
+    caller: CacheCaller,
     searcher: "service" | "session" | "linearizable",
   ): Promise<CacheResult>;
 }
@@ -39,10 +39,10 @@ export interface AnswerRequest {
 /** `mayDiffer` allows a vector of another dimension. It requires that all members check dimensions. */
 export function insertRequest(
   prng: Prng,
-  book: KnownCacheEntries,
+  known: KnownCacheEntries,
   mayDiffer: boolean,
 ): AnswerRequest {
-  const text = `answer${book.count}`;
+  const text = `answer${known.count}`;
   const { place, embedding, body, lifeS } = drawNew(prng, mayDiffer);
   const question = drawQuestion(prng);
   const lifeMs = lifeS === null ? null : lifeS * 1000;
@@ -53,40 +53,40 @@ export function insertRequest(
     embedding,
     lifeMs,
   };
-  book.add(answer);
+  known.add(answer);
   const fields = { ...body, response: text, query_text: question.typed, ttl_seconds: lifeS };
   return {
     input: { kind: "insert", answer },
-    async ask({ service }, asker) {
-      book.name(text, await service.insert(asker, readNewCacheEntry(fields)));
+    async ask({ service }, caller) {
+      known.name(text, await service.insert(caller, readNewCacheEntry(fields)));
       return {};
     },
   };
 }
 
-export function searchRequest(prng: Prng, book: KnownCacheEntries): AnswerRequest {
+export function searchRequest(prng: Prng, known: KnownCacheEntries): AnswerRequest {
   const { place, embedding, body } = drawPlace(prng);
   const similarityMin = drawThreshold(prng);
   const { plain: question, typed } = drawAskedQuestion(prng);
   const fields = { ...body, threshold: similarityMin, query_text: typed };
   return {
     input: { kind: "search", places: placesAsked(place), embedding, similarityMin, question },
-    async ask(answers, asker, searcher) {
-      const hit = await answers[searcher].find(asker, readQuestion(fields));
+    async ask(answers, caller, searcher) {
+      const hit = await answers[searcher].find(caller, readQuestion(fields));
       if (hit === null) return {};
       const { answer, similarity, isExact } = hit;
-      book.name(answer.answer, hit.id);
+      known.name(answer.answer, hit.id);
       return { found: [{ text: answer.answer, place: nameOf(hit.place), similarity, isExact }] };
     },
   };
 }
 
-export function removeRequest(book: KnownCacheEntries, id: string): AnswerRequest {
-  const text = book.textOf(id)!;
+export function removeRequest(known: KnownCacheEntries, id: string): AnswerRequest {
+  const text = known.textOf(id)!;
   return {
     input: { kind: "remove", text },
-    async ask({ service }, asker) {
-      return { ended: (await service.remove(asker, id)) ? [text] : [] };
+    async ask({ service }, caller) {
+      return { ended: (await service.remove(caller, id)) ? [text] : [] };
     },
   };
 }
@@ -94,7 +94,7 @@ export function removeRequest(book: KnownCacheEntries, id: string): AnswerReques
 /** With `near`, the request uses that entry's namespace and embedding. */
 export function invalidateRequest(
   prng: Prng,
-  book: KnownCacheEntries,
+  known: KnownCacheEntries,
   near?: KeptAnswer,
 ): AnswerRequest {
   const { place, embedding, body } = near === undefined ? drawPlace(prng) : placeOf(near);
@@ -102,24 +102,24 @@ export function invalidateRequest(
   const fields = { ...body, threshold: similarityMin };
   return {
     input: { kind: "invalidate", place: nameOf(place), embedding, similarityMin },
-    async ask({ service }, asker) {
-      const ids = await service.invalidate(asker, readNeighbourhood(fields));
+    async ask({ service }, caller) {
+      const ids = await service.invalidate(caller, readNeighbourhood(fields));
       // The id of an insert that got no response is unknown.
-      return { ended: ids.map((id) => book.textOf(id)).filter((text) => text !== undefined) };
+      return { ended: ids.map((id) => known.textOf(id)).filter((text) => text !== undefined) };
     },
   };
 }
 
-export function lookUpRequest(book: KnownCacheEntries, id: string): AnswerRequest {
-  const text = book.textOf(id)!;
+export function lookUpRequest(known: KnownCacheEntries, id: string): AnswerRequest {
+  const text = known.textOf(id)!;
   return {
     input: { kind: "look up", text },
-    async ask({ service, index, isLoading }, asker) {
+    async ask({ service, index, isLoading }, caller) {
       await index.ready();
       const key = index.byId(id);
       // The entry may predate the restart and not be indexed yet. The real service waits in this case.
       if (key === null && isLoading()) throw new HttpError(503, "LOADING");
-      const answer = key === null ? null : await service.read(asker, key);
+      const answer = key === null ? null : await service.read(caller, key);
       if (answer === null) return {};
       return { found: [{ text: answer.answer, place: "", similarity: 1, isExact: true }] };
     },

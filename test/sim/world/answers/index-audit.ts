@@ -33,21 +33,21 @@ export class IndexAudit {
     this.#turns.isDue = true;
     for (const node of this.#nodes) {
       this.#left++;
-      this.#look(node, node.answers!).then(
+      this.#auditNode(node, node.answers!).then(
         () => this.#left--,
         (error: Error) => this.#problem(`answers, index of ${node.label}: ${error.stack}`),
       );
     }
   }
 
-  async #look(node: SimNode, { index }: NodeSemanticCache): Promise<void> {
+  async #auditNode(node: SimNode, { index }: NodeSemanticCache): Promise<void> {
     await index.ready();
     const there = answerKeysOn(node);
     const notify = (what: string): void => {
-      this.#problem(`answers, index: that of ${node.label} ${what}`);
+      this.#problem(`answers, index: the index of ${node.label} ${what}`);
     };
     // The index may be larger, because expired entries may not be removed yet.
-    if (index.count < there.length) notify(`knows ${index.count} of ${there.length} answers`);
+    if (index.count < there.length) notify(`has ${index.count} of ${there.length} entries`);
     for (const place of PLACES) {
       const keys = new Set<string>();
       for (const vector of VECTORS) {
@@ -62,6 +62,6 @@ export class IndexAudit {
     }
     await index.ready();
     const presentMax = answerKeysOn(node, 0).length;
-    if (index.count > presentMax) notify(`knows ${index.count} answers, and has ${presentMax}`);
+    if (index.count > presentMax) notify(`has ${index.count} entries for ${presentMax} keys`);
   }
 }

@@ -44,33 +44,33 @@ export interface CacheClientsOptions {
 export class CacheRequestTracker {
   readonly operations: Recorded[] = [];
   readonly #options: CacheClientsOptions;
-  readonly #book: KnownCacheEntries;
+  readonly #known: KnownCacheEntries;
   readonly #next: (ended: AnswerOperation) => void;
-  readonly #underWay = new Set<PendingRequest>();
+  readonly #inFlight = new Set<PendingRequest>();
 
   /** `next` is called when a request gets its response or is given up. */
   constructor(
     options: CacheClientsOptions,
-    book: KnownCacheEntries,
+    known: KnownCacheEntries,
     next: (ended: AnswerOperation) => void,
   ) {
     this.#options = options;
-    this.#book = book;
+    this.#known = known;
     this.#next = next;
   }
 
   get isIdle(): boolean {
-    return this.#underWay.size === 0;
+    return this.#inFlight.size === 0;
   }
 
   isAsked(node: SimNode): boolean {
-    for (const asking of this.#underWay) if (asking.node === node) return true;
+    for (const pending of this.#inFlight) if (pending.node === node) return true;
     return false;
   }
 
   nodeDied(node: SimNode): void {
-    for (const asking of this.#underWay) {
-      if (asking.node === node && asking.life !== node.life) this.#end(asking);
+    for (const pending of this.#inFlight) {
+      if (pending.node === node && pending.life !== node.life) this.#end(pending);
     }
   }
 
@@ -89,20 +89,20 @@ export class CacheRequestTracker {
       output: null,
     };
     this.operations.push(operation);
-    const asking: PendingRequest = { node, life: node.life, operation, isOver: false };
-    this.#underWay.add(asking);
-    scheduler.after(TIMEOUT_MS, () => this.#end(asking));
+    const pending: PendingRequest = { node, life: node.life, operation, isOver: false };
+    this.#inFlight.add(pending);
+    scheduler.after(TIMEOUT_MS, () => this.#end(pending));
     const strict = levels.isFixed ? "service" : "linearizable";
     request.ask(node.answers!, prng.pick(ASKERS), isLinearizable ? strict : "session").then(
-      (reported) => this.#answered(asking, reported),
-      (error: Error) => this.#refused(asking, error),
+      (reported) => this.#answered(pending, reported),
+      (error: Error) => this.#refused(pending, error),
     );
   }
 
-  #answered(asking: PendingRequest, { found = [], ended = [] }: CacheResult): void {
-    if (asking.isOver) return;
-    const { node, operation } = asking;
-    const held = this.#book.heldBy(node);
+  #answered(pending: PendingRequest, { found = [], ended = [] }: CacheResult): void {
+    if (pending.isOver) return;
+    const { node, operation } = pending;
+    const held = this.#known.heldBy(node);
     operation.outcome = "ok";
     operation.endMs = this.#options.scheduler.nowMs;
     operation.clock = { ...operation.clock, endMs: node.replica!.logicalNowMs() };
@@ -111,42 +111,42 @@ export class CacheRequestTracker {
     const isInvalidation = operation.input.kind === "invalidate";
     if (isInvalidation && ended.length > 0) this.#options.count("answers invalidated");
     if (found.length > 0) this.#options.count("answer found");
-    this.#end(asking);
+    this.#end(pending);
   }
 
   /** Checks that all vectors in a namespace have the same dimension. */
   #checkPlace(node: SimNode, place: string): void {
-    const dimensions = [...this.#book.dimensionsAt(node, place)];
+    const dimensions = [...this.#known.dimensionsAt(node, place)];
     if (dimensions.length < 2) return;
     const text = `${place} has vectors of ${dimensions.join(" and ")} dimensions at ${node.label}`;
     this.#options.problem(`answers, mixed: ${text}`);
   }
 
-  #refused(asking: PendingRequest, error: Error): void {
-    if (asking.isOver) return;
-    const isOwnWord = error instanceof HttpError || isOfAnswers(error);
+  #refused(pending: PendingRequest, error: Error): void {
+    if (pending.isOver) return;
+    const isExpectedType = error instanceof HttpError || isSemanticCacheError(error);
     const status = error instanceof HttpError ? error.statusCode : null;
     const isMismatch = error.message.startsWith(MISMATCH);
     if (isMismatch) this.#options.count("vector of another kind refused");
-    if (!isOwnWord || (NEVER.has(status!) && !isMismatch)) {
+    if (!isExpectedType || (NEVER.has(status!) && !isMismatch)) {
       this.#options.problem(`answers, refused: ${status} ${error.stack}`);
     }
-    if (status !== UNKNOWN) asking.operation.outcome = "fail";
-    this.#options.trace(`answers at ${asking.node.label}: ${status} ${error.message}`);
-    this.#end(asking);
+    if (status !== UNKNOWN) pending.operation.outcome = "fail";
+    this.#options.trace(`answers at ${pending.node.label}: ${status} ${error.message}`);
+    this.#end(pending);
   }
 
-  #end(asking: PendingRequest): void {
-    if (asking.isOver) return;
-    asking.isOver = true;
-    this.#underWay.delete(asking);
-    const { node, input, outcome, output } = asking.operation;
+  #end(pending: PendingRequest): void {
+    if (pending.isOver) return;
+    pending.isOver = true;
+    this.#inFlight.delete(pending);
+    const { node, input, outcome, output } = pending.operation;
     const texts = output === null ? [] : [...output.found.map(({ text }) => text), ...output.ended];
     this.#options.trace(`answers at ${node}: ${JSON.stringify(input)} ${outcome} ${texts.join()}`);
-    this.#next(asking.operation);
+    this.#next(pending.operation);
   }
 }
 
-function isOfAnswers(error: Error): error is SemanticCacheError {
+function isSemanticCacheError(error: Error): error is SemanticCacheError {
   return error.name === "SemanticCacheError";
 }

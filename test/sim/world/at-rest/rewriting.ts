@@ -96,7 +96,7 @@ export class SimRewriting {
     // A pass keeps the keys that it began with, because the stores cannot open a file under a later one.
     const keys = this.#parts.keys();
     if (!this.#hasNewKeys) {
-      this.#look(keys);
+      this.#scan(keys);
       return;
     }
     const { log, snapshots, cold, replica } = this.#parts;
@@ -107,12 +107,12 @@ export class SimRewriting {
     log.roll(() => {
       this.#guarded(() => {
         this.#rolledAt = replica.core.lastIndex();
-        this.#look(keys);
+        this.#scan(keys);
       });
     });
   }
 
-  #look(keys: AtRestKeys): void {
+  #scan(keys: AtRestKeys): void {
     const { snapshots, cold } = this.#parts;
     const hadEarlierWork = snapshots.hasEarlier() || cold.hasEarlierChanges();
     const segments = new Map(cold.list().map((segment) => [segmentPath(segment), segment]));
@@ -131,7 +131,7 @@ export class SimRewriting {
       this.#encryptCold(
         plain.flatMap(({ path }) => segments.get(path) ?? []),
         null,
-        () => this.#looked(left.length === 0 && !hadEarlierWork),
+        () => this.#scanned(left.length === 0 && !hadEarlierWork),
       );
     });
   }
@@ -145,7 +145,7 @@ export class SimRewriting {
     );
   }
 
-  #looked(isDone: boolean): void {
+  #scanned(isDone: boolean): void {
     if (!isDone || this.#hasNewKeys) {
       this.#after(PAUSE_MS, () => this.#step());
       return;

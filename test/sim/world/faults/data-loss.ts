@@ -84,7 +84,7 @@ export class DataLoss {
     if (node.isUp) node.kill();
     this.#scene.killed(node);
     this.#replace(node);
-    this.#lookLater();
+    this.#pollRecovery();
   }
 
   #replace(node: SimNode): void {
@@ -106,7 +106,7 @@ export class DataLoss {
         this.#scene.killed(node);
         this.#processes.startAgain(node, this.#scene.prng.pick(BACK_WITHIN_MS));
       }
-      this.#lookLater();
+      this.#pollRecovery();
     });
   }
 
@@ -132,15 +132,15 @@ export class DataLoss {
       }
       if (!isFirst) strike();
       this.#processes.startAgain(node, this.#scene.prng.pick(BACK_WITHIN_MS));
-      this.#lookLater();
+      this.#pollRecovery();
     });
   }
 
   /** Polls until the cluster has recovered from the fault. */
-  #lookLater(): void {
+  #pollRecovery(): void {
     this.#scene.scheduler.after(LOOK_MS, () => {
       if (this.#options.isWhole()) this.#affected = null;
-      else this.#lookLater();
+      else this.#pollRecovery();
     });
   }
 }

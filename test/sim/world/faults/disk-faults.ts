@@ -20,17 +20,17 @@ export class DiskFaults {
   slow(node: SimNode): void {
     this.#scene.count("slow disk");
     node.disk.slowness = this.#scene.prng.pick([10, 100, 1000]);
-    this.#scene.until(3000, () => this.#wellAgain(node));
+    this.#scene.until(3000, () => this.#restoreSpeed(node));
   }
 
   /** Disk operations neither fail nor complete (R50). */
   hang(node: SimNode): void {
     this.#scene.count("hung disk");
     node.disk.slowness = Infinity;
-    this.#scene.until(this.#scene.prng.pick([500, 3000, 10_000]), () => this.#wellAgain(node));
+    this.#scene.until(this.#scene.prng.pick([500, 3000, 10_000]), () => this.#restoreSpeed(node));
   }
 
-  #wellAgain(node: SimNode): void {
+  #restoreSpeed(node: SimNode): void {
     node.disk.slowness = 1;
   }
 

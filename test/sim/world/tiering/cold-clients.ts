@@ -54,7 +54,7 @@ export class ColdClients {
   readonly #clients: readonly { readonly connection: TellerConnection; readonly keys: Key[] }[];
   /** The keys that are no longer written. */
   readonly #retired: Key[] = [];
-  /** By the keys of a client. */
+  /** Each client's frequently read key, indexed by that client's list of keys. */
   readonly #favourites = new Map<readonly Key[], Key>();
   #numbers = 0;
   #busy = 0;

@@ -45,7 +45,7 @@ export class ColdWatch {
         const known = this.#segments.get(segment.id);
         if (known === undefined) this.#segments.set(segment.id, Buffer.from(bytes));
         else if (!known.equals(bytes))
-          this.#problem(`equal segments: ${node.label} seals another segment ${segment.id}`);
+          this.#problem(`equal segments: ${node.label} seals different bytes as segment ${segment.id}`);
         tier.sealed(segment, bytes);
       },
       expect: (place) => !isPeeking() && tier.expect(place),
@@ -60,7 +60,7 @@ export class ColdWatch {
         const bytes = tier.read(place);
         const what = `${node.label} reads ${offsetBytes}+${lengthBytes} of segment ${segmentId}`;
         if (!right.equals(bytes))
-          this.#problem(`cold reads are right: ${what} and gets other bytes`);
+          this.#problem(`cold reads are right: ${what} and gets wrong bytes`);
         const { isInClientRead } = node.cold;
         if (isInClientRead) this.clientReads++;
         if (tier.blockingReads === blockingReads) return bytes;

@@ -36,7 +36,7 @@ const SLOWNESS_MAX = 20;
 const HUNG_POLL_MS = 50;
 
 export class NodeCold {
-  /** These three belong to the newest process. */
+  /** `store`, `tier` and `values` belong to the newest process. */
   store!: ColdFiles;
   tier!: ColdTier;
   /** The tier as the state machines see it, with a check of every segment and read. */
@@ -133,7 +133,7 @@ export class NodeCold {
     return gate;
   }
 
-  /** Runs a read of the simulator's own. It meets no fault, and the node does not notice it. */
+  /** Runs a read by the simulator itself. No fault affects it, and the node does not notice it. */
   peek<Result>(read: () => Result): Result {
     this.#isPeeking = true;
     try {

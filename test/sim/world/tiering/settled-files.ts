@@ -1,4 +1,4 @@
-/** What must hold for a node's files of cold values once the faults and the writes have ended. */
+/** The conditions that a node's files of cold values must meet once the faults and the writes have ended. */
 import type { SimNode } from "../sim-node.ts";
 import type { ColdWatch } from "./cold-watch.ts";
 import { COLD_DIRECTORY, segmentPath } from "./segment-paths.ts";
@@ -15,7 +15,7 @@ export class SettledFiles {
     this.#watch = watch;
   }
 
-  /** Returns what does not hold yet, or null. It makes the node read each segment, which repairs latent damage. */
+  /** Describes an unmet condition, or returns null. It makes the node read each segment, which repairs latent corruption. */
   flawOf(node: SimNode): string | null {
     if (node.replica === null) return `liveness: ${node.label} is down`;
     return this.#unreadable(node) ?? this.#waste(node);

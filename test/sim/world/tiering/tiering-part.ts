@@ -40,7 +40,7 @@ export class TieringPart {
     this.#victim = shape.hasVictim ? options.prng.pick(options.nodes) : null;
   }
 
-  /** The majority that remains beside a broken minority could have no intact copy of a segment. */
+  /** If a minority stayed broken, the remaining majority might have no intact copy of a segment. */
   get needsAllNodes(): boolean {
     return this.#victim !== null;
   }
@@ -64,7 +64,7 @@ export class TieringPart {
     this.#clients.nodeDied(node);
   }
 
-  /** Returns what does not hold yet, or null. */
+  /** Describes an unmet condition, or returns null. */
   unsettled(): string | null {
     if (!this.#clients.isIdle) return "liveness: a request for a cold value did not end";
     const { nodes, scheduler } = this.#options;
@@ -92,7 +92,7 @@ export class TieringPart {
     }
   }
 
-  /** Proposes the settings whenever the leader has others, and starts the clients once they are in effect. */
+  /** Proposes the settings whenever the leader's differ, and starts the clients once they are in effect. */
   #configure(): void {
     const { nodes, scheduler } = this.#options;
     scheduler.after(SETTINGS_RETRY_MS, () => this.#configure());
