@@ -146,7 +146,8 @@ describe("valid passwords are accepted", () => {
     await ok("ACL", "SETUSER", "plain", `<${second}`);
     await ok("ACL", "SETUSER", "hashed", `!${sha256(hashed)}`, `>${hashed}`);
     await logIn("hashed", hashed);
-    expect(await onNewConnection(["HELLO", "2", "AUTH", "plain", plain])).not.toContain("WRONGPASS");
+    const [hello] = await onNewConnection(["HELLO", "2", "AUTH", "plain", plain]);
+    expect(hello).not.toContain("WRONGPASS");
   });
 
   it("from CONFIG SET requirepass", async () => {

@@ -127,9 +127,13 @@ export class NeededValues {
     // After SWAPDB, the later commands of an entry find other values than they would now.
     const runsOthers = command.group === "scripting" || isImportCommand(command);
     if (runsOthers || command.name === "swapdb" || hasPatterns) this.isIncomplete = true;
-    if (keyspace.cold.movesPages && MOVING_STUBS.has(command.name)) return;
+    // A later command may read a value that was moved without being read.
+    const moves = keyspace.cold.movesPages && MOVING_STUBS.has(command.name);
     withDatabase(keyspace, database, () =>
-      forEachColdKey(keyspace, command, argv, (ref) => this.add(ref)),
+      forEachColdKey(keyspace, command, argv, (ref) => {
+        if (moves) this.isIncomplete = true;
+        else this.add(ref);
+      }),
     );
   }
 

@@ -64,7 +64,7 @@ describe("the values that are loaded for an entry", () => {
     for (const line of ["SET a x", "MSET a x b y", "DEL a b", "EXPIRE a 5", "SETNX a x"]) {
       expect(foreseen(node, line), line).toEqual([0, false]);
     }
-    expect(foreseen(node, "RENAME a b")).toEqual([0, false]);
+    expect(foreseen(node, "RENAME a b")).toEqual([0, true]);
   });
 
   it("end at NEEDED_BYTES_MAX, which only the first may exceed", () => {
