@@ -1,4 +1,4 @@
-/** The alert rules say what they are meant to say, by Prometheus' own word for it; and the manual knows each of them. */
+/** Runs the tests of the alert rules with Prometheus' promtool, and checks that the manual explains every alert. */
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -15,7 +15,7 @@ const BACKUP_TESTS = "ferrite-backup-alerts-tests.yaml";
 const backupTests = readFileSync(join(folder, BACKUP_TESTS), "utf8");
 const alerts = [...rules.matchAll(/^ +- alert: (\w+)$/gm)].map(([, name = ""]) => name);
 
-/** Debian's package prometheus has it. In CI it must be there: a test that is always skipped proves nothing. */
+/** promtool is in Debian's prometheus package. CI requires it, so that these tests are not always skipped. */
 const isMissing = spawnSync("promtool", ["--version"]).error !== undefined;
 const mayBeSkipped = process.env["CI"] !== "true";
 
@@ -27,12 +27,12 @@ function testRules(directory: string, file = "ferrite-alerts-tests.yaml"): strin
   return stdout + stderr;
 }
 
-test.skipIf(isMissing && mayBeSkipped)("promtool finds the rules as their tests want them", () => {
+test.skipIf(isMissing && mayBeSkipped)("the alert rules pass their promtool tests", () => {
   expect(testRules(folder, BACKUP_TESTS)).toMatch(/SUCCESS\s*$/);
   expect(testRules(folder)).toMatch(/SUCCESS\s*$/);
 });
 
-test.skipIf(isMissing && mayBeSkipped)("canary: promtool notices a rule that says nothing", () => {
+test.skipIf(isMissing && mayBeSkipped)("canary: promtool detects a rule that never fires", () => {
   const tree = new PlantedTree();
   tree.write("ferrite-alerts.yaml", rules.replace("ferrite_disk_short == 1", "vector(0) > 1"));
   tree.write("ferrite-alerts-tests.yaml", tests);

@@ -7,23 +7,23 @@ import { repository } from "./planted-tree.ts";
 
 const page = readFileSync(join(repository, "ARCHITECTURE.md"), "utf8");
 
-/** Where names on the page begin: the root, a package, a group of the node. */
-const BEGINNINGS = ["", "packages", "packages/node", "packages/node/src", "packages/acl/src"];
+/** The folders that paths on the page may be relative to. */
+const BASE_FOLDERS = ["", "packages", "packages/node", "packages/node/src", "packages/acl/src"];
 
-/** Files that a text names and that are nowhere. A bare name may also lie beside the file named before it. */
+/** Returns the files that a text names but that do not exist. A name may also be relative to the previously named file's folder. */
 function missingFiles(text: string): string[] {
   const missing: string[] = [];
-  let beside = "";
+  let previousFolder = "";
   for (const [, name] of text.matchAll(/`([\w./-]+\.(?:ts|md))`/g)) {
-    const folders = [beside, ...BEGINNINGS];
-    const found = folders.map((folder) => posix.join(folder, name)).find(isThere);
+    const folders = [previousFolder, ...BASE_FOLDERS];
+    const found = folders.map((folder) => posix.join(folder, name)).find(exists);
     if (found === undefined) missing.push(name);
-    else beside = posix.dirname(found);
+    else previousFolder = posix.dirname(found);
   }
   return missing;
 }
 
-function isThere(path: string): boolean {
+function exists(path: string): boolean {
   return existsSync(join(repository, path));
 }
 
@@ -40,11 +40,11 @@ test("ARCHITECTURE.md draws the layers that the boundary check enforces", () => 
 });
 
 describe("Files that ARCHITECTURE.md names", () => {
-  test("are there", () => {
+  test("exist", () => {
     expect(missingFiles(page)).toEqual([]);
   });
 
-  test("would be missed if they were not", () => {
+  test("canary: are reported when they do not exist", () => {
     expect(missingFiles("`packages/raft/src/types.ts`, `ready.ts`, `gone.ts`")).toEqual([
       "gone.ts",
     ]);

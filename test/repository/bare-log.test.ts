@@ -5,7 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { expect, it, onTestFinished } from "vitest";
 import { BareLog } from "../bench/bare/log.ts";
 
-it("a bare node syncs once for a batch, and not for a round that brings none", async () => {
+it("the benchmark's bare node syncs once per batch, and not for a round without a batch", async () => {
   const folder = mkdtempSync(join(tmpdir(), "ferrite-bare-"));
   const path = join(folder, "log");
   const durableCounts: number[] = [];

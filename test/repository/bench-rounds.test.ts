@@ -6,7 +6,7 @@ import { wakeupRows } from "../bench/rows/wakeup-rows.ts";
 import type { Side } from "../bench/rows/row.ts";
 import { fullSettings } from "../bench/settings.ts";
 
-/** Who was measured, and the pauses between in ms. */
+/** The measured servers in order, and the pauses between them in ms. */
 const steps = vi.hoisted((): (string | number)[] => []);
 vi.mock("node:timers/promises", () => ({
   setTimeout: (pauseMs: number) => Promise.resolve(steps.push(pauseMs)),
@@ -20,14 +20,14 @@ function side(peer: PeerName): Side {
   };
 }
 
-it("a peer is measured when the other has come to rest, whichever goes first", async () => {
+it("the benchmark waits for one server to become idle before it measures the other, in either order", async () => {
   const row = { ...wakeupRows[0], ours: side("ferrite"), theirs: side("etcd") };
   const settings = { ...fullSettings, rounds: 2, uncountedRounds: 0, settleMs: 40, warmupMs: 10 };
   await measureRow(row, new PeerSet("unused"), settings, () => undefined);
   expect(steps).toEqual(["ferrite", 30, "etcd", "etcd", 30, "ferrite"]);
 });
 
-it("a node has begun to collect its garbage before it is taken to be at rest", () => {
-  // The moment in which its load ends is none of rest.
+it("the benchmark's settling time is long enough for an idle node to start garbage collection", () => {
+  // The interval in which the load stops does not count as idle.
   expect(fullSettings.settleMs).toBeGreaterThan((REST_MOMENTS + 1) * MOMENT_MS);
 });

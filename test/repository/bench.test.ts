@@ -22,12 +22,12 @@ const job: LoadJob = {
   seed: 1,
 };
 
-describe("Replies are counted", () => {
+describe("ReplyCounter", () => {
   const stream = Buffer.from(
     "+OK\r\n$3\r\n\r\nx\r\n$-1\r\n:1\r\n:0\r\n-ERR no\r\n$0\r\n\r\n_\r\n*0\r\n*2\r\n*1\r\n$1\r\na\r\n*-1\r\n:0\r\n",
   );
 
-  test.each([stream.length, 7, 2, 1])("in chunks of %i bytes", (chunkBytes) => {
+  test.each([stream.length, 7, 2, 1])("counts replies that arrive in chunks of %i bytes", (chunkBytes) => {
     const counter = new ReplyCounter();
     let replies = 0;
     for (let at = 0; at < stream.length; at += chunkBytes) {
@@ -40,14 +40,14 @@ describe("Replies are counted", () => {
     expect(counter.firstError).toBe("ERR no");
   });
 
-  test("and half a reply is none", () => {
+  test("does not count an incomplete reply", () => {
     const half = Buffer.from("$3\r\nab");
     expect(new ReplyCounter().push(half, half.length)).toBe(0);
   });
 });
 
-describe("A unit of requests", () => {
-  test("is a SET whose key changes in place", () => {
+describe("RequestUnit", () => {
+  test("encodes a SET whose key is overwritten in place", () => {
     const unit = new RequestUnit(job);
     unit.setKey(0, 4711);
     expect(unit.bytes.toString()).toBe(
@@ -56,7 +56,7 @@ describe("A unit of requests", () => {
     expect(unit.replyCount).toBe(1);
   });
 
-  test("is any command, with the number wherever it wants one", () => {
+  test("encodes any command, with the key number at every {n}", () => {
     const command = ["ZADD", "z", "{n}", "member:{n}"];
     const unit = new RequestUnit({ ...job, kind: "command", command, pipeline: 2 });
     unit.setKey(0, 12);
@@ -66,7 +66,7 @@ describe("A unit of requests", () => {
     expect(unit.bytes.toString()).toBe(one("000000000012") + one("000000000345"));
   });
 
-  test("waits for a replica once behind all its SETs", () => {
+  test("appends one WAIT after all its SETs", () => {
     const unit = new RequestUnit({ ...job, kind: "setWait", pipeline: 2 });
     unit.setKey(1, 7);
     const text = unit.bytes.toString();
@@ -76,13 +76,13 @@ describe("A unit of requests", () => {
     expect([unit.replyCount, unit.operations]).toEqual([3, 2]);
   });
 
-  test("is a GET without a value", () => {
+  test("encodes a GET, which has no value", () => {
     const unit = new RequestUnit({ ...job, kind: "get" });
     expect(unit.bytes.toString()).toBe("*2\r\n$3\r\nGET\r\n$16\r\nkey:000000000000\r\n");
   });
 });
 
-test("Keys in order come once each; keys drawn come again by the same seed and cover the range", () => {
+test("Sequential keys occur once each; random keys repeat for the same seed and cover the range", () => {
   const order = keysInOrder(2);
   expect([order.next(), order.next(), order.next()]).toEqual([0, 1, -1]);
   const first = keysDrawn(10, 5);
@@ -104,13 +104,13 @@ test("A percentile is off by at most two percent", () => {
   expect(histogram.maxMs).toBe(10);
 });
 
-test("The median of an even count lies between the two in the middle", () => {
+test("The median of an even number of values is the mean of the two middle ones", () => {
   expect(median([9, 1, 5])).toBe(5);
   expect(median([4, 1, 3, 2])).toBe(2.5);
   expect(median([])).toBeNaN();
 });
 
-test("Byte fields of Protocol Buffers are read as they were written", () => {
+test("Byte fields of Protocol Buffers survive a round trip", () => {
   const long = Buffer.alloc(300, 7);
   const fields = decodeFields(encodeByteFields([Buffer.from("key"), long]));
   expect(fields).toEqual(
@@ -123,20 +123,20 @@ test("Byte fields of Protocol Buffers are read as they were written", () => {
   expect(() => decodeFields(Buffer.from([8, 0x96]))).toThrow("cut off");
 });
 
-test("A flood logs in, keeps its rate whatever the server does, and counts refusals", async () => {
-  const heard: string[] = [];
+test("SteadyGenerator logs in, keeps its rate regardless of the replies, and counts error replies", async () => {
+  const received: string[] = [];
   const server = createServer((socket) => {
     socket.on("error", () => undefined);
     socket.on("data", (bytes: Buffer) => {
       const requests = bytes.toString().split("*").slice(1);
-      heard.push(...requests);
+      received.push(...requests);
       const replies = requests.map((text) => (text.includes("flooder") ? "+OK" : "-NOPERM no"));
       socket.write(replies.map((reply) => `${reply}\r\n`).join(""));
     });
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const { port } = server.address() as AddressInfo;
-  // Time passes only as it is looked at, so that a machine that stands still takes nothing from the rate.
+  // The clock advances only when it is read, so that a stalled machine does not lower the rate.
   let nowMs = 0;
   vi.spyOn(performance, "now").mockImplementation(() => (nowMs += 20));
   const result = await new SteadyGenerator({
@@ -148,8 +148,8 @@ test("A flood logs in, keeps its rate whatever the server does, and counts refus
     login: { user: "flooder", password: "x" },
   }).run();
   server.close();
-  const keys = heard.filter((text) => text.includes("GET"));
-  expect(heard.length - keys.length).toBe(2);
+  const keys = received.filter((text) => text.includes("GET"));
+  expect(received.length - keys.length).toBe(2);
   expect(new Set(keys).size).toBe(keys.length);
   expect(result.errorReplies).toBeGreaterThan(keys.length / 2);
   expect(result.sentPerSecond).toBeGreaterThan(300);

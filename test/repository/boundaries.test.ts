@@ -10,14 +10,14 @@ function check(tree: PlantedTree) {
   return tree.run(GATE, "--root", tree.root);
 }
 
-test("A tree in the right order passes and the allowed imports are printed", () => {
+test("A tree that respects the layers passes, and the allowed imports are printed", () => {
   const { exitCode, output } = check(plantPackages(new PlantedTree()));
   expect(output).toContain("cli      may import node, acl");
   expect(output).toMatch(/boundaries: 0 imports in \d+ files, 0 not allowed/);
   expect(exitCode).toBe(0);
 });
 
-describe("An import against the order is found", () => {
+describe("An import that violates the layers is reported", () => {
   test.each([
     ["raft/src/a.ts", `import { x } from "@ferrite/storage";`, "not declared"],
     ["raft/src/a.ts", `import { readFileSync } from "node:fs";`, "pure"],
@@ -48,7 +48,7 @@ describe("An import against the order is found", () => {
     expect(checkBoundaries(tree.root).problems).toEqual([expect.stringContaining(reason)]);
   });
 
-  test("and the gate fails", () => {
+  test("and the check fails", () => {
     const tree = plantPackages(new PlantedTree());
     tree.write("packages/raft/src/a.ts", `import "node:fs";\n`);
     const { exitCode, output } = check(tree);
@@ -57,24 +57,24 @@ describe("An import against the order is found", () => {
   });
 });
 
-describe("A circle is found, types included", () => {
+describe("An import cycle is reported, even of type imports", () => {
   const types = (file: string): string => `import type { T } from "${file}";\nexport type { T };\n`;
 
   test.each([
     ["between folders", { "user/a.ts": "../certs/b.ts", "certs/c.ts": "../user/d.ts" }, "cli/src"],
     ["between files", { "user/a.ts": "./b.ts", "user/b.ts": "./a.ts" }, "cli/src/user"],
     [
-      "of a folder and a file beside it",
+      "between a folder and a sibling file",
       { "world.ts": "./user/a.ts", "user/b.ts": "../world.ts" },
       "cli/src",
     ],
     [
-      "in a folder of a folder",
+      "between nested folders",
       { "user/x/a.ts": "../y/b.ts", "user/y/b.ts": "../x/c.ts" },
       "cli/src/user",
     ],
     [
-      "of three",
+      "of three folders",
       { "a/a.ts": "../b/a.ts", "b/b.ts": "../c/a.ts", "c/c.ts": "../a/b.ts" },
       "cli/src",
     ],
@@ -88,7 +88,7 @@ describe("A circle is found, types included", () => {
     expect(exitCode).toBe(1);
   });
 
-  test("and of those that hang together the shortest is told, with its imports", () => {
+  test("and of overlapping cycles the shortest is reported, with its imports", () => {
     const tree = plantPackages(new PlantedTree());
     const folder = "packages/storage/src/disk";
     tree.write(`${folder}/a.ts`, types("./b.ts")).write(`${folder}/b.ts`, types("./c.ts"));
@@ -98,7 +98,7 @@ describe("A circle is found, types included", () => {
     ]);
   });
 
-  test("but imports that all go one way are none", () => {
+  test("but imports in only one direction are not a cycle", () => {
     const tree = plantPackages(new PlantedTree());
     tree.write("packages/cli/src/user/a.ts", types("../certs/b.ts") + types("./b.ts"));
     tree.write("packages/cli/src/user/b.ts", types("../certs/b.ts"));
@@ -106,7 +106,7 @@ describe("A circle is found, types included", () => {
   });
 });
 
-test("A dependency that the order forbids is found in package.json already", () => {
+test("A forbidden dependency is reported in package.json, even without an import", () => {
   const manifest = { name: "@ferrite/acl", dependencies: { "@ferrite/node": "workspace:*" } };
   const tree = plantPackages(new PlantedTree());
   tree.write("packages/acl/package.json", JSON.stringify(manifest));
@@ -115,13 +115,13 @@ test("A dependency that the order forbids is found in package.json already", () 
   ]);
 });
 
-test("Checking no file at all is a failure, not a success", () => {
+test("The check fails if it finds no files", () => {
   const { exitCode, output } = check(new PlantedTree());
   expect(output).toContain("nothing was checked");
   expect(exitCode).toBe(1);
 });
 
-test("Words in comments and strings are no imports", () => {
+test("Import statements in comments and strings are ignored", () => {
   const text = [
     "/* import a from 'a'; */",
     "// import b from 'b'",

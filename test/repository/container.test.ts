@@ -1,4 +1,4 @@
-/** What goes into the container image is enough to run, and its health check tells the truth. */
+/** The container image has everything needed to run, and its health check is accurate. */
 import { isAscii } from "node:buffer";
 import { execFile, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -19,7 +19,7 @@ const { version } = JSON.parse(
   readFileSync(new URL("../../package.json", import.meta.url), "utf8"),
 ) as { readonly version: string };
 const folder = fileURLToPath(new URL("../../deploy/docker", import.meta.url));
-/** Only root can change what the root folder is. */
+/** chroot needs root. */
 const isRoot = process.geteuid?.() === 0;
 
 function checkHealth(port: number): Promise<{ readonly code: number; readonly text: string }> {
@@ -32,7 +32,7 @@ function checkHealth(port: number): Promise<{ readonly code: number; readonly te
   });
 }
 
-test("the health check passes with 200 only, and says why it does not", async () => {
+test("the health check passes only on status 200, and otherwise prints the reason", async () => {
   let answer = "";
   const server = createServer((socket) => socket.once("data", () => socket.end(answer)));
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
@@ -57,7 +57,7 @@ function makeImage(): string {
   return image;
 }
 
-test.runIf(isRoot)("the program runs with nothing but what is in the image", async () => {
+test.runIf(isRoot)("the program runs with only the files in the image", async () => {
   const image = makeImage();
   const printed = execFileSync("chroot", [image, "/usr/local/bin/ferrite", "--version"], {
     encoding: "utf8",
@@ -70,7 +70,7 @@ test.runIf(isRoot)("the program runs with nothing but what is in the image", asy
 });
 
 test.runIf(isRoot)(
-  "a node of the image's files serves all of the console, and stems words",
+  "a node that runs from the image's files serves every file of the console, and stems words",
   async () => {
     const image = makeImage();
     const [port, httpPort] = await freePorts(2);
@@ -84,7 +84,7 @@ test.runIf(isRoot)(
     ];
     const program = join(image, "usr/local/lib/ferrite/bin.js");
     const node = spawn(process.execPath, [program, "start", ...words], { stdio: "ignore" });
-    const ended = once(node, "exit");
+    const exited = once(node, "exit");
     const get = async (path: string): Promise<string> =>
       await (await fetch(`http://127.0.0.1:${httpPort}${path}`)).text();
     try {
@@ -104,24 +104,24 @@ test.runIf(isRoot)(
       client.close();
     } finally {
       node.kill("SIGKILL");
-      await ended;
+      await exited;
     }
   },
 );
 
-test.runIf(isRoot)("the image has every file that the program names, in ASCII", () => {
+test.runIf(isRoot)("the image has every file that the program references, all in ASCII", () => {
   const program = join(makeImage(), "usr/local/lib/ferrite");
   const names = new Set(["bin.js"]);
   for (const name of names) {
     const text = readFileSync(join(program, name));
-    // One other character doubles the memory that V8 needs for the file's source text.
+    // A single non-ASCII character doubles the memory that V8 needs for the file's source text.
     expect(isAscii(text), name).toBe(true);
     for (const [, other = ""] of text.toString().matchAll(/"\.\/([\w-]+\.js)"/g)) names.add(other);
   }
   expect(names).toContain("gossip-worker.js");
 });
 
-test("compose.yaml mounts files that are there", () => {
+test("compose.yaml mounts only files that exist", () => {
   const { services } = parse(readFileSync(join(folder, "compose.yaml"), "utf8"), {
     merge: true,
   }) as { readonly services: Readonly<Record<string, { readonly volumes: readonly string[] }>> };
@@ -138,6 +138,6 @@ test.each([
   ["docker/compose.yaml", `ferrite:${version}}`],
   ["helm/ferrite/Chart.yaml", `appVersion: ${version}`],
   ["kubernetes/base/kustomization.yaml", `newTag: ${version} `],
-])("%s is about this version", (file, words) => {
+])("%s names the current version", (file, words) => {
   expect(readFileSync(join(folder, "..", file), "utf8")).toContain(words);
 });

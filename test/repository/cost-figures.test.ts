@@ -6,11 +6,11 @@ import { WORKLOADS } from "../bench/cost/workloads.ts";
 
 const RECORDED = { instructions: 1000, allocatedBytes: 100 };
 
-it("accepts a fall of a cost, and a rise of 3%", () => {
+it("accepts a lower cost, and a rise of 3%", () => {
   expect(rises(RECORDED, { instructions: 1030, allocatedBytes: 50 })).toEqual([]);
 });
 
-it("reports each cost that has risen by more, or has no figure", () => {
+it("reports each cost that has risen by more than 3%, and a workload without recorded figures", () => {
   expect(rises(RECORDED, { instructions: 1031, allocatedBytes: 104 })).toEqual([
     "instructions rose from 1000 to 1031",
     "allocatedBytes rose from 100 to 104",

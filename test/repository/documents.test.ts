@@ -1,4 +1,4 @@
-/** What the pages of the repository point at is there, in the repository. */
+/** Everything that the repository's Markdown pages refer to exists in the repository. */
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, normalize } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -9,13 +9,13 @@ import { listFiles } from "../../scripts/source-files.ts";
 const root = fileURLToPath(new URL("../..", import.meta.url));
 const pages = listFiles(root, ".", [".md"]);
 
-/** Links of the text outside of code: `[text](target)`. */
+/** The targets of all links (`[text](target)`) outside code. */
 function linksOf(page: string): readonly string[] {
   const prose = page.replaceAll(/^(```|~~~)[\s\S]*?^\1/gm, "").replaceAll(/`[^`\n]*`/g, "code");
   return [...prose.matchAll(/\]\(([^()\s]+)\)/g)].map(([, target = ""]) => target);
 }
 
-/** The anchors that headings get where pages are shown: small letters, hyphens for blanks, no punctuation. */
+/** The anchors of the rendered headings: lower case, with hyphens for spaces and no punctuation. */
 function anchorsOf(page: string): readonly string[] {
   const prose = page.replaceAll(/^(```|~~~)[\s\S]*?^\1/gm, "");
   return [...prose.matchAll(/^#{1,6} (.+)$/gm)].map(([, title = ""]) => {
@@ -24,34 +24,34 @@ function anchorsOf(page: string): readonly string[] {
   });
 }
 
-function isThere(from: string, target: string, read: (path: string) => string | null): boolean {
+function linkResolves(from: string, target: string, read: (path: string) => string | null): boolean {
   if (/^[a-z]+:/.test(target)) return true;
   const [path = "", anchor] = target.split("#");
   const page = read(path === "" ? from : normalize(join(dirname(from), path)));
   return page !== null && (anchor === undefined || anchorsOf(page).includes(anchor));
 }
 
-/** Our files that a page names: `decoder.ts`, `engine/resp/decoder.ts`. */
+/** The repository files that a page names, such as `decoder.ts` or `engine/resp/decoder.ts`. */
 function filesNamedIn(page: string): readonly string[] {
   return [...page.matchAll(/`([\w@][\w@./-]*\.(?:ts|mjs|md))`/g)].map(([, name = ""]) => name);
 }
 
-/** Numbers and papers that the reader would have to look up elsewhere. */
+/** Issue numbers and sections of papers, which the reader would have to look up elsewhere. */
 const CITED_ELSEWHERE =
   /\/(?:issues|pull)\/\d|\bissues? #?\d|\b(?:thesis|paper)\b[^.]*\b\d+\.\d|\b(?:section|figure) \d/i;
 
 function readPage(path: string): string | null {
-  const place = join(root, path);
-  if (!existsSync(place)) return null;
-  return path.endsWith(".md") ? readFileSync(place, "utf8") : "";
+  const fullPath = join(root, path);
+  if (!existsSync(fullPath)) return null;
+  return path.endsWith(".md") ? readFileSync(fullPath, "utf8") : "";
 }
 
-test.each(pages)("the links of %s lead somewhere", (path) => {
-  const broken = linksOf(readPage(path) ?? "").filter((link) => !isThere(path, link, readPage));
+test.each(pages)("%s has no broken links", (path) => {
+  const broken = linksOf(readPage(path) ?? "").filter((link) => !linkResolves(path, link, readPage));
   expect(broken).toEqual([]);
 });
 
-test("files that pages name are there, under the names that they have today", () => {
+test("every file that a page names exists under that name", () => {
   const files = listFiles(root, ".", [".ts", ".mjs", ".md"]);
   const lost = pages.flatMap((path) => {
     const names = filesNamedIn(readPage(path) ?? "");
@@ -61,7 +61,7 @@ test("files that pages name are there, under the names that they have today", ()
   expect(lost).toEqual([]);
 });
 
-test("no page rests on issue numbers, or on sections of papers, that are not here", () => {
+test("no page cites issue numbers or sections of papers", () => {
   expect(pages.length).toBeGreaterThan(20);
   const citing = pages.flatMap((path) => {
     const lines = (readPage(path) ?? "").split("\n");
@@ -95,10 +95,10 @@ test("the index of the manual lists every page", () => {
   expect(listed.toSorted()).toEqual(manual.toSorted());
 });
 
-test("canary: a lost file, a lost heading and a cited number are noticed", () => {
+test("canary: a missing file, a missing heading and a cited number are detected", () => {
   const there = "# One\n\n## Who is `who`, today?\n";
   const read = (path: string): string | null => (path === "docs/there.md" ? there : null);
-  const of = (target: string): boolean => isThere("docs/here.md", target, read);
+  const of = (target: string): boolean => linkResolves("docs/here.md", target, read);
   expect(linksOf("[a](there.md) `[b](code.md)`\n```\n[c](code.md)\n```\n")).toEqual(["there.md"]);
   expect(of("there.md#who-is-who-today") && of("https://example.org/")).toBe(true);
   expect([of("lost.md"), of("there.md#lost")]).toEqual([false, false]);

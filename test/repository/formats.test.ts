@@ -1,4 +1,4 @@
-/** CONTRIBUTING.md says which version each format has, and since which commit: it is so, and none is left out. */
+/** The table of format versions in CONTRIBUTING.md is correct and complete. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -9,21 +9,21 @@ import { listFiles } from "../../scripts/source-files.ts";
 const root = fileURLToPath(new URL("../..", import.meta.url));
 const page = readFileSync(join(root, "CONTRIBUTING.md"), "utf8");
 
-/** Rows of the table: what it is, the file that writes it, its version, the commit. */
+/** A row of the table: the format, the file that writes it, its version and the commit. */
 const ROW = /^\| [^|]+ \| `([^`]+\.ts)` \| (\d+) \| `(?:[0-9a-f]{7}|next)` \|$/gm;
-/** As sources say it: a constant, or the field "format" of a file in JSON. */
+/** How a source file declares a version: as a constant, or as the field "format" of a JSON file. */
 const DECLARED = [
   /\b(?:FORMAT|FORMAT_\w+|formatVersion|VERSION|PROTOCOL_VERSION|\w+_FORMAT_VERSION|FEATURE_LEVEL_MAX) = (\d+);/g,
   /\bformat: z\.(?:literal|union)\(.*\b(\d+)\)/g,
 ];
 
-/** The newest version that a source declares; null when it has none. */
+/** The newest version that a source file declares, or null. */
 function versionIn(source: string): number | null {
   const found = DECLARED.flatMap((pattern) => [...source.matchAll(pattern)]);
   return found.length === 0 ? null : Math.max(...found.map(([, version]) => Number(version)));
 }
 
-test("every format stands in the table with its newest version", () => {
+test("the table lists every format with its newest version", () => {
   const sources = listFiles(root, "packages", [".ts"]).filter((path) => path.includes("/src/"));
   const declared = sources.flatMap((path) => {
     const version = versionIn(readFileSync(join(root, path), "utf8"));

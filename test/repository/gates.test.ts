@@ -7,7 +7,7 @@ import { PlantedTree, repository } from "./planted-tree.ts";
 
 const steps = [...tiers.values()].flat(3);
 
-/** The arguments by which the gate is really run. */
+/** The arguments with which the test tiers run the check. */
 function gateArguments(name: string): [string, ...string[]] {
   const [program, ...args] = steps.find((step) => step.name === name)?.args ?? [];
   if (program === undefined) {
@@ -20,12 +20,12 @@ describe("format", () => {
   test.each([
     ["export const a: number = 1;\n", 0],
     ["export const a : number=1\n", 1],
-  ])("%j ends with %i", (text, exitCode) => {
+  ])("%j exits with %i", (text, exitCode) => {
     const tree = new PlantedTree().write("src/a.ts", text);
     expect(tree.run(...gateArguments("format")).exitCode).toBe(exitCode);
   });
 
-  test("Checking writes nothing", () => {
+  test("The check does not modify files", () => {
     const text = "export const a : number=1\n";
     const tree = new PlantedTree().write("src/a.ts", text);
     tree.run(...gateArguments("format"));
@@ -36,9 +36,9 @@ describe("format", () => {
 describe("types", () => {
   const pure = `{ "extends": "./tsconfig.base.json", "include": ["src"], "compilerOptions": { "rootDir": "src", "outDir": "dist" } }`;
   test.each([
-    ["a right program", "export const a: number = 1;\n", null],
+    ["a correct program", "export const a: number = 1;\n", null],
     ["a wrong type", `export const a: number = "one";\n`, "TS2322"],
-    ["an enum, which type stripping can not run", "export enum A {\n  B,\n}\n", "TS1294"],
+    ["an enum, which type stripping cannot run", "export enum A {\n  B,\n}\n", "TS1294"],
     ["an export without a type", "export const a = [1].map(String);\n", "TS9010"],
     ["a timer in a package without Node's types", "setTimeout(() => {}, 1);\n", "TS2304"],
     ["Node's modules in such a package", `import "node:fs";\n`, "TS2882"],
@@ -60,7 +60,7 @@ describe("knip", () => {
     return tree.write("packages/raft/package.json", member);
   }
 
-  test("A file that nobody imports is found", () => {
+  test("An unused file is reported", () => {
     const tree = plant().write("packages/raft/src/index.ts", "export const a: number = 1;\n");
     tree.write("packages/raft/src/forgotten.ts", "export const b: number = 1;\n");
     const { exitCode, output } = tree.run(...gateArguments("knip"));
@@ -68,7 +68,7 @@ describe("knip", () => {
     expect(exitCode).not.toBe(0);
   });
 
-  test("An export that nobody uses is found", () => {
+  test("An unused export is reported", () => {
     const tree = plant();
     tree.write("packages/raft/src/index.ts", `export { wanted } from "./parts.ts";\n`);
     tree.write(

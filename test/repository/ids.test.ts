@@ -1,4 +1,4 @@
-/** test/ids.md says what ids like R12 stand for: all that are in use, and none that no test shows. */
+/** test/ids.md explains every id in use, such as R12, and lists as tested only ids that a test names. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -11,7 +11,7 @@ const root = fileURLToPath(new URL("../..", import.meta.url));
 const { shown, waiting } = readExplainedIds();
 const explained = new Set([...shown, ...waiting]);
 
-/** This file has ids that stand for nothing. */
+/** This file is excluded, because its ids are only examples. */
 const files = listFiles(root, ".", [".ts", ".md"]).filter((path) => {
   return !path.endsWith("/ids.md") && !path.endsWith("repository/ids.test.ts");
 });
@@ -24,7 +24,7 @@ test("every id in use is explained", () => {
   expect(unknown).toEqual([]);
 });
 
-test("every id that is explained is named by a test, or waits", () => {
+test("every explained id is named by a test or listed as waiting", () => {
   const inTests = new Set([...used].flatMap(([path, ids]) => (isTest(path) ? ids : [])));
   expect(shown.length).toBeGreaterThan(200);
   expect(shown.filter((id) => !inTests.has(id))).toEqual([]);
@@ -32,7 +32,7 @@ test("every id that is explained is named by a test, or waits", () => {
   expect(explained.size).toBe(shown.length + waiting.length);
 });
 
-test("canary: an id is a whole word, and a row of the page has a meaning", () => {
+test("canary: an id must be a whole word, and a table row counts only if it has an explanation", () => {
   expect(idsIn("(F1, F27) R12-late, 0xF1, C350, F271x, C0")).toEqual(["F1", "F27", "R12"]);
   const page =
     "| R01 | a fault |\n| R02 |\n\n## Waiting for what they are about\n\n| S04 | a | b |\n";

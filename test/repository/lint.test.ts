@@ -18,21 +18,21 @@ function plant(files: Readonly<Record<string, string>>): PlantedTree {
   return tree;
 }
 
-test("Code without a fault passes", () => {
+test("Code without violations passes", () => {
   const tree = plant({ "packages/raft/src/a.ts": "export const answer: number = 1;\n" });
   const { exitCode, output } = tree.run(GATE, "--type-aware");
   expect(output).toContain("0 errors");
   expect(exitCode).toBe(0);
 });
 
-describe("A fault is found", () => {
+describe("A violation is reported", () => {
   const impure = {
     clock: ["no-restricted-globals", "export const now: number = Date.now();\n"],
     dice: ["no-restricted-properties", "export const dice: number = Math.random();\n"],
     timer: ["no-restricted-globals", "setTimeout(() => {}, 1);\n"],
     process: ["no-restricted-globals", "export const id: number = process.pid;\n"],
   };
-  const rooms = [
+  const pureModules = [
     "packages/raft/src",
     "packages/storage/src/keyspace",
     "packages/acl/src",
@@ -43,11 +43,11 @@ describe("A fault is found", () => {
   const promise = "async function later(): Promise<void> {}\n";
   const union =
     'export function f(side: "a" | "b"): void {\n  switch (side) {\n    case "a":\n      break;\n  }\n}\n';
-  const faults: [rule: string, path: string, text: string][] = [
-    ...rooms.flatMap((room) =>
+  const violations: [rule: string, path: string, text: string][] = [
+    ...pureModules.flatMap((folder) =>
       Object.entries(impure).map(([name, [rule, text]]): [string, string, string] => [
         rule,
-        `${room}/${name}.ts`,
+        `${folder}/${name}.ts`,
         text,
       ]),
     ),
@@ -69,22 +69,22 @@ describe("A fault is found", () => {
   let exitCode = 0;
 
   beforeAll(() => {
-    const tree = plant(Object.fromEntries(faults.map(([, path, text]) => [path, text])));
+    const tree = plant(Object.fromEntries(violations.map(([, path, text]) => [path, text])));
     const run = tree.run(GATE, "--type-aware", "--format=json");
     exitCode = run.exitCode;
     findings = (JSON.parse(run.output) as { diagnostics: Finding[] }).diagnostics;
   });
 
-  test("and the gate fails", () => {
+  test("and the check fails", () => {
     expect(exitCode).toBe(1);
   });
 
-  test.each(faults)("%s in %s", (rule, path) => {
+  test.each(violations)("%s in %s", (rule, path) => {
     const codes = findings.filter((finding) => finding.filename === path).map(({ code }) => code);
     expect(codes).toContainEqual(expect.stringContaining(`(${rule})`));
   });
 
-  test("but not outside of the rooms that promise to be pure", () => {
+  test("but the purity rules do not apply outside the pure modules", () => {
     const tree = plant({ "packages/node/src/clock.ts": impure.clock[1] });
     expect(tree.run(GATE, "--type-aware").exitCode).toBe(0);
   });

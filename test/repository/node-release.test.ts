@@ -8,11 +8,11 @@ test.each([
   ["24.24.0", false],
   ["25.1.0", false],
   ["26.0.0", true],
-])("Node.js %s is used as it is: %s", (version, usable) => {
+])("Node.js %s is usable without the toolchain's copy: %s", (version, usable) => {
   expect(isUsableRelease(version)).toBe(usable);
 });
 
-test("The release that the toolchain brings is one that is used", () => {
+test("The toolchain's Node.js version is usable", () => {
   const { nodeVersion } = toolchainVersions(repository);
   expect(isUsableRelease(nodeVersion)).toBe(true);
 });

@@ -1,4 +1,4 @@
-/** What deploy/nomad hands to Nomad and to the nodes is understood by both. */
+/** Nomad accepts the jobs in deploy/nomad, and the nodes accept the configuration that the jobs render. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -34,7 +34,7 @@ async function taskOf(...variables: readonly string[]): Promise<Task> {
   return (await groupsOf(...variables))[0].Tasks[0];
 }
 
-/** The job as Nomad would be given it. Nothing is asked of an agent. */
+/** The job's task groups as they would be submitted to Nomad. No agent is contacted. */
 async function groupsOf(...variables: readonly string[]): Promise<readonly Group[]> {
   const words = variables.flatMap((each) => ["-var", each]);
   const { exitCode, output, errorOutput } = await runProgram(nomad!, [
@@ -49,7 +49,7 @@ async function groupsOf(...variables: readonly string[]): Promise<readonly Group
   return Job.TaskGroups;
 }
 
-/** A template with what Nomad tells a task in the places where it asks for it. */
+/** Replaces each `{{ env "NAME" }}` in a template, as Nomad would. */
 function filledIn(template: string, values: Readonly<Record<string, string>>): string {
   return template.replaceAll(/\{\{ env "(\w+)" \}\}/g, (_, name: string) => {
     const value = values[name];
@@ -58,7 +58,7 @@ function filledIn(template: string, values: Readonly<Record<string, string>>): s
   });
 }
 
-const TOLD: Readonly<Record<string, string>> = {
+const TASK_ENVIRONMENT: Readonly<Record<string, string>> = {
   NOMAD_ALLOC_INDEX: "1",
   NOMAD_NAMESPACE: "default",
   NOMAD_JOB_NAME: "ferrite",
@@ -73,18 +73,18 @@ const TOLD: Readonly<Record<string, string>> = {
   ),
 };
 
-test("nomad is there, as CI requires", () => {
+test("nomad is installed in CI", () => {
   expect(process.env["CI"] === "true" ? nomad : "").not.toBeNull();
 });
 
-describe.skipIf(nomad === null)("The job for Nomad", () => {
+describe.skipIf(nomad === null)("The Nomad job", () => {
   it.each([null, 26_380])("starts nodes with valid settings and Sentinel port %s", async (port) => {
     const { Templates } = await taskOf(
       "vault_address=https://vault.example.org:8200",
       `sentinel_port=${port ?? 0}`,
     );
     const template = Templates.find(({ DestPath }) => DestPath.endsWith("/ferrite.conf"));
-    const content = filledIn(template?.EmbeddedTmpl ?? "", TOLD);
+    const content = filledIn(template?.EmbeddedTmpl ?? "", TASK_ENVIRONMENT);
     const host = { hostname: "n", workingDirectory: "/", isTerminal: false };
     const { config, warnings } = parseConfig({ file: { path: "ferrite.conf", content } }, host);
     expect(config).toMatchObject({
@@ -103,7 +103,7 @@ describe.skipIf(nomad === null)("The job for Nomad", () => {
   ])("passes maxdisk=%s to the nodes", async (maxdisk, maxDiskBytes) => {
     const { Templates } = await taskOf(`maxdisk=${maxdisk}`);
     const template = Templates.find(({ DestPath }) => DestPath.endsWith("/ferrite.conf"));
-    const file = { path: "ferrite.conf", content: filledIn(template!.EmbeddedTmpl, TOLD) };
+    const file = { path: "ferrite.conf", content: filledIn(template!.EmbeddedTmpl, TASK_ENVIRONMENT) };
     const host = { hostname: "n", workingDirectory: "/", isTerminal: false };
     expect(parseConfig({ file }, host).config).toMatchObject({ maxDiskBytes });
   });
@@ -128,7 +128,7 @@ describe.skipIf(nomad === null)("The job for Nomad", () => {
     const template = (id: number, file: string): Template | undefined =>
       groups[id].Tasks[0].Templates.find(({ DestPath }) => DestPath.endsWith(file));
     const configOf = (id: number): unknown => {
-      const content = filledIn(template(id, "/ferrite.conf")!.EmbeddedTmpl, TOLD);
+      const content = filledIn(template(id, "/ferrite.conf")!.EmbeddedTmpl, TASK_ENVIRONMENT);
       const host = { hostname: "n", workingDirectory: "/", isTerminal: false };
       return parseConfig({ file: { path: "ferrite.conf", content } }, host).config;
     };
@@ -151,7 +151,7 @@ describe.skipIf(nomad === null)("The job for Nomad", () => {
     const textOf = (id: number, file: string): string =>
       groups[id].Tasks[0].Templates.find(({ DestPath }) => DestPath.endsWith(file))!.EmbeddedTmpl;
     const configOf = (id: number): unknown => {
-      const file = { path: "ferrite.conf", content: filledIn(textOf(id, "/ferrite.conf"), TOLD) };
+      const file = { path: "ferrite.conf", content: filledIn(textOf(id, "/ferrite.conf"), TASK_ENVIRONMENT) };
       const host = { hostname: "n", workingDirectory: "/", isTerminal: false };
       return parseConfig({ file }, host).config;
     };
@@ -176,7 +176,7 @@ describe.skipIf(nomad === null)("The job for Nomad", () => {
     ]);
   });
 
-  it("restarts no node for a certificate, and has certificate and key from one answer", async () => {
+  it("restarts no node when a certificate changes, and takes certificate and key from one Vault response", async () => {
     const { Templates } = await taskOf();
     const secrets = Templates.filter(({ DestPath }) => DestPath.includes("SECRETS"));
     expect(new Set(secrets.map(({ ChangeMode }) => ChangeMode))).toEqual(new Set(["noop"]));
@@ -186,7 +186,7 @@ describe.skipIf(nomad === null)("The job for Nomad", () => {
     ]);
   });
 
-  it("fetches what every authority has revoked, not only the one that issues now", async () => {
+  it("fetches the revocation list of every CA, not only of the current issuer", async () => {
     const { Templates } = await taskOf();
     const lists = Templates.find(({ DestPath }) => DestPath.endsWith("/crl.pem"));
     expect(lists?.EmbeddedTmpl).toMatch(/range secrets "ferrite-pki\/issuers"/);
@@ -209,7 +209,7 @@ describe.skipIf(nomad === null)("The job for Nomad", () => {
     expect(errorOutput).toContain("must start with s3://");
   });
 
-  it("is written as `nomad fmt` writes it", async () => {
+  it("is formatted as `nomad fmt` requires", async () => {
     expect(await runProgram(nomad!, ["fmt", "-check", JOB, BACKUP_JOB])).toMatchObject({
       exitCode: 0,
     });
@@ -217,7 +217,7 @@ describe.skipIf(nomad === null)("The job for Nomad", () => {
 });
 
 describe("The scripts for Vault and volumes", () => {
-  it.each(SCRIPTS)("%s explains itself, also to who says nothing", async (script) => {
+  it.each(SCRIPTS)("%s prints its usage for --help and when run without arguments", async (script) => {
     const asked = await runProgram(script, ["--help"]);
     expect(asked).toMatchObject({ exitCode: 0, output: expect.stringContaining("Usage:") });
     expect(await runProgram(script, [])).toMatchObject({ exitCode: 1, output: asked.output });
@@ -234,8 +234,8 @@ describe("The scripts for Vault and volumes", () => {
   );
 });
 
-/** A Vault that has all mounts and answers nothing else: `vault` as the script calls it. */
-const SILENT_VAULT = `#!/bin/sh
+/** A fake `vault` command that lists and tunes mounts, and fails every other call with a connection error. */
+const UNREACHABLE_VAULT = `#!/bin/sh
 echo "$*" >> "$0.calls"
 case "$2" in
   list) echo '{ "ferrite-pki/": {} }' ;;
@@ -244,11 +244,11 @@ case "$2" in
 esac
 `;
 
-test("a Vault that does not answer is not taken for one without an authority", async () => {
+test("an unreachable Vault is not mistaken for one without a CA", async () => {
   const folder = mkdtempSync(join(tmpdir(), "ferrite-vault-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const vault = join(folder, "vault");
-  writeFileSync(vault, SILENT_VAULT, { mode: 0o755 });
+  writeFileSync(vault, UNREACHABLE_VAULT, { mode: 0o755 });
   const environment = {
     VAULT_ADDR: "https://vault.example.org:8200",
     PATH: `${folder}:${process.env["PATH"]}`,
@@ -258,6 +258,6 @@ test("a Vault that does not answer is not taken for one without an authority", a
   expect(readFileSync(`${vault}.calls`, "utf8")).not.toContain("generate");
 });
 
-test("the job has no password and no token in it", () => {
+test("the job contains no password or token", () => {
   expect(readFileSync(JOB, "utf8")).not.toMatch(/requirepass|auth-token|>\w/);
 });

@@ -1,4 +1,4 @@
-/** What goes into the package that others install: shown a small workspace of two packages. */
+/** Tests the assembly of the published package on a small workspace of two packages. */
 import { spawnSync } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
@@ -60,7 +60,7 @@ describe("The package", () => {
     );
   });
 
-  test("lists what it imports, no more and no less, in the versions of our packages", () => {
+  test("must list exactly the dependencies that it imports, in the versions that our packages use", () => {
     const manifest = (dependencies: Record<string, string>) => ({
       name: "planted",
       version: "1.0.0",
@@ -77,10 +77,10 @@ describe("The package", () => {
   });
 });
 
-describe("The program of the package", () => {
+describe("The package's launcher", () => {
   const program = join(repository, "scripts/package/ferrite.cjs");
 
-  test.each(["0.12.18", "18.20.8"])("says what to do on Node.js %s", (version) => {
+  test.each(["0.12.18", "18.20.8"])("names the required version when run on Node.js %s", (version) => {
     const pretend = `Object.defineProperty(process.versions, "node", { value: "${version}" });`;
     const script = `${pretend} require(${JSON.stringify(program)});`;
     const { status, stderr } = spawnSync(process.execPath, ["-e", script], { encoding: "utf8" });
@@ -88,7 +88,7 @@ describe("The program of the package", () => {
     expect(status).toBe(1);
   });
 
-  test("says so when it was installed without being compiled", () => {
+  test("reports that it was installed without being compiled", () => {
     tree.write("scripts/package/ferrite.cjs", readFileSync(program, "utf8"));
     const copy = join(tree.root, "scripts/package/ferrite.cjs");
     const { status, stderr } = spawnSync(process.execPath, [copy, "dev"], { encoding: "utf8" });

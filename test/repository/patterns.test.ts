@@ -1,4 +1,7 @@
-/** A regular expression that tries a long text again from every place holds a node for minutes; in apply, every node, and at each start. */
+/**
+ * A regular expression that takes quadratic time can block a node for minutes on a long input. During apply it blocks every node, and
+ * does so again at each restart.
+ */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -10,13 +13,13 @@ import { listFiles } from "../../scripts/source-files.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
-/** They only ever see short texts. */
-const OF_SHORT_TEXTS: readonly string[] = [
-  // The name of the node itself.
+/** Slow patterns that are allowed because their input is always short. */
+const SHORT_INPUT_PATTERNS: readonly string[] = [
+  // Matches only the node's own name.
   String.raw`packages/node/src/config/founders.ts: ^([^.]*?)(?:0|[1-9]\d*)(\..*)?$`,
 ];
 
-/** Those in a source whose time can grow faster than the text. */
+/** The patterns in a source file whose running time can grow faster than the input. */
 function slowPatterns(source: string): readonly string[] {
   const slow: string[] = [];
   const visit = (node: unknown): void => {
@@ -36,10 +39,10 @@ test("the product has no pattern that takes quadratic time", { timeout: 120_000 
   const slow = sources.flatMap((path) =>
     slowPatterns(readFileSync(join(root, path), "utf8")).map((pattern) => `${path}: ${pattern}`),
   );
-  expect(slow).toEqual(OF_SHORT_TEXTS);
+  expect(slow).toEqual(SHORT_INPUT_PATTERNS);
 });
 
-test("canary: digits that two parts can take, and a run that is looked for from every place", () => {
+test("canary: detects digits that two quantifiers can both match, and a repetition that is retried at every position", () => {
   const source = String.raw`const all: RegExp[] = [/^\d+\.?\d*$/, /0+$/, /^\d+(?:\.\d*)?$/, /(?<!0)0+$/];`;
   expect(slowPatterns(source)).toEqual([String.raw`^\d+\.?\d*$`, "0+$"]);
 });

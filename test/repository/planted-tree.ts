@@ -7,10 +7,10 @@ import { afterAll } from "vitest";
 
 import { folderRules } from "../../scripts/boundaries/rules.ts";
 
-/** Folder of the repository. */
+/** The repository's root folder. */
 export const repository = fileURLToPath(new URL("../..", import.meta.url));
 
-/** The configuration that the gates read; a planted tree is judged by the real one. */
+/** The checks' real configuration files, which are copied into every planted tree. */
 const CONFIGURATION = [".oxlintrc.json", ".oxfmtrc.json", "tsconfig.base.json", "knip.jsonc"];
 
 const planted: string[] = [];
@@ -26,8 +26,8 @@ export interface GateRun {
 }
 
 /**
- * A small tree with the layout of this one, in a folder of its own, removed after the tests of the file. It
- * starts without a fault; a test plants one and expects the gate to find it.
+ * A small temporary tree with this repository's layout, removed after the file's tests. It starts without violations. A test plants one
+ * and expects the check to report it.
  */
 export class PlantedTree {
   readonly root: string;
@@ -39,7 +39,7 @@ export class PlantedTree {
       copyFileSync(join(repository, file), join(this.root, file));
     }
     symlinkSync(join(repository, "node_modules"), join(this.root, "node_modules"));
-    // Without it the gates would follow the link and judge what others wrote.
+    // Without this, the checks would follow the link and inspect third-party code.
     writeFileSync(join(this.root, ".gitignore"), "node_modules\n");
   }
 
@@ -50,12 +50,12 @@ export class PlantedTree {
     return this;
   }
 
-  /** Runs a program of Node.js in the tree; `program` is a path in the repository. */
+  /** Runs a Node.js script in the tree. `program` is relative to the repository. */
   run(program: string, ...args: readonly string[]): GateRun {
     const result = spawnSync(process.execPath, [join(repository, program), ...args], {
       cwd: this.root,
       encoding: "utf8",
-      // The gate must not take itself for a part of the test run that asks.
+      // A minimal environment, so that the check does not inherit the variables of this test run.
       env: { PATH: process.env["PATH"], HOME: process.env["HOME"], NO_COLOR: "1" },
       timeout: 250_000,
     });

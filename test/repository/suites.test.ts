@@ -40,7 +40,7 @@ describe("A vitest suite", () => {
       "a.test.ts": `test("a", () => {});\ntest("b", () => expect(1).toBe(2));\ntest.skip("c", () => {});\n`,
     });
     expect(result).toMatchObject({ passed: 1, failed: 1, skipped: 1 });
-    // What failed and why is said again behind all suites.
+    // The summary after all suites repeats each failure and its reason.
     expect(describeResults([result])).toMatch(/a\.test\.ts: b\n.*expected 1 to be 2/);
   });
 
@@ -72,7 +72,7 @@ describe("A vitest suite", () => {
     expect(describeResults([result])).toContain("outside of any test: lost");
   });
 
-  test("fails when a group can not be prepared, and says which and why", async () => {
+  test("fails when a beforeAll hook throws, and names the group and the error", async () => {
     const result = await runSuite({
       "a.test.ts": `import { beforeAll, describe } from "vitest";\ntest("a", () => {});\ndescribe("group", () => {\n  beforeAll(() => { throw new Error("no server"); });\n  test("b", () => {});\n});\n`,
     });
@@ -98,7 +98,7 @@ describe("A program", () => {
     expect(result).toMatchObject({ passed, failed });
   });
 
-  test("that exceeds its time is ended and fails", async () => {
+  test("that exceeds its timeout is killed and fails", async () => {
     const { root } = new PlantedTree();
     const step = programStep(["--eval", "setInterval(() => {}, 1000)"], 200);
     const result = await runStep(root, step, new ResultFile(root, false), quiet);
@@ -106,13 +106,13 @@ describe("A program", () => {
   });
 });
 
-test("A step beside others is as nice as it says, and the same counts", async () => {
+test("A step runs with its niceness added to the runner's, and its result counts as usual", async () => {
   const tree = new PlantedTree();
   const { root } = tree;
-  // Somebody may have given the test another one since it began.
+  // Compare with the parent's current priority, which may have changed since the test began.
   const compare =
     "const { getPriority } = require('node:os'); process.exitCode = getPriority() === Math.min(19, getPriority(process.ppid) + 3) ? 0 : 1";
-  // It begins before its priority is set, and is told by a file when that is done.
+  // The process starts before its priority is set, so it waits for a file that is written afterwards.
   const waiting = `const look = setInterval(() => { if (!require('node:fs').existsSync('begun')) return; clearInterval(look); ${compare} }, 5)`;
   const step = { ...programStep(["--eval", waiting], 30_000), niceness: 3 };
   const running = runStep(root, step, new ResultFile(root, false), quiet);
@@ -123,7 +123,7 @@ test("A step beside others is as nice as it says, and the same counts", async ()
   expect(failed).toBe(getPriority() === constants.priority.PRIORITY_LOW ? 0 : 1);
 });
 
-test("The last line is the sum, and a second run adds to the first", () => {
+test("The last line has the totals, and an appending run adds to the previous results", () => {
   const { root } = new PlantedTree();
   const counts = { skipped: 0, durationMs: 1, failures: [] };
   new ResultFile(root, false).add({ name: "a", passed: 2, failed: 0, ...counts });

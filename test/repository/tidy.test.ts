@@ -7,7 +7,7 @@ import { PlantedTree } from "./planted-tree.ts";
 const GATE = "scripts/tidy.ts";
 const longest = "export {};\n".repeat(FILE_LINES_MAX);
 
-test("A tree that keeps the rules passes", () => {
+test("A tree that follows the rules passes", () => {
   const tree = new PlantedTree().write("a.md", "# Title\n\n```sh\n# comment\n```\n");
   tree.write("src/a.ts", longest).write("a.bin", "x".repeat(BLOB_SIZE_BYTES_MAX));
   const { exitCode, output } = tree.run(GATE, "--root", tree.root);
@@ -15,12 +15,12 @@ test("A tree that keeps the rules passes", () => {
   expect(exitCode).toBe(0);
 });
 
-test("The data of the README's single node is no part of the tree; a folder of that name elsewhere is", () => {
+test("The top-level data folder of the README's single node is ignored, but a data folder elsewhere is checked", () => {
   const tree = new PlantedTree().write("data/log/1.log", "x").write("test/data/log/1.log", "x");
   expect(checkTidiness(tree.root).problems).toEqual([expect.stringMatching(/^test\/data\/log/)]);
 });
 
-describe("A broken rule is found", () => {
+describe("A violated rule is reported", () => {
   const unfinished = ["TO", "DO"].join("");
   const focused = ["test", "only"].join(".");
   const folder = ["", "tmp", "data"].join("/");
@@ -43,7 +43,7 @@ describe("A broken rule is found", () => {
     expect(checkTidiness(tree.root).problems).toEqual([expect.stringContaining(`(${rule})`)]);
   });
 
-  test("and the gate fails", () => {
+  test("and the check fails", () => {
     const tree = new PlantedTree().write("a.md", "no title\n");
     const { exitCode, output } = tree.run(GATE, "--root", tree.root);
     expect(output).toContain("1 problems");

@@ -21,7 +21,7 @@ test("Every test file runs in some tier, and .ci/run runs none twice", () => {
   expect(quick.filter((file) => ci.includes(file))).toEqual([]);
 });
 
-test("A property runs in the quick tier, and again in the long tier", () => {
+test("A property test runs in the quick tier, and again in the long tier", () => {
   const property = "packages/acl/test/rules.property.test.ts";
   expect(filesOfTier("quick")).toContain(property);
   expect(filesOfTier("long")).toContain(property);

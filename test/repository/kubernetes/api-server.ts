@@ -20,7 +20,7 @@ export class ApiServer {
   readonly #token = randomBytes(16).toString("hex");
   #url = "";
 
-  /** Resolves when it answers. */
+  /** Resolves when the server is ready. */
   static async start(): Promise<ApiServer> {
     const server = new ApiServer();
     try {
@@ -32,14 +32,14 @@ export class ApiServer {
     }
   }
 
-  /** What the server says of an object that it would create or change, asked as Helm 4 does; nothing is stored. */
-  async judge(manifest: Manifest): Promise<string> {
+  /** Dry-runs a server-side apply, as Helm 4 uses it, and returns the output. Nothing is stored. */
+  async dryRunApply(manifest: Manifest): Promise<string> {
     const file = join(this.#folder, `${randomBytes(6).toString("hex")}.json`);
     writeFileSync(file, JSON.stringify(manifest));
     return await this.#kubectl("apply", "--server-side", "--dry-run=server", "--filename", file);
   }
 
-  /** Makes a namespace whose pods have to keep to the restricted standard. */
+  /** Creates a namespace that enforces the restricted Pod Security Standard. */
   async makeNamespace(name: string): Promise<void> {
     const labels = { "pod-security.kubernetes.io/enforce": "restricted" };
     const file = join(this.#folder, "namespace.json");
@@ -86,8 +86,8 @@ export class ApiServer {
 
   async close(): Promise<void> {
     for (const child of this.#processes.toReversed()) {
-      const ended = new Promise((resolve) => child.once("exit", resolve));
-      if (child.exitCode === null && child.kill("SIGKILL")) await ended;
+      const exited = new Promise((resolve) => child.once("exit", resolve));
+      if (child.exitCode === null && child.kill("SIGKILL")) await exited;
     }
     rmSync(this.#folder, { recursive: true, force: true, maxRetries: 10 });
   }
@@ -119,7 +119,7 @@ export class ApiServer {
       "initial-advertise-peer-urls": peer,
       "initial-cluster": `default=${peer}`,
     });
-    // It makes the certificate of its port by itself; a key is needed for the accounts of services, which nobody asks for.
+    // The server generates its own TLS certificate. It requires a key for service accounts, so that certificate's key is reused.
     const key = at("api/apiserver.key");
     const issuer = "https://kubernetes.default.svc";
     this.#run("kube-apiserver", {
@@ -147,17 +147,17 @@ export class ApiServer {
   }
 
   async #ready(): Promise<void> {
-    for (const endMs = Date.now() + START_TIMEOUT_MS; ;) {
+    for (const deadlineMs = Date.now() + START_TIMEOUT_MS; ;) {
       const answer = await this.#kubectl("get", "--raw", "/readyz");
       if (answer === "ok") return;
-      const isOver = this.#processes.some(({ exitCode }) => exitCode !== null);
-      if (isOver || Date.now() > endMs)
+      const hasExited = this.#processes.some(({ exitCode }) => exitCode !== null);
+      if (hasExited || Date.now() > deadlineMs)
         throw new Error(`the API server did not come up: ${answer}`);
       await pause(100);
     }
   }
 
-  /** What it prints, on either output: refusals too. */
+  /** Returns kubectl's stdout and stderr, even if it fails. */
   #kubectl(...args: readonly string[]): Promise<string> {
     const config = ["--kubeconfig", join(this.#folder, "kubeconfig")];
     return new Promise((resolve) => {

@@ -1,4 +1,4 @@
-/** Both ways to install Ferrite on Kubernetes give the same, and a real API server takes it. */
+/** The Helm chart and the Kustomize folders render the same manifests, and a real API server accepts them. */
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -10,12 +10,12 @@ import { ApiServer } from "./api-server.ts";
 import { canNotRun, environmentOf, renderChart, renderFolder, type Manifest } from "./programs.ts";
 
 const NAMESPACE = "ferrite";
-/** What Helm writes on everything. */
+/** The labels that Helm adds to every object. */
 const HELMS_LABELS = ["app.kubernetes.io/managed-by", "app.kubernetes.io/version", "helm.sh/chart"];
-/** Kinds of other projects, which a bare server does not know. */
-const ELSEWHERE = /cert-manager\.io|monitoring\.coreos\.com/;
+/** API groups of other projects, which a plain API server does not know. */
+const THIRD_PARTY_GROUPS = /cert-manager\.io|monitoring\.coreos\.com/;
 
-/** With the Secrets that people bring. */
+/** Values that use existing Secrets. */
 const BASE = ["auth.existingSecret=ferrite-auth", "tls.existingSecret=ferrite-tls"];
 const STANDARD = ["auth.existingSecret=ferrite-auth"];
 const COMPLETE = [
@@ -34,10 +34,10 @@ const COMPLETE = [
 const OTHER_REGION =
   "otherRegions[0].name=ferrite-west,otherRegions[0].domain=west.local,otherRegions[0].cidr=10.1.0.0/16";
 
-/** That the chart sets too. */
+/** Settings that the chart also sets itself. */
 const OWN_SETTINGS = ["settings.maxmemory=100mb", "settings.tls-auth-clients=yes"];
 
-/** By kind and name, without what does not matter: the order of lists that are read by name, and who has written it. */
+/** Indexes the manifests by kind and name, and normalizes irrelevant differences: the order of lists, and Helm's labels. */
 function comparable(manifests: readonly Manifest[]): Readonly<Record<string, unknown>> {
   const entries = manifests.map((manifest) => {
     const { kind, metadata } = manifest;
@@ -77,7 +77,7 @@ function sorted(value: unknown): unknown {
   return Object.fromEntries(entries.map(([name, each]) => [name, sorted(each)]));
 }
 
-/** The pod that a StatefulSet makes. */
+/** The pod that a StatefulSet would create. */
 function podOf(manifests: readonly Manifest[]): Manifest & { spec: Record<string, unknown> } {
   const set = manifests.find(({ kind }) => kind === "StatefulSet");
   if (set === undefined) throw new Error("there is no StatefulSet");
@@ -104,13 +104,13 @@ function configOf(set: Manifest): NodeConfig {
   return parseConfig({ environment: environmentOf(set, pod, "10.0.0.1") }, host).config;
 }
 
-describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
+describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
   test.each([
     ["base", BASE],
     ["overlays/standard", STANDARD],
     ["overlays/openshift", [...STANDARD, "arbitraryUser=true"]],
     ["overlays/complete", COMPLETE],
-  ])("say the same as the chart: %s", (folder, values) => {
+  ])("are identical to the chart's: %s", (folder, values) => {
     const fromFolder = comparable(renderFolder(folder));
     expect(Object.keys(fromFolder).length).toBeGreaterThan(7);
     expect(comparable(renderChart(...values).map(withoutReleaseScope))).toEqual(fromFolder);
@@ -126,7 +126,7 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
   });
 
   test.each(["shards=2", "sentinel.enabled=true"])(
-    "clusterDomain is in every name: %s",
+    "clusterDomain is used in every DNS name: %s",
     (value) => {
       const chart = JSON.stringify(renderChart(value, "clusterDomain=example.org"));
       expect(chart).toContain("svc.example.org:6379");
@@ -222,19 +222,19 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
     );
   });
 
-  test("settings come to the node as they are written, whatever YAML takes them for", () => {
+  test("settings reach the node in its own syntax, whatever type YAML gives them", () => {
     const chart = renderChart("settings.lease-reads=true", "settings.log-cache-bytes=134217728");
     const container = containerOf(chart);
     expect(container.env).toContainEqual({ name: "FERRITE_LEASE_READS", value: "yes" });
     expect(container.env).toContainEqual({ name: "FERRITE_LOG_CACHE_BYTES", value: "134217728" });
   });
 
-  test("a setting takes the place of the chart's own, and no variable stands twice", () => {
+  test("a setting overrides the chart's own value, and no variable is defined twice", () => {
     const { env } = containerOf(renderChart(...OWN_SETTINGS));
     const named = (name: string): readonly unknown[] => env.filter((each) => each.name === name);
     expect(named("FERRITE_MAXMEMORY")).toEqual([{ name: "FERRITE_MAXMEMORY", value: "100mb" }]);
     expect(named("FERRITE_TLS_AUTH_CLIENTS")).toMatchObject([{ value: "yes" }]);
-    // Kubernetes fills in what stands before.
+    // Kubernetes expands only variables that are defined earlier.
     expect(env[0].name).toBe("POD_IP");
   });
 
@@ -248,7 +248,7 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
     expect(renderChart(...BASE, "maxdisk=null")).toEqual(renderChart(...BASE));
   });
 
-  test.each(["yes", "true"])("with http-tls %s probes and Prometheus speak TLS", (value) => {
+  test.each(["yes", "true"])("with http-tls %s, probes and Prometheus use TLS", (value) => {
     const chart = renderChart(`settings.http-tls=${value}`, "monitoring.enabled=true");
     const probe = { httpGet: { scheme: "HTTPS" } };
     expect(containerOf(chart)).toMatchObject({
@@ -261,7 +261,7 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
     });
   });
 
-  test("clients reach the semantic cache through the Service, and the policy lets them", () => {
+  test("clients reach the semantic cache through the Service, and the network policy allows it", () => {
     const chart = renderChart("answers.enabled=true", "http.tokensSecret=ferrite-http");
     expect(containerOf(chart)).toMatchObject({
       env: expect.arrayContaining([{ name: "FERRITE_ANSWERS_PORT", value: "3000" }]),
@@ -300,7 +300,7 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
     expect(Object.hasOwn(spec as object, "sessionAffinityConfig")).toBe(affinity === "ClientIP");
   });
 
-  test("the values of a release that knew nothing of the semantic cache give what they gave", () => {
+  test("values from a release without the semantic cache render the same manifests", () => {
     expect(renderChart(...BASE, "answers=null", "semanticCache=null")).toEqual(
       renderChart(...BASE),
     );
@@ -309,7 +309,7 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
   test.each([
     "metricsNamespaces=null",
     String.raw`metricsNamespaces.kubernetes\.io/metadata\.name=null`,
-  ])("no namespace for metrics is none, not all: %s", (value) => {
+  ])("an empty namespace selector for metrics admits no namespace rather than all: %s", (value) => {
     const policies = renderChart(`networkPolicy.${value}`).filter(
       ({ kind }) => kind === "NetworkPolicy",
     );
@@ -342,7 +342,7 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
     ["replica=5", "replica"],
     ["replicas=many", "replicas"],
     ["resources.limits.memory=plenty", "specify it in Gi or Mi"],
-  ])("values that make no sense are refused by name: %s", (value, name) => {
+  ])("invalid values are refused with an error that names the problem: %s", (value, name) => {
     expect(() => renderChart(value)).toThrow(name);
   });
 
@@ -411,7 +411,7 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
     });
 
     test.each([1, 2])(
-      "lowering the count to %i under Argo CD takes nothing from a shard",
+      "lowering the count to %i under Argo CD deletes no object of a shard",
       (count) => {
         const before = comparable(renderChart(...values, "shards=3"));
         const after = comparable(renderChart(...values, `shards=${count}`));
@@ -420,7 +420,7 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
             metadata: { annotations: { "argocd.argoproj.io/sync-options": "Prune=false" } },
           });
         }
-        // No further shard uses these.
+        // Only the first shard uses these.
         const changed = Object.keys(after).filter(
           (name) => !isDeepStrictEqual(before[name], after[name]),
         );
@@ -428,7 +428,7 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
       },
     );
 
-    test("the nodes understand their environment, and a higher count restarts no further shard", () => {
+    test("the nodes accept their environment, and adding a shard restarts no shard other than the first", () => {
       const setsOf = (count: number): Manifest[] =>
         renderChart(...values, `shards=${count}`).filter(({ kind }) => kind === "StatefulSet");
       const [first, further] = setsOf(2);
@@ -443,12 +443,12 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
       expect(setsOf(3)[1]).toEqual(further);
     });
 
-    test("the values of a release that had no shards give one", () => {
+    test("values from a release without shards render one shard", () => {
       expect(renderChart(...BASE, "shards=null")).toEqual(renderChart(...BASE));
     });
   });
 
-  describe("before an API server", () => {
+  describe("against a real API server", () => {
     let server: ApiServer;
     beforeAll(async () => {
       server = await ApiServer.start();
@@ -458,34 +458,34 @@ describe.skipIf(canNotRun)("The manifests for Kubernetes", () => {
 
     test.each([
       ["the chart", () => renderChart(...COMPLETE)],
-      ["the chart with all that it makes itself", () => renderChart("service.type=LoadBalancer")],
-      ["the chart with settings that it has too", () => renderChart(...OWN_SETTINGS)],
+      ["the chart with its generated Secrets", () => renderChart("service.type=LoadBalancer")],
+      ["the chart with overridden settings", () => renderChart(...OWN_SETTINGS)],
       ["the chart without resources", () => renderChart("resources=null")],
       ["the chart with shards", () => renderChart(...STANDARD, "shards=3")],
       [
         "the chart with another region",
         () => renderChart(OTHER_REGION, "region=east,join=ferrite"),
       ],
-      ["the folder", () => renderFolder("overlays/complete")],
-    ])("are taken: %s", async (_name, render) => {
-      const known = render().filter(({ apiVersion }) => !ELSEWHERE.test(apiVersion));
-      const answers = await Promise.all(
+      ["the Kustomize folder", () => renderFolder("overlays/complete")],
+    ])("are accepted: %s", async (_name, render) => {
+      const known = render().filter(({ apiVersion }) => !THIRD_PARTY_GROUPS.test(apiVersion));
+      const outputs = await Promise.all(
         known.map(({ metadata, ...rest }) =>
-          server.judge({ ...rest, metadata: { ...metadata, namespace: NAMESPACE } }),
+          server.dryRunApply({ ...rest, metadata: { ...metadata, namespace: NAMESPACE } }),
         ),
       );
-      for (const answer of answers)
-        expect(answer).toMatch(/^\S+ serverside-applied \(server dry run\)$/);
+      for (const output of outputs)
+        expect(output).toMatch(/^\S+ serverside-applied \(server dry run\)$/);
     });
 
-    test("make pods that keep to the restricted standard", async () => {
+    test("define pods that meet the restricted Pod Security Standard", async () => {
       const pod = podOf(renderChart(...COMPLETE));
-      expect(await server.judge(pod)).toBe("pod/ferrite-0 serverside-applied (server dry run)");
-      expect(await server.judge(backupPodOf(renderChart(...COMPLETE)))).toBe(
+      expect(await server.dryRunApply(pod)).toBe("pod/ferrite-0 serverside-applied (server dry run)");
+      expect(await server.dryRunApply(backupPodOf(renderChart(...COMPLETE)))).toBe(
         "pod/backup serverside-applied (server dry run)",
       );
       const asRoot = { ...pod, spec: { ...pod.spec, securityContext: { runAsUser: 0 } } };
-      expect(await server.judge(asRoot)).toContain('violates PodSecurity "restricted');
+      expect(await server.dryRunApply(asRoot)).toContain('violates PodSecurity "restricted');
     });
   });
 });

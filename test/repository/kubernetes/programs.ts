@@ -1,4 +1,4 @@
-/** The programs that the manifests are for. In CI they must be there: a test that is always skipped proves nothing. */
+/** Helpers that run the Kubernetes tools. CI requires the tools, so that these tests are not always skipped. */
 import { execFileSync, spawnSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { parseAllDocuments } from "yaml";
@@ -25,13 +25,13 @@ function print(program: string, args: readonly string[]): string {
 }
 
 function manifestsIn(text: string): readonly Manifest[] {
-  // As Kubernetes reads it: 0440 is an octal number.
+  // Kubernetes reads YAML 1.1, in which 0440 is an octal number.
   return parseAllDocuments(text, { version: "1.1" })
     .map((document) => document.toJS() as Manifest | null)
     .filter((manifest) => manifest !== null);
 }
 
-/** @param values `name=value` each */
+/** @param values each in the form `name=value` */
 export function renderChart(...values: readonly string[]): readonly Manifest[] {
   return renderRelease("ferrite", ...values);
 }
@@ -63,7 +63,7 @@ export function environmentOf(set: Manifest, pod: string, address: string): Reco
   );
 }
 
-/** @param folder below deploy/kubernetes */
+/** @param folder relative to deploy/kubernetes */
 export function renderFolder(folder: string): readonly Manifest[] {
   return manifestsIn(print("kubectl", ["kustomize", `deploy/kubernetes/${folder}`]));
 }

@@ -107,7 +107,7 @@ test.skipIf(canNotRun)(
         );
       }
     };
-    /** As `kubectl exec` would run it. */
+    /** Runs `ferrite` with the pod's environment, as `kubectl exec` would. */
     const exec = async (pod: string, ...words: readonly string[]): Promise<string> => {
       const environment = pods.get(pod)!.env;
       const result = await runProgram(process.execPath, [FERRITE, ...words], { environment });
