@@ -78,7 +78,7 @@ export class LaunchedFerrite {
   /** Sends the signal and waits for the exit. */
   async end(signal: NodeJS.Signals): Promise<void> {
     this.#child.kill(signal);
-    await until("ferrite has ended", () => this.#hasEnded, STOP_TIMEOUT_MS);
+    await until("ferrite has exited", () => this.#hasEnded, STOP_TIMEOUT_MS);
   }
 
   get #hasEnded(): boolean {
@@ -87,9 +87,9 @@ export class LaunchedFerrite {
 
   async #ready(httpPort: number): Promise<void> {
     const isReady = async (): Promise<boolean> => {
-      if (this.#hasEnded) throw new Error("ferrite has ended");
-      const answer = await fetch(`http://127.0.0.1:${httpPort}/readyz`).catch(() => null);
-      return answer?.status === 200;
+      if (this.#hasEnded) throw new Error("ferrite has exited");
+      const response = await fetch(`http://127.0.0.1:${httpPort}/readyz`).catch(() => null);
+      return response?.status === 200;
     };
     try {
       await until(`the node with HTTP port ${httpPort} is ready`, isReady, READY_TIMEOUT_MS);

@@ -1,9 +1,9 @@
 #!/bin/bash
-# A machine of its own for what a manual shows, made inside new namespaces: machine.sh FOLDER CHECKOUT
+# Sets up an isolated machine for the manual's commands, inside new namespaces: machine.sh FOLDER CHECKOUT
 #
-# It sees the system as it is, and whatever is written, wherever, lies in FOLDER's memory and is gone with the last process.
-# The loopback interface is its own, so that every port is free; the addresses that manuals use for other hosts are here too.
-# Then reads commands as shell.sh does.
+# It sees the host's files. All writes go to an overlay on a tmpfs at FOLDER, which disappears with the last process.
+# It has its own loopback interface, so every port is free. That interface also has the addresses that the manual uses for other hosts.
+# Finally it runs shell.sh, which reads the commands.
 set -e
 folder=$1 checkout=$2
 
@@ -11,7 +11,7 @@ mount -t tmpfs tmpfs "$folder"
 mkdir "$folder"/{root,written,written/system,written/checkout,work,work/system,work/checkout}
 layers() { echo "lowerdir=$1,upperdir=$folder/written/$2,workdir=$folder/work/$2"; }
 mount -t overlay -o "$(layers / system)" overlay "$folder/root"
-# The checkout may lie on a file system of its own.
+# The checkout may be on a separate file system.
 mkdir -p "$folder/root$checkout"
 mount -t overlay -o "$(layers "$checkout" checkout)" overlay "$folder/root$checkout"
 mount -t proc proc "$folder/root/proc"

@@ -45,7 +45,7 @@ export class Machine {
     const answer = await this.#answers.next();
     clearTimeout(timer);
     if (answer.done === true) {
-      throw new Error(`no end within ${timeoutMs} ms: ${command}\n${this.#errors}`);
+      throw new Error(`did not finish within ${timeoutMs} ms: ${command}\n${this.#errors}`);
     }
     const [exitCode = "", output = "", errorOutput = ""] = answer.value.split(" ");
     const text = (encoded: string): string => Buffer.from(encoded, "base64").toString();
@@ -53,10 +53,10 @@ export class Machine {
   }
 
   async close(): Promise<void> {
-    const ended = new Promise((resolve) => this.#child.once("close", resolve));
+    const closed = new Promise((resolve) => this.#child.once("close", resolve));
     if (this.#child.exitCode === null && this.#child.signalCode === null) {
       this.#child.kill("SIGKILL");
-      await ended;
+      await closed;
     }
     rmdirSync(this.#folder);
   }

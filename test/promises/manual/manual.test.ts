@@ -1,4 +1,4 @@
-/** Every command that the README and the pages under docs/ show does what the page says, as typed. */
+/** Every command in the README and under docs/ runs verbatim and behaves as its page says. */
 import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -51,14 +51,14 @@ async function problemsOf(text: string, reader: Reader, page = ""): Promise<stri
 }
 
 describe.skipIf(!canHaveMachine())("The manual", () => {
-  it.each(PAGES)("shows commands that do what it says: %s", async (page) => {
+  it.each(PAGES)("shows commands that behave as described: %s", async (page) => {
     const text = readFileSync(join(ROOT, page), "utf8");
     const problems = await problemsOf(text, READERS[page] ?? {}, page);
-    // Reports show the message whole, and of a list that something is in it.
+    // Reports abbreviate an array but print the message in full, so the problems are passed as the message too.
     expect(problems, problems.join("\n")).toEqual([]);
   });
 
-  it("would be told what is wrong on a page", async () => {
+  it("canary: the errors on a planted page are reported", async () => {
     const page = [
       "# Planted",
       "```sh",
@@ -98,26 +98,26 @@ describe.skipIf(!canHaveMachine())("The manual", () => {
     const lacks = { kubectl: "no cluster", nomad: "was taken off the page" };
     const problems = await problemsOf(page.join("\n"), { scenes, lacks });
     expect(problems).toEqual([
-      'line 5: pwd: answered "/etc" and not "/srv"',
-      expect.stringMatching(/^line 9: ferrite certs shwo: ended with 1: error: unknown command/),
+      'line 5: pwd: printed "/etc" instead of "/srv"',
+      expect.stringMatching(/^line 9: ferrite certs shwo: exited with 1: error: unknown command/),
       expect.stringMatching(/^line 10: echo ERR no such thing: was refused/),
       "line 12: echo yes: was not denied: yes",
       `line 14: echo '{"error":"no"}': was refused: {"error":"no"}`,
-      expect.stringMatching(/^line 20: cat <<'END' && false\ntwo lines\nEND: ended with 1/),
-      "line 29: true: after it: broken\n",
-      "is not on the page any more: ferrite gone",
-      "is not on the page any more: nomad",
+      expect.stringMatching(/^line 20: cat <<'END' && false\ntwo lines\nEND: exited with 1/),
+      'line 29: true: its "after" command failed: broken\n',
+      "listed in readers.ts but no longer on the page: ferrite gone",
+      "listed in readers.ts but no longer on the page: nomad",
     ]);
   });
 
-  it.each(PAGES)("has its commands for shards in blocks that are run: %s", (page) => {
+  it.each(PAGES)("shows its shard commands in code blocks that this test runs: %s", (page) => {
     const text = readFileSync(join(ROOT, page), "utf8");
     const run = shownCommands(text).map((command) => command.text);
     const shown = text.match(/(?<=^ *)ferrite (?:shard |.*--shard).*?(?= +#|$)/gm) ?? [];
     expect(shown.filter((line) => !run.some((command) => command.includes(line)))).toEqual([]);
   });
 
-  it("has every page that somebody reads", () => {
+  it("has every page that READERS lists", () => {
     expect(Object.keys(READERS).filter((page) => !PAGES.includes(page))).toEqual([]);
   });
 });

@@ -41,7 +41,7 @@ export async function readPage(machine: Machine, page: string, reader: Reader): 
   const { has = "", lacks = {}, scenes = {} } = reader;
   const prepared = await machine.run(has, COMMAND_TIMEOUT_MS);
   if (prepared.exitCode !== 0) {
-    return [`what the reader has can not be had: ${prepared.output}${prepared.errorOutput}`];
+    return [`the page's setup script failed: ${prepared.output}${prepared.errorOutput}`];
   }
   const commands = shownCommands(page);
   const unused = new Set(Object.keys(lacks));
@@ -54,7 +54,7 @@ export async function readPage(machine: Machine, page: string, reader: Reader): 
   }
   const shown = new Set(commands.map(({ text }) => text));
   const leftOver = [...Object.keys(scenes).filter((text) => !shown.has(text)), ...unused];
-  return [...problems, ...leftOver.map((text) => `is not on the page any more: ${text}`)];
+  return [...problems, ...leftOver.map((text) => `listed in readers.ts but no longer on the page: ${text}`)];
 }
 
 async function problemOf(
@@ -65,14 +65,14 @@ async function problemOf(
   if (scene.notRun !== undefined) return null;
   if (scene.before !== undefined) {
     const before = await machine.run(scene.before, COMMAND_TIMEOUT_MS);
-    if (before.exitCode !== 0) return `before it: ${before.output}${before.errorOutput}`;
+    if (before.exitCode !== 0) return `its "before" command failed: ${before.output}${before.errorOutput}`;
   }
-  const answer = await machine.run(asTyped(text, scene), COMMAND_TIMEOUT_MS);
+  const result = await machine.run(asTyped(text, scene), COMMAND_TIMEOUT_MS);
   const problem =
-    scene.isRefused === true ? refusalMissing(answer) : manualMismatch(comment, answer);
+    scene.isRefused === true ? refusalMissing(result) : manualMismatch(comment, result);
   if (problem !== null || scene.after === undefined) return problem;
   const after = await machine.run(scene.after, COMMAND_TIMEOUT_MS);
-  return after.exitCode === 0 ? null : `after it: ${after.output}${after.errorOutput}`;
+  return after.exitCode === 0 ? null : `its "after" command failed: ${after.output}${after.errorOutput}`;
 }
 
 function refusalMissing({ exitCode, output }: Answer): string | null {

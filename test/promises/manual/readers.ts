@@ -52,10 +52,10 @@ eventually() {
 
 const SUITE: Scene = { notRun: "a suite itself, run by npm test or npm run test:long" };
 const NO_VAULT: Scene = { notRun: "HashiCorp Vault is not on this machine" };
-const NO_SYSTEMD: Scene = { notRun: "this machine is not run by systemd" };
+const NO_SYSTEMD: Scene = { notRun: "this machine does not run systemd" };
 const NO_REGISTRY: Scene = { notRun: "there is no package registry on this machine" };
 const NO_DOCKER = "there is no container engine on this machine";
-const NO_KUBERNETES = "there is no cluster behind this machine; deploy/kubernetes/try has one";
+const NO_KUBERNETES = "this machine has no Kubernetes cluster; deploy/kubernetes/try has one";
 const PASSPHRASE = "made-up-test-passphrase";
 
 /**

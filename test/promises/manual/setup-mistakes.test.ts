@@ -125,7 +125,7 @@ describe.skipIf(!canHaveMachine())("A cluster with TLS and users", { timeout: TI
     expect(text).toMatch(/w2 is a member, but .* cannot connect to it at 10\.1\.0\.2:16379 /);
   });
 
-  it("has a doctor that does not advise starting a member that cannot be dialed", async () => {
+  it("gets no advice from the doctor to start a running member that cannot be dialed", async () => {
     await succeeds(`stop 10.1.0.2; start w2 10.1.0.2 --node-address ""`);
     await expect
       .poll(async () => (await doctor()).filter(({ state }) => state === "error"), {
@@ -145,7 +145,7 @@ describe.skipIf(!canHaveMachine())("A cluster with TLS and users", { timeout: TI
     expect(await succeeds("ferrite member add w1 w2 --learner")).toContain("add w2: done");
   });
 
-  it("has a doctor that reports a standby's certificate without its address", async () => {
+  it("gets a report from the doctor if a standby's certificate lacks its address", async () => {
     const uncovered = async (options = ""): Promise<Finding[]> =>
       (await doctor(options)).filter(({ check }) => check === "certificate-address");
     const expected = [{ symptom: expect.stringContaining("of w1 does not cover 10.1.0.1") }];

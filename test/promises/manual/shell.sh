@@ -1,8 +1,8 @@
 #!/bin/bash
-# Reads commands, one a line in base64, and answers each with a line: exit code, output and error output in base64. What a
-# command changes in the shell (directory, variables) holds for the next.
+# Reads one base64-encoded command per line. For each it prints a line with the exit code, and stdout and stderr in base64.
+# Shell state (directory, variables) carries over to the next command.
 
-# begin SIGN COMMAND: starts a command that goes on, and waits until it has printed SIGN.
+# begin TEXT COMMAND: starts a long-running command, and waits until it has printed TEXT.
 begin() {
   local log
   log=$(mktemp)
@@ -22,14 +22,14 @@ shown() {
     awk -v first="$1" '/^```/ { inside = 0 } inside || ($0 == first && fence) { inside = 1; print } { fence = /^```/ }'
 }
 
-answers=$(mktemp -d)
+results=$(mktemp -d)
 mkdir -p "$HOME"
 cd "$HOME" || exit
 exec 3<&0 4>&1 < /dev/null > /dev/null 2>&1
 set -m
 while read -r command <&3; do
-  base64 -d <<< "$command" > "$answers/command"
+  base64 -d <<< "$command" > "$results/command"
   # shellcheck disable=SC1091
-  . "$answers/command" > "$answers/output" 2> "$answers/errors" 3<&- 4>&-
-  echo "$? $(base64 -w0 "$answers/output") $(base64 -w0 "$answers/errors")" >&4
+  . "$results/command" > "$results/output" 2> "$results/errors" 3<&- 4>&-
+  echo "$? $(base64 -w0 "$results/output") $(base64 -w0 "$results/errors")" >&4
 done

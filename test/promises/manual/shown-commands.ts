@@ -26,7 +26,7 @@ function commandsOf(lines: readonly string[], firstLine: number): ShownCommand[]
   for (const [at, line] of lines.entries()) {
     if (open.length === 0 && /^\s*(#.*)?$/.test(line)) continue;
     open.push(line);
-    if (at + 1 < lines.length && !isWhole(open.join("\n"))) continue;
+    if (at + 1 < lines.length && !isComplete(open.join("\n"))) continue;
     // Only the last line's comment belongs to the command. Earlier comments are left to the shell.
     const { text, comment } = splitComment(line);
     const above = open.slice(0, -1);
@@ -41,7 +41,7 @@ function commandsOf(lines: readonly string[], firstLine: number): ShownCommand[]
 }
 
 /** Asks bash whether a quote, loop or here-document is still open. */
-function isWhole(text: string): boolean {
+function isComplete(text: string): boolean {
   if (/(^|[^\\])\\$/.test(text)) return false;
   const { status, stderr } = spawnSync("bash", ["-n"], { input: text, encoding: "utf8" });
   return status === 0 && stderr === "";

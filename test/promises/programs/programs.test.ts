@@ -1,6 +1,6 @@
 /**
- * Programs that were written for the latest release keep working. What it offered was recorded with that
- * release by `record.ts`, together with what some programs of its time printed.
+ * Programs written for the latest release keep working. `record.ts` recorded that release's public interface and the output of its
+ * sample programs.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -14,7 +14,7 @@ import { runOnNewCluster, surveyOffers, type Survey } from "./survey.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 
-/** What was wrong then and is right now, by the sentence that tells of the loss, each with its reason. */
+/** Intended changes: the message that reports each one, and its reason. */
 const CORRECTED: Readonly<Record<string, string>> = {
   'the command "ferrite.backup|stored" has arity "-3" and not "3"':
     "it also takes the interval of a log archive",
@@ -28,43 +28,43 @@ const AS_IN_REDIS_8 =
 const REPLICA_FIELD =
   /^the report "INFO everything" has lost "(?:master_(?:host|port|link_status|last_io_seconds_ago|sync_in_progress)|slave_\w+|replica_announced)"/;
 
-/** What the programs call besides `ferrite`. */
+/** The tools that the programs need besides `ferrite`. */
 const missing = ["redis-cli", "curl"].filter((name) => findProgram(name) === null);
 const canRun = missing.length === 0 || process.env["CI"] === "true";
 
-let offers: Surface;
+let currentInterface: Surface;
 beforeAll(async () => {
-  if (canRun) offers = await surveyOffers(ROOT);
+  if (canRun) currentInterface = await surveyOffers(ROOT);
 });
 
 describe.skipIf(!canRun)("Programs of the latest release", () => {
   const folder = join(import.meta.dirname, LATEST_RELEASE);
-  const then = JSON.parse(readFileSync(join(folder, "recorded.json"), "utf8")) as Survey;
+  const recorded = JSON.parse(readFileSync(join(folder, "recorded.json"), "utf8")) as Survey;
   let today: Survey;
   beforeAll(async () => {
-    const surface = { ...offers, ...surveySettings(ROOT, folder) };
+    const surface = { ...currentInterface, ...surveySettings(ROOT, folder) };
     today = { surface, printed: await runOnNewCluster(folder, FERRITE) };
   });
 
   it("find every command, option, setting, variable, route, metric and export that they had", () => {
-    const losses = lossesSince(then.surface, today.surface).filter(
+    const losses = lossesSince(recorded.surface, today.surface).filter(
       (loss) => !REPLICA_FIELD.test(loss),
     );
     expect(losses.filter((loss) => !(loss in CORRECTED) && !AS_IN_REDIS_8.test(loss))).toEqual([]);
   });
 
-  it.each(Object.keys(then.printed))("print today what they printed then: %s", (name) => {
-    expect(today.printed[name]).toEqual(then.printed[name]);
+  it.each(Object.keys(recorded.printed))("print the same output as recorded: %s", (name) => {
+    expect(today.printed[name]).toEqual(recorded.printed[name]);
   });
 });
 
-describe("A loss is noticed", () => {
-  const then: Surface = { command: { get: { arity: "2", words: ["A", "B"] } } };
+describe("An incompatible change is detected", () => {
+  const recorded: Surface = { command: { get: { arity: "2", words: ["A", "B"] } } };
   it.each([
-    ["a thing that is gone", { command: {} }, 'the command "get" is gone'],
-    ["a kind that is gone", {}, 'the command "get" is gone'],
+    ["a removed name", { command: {} }, 'the command "get" is gone'],
+    ["a removed category", {}, 'the command "get" is gone'],
     [
-      "another fact",
+      "a changed fact",
       { command: { get: { arity: "-2", words: ["A", "B"] } } },
       'the command "get" has arity "-2" and not "2"',
     ],
@@ -73,12 +73,12 @@ describe("A loss is noticed", () => {
       { command: { get: { arity: "2", words: ["B"] } } },
       'the command "get" has lost "A" of its words',
     ],
-  ])("%s", (_, today: Surface, sentence) => {
-    expect(lossesSince(then, today)).toEqual([sentence]);
+  ])("%s", (_, today: Surface, message) => {
+    expect(lossesSince(recorded, today)).toEqual([message]);
   });
 
-  it("and what is new is none", () => {
+  it("but an addition is not reported", () => {
     const today = { command: { get: { arity: "2", words: ["A", "B", "C"] }, set: { arity: "3" } } };
-    expect(lossesSince(then, today)).toEqual([]);
+    expect(lossesSince(recorded, today)).toEqual([]);
   });
 });

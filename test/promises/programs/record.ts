@@ -11,7 +11,7 @@ import { join, resolve } from "node:path";
 import { surveyCheckout } from "./survey.ts";
 
 const [name = "", checkout = join(import.meta.dirname, "../../..")] = process.argv.slice(2);
-if (!/^[\w.-]+$/.test(name)) throw new Error("say for which commit: record.ts FOLDER [CHECKOUT]");
+if (!/^[\w.-]+$/.test(name)) throw new Error("name the commit: record.ts FOLDER [CHECKOUT]");
 const release = join(import.meta.dirname, name);
 const survey = await surveyCheckout(resolve(checkout), release);
 // One space of indentation keeps the file below the repository's size limit.

@@ -45,8 +45,8 @@ export async function runReleasedPrograms(
         },
       });
       if (ran.exitCode !== 0) {
-        const said = `${lastWritten(directory)}\n${ran.errorOutput}${ran.output}`;
-        throw new Error(`${name}: exit code ${ran.exitCode}\n${said}`);
+        const output = `${lastWritten(directory)}\n${ran.errorOutput}${ran.output}`;
+        throw new Error(`${name}: exit code ${ran.exitCode}\n${output}`);
       }
       printed[name] = ran.output.trimEnd().split("\n");
     } finally {

@@ -11,10 +11,10 @@ export type Surface = Readonly<Record<string, Readonly<Record<string, Facts>>>>;
  * Returns one message per incompatible change. New names and longer lists are allowed, and all other facts must be
  * unchanged.
  */
-export function lossesSince(then: Surface, today: Surface): string[] {
+export function lossesSince(recorded: Surface, today: Surface): string[] {
   const losses: string[] = [];
-  for (const [kind, things] of Object.entries(then)) {
-    for (const [name, facts] of Object.entries(things)) {
+  for (const [kind, entries] of Object.entries(recorded)) {
+    for (const [name, facts] of Object.entries(entries)) {
       const found = today[kind]?.[name];
       if (found === undefined) losses.push(`the ${kind} "${name}" is gone`);
       else
@@ -24,8 +24,8 @@ export function lossesSince(then: Surface, today: Surface): string[] {
   return losses;
 }
 
-function changedFacts(then: Facts, today: Facts): string[] {
-  return Object.entries(then).flatMap(([fact, value]) => {
+function changedFacts(recorded: Facts, today: Facts): string[] {
+  return Object.entries(recorded).flatMap(([fact, value]) => {
     const found = today[fact];
     if (typeof value === "string") {
       return found === value ? [] : [`has ${fact} "${String(found)}" and not "${value}"`];

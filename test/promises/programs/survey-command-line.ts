@@ -7,7 +7,7 @@ import type { Facts, Surface } from "./surface.ts";
 
 const PRELOAD = join(import.meta.dirname, "command-line-preload.ts");
 /** An internal option between `ferrite dev` and its nodes, which always have the same version. */
-const BETWEEN_OWN_PROCESSES = "--supervised";
+const INTERNAL_OPTION = "--supervised";
 
 const REPORTS: readonly (readonly string[])[] = [
   ["status", "--json"],
@@ -32,7 +32,7 @@ export async function surveyCommandLine(
   const commands = (JSON.parse(printed) as PrintedCommand[]).map(
     ({ name, arguments: words, options }): [string, Facts] => [
       name,
-      { arguments: words, options: options.filter((option) => option !== BETWEEN_OWN_PROCESSES) },
+      { arguments: words, options: options.filter((option) => option !== INTERNAL_OPTION) },
     ],
   );
   const reports: Record<string, Facts> = {};

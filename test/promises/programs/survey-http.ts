@@ -22,9 +22,9 @@ interface Description {
 
 /** The earliest versions have no OpenAPI document. */
 export async function surveyHttp(port: number): Promise<Surface> {
-  const answer = await fetch(`http://127.0.0.1:${port}/openapi.json`);
-  if (answer.status === 404) return {};
-  const { paths } = (await answer.json()) as Description;
+  const response = await fetch(`http://127.0.0.1:${port}/openapi.json`);
+  if (response.status === 404) return {};
+  const { paths } = (await response.json()) as Description;
   const found = Object.entries(paths).flatMap(([path, operations]) =>
     Object.entries(operations).map(([method, operation]): [string, Facts] => [
       `${method.toUpperCase()} ${path}`,
@@ -35,15 +35,15 @@ export async function surveyHttp(port: number): Promise<Surface> {
 }
 
 function factsOf({ parameters = [], requestBody = {}, responses }: Operation): Facts {
-  const asked = requestBody.content?.["application/json"]?.schema;
-  const answered = responses["200"]?.content ?? {};
+  const requestSchema = requestBody.content?.["application/json"]?.schema;
+  const responseContent = responses["200"]?.content ?? {};
   return {
     parameters: parameters.map(({ name }) => name),
-    fields: Object.keys(asked?.properties ?? {}),
+    fields: Object.keys(requestSchema?.properties ?? {}),
     // A string, not a list, because an additional required field would break old programs.
-    "required fields": (asked?.required ?? []).toSorted().join(" "),
+    "required fields": (requestSchema?.required ?? []).toSorted().join(" "),
     statuses: Object.keys(responses),
-    types: Object.keys(answered),
-    "fields of answers": Object.keys(answered["application/json"]?.schema.properties ?? {}),
+    types: Object.keys(responseContent),
+    "fields of answers": Object.keys(responseContent["application/json"]?.schema.properties ?? {}),
   };
 }

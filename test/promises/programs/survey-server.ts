@@ -14,19 +14,19 @@ const REPORTS = [
   ["FERRITE.AUDIT", "STATUS"],
 ];
 /** INFO fields that exist only for particular commands, errors, replicas and databases. */
-const COMES_AND_GOES = /^(cmdstat|latency_percentiles|errorstat)_|^(slave|db)\d+$/;
+const DYNAMIC_FIELDS = /^(cmdstat|latency_percentiles|errorstat)_|^(slave|db)\d+$/;
 
 /** This metric gets its first samples shortly after a node is ready. */
 const FIRST_PINGS = "ferrite_probe_response_seconds";
 /** This metric has no sample before the first garbage collection, which the scrapes provoke. */
 const COLLECTIONS = "ferrite_nodejs_gc_duration_seconds";
 
-type Things = Record<string, Facts>;
+type FactsByName = Record<string, Facts>;
 
 export async function surveyServer({ clients, http }: Ports): Promise<Surface> {
   const nodes = await Promise.all(clients.map((port) => RespClient.connect(port)));
   try {
-    const commands: Things = {};
+    const commands: FactsByName = {};
     const words = tokensOfCommands(pairs(await nodes[0].call("COMMAND", "DOCS")));
     addCommands(list(await nodes[0].call("COMMAND")), words, commands);
     return {
@@ -49,9 +49,9 @@ async function surveyReport(
   nodes: readonly RespClient[],
   report: readonly string[],
 ): Promise<[string, Facts]> {
-  const answers = await Promise.all(nodes.map((node) => node.call(...report)));
-  const fields = answers.flatMap((answer) =>
-    typeof answer === "string" ? fieldsOfInfo(answer) : [...pairs(answer).keys()],
+  const replies = await Promise.all(nodes.map((node) => node.call(...report)));
+  const fields = replies.flatMap((reply) =>
+    typeof reply === "string" ? fieldsOfInfo(reply) : [...pairs(reply).keys()],
   );
   return [report.join(" "), { fields: [...new Set(fields)] }];
 }
@@ -59,7 +59,7 @@ async function surveyReport(
 function addCommands(
   entries: readonly RespValue[],
   words: ReadonlyMap<string, readonly string[]>,
-  into: Things,
+  into: FactsByName,
 ): void {
   for (const entry of entries) {
     const [name, arity, flags, first, last, step, categories, , , subcommands] = list(entry);
@@ -97,17 +97,17 @@ function tokensOf(args: RespValue | undefined): string[] {
 
 function fieldsOfInfo(text: string): string[] {
   const fields = text.split("\r\n").flatMap((line) => /^([^#:]+):/.exec(line)?.[1] ?? []);
-  return fields.filter((field) => !COMES_AND_GOES.test(field));
+  return fields.filter((field) => !DYNAMIC_FIELDS.test(field));
 }
 
 async function surveyRoute(port: number, path: string): Promise<[string, Facts]> {
-  const answer = await fetch(`http://127.0.0.1:${port}${path}`);
-  const text = await answer.text();
-  const facts = { status: `${answer.status}`, type: answer.headers.get("content-type") ?? "" };
+  const reply = await fetch(`http://127.0.0.1:${port}${path}`);
+  const text = await reply.text();
+  const facts = { status: `${reply.status}`, type: reply.headers.get("content-type") ?? "" };
   return [`GET ${path}`, text.length < 10 ? { ...facts, text } : facts];
 }
 
-async function surveyMetrics(ports: readonly number[]): Promise<Things> {
+async function surveyMetrics(ports: readonly number[]): Promise<FactsByName> {
   let nodes: Map<string, Metric>[] = [];
   await until("all members have answered pings, and collected garbage", async () => {
     nodes = await Promise.all(ports.map(metricsOf));
@@ -136,10 +136,10 @@ interface Metric {
 }
 
 async function metricsOf(port: number): Promise<Map<string, Metric>> {
-  const answer = await fetch(`http://127.0.0.1:${port}/metrics`);
+  const reply = await fetch(`http://127.0.0.1:${port}/metrics`);
   const metrics = new Map<string, Metric>();
   let newest: Metric | undefined;
-  for (const line of (await answer.text()).split("\n")) {
+  for (const line of (await reply.text()).split("\n")) {
     const [, name = "", type = ""] = /^# TYPE (\w+) (\w+)/.exec(line) ?? [];
     if (name !== "") metrics.set(name, (newest = { type, labels: new Set() }));
     // Samples follow their metric's TYPE line.

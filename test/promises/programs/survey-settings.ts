@@ -19,8 +19,8 @@ const load = createRequire(import.meta.url);
 
 /** `folder` holds the files; `root` is the compiled checkout that reads them. */
 export function surveySettings(root: string, folder: string): Surface {
-  const door = join(root, "packages/node/dist/config/index.js");
-  const { changedSettings, parseConfig } = load(door) as typeof ConfigDoor;
+  const entryPoint = join(root, "packages/node/dist/config/index.js");
+  const { changedSettings, parseConfig } = load(entryPoint) as typeof ConfigDoor;
   const found: Record<string, Facts> = {
     "variables without our prefix": changedSettings(
       parseConfig({ environment: OTHER_VARIABLES }, HOST).config,

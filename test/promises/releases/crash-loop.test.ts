@@ -1,4 +1,4 @@
-/** Release 0.1.0 has no budget, so its log can hold a command that runs for many minutes. Safe mode brings such a cluster back. */
+/** Release 0.1.0 has no work limit, so its log can hold a command that runs for many minutes. Safe mode recovers such a cluster. */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
@@ -32,7 +32,7 @@ async function readyz(index: number): Promise<string> {
   );
 }
 
-/** Leaves the nodes killed inside the command. They run the current version from their next start. */
+/** Kills the nodes while they execute the hanging command. They run the current version from their next start. */
 async function hangOldRelease(nodes: number): Promise<void> {
   let program = releasedProgram("3a89860");
   cluster = await TestCluster.start({ nodes, programOf: () => program });
@@ -111,7 +111,7 @@ function startAll(): void {
   for (const { index } of cluster.nodes) cluster.spawn(index);
 }
 
-it("brings back a single node with every acknowledged write", { timeout: TIMEOUT_MS }, async () => {
+it("recovers a single node with every acknowledged write", { timeout: TIMEOUT_MS }, async () => {
   await hangOldRelease(1);
   startAll();
   const { position, kills } = await reachSafeMode();
@@ -153,7 +153,7 @@ it("brings back a single node with every acknowledged write", { timeout: TIMEOUT
   );
 });
 
-it("brings back three nodes, but not while one is down", { timeout: TIMEOUT_MS }, async () => {
+it("recovers three nodes, but refuses to skip the command while one is down", { timeout: TIMEOUT_MS }, async () => {
   await hangOldRelease(3);
   startAll();
   const { held, position } = await reachSafeMode();

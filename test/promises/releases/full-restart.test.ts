@@ -18,7 +18,7 @@ function reaches(cluster: TestCluster, index: number, level: number): Promise<vo
 }
 
 it.for(Object.entries(RELEASE_LEVELS).filter(([, level]) => level < RELEASED_LEVEL))(
-  "three nodes of %s",
+  "upgrades three nodes of %s by a full restart, and refuses a rolling upgrade",
   TIMEOUT,
   async ([commit, level]) => {
     const released = releasedProgram(commit);
@@ -33,7 +33,7 @@ it.for(Object.entries(RELEASE_LEVELS).filter(([, level]) => level < RELEASED_LEV
     await reaches(cluster, 0, level);
     expect(await cluster.call(0, "INCR", "count")).toBe(1);
 
-    // A single upgraded node is refused. The others keep serving, and it can go back.
+    // A single upgraded node is refused. The others keep serving, and it can be downgraded again.
     await cluster.end(0, "SIGTERM");
     programs[0] = FERRITE;
     cluster.spawn(0);
@@ -68,7 +68,7 @@ it.for(Object.entries(RELEASE_LEVELS).filter(([, level]) => level < RELEASED_LEV
 );
 
 it.for([0, 1])(
-  "two shards of 0.2.0, of which shard %i is upgraded first",
+  "upgrades two shards of 0.2.0, starting with shard %i",
   TIMEOUT,
   async (early) => {
     const released = releasedProgram("1e3d5e2");

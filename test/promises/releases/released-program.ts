@@ -52,8 +52,8 @@ export function releasedProgram(commit: string): string {
 
 /** Early versions were compiled file by file, and later ones are bundled. */
 function builtProgram(folder: string): string | null {
-  const places = ["packages/cli/dist/bin.js", "packages/cli/dist/program/bin.js"];
-  return places.map((place) => join(folder, place)).find((file) => existsSync(file)) ?? null;
+  const paths = ["packages/cli/dist/bin.js", "packages/cli/dist/program/bin.js"];
+  return paths.map((path) => join(folder, path)).find((file) => existsSync(file)) ?? null;
 }
 
 function unpack(commit: string, folder: string): void {

@@ -1,6 +1,6 @@
 /**
- * A cluster of the latest release is upgraded node by node under load, and goes back the same way as long as its feature level
- * was not raised. Each version leads the other on the way (O13).
+ * A cluster of the latest release gets a rolling upgrade under load, and can be rolled back until its feature level rises. Each version
+ * leads a mixed cluster at some point (O13).
  */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import {
@@ -36,14 +36,14 @@ const WRITES: readonly (readonly string[])[] = [
 ];
 
 describe("A cluster of the latest release", () => {
-  /** Calls of `useMixed` so far. Each has keys of its own. */
+  /** The number of calls of `useMixed` so far. Each call uses its own keys. */
   let rounds = 0;
   const runs: Version[] = ["released", "released", "released"];
   let rollout: Rollout;
   let cluster: TestCluster;
   beforeAll(async () => {
     cluster = await TestCluster.start({
-      // Snapshots all the time: each version opens those of the other.
+      // Take frequent snapshots, so that each version opens those of the other.
       settings: { "gossip-port": "auto", "snapshot-log-bytes": "64kb" },
       programOf: programsOf(runs, releasedProgram(LATEST_RELEASE)),
     });
@@ -65,7 +65,7 @@ describe("A cluster of the latest release", () => {
       expect(await call("SETRANGE", key, "1", "-")).toBe(6);
     }
     await storeLarge();
-    await useAnswers();
+    await useSemanticCache();
     for (const { index } of cluster.nodes) {
       for (const words of WRITES) {
         expect(await cluster.call(index, ...words), words[0]).not.toBeInstanceOf(RespError);
@@ -94,7 +94,10 @@ describe("A cluster of the latest release", () => {
     expect(await spill("0")).toBe("OK");
   }
 
-  /** Beside release 0.3.0, the work limit must stop a script at the same write on every node, and its earlier writes must remain. */
+  /**
+   * In a cluster mixed with release 0.3.0, the work limit must stop a script at the same write on every node, and its earlier writes
+   * must remain.
+   */
   async function reachWorkLimit(): Promise<void> {
     const steps = async (): Promise<number> => Number(await cluster.call(0, "GET", "steps"));
     expect(await cluster.call(0, "CONFIG", "SET", "request-work-limit", "20")).toBe("OK");
@@ -115,13 +118,13 @@ describe("A cluster of the latest release", () => {
     expect(await cluster.call(0, "ZUNIONSTORE", "stored sorted set", "1", "large")).toBe(600);
   }
 
-  /** An answer that any node has taken in is found by every node. */
-  async function useAnswers(): Promise<void> {
+  /** Checks that every node finds a semantic cache entry that was inserted through any node. */
+  async function useSemanticCache(): Promise<void> {
     for (const { name, httpPort } of cluster.nodes) {
       const asked = { model_id: `${rounds}/${name}`, embedding: [0.5, -0.25, 0.3, 0.1] };
       await post({ port: httpPort }, "/insert", { ...asked, query_text: "?", response: name });
       for (const { httpPort: port } of cluster.nodes) {
-        await until(`the answer of ${name} is found`, async () => {
+        await until(`the entry of ${name} is found`, async () => {
           const found = await post({ port }, "/query", { ...asked, threshold: 1 });
           return found["response"] === name;
         });

@@ -1,4 +1,4 @@
-/** The nodes of one Raft group, each of which runs either a released program or today's. */
+/** The nodes of one Raft group, each of which runs either a released version or the current one. */
 import { expect } from "vitest";
 import {
   FERRITE,
@@ -15,7 +15,7 @@ const WRITES = 64;
 
 export type Version = "released" | "today's";
 
-/** The released program, or today's, as `runs` says at each start of a node. */
+/** Selects the released or the current program at each start of a node, according to `runs`. */
 export function programsOf(runs: readonly Version[], released: string): (index: number) => string {
   return (index) => (runs[index] === "released" ? released : FERRITE);
 }
@@ -102,14 +102,14 @@ export class Rollout {
     );
   }
 
-  /** Checks the level of a new connection at every node that runs today's program. */
+  /** Checks the read consistency of a new connection at every node that runs the current version. */
   async expectConsistency(level: string): Promise<void> {
     for (const { index, name } of this.#upgradedNodes()) {
       expect(await this.cluster.call(index, "FERRITE.CONSISTENCY"), name).toBe(level);
     }
   }
 
-  /** Compares hashes of all that the members hold, at one position of the log. */
+  /** Compares hashes of the members' entire state at the same log position. */
   async expectEqualStates(): Promise<void> {
     await until("all members have reported the same state", async () => {
       const verdict = (await this.cluster.call(
@@ -122,7 +122,7 @@ export class Rollout {
     });
   }
 
-  /** Writes until a node has a snapshot of all that was written before. */
+  /** Writes until a node has a snapshot that covers all earlier writes. */
   async takeSnapshot(index: number): Promise<void> {
     const written = await this.#fact(index, "applied_index");
     await until("a snapshot is taken", async () => {

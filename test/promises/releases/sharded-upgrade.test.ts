@@ -39,12 +39,12 @@ async function startRelease(): Promise<void> {
   expect(await Promise.all(TAGS.map((tag) => cluster.ownerOf(tag)))).toEqual([0, 1]);
 }
 
-/** Clients write to both shards meanwhile. */
+/** Replaces the program of one node while clients write to both shards. */
 function exchange(shardId: number, index: number, version: Version): Promise<void> {
   return rollouts[shardId].exchange(index, version, [rollouts[1 - shardId].load([0])]);
 }
 
-/** Users cross the links between the shards, whichever versions are at their ends. */
+/** Checks that users replicate between the shards, whichever versions they run. */
 async function expectOneCluster(): Promise<void> {
   for (const shard of cluster.shards) {
     const user = `user${changeCount++}`;
@@ -63,7 +63,7 @@ describe("Two shards of the latest release", () => {
   afterEach(() => cluster.close());
 
   it(
-    "survives a rolling upgrade, a rollback and a second upgrade",
+    "survive a rolling upgrade, a rollback and a second upgrade",
     { timeout: TIMEOUT_MS },
     async () => {
       for (const id of [1, 0])
@@ -93,7 +93,7 @@ describe("Two shards of the latest release", () => {
   );
 
   it(
-    "survives the first shard's upgrade before the other's, and restarts in both at once",
+    "survive an upgrade of the first shard before the other, and simultaneous restarts in both",
     { timeout: TIMEOUT_MS },
     async () => {
       for (const index of [0, 1, 2]) await exchange(0, index, "today's");

@@ -24,7 +24,7 @@ import { RESTORED_NAME, TEST_KEY } from "./test-key.ts";
 const STEADY_MS = 4000;
 
 const [name = "", given = FERRITE] = process.argv.slice(2);
-if (!/^[\w.-]+$/.test(name)) throw new Error("say for which commit: record.ts FOLDER [PROGRAM]");
+if (!/^[\w.-]+$/.test(name)) throw new Error("name the commit: record.ts FOLDER [PROGRAM]");
 const program = resolve(given);
 const target = join(import.meta.dirname, name);
 mkdirSync(target, { recursive: true });
@@ -109,34 +109,34 @@ async function withColdValues(): Promise<void> {
   await backUp("cold/", environment);
 }
 
-function countParts(place: string): number {
-  return readdirSync(place).filter((file) => file.endsWith(".part")).length;
+function countParts(folderPath: string): number {
+  return readdirSync(folderPath).filter((file) => file.endsWith(".part")).length;
 }
 
 /** Records a backup and the archived log that follows it. */
 async function archive(): Promise<void> {
-  const place = join(target, "archive/");
-  const child = spawn(process.execPath, [program, "backup", place, "--archive", "1s", ...to], {
+  const folderPath = join(target, "archive/");
+  const child = spawn(process.execPath, [program, "backup", folderPath, "--archive", "1s", ...to], {
     env: { ...CHILD_ENVIRONMENT, ...environment },
     stdio: "inherit",
   });
-  const ended = new Promise((done) => child.once("exit", done));
+  const exited = new Promise((done) => child.once("exit", done));
   const has = (ending: string) => (): boolean =>
     readdirSync(target).includes("archive") &&
-    readdirSync(place).some((file) => file.endsWith(ending));
+    readdirSync(folderPath).some((file) => file.endsWith(ending));
   try {
     await until("there is a backup", has(".backup"));
     for (let count = 0; count < 20; count++) await client.incr("counted");
     await liveOn(client, { port: ports.http[0] });
     // Wait until no more parts appear, so that the last one has all writes.
     let parts = -1;
-    while (parts !== countParts(place)) {
-      parts = countParts(place);
+    while (parts !== countParts(folderPath)) {
+      parts = countParts(folderPath);
       await delay(STEADY_MS);
     }
     await until("there is a part of the log", has(".part"));
   } finally {
     child.kill("SIGTERM");
-    await ended;
+    await exited;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Backups that a released version has written are restored whole. Each format is a folder here, named after the commit that wrote
- * it; a new one is recorded with `record.ts`.
+ * Backups that a released version wrote are restored intact. Each format has a folder here, named after the commit that wrote it.
+ * `record.ts` records a new one.
  */
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -15,7 +15,7 @@ import { contentsAt, readContents, type StoredContents } from "../stored-data/co
 import { unpack } from "../stored-data/unpack.ts";
 import { RESTORED_NAME, TEST_KEY } from "./test-key.ts";
 
-/** An expired user is removed by the cluster some moments after the start. */
+/** The cluster removes an expired user shortly after the start. */
 const SETTLED = { timeout: 100_000, interval: 200 };
 const KINDS = [
   { file: "plain.backup", contents: "contents.json" },
@@ -44,7 +44,7 @@ async function restore(backup: string, directory: string): Promise<void> {
 }
 
 describe.each(cases)("$file of $format", ({ format, file, contents }) => {
-  it("is restored with every key, end, user and agreed setting", async () => {
+  it("is restored with every key, expiry time, user and cluster-wide setting", async () => {
     const source = join(import.meta.dirname, format);
     const text = readFileSync(join(source, contents), "utf8");
     const stored = JSON.parse(text) as StoredContents;

@@ -64,8 +64,8 @@ export async function readContents(
   // Read database 0 last, so that it stays selected.
   for (const database of [...databasesIn(facts).filter((number) => number !== 0), 0]) {
     await client.select(database);
-    const place = database === 0 ? "" : `database ${database}: `;
-    for (const [name, key] of await readKeys(client)) keys.push([`${place}${name}`, key]);
+    const prefix = database === 0 ? "" : `database ${database}: `;
+    for (const [name, key] of await readKeys(client)) keys.push([`${prefix}${name}`, key]);
   }
   return {
     keys: Object.fromEntries(keys),
@@ -116,29 +116,29 @@ async function readKey(client: Redis, name: Buffer): Promise<StoredKey | null> {
   ]);
   const value = await readValue(client, name, type);
   if (value === null) return null;
-  const follows =
+  const isImplied =
     typeof value === "string" && (encoding !== "raw" || value.length > EMBEDDED_BYTES_MAX);
   return {
     type,
     value: withShortDoubles(type, value),
     expiresAtMs,
-    ...(follows ? {} : { encoding }),
+    ...(isImplied ? {} : { encoding }),
   };
 }
 
 /** Returns the contents without the keys, fields and users that have expired by `nowMs`. */
 export function contentsAt(contents: StoredContents, nowMs: number): StoredContents {
-  const isThere = (expiresAtMs: number): boolean => expiresAtMs === -1 || expiresAtMs > nowMs;
+  const isLive = (expiresAtMs: number): boolean => expiresAtMs === -1 || expiresAtMs > nowMs;
   const keyThen = ([name, key]: [string, StoredKey]): [string, StoredKey][] => {
-    if (!isThere(key.expiresAtMs)) return [];
+    if (!isLive(key.expiresAtMs)) return [];
     if (key.type !== "hash")
       return [[name, { ...key, value: withShortDoubles(key.type, key.value) }]];
-    const fields = (key.value as readonly StoredField[]).filter(([, , endsMs]) => isThere(endsMs));
+    const fields = (key.value as readonly StoredField[]).filter(([, , deadlineMs]) => isLive(deadlineMs));
     return fields.length === 0 ? [] : [[name, { ...key, value: fields }]];
   };
   const isUser = (line: string): boolean => {
-    const end = /\bexpire-at=(\d+)/.exec(line);
-    return end === null || Number(end[1]) * 1000 > nowMs;
+    const expiry = /\bexpire-at=(\d+)/.exec(line);
+    return expiry === null || Number(expiry[1]) * 1000 > nowMs;
   };
   return {
     code: NO_CODE,

@@ -104,7 +104,7 @@ export async function liveOn(client: Redis, http: HttpAccess): Promise<void> {
     await statusNumber(client, "applied_index"),
   ];
   if (snapshot === 0 || applied <= snapshot + 10) {
-    throw new Error(`${applied - snapshot} entries behind a snapshot at ${snapshot} are too few`);
+    throw new Error(`${applied - snapshot} entries after a snapshot at ${snapshot} are too few`);
   }
 }
 

@@ -22,7 +22,7 @@ import { pack } from "./pack.ts";
 const LEFT_OUT = ["output.txt", ".ferrite/node?.log", ".ferrite/node?.conf"];
 
 const [name = "", program = FERRITE] = process.argv.slice(2);
-if (!/^[\w.-]+$/.test(name)) throw new Error("say for which commit: record.ts FOLDER [PROGRAM]");
+if (!/^[\w.-]+$/.test(name)) throw new Error("name the commit: record.ts FOLDER [PROGRAM]");
 const target = join(import.meta.dirname, name);
 mkdirSync(target, { recursive: true });
 for (const kind of KINDS) {

@@ -1,6 +1,6 @@
 /**
- * Data that a released version has stored opens whole, and goes on. Each release has a folder here, named after its
- * commit and recorded with `record.ts`.
+ * Data that a released version stored opens intact and accepts new writes. Each release has a folder here, named after its commit and
+ * recorded with `record.ts`.
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -20,7 +20,7 @@ import { unpack } from "./unpack.ts";
 
 const FORMATS: readonly string[] = Object.keys(RELEASE_LEVELS);
 
-/** An expired user is removed by the cluster some moments after the start. */
+/** The cluster removes an expired user shortly after the start. */
 const SETTLED = { timeout: 100_000, interval: 200 };
 
 it("has directories of every format, and no others", () => {
@@ -43,7 +43,7 @@ it.each(KINDS)("has keys of every type in the newest format, $name", ({ name }) 
   expect([...types].toSorted()).toEqual([...modules, ...collections, "vectorset"].toSorted());
 });
 
-it.each(KINDS)("has packed answers in the newest format, $name", ({ name }) => {
+it.each(KINDS)("has packed semantic cache entries in the newest format, $name", ({ name }) => {
   const path = join(import.meta.dirname, FORMATS.at(-1)!, `${name}.json`);
   const { keys } = JSON.parse(readFileSync(path, "utf8")) as RecordedContents;
   const answers = Object.entries(keys).filter(([key]) => key.startsWith("answer:"));
@@ -62,33 +62,33 @@ describe.each(cases)("The data of $format, $of", ({ format, kind }) => {
   const text = readFileSync(`${source}.json`, "utf8");
   const { answers = [], ...stored } = JSON.parse(text) as RecordedContents;
   const settings = Object.keys(stored.settings);
-  let world: OpenedData;
+  let opened: OpenedData;
   beforeAll(async () => {
-    world = new OpenedData(kind, await freeClusterPorts(kind.nodeCount));
-    unpack(`${source}.tar.gz`, world.folder);
-    world.readTrails();
-    await world.start();
+    opened = new OpenedData(kind, await freeClusterPorts(kind.nodeCount));
+    unpack(`${source}.tar.gz`, opened.folder);
+    opened.readAuditLogs();
+    await opened.start();
   });
   afterAll(async () => {
-    await world.close();
+    await opened.close();
   });
 
-  it("has every key with its value and end, every user and setting, on each node", async () => {
+  it("has every key with its value and expiry time, and every user and setting, on each node", async () => {
     expect(Object.keys(stored.keys).length).toBeGreaterThan(100);
-    for (const client of world.clients) {
+    for (const client of opened.clients) {
       const expected = contentsAt(stored, Date.now());
       await expect.poll(() => readContents(client, settings), SETTLED).toEqual(expected);
     }
   });
 
-  it.runIf(answers.length > 0)("finds every answer again, at each node", async () => {
-    for (const port of world.httpPorts) {
+  it.runIf(answers.length > 0)("returns the recorded response to every semantic cache query, on each node", async () => {
+    for (const port of opened.httpPorts) {
       await expect.poll(() => askAgain(httpAccess(kind, port), answers), SETTLED).toEqual(answers);
     }
   });
 
-  it("lets everybody in with the password of then, and with no other", async () => {
-    const [client] = world.clients;
+  it("accepts each user's recorded password, and no other", async () => {
+    const [client] = opened.clients;
     for (const [user, password] of Object.entries(TEST_PASSWORDS)) {
       const own = client.duplicate({ username: user, password, enableReadyCheck: false });
       expect(await own.get("many:1")).toBe("value 1");
@@ -98,21 +98,21 @@ describe.each(cases)("The data of $format, $of", ({ format, kind }) => {
     }
   });
 
-  it("has every record of the audit trail, as it was written", async () => {
-    for (const [index, lines] of world.trails.entries()) {
+  it("has every record of the audit log unchanged", async () => {
+    for (const [index, lines] of opened.auditLogs.entries()) {
       expect(lines.length).toBeGreaterThan(0);
-      const answer = await world.clients[index].call("FERRITE.AUDIT", "SINCE", "0");
-      expect((answer as string[]).slice(0, lines.length)).toEqual(lines);
+      const reply = await opened.clients[index].call("FERRITE.AUDIT", "SINCE", "0");
+      expect((reply as string[]).slice(0, lines.length)).toEqual(lines);
     }
   });
 
-  it("goes on: new writes stay beside the old, and the trail is one chain", async () => {
+  it("keeps new writes and the old data across a restart, and the audit log's hash chain verifies", async () => {
     const before = contentsAt(stored, Date.now()).keys;
-    await world.clients[0].set("text", "written today");
-    expect(await world.clients[0].incr("number")).toBe(43);
-    await world.clients[0].call("ACL", "SETUSER", "new", "on", "nopass", "+ping");
-    await world.restart();
-    for (const client of world.clients) {
+    await opened.clients[0].set("text", "written today");
+    expect(await opened.clients[0].incr("number")).toBe(43);
+    await opened.clients[0].call("ACL", "SETUSER", "new", "on", "nopass", "+ping");
+    await opened.restart();
+    for (const client of opened.clients) {
       const { keys, users } = await readContents(client);
       expect(keys).toEqual({
         ...before,
@@ -122,19 +122,19 @@ describe.each(cases)("The data of $format, $of", ({ format, kind }) => {
       expect(users).toContainEqual(expect.stringMatching(/^user new on nopass /));
     }
     for (const directory of kind.dataDirectories) {
-      const trail = join(world.folder, directory, "audit");
-      const verified = await runProgram(process.execPath, [FERRITE, "audit", "verify", trail]);
+      const auditFolder = join(opened.folder, directory, "audit");
+      const verified = await runProgram(process.execPath, [FERRITE, "audit", "verify", auditFolder]);
       expect(verified).toMatchObject({ exitCode: 0, errorOutput: "" });
     }
   });
 });
 
-/** A copy of a stored directory with today's Ferrite on it. */
+/** A copy of a recorded directory, opened by the current version. */
 class OpenedData {
   readonly folder = mkdtempSync(join(tmpdir(), "ferrite-stored-"));
   clients: readonly Redis[] = [];
-  /** The lines of each node's audit trail before anybody opened it. */
-  trails: readonly (readonly string[])[] = [];
+  /** The lines of each node's audit log before the first start. */
+  auditLogs: readonly (readonly string[])[] = [];
   readonly #kind: Kind;
   readonly #ports: Ports;
   #ferrite: LaunchedFerrite | null = null;
@@ -148,12 +148,12 @@ class OpenedData {
     return this.#ports.http;
   }
 
-  readTrails(): void {
-    this.trails = this.#kind.dataDirectories.map((directory) => {
-      const trail = join(this.folder, directory, "audit");
-      const files = readdirSync(trail).toSorted();
+  readAuditLogs(): void {
+    this.auditLogs = this.#kind.dataDirectories.map((directory) => {
+      const auditFolder = join(this.folder, directory, "audit");
+      const files = readdirSync(auditFolder).toSorted();
       return files.flatMap((file) =>
-        readFileSync(join(trail, file), "utf8").split("\n").filter(Boolean),
+        readFileSync(join(auditFolder, file), "utf8").split("\n").filter(Boolean),
       );
     });
   }

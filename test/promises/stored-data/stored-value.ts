@@ -79,7 +79,7 @@ async function readHash(ask: Ask, name: Buffer): Promise<readonly StoredField[]>
   const pairs = words.flatMap((word, at) => (at % 2 === 0 ? [[word, words[at + 1]] as const] : []));
   if (pairs.length === 0) return [];
   const fields = pairs.map(([field]) => Buffer.from(field, "latin1"));
-  const ends = (await ask(
+  const deadlines = (await ask(
     "HPEXPIRETIME",
     name,
     "FIELDS",
@@ -87,7 +87,7 @@ async function readHash(ask: Ask, name: Buffer): Promise<readonly StoredField[]>
     ...fields,
   )) as number[];
   return pairs
-    .map(([field, value], at): StoredField => [field, value, ends[at]])
+    .map(([field, value], at): StoredField => [field, value, deadlines[at]])
     .toSorted(([one], [other]) => (one < other ? -1 : 1));
 }
 

@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 
-/** A header and the blocks behind it: https://www.gnu.org/software/tar/manual/html_node/Standard.html */
+/** The size of a header and of the data blocks after it: https://www.gnu.org/software/tar/manual/html_node/Standard.html */
 const BLOCK_BYTES = 512;
 const FIELDS = { name: [0, 100], mode: [100, 8], size: [124, 12], type: [156, 1] } as const;
 const DIRECTORY = "5";

@@ -1,6 +1,6 @@
 /**
  * Records the state that release 0.3.0 writes but cannot load. If RESTORE replaces a hash that has field deadlines with itself, that release
- * drops the hash from its calendar of deadlines, and then refuses every snapshot that has it.
+ * drops the hash from its index of deadlines, and then refuses every snapshot that has it.
  *
  *     node --conditions=@ferrite/source test/promises/stored-histories/record-unlisted-hashes.ts
  */

@@ -9,7 +9,7 @@ import { FAR_MS } from "../stored-data/moments.ts";
 import { unpack } from "../stored-data/unpack.ts";
 import { pathOf, readRecording, RecordedNodes, UNCOMMITTED_KEY } from "./recording.ts";
 
-/** Expired fields are removed some moments after the start. */
+/** Expired fields are removed shortly after the start. */
 const SETTLED = { timeout: 100_000, interval: 200 };
 
 async function prepared(count: number, archive?: string): Promise<RecordedNodes> {
@@ -19,7 +19,10 @@ async function prepared(count: number, archive?: string): Promise<RecordedNodes>
   return nodes;
 }
 
-/** Runs the check on a single node three times: at first, after a replay that passes today's feature level, and on today's snapshot. */
+/**
+ * Runs the check on a single node three times: after the first start, after a log replay that includes the rise to the current feature
+ * level, and after loading a snapshot of the current version.
+ */
 async function checkAcrossRestarts(
   nodes: RecordedNodes,
   check: () => Promise<void>,
@@ -36,7 +39,7 @@ async function checkAcrossRestarts(
 }
 
 it.each(atDepth(["efd6799"], ["3a89860", "1e3d5e2", "efd6799"]))(
-  "replays the stopped scripts of a killed cluster of %s to what its clients saw",
+  "replays the stopped scripts of a killed cluster of %s to the state that its clients saw",
   async (commit) => {
     const { contents, leader = 0 } = readRecording(`stopped-scripts-${commit}`);
     const nodes = await prepared(3, `stopped-scripts-${commit}`);
@@ -76,7 +79,7 @@ it("opens a directory that has run under every release in turn", async () => {
   });
 });
 
-describe("Hashes that release 0.3.0 dropped from its calendar of field deadlines", () => {
+describe("Hashes that release 0.3.0 dropped from its index of field deadlines", () => {
   const expected: StoredContents = contentsAt(
     readRecording("unlisted-hashes").contents,
     Date.now(),
@@ -87,7 +90,7 @@ describe("Hashes that release 0.3.0 dropped from its calendar of field deadlines
     expect(Math.abs(deadlineMs - FAR_MS)).toBeLessThan(60_000);
     await checkAcrossRestarts(nodes, async () => {
       expect(await nodes.run("HPEXPIRETIME", "h", "FIELDS", "1", "b")).toEqual([deadlineMs]);
-      // No client has touched the expired hashes, so only the calendar can lead the node to remove them.
+      // No client has touched the expired hashes, so the node removes them only if they are in the index of deadlines.
       const keyCount = async (): Promise<number> =>
         [...(await nodes.cluster.info(0, "keyspace")).values()]
           .map((line) => Number(/keys=(\d+)/.exec(line)![1]))
@@ -97,8 +100,8 @@ describe("Hashes that release 0.3.0 dropped from its calendar of field deadlines
     });
   }
 
-  it.each(["snapshot", "log"])("open from the %s with their deadlines", async (place) => {
-    await expectIntact(await prepared(1, `unlisted-hashes-in-${place}`));
+  it.each(["snapshot", "log"])("open from the %s with their deadlines", async (source) => {
+    await expectIntact(await prepared(1, `unlisted-hashes-in-${source}`));
   });
 
   it("are verified and restored from a backup with their deadlines", async () => {

@@ -30,7 +30,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-it("a source that starts with an order of release 0.3.0 forms one new cluster with its keys", async () => {
+it("the source node, started with a promotion order of release 0.3.0, forms a new cluster once and keeps its keys", async () => {
   const clusterIds = [stored(SOURCE, "genesis.json").clusterId];
   for (let start = 0; start < 2; start++) {
     const node = await startNode({ config: configOf(SOURCE) });
@@ -44,7 +44,7 @@ it("a source that starts with an order of release 0.3.0 forms one new cluster wi
   expect([clusterIds[1] === clusterIds[0], clusterIds[1] === clusterIds[2]]).toEqual([false, true]);
 });
 
-it("another node keeps its files until it knows the new cluster, and completes an interrupted exchange", async () => {
+it("the other node keeps its files until it knows the new cluster, and completes an interrupted replacement of them", async () => {
   const before = stored(OTHER, "identity.json");
   await leaveCluster(orderOf(OTHER)!, configOf(OTHER), silentLogger());
   expect(stored(OTHER, "identity.json")).toEqual(before);
@@ -68,7 +68,7 @@ it("another node keeps its files until it knows the new cluster, and completes a
   ]).toEqual([false, true]);
 });
 
-it("the source's order is void after ORDER_LIFETIME_MS, but a vote is not", () => {
+it("the source node's order expires after ORDER_LIFETIME_MS, but the other node's does not", () => {
   vi.spyOn(Date, "now").mockReturnValue(
     stored(SOURCE, "promotion.json").orderedAtMs + ORDER_LIFETIME_MS + 60_000,
   );
