@@ -1,4 +1,4 @@
-/** The conversations of acl-conversations.ts, had with redis-server and with a running node: every reply is compared. */
+/** Runs the conversations of acl-conversations.ts against redis-server and a running node, and compares every reply. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { escapeBytes } from "../../packages/node/test/engine/commands/transcript.ts";
 import { TestCluster } from "../e2e/harness/cluster.ts";
@@ -14,34 +14,34 @@ import type { Session, Target } from "./target.ts";
 import { readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 
 const missing = missingRedis();
-/** Said of a connection that was closed instead of an answer. */
+/** Stands for the reply when the server closed the connection instead. */
 const CLOSED = Buffer.from("<closed>");
 
-interface Said {
+interface Exchange {
   readonly line: string;
   readonly reply: Buffer;
 }
 
-/** Has the conversation, one line after the other. */
-async function converse(target: Target, text: string): Promise<Said[]> {
+/** Sends the conversation's requests one at a time, and returns them with their replies. */
+async function converse(target: Target, text: string): Promise<Exchange[]> {
   const sessions = new Map<string, Session>();
-  const said: Said[] = [];
+  const exchanges: Exchange[] = [];
   try {
     for (const line of text.trim().split("\n")) {
-      const [, who = "", request = ""] = /^\s*(\w+)> (.*)$/.exec(line) ?? [];
+      const [, client = "", request = ""] = /^\s*(\w+)> (.*)$/.exec(line) ?? [];
       expect(request, `a line without a request: ${line}`).not.toBe("");
-      const session = sessions.get(who) ?? (await target.open(2));
-      sessions.set(who, session);
+      const session = sessions.get(client) ?? (await target.open(2));
+      sessions.set(client, session);
       const replies = await session.exchange([Buffer.from(`${request}\r\n`)]).catch(() => [CLOSED]);
-      said.push({ line: request, reply: replies[0] });
+      exchanges.push({ line: request, reply: replies[0] });
     }
-    return said;
+    return exchanges;
   } finally {
     for (const session of sessions.values()) await session.close();
   }
 }
 
-describe.skipIf(missing !== null)("As with redis-server:", () => {
+describe.skipIf(missing !== null)("ACL replies match redis-server's:", () => {
   let redis: RedisServer;
   let cluster: TestCluster | undefined;
   let node: Target;
@@ -57,7 +57,7 @@ describe.skipIf(missing !== null)("As with redis-server:", () => {
     await redis.stop();
   });
 
-  /** One request on a connection of its own to each. */
+  /** Sends one request to each server, on a new connection. */
   async function ask(...words: readonly string[]): Promise<[theirs: Buffer, ours: Buffer]> {
     const replies = await Promise.all(
       [redis.target, node].map(async (target) => {
@@ -75,14 +75,14 @@ describe.skipIf(missing !== null)("As with redis-server:", () => {
     const differences = theirs.flatMap(({ line, reply }, at) => {
       const own = ours[at].reply;
       if (reply.equals(own)) return [];
-      const isEnd = reply.equals(CLOSED) || own.equals(CLOSED);
-      if (!isEnd && explainAclDifference(line.split(" "), reply, own) !== null) return [];
+      const isClosed = reply.equals(CLOSED) || own.equals(CLOSED);
+      if (!isClosed && explainAclDifference(line.split(" "), reply, own) !== null) return [];
       return [`${line}\n  redis:   ${escapeBytes(reply)}\n  ferrite: ${escapeBytes(own)}`];
     });
     expect(differences.join("\n")).toBe("");
   });
 
-  test("the commands of each category, as far as both have them", async () => {
+  test("the commands in each category, among those that both servers have", async () => {
     const [theirList, ourList] = (await ask("COMMAND", "LIST")).map((reply) => texts(reply));
     const common = new Set(theirList.filter((name) => ourList.includes(name)));
     // Ferrite has no arrays.
@@ -98,19 +98,19 @@ describe.skipIf(missing !== null)("As with redis-server:", () => {
     }
   });
 
-  test("the length of passwords that are made, and none is made twice", async () => {
-    const made = new Set<string>();
+  test("the length of the passwords from ACL GENPASS, which never repeat", async () => {
+    const passwords = new Set<string>();
     for (const bits of ["1", "4", "5", "8", "9", "128", "256", "1000", "4096"]) {
       const [theirs, ours] = await ask("ACL", "GENPASS", bits);
       expect(ours.length, bits).toBe(theirs.length);
       expect(ours.toString()).toMatch(/^\$\d+\r\n[0-9a-f]+\r\n$/);
     }
-    for (let count = 0; count < 50; count++) made.add((await ask("ACL", "GENPASS"))[1].toString());
-    expect(made.size).toBe(50);
-    expect([...made][0]).toHaveLength("$64\r\n".length + 64 + 2);
+    for (let count = 0; count < 50; count++) passwords.add((await ask("ACL", "GENPASS"))[1].toString());
+    expect(passwords.size).toBe(50);
+    expect([...passwords][0]).toHaveLength("$64\r\n".length + 64 + 2);
   });
 
-  test("the help, which says more of what there is more of", async () => {
+  test("ACL HELP, which has all of Redis's lines and may have more", async () => {
     const [theirs, ours] = (await ask("ACL", "HELP")).map((reply) => texts(reply));
     expect(theirs.filter((line) => !ours.includes(line))).toEqual([]);
   });

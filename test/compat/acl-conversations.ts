@@ -12,7 +12,7 @@ export interface Conversation {
 
 export const CONVERSATIONS: readonly Conversation[] = [
   {
-    name: "wrong numbers of words",
+    name: "wrong numbers of arguments",
     text: `
       admin> ACL
       admin> ACL NOSUCH
@@ -42,7 +42,7 @@ export const CONVERSATIONS: readonly Conversation[] = [
       admin> HELLO 2 NONSENSE`,
   },
   {
-    name: "SORT reads keys that it does not name only for those who may read all",
+    name: "SORT with BY or GET patterns needs read access to all keys",
     text: `
       admin> RPUSH ids 2 1
       admin> MSET w_1 9 w_2 8 name_1 one
@@ -72,7 +72,7 @@ export const CONVERSATIONS: readonly Conversation[] = [
       admin> ACL DELUSER narrow reader writer`,
   },
   {
-    name: "users that are there and users that are not",
+    name: "existing and missing users",
     text: `
       admin> ACL WHOAMI
       admin> ACL USERS
@@ -103,7 +103,7 @@ export const CONVERSATIONS: readonly Conversation[] = [
       admin> ACL CAT hash,set`,
   },
   {
-    name: "passwords that are to be made",
+    name: "invalid arguments of ACL GENPASS",
     text: `
       admin> ACL GENPASS 0
       admin> ACL GENPASS -1
@@ -114,7 +114,7 @@ export const CONVERSATIONS: readonly Conversation[] = [
       admin> ACL GENPASS 99999999999999999999`,
   },
   {
-    name: "errors of rules, all or nothing (F26, F27)",
+    name: "an invalid rule, which leaves the user unchanged (F26, F27)",
     text: `
       admin> ACL SETUSER alice on ~a +get
       admin> ACL SETUSER alice off ~b +nosuch
@@ -205,7 +205,7 @@ export const CONVERSATIONS: readonly Conversation[] = [
   },
   {
     // The effect on the connection that sets the password differs on purpose (see README.md).
-    name: "a password for the default user, before which nothing runs (F2, F4, F5, F12)",
+    name: "a password for the default user, which makes commands require AUTH (F2, F4, F5, F12)",
     text: `
       admin> CONFIG SET requirepass sesame
       a> PING
@@ -239,7 +239,7 @@ export const CONVERSATIONS: readonly Conversation[] = [
       b> ACL GETUSER default`,
   },
   {
-    name: "the log of denials",
+    name: "ACL LOG",
     text: `
       admin> ACL LOG RESET
       admin> ACL LOG
@@ -296,7 +296,7 @@ export const CONVERSATIONS: readonly Conversation[] = [
       admin> ACL DELUSER alice`,
   },
   {
-    name: "how many denials are kept",
+    name: "acllog-max-len",
     text: `
       admin> ACL LOG RESET
       admin> CONFIG GET acllog-max-len
@@ -345,7 +345,7 @@ export const CONVERSATIONS: readonly Conversation[] = [
       admin> ACL DELUSER alice`,
   },
   {
-    name: "first arguments and sub-commands that were allowed (D9, F25)",
+    name: "rules that allow subcommands and first arguments (D9, F25)",
     text: `
       admin> ACL SETUSER alice on nopass ~* +@all -acl +acl|whoami -config +config|get -select +select|0
       a> AUTH alice x
@@ -373,7 +373,7 @@ export const CONVERSATIONS: readonly Conversation[] = [
       admin> ACL DELUSER alice`,
   },
   {
-    name: "rights that change under those who have them (F42, F43)",
+    name: "permission changes that affect open connections (F42, F43)",
     text: `
       admin> ACL SETUSER alice on nopass ~* +get
       admin> ACL SETUSER bob on nopass ~* +get
@@ -413,7 +413,7 @@ export const CONVERSATIONS: readonly Conversation[] = [
       admin> ACL DELUSER alice`,
   },
   {
-    name: "clients by their users",
+    name: "CLIENT KILL USER",
     text: `
       admin> ACL SETUSER alice on nopass +@all
       a> AUTH alice x
@@ -426,7 +426,7 @@ export const CONVERSATIONS: readonly Conversation[] = [
       admin> ACL DELUSER alice`,
   },
   {
-    name: "users that are deleted under their connections (F44)",
+    name: "deleting a user that has open connections (F44)",
     text: `
       admin> ACL SETUSER alice on nopass +@all
       a> AUTH alice x

@@ -17,18 +17,18 @@ const MASKS: readonly Mask[] = [
   {
     request: /^ACL GETUSER /,
     hide: hideFields,
-    reason: "passwords are kept in another form; command rules, and %RW~*, as they were given",
+    reason: "Ferrite hashes passwords differently, and prints command rules and %RW~* as they were given",
   },
   {
     request: /^ACL LOG\b/,
     hide: (reply) => hideClients(hideEntryIds(reply)),
     reason:
-      "entry IDs, times, sockets and buffers are each server's own; a login waits for its hash here",
+      "entry IDs, times, sockets and buffers are server-specific, and in Ferrite a login waits for its password hash",
   },
   {
     request: /^ACL SETUSER /,
     hide: (reply) => mapTexts(reply, hideSecretModifier),
-    reason: "a rule that may hold a password is not repeated",
+    reason: "a rule that may hold a password is redacted",
   },
 ];
 

@@ -1,7 +1,6 @@
 /**
- * Where the keys of a request are and what is done to them, for every command of redis-server, also those that are not
- * here yet: its key specifications, read by our extraction, against COMMAND GETKEYSANDFLAGS. What the access rules check
- * comes from here (S01, S07, F40, F48).
+ * Applies our key extraction to the key specifications of every redis-server command, including those that Ferrite lacks, and compares
+ * the keys and flags with COMMAND GETKEYSANDFLAGS. ACL checks rely on this extraction (S01, S07, F40, F48).
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { readReply, type ReplyNode } from "../../packages/node/test/engine/commands/reply-tree.ts";
@@ -52,7 +51,7 @@ const WORDS = [
   "COUNT",
   "ID",
 ];
-/** Redis finds their keys by code of their own, which their specifications only begin to say. */
+/** Redis finds the keys of these commands with special code, because their specifications are incomplete. */
 const BY_CODE = ["bitfield", "delex", "migrate", "set", "sort", "sort_ro"];
 
 function items(node: ReplyNode | undefined): readonly ReplyNode[] {
@@ -65,7 +64,7 @@ function text(node: ReplyNode | undefined): string {
   return node.text ?? "";
 }
 
-/** Names and values in turn. */
+/** Converts an array of alternating names and values to a map. */
 function fields(node: ReplyNode | undefined): ReadonlyMap<string, ReplyNode> {
   const flat = items(node);
   return new Map(flat.flatMap((name, at) => (at % 2 === 0 ? [[text(name), flat[at + 1]]] : [])));
@@ -125,7 +124,7 @@ function specOf(node: ReplyNode): KeySpec {
 
 type KeyedCommand = Pick<ReadCommand, "name" | "arity" | "keySpecs">;
 
-/** What an element of COMMAND INFO says, and of its sub-commands. */
+/** Parses an element of COMMAND INFO into the command and its subcommands. */
 function commandsOf(node: ReplyNode): KeyedCommand[] {
   const parts = items(node);
   const own = {
@@ -155,18 +154,17 @@ function ours(command: KeyedCommand, words: readonly string[]): string {
 }
 
 /**
- * A number of keys that is none. Redis then asks code of its own, which guesses keys and says nothing of what is done to
- * them; here such a request is for those who have all keys.
+ * The result for an invalid key count. Redis then falls back to special code, which guesses the keys and reports no flags. Ferrite
+ * allows such a request only to users with access to all keys.
  */
 const CONTRADICTION = "contradiction";
 
-/** Keys of which nothing is said, or none. */
+/** Matches a result with no keys, or with keys that have no flags. */
 const GUESSED = /^(none|[^ ]* (, [^ ]* )*)$/;
 
 /**
- * Whether a request is for fewer users than in Redis, which gives up when one specification leads nowhere (a number of
- * keys that is 0 or beyond the words, an optional key that is missing). Here the keys that are there are checked all the
- * same.
+ * Whether Ferrite checks more keys than Redis. Redis gives up when one specification fails (a key count that is 0 or exceeds the
+ * arguments, or a missing optional key). Ferrite still checks the keys that are present.
  */
 function isStricter(actual: string, expected: string): boolean {
   return GUESSED.test(expected) && actual !== "none";

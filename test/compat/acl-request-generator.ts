@@ -4,7 +4,7 @@ import { CommandGenerator } from "./command-generator.ts";
 import type { Prng } from "./prng.ts";
 
 /** Excludes commands that change the connection's user (see acl-streams.test.ts) or whose replies vary between runs. */
-const NOT_ASKED =
+const EXCLUDED =
   /^(auth|reset|hello|client (list|kill|reply)|config (set|resetstat)|wait|quit)\b/i;
 
 const ACL_REQUESTS: readonly (readonly string[])[] = [
@@ -24,12 +24,12 @@ const ACL_REQUESTS: readonly (readonly string[])[] = [
 export function makeAclRequest(random: Prng): string[] {
   for (;;) {
     const words = makeAnyRequest(random);
-    if (!NOT_ASKED.test(words.join(" ")) && !words.some(isOfTheClock)) return words;
+    if (!EXCLUDED.test(words.join(" ")) && !words.some(dependsOnClock)) return words;
   }
 }
 
 /** The result of GT and LT would depend on when each server reads its clock. */
-function isOfTheClock(word: string): boolean {
+function dependsOnClock(word: string): boolean {
   return /^[gl]t$/i.test(word);
 }
 

@@ -48,7 +48,7 @@ const PATTERNS = [
   "a)",
 ];
 /** Texts that are invalid in patterns and names. */
-const SPOILED_PATTERNS = ["a b", "a\tb", "a\x00b", " ", "a\r\nb", "\x0b"];
+const INVALID_PATTERNS = ["a b", "a\tb", "a\x00b", " ", "a\r\nb", "\x0b"];
 const PASSWORDS = ["secret", "", "p w", "\xff\xfe", "'\"", "secret2"];
 /** SHA-256 of "secret" and of "secret2". */
 const HASHES = [
@@ -108,7 +108,7 @@ const WRONG_RULES: readonly Maker[] = [
   (random, words) => `${sign(random)}${random.pick(words.commands)}|a|b`,
   (random, words) =>
     `${sign(random)}@${random.pick(words.categories)}${random.pick(["x", " ", "|"])}`,
-  (random) => `${random.pick(["~", "&", "%R~", "+"])}${random.pick(SPOILED_PATTERNS)}`,
+  (random) => `${random.pick(["~", "&", "%R~", "+"])}${random.pick(INVALID_PATTERNS)}`,
   (random) =>
     random.pick(["onn", "OFF ", "no pass", "allkeys ", "reset keys", "all\r\nkeys", "o\x00n"]),
   (random) => random.pick(["\xff\xfe", "é", "~a\x00", "+get ", "+ get"]),

@@ -9,7 +9,7 @@ import { encodeWords } from "./requests.ts";
 import type { Session, Target } from "./target.ts";
 
 export interface Asked {
-  /** Byte string. */
+  /** The user name, as a byte string. */
   readonly user: string;
   /** The request, or the rules. */
   readonly words: readonly string[];

@@ -22,7 +22,7 @@ interface Described extends Selector {
   readonly flags: readonly string[];
   readonly passwordCount: number;
   readonly selectors: readonly Selector[];
-  /** The user's line in ACL LIST, passwords aside. */
+  /** The user's line in ACL LIST, with the passwords masked. */
   readonly line: string;
 }
 

@@ -1,7 +1,7 @@
 /**
- * Access control of a running node and of redis-server: made-up rules for the same users, then everything that can be
- * seen of them, then the users themselves. COMPAT_ACL_RUNS=n runs more, COMPAT_FIRST_SEED=n starts elsewhere; a failure
- * prints the seed and the shortest story that fast-check finds.
+ * Compares the access control of a running node and redis-server. Each scenario gives the same users random rules, inspects the users,
+ * and then sends requests as them. COMPAT_ACL_RUNS=n runs more scenarios and COMPAT_FIRST_SEED=n sets the seed. A failure prints the
+ * seed and the shortest scenario that fast-check finds.
  */
 import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -24,7 +24,7 @@ const missing = missingRedis();
 const RUNS = Number(process.env["COMPAT_ACL_RUNS"] ?? scaled(120));
 const firstSeed = Number(process.env["COMPAT_FIRST_SEED"] ?? 1);
 const RUNS_TIMEOUT_MS = 1_000_000;
-/** Besides those who log in: names that are refused, and such as Redis takes. */
+/** Names of users that never log in. Some are invalid, and some are unusual but accepted by Redis. */
 const OTHER_USERS = [
   "Alice",
   "a b",
@@ -37,18 +37,18 @@ const OTHER_USERS = [
   "#x",
 ];
 
-/** Whatever the generator makes of one number: stories are shortened, their words are not. */
-function made<Made>(make: (random: Prng) => Made): fc.Arbitrary<Made> {
+/** Generates a value from a seed. fast-check shrinks a scenario's lists, but not their items. */
+function seeded<Value>(make: (random: Prng) => Value): fc.Arbitrary<Value> {
   return fc.noShrink(fc.nat()).map((seed) => make(new Prng(seed)));
 }
 
 function scenarios(words: AclVocabulary): fc.Arbitrary<Scenario> {
   const login = fc.constantFrom(...LOGIN_USERS);
   const rules = fc.array(
-    made((random) => makeRule(random, words)),
+    seeded((random) => makeRule(random, words)),
     { maxLength: 6, size: "max" },
   );
-  const asked = made((random) => makeAclRequest(random));
+  const asked = seeded((random) => makeAclRequest(random));
   return fc.record({
     protocol: fc.constantFrom<2 | 3>(2, 3),
     changes: fc.array(
@@ -74,7 +74,7 @@ function scenarios(words: AclVocabulary): fc.Arbitrary<Scenario> {
 }
 
 function passwordScenarios(): fc.Arbitrary<Scenario> {
-  const words = fc.array(made(makePasswordRule), { minLength: 1, maxLength: 2 });
+  const words = fc.array(seeded(makePasswordRule), { minLength: 1, maxLength: 2 });
   return fc.record({
     protocol: fc.constantFrom<2 | 3>(2, 3),
     changes: fc.array(fc.record({ user: fc.constantFrom("alice", "bob"), words }), {
@@ -86,7 +86,7 @@ function passwordScenarios(): fc.Arbitrary<Scenario> {
   });
 }
 
-describe.skipIf(missing !== null)("Access control is as in redis-server", () => {
+describe.skipIf(missing !== null)("Access control matches redis-server's", () => {
   let redis: RedisServer;
   let cluster: TestCluster | undefined;
   let node: Target;
@@ -106,14 +106,14 @@ describe.skipIf(missing !== null)("Access control is as in redis-server", () => 
     await redis.stop();
   });
 
-  /** Tells the stories to both. */
-  async function tell(stories: fc.Arbitrary<Scenario>, numRuns: number): Promise<number[]> {
+  /** Runs the scenarios on both servers. Returns the numbers of compared replies and of denials. */
+  async function runScenarios(arbitrary: fc.Arbitrary<Scenario>, numRuns: number): Promise<number[]> {
     let compared = 0;
     let denied = 0;
     const explained = new Map<string, number>();
     const runner = new ScenarioRunner(redis.target, node);
     await fc.assert(
-      fc.property(stories, async (scenario) => {
+      fc.property(arbitrary, async (scenario) => {
         const result = await runner.run(scenario);
         compared += result.compared;
         denied += result.denied;
@@ -124,47 +124,47 @@ describe.skipIf(missing !== null)("Access control is as in redis-server", () => 
       }),
       { seed: firstSeed, numRuns },
     );
-    report(`${numRuns} stories: ${compared} replies compared, ${denied} of them refusals`);
+    report(`${numRuns} scenarios: ${compared} replies compared, ${denied} of them refusals`);
     return [compared, denied];
   }
 
   test(
-    "in what rules mean, how they are printed, and whom they stop (D9)",
+    "in what rules mean, how they are printed, and which requests they deny (D9)",
     { timeout: RUNS_TIMEOUT_MS },
     async () => {
-      const [compared, denied] = await tell(scenarios(words), RUNS);
+      const [compared, denied] = await runScenarios(scenarios(words), RUNS);
       expect(denied).toBeGreaterThan(compared / 20);
       expect(denied).toBeLessThan(compared * 0.8);
     },
   );
 
   test(
-    "in what rules about passwords are taken and how many there are then",
+    "in which password rules are accepted, and how many passwords result",
     { timeout: RUNS_TIMEOUT_MS },
     async () => {
-      await tell(passwordScenarios(), Math.ceil(RUNS / 10));
+      await runScenarios(passwordScenarios(), Math.ceil(RUNS / 10));
     },
   );
 
-  test("and a server that is not is found: the comparison can fail", async () => {
+  test("canary: the comparison detects a server that allows a denied command", async () => {
     const lenient: Target = {
       name: "a node that denies no DEL",
-      open: async (protocol) => pardoning(await node.open(protocol)),
+      open: async (protocol) => allowingDel(await node.open(protocol)),
     };
-    const story: Scenario = {
+    const delScenario: Scenario = {
       protocol: 2,
       changes: [{ user: "alice", words: ["+@all", "-del", "~*"] }],
       dryRuns: [],
       requests: [{ user: "alice", words: ["DEL", "a"] }],
     };
     const runner = new ScenarioRunner(redis.target, lenient);
-    const { differences } = await runner.run(story);
+    const { differences } = await runner.run(delScenario);
     expect(differences).toHaveLength(1);
     expect(differences[0]).toContain('"DEL" "a"');
   });
 });
 
-function pardoning(session: Session): Session {
+function allowingDel(session: Session): Session {
   return {
     exchange: async (requests) => {
       const replies = await session.exchange(requests);

@@ -1,4 +1,4 @@
-/** Moving in from a redis-server of version 8: what it writes in another form than 7.0. */
+/** Imports the data that Redis 8 stores in a different format from 7.0. */
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { NodeSession } from "../../packages/cli/src/connection/node-session.ts";
@@ -13,7 +13,7 @@ import { encodeWords } from "./requests.ts";
 const REQUESTS = 1000;
 const missing = missingRedis();
 
-describe.skipIf(missing !== null)("ferrite import brings streams of a Redis 8", () => {
+describe.skipIf(missing !== null)("ferrite import copies the streams of Redis 8", () => {
   let redis: RedisServer;
   let node: OneNode;
   let port: number;
@@ -33,7 +33,7 @@ describe.skipIf(missing !== null)("ferrite import brings streams of a Redis 8", 
     );
     await session.close();
     await theirs.ask([
-      // Entries that come twice are known by their producer.
+      // Idempotent entries, whose duplicates are recognized by producer and ID.
       ["XADD", "produced", "IDMP", "producer", "first", "1-1", "k", "v"],
       ["XADD", "produced", "IDMP", "producer", "second", "2-1", "k", "v"],
       ["XGROUP", "CREATE", "produced", "group", "0"],

@@ -42,7 +42,7 @@ const MASKS: readonly Mask[] = [
   {
     request: /^CLIENT (INFO|LIST)\b/,
     hide: (text) => maskClientFields(text).replace(/^[$=]\d+/, (length) => `${length[0]}N`),
-    reason: "sockets and buffers are each server's own",
+    reason: "sockets and buffers are server-specific",
   },
   {
     request: /^ACL CAT$/,
@@ -70,22 +70,22 @@ const MASKS: readonly Mask[] = [
   {
     request: /^RANDOMKEY$/,
     hide: (text) => text.replace(/^\$\d+\r\n[^]*$/, "K"),
-    reason: "which key it is, is chance",
+    reason: "the key is random",
   },
   {
     request: /^CONFIG SET MAXMEMORY $/,
     hide: () => "",
-    reason: "redis-server takes nothing for no bytes; a size has to be a number here",
+    reason: "redis-server reads an empty size as 0, but Ferrite requires a number",
   },
   {
     request: /^MEMORY USAGE\b/,
     hide: (text) => text.replace(/^:\d+/, ":N"),
-    reason: "an entry is laid out otherwise",
+    reason: "entries have a different memory layout",
   },
   {
     request: /^MEMORY STATS$/,
     hide: (text) => text.replace(/^[*%]\d+\r\n\$14\r\npeak\.allocated[^]*$/, "M"),
-    reason: "each server has its own memory, and fields for what it has",
+    reason: "the memory figures and their fields are server-specific",
   },
 ];
 

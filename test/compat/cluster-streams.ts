@@ -34,7 +34,7 @@ export function converse(port: number, sent: string, pieceBytes = Infinity): Pro
     };
     const timer = setTimeout(() => {
       socket.destroy();
-      reject(new Error(`no end after ${TIMEOUT_MS} ms: ${JSON.stringify(received)}`));
+      reject(new Error(`no end marker after ${TIMEOUT_MS} ms: ${JSON.stringify(received)}`));
     }, TIMEOUT_MS);
     socket.on("data", (chunk: Buffer) => {
       received += chunk.toString("latin1");
@@ -58,8 +58,8 @@ export function converse(port: number, sent: string, pieceBytes = Infinity): Pro
  */
 export function isCutByReset(theirs: string, ours: string): boolean {
   if (!theirs.endsWith(CLOSED)) return false;
-  const heard = theirs.slice(0, -CLOSED.length);
-  return theirs !== ours && ours.startsWith(heard);
+  const theirReplies = theirs.slice(0, -CLOSED.length);
+  return theirs !== ours && ours.startsWith(theirReplies);
 }
 
 function request(...words: readonly string[]): string {
@@ -67,18 +67,18 @@ function request(...words: readonly string[]): string {
 }
 
 export const TYPED_STREAMS: readonly Stream[] = [
-  { name: "a line", sent: "PING\r\n" },
-  { name: "a line without return", sent: "PING\n" },
-  { name: "many blanks", sent: "   PING   hello   \r\n" },
+  { name: "an inline command", sent: "PING\r\n" },
+  { name: "an inline command without a carriage return", sent: "PING\n" },
+  { name: "many spaces", sent: "   PING   hello   \r\n" },
   { name: "tabs", sent: "ECHO\thello\r\n" },
   { name: "empty lines", sent: "\r\n\n   \r\nPING\r\n" },
-  { name: "a return inside", sent: "PING\rPING\r\n" },
+  { name: "a carriage return inside a line", sent: "PING\rPING\r\n" },
   { name: "quotes", sent: 'SET typed "a \\x41\\x0a\\n\\r\\t\\b\\a \\q \\"b\\""\r\nGET typed\r\n' },
   { name: "single quotes", sent: "SET typed 'a \\' \\n \"b\"'\r\nGET typed\r\n" },
-  { name: "an empty word", sent: "ECHO \"\"\r\nECHO ''\r\n" },
-  { name: "an empty name", sent: '""\r\n"" a\r\n' },
-  { name: "text behind a quote", sent: 'ECHO "a"b\r\n' },
-  { name: "text behind a single quote", sent: "ECHO 'a'b\r\n" },
+  { name: "an empty argument", sent: "ECHO \"\"\r\nECHO ''\r\n" },
+  { name: "an empty command name", sent: '""\r\n"" a\r\n' },
+  { name: "text after a quote", sent: 'ECHO "a"b\r\n' },
+  { name: "text after a single quote", sent: "ECHO 'a'b\r\n" },
   { name: "a quote inside a word", sent: 'ECHO a"b c"\r\n' },
   { name: "an open quote", sent: 'PING\r\nECHO "abc\r\n' },
   { name: "an open single quote", sent: "ECHO 'abc\r\n" },
@@ -86,64 +86,64 @@ export const TYPED_STREAMS: readonly Stream[] = [
   { name: "a broken hex escape", sent: 'ECHO "\\xZZ\\x4"\r\n' },
   { name: "high bytes", sent: "ECHO \xff\xfe\r\n" },
   {
-    name: "lines and arrays",
+    name: "inline commands mixed with arrays",
     sent: `PING\r\n${request("ECHO", "a")}PING b\r\n*1\r\n$4\r\nPING\r\n`,
   },
   {
     name: "writes and reads",
     sent: "SET typed 1\r\nINCR typed\r\nGET typed\r\nDEL typed\r\nGET typed\r\n",
   },
-  { name: "a bulk where a request should be", sent: "$4\r\nPING\r\n" },
-  { name: "a wrong number of words", sent: "GET\r\nSET a\r\nGET a b\r\n" },
+  { name: "a bulk string where a request should be", sent: "$4\r\nPING\r\n" },
+  { name: "a wrong number of arguments", sent: "GET\r\nSET a\r\nGET a b\r\n" },
   { name: "an unknown command", sent: "NOSUCH a b\r\n" },
-  { name: "a web browser", sent: "Host: example.com\r\nSET typed hacked\r\n" },
-  { name: "a web form", sent: "POST / HTTP/1.1\r\n\r\nSET typed hacked\r\n" },
-  { name: "what a web form wanted did not happen", sent: "GET typed\r\n" },
+  { name: "an HTTP Host header", sent: "Host: example.com\r\nSET typed hacked\r\n" },
+  { name: "an HTTP POST request", sent: "POST / HTTP/1.1\r\n\r\nSET typed hacked\r\n" },
+  { name: "the write in the HTTP request was not executed", sent: "GET typed\r\n" },
 ];
 
 export const BROKEN_STREAMS: readonly Stream[] = [
   { name: "an empty array", sent: "*0\r\nPING\r\n" },
-  { name: "a negative array", sent: "*-1\r\nPING\r\n*-9\r\n" },
-  { name: "no number of words", sent: "*\r\nPING\r\n" },
-  { name: "a word as number of words", sent: "*x\r\n" },
-  { name: "a number of words with a sign", sent: "*+1\r\n$4\r\nPING\r\n" },
-  { name: "a number of words with a zero in front", sent: "*01\r\n$4\r\nPING\r\n" },
-  { name: "a number of words with a blank", sent: "* 1\r\n$4\r\nPING\r\n" },
-  { name: "far too many words", sent: "*99999999999\r\n" },
-  { name: "more words than 64 bits", sent: "*99999999999999999999\r\n" },
-  { name: "a line where a length should be", sent: "*1\r\n+PING\r\n" },
+  { name: "a negative array length", sent: "*-1\r\nPING\r\n*-9\r\n" },
+  { name: "a missing array length", sent: "*\r\nPING\r\n" },
+  { name: "a non-numeric array length", sent: "*x\r\n" },
+  { name: "an array length with a sign", sent: "*+1\r\n$4\r\nPING\r\n" },
+  { name: "an array length with a leading zero", sent: "*01\r\n$4\r\nPING\r\n" },
+  { name: "an array length with a space", sent: "* 1\r\n$4\r\nPING\r\n" },
+  { name: "an excessive array length", sent: "*99999999999\r\n" },
+  { name: "an array length of more than 64 bits", sent: "*99999999999999999999\r\n" },
+  { name: "a simple string where a length should be", sent: "*1\r\n+PING\r\n" },
   { name: "an integer where a length should be", sent: "*1\r\n:1\r\n" },
   { name: "an array in an array", sent: "*1\r\n*1\r\n$4\r\nPING\r\n" },
-  { name: "a null word", sent: "*1\r\n$-1\r\n" },
-  { name: "a word as length", sent: "*1\r\n$x\r\n" },
-  { name: "no length", sent: "*1\r\n$\r\n" },
+  { name: "a null argument", sent: "*1\r\n$-1\r\n" },
+  { name: "a non-numeric bulk length", sent: "*1\r\n$x\r\n" },
+  { name: "a missing bulk length", sent: "*1\r\n$\r\n" },
   { name: "a length with a sign", sent: "*1\r\n$+4\r\nPING\r\n" },
-  { name: "a word longer than allowed", sent: "*2\r\n$4\r\nECHO\r\n$536870913\r\n" },
+  { name: "an argument longer than allowed", sent: "*2\r\n$4\r\nECHO\r\n$536870913\r\n" },
   { name: "a length of more than 64 bits", sent: "*1\r\n$99999999999999999999\r\n" },
-  { name: "an empty word", sent: "*2\r\n$4\r\nECHO\r\n$0\r\n\r\n" },
-  { name: "an empty name", sent: "*1\r\n$0\r\n\r\n*2\r\n$0\r\n\r\n$1\r\na\r\n" },
+  { name: "an empty argument", sent: "*2\r\n$4\r\nECHO\r\n$0\r\n\r\n" },
+  { name: "an empty command name", sent: "*1\r\n$0\r\n\r\n*2\r\n$0\r\n\r\n$1\r\na\r\n" },
   {
     name: "other bytes where a line end should be",
     sent: "*1\r\n$4\r\nPINGxx*1\r\n$4\r\nPING\r\n",
   },
   {
-    name: "answers before the broken request",
+    name: "valid requests before a malformed one",
     sent: `${request("SET", "broken", "1")}${request("GET", "broken")}*x\r\n`,
   },
   {
-    name: "requests behind the broken one",
+    name: "valid requests after a malformed one",
     sent: `*1\r\n+PING\r\n${request("SET", "broken", "2")}`,
   },
 ];
 
 export const ENDING_STREAMS: readonly Stream[] = [
   { name: "QUIT", sent: request("QUIT") },
-  { name: "QUIT with a word", sent: request("quit", "now") },
+  { name: "QUIT with an argument", sent: request("quit", "now") },
   {
-    name: "QUIT behind a pipeline",
+    name: "QUIT inside a pipeline",
     sent: `${request("SET", "ending", "1")}${request("GET", "ending")}${request("QUIT")}${request("SET", "ending", "2")}`,
   },
-  { name: "what came behind QUIT did not happen", sent: request("GET", "ending") },
+  { name: "the write after QUIT was not executed", sent: request("GET", "ending") },
   {
     name: "CLIENT REPLY SKIP",
     sent: `${request("CLIENT", "REPLY", "SKIP")}${request("PING")}${request("PING", "heard")}`,
@@ -173,7 +173,7 @@ export const ENDING_STREAMS: readonly Stream[] = [
     sent: `${request("CLIENT", "REPLY", "OFF")}${request("PING")}${request("RESET")}${request("PING")}`,
   },
   {
-    name: "RESP3 and back in one pipeline",
+    name: "RESET between reads in one pipeline",
     sent: `${request("GET", "no")}${request("CONFIG", "GET", "nosuch")}${request("RESET")}${request("GET", "no")}`,
   },
   {
@@ -181,7 +181,7 @@ export const ENDING_STREAMS: readonly Stream[] = [
     sent: `${request("SET", "ending", "4")}${request("CLIENT", "SETNAME", "me")}${request("GET", "ending")}${request("CLIENT", "GETNAME")}${request("RESET")}${request("CLIENT", "GETNAME")}`,
   },
   {
-    name: "its own end by address filter",
+    name: "CLIENT KILL of the client's own connection",
     sent: `${request("SET", "ending", "5")}${request("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "no")}${request("PING")}`,
   },
 ];
@@ -207,7 +207,7 @@ export const PASSWORD_STREAMS: readonly Stream[] = [
       .join(""),
   },
   {
-    name: "unknown commands and wrong numbers of words",
+    name: "unknown commands and wrong numbers of arguments",
     sent: [
       "NOSUCH",
       "GET",
@@ -265,13 +265,13 @@ export const PASSWORD_STREAMS: readonly Stream[] = [
       .join(""),
   },
   { name: "QUIT without password", sent: request("QUIT") },
-  { name: "too many words without password", sent: "*11\r\n" },
+  { name: "too many arguments without password", sent: "*11\r\n" },
   {
-    name: "as many words as allowed without password",
+    name: "as many arguments as allowed without password",
     sent: `*10\r\n$4\r\nPING\r\n${"$1\r\na\r\n".repeat(9)}`,
   },
-  { name: "too long a word without password", sent: "*2\r\n$4\r\nAUTH\r\n$16385\r\n" },
-  { name: "a line without password", sent: "GET a\r\nAUTH sesame\r\nGET a\r\n" },
+  { name: "an oversized argument without password", sent: "*2\r\n$4\r\nAUTH\r\n$16385\r\n" },
+  { name: "an inline command without password", sent: "GET a\r\nAUTH sesame\r\nGET a\r\n" },
   {
     name: "CLIENT REPLY OFF without password",
     sent: `${request("CLIENT", "REPLY", "OFF")}${request("PING")}`,

@@ -1,4 +1,4 @@
-/** Runs programs that do not end by themselves. */
+/** Runs programs that do not exit on their own. */
 import { spawn } from "node:child_process";
 
 const TIMEOUT_MS = 100_000;
@@ -20,7 +20,7 @@ export function runForAWhile(
     child.once("close", () => {
       clearTimeout(timer);
       if (options.until.test(output)) resolve(output);
-      else reject(new Error(`${program} ${options.words.join(" ")} said only: ${output}`));
+      else reject(new Error(`${program} ${options.words.join(" ")} printed only: ${output}`));
     });
   });
 }

@@ -1,4 +1,4 @@
-/** What tools that people have send to a server, in the ways they send it, to a running cluster. */
+/** Runs common Redis tools and client libraries against a running cluster. */
 import { Redis as IoRedis } from "ioredis";
 import { createClient } from "redis";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -19,7 +19,7 @@ const COLLECTIONS = [
   ["ZADD", "tool:zset", "1", "a"],
   ["XADD", "tool:stream", "*", "a", "b"],
 ];
-/** All that redis-benchmark does when it is not told otherwise. */
+/** The tests that redis-benchmark runs by default. */
 const BENCHMARKS = [
   "PING_INLINE PING_MBULK SET GET INCR LPUSH RPUSH LPOP RPOP SADD HSET SPOP ZADD ZPOPMIN".split(
     " ",
@@ -54,7 +54,7 @@ describe.skipIf(skipTools)("redis-cli", () => {
     return result.output;
   }
 
-  test("starts, knows the commands, and helps with one and with a group", async () => {
+  test("starts, and shows help for a command and for a group", async () => {
     const output = await cli(
       ["--no-raw"],
       "help get\nhelp @string\nhello 3\nget nosuch\nselect 0\nquit\n",
@@ -83,7 +83,7 @@ describe.skipIf(skipTools)("redis-cli", () => {
   });
 
   test.each([0, 1, 2])(
-    "--scan, --bigkeys and --memkeys look at all keys: node %i",
+    "--scan, --bigkeys and --memkeys cover all keys: node %i",
     async (node) => {
       const found = await cli(["--scan", "--pattern", "tool:*"], "", node);
       expect(new Set(found.trim().split("\n")).size).toBe(KEYS + COLLECTIONS.length);
@@ -99,7 +99,7 @@ describe.skipIf(skipTools)("redis-cli", () => {
     },
   );
 
-  test("--pipe inserts a mass of requests and is told of every error", async () => {
+  test("--pipe does a mass insertion and counts every error", async () => {
     const lines = Array.from({ length: 2000 }, (_, at) => `SET pipe:${at} ${at}\r\n`).join("");
     expect(await cli(["--pipe"], lines)).toContain("errors: 0, replies: 2000");
     const broken = "SET pipe:a 1\r\nINCR pipe:a x\r\nSET pipe:b 2\r\n";
@@ -107,7 +107,7 @@ describe.skipIf(skipTools)("redis-cli", () => {
     expect(result.output).toContain("errors: 1, replies: 3");
   });
 
-  test("--latency and --stat go on until they are ended", async () => {
+  test("--latency and --stat keep reporting until they are killed", async () => {
     const latency = await runForAWhile(REDIS_CLI!, {
       words: ["-p", port(0), "--raw", "--latency-history", "-i", "1"],
       until: /^\d+ \d+ \d+\.\d+ \d+/m,
@@ -115,7 +115,7 @@ describe.skipIf(skipTools)("redis-cli", () => {
     expect(latency).toMatch(/^\d+ \d+ \d+\.\d+ \d+/m);
     const lines = await runForAWhile(REDIS_CLI!, {
       words: ["-p", port(0), "--stat", "-i", "0.02"],
-      // It writes to a pipe in blocks of 4 KiB.
+      // redis-cli buffers its output to a pipe in blocks of 4 KiB.
       until: /(\n\d+ .*){3}/,
     });
     const [, keys, memory, clients, blocked] = /\n(\d+) +([\d.]+[BKMG]) +(\d+) +(\d+)/.exec(lines)!;
@@ -132,7 +132,7 @@ describe.skipIf(skipTools)("redis-benchmark", () => {
     ["pipelines", 1, ["-P", "16"]],
     ["random keys", 2, ["-r", "1000"]],
     ["RESP3", 2, ["-3"]],
-  ])("runs all its tests with %s and meets no error", async (_name, node, more) => {
+  ])("runs all its tests with %s without an error", async (_name, node, more) => {
     const words = ["-p", port(node), "-q", "-n", "1000", "-c", "50", ...more];
     const result = await runProgram(REDIS_BENCHMARK!, words);
     expect(result.exitCode, result.errorOutput).toBe(0);
@@ -144,7 +144,7 @@ describe.skipIf(skipTools)("redis-benchmark", () => {
 });
 
 describe("Client libraries", () => {
-  test("ioredis is ready by INFO, names itself and selects its database", async () => {
+  test("ioredis passes its INFO ready check, sets its name and selects its database", async () => {
     const redis = new IoRedis({
       port: Number(port(1)),
       enableReadyCheck: true,
@@ -163,7 +163,7 @@ describe("Client libraries", () => {
     expect(errors).toEqual([]);
   });
 
-  test.each([2, 3] as const)("node-redis over RESP%i names itself and selects", async (RESP) => {
+  test.each([2, 3] as const)("node-redis over RESP%i sets its name and selects its database", async (RESP) => {
     const client = createClient({
       RESP,
       name: "orders",
@@ -182,9 +182,9 @@ describe("Client libraries", () => {
     expect(errors).toEqual([]);
   });
 
-  test("What a desktop browser of keys asks first is answered", async () => {
+  test("The commands that Redis Insight sends at startup all succeed", async () => {
     const client = await cluster.client(0);
-    const answered = [
+    const requests = [
       ["CLIENT", "SETNAME", "redisinsight-browser-1"],
       ["CLIENT", "SETINFO", "LIB-NAME", "insight"],
       ["INFO"],
@@ -206,9 +206,9 @@ describe("Client libraries", () => {
       ["MODULE", "LIST"],
       ["SLOWLOG", "GET"],
     ];
-    const replies = await Promise.all(client.pipeline(answered));
+    const replies = await Promise.all(client.pipeline(requests));
     for (const [at, reply] of replies.entries()) {
-      expect(reply, answered[at].join(" ")).not.toHaveProperty("text");
+      expect(reply, requests[at].join(" ")).not.toHaveProperty("text");
     }
     client.close();
   });

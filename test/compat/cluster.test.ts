@@ -1,6 +1,6 @@
 /**
- * A real cluster of three and a real redis-server, the same requests over TCP, every raw reply compared: through each
- * node, through all nodes in turn, pipelined, typed, broken. COMPAT_SEEDS=n runs more.
+ * Sends the same requests over TCP to a three-node cluster and to redis-server, and compares every raw reply. The requests go through
+ * each node and through all nodes in turn, and are pipelined, inline or malformed. COMPAT_SEEDS=n runs more seeds.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { createCommandTable, UNSUPPORTED_COMMANDS } from "@ferrite/node/simulation";
@@ -35,7 +35,7 @@ const seeds = Number(process.env["COMPAT_SEEDS"] ?? scaled(4));
 const firstSeed = Number(process.env["COMPAT_FIRST_SEED"] ?? 1);
 const REQUESTS_PER_SEED = 150;
 const REQUESTS_PER_NODE = 10;
-/** How often redis-server is asked again when its closing took replies away. */
+/** How often a stream is sent to redis-server again when a connection reset has discarded replies. */
 const RESET_RETRIES = 20;
 const NODES = [0, 1, 2];
 const PASSWORD = "sesame";
@@ -48,7 +48,7 @@ const REFUSED_OF_VALKEY = [
   "commandlog",
 ];
 
-describe.skipIf(missing !== null)("A cluster answers as redis-server does", () => {
+describe.skipIf(missing !== null)("A cluster replies as redis-server does", () => {
   let redis: RedisServer;
   let redisPort: number;
   let cluster: TestCluster;
@@ -88,7 +88,7 @@ describe.skipIf(missing !== null)("A cluster answers as redis-server does", () =
     expect(result.compared).toBe(sequences.reduce((sum, { requests }) => sum + requests.length, 0));
   }
 
-  /** In one piece and byte by byte. */
+  /** Sends the stream to both servers, first in one piece and then byte by byte. */
   async function compareStreams(
     port: number,
     sent: string,
@@ -126,7 +126,7 @@ describe.skipIf(missing !== null)("A cluster answers as redis-server does", () =
       await compare(theirs, ours, keySequences(firstSeed + 10_000 * protocol + 5000, "types"));
     });
 
-    test("to strings and keys that are typed", async () => {
+    test("to inline commands on strings and keys", async () => {
       const theirs = typed(await redis.target.open(protocol));
       const ours = typed(await node(1).open(protocol));
       await compare(theirs, ours, keySequences(firstSeed + 10_000 * protocol + 6000));
@@ -139,7 +139,7 @@ describe.skipIf(missing !== null)("A cluster answers as redis-server does", () =
       await compare(theirs, await node(index).open(protocol), sequences);
     });
 
-    test("to every command with every small number of words", async () => {
+    test("to every command with zero to six arguments", async () => {
       const requests = allArities();
       expect(requests.length).toBeGreaterThan(400);
       const theirs = await redis.target.open(protocol);
@@ -147,10 +147,10 @@ describe.skipIf(missing !== null)("A cluster answers as redis-server does", () =
     });
   });
 
-  test("The comparison can fail: a wrong reply of one node is found", async () => {
+  test("canary: a wrong reply from one node is detected", async () => {
     const theirs = await redis.target.open(2);
     const ours = await openRotating(NODES.map(node), { protocol: 2, requestsPerNode: 1 });
-    const lying: Session = {
+    const corrupted: Session = {
       ...ours,
       exchange: async (requests) => {
         const replies = await ours.exchange(requests);
@@ -159,7 +159,7 @@ describe.skipIf(missing !== null)("A cluster answers as redis-server does", () =
     };
     const requests = [["PING"], ["SET", "a", "1"], ["GET", "a"], ["CLIENT", "ID"], ["GET", "a"]];
     const sequences = [{ seed: 0, requests }];
-    const result = await compareSequences(theirs, lying, {
+    const result = await compareSequences(theirs, corrupted, {
       sequences,
       explain: explainClusterDifference,
     });
@@ -170,7 +170,7 @@ describe.skipIf(missing !== null)("A cluster answers as redis-server does", () =
     expect([...result.explained.values()]).toEqual([1]);
   });
 
-  describe.each(NODES)("as a stream of bytes, node %i,", (index) => {
+  describe.each(NODES)("to a raw byte stream, at node %i:", (index) => {
     test.each([...TYPED_STREAMS, ...BROKEN_STREAMS, ...ENDING_STREAMS])(
       "$name",
       async ({ sent }) => {
@@ -182,7 +182,7 @@ describe.skipIf(missing !== null)("A cluster answers as redis-server does", () =
     );
   });
 
-  describe.each(NODES)("when it has a password, node %i,", (index) => {
+  describe.each(NODES)("with a password set, at node %i:", (index) => {
     let controls: Session[];
     beforeAll(async () => {
       controls = [await redis.target.open(2), await node(index).open(2)];
@@ -191,7 +191,7 @@ describe.skipIf(missing !== null)("A cluster answers as redis-server does", () =
     afterAll(async () => {
       await setPassword(controls, "");
       for (const session of controls) await session.close();
-      // The next tests come to other nodes, without the password.
+      // The next tests connect to other nodes without the password.
       await cluster.caughtUp();
     });
 
@@ -201,13 +201,13 @@ describe.skipIf(missing !== null)("A cluster answers as redis-server does", () =
     });
   });
 
-  test("The list of what is not there yet is exact, and each is refused as unknown", async () => {
+  test("The list of unsupported commands is exact, and each is refused as unknown", async () => {
     const theirs = await redis.target.open(2);
     const ours = await node(0).open(2);
     const table = createCommandTable();
     const [list] = await theirs.exchange([encodeWords(["COMMAND", "LIST"])]);
     const absent = textsOf(list).filter((name) => table.byName(name) === null);
-    // Rules may name all of them.
+    // ACL rules may name any of them.
     expect(UNSUPPORTED_COMMANDS.map(([name]) => name)).toEqual(
       [...absent, ...REFUSED_OF_VALKEY].toSorted(),
     );
@@ -221,7 +221,7 @@ describe.skipIf(missing !== null)("A cluster answers as redis-server does", () =
     await ours.close();
   });
 
-  test("Keys that writes and scripts read are hits and misses, at the node of their client alone", async () => {
+  test("Keys read by writes and scripts count as hits and misses, only at the client's node", async () => {
     const script = "redis.call('GET', 'hit') redis.call('GET', 'none') redis.call('DEL', 'copy')";
     const reads = ["GETEX hit EX 100", "GETDEL none", "SET hit 2 GET", "COPY hit copy"];
     const requests = [["FLUSHALL"], ["SET", "hit", "1"], ...reads.map((line) => line.split(" "))];
@@ -234,7 +234,7 @@ describe.skipIf(missing !== null)("A cluster answers as redis-server does", () =
     }
     const counts: string[] = [];
     for (const session of sessions) {
-      // Behind a write, a node has applied all that came before it.
+      // After a write, the node has applied all earlier writes.
       const asked = [encodeWords(["DEL", "hit"]), encodeWords(["INFO", "stats"])];
       const [, info] = await session.exchange(asked);
       counts.push(
@@ -245,7 +245,7 @@ describe.skipIf(missing !== null)("A cluster answers as redis-server does", () =
     expect(counts).toEqual(["4,2", "4,2", "0,0", "0,0"]);
   });
 
-  test("CONFIG GET has what tools ask for, and INFO the fields that they read", async () => {
+  test("CONFIG GET and INFO have the settings and fields that tools read", async () => {
     const ours = await node(0).open(2);
     for (const name of ["maxmemory", "save", "appendonly", "databases", "maxclients", "timeout"]) {
       const [reply] = await ours.exchange([encodeWords(["CONFIG", "GET", name])]);
@@ -257,7 +257,7 @@ describe.skipIf(missing !== null)("A cluster answers as redis-server does", () =
   });
 });
 
-/** What redis-cli --stat, redis-benchmark, ioredis, Redis Insight and the Prometheus exporter read. */
+/** The INFO fields that redis-cli --stat, redis-benchmark, ioredis, Redis Insight and the Prometheus exporter read. */
 const TOOL_FIELDS = [
   "redis_version",
   "redis_mode",
@@ -304,14 +304,14 @@ function sequencesOf(from: number, generator: (random: Prng) => { next(): string
   });
 }
 
-/** Ends or mutes a connection, blocks, or answers what differs from server to server; met by other tests. */
+/** Commands that close or mute a connection, block, or have server-specific replies. Other tests cover them. */
 const NOT_IN_ARITIES =
   /^(quit|client\|(kill|reply|list)|info|config\|rewrite|command|cluster|wait|failover|[ps]?(un)?subscribe)/;
 
-/** Every command that both have, with none to six further words. */
+/** Every command that both servers have, with zero to six arguments. */
 function allArities(): string[][] {
   const names = sharedCommandNames().filter(
-    (name) => !NOT_IN_ARITIES.test(name) && !OTHERWISE.has(name),
+    (name) => !NOT_IN_ARITIES.test(name) && !DIFFERENT_REPLIES.has(name),
   );
   return names.flatMap((name) =>
     Array.from({ length: 7 }, (_, count) => [
@@ -322,10 +322,11 @@ function allArities(): string[][] {
 }
 
 /**
- * Our own, random, about a file that one side has, or the text says less because there are fewer sub-commands. Those of
- * ACL are compared in acl-conversations.test.ts, what watches or ends a server in watching.test.ts.
+ * Commands whose replies differ: they are specific to Ferrite, random, about a file that only one server has, or help texts that list
+ * fewer subcommands. acl-conversations.test.ts compares the ACL commands, and watching.test.ts those that monitor or shut down a
+ * server.
  */
-const OTHERWISE: ReadonlySet<string> = new Set([
+const DIFFERENT_REPLIES: ReadonlySet<string> = new Set([
   "acl|explain",
   "acl|genpass",
   "acl|help",
@@ -354,11 +355,11 @@ const OTHERWISE: ReadonlySet<string> = new Set([
   "monitor",
   "readonly",
   "readwrite",
-  // With a host and a port a redis-server would follow it.
+  // Given a host and a port, redis-server would start to replicate.
   "replicaof",
   "role",
   "save",
-  // Not within a pipeline, there.
+  // Redis refuses it within a pipeline.
   "script|debug",
   "shutdown",
   "slaveof",
@@ -388,7 +389,8 @@ async function setPassword(sessions: readonly Session[], password: string): Prom
     ]);
     expect(reply.toString()).toBe("+OK\r\n");
     if (password === "") continue;
-    // With a password who never logged in has to, also who has just set it; in Redis open connections stay.
+    // Once a password is set, Ferrite requires AUTH on every connection that has never logged in, including the one that set it. In
+    // Redis, open connections stay authenticated.
     const [login] = await session.exchange([encodeWords(["AUTH", password])]);
     expect(login.toString()).toBe("+OK\r\n");
   }

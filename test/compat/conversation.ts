@@ -38,15 +38,15 @@ export class Conversation {
 
   /** Sends a request and returns what each client received as a result. */
   async say({
-    client: speaker,
+    client: sender,
     words,
   }: Line): Promise<Readonly<Record<string, readonly string[]>>> {
     const sent = words.map((word) => (word.startsWith("@") ? this.#ids.get(word.slice(1))! : word));
-    const mine = await this.#hear(speaker, words, encode(sent));
-    const others = [...this.#clients.keys()].filter((name) => name !== speaker);
+    const mine = await this.#hear(sender, words, encode(sent));
+    const others = [...this.#clients.keys()].filter((name) => name !== sender);
     const theirs = await Promise.all(others.map((name) => this.#hear(name, words, "")));
     return Object.fromEntries([
-      [speaker, mine],
+      [sender, mine],
       ...others.map((name, at): [string, readonly string[]] => [name, theirs[at]]),
     ]);
   }

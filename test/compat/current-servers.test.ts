@@ -1,4 +1,4 @@
-/** Files and payloads that Redis 8.8 and Valkey 9 write arrive whole. */
+/** Files and payloads that Redis 8.8 and Valkey 9 write are imported intact. */
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
@@ -113,7 +113,7 @@ describe.skipIf(missingRedisOrValkey() !== null)("data of current servers", () =
   test.each([
     ["Redis", REDIS_SERVER],
     ["Valkey", VALKEY_SERVER],
-  ])("RESTORE and FUNCTION RESTORE take the payloads of %s", async (_, binary) => {
+  ])("RESTORE and FUNCTION RESTORE accept the payloads of %s", async (_, binary) => {
     const theirs = await source(binary);
     await theirs.ask(
       requests(
@@ -145,7 +145,7 @@ describe.skipIf(missingRedisOrValkey() !== null)("data of current servers", () =
     expect(await ours.ask(reads)).toEqual(await theirs.ask(reads));
   });
 
-  test("a string above 64 MiB arrives with default settings", async () => {
+  test("a string above 64 MiB is imported with default settings", async () => {
     const theirs = await source(REDIS_SERVER);
     const offsets = [0, 1_048_570, 33_333_333, 70_000_000];
     await theirs.ask([

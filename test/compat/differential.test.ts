@@ -1,6 +1,6 @@
 /**
- * Made-up requests to redis-server and to our command table: not one reply may differ without an explanation.
- * COMPAT_SEEDS=n runs more, COMPAT_FIRST_SEED=n starts elsewhere.
+ * Sends random requests to redis-server and to our command table. Every difference between the replies must have an explanation.
+ * COMPAT_SEEDS=n runs more seeds, and COMPAT_FIRST_SEED=n sets the first one.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { scaled } from "../depth.ts";
@@ -11,7 +11,7 @@ import { encodeWords } from "./requests.ts";
 import { TableTarget } from "./table-target.ts";
 
 const missing = missingRedis();
-/** Of each profile; when nothing is asked for, those that try what all commands share have more. */
+/** Seeds per profile. By default, the string profiles get more, because they exercise code that all commands share. */
 const seedsWanted = process.env["COMPAT_SEEDS"];
 const STRING_PROFILES = /^(mixed|floats|patterns|subsequences)$/;
 const firstSeed = Number(process.env["COMPAT_FIRST_SEED"] ?? 1);
@@ -57,12 +57,12 @@ describe.skipIf(missing !== null)("redis-server and Ferrite", () => {
     ["types", 2],
     ["types", 3],
   ] as const)(
-    "give the same replies to made-up requests (%s, RESP%d)",
+    "give the same replies to random requests (%s, RESP%d)",
     async (profile, protocol) => {
       const seeds = Number(seedsWanted ?? scaled(STRING_PROFILES.test(profile) ? 150 : 50));
       const theirs = await redis.target.open(protocol);
       const ours = await new TableTarget().open(protocol);
-      // The other protocol gets other requests.
+      // Each protocol uses different seeds.
       const from = firstSeed + (protocol - 2) * 1_000_000;
       const result = await compareSessions(theirs, ours, {
         profile,
@@ -76,7 +76,7 @@ describe.skipIf(missing !== null)("redis-server and Ferrite", () => {
     },
   );
 
-  test("are told apart when they differ: the comparison can fail", async () => {
+  test("canary: a differing reply is detected", async () => {
     const theirs = await redis.target.open(2);
     const ours = await new TableTarget().open(2);
     const broken = {

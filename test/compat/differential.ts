@@ -1,4 +1,4 @@
-/** Gives the same requests to two targets and compares every raw reply. */
+/** Sends the same requests to two targets and compares every raw reply. */
 import { escapeBytes } from "../../packages/node/test/engine/commands/transcript.ts";
 import type { Profile } from "./command-generator.ts";
 import { CommandGenerator } from "./command-generator.ts";

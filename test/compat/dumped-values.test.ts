@@ -1,6 +1,6 @@
 /**
- * What DUMP answers here a redis-server restores, and the other way round; both ways the key then reads as it did. The keys are
- * what made-up requests leave behind, and collections above the limits of packing.
+ * redis-server restores Ferrite's DUMP payloads and vice versa, and the restored key reads the same. The keys come from random
+ * requests, and from collections that are too large for the packed encodings.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { scaled } from "../depth.ts";
@@ -21,7 +21,7 @@ const ROUNDS = Number(process.env["COMPAT_SEEDS"] ?? scaled(20));
 const REQUESTS = 60;
 const PROFILES: readonly Profile[] = ["sets", "sortedSets", "hashes", "streams", "mixed"];
 
-/** How all of a value is read, by its type. */
+/** The commands that read an entire value, by type. */
 const READING: Readonly<Record<string, (key: string) => readonly (readonly string[])[]>> = {
   string: (key) => [["GET", key]],
   list: (key) => [["LRANGE", key, "0", "-1"]],
@@ -67,7 +67,7 @@ const LARGE: readonly (readonly string[])[] = [
 
 const missing = missingRedis();
 
-describe.skipIf(missing !== null)("What DUMP answers", () => {
+describe.skipIf(missing !== null)("A DUMP payload", () => {
   let redis: RedisServer;
   let ours: Session;
   let theirs: Session;
@@ -82,7 +82,7 @@ describe.skipIf(missing !== null)("What DUMP answers", () => {
     await redis.stop();
   });
 
-  test.each(PROFILES)("is restored on the other side: %s", async (profile) => {
+  test.each(PROFILES)("is restored by the other server: %s", async (profile) => {
     for (let seed = SEED; seed < SEED + ROUNDS; seed++) {
       const generator = new CommandGenerator(new Prng(seed), profile);
       const requests = Array.from({ length: REQUESTS }, () => generator.next());
@@ -90,7 +90,7 @@ describe.skipIf(missing !== null)("What DUMP answers", () => {
     }
   });
 
-  test("brings along when fields expire", async () => {
+  test("keeps the expiry times of hash fields", async () => {
     const soon = String(Date.now() + 500_000);
     const [payload] = await ask(ours, [
       ["HSET", "h", "a", "1", "b", "2", "c", "3"],
@@ -109,9 +109,9 @@ describe.skipIf(missing !== null)("What DUMP answers", () => {
     ]);
   });
 
-  test("is restored on the other side: large collections", () => compare(LARGE, "large"));
+  test("is restored by the other server: large collections", () => compare(LARGE, "large"));
 
-  /** Both ways, each key that the requests leave. */
+  /** Runs the requests on one server and restores each resulting key on the other, in both directions. */
   async function compare(requests: readonly (readonly string[])[], what: string): Promise<void> {
     for (const [from, to] of [
       [ours, theirs],
@@ -154,12 +154,12 @@ async function read(session: Session, key: string): Promise<unknown> {
   return name === "hash" ? pairsOf(texts).toSorted() : texts;
 }
 
-/** Without what follows from how the entries are stored, and without the active time, which the older format lacks. */
+/** Omits the fields that depend on the storage layout, and the active time, which the older format lacks. */
 function streamFacts(reply: ReplyNode): readonly string[] {
   const items = reply.kind === "aggregate" ? (reply.items ?? []) : [];
   return items
     .map((item) => printReply(item).replaceAll(/\nactive-time\r\n:-?\d+/gu, "\nactive-time"))
-    .filter((_, place, all) => !/radix-tree/u.test(all[place - (place % 2)]));
+    .filter((_, index, all) => !/radix-tree/u.test(all[index - (index % 2)]));
 }
 
 function textsOf(reply: ReplyNode): string[] {
@@ -168,7 +168,7 @@ function textsOf(reply: ReplyNode): string[] {
 }
 
 function pairsOf(texts: readonly string[]): string[] {
-  return texts.flatMap((text, place) => (place % 2 === 0 ? [`${text}\0${texts[place + 1]}`] : []));
+  return texts.flatMap((text, index) => (index % 2 === 0 ? [`${text}\0${texts[index + 1]}`] : []));
 }
 
 function numbers(count: number): string[] {

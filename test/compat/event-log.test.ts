@@ -1,4 +1,4 @@
-/** A stream as a log of events, the way applications use it: a producer, and workers of one group at different nodes. */
+/** A stream used as an event log, as applications do: one producer, and workers of one consumer group at different nodes. */
 import { Redis as IoRedis } from "ioredis";
 import { createClient } from "redis";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -10,7 +10,7 @@ const GROUP = "billing";
 const EVENTS_MIN = 120;
 const BATCH = 7;
 
-/** What the producer has written. */
+/** The number of events that the producer has written. */
 let events = 0;
 let cluster: TestCluster;
 let producer: IoRedis;
@@ -42,7 +42,7 @@ afterAll(async () => {
   await cluster.close();
 });
 
-/** Numbers of the events that a worker has read and acknowledged. */
+/** Reads and acknowledges a batch, and returns the numbers of its events. */
 type Work = () => Promise<number[]>;
 
 const workWithIoRedis: Work = async () => {
@@ -73,7 +73,7 @@ async function workUntil(work: Work, isDone: () => boolean, done: number[]): Pro
 }
 
 describe("An event log with two workers of one group at different nodes", () => {
-  test("gives each event to one of them, in order, while it is written", async () => {
+  test("delivers each event to exactly one worker, in order, while the producer writes", async () => {
     await producer.xgroup("CREATE", STREAM, GROUP, "0", "MKSTREAM");
     const byFirst: number[] = [];
     const bySecond: number[] = [];
@@ -83,10 +83,10 @@ describe("An event log with two workers of one group at different nodes", () => 
       workUntil(workWithIoRedis, isDone, byFirst),
       workUntil(workWithNodeRedis, isDone, bySecond),
     ];
-    // Until both have got some: on a busy machine the node of one may stand still for a while.
+    // Continue until both workers have events, because on a busy machine one worker's node may stall.
     while (events < EVENTS_MIN || byFirst.length === 0 || bySecond.length === 0) {
       const number = events++;
-      // Nobody waits for each answer: ids come from the server, in the order of the requests.
+      // Most replies are not awaited. The server assigns the IDs in request order.
       const added = producer.xadd(STREAM, "*", "number", number, "item", `item ${number % 9}`);
       if (number % 20 === 0) await added;
     }
@@ -100,7 +100,7 @@ describe("An event log with two workers of one group at different nodes", () => 
     }
   });
 
-  test("lets one finish what another has left", async () => {
+  test("lets a worker claim the pending events of a disconnected one", async () => {
     for (const number of [1, 2, 3]) await producer.xadd(STREAM, "*", "number", number);
     const left = connectIoRedis(0);
     await left.xreadgroup("GROUP", GROUP, "gone", "STREAMS", STREAM, ">");
@@ -130,7 +130,7 @@ describe("An event log with two workers of one group at different nodes", () => 
     };
     for (const node of [0, 1, 2]) {
       const client = connectIoRedis(node);
-      // What others have written arrives a moment later where nobody has asked for it.
+      // A node may see writes made through other nodes slightly later.
       await eventually(async () => {
         const [group] = (await client.xinfo("GROUPS", STREAM)) as unknown[][];
         const pairs = Array.from({ length: group.length / 2 }, (_, at) =>

@@ -10,7 +10,7 @@ export function explainKeyEvents(
   ours: KeyEvents,
 ): string | null {
   if (isSameButExpired(theirs, ours)) {
-    return "reads remove nothing: what has expired goes with a write, or when the leader says so";
+    return "reads remove nothing: an expired key is removed by a write or by the leader";
   }
   const isSilentHere = ours.events.length === 0 && ours.changed.length === 0;
   const isSilentThere = theirs.events.length === 0 && theirs.changed.length === 0;
@@ -20,7 +20,7 @@ export function explainKeyEvents(
         ? "PFCOUNT changes nothing, and so keeps no estimate"
         : null;
     case "BITFIELD":
-      return isMadeLonger(words) && withoutBirth(theirs).length === 0 && theirs.changed.length === 0
+      return isMadeLonger(words) && withoutNewEvents(theirs).length === 0 && theirs.changed.length === 0
         ? "a string that was made longer has changed, though no field fitted"
         : null;
     case "SET":
@@ -29,7 +29,7 @@ export function explainKeyEvents(
         : null;
     case "PFADD":
       return isSilentThere && ours.changed.length === 1
-        ? "elements before the one that met the damage are in"
+        ? "the elements before the one that hit the corruption were added"
         : null;
     default:
       return null;
@@ -58,6 +58,6 @@ function isMadeLonger(words: readonly string[]): boolean {
   return words.some((word) => /^fail$/i.test(word));
 }
 
-function withoutBirth({ events }: KeyEvents): readonly string[] {
+function withoutNewEvents({ events }: KeyEvents): readonly string[] {
   return events.filter((event) => !event.startsWith("new "));
 }

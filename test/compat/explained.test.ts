@@ -1,4 +1,4 @@
-/** Explanations that would hide defects if they were any wider. */
+/** Checks the limits of explanations that would hide defects if they matched more. */
 import { describe, expect, test } from "vitest";
 import { explainDifference } from "./explained.ts";
 
@@ -6,24 +6,24 @@ const bulk = (text: string): string => `$${text.length}\r\n${text}\r\n`;
 const step = (cursor: string, ...members: string[]): Buffer =>
   Buffer.from(`*2\r\n${bulk(cursor)}*${members.length}\r\n${members.map(bulk).join("")}`);
 
-describe("a step of SSCAN", () => {
+describe("an SSCAN reply", () => {
   const words = ["SSCAN", "set", "0", "COUNT", "1"];
 
-  test("may be the whole set where Redis gives a part", () => {
+  test("may be the whole set where Redis returns a part", () => {
     expect(explainDifference(words, step("4", "b"), step("0", "a", "b"))).toContain("COUNT");
   });
 
   test.each([
-    ["lacks a member that Redis gives", step("4", "c"), step("0", "a", "b")],
+    ["lacks a member that Redis returns", step("4", "c"), step("0", "a", "b")],
     ["has more than the whole set of Redis", step("0", "b"), step("0", "a", "b")],
-    ["is another part", step("4", "b"), step("2", "a", "b")],
+    ["is a different partial result", step("4", "b"), step("2", "a", "b")],
     ["is an error", step("4", "b"), Buffer.from("-ERR no\r\n")],
-  ])("is a difference when it %s", (_, redis, ferrite) => {
+  ])("is an unexplained difference when it %s", (_, redis, ferrite) => {
     expect(explainDifference(words, redis, ferrite)).toBeNull();
   });
 });
 
-describe("no size for a key of which Redis tells one", () => {
+describe("a nil from MEMORY USAGE where Redis reports a size", () => {
   const explain = (earlier: string[]): string | null =>
     explainDifference(
       ["MEMORY", "USAGE", "key"],
@@ -43,7 +43,7 @@ describe("no size for a key of which Redis tells one", () => {
     [["SET key v EXAT 99999999999"]],
     [["SET other key PXAT 1"]],
     [["SET key v PXAT 1", "SET key v"]],
-  ])("is a difference after %j", (earlier: string[]) => expect(explain(earlier)).toBeNull());
+  ])("is an unexplained difference after %j", (earlier: string[]) => expect(explain(earlier)).toBeNull());
 });
 
 const row = (words: string): Buffer =>
@@ -56,7 +56,7 @@ test.each([
   ["ZUNION 1 z WEIGHTS -1 WITHSCORES", "a 1", "a -1", false],
   ["ZRANGE z 0 -1 WITHSCORES", "a 0", "a -0", false],
   ["ZRANGE z 0 -1 WITHSCORES", "a -0", "a 0 b 1", false],
-])("%s: %s and %s differ by a stored -0 alone: %s", (request, redis, ferrite, isExplained) => {
+])("%s: %s and %s differ only by a stored -0: %s", (request, redis, ferrite, isExplained) => {
   const reason = explainDifference(request.split(" "), row(redis), row(ferrite));
   expect(reason).toBe(isExplained ? "0 and -0 are one score" : null);
 });

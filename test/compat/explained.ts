@@ -1,6 +1,4 @@
-/**
- * Where Ferrite may differ from redis-server, each with its reason (README.md says more). Everything else is a defect.
- */
+/** The permitted differences from redis-server, each with its reason (see README.md). Any other is a defect. */
 import {
   isDescription,
   withoutOwnWords,
@@ -55,7 +53,7 @@ export function explainDifference(
     case "SRANDMEMBER":
       return explainRandom(words, theirs, ours);
     case "ZRANDMEMBER":
-      return itemCount(theirs) === itemCount(ours) ? "what is drawn is a matter of chance" : null;
+      return itemCount(theirs) === itemCount(ours) ? "the chosen elements are random" : null;
     case "ZRANGE":
       if (!isSameButZeros(theirs, ours, false)) return explainDistances(theirs, ours);
       return "0 and -0 are one score";
@@ -64,9 +62,9 @@ export function explainDifference(
         ? "large collections have no order"
         : null;
     case "MEMORY":
-      if (numberOf(theirs) > 0 && numberOf(ours) > 0) return "values are laid out otherwise";
+      if (numberOf(theirs) > 0 && numberOf(ours) > 0) return "values have a different memory layout";
       return numberOf(theirs) > 0 && isNull(ours) && wasSetToExpired(words[2], earlier)
-        ? "Redis tells the size of a key that has expired until it has removed it"
+        ? "Redis reports the size of an expired key until it removes the key"
         : null;
     case "SORT":
     case "SORT_RO":
@@ -126,7 +124,7 @@ function explainStep(theirs: ReplyNode, ours: ReplyNode): string | null {
   if (printReply(theirCursor) === LAST_CURSOR || printReply(ourCursor) !== LAST_CURSOR) return null;
   const members = new Set(all.items?.map(printReply));
   return part.items?.every((member) => members.has(printReply(member))) === true
-    ? "COUNT is a wish: a small set is given at once"
+    ? "COUNT is a hint: a small set is returned at once"
     : null;
 }
 
@@ -248,7 +246,7 @@ function explainRandom(
   ours: ReplyNode,
 ): string | null {
   const isAlike = words.length === 2 ? theirs.kind === ours.kind : sameElements(theirs, ours);
-  return isAlike ? "what is drawn is a matter of chance" : null;
+  return isAlike ? "the chosen elements are random" : null;
 }
 
 function isNamed(node: ReplyNode): boolean {

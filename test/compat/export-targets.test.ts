@@ -186,7 +186,7 @@ describe.skipIf(missingRedisOrValkey() !== null)("an exported file", () => {
     ["8.8", REDIS_SERVER],
     ["7.0", OLDER_REDIS_SERVER],
     ["valkey-9.1", VALKEY_SERVER],
-  ])("comes with users that %s loads and that may do no more than here", async (target, binary) => {
+  ])("comes with users that %s loads, with no more permissions than in Ferrite", async (target, binary) => {
     await ours.ask(
       requests(
         ...Object.entries(USERS).map(([name, rules]) => `ACL SETUSER ${name} reset on ${rules}`),

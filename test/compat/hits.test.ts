@@ -1,4 +1,4 @@
-/** Made-up requests to redis-server and to our command table count the same `keyspace_hits` and `keyspace_misses`. */
+/** Random requests count the same `keyspace_hits` and `keyspace_misses` in redis-server and in our command table. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { scaled } from "../depth.ts";
 import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts";
@@ -9,7 +9,7 @@ import { encodeWords } from "./requests.ts";
 
 const seeds = Number(process.env["COMPAT_SEEDS"] ?? scaled(5));
 const REQUESTS_PER_SEED = 100;
-/** On average. With fewer, replies differ so early that the test looks at next to nothing. */
+/** The minimum average. A lower one means that replies diverge so early that the test compares almost nothing. */
 const COMPARED_PER_SEED_MIN = 5;
 const PROFILES: readonly Profile[] = [
   "mixed",
@@ -26,7 +26,7 @@ const PROFILES: readonly Profile[] = [
 ];
 /** Redis counts each of their keys twice. */
 const COUNTED_TWICE: ReadonlySet<string> = new Set(["XREAD", "XREADGROUP"]);
-/** Redis counts what it looks up for itself: the type of each key, and a set that is popped whole. */
+/** Redis also counts its internal lookups: the type of each scanned key, and a set that is popped entirely. */
 const NOT_COMPARED: ReadonlySet<string> = new Set(["SCAN", "SPOP"]);
 const STATISTICS = encodeWords(["INFO", "stats"]);
 const RESET = encodeWords(["CONFIG", "RESETSTAT"]);
@@ -43,7 +43,7 @@ describe.skipIf(missingRedis() !== null)("redis-server and Ferrite", () => {
   });
   afterAll(() => redis.stop());
 
-  /** Of the requests of a seed, up to the first one whose reply differs, as those that draw may. */
+  /** Compares the counts up to the first request whose reply differs, as that of a command with a random result may. */
   async function compare(requests: readonly string[][]): Promise<Comparison> {
     const session = await redis.target.open(2);
     await session.clear();
@@ -59,7 +59,7 @@ describe.skipIf(missingRedis() !== null)("redis-server and Ferrite", () => {
       const reply = ours.run(encodeWords(words));
       if (!reply.equals(replies[3 * index + 1])) break;
       const name = words[0].toUpperCase();
-      // How many keys are looked up before an error is found is nobody's promise.
+      // The number of lookups before an error is unspecified.
       if (reply.toString("latin1", 0, 1) === "-" || NOT_COMPARED.has(name)) continue;
       compared++;
       const times = COUNTED_TWICE.has(name) ? 2 : 1;

@@ -1,6 +1,6 @@
 /**
- * Made-up requests to redis-server and to our command table: both tell of the same events, in the same order, and name the same keys
- * as changed. COMPAT_SEEDS=n runs more, COMPAT_FIRST_SEED=n starts elsewhere.
+ * Sends random requests to redis-server and to our command table. Both must emit the same keyspace events in the same order, and
+ * invalidate the same keys. COMPAT_SEEDS=n runs more seeds, and COMPAT_FIRST_SEED=n sets the first one.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { scaled } from "../depth.ts";
@@ -17,11 +17,11 @@ import { encodeWords } from "./requests.ts";
 const seeds = Number(process.env["COMPAT_SEEDS"] ?? scaled(10));
 const firstSeed = Number(process.env["COMPAT_FIRST_SEED"] ?? 1);
 const REQUESTS_PER_SEED = 100;
-/** Of `notify-keyspace-events`; every other seed asks for some of them alone, which tells the classes apart. */
+/** The classes of `notify-keyspace-events`. Every other seed enables only some of them, which checks each event's class. */
 const CLASSES = "g$lshzxetdn";
-/** Always asked for: it explains keys that have changed. */
+/** This class is always enabled, because its events explain some invalidations. */
 const EXPIRED = "x";
-/** Of a request, or of what came of it, in the text of a difference. */
+/** The maximum length of a request or its events in a failure message. */
 const SHOWN_CHARACTERS = 300;
 
 const PROFILES: readonly Profile[] = [
@@ -43,12 +43,12 @@ const PROFILES: readonly Profile[] = [
 describe.skipIf(missingRedis() !== null)("redis-server and Ferrite", () => {
   let redis: RedisServer;
   let theirs: RedisKeyEvents;
-  const heard = new RecordedKeyEvents();
+  const recorder = new RecordedKeyEvents();
   const ours = new Evaluator({ nowMs: () => Date.now(), random: Math.random });
   beforeAll(async () => {
     redis = await startRedis();
     theirs = await RedisKeyEvents.open(redis.target);
-    ours.changes.changeListener = heard;
+    ours.changes.changeListener = recorder;
   });
   afterAll(async () => {
     await theirs.close();
@@ -64,24 +64,24 @@ describe.skipIf(missingRedis() !== null)("redis-server and Ferrite", () => {
     const classes = seed % 2 === 0 ? CLASSES : some;
     const expected = await theirs.follow(requests.map(encodeWords), classes);
     ours.clear();
-    heard.classes = classes;
-    heard.take();
+    recorder.classes = classes;
+    recorder.take();
     for (const [index, words] of requests.entries()) {
       ours.run(encodeWords(words));
-      const news = heard.take();
-      if (isSame(expected[index], news) || explainKeyEvents(words, expected[index], news)) continue;
+      const actual = recorder.take();
+      if (isSame(expected[index], actual) || explainKeyEvents(words, expected[index], actual)) continue;
       return [
         `seed ${seed}, classes ${classes}, request ${index}:`,
         ...requests.slice(Math.max(0, index - 12), index + 1).map(shown),
         `redis:   ${shown(expected[index])}`,
-        `ferrite: ${shown(news)}`,
+        `ferrite: ${shown(actual)}`,
       ].join("\n  ");
     }
     return null;
   }
 
   test.each(PROFILES)(
-    "tell the same of keys that made-up requests change (%s)",
+    "emit the same events and invalidations for random requests (%s)",
     async (profile) => {
       const differences: string[] = [];
       for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
@@ -94,7 +94,7 @@ describe.skipIf(missingRedis() !== null)("redis-server and Ferrite", () => {
     },
   );
 
-  test("tell the same of RESTORE and of what removes all keys", async () => {
+  test("emit the same events for RESTORE, FLUSHALL and FLUSHDB", async () => {
     ours.run(encodeWords(["SET", "dumped", "v"]));
     const payload = readReply(ours.run(encodeWords(["DUMP", "dumped"])))!.node;
     const value = payload.kind === "bulk" ? payload.text! : "";
@@ -116,7 +116,7 @@ describe.skipIf(missingRedis() !== null)("redis-server and Ferrite", () => {
     expect(restored).toEqual({ events: ["new b", "restore b"], changed: ["b"] });
   });
 
-  test("tell the same of commands that could wait and need not", async () => {
+  test("emit the same events for blocking commands that do not block", async () => {
     const requests = [
       "RPUSH l 1 2 3",
       "BLPOP none l 1",

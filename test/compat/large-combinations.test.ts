@@ -1,4 +1,7 @@
-/** Unions, intersections and differences of sets and sorted sets of very different sizes, which made-up requests seldom reach. */
+/**
+ * Unions, intersections and differences of sets and sorted sets of very different sizes, which the general request generator seldom
+ * produces.
+ */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { scaled } from "../depth.ts";
 import { OWN_READERS_MAX } from "../../packages/node/src/engine/commands/set-readers.ts";
@@ -23,7 +26,7 @@ function requestsOf(prng: Prng): string[][] {
     Array.from({ length: 1 + prng.below(3) }, () => prng.pick(keys));
   const some = (keys: readonly string[]): string[] =>
     prng.oneIn(4)
-      ? // Those behind so many share their readers.
+      ? // Sources beyond OWN_READERS_MAX share their readers.
         [...Array<string>(OWN_READERS_MAX - 1).fill(prng.pick(keys)), ...few(keys), ...few(keys)]
       : few(keys);
   const requests = [
@@ -64,7 +67,7 @@ describe.skipIf(missingRedis() !== null)("redis-server and Ferrite", () => {
     await redis.stop();
   });
 
-  test("combine large collections alike", async () => {
+  test("give the same results when they combine large collections", async () => {
     const sequences = Array.from({ length: SEEDS }, (_, at) => {
       const seed = FIRST_SEED + at;
       return { seed, requests: requestsOf(new Prng(seed)) };

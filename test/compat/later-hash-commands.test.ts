@@ -1,7 +1,4 @@
-/**
- * Made-up requests with HGETDEL, HGETEX and HSETEX, to redis-server and to our command
- * table. COMPAT_SEEDS=n makes up more.
- */
+/** Sends random HGETDEL, HGETEX and HSETEX requests to redis-server and to our command table. COMPAT_SEEDS=n runs more seeds. */
 import { expect, test } from "vitest";
 import { scaled } from "../depth.ts";
 import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts";
@@ -16,7 +13,7 @@ const missing = missingRedis();
 const SEEDS = Number(process.env["COMPAT_SEEDS"] ?? scaled(150));
 const REQUESTS = 100;
 const FIELDS = ["a", "b", "c", "EX", "FIELDS"];
-/** Of times only those count that have passed, or are far away: the two have clocks of their own. */
+/** Valid times are either in the past or far in the future, because the two servers read their clocks at different moments. */
 const TIMES = ["0", "100000000", "99999999999999", "-1", "x", ""];
 const MOMENTS = ["0", "1", "4102444800", "4102444800000", "99999999999999999", "-1", "x"];
 
@@ -34,8 +31,8 @@ function fields(random: Prng, hasValues: boolean): string[] {
   const named = Array.from({ length: count }, () => {
     return hasValues ? [random.pick(FIELDS), String(random.below(9))] : [random.pick(FIELDS)];
   }).flat();
-  const said = random.oneIn(15) ? random.pick(["0", "-1", "x", "9", "1"]) : String(count);
-  return [random.oneIn(30) ? "FIELD" : random.pick(["FIELDS", "fields"]), said, ...named];
+  const statedCount = random.oneIn(15) ? random.pick(["0", "-1", "x", "9", "1"]) : String(count);
+  return [random.oneIn(30) ? "FIELD" : random.pick(["FIELDS", "fields"]), statedCount, ...named];
 }
 
 function options(random: Prng, word: string): string[] {
@@ -71,13 +68,13 @@ function next(random: Prng): string[] {
   }
 }
 
-/** Whether fields expire, not when. */
+/** Masks TTLs, so that only their presence is compared. */
 function withoutTimes(reply: Buffer): string {
   return reply.toString("latin1").replaceAll(/:[1-9]\d*\r/g, ":later\r");
 }
 
 test.skipIf(missing !== null).each([2, 3] as const)(
-  "redis-server 8 and Ferrite answer alike, and hold the same fields (RESP%i)",
+  "redis-server 8 and Ferrite give the same replies and hold the same fields (RESP%i)",
   async (protocol) => {
     const redis = await startRedis();
     try {
@@ -107,18 +104,18 @@ test.skipIf(missing !== null).each([2, 3] as const)(
 );
 
 test.skipIf(missing !== null)(
-  "redis-server 8 and Ferrite tell the same of what they change",
+  "redis-server 8 and Ferrite emit the same keyspace events and invalidations",
   async () => {
     const redis = await startRedis();
     try {
       const ours = new Evaluator({ nowMs: () => Date.now() });
-      const heard = new RecordedKeyEvents();
-      heard.classes = CLASSES;
-      ours.changes.changeListener = heard;
+      const recorder = new RecordedKeyEvents();
+      recorder.classes = CLASSES;
+      ours.changes.changeListener = recorder;
       const requests = CHANGES.map((line) => encodeWords(line.split(" ")));
       const actual = requests.map((request) => {
         ours.run(request);
-        return heard.take();
+        return recorder.take();
       });
       const theirs = await RedisKeyEvents.open(redis.target);
       const expected = await theirs.follow(requests, CLASSES);

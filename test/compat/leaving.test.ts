@@ -1,4 +1,4 @@
-/** Moving out to a redis-server of version 8, and to one of 7.0, which knows less. */
+/** Exports to Redis 8, and to Redis 7.0, which supports fewer types. */
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { NodeSession } from "../../packages/cli/src/connection/node-session.ts";
@@ -12,7 +12,7 @@ import { missingRedis, OLDER_REDIS_SERVER, startRedis } from "./redis-server.ts"
 const DIMENSIONS = 48;
 const ELEMENTS = 2000;
 const QUERIES = 50;
-/** How vectors are kept, and a set in which all are alike. */
+/** One vector set per storage form, and one whose vectors are all equal. */
 const SETS: Readonly<Record<string, readonly string[]>> = {
   bytes: ["Q8"],
   floats: ["NOQUANT", "M", "8"],
@@ -31,7 +31,7 @@ describe.skipIf(missing !== null)("The file of ferrite export", () => {
   beforeAll(async () => {
     node = await OneNode.start();
     ours = openSession(Number(node.port));
-    // A new cluster takes it once its node has said what it knows.
+    // A new cluster accepts this command only once its feature level has risen.
     await eventually(async () => expect(await ours.askOne("BF.ADD", "seen", "a")).toBe(1));
     await ours.ask([
       ["SET", "text", "1"],
@@ -57,7 +57,7 @@ describe.skipIf(missing !== null)("The file of ferrite export", () => {
     expect(new Set(await ours.ask(requests))).toEqual(new Set([1]));
   }
 
-  async function leave(...options: string[]): Promise<Record<string, unknown>> {
+  async function exportFile(...options: string[]): Promise<Record<string, unknown>> {
     const path = join(node.directory, `leaving${options.join("")}.rdb`);
     const words = ["export", path, "--port", node.port, "--json", ...options];
     const { printed, errors } = await node.run(words);
@@ -65,14 +65,14 @@ describe.skipIf(missing !== null)("The file of ferrite export", () => {
     return JSON.parse(printed.join("")) as Record<string, unknown>;
   }
 
-  test("has vector sets, which a Redis 8 searches as its own", async () => {
-    const exported = await leave();
+  test("has vector sets that Redis 8 can search and modify", async () => {
+    const exported = await exportFile();
     expect(exported).toMatchObject({ keys: 8, redis: "8.0", leftOutTypes: { "MBbloom--": 1 } });
     const [port] = await freePorts(1);
     const redis = await startRedis(port, exported["path"] as string);
     const theirs = openSession(port);
     try {
-      // It answers while it loads the file, but not this.
+      // Redis refuses DBSIZE while it loads the file.
       await eventually(async () => expect(await theirs.askOne("DBSIZE")).toBe(8));
       for (const name of Object.keys(SETS)) await compare(theirs, name);
       expect(await theirs.askOne("VEMB", "small", "zero")).toEqual(["0", "0"]);
@@ -92,11 +92,11 @@ describe.skipIf(missing !== null)("The file of ferrite export", () => {
       ["VEMB", name, "e7", "RAW"],
       ["VGETATTR", name, "e6"],
       ["VGETATTR", name, "e7"],
-      // Sums of floats may differ in their last digit, and among bits there are ties.
+      // Only this set is searched: sums of floats may differ in their last digit, and binary vectors have ties.
       ...(name === "bytes" ? [["VSIM", name, "ELE", "e1", "COUNT", "20", "TRUTH"]] : []),
     ];
     expect(await theirs.ask(same), name).toEqual(await ours.ask(same));
-    // By how similar they are, as several may be that alike.
+    // Measure recall by score rather than by element, because elements may tie.
     let found = 0;
     for (let query = 0; query < QUERIES; query++) {
       const search = ["VSIM", name, "FP32", bytesOf(random.next()), "COUNT", "10", "WITHSCORES"];
@@ -108,7 +108,7 @@ describe.skipIf(missing !== null)("The file of ferrite export", () => {
       found += near.filter((score, at) => score === nearest[at]).length;
     }
     expect(found / (QUERIES * 10), name).toBeGreaterThan(0.95);
-    // It goes on with what it has got: links that we made are parted, and others added.
+    // Redis can modify the loaded graph: it removes links that Ferrite built, and adds new ones.
     const changes = Array.from({ length: 300 }, (_, at) => ["VREM", name, `e${at}`]);
     expect(new Set(await theirs.ask(changes))).toEqual(new Set([1]));
     const options = SETS[name];
@@ -118,8 +118,8 @@ describe.skipIf(missing !== null)("The file of ferrite export", () => {
     expect(await theirs.askOne("VCARD", name)).toBe(ELEMENTS - 299);
   }
 
-  test("is for an older Redis when that is asked for, and says what that misses", async () => {
-    const exported = await leave("--for", "7.0");
+  test("targets an older Redis on request, and reports what it leaves out", async () => {
+    const exported = await exportFile("--for", "7.0");
     expect(exported).toMatchObject({
       keys: 1,
       redis: "5.0",

@@ -1,6 +1,6 @@
 /**
- * Clients that listen: made-up conversations, told to a redis-server and to a cluster of three, whose clients sit at different nodes
- * where that must make no difference. COMPAT_SEEDS=n tells more of them.
+ * Pub/sub and client tracking: runs random conversations against redis-server and a three-node cluster. The clients use different nodes
+ * wherever that must make no difference. COMPAT_SEEDS=n runs more seeds.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { scaled } from "../depth.ts";
@@ -17,7 +17,7 @@ const LINES_PER_SEED = 60;
 
 type Maker = (random: Prng) => readonly string[];
 
-/** Of clients a to d, of which two speak RESP3. */
+/** The RESP version of each client. */
 const PROTOCOLS = { a: 2, b: 3, c: 2, d: 3 } as const;
 const NAMES = Object.keys(PROTOCOLS);
 
@@ -87,7 +87,7 @@ const tracked: Maker = (random) => {
   ]);
 };
 
-describe.skipIf(missing !== null)("Clients that listen hear what those of redis-server do", () => {
+describe.skipIf(missing !== null)("Subscribers and tracking clients receive the same as from redis-server", () => {
   let redis: RedisServer;
   let redisPort: number;
   let cluster: TestCluster;
@@ -102,15 +102,15 @@ describe.skipIf(missing !== null)("Clients that listen hear what those of redis-
     await redis.stop();
   });
 
-  /** `nodeOf`: which node a client is at, by its place among the names. */
-  async function compare(seed: number, maker: Maker, nodeOf: (place: number) => number) {
+  /** `nodeOf` maps a client's index in NAMES to its node. */
+  async function compare(seed: number, maker: Maker, nodeOf: (index: number) => number) {
     const random = new Prng(seed);
     const theirs = await Conversation.open(PROTOCOLS, () => redisPort);
     const ours = await Conversation.open(
       PROTOCOLS,
       (name) => cluster.nodes[nodeOf(NAMES.indexOf(name))].port,
     );
-    const said: string[] = [];
+    const history: string[] = [];
     try {
       const lines: Line[] = [
         { client: "b", words: ["FLUSHALL"] },
@@ -120,9 +120,9 @@ describe.skipIf(missing !== null)("Clients that listen hear what those of redis-
         })),
       ];
       for (const line of lines) {
-        said.push(`${line.client}> ${line.words.join(" ")}`);
+        history.push(`${line.client}> ${line.words.join(" ")}`);
         const expected = await theirs.say(line);
-        expect(await ours.say(line), `seed ${seed}:\n${said.join("\n")}`).toEqual(expected);
+        expect(await ours.say(line), `seed ${seed}:\n${history.join("\n")}`).toEqual(expected);
       }
     } finally {
       theirs.close();
@@ -132,11 +132,11 @@ describe.skipIf(missing !== null)("Clients that listen hear what those of redis-
 
   const numbers = Array.from({ length: seeds }, (_, at) => firstSeed + at);
 
-  test.each(numbers)("messages between clients of all nodes, seed %i", async (seed) => {
-    await compare(seed, messages, (place) => (place + seed) % 3);
+  test.each(numbers)("pub/sub messages between clients at all nodes, seed %i", async (seed) => {
+    await compare(seed, messages, (index) => (index + seed) % 3);
   });
 
-  test.each(numbers)("keys that clients of one node cache, seed %i", async (seed) => {
+  test.each(numbers)("invalidations for clients at one node, seed %i", async (seed) => {
     await compare(seed, tracked, () => seed % 3);
   });
 });

@@ -1,6 +1,6 @@
 /**
- * Scripts in a real redis-server and in our engine: the recorded ones, and made-up ones. COMPAT_SEEDS=n runs more of these,
- * COMPAT_FIRST_SEED=n starts elsewhere. REWRITE=1 records anew.
+ * Runs recorded and random scripts in redis-server and in our Lua engine. COMPAT_SEEDS=n runs more random ones, and COMPAT_FIRST_SEED=n
+ * sets the first seed. REWRITE=1 records the replies again.
  */
 import { writeFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -46,7 +46,7 @@ describe.skipIf(missingRedis() !== null)("scripts", () => {
     });
   }
 
-  async function compareMadeUp(make: (generator: ScriptGenerator) => string): Promise<void> {
+  async function compareRandom(make: (generator: ScriptGenerator) => string): Promise<void> {
     for (let first = FIRST_SEED; first < FIRST_SEED + SEEDS; first += SEEDS_AT_ONCE) {
       const scripts = Array.from({ length: SEEDS_AT_ONCE }, (_, index) =>
         make(new ScriptGenerator(new Prng(first + index))),
@@ -59,7 +59,7 @@ describe.skipIf(missingRedis() !== null)("scripts", () => {
     }
   }
 
-  test("are recorded as redis-server answers them", async () => {
+  test("in the recording have the replies that redis-server gives", async () => {
     const recorded = readRecording();
     const answers = await runInRedis(recorded.map(({ script }) => script));
     if (process.env["REWRITE"] === "1") {
@@ -74,12 +74,12 @@ describe.skipIf(missingRedis() !== null)("scripts", () => {
     }
   });
 
-  test("that are made up give the same", async () => {
-    await compareMadeUp((generator) => generator.program());
+  test("that are generated at random give the same results", async () => {
+    await compareRandom((generator) => generator.program());
   });
 
-  test("that are almost programs are refused with the same words", async () => {
-    await compareMadeUp((generator) => {
+  test("with random syntax errors are refused with the same messages", async () => {
+    await compareRandom((generator) => {
       const text = generator.almostProgram().replaceAll("]====]", "");
       return `return loadstring([====[\n${text}]====], '@made_up')`;
     });

@@ -1,4 +1,4 @@
-/** Moving in from a real redis-server, and out to one: what is there afterwards is what was there before. */
+/** Imports from a real redis-server and exports to one. The data must be the same afterwards. */
 import { hash } from "node:crypto";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
@@ -17,9 +17,9 @@ const missing = missingRedis();
 const ROUNDS = 10;
 const REQUESTS_PER_ROUND = 100;
 const PROFILES = ["mixed", "hashes", "sets", "sortedSets", "streams"] as const;
-/** The last one is that in which the test goes on. */
+/** The last one stays selected for the rest of the test. */
 const DATABASES = ["1", "15", "0"];
-/** In parts. */
+/** Enough members that the collection is imported in parts. */
 const LARGE = Array.from({ length: 60_000 }, (_, at) => `member:${at}`);
 
 describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => {
@@ -35,7 +35,7 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
     node = await OneNode.start();
     theirs = openSession(redisPort);
     ours = openSession(Number(node.port));
-    // Else it waits five seconds for further replicas.
+    // Otherwise Redis waits five seconds for more replicas.
     await theirs.askOne("CONFIG", "SET", "repl-diskless-sync-delay", "0");
   });
   afterAll(async () => {
@@ -48,7 +48,7 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
     await Promise.all([theirs.askOne("FLUSHALL"), ours.askOne("FLUSHALL")]);
   });
 
-  function bring(world: FakeWorld, ...options: string[]): Promise<number> {
+  function runImport(world: FakeWorld, ...options: string[]): Promise<number> {
     const words = ["import", "--from", `redis://127.0.0.1:${redisPort}`, "--port", node.port];
     return run([...words, ...options], world);
   }
@@ -65,7 +65,7 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
     expect(keys).toBeGreaterThan(0);
   }
 
-  test("is undone by `ferrite export`, whose file a redis-server loads", async () => {
+  test("can be reversed by `ferrite export`, whose file redis-server loads", async () => {
     const random = new Prng(20_261_224);
     for (let round = 0; round < ROUNDS; round++) await change(random);
     await theirs.ask([
@@ -75,7 +75,7 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
       ["ZADD", "sorted", ...LARGE.flatMap((member, at) => [String(at), member])],
       ...Array.from({ length: 5000 }, (_, at) => ["SET", `key:${at}`, String(at)]),
     ]);
-    expect(await bring(new FakeWorld())).toBe(0);
+    expect(await runImport(new FakeWorld())).toBe(0);
     const path = join(node.directory, "leaving.rdb");
     const exported = await node.run(["export", path, "--port", node.port, "--json"]);
     expect(exported.errors).toBe("");
@@ -94,7 +94,7 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
     }
   });
 
-  /** Everything that keys can go through, but for what changes all at once. */
+  /** Sends random commands to the source, except those that flush or swap databases. */
   async function change(random: Prng): Promise<void> {
     const generator = new CommandGenerator(random, random.pick(PROFILES));
     const requests = Array.from({ length: REQUESTS_PER_ROUND }, () => generator.next());
@@ -104,15 +104,15 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
     await session.close();
   }
 
-  test("follows it while it is written to, until it is told to stop", async () => {
+  test("follows the source's writes until it is interrupted", async () => {
     const random = new Prng(20_261_223);
     await theirs.askOne("EVAL", "for i=1,5000 do redis.call('SET', 'key:'..i, i) end", "0");
     const world = new FakeWorld();
-    const copied = bring(world, "--follow");
+    const copied = runImport(world, "--follow");
     for (let round = 0; round < ROUNDS; round++) await change(random);
     await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are copied");
     for (let round = 0; round < ROUNDS; round++) await change(random);
-    // Keys that become something else.
+    // Writes that change the type, value, name or expiry of a key.
     await theirs.ask([
       ["DEL", "key:7"],
       ["RPUSH", "key:7", "a"],
@@ -129,7 +129,7 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
     expect(await ours.askOne("EXISTS", "key:7", "key:9", "key:10")).toBe(2);
   });
 
-  test("follows what happens to the groups of streams", async () => {
+  test("follows changes to the consumer groups of streams", async () => {
     const keys = ["made", "destroyed", "moved", "read", "joined", "left"];
     for (const key of keys) {
       await theirs.askOne("XADD", key, "1-1", "field", "value");
@@ -137,7 +137,7 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
       await theirs.askOne("XGROUP", "CREATECONSUMER", key, "group", "one");
     }
     const world = new FakeWorld();
-    const copied = bring(world, "--follow");
+    const copied = runImport(world, "--follow");
     await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are copied");
     await theirs.ask([
       ["XGROUP", "CREATE", "new", "group", "0", "MKSTREAM"],
@@ -156,7 +156,7 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
   });
 
   test.each([[[]], [["--follow"]]])(
-    "ends with %j although it is written to without a pause",
+    "finishes with %j although the source is written to continuously",
     async (options) => {
       const writer = openSession(redisPort);
       const state = { count: 0, isWanted: true };
@@ -171,7 +171,7 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
       await expect.poll(() => state.count).toBeGreaterThan(0);
       let before = state.count;
       const world = new FakeWorld();
-      const copied = bring(world, ...options);
+      const copied = runImport(world, ...options);
       if (options.length > 0) {
         await expect
           .poll(() => world.errors, { timeout: 100_000 })
@@ -184,10 +184,10 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
     },
   );
 
-  test("follows a write of more than a million words", async () => {
+  test("follows a write with more than a million arguments", async () => {
     await theirs.askOne("MSET", "x", "1", "y", "2");
     const world = new FakeWorld();
-    const copied = bring(world, "--follow");
+    const copied = runImport(world, "--follow");
     await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are copied");
     await theirs.ask([["DEL", ...Array.from({ length: 2 ** 20 }, () => "x")]]);
     world.fakeProcess.emit("SIGINT");
@@ -195,8 +195,8 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
     expect(await ours.askOne("KEYS", "*")).toEqual(["y"]);
   });
 
-  /** As a user of the source who may do all but this. */
-  async function bringWithout(rule: string, world: FakeWorld, option: string): Promise<number> {
+  /** Imports as a source user who has all permissions except the one that `rule` removes. */
+  async function importWithout(rule: string, world: FakeWorld, option: string): Promise<number> {
     await theirs.askOne("ACL", "SETUSER", "mover", "reset", "on", ">moving", "~*", "+@all", rule);
     world.environment = { FERRITE_FROM_PASSWORD: "moving" };
     const from = `redis://mover@127.0.0.1:${redisPort}`;
@@ -207,7 +207,7 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
   }
 
   test.each(["GET", "DUMP", "PEXPIRETIME", "TYPE"])(
-    "says that it refuses %s, and takes no key for gone",
+    "reports that the source refuses %s, and does not treat the key as deleted",
     async (command) => {
       for (const side of [theirs, ours]) {
         await side.ask([
@@ -216,29 +216,29 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
         ]);
       }
       const world = new FakeWorld();
-      expect(await bringWithout(`-${command}`, world, "--scan")).toBe(1);
+      expect(await importWithout(`-${command}`, world, "--scan")).toBe(1);
       expect(world.errors).toMatch(new RegExp(`refuses ${command} of "(text|list)": NOPERM`));
       expect(await ours.askOne("EXISTS", "text", "list")).toBe(2);
       expect(await ours.askOne("TTL", "text")).toBeGreaterThan(0);
     },
   );
 
-  test("does not go on when it may not copy the key of a command that Ferrite lacks", async () => {
+  test("fails if the source refuses DUMP for the key of a command that Ferrite lacks", async () => {
     const world = new FakeWorld();
     await theirs.askOne("XADD", "stream", "1-1", "a", "b");
-    const copied = bringWithout("-dump", world, "--follow");
+    const copied = importWithout("-dump", world, "--follow");
     await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are copied");
     await theirs.askOne("XIDMPRECORD", "stream", "producer", "id", "1-1");
     expect(await copied).toBe(1);
     expect(world.errors).toContain('refuses DUMP of "stream": NOPERM');
   });
 
-  test("says where its address belongs", async () => {
+  test("points to --from when it is given a URL instead of a file", async () => {
     const { errors } = await node.run(["import", "redis://user:secret@old-server"]);
     expect(errors).toBe("ferrite: that is not a file: use --from for a running Redis");
   });
 
-  test("brings what it has at the moment, also key by key", async () => {
+  test("copies the source's current data, from a snapshot or key by key", async () => {
     await theirs.ask([
       ["SET", Buffer.from([0, 255, 13, 10]), Buffer.from([10, 254])],
       ["SET", "later", "x", "PXAT", "4102444800123"],
@@ -254,13 +254,13 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
       await theirs.askOne("CONFIG", "SET", "repl-diskless-sync", isDiskless);
       await ours.askOne("FLUSHALL");
       const world = new FakeWorld();
-      expect(await bring(world, ...option), world.errors).toBe(0);
+      expect(await runImport(world, ...option), world.errors).toBe(0);
       expect(world.printed).toEqual(["8 keys written"]);
       await expectSame();
     }
   });
 
-  test("brings a large stream in parts, with all that XINFO tells of it", async () => {
+  test("copies a large stream in parts, with everything that XINFO reports about it", async () => {
     const value = (at: number): string => hash("sha256", String(at));
     await theirs.ask([
       ...Array.from({ length: 12_000 }, (_, at) => ["XADD", "log", `7-${at}`, "n", value(at)]),
@@ -271,7 +271,7 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
       ["PEXPIREAT", "log", "4102444800123"],
     ]);
     // The import does not carry the active time of consumers.
-    const told = async (session: NodeSession): Promise<string> =>
+    const streamInfo = async (session: NodeSession): Promise<string> =>
       JSON.stringify(await session.askOne("XINFO", "STREAM", "log", "FULL")).replace(
         /"radix-tree-keys",\d+,"radix-tree-nodes",\d+|"active-time",-?\d+/gu,
         "",
@@ -279,20 +279,20 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
     for (const option of [[], ["--scan"]]) {
       await ours.ask([["FLUSHALL"], ["CONFIG", "RESETSTAT"]]);
       const world = new FakeWorld();
-      expect(await bring(world, ...option), world.errors).toBe(0);
+      expect(await runImport(world, ...option), world.errors).toBe(0);
       expect(await ours.askOne("INFO", "commandstats")).toMatch(
         option.length === 0 ? /import\|apply:calls=(?:[5-9]|\d\d)/ : "cmdstat_xadd:calls=11997,",
       );
-      expect(await told(ours)).toBe(await told(theirs));
+      expect(await streamInfo(ours)).toBe(await streamInfo(theirs));
       await expectSame();
     }
   });
 
-  test("brings functions, and those that come or go meanwhile", async () => {
-    const library = (name: string, answer: number): string =>
-      `#!lua name=${name}\nredis.register_function('${name}', function() return ${answer} end)`;
-    const load = (name: string, answer: number): Promise<unknown> =>
-      theirs.askOne("FUNCTION", "LOAD", "REPLACE", library(name, answer));
+  test("copies functions, including those that are replaced or deleted meanwhile", async () => {
+    const library = (name: string, result: number): string =>
+      `#!lua name=${name}\nredis.register_function('${name}', function() return ${result} end)`;
+    const load = (name: string, result: number): Promise<unknown> =>
+      theirs.askOne("FUNCTION", "LOAD", "REPLACE", library(name, result));
     const list = async (session: NodeSession): Promise<string> =>
       JSON.stringify(await session.askOne("FUNCTION", "LIST", "WITHCODE"));
     try {
@@ -300,7 +300,7 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
       await load("deleted", 1);
       await load("twice", 1);
       const world = new FakeWorld();
-      const copied = bring(world, "--follow");
+      const copied = runImport(world, "--follow");
       await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are copied");
       expect(await ours.askOne("FCALL", "deleted", "0")).toBe(1);
       await load("changed", 2);
@@ -313,7 +313,7 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
       expect(await list(ours)).toBe(await list(theirs));
       await ours.askOne("FUNCTION", "FLUSH");
       const scanned = new FakeWorld();
-      expect(await bring(scanned, "--scan"), scanned.errors).toBe(0);
+      expect(await runImport(scanned, "--scan"), scanned.errors).toBe(0);
       expect(scanned.printed).toEqual(["0 keys written", "Function libraries written: 1"]);
       expect(await list(ours)).toBe(await list(theirs));
     } finally {
@@ -321,7 +321,7 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
     }
   });
 
-  test("keeps functions that only the cluster has when the source ends all of its own", async () => {
+  test("keeps the cluster's own functions when the source runs FUNCTION FLUSH", async () => {
     const load = (session: NodeSession, name: string): Promise<unknown> =>
       session.askOne(
         "FUNCTION",
@@ -331,7 +331,7 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
     try {
       await load(ours, "own");
       const world = new FakeWorld();
-      const copied = bring(world, "--follow");
+      const copied = runImport(world, "--follow");
       await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are copied");
       await theirs.askOne("FUNCTION", "FLUSH");
       await load(theirs, "later");
@@ -345,26 +345,26 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
     }
   });
 
-  test("overwrites what is there only when it is told to", async () => {
+  test("overwrites existing keys only with --on-conflict replace", async () => {
     await theirs.askOne("SET", "a", "theirs");
     await ours.askOne("SET", "a", "ours");
     const refused = new FakeWorld();
-    expect(await bring(refused)).toBe(1);
+    expect(await runImport(refused)).toBe(1);
     expect(refused.errors).toContain(
       "the cluster has a key: empty it, or let the source's keys overwrite",
     );
     expect(await ours.askOne("GET", "a")).toBe("ours");
-    expect(await bring(new FakeWorld(), "--on-conflict", "replace")).toBe(0);
+    expect(await runImport(new FakeWorld(), "--on-conflict", "replace")).toBe(0);
     await expectSame();
   });
 
-  test("asks for its password, and never takes it from the command line", async () => {
+  test("prompts for the source's password, and refuses one on the command line", async () => {
     await theirs.askOne("SET", "a", "1");
     await theirs.askOne("CONFIG", "SET", "requirepass", "secret");
     try {
       const world = new FakeWorld();
       world.typed = ["secret"];
-      expect(await bring(world), world.errors).toBe(0);
+      expect(await runImport(world), world.errors).toBe(0);
       expect(world.prompts).toEqual([`Password of default on 127.0.0.1:${redisPort}: `]);
       const inUrl = new FakeWorld();
       const url = `redis://:secret@127.0.0.1:${redisPort}`;
@@ -376,10 +376,10 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
     }
   });
 
-  test("goes on after a connection broke, on either side", async () => {
+  test("continues after a broken connection on either side", async () => {
     await theirs.askOne("SET", "a", "1");
     const world = new FakeWorld();
-    const copied = bring(world, "--follow");
+    const copied = runImport(world, "--follow");
     await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are copied");
     await theirs.ask([
       ["CLIENT", "KILL", "TYPE", "replica"],
@@ -404,19 +404,19 @@ describe.skipIf(missing !== null)("ferrite import --from a redis-server", () => 
     expect(await ours.askOne("EXISTS", "a", "moved")).toBe(1);
   });
 
-  test("ends when the source has other keys all at once", async () => {
+  test("fails when the source runs FLUSHALL", async () => {
     await theirs.askOne("SET", "a", "1");
     const world = new FakeWorld();
-    const copied = bring(world, "--follow");
+    const copied = runImport(world, "--follow");
     await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are copied");
     await theirs.askOne("FLUSHALL");
     expect(await copied).toBe(1);
     expect(world.errors).toContain("the source ran FLUSHALL");
   });
 
-  test("says what to do about a server that takes no replicas", async () => {
+  test("suggests --scan if the source does not accept replicas", async () => {
     const world = new FakeWorld();
-    expect(await bringWithout("-psync", world, "--follow")).toBe(1);
+    expect(await importWithout("-psync", world, "--follow")).toBe(1);
     expect(world.errors).toMatch(/does not accept replicas \(NOPERM.*--scan/);
   });
 });

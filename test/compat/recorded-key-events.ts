@@ -48,10 +48,10 @@ export class RecordedKeyEvents implements KeyChangeListener {
 
   /** Returns and clears the recorded changes. */
   take(): KeyEvents {
-    const news = { events: this.#events, changed: [...this.#changed].toSorted() };
+    const recorded = { events: this.#events, changed: [...this.#changed].toSorted() };
     this.#events = [];
     this.#changed = new Set();
-    return news;
+    return recorded;
   }
 }
 

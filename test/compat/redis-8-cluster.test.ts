@@ -39,7 +39,7 @@ async function connect(port: number): Promise<RawClient> {
   return client;
 }
 
-test("a follower with the default settings replies as Redis 8 was recorded to", async () => {
+test("a follower with the default settings gives the recorded replies of Redis 8", async () => {
   const { host, port } = cluster.nodes[plain];
   const session = await new SocketTarget("follower", { host, port }).open(2);
   onTestFinished(() => session.close());
@@ -99,7 +99,7 @@ const CONVERSATION: readonly (readonly [string, string?])[] = [
 async function converse(port: number): Promise<string[]> {
   const [client, other] = [await connect(port), await connect(port)];
   await client.ask("HELLO", "3");
-  const heard: string[] = [];
+  const received: string[] = [];
   for (const [request, change] of CONVERSATION) {
     let reply = client.ask(...request.split(" "));
     if (change !== undefined) {
@@ -108,11 +108,11 @@ async function converse(port: number): Promise<string[]> {
       );
       await other.ask(...change.split(" "));
     }
-    for (; (await reply).startsWith(">"); reply = client.reply()) heard.push(await reply);
-    heard.push(`${request}: ${await reply}`);
+    for (; (await reply).startsWith(">"); reply = client.reply()) received.push(await reply);
+    received.push(`${request}: ${await reply}`);
   }
   return [
-    ...heard,
+    ...received,
     ...maskClientFields(await client.ask("CLIENT", "INFO")).match(/ (watch=\d|[a-z-]+=)/g)!,
   ];
 }

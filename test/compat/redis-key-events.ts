@@ -41,10 +41,10 @@ export class RedisKeyEvents {
   static async open(target: SocketTarget): Promise<RedisKeyEvents> {
     const asker = await target.open(2);
     const socket = connect(target.address);
-    const news = new RedisKeyEvents(asker, socket);
+    const collector = new RedisKeyEvents(asker, socket);
     socket.write(Buffer.concat(SETUP.map(encodeWords)));
-    await news.#takeUpTo("0");
-    return news;
+    await collector.#takeUpTo("0");
+    return collector;
   }
 
   /** Clears all keys and returns each request's events. `classes` are letters of `notify-keyspace-events`. */

@@ -6,10 +6,10 @@ import { join } from "node:path";
 import { SocketTarget } from "./socket-target.ts";
 import { connect } from "node:net";
 
-/** The version of the oracle. */
+/** The version of the reference server, with which Ferrite is compared. */
 export const REDIS_VERSION = "8.8.0";
 const CACHE = process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache");
-/** The oracle. The default is where `.ci/tools` installs it. */
+/** The reference server. The default is where `.ci/tools` installs it. */
 export const REDIS_SERVER: string =
   process.env["REDIS_SERVER"] ?? join(CACHE, "ferrite-ci-redis-8.8/bin/redis-server");
 /** Debian's Redis 7.0, which is only a peer for import and export. */

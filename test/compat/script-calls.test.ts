@@ -1,6 +1,6 @@
 /**
- * Made-up requests that scripts give, to redis-server and to our command table: what becomes of their replies on the way into Lua and
- * out again. COMPAT_SEEDS=n runs more, COMPAT_FIRST_SEED=n starts elsewhere; differences name their seed.
+ * Runs random requests from scripts in redis-server and in our command table, to compare how replies are converted to Lua and back.
+ * COMPAT_SEEDS=n runs more seeds, and COMPAT_FIRST_SEED=n sets the first one. A difference names its seed.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { scaled } from "../depth.ts";
@@ -22,7 +22,7 @@ const SCRIPTS = [
 ];
 const WORDS_BEFORE = 3;
 
-/** Without what the last of the scripts puts around it. */
+/** Removes the wrapper that the last of SCRIPTS puts around the reply. */
 function unwrapped(reply: Buffer): Buffer {
   const [wrapping] = /^\*2\r\n\$\d\r\n(?:table|number|string|boolean)\r\n/.exec(
     reply.toString("latin1"),
@@ -30,12 +30,12 @@ function unwrapped(reply: Buffer): Buffer {
   return reply.subarray(wrapping.length);
 }
 
-/** What a command is depends on the version of the node that is asked: nothing that all nodes do alike may go by it. */
+/** The reply to COMMAND depends on the node's version, so a script, which must give the same result on all nodes, cannot call it. */
 const explain: Explain = (words, theirs, ours) => {
   const command = words.slice(WORDS_BEFORE);
   if (command[0].toLowerCase() === "command") return "COMMAND is refused in scripts";
   if (/^object (idletime|freq)$/i.test(command.slice(0, 2).join(" "))) {
-    return "each node counts uses for itself, so scripts can not ask for them";
+    return "access statistics are local to each node, so scripts cannot read them";
   }
   return explainDifference(command, unwrapped(theirs), unwrapped(ours));
 };
@@ -70,7 +70,7 @@ describe.skipIf(missingRedis() !== null)("redis-server and Ferrite", () => {
     ["sortedSets", 2],
     ["sortedSets", 3],
     ["streams", 2],
-  ] as const)("answer scripts alike (%s, RESP%d)", async (profile, protocol) => {
+  ] as const)("give the same replies to commands called from scripts (%s, RESP%d)", async (profile, protocol) => {
     const theirs = await redis.target.open(protocol);
     const ours = await new TableTarget().open(protocol);
     const sequences = Array.from({ length: SEEDS }, (_, at) => sequence(FIRST_SEED + at, profile));

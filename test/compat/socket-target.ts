@@ -5,7 +5,7 @@ import { readReply } from "../../packages/node/test/engine/commands/reply-tree.t
 import { encodeWords } from "./requests.ts";
 import type { Session, Target } from "./target.ts";
 
-/** Waiting for one batch of replies. */
+/** The timeout for one batch of replies. */
 const REPLY_TIMEOUT_MS = 150_000;
 
 export class SocketTarget implements Target {

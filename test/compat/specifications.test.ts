@@ -1,4 +1,4 @@
-/** COMMAND INFO and COMMAND DOCS of every command we have say what redis-server says of it, in our own words. */
+/** COMMAND INFO and COMMAND DOCS of every shared command match redis-server's, apart from the descriptive texts. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { maskNode } from "../../packages/node/test/engine/commands/own-words.ts";
 import type { ReplyNode } from "../../packages/node/test/engine/commands/reply-tree.ts";
@@ -22,7 +22,7 @@ const OTHER_FLAGS: readonly (readonly [names: RegExp, flags: readonly string[]])
   [/^sinterstore$/, ["OW", "RW"]],
 ];
 
-test("The table has the families that are compared", () => {
+test("The command table has the command families that are compared", () => {
   expect(names).toEqual(expect.arrayContaining(["get", "del", "object|encoding", "command|docs"]));
   expect(names.length).toBeGreaterThan(50);
 });
@@ -41,7 +41,7 @@ describe.skipIf(missing !== null).each([2, 3] as const)("In RESP%d", (protocol) 
     await redis.stop();
   });
 
-  test.each(names)("%s is described as by redis-server", async (name) => {
+  test.each(names)("%s has the same description as in redis-server", async (name) => {
     for (const part of ["INFO", "DOCS"]) {
       const request = [encodeWords(["COMMAND", part, name])];
       const [expected] = await theirs.exchange(request);
@@ -52,8 +52,8 @@ describe.skipIf(missing !== null).each([2, 3] as const)("In RESP%d", (protocol) 
 });
 
 /**
- * Redis lists sub-commands in the order of a hash that differs from start to start, and Ferrite may have fewer of
- * them; each one it has is compared by its own name.
+ * Omits the subcommands. Redis lists them in a hash order that changes with every start, and Ferrite may have fewer. Each of Ferrite's
+ * is compared separately under its own name.
  */
 function comparable(name: string, part: string, raw: Buffer): string {
   const flags = OTHER_FLAGS.find(([names]) => names.test(name))?.[1] ?? [];

@@ -1,4 +1,4 @@
-/** The configuration file that comes with the oracle starts a node. */
+/** A node starts with the configuration file that ships with Redis. */
 import { dirname, join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { TestCluster } from "../e2e/harness/cluster.ts";

@@ -14,11 +14,11 @@ export function isSameButTimes(theirs: ReplyNode, ours: ReplyNode, toleranceMs: 
   const { items: others } = ours;
   if (items === null || others === null) return items === others;
   if (theirs.type !== ours.type || items.length !== others.length) return false;
-  return items.every((item, place) =>
-    isTime(items, place)
-      ? (numberOf(item) === -1) === (numberOf(others[place]) === -1) &&
-        Math.abs(numberOf(item) - numberOf(others[place])) <= toleranceMs
-      : isSameButTimes(item, others[place], toleranceMs),
+  return items.every((item, index) =>
+    isTime(items, index)
+      ? (numberOf(item) === -1) === (numberOf(others[index]) === -1) &&
+        Math.abs(numberOf(item) - numberOf(others[index])) <= toleranceMs
+      : isSameButTimes(item, others[index], toleranceMs),
   );
 }
 
@@ -26,12 +26,12 @@ export function isSameButTimes(theirs: ReplyNode, ours: ReplyNode, toleranceMs: 
  * A time follows its field name, or is the second-last item of a pending entry (id, optional consumer, time,
  * deliveries).
  */
-function isTime(items: readonly ReplyNode[], place: number): boolean {
-  const before = items[place - 1];
+function isTime(items: readonly ReplyNode[], index: number): boolean {
+  const before = items[index - 1];
   if (before?.kind === "bulk" && TIMES.has(before.text ?? "")) return true;
   const isPending = items.length === 3 || items.length === 4;
   return (
-    isPending && place === items.length - 2 && isInteger(items[place]) && isInteger(items.at(-1))
+    isPending && index === items.length - 2 && isInteger(items[index]) && isInteger(items.at(-1))
   );
 }
 

@@ -10,7 +10,7 @@ export class TableTarget implements Target {
     return {
       async exchange(requests) {
         const replies = requests.map((request) => evaluator.run(request, protocol));
-        // What is broken may show in no reply, and in the next snapshot.
+        // Corruption may not show in any reply, but only in the next snapshot.
         evaluator.keyspace.checkInvariants();
         return replies;
       },

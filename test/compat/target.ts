@@ -1,7 +1,7 @@
-/** Something that answers Redis requests: a real redis-server, a Ferrite node, a command table in this process. */
+/** A target of Redis requests: a real redis-server, a Ferrite node, or a command table in this process. */
 
 export interface Session {
-  /** Sends requests (each one whole, encoded) in one go and resolves to their raw replies in order. */
+  /** Sends complete, encoded requests in one pipeline, and resolves to their raw replies in order. */
   exchange(requests: readonly Buffer[]): Promise<readonly Buffer[]>;
   /** Removes all keys. */
   clear(): Promise<void>;

@@ -1,7 +1,7 @@
 /**
- * Made-up requests to our command table: a key with another value than before was named as changed, and one that was named has
- * another value, or the command is known to write without looking. Needs no redis-server. COMPAT_SEEDS=n runs more,
- * COMPAT_FIRST_SEED=n starts elsewhere.
+ * Sends random requests to our command table. Every key whose value changed must be reported as changed. Every reported key must have
+ * changed, unless the command writes unconditionally. No redis-server is needed. COMPAT_SEEDS=n runs more seeds, and
+ * COMPAT_FIRST_SEED=n sets the first one.
  */
 import { expect, test } from "vitest";
 import { scaled } from "../depth.ts";
@@ -32,22 +32,22 @@ const PROFILES: readonly Profile[] = [
   "types",
 ];
 
-/** What changes without a word, as in Redis. */
+/** Commands that change a key without reporting it, as in Redis. */
 const SILENT: Readonly<Record<string, string>> = {
-  XACK: "a stream is as it was, whatever happens to its groups",
+  XACK: "changes to consumer groups do not count as changes to the stream",
   XAUTOCLAIM: "the same",
   XCLAIM: "the same",
   XGROUP: "the same",
   XREADGROUP: "the same",
-  XSETID: "its entries are as they were",
-  PFDEBUG: "it counts the same, and is only laid out otherwise",
+  XSETID: "the entries are unchanged",
+  PFDEBUG: "only the encoding changes, not the count",
 };
 
 /**
- * These write whatever was there before, and what they write may be the same; in Redis they count as changes, too. ZADD and GEOADD
- * may name a member twice, and leave it with the score it had.
+ * These commands write regardless of the old value, so the new value may be the same. Redis reports that as a change too. ZADD and
+ * GEOADD may name a member twice and leave it with its old score.
  */
-const WRITE_WITHOUT_LOOKING = new Set(
+const UNCONDITIONAL_WRITES = new Set(
   [
     ["SET", "SETEX", "PSETEX", "GETSET", "MSET", "GETEX", "APPEND", "SETRANGE", "INCRBYFLOAT"],
     ["INCRBY", "DECRBY", "BITOP", "BITFIELD", "PFADD", "PFMERGE"],
@@ -72,37 +72,37 @@ function valuesOf(evaluator: Evaluator): Values {
   });
   return new Map(
     names.map((name) => {
-      const answers = ["DUMP", "PEXPIRETIME"].map((command) =>
+      const replies = ["DUMP", "PEXPIRETIME"].map((command) =>
         evaluator.run(encodeWords([command, name])).toString("latin1"),
       );
-      return [name, answers.join("")];
+      return [name, replies.join("")];
     }),
   );
 }
 
-/** What was said and is not so, or is so and was not said. */
-function lies(words: readonly string[], news: KeyEvents, before: Values, after: Values): string[] {
+/** Returns a message for each unreported change, and for each report of an unchanged key. */
+function wrongReports(words: readonly string[], reported: KeyEvents, before: Values, after: Values): string[] {
   const command = words[0].toUpperCase();
-  const isOther = (key: string): boolean => before.get(key) !== after.get(key);
-  const changed = [...new Set([...before.keys(), ...after.keys()])].filter(isOther);
-  const untold = changed.filter(
-    (key) => !news.changed.includes(key) && !news.changed.includes(ALL_KEYS),
+  const hasChanged = (key: string): boolean => before.get(key) !== after.get(key);
+  const changed = [...new Set([...before.keys(), ...after.keys()])].filter(hasChanged);
+  const unreported = changed.filter(
+    (key) => !reported.changed.includes(key) && !reported.changed.includes(ALL_KEYS),
   );
-  const unchanged = news.changed.filter(
-    (key) => key !== ALL_KEYS && !isOther(key) && !news.events.includes(`expired ${key}`),
+  const unchanged = reported.changed.filter(
+    (key) => key !== ALL_KEYS && !hasChanged(key) && !reported.events.includes(`expired ${key}`),
   );
   return [
-    ...(command in SILENT ? [] : untold.map((key) => `${key} has changed, and nobody was told`)),
-    ...(WRITE_WITHOUT_LOOKING.has(command)
+    ...(command in SILENT ? [] : unreported.map((key) => `${key} has changed, but was not reported`)),
+    ...(UNCONDITIONAL_WRITES.has(command)
       ? []
-      : unchanged.map((key) => `${key} is as it was, and was told to have changed`)),
+      : unchanged.map((key) => `${key} is unchanged, but was reported as changed`)),
   ];
 }
 
-test.each(PROFILES)("what has changed is told, and what is told has changed (%s)", (profile) => {
-  const heard = new RecordedKeyEvents();
+test.each(PROFILES)("every changed key is reported, and every reported key has changed (%s)", (profile) => {
+  const recorder = new RecordedKeyEvents();
   const evaluator = new Evaluator({ nowMs: () => NOW_MS, random: () => 0.5 });
-  evaluator.changes.changeListener = heard;
+  evaluator.changes.changeListener = recorder;
   let changes = 0;
   for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
     const generator = new CommandGenerator(new Prng(seed), profile);
@@ -110,13 +110,13 @@ test.each(PROFILES)("what has changed is told, and what is told has changed (%s)
     let before: Values = new Map();
     for (let index = 0; index < REQUESTS_PER_SEED; index++) {
       const words = generator.next();
-      heard.take();
+      recorder.take();
       evaluator.run(encodeWords(words));
-      const news = heard.take();
+      const reported = recorder.take();
       const after = valuesOf(evaluator);
       const where = `seed ${seed}, request ${index}: ${JSON.stringify(words).slice(0, 300)}`;
-      expect(lies(words, news, before, after), where).toEqual([]);
-      changes += news.changed.length;
+      expect(wrongReports(words, reported, before, after), where).toEqual([]);
+      changes += reported.changed.length;
       before = after;
     }
   }

@@ -1,6 +1,6 @@
 /** Scripted transaction sessions. Each line has a client name and a request, and `pause` waits 3.5 s. */
 export const CONVERSATIONS: Readonly<Record<string, string>> = {
-  "what can not be queued aborts all of it": `
+  "a command that cannot be queued aborts the transaction": `
     a> MULTI
     a> SET k 1
     a> SET k
@@ -9,7 +9,7 @@ export const CONVERSATIONS: Readonly<Record<string, string>> = {
     a> EXEC
     a> EXISTS k
     a> EXEC`,
-  "what fails while it runs stops nothing": `
+  "a command that fails during EXEC does not stop the others": `
     a> SET word abc
     a> MULTI
     a> INCR word
@@ -17,7 +17,7 @@ export const CONVERSATIONS: Readonly<Record<string, string>> = {
     a> LPUSH word x
     a> EXEC
     a> GET after`,
-  "the same value, written by somebody else, is a change": `
+  "another client's write of the same value counts as a change": `
     b> SET stock 5
     a> WATCH stock
     b> SET stock 5
@@ -27,7 +27,7 @@ export const CONVERSATIONS: Readonly<Record<string, string>> = {
     a> MULTI
     a> DECR stock
     a> EXEC`,
-  "one's own writes behind WATCH count, and UNWATCH, DISCARD and EXEC forget": `
+  "a client's own writes after WATCH count, and UNWATCH, DISCARD and EXEC clear the watch": `
     a> WATCH k
     a> SET k 1
     a> MULTI
@@ -65,7 +65,7 @@ export const CONVERSATIONS: Readonly<Record<string, string>> = {
     a> MULTI
     a> PING
     a> EXEC`,
-  "a watched key whose time is up is gone; one that was gone stays so": `
+  "a watched key that expires counts as changed, but not one that had already expired": `
     b> SET lease 1 PX 3000
     b> WATCH lease
     b> pause
@@ -77,7 +77,7 @@ export const CONVERSATIONS: Readonly<Record<string, string>> = {
     b> MULTI
     b> SET lease 2
     b> EXEC`,
-  "FLUSHALL changes the keys that there are": `
+  "FLUSHALL changes only watched keys that exist": `
     a> WATCH none
     b> FLUSHALL
     a> MULTI
@@ -122,7 +122,7 @@ export const CONVERSATIONS: Readonly<Record<string, string>> = {
     a> FLUSHALL`,
   // EXISTS waits until the node has applied the last SWAPDB. One that is still in flight at EXEC counts as a change of
   // every key.
-  "who watches a key is told when databases are exchanged, unless it is in neither": `
+  "SWAPDB changes a watched key, unless the key is in neither database": `
     a> SET k 0
     a> WATCH k
     b> SWAPDB 0 1
@@ -148,7 +148,7 @@ export const CONVERSATIONS: Readonly<Record<string, string>> = {
     a> GET k
     a> EVAL "redis.call('SWAPDB', 0, 15) return redis.call('GET', 'k')" 0
     a> FLUSHALL`,
-  "what does not belong inside is refused, and the transaction lives on": `
+  "MULTI and WATCH are refused inside a transaction, which stays open": `
     a> MULTI
     a> MULTI
     a> WATCH k
@@ -157,7 +157,7 @@ export const CONVERSATIONS: Readonly<Record<string, string>> = {
     a> EXEC
     a> DISCARD
     a> EXEC`,
-  "wrong numbers of words": `
+  "wrong numbers of arguments": `
     a> MULTI
     a> SET k 1
     a> EXEC x
@@ -171,14 +171,14 @@ export const CONVERSATIONS: Readonly<Record<string, string>> = {
     a> MULTI
     a> WATCH
     a> EXEC`,
-  "RESET ends it": `
+  "RESET discards the transaction": `
     a> WATCH z
     a> MULTI
     a> SET k 1
     a> RESET
     a> EXEC
     a> GET k`,
-  "commands of the connection run in their place": `
+  "connection commands run at their position in the transaction": `
     a> MULTI
     a> SET k 1
     a> CLIENT SETNAME me
@@ -191,13 +191,13 @@ export const CONVERSATIONS: Readonly<Record<string, string>> = {
     a> EXEC
     a> HELLO 2
     a> CLIENT GETNAME`,
-  "replies that are off come back in the middle": `
+  "CLIENT REPLY ON inside a transaction": `
     a> MULTI
     a> SET k 1
     a> CLIENT REPLY ON
     a> GET k
     a> EXEC`,
-  "rules deny while commands are queued, and EXEC itself (F41)": `
+  "ACL rules deny commands as they are queued, and can deny EXEC itself (F41)": `
     a> ACL SETUSER bob on nopass ~a* +@all -get -discard
     b> AUTH bob x
     b> MULTI
@@ -210,7 +210,7 @@ export const CONVERSATIONS: Readonly<Record<string, string>> = {
     b> EXEC
     b> EXEC
     a> ACL DELUSER bob`,
-  "WATCH needs the right to read (F37)": `
+  "WATCH needs read permission (F37)": `
     a> ACL SETUSER bob on nopass %R~a* %W~b* +@all
     b> AUTH bob x
     b> WATCH b
@@ -222,7 +222,7 @@ export const CONVERSATIONS: Readonly<Record<string, string>> = {
     b> EXEC
     a> ACL DELUSER bob`,
   // Redis 8.8 does not check the keys of a queued command again, as Ferrite does, so only commands are revoked here.
-  "rules that have changed since deny single commands, and the others run": `
+  "ACL changes before EXEC deny single queued commands, and the others run": `
     a> ACL SETUSER bob on nopass ~* +@all
     b> AUTH bob x
     b> MULTI
@@ -234,7 +234,7 @@ export const CONVERSATIONS: Readonly<Record<string, string>> = {
     b> EXEC
     a> MGET b c
     a> ACL DELUSER bob`,
-  "no memory is left": `
+  "maxmemory is exceeded before or during a transaction": `
     a> SET big 12345678901234567890
     a> CONFIG SET maxmemory 1
     a> MULTI

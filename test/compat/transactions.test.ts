@@ -1,6 +1,6 @@
 /**
- * Transactions and watched keys: several clients, each at another node of a cluster, and all at one redis-server, say the same in the
- * same order. COMPAT_SEEDS=n runs more; a difference is shown with its seed and all that led to it.
+ * Transactions and WATCH: several clients send the same requests in the same order to different nodes of a cluster, and to one
+ * redis-server. COMPAT_SEEDS=n runs more seeds. A difference is shown with its seed and the preceding requests.
  */
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -20,7 +20,7 @@ const missing = missingRedis();
 const seeds = Number(process.env["COMPAT_SEEDS"] ?? scaled(4));
 const firstSeed = Number(process.env["COMPAT_FIRST_SEED"] ?? 1);
 const REQUESTS_PER_SEED = 120;
-/** At nodes in turn: the last is where the first one is. */
+/** Assigned to the nodes round-robin, so the last client shares a node with the first. */
 const CLIENTS = ["a", "b", "c", "d"];
 const EXPIRED_MS = 3500;
 
@@ -29,7 +29,7 @@ interface Line {
   readonly words: readonly string[];
 }
 
-describe.skipIf(missing !== null)("As with redis-server:", () => {
+describe.skipIf(missing !== null)("Transactions behave as in redis-server:", () => {
   let redis: RedisServer;
   let cluster: TestCluster;
   let nodes: Target[];
@@ -47,10 +47,10 @@ describe.skipIf(missing !== null)("As with redis-server:", () => {
     await redis.stop();
   });
 
-  /** Has the conversation, one line after the other; returns it with its answers. */
+  /** Sends the requests one at a time, and returns them with their replies. */
   async function converse(targets: readonly Target[], lines: readonly Line[]): Promise<string[]> {
     const sessions = new Map<string, Session>();
-    const said: string[] = [];
+    const transcript: string[] = [];
     try {
       for (const who of CLIENTS) {
         sessions.set(who, await targets[CLIENTS.indexOf(who) % targets.length].open(2));
@@ -62,11 +62,11 @@ describe.skipIf(missing !== null)("As with redis-server:", () => {
           continue;
         }
         const [reply] = await sessions.get(who)!.exchange([encodeWords(words)]);
-        said.push(`${who}> ${words.join(" ")}: ${withoutFacts(escapeBytes(reply))}`);
-        // The next one may log in at another node.
+        transcript.push(`${who}> ${words.join(" ")}: ${withoutServerFields(escapeBytes(reply))}`);
+        // The next client may log in at another node.
         if (words[0] === "ACL" && targets === nodes) await cluster.caughtUp();
       }
-      return said;
+      return transcript;
     } finally {
       for (const session of sessions.values()) await session.close();
     }
@@ -84,7 +84,7 @@ describe.skipIf(missing !== null)("As with redis-server:", () => {
   });
 
   test.each(Array.from({ length: seeds }, (_, at) => firstSeed + at))(
-    "clients who share keys, seed %i",
+    "random requests of clients that share keys, seed %i",
     async (seed) => {
       const random = new Prng(seed);
       const lines = Array.from({ length: REQUESTS_PER_SEED }, (): Line => {
@@ -100,7 +100,7 @@ describe.skipIf(missing !== null)("As with redis-server:", () => {
       const random = new Prng(seed);
       return {
         seed,
-        // Whoever has an EXEC on the way while databases are exchanged has to try again.
+        // SWAPDB is excluded, because it aborts an EXEC that is in flight.
         requests: Array.from({ length: REQUESTS_PER_SEED }, () => nextRequest(random)).filter(
           ([name]) => name !== "SWAPDB",
         ),
@@ -115,8 +115,8 @@ describe.skipIf(missing !== null)("As with redis-server:", () => {
   });
 });
 
-/** What HELLO says of a server and its connection is its own. */
-function withoutFacts(reply: string): string {
+/** Masks the server-specific fields of HELLO: the connection ID, the role and the modules. */
+function withoutServerFields(reply: string): string {
   return reply
     .replace(/(\$2\\r\\nid\\r\\n):\d+/g, "$1:n")
     .replace(/\$\d\\r\\n(?:master|replica)/g, "role")

@@ -18,7 +18,7 @@ const folder = fileURLToPath(
 );
 const files = readdirSync(folder).filter((name) => name.endsWith(".txt"));
 
-test("redis-server is there, as CI requires", () => {
+test("redis-server is installed in CI", () => {
   if (missing !== null) process.stderr.write(`${missing}\n`);
   expect(process.env["CI"] === "true" ? missing : null).toBeNull();
 });

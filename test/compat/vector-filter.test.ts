@@ -1,6 +1,6 @@
 /**
- * Expressions of VSIM's FILTER in redis-server and in our filter. COMPAT_SEEDS=n makes up
- * more of them, COMPAT_FIRST_SEED=n others. REWRITE=1 records what unit tests replay.
+ * Evaluates FILTER expressions of VSIM in redis-server and in our filter. COMPAT_SEEDS=n generates more, and COMPAT_FIRST_SEED=n sets
+ * the first seed. REWRITE=1 records the results that the unit tests replay.
  */
 import { writeFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -57,31 +57,31 @@ describe.skipIf(missing !== null)("redis-server 8 and Ferrite", () => {
     });
   }
 
-  function madeUp(first: number, count: number): readonly string[] {
+  function randomExpressions(first: number, count: number): readonly string[] {
     return Array.from({ length: count }, (_, index) =>
       new FilterGenerator(new Prng(first + index)).expression(),
     );
   }
 
-  test("find the same with recorded expressions", async () => {
+  test("match the same elements with the recorded expressions", async () => {
     if (process.env["REWRITE"] === "1") {
-      const expressions = [...new Set(madeUp(1, RECORDED * 2))].slice(0, RECORDED);
-      const answers = await askRedis(expressions);
-      const lines = expressions.flatMap((text, index) => [text, answers[index]]);
+      const expressions = [...new Set(randomExpressions(1, RECORDED * 2))].slice(0, RECORDED);
+      const results = await askRedis(expressions);
+      const lines = expressions.flatMap((text, index) => [text, results[index]]);
       writeFileSync(RECORDING, lines.map((line) => `${JSON.stringify(line)}\n`).join(""));
     }
     const recorded = readRecording();
-    const answers = await askRedis(recorded.map(({ expression }) => expression));
-    expect(answers).toEqual(recorded.map(({ answer }) => answer));
+    const results = await askRedis(recorded.map(({ expression }) => expression));
+    expect(results).toEqual(recorded.map(({ answer }) => answer));
   });
 
-  test("find the same with made-up expressions", async () => {
+  test("match the same elements with random expressions", async () => {
     for (let first = FIRST_SEED; first < FIRST_SEED + SEEDS; first += AT_ONCE) {
-      const expressions = madeUp(first, AT_ONCE);
-      const answers = await askRedis(expressions);
+      const expressions = randomExpressions(first, AT_ONCE);
+      const results = await askRedis(expressions);
       for (const [index, expression] of expressions.entries()) {
         const about = `seed ${first + index}: ${JSON.stringify(expression)}`;
-        expect(answerOf(expression), about).toBe(answers[index]);
+        expect(answerOf(expression), about).toBe(results[index]);
       }
     }
   });

@@ -1,6 +1,6 @@
 /**
- * Made-up requests about vector sets, the same to redis-server and to the table of
- * commands. Every reply is compared: texts byte for byte, numbers up to what floats differ by. COMPAT_SEEDS=n makes up more.
+ * Sends random vector set requests to redis-server and to our command table. Every reply is compared: strings byte for byte, and
+ * numbers within floating-point tolerance. COMPAT_SEEDS=n runs more seeds.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { scaled } from "../depth.ts";
@@ -15,7 +15,7 @@ const missing = missingRedis();
 const SEEDS = Number(process.env["COMPAT_SEEDS"] ?? scaled(100));
 const FIRST_SEED = Number(process.env["COMPAT_FIRST_SEED"] ?? 1);
 const REQUESTS = 100;
-/** Sums of floats differ by the order in which a processor adds, and the last of 17 digits by how they are found. */
+/** Sums of floats depend on the order of the additions, and the last of 17 digits depends on the printing algorithm. */
 const TOLERANCE = 2e-6;
 
 describe.skipIf(missing !== null)("redis-server 8 and Ferrite", () => {
@@ -29,7 +29,7 @@ describe.skipIf(missing !== null)("redis-server 8 and Ferrite", () => {
     await redis.stop();
   });
 
-  test.each([2, 3] as const)("answer alike about vector sets in RESP%i", async (protocol) => {
+  test.each([2, 3] as const)("give the same replies to vector set commands in RESP%i", async (protocol) => {
     const theirs = await redis.target.open(protocol);
     const ours = await new TableTarget().open(protocol);
     for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
@@ -49,7 +49,7 @@ describe.skipIf(missing !== null)("redis-server 8 and Ferrite", () => {
     }
   });
 
-  test("hold the same when what DUMP has answered there is restored here", async () => {
+  test("hold the same data after Ferrite restores a DUMP payload of Redis", async () => {
     const theirs = await redis.target.open(2);
     const ours = await new TableTarget().open(2);
     for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS / 5; seed++) {
@@ -64,7 +64,7 @@ describe.skipIf(missing !== null)("redis-server 8 and Ferrite", () => {
         const payload = Buffer.from(node.text, "latin1");
         const [restored] = await ours.exchange([encodeWords(["RESTORE", key, "0", payload])]);
         expect(String(restored)).toBe("+OK\r\n");
-        // Redis miscounts attributes, and leaves them all out where it believes that there are none.
+        // Restore in Redis too: it miscounts attributes, and omits all of them from the payload if its count is zero.
         await theirs.exchange([encodeWords(["RESTORE", key, "0", payload, "REPLACE"])]);
         const reads = ELEMENTS.flatMap((element) => [
           encodeWords(["VEMB", key, element, "RAW"]),
@@ -83,7 +83,7 @@ function nodeOf(raw: Buffer): ReplyNode {
   return readReply(raw)!.node;
 }
 
-/** What is as near has no order: elements with what stands behind them, in the order of their names. */
+/** Sorts the results by element name, each with its score and attribute, because the order of ties is unspecified. */
 function byName(node: ReplyNode): ReplyNode {
   if (node.kind !== "aggregate" || node.items === null || node.items.length === 0) return node;
   const { items, type } = node;

@@ -17,7 +17,7 @@ export interface Step {
 export type Answers = ReadonlyMap<number, string>;
 
 const POLL_MS = 2;
-const PATIENCE_MS = 100_000;
+const TIMEOUT_MS = 100_000;
 /** A write on a separate connection, to a key that no client blocks on. */
 const BARRIER: readonly string[] = ["SET", "barrier", "x"];
 
@@ -68,12 +68,12 @@ export class Conversation {
       // A failed connection never gets a reply, so the test times out.
       answer.catch(() => undefined);
       this.#waiting.add(client);
-      await this.#until("a client that waits", async () => {
+      await this.#until("the client to block", async () => {
         return !this.#waiting.has(client) || (await this.#blocked()) >= this.#waiting.size;
       });
       await this.#observe(client, BARRIER);
     }
-    await this.#until(`answers to ${words.join(" ")}`, async () => {
+    await this.#until(`replies to ${words.join(" ")}`, async () => {
       if (awaited !== null) return awaited.every((other) => this.#answered.has(other));
       return (await this.#blocked()) === this.#waiting.size;
     });
@@ -100,10 +100,10 @@ export class Conversation {
     return blocked;
   }
 
-  async #until(what: string, isSo: () => Promise<boolean>): Promise<void> {
-    const endMs = Date.now() + PATIENCE_MS;
-    while (!(await isSo())) {
-      if (Date.now() > endMs) throw new Error(`it never came to: ${what}`);
+  async #until(what: string, condition: () => Promise<boolean>): Promise<void> {
+    const deadlineMs = Date.now() + TIMEOUT_MS;
+    while (!(await condition())) {
+      if (Date.now() > deadlineMs) throw new Error(`timed out waiting for: ${what}`);
       await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     }
   }

@@ -1,6 +1,6 @@
 /**
- * Clients that wait, at a real redis-server and at a cluster of which each node has some of them: who is answered, in which step, and
- * every byte of it. COMPAT_SEEDS=n runs more, COMPAT_FIRST_SEED=n starts elsewhere.
+ * Blocking commands at redis-server and at a cluster, with the clients spread over its nodes. The test compares which clients get a
+ * reply in each step, and every byte of it. COMPAT_SEEDS=n runs more seeds, and COMPAT_FIRST_SEED=n sets the first one.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { scaled } from "../depth.ts";
@@ -18,7 +18,7 @@ const STEPS = 40;
 
 type Line = readonly [client: number, words: string, waits?: "waits"];
 
-/** What applications count on, written down. */
+/** Scripted cases of the behaviour that applications rely on. */
 const CASES: Readonly<Record<string, readonly Line[]>> = {
   "tries its keys in the order given": [
     [0, "RPUSH low 1"],
@@ -26,19 +26,19 @@ const CASES: Readonly<Record<string, readonly Line[]>> = {
     [1, "BLPOP high low 0"],
     [1, "BRPOP high low 0"],
   ],
-  "serves who has waited longest first, wherever he is": [
+  "serves the longest-blocked client first, at whichever node": [
     [1, "BLPOP q 0", "waits"],
     [2, "BLPOP q 0", "waits"],
     [3, "BLPOP q 0", "waits"],
     [4, "RPUSH q one two three four"],
     [4, "LRANGE q 0 -1"],
   ],
-  "hands over what is there after the whole push": [
+  "serves a blocked client only after the whole push": [
     [1, "BLPOP q 0", "waits"],
     [0, "LPUSH q 1 2 3"],
     [0, "LRANGE q 0 -1"],
   ],
-  "minds a wrong type at once, and not one that turns up while somebody waits": [
+  "refuses a wrong type at once, but ignores one that appears while the client is blocked": [
     [0, "SET s x"],
     [1, "BLPOP s 0"],
     [1, "BLPOP empty s 0"],
@@ -47,7 +47,7 @@ const CASES: Readonly<Record<string, readonly Line[]>> = {
     [0, "DEL later"],
     [0, "RPUSH later y"],
   ],
-  "wakes who waits when a transaction is over": [
+  "wakes a blocked client only after the transaction": [
     [1, "BLMOVE wait active RIGHT LEFT 0", "waits"],
     [0, "MULTI"],
     [0, "LPUSH wait job2"],
@@ -57,13 +57,13 @@ const CASES: Readonly<Record<string, readonly Line[]>> = {
     [0, "EXEC"],
     [0, "LRANGE active 0 -1"],
   ],
-  "lets what wakes one client wake the next": [
+  "lets the write of a woken client wake the next one": [
     [1, "BRPOPLPUSH one two 0", "waits"],
     [2, "BLPOP two 0", "waits"],
     [0, "LPUSH one x"],
     [0, "EXISTS one two"],
   ],
-  "takes an entry that was deleted for none": [
+  "ignores a deleted stream entry": [
     [0, "XGROUP CREATE s g $ MKSTREAM"],
     [0, "XADD s 666-1 field value"],
     [0, "XDEL s 666-1"],
@@ -71,13 +71,13 @@ const CASES: Readonly<Record<string, readonly Line[]>> = {
     [1, "XREADGROUP GROUP g worker BLOCK 0 STREAMS s >", "waits"],
     [0, "XADD s 667-1 field value"],
   ],
-  "moves nothing to what is no list": [
+  "moves nothing to a destination that is not a list": [
     [0, "SET text x"],
     [1, "BLMOVE q text LEFT LEFT 0", "waits"],
     [0, "RPUSH q a"],
     [0, "LRANGE q 0 -1"],
   ],
-  "answers nothing when the time is up, and wants a number": [
+  "replies nil after the timeout, and refuses an invalid timeout": [
     [0, "BLPOP q 0.02"],
     [1, "BLMOVE q r LEFT LEFT 0.02"],
     [0, "BRPOPLPUSH q r 0.02"],
@@ -110,7 +110,7 @@ const CASES: Readonly<Record<string, readonly Line[]>> = {
     [0, "COPY target copied"],
     [0, "EXISTS target copied"],
   ],
-  "shows to readers what comes after $, all of a transaction at once": [
+  "gives readers the entries after $, and all entries of a transaction at once": [
     [0, "XADD s 1-0 old 1"],
     [1, "XREAD BLOCK 0 STREAMS s $", "waits"],
     [2, "XREAD COUNT 1 BLOCK 0 STREAMS none s 0 $", "waits"],
@@ -121,7 +121,7 @@ const CASES: Readonly<Record<string, readonly Line[]>> = {
     [1, "XREAD BLOCK 0 STREAMS s $", "waits"],
     [0, "XADD s MAXLEN 0 4-0 gone 1"],
   ],
-  "tells consumers that their group or stream is gone": [
+  "unblocks consumers with an error when their group or stream is removed": [
     [0, "XGROUP CREATE s g $ MKSTREAM"],
     [1, "XREADGROUP GROUP g c BLOCK 0 STREAMS s >", "waits"],
     [0, "XGROUP DESTROY s g"],
@@ -143,16 +143,16 @@ const CASES: Readonly<Record<string, readonly Line[]>> = {
   ],
 };
 
-/** Each case is played once more after this: in another database, beside keys of the same names that are none of its business. */
+/** Each case runs again after these steps: in another database, while database 0 has unrelated keys with the same names. */
 const ELSEWHERE: readonly Line[] = [
   [0, "XADD s 999-0 other 1"],
   [0, "RPUSH q other"],
   ...Array.from({ length: CLIENTS }, (_, client): Line => [client, "SELECT 9"]),
 ];
 
-/** What came with Redis 7.4. */
+/** Behaviour that was added in Redis 7.4. */
 const NEWER_CASES: Readonly<Record<string, readonly Line[]>> = {
-  "shows the last entry to readers who wait for one": [
+  "gives the last entry to readers that block with +": [
     [1, "XREAD BLOCK 0 STREAMS s +", "waits"],
     [2, "XREAD COUNT 5 BLOCK 0 STREAMS none s + +", "waits"],
     [0, "MULTI"],
@@ -173,20 +173,20 @@ function stepOf([client, words, waits]: Line): Step {
   return { client, words: words.split(" "), ...(waits === undefined ? {} : { waits: true }) };
 }
 
-function shown({ client, words }: Step, answers: Answers): string {
-  return `${client}> ${words.join(" ")} ${JSON.stringify([...answers])}`;
+function shown({ client, words }: Step, replies: Answers): string {
+  return `${client}> ${words.join(" ")} ${JSON.stringify([...replies])}`;
 }
 
 /**
- * When one key wakes a client, Redis runs its whole request again, which fails if another of its keys has meanwhile
- * got another type. Ferrite serves the client from the key that woke it, so the conversations part here.
+ * When one key wakes a client, Redis runs its whole request again, which fails if another of its keys has changed type meanwhile.
+ * Ferrite serves the client from the key that woke it, so the conversations diverge here.
  */
 function hasRetryError(
   { client }: Step,
-  answers: Answers,
+  replies: Answers,
   waiting: ReadonlyMap<number, Step>,
 ): boolean {
-  return [...answers].some(([other, reply]) => {
+  return [...replies].some(([other, reply]) => {
     const keys = waiting.get(other)?.words.filter((word) => /^[abc]$/.test(word));
     return other !== client && new Set(keys).size > 1 && /^-(WRONGTYPE|NOGROUP)/.test(reply);
   });
@@ -194,7 +194,7 @@ function hasRetryError(
 
 const missing = missingRedis();
 
-describe.skipIf(missing !== null)("Clients that wait", () => {
+describe.skipIf(missing !== null)("Blocking commands match redis-server:", () => {
   let redis: RedisServer;
   let cluster: TestCluster;
 
@@ -208,7 +208,7 @@ describe.skipIf(missing !== null)("Clients that wait", () => {
     await redis.stop();
   });
 
-  /** Plays the same to both; `next` says what comes, knowing who waits. */
+  /** Runs the same steps on both. `next` returns the next step, given the blocked clients. */
   async function compare(
     next: (waiting: ReadonlySet<number>) => Step | null,
     isGenerated = false,
@@ -220,19 +220,19 @@ describe.skipIf(missing !== null)("Clients that wait", () => {
     const ours = await Conversation.open(nodes, CLIENTS);
     const blocked = new Map<number, Step>();
     const waiting = (): Set<number> => new Set(blocked.keys());
-    const told: string[] = [];
+    const history: string[] = [];
     try {
       for (let step = next(waiting()); step !== null; step = next(waiting())) {
         if (step.waits) blocked.set(step.client, step);
         const expected = await theirs.play(step, null);
-        told.push(shown(step, expected));
+        history.push(shown(step, expected));
         if (isGenerated && hasRetryError(step, expected, blocked)) return;
-        const answers = await ours.play(step, [...expected.keys()]);
-        expect([...told.slice(0, -1), shown(step, answers)].slice(-12)).toEqual(told.slice(-12));
+        const replies = await ours.play(step, [...expected.keys()]);
+        expect([...history.slice(0, -1), shown(step, replies)].slice(-12)).toEqual(history.slice(-12));
         for (const client of expected.keys()) blocked.delete(client);
       }
     } catch (error) {
-      throw new Error(`after:\n${told.slice(-12).join("\n")}`, { cause: error });
+      throw new Error(`after:\n${history.slice(-12).join("\n")}`, { cause: error });
     } finally {
       await theirs.close();
       await ours.close();
@@ -250,7 +250,7 @@ describe.skipIf(missing !== null)("Clients that wait", () => {
   });
 
   test.each(Array.from({ length: seeds }, (_, at) => firstSeed + at))(
-    "say the same in made-up conversation %i",
+    "random conversation %i",
     async (seed) => {
       const steps = new WaitingSteps(new Prng(seed), CLIENTS);
       let left = STEPS;

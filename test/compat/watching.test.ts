@@ -1,4 +1,4 @@
-/** Commands that watch and run a server: the same requests to redis-server and to a server of ours, with one database each. */
+/** Monitoring and administration commands: sends the same requests to redis-server and to a Ferrite server, each with one database. */
 import { parseConfig } from "@ferrite/node/config";
 import { Settings } from "@ferrite/node/simulation";
 import { expect, test } from "vitest";
@@ -11,7 +11,7 @@ import type { Session } from "./target.ts";
 
 const missing = missingRedis();
 
-/** A line each. */
+/** Inline requests, separated by newlines or `|`. */
 const REQUESTS = `
 SLOWLOG GET -2|SLOWLOG GET x|SLOWLOG GET 1 2|SLOWLOG|SLOWLOG NOSUCH|SLOWLOG LEN 1|SLOWLOG HELP|slowlog get 0|SLOWLOG RESET
 LATENCY|LATENCY LATEST|LATENCY LATEST x|LATENCY HISTORY|LATENCY HISTORY nosuch|LATENCY GRAPH nosuch|LATENCY HELP|LATENCY foo
@@ -62,7 +62,7 @@ async function transcript(session: Session, lines: readonly string[]): Promise<s
 }
 
 test.skipIf(missing !== null).each([2, 3] as const)(
-  "both answer the same in RESP%d, and find the same digests of the same data",
+  "both servers give the same replies in RESP%d, and the same digests for the same data",
   async (protocol) => {
     const redis = await startRedis(0, null, ["--enable-debug-command", "yes"]);
     try {

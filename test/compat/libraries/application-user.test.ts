@@ -51,7 +51,7 @@ it("runs a BullMQ job", async () => {
   expect(errors).toEqual([]);
 });
 
-it("uses cluster mode, transactions and pub/sub, within its own names", async () => {
+it("uses cluster mode, transactions and pub/sub, but only with its own keys and channels", async () => {
   const client = new Cluster([address(1)], { redisOptions: LOGIN });
   onTestFinished(() => client.disconnect());
   expect(await client.multi().set("shop:a", "1").publish("shop:a", "set").exec()).toEqual([

@@ -1,4 +1,4 @@
-/** BullMQ: a queue in front of workers at all nodes, while the leader dies. */
+/** BullMQ: a queue with workers at all nodes, while the leader is killed. */
 import { FlowProducer, Queue, Worker, type ConnectionOptions, type Job } from "bullmq";
 import { afterAll, expect, test } from "vitest";
 import { eventually } from "./eventually.ts";
@@ -19,7 +19,7 @@ afterAll(async () => {
   await Promise.all(opened.map((one) => one.close()));
 });
 
-/** A worker has to outlive a node that is away. */
+/** Connection options that let a worker survive while its node is down. */
 function at(node: number): ConnectionOptions {
   return { host: "127.0.0.1", port: servers.port(node), maxRetriesPerRequest: null };
 }
@@ -29,7 +29,7 @@ function keep<T extends { close(): Promise<void> }>(one: T): T {
   return one;
 }
 
-/** What the workers did. */
+/** Records the jobs that the workers have run. */
 class Work {
   readonly done: Map<string, number> = new Map();
   readonly twiceAtOnce: string[] = [];
@@ -51,7 +51,7 @@ class Work {
   }
 }
 
-test("each job is done, and none by two workers at once", async () => {
+test("every job completes, and none runs on two workers at once", async () => {
   const work = new Work();
   const queue = keep(new Queue(QUEUE, { connection: at(0) }));
   const flows = keep(new FlowProducer({ connection: at(1) }));
@@ -118,7 +118,7 @@ test("each job is done, and none by two workers at once", async () => {
   });
   expect(counted()).toEqual(wanted);
   expect(work.twiceAtOnce).toEqual([]);
-  // A worker tells the queue after the work.
+  // A worker reports to the queue only after it has finished a job.
   await expect
     .poll(() => queue.getJobCounts("waiting", "active", "delayed", "failed", "prioritized"), {
       timeout: SETTLED_MS,

@@ -50,8 +50,8 @@ it("ioredis and node-redis learn the TLS ports from a follower, and fail over", 
   );
 
   await cluster.end(leader, "SIGKILL");
-  const patiently = { timeout: 30_000 };
-  await expect.poll(() => ioredis.set("a", "after").catch(String), patiently).toBe("OK");
-  await expect.poll(() => nodeRedis.get("a").catch(String), patiently).toBe("after");
+  const longWait = { timeout: 30_000 };
+  await expect.poll(() => ioredis.set("a", "after").catch(String), longWait).toBe("OK");
+  await expect.poll(() => nodeRedis.get("a").catch(String), longWait).toBe("after");
   expect(JSON.stringify(await ioredis.cluster("SLOTS"))).not.toContain(`,${ports[leader]},`);
 });

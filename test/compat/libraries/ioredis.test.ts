@@ -1,4 +1,4 @@
-/** What applications build with ioredis alone: transactions, pub/sub, waiting for work, scripts, pipelines made by themselves. */
+/** Common uses of ioredis: transactions, pub/sub, blocking commands, scripts and auto-pipelining. */
 import { Redis } from "ioredis";
 import { afterAll, expect, test } from "vitest";
 import { eventually } from "./eventually.ts";
@@ -21,26 +21,26 @@ function connect(node: number, options: Options = {}): Redis {
   return client;
 }
 
-test("transactions, and what is watched", async () => {
+test("runs transactions, and aborts one whose watched key has changed", async () => {
   const redis = connect(0);
-  const answers = await redis.multi().set("io:a", "1").incr("io:a").lpush("io:a", "x").exec();
-  expect(answers?.slice(0, 2)).toEqual([
+  const replies = await redis.multi().set("io:a", "1").incr("io:a").lpush("io:a", "x").exec();
+  expect(replies?.slice(0, 2)).toEqual([
     [null, "OK"],
     [null, 2],
   ]);
-  expect(answers?.[2][0]?.message).toMatch(/^WRONGTYPE/);
+  expect(replies?.[2][0]?.message).toMatch(/^WRONGTYPE/);
   await redis.watch("io:a");
   await connect(1).set("io:a", "taken");
   expect(await redis.multi().set("io:a", "mine").exec()).toBeNull();
   expect(await redis.get("io:a")).toBe("taken");
 });
 
-test("messages by channel and by pattern, from every node to every other", async () => {
-  const heard: string[] = [];
+test("delivers messages from every node to channel and pattern subscribers", async () => {
+  const received: string[] = [];
   const subscriber = connect(2);
-  subscriber.on("message", (channel, text) => heard.push(`${channel}: ${text}`));
+  subscriber.on("message", (channel, text) => received.push(`${channel}: ${text}`));
   subscriber.on("pmessage", (pattern, channel, text) =>
-    heard.push(`${pattern} ${channel}: ${text}`),
+    received.push(`${pattern} ${channel}: ${text}`),
   );
   expect(await subscriber.subscribe("news", "other")).toBe(2);
   expect(await subscriber.psubscribe("n*")).toBe(3);
@@ -48,30 +48,30 @@ test("messages by channel and by pattern, from every node to every other", async
   for (const [at, publisher] of publishers.entries()) {
     expect(await publisher.publish("news", String(at))).toBe(2);
   }
-  await eventually("six messages", () => heard.length === 6);
-  expect(heard).toEqual([0, 1, 2].flatMap((at) => [`news: ${at}`, `n* news: ${at}`]));
+  await eventually("six messages", () => received.length === 6);
+  expect(received).toEqual([0, 1, 2].flatMap((at) => [`news: ${at}`, `n* news: ${at}`]));
   await subscriber.unsubscribe("news", "other");
   await subscriber.punsubscribe("n*");
   expect(await publishers[0].publish("news", "nobody")).toBe(0);
 });
 
-test("work is handed to who waits for it", async () => {
+test("serves the clients that block in BLPOP at every node", async () => {
   const workers = [0, 1, 2].map((node) => connect(node));
   const taken = workers.map((worker) => worker.blpop("io:work", 30));
-  const boss = connect(1);
-  await eventually("three wait", async () => {
+  const producer = connect(1);
+  await eventually("three blocked clients", async () => {
     const counts = await Promise.all(workers.map((_, node) => connect(node).info("clients")));
     const blocked = counts.map((text) => Number(/blocked_clients:(\d+)/.exec(text)?.[1]));
     return Math.max(...blocked) === 3 || blocked.reduce((sum, one) => sum + one, 0) === 3;
   });
-  expect(await boss.rpush("io:work", "a", "b", "c")).toBe(3);
-  const answers = await Promise.all(taken);
-  expect(new Set(answers.map((answer) => answer?.[1]))).toEqual(new Set(["a", "b", "c"]));
-  // The answers came through other nodes than this one, which may be a moment behind them.
-  await eventually("nothing is left", async () => (await boss.llen("io:work")) === 0);
+  expect(await producer.rpush("io:work", "a", "b", "c")).toBe(3);
+  const replies = await Promise.all(taken);
+  expect(new Set(replies.map((reply) => reply?.[1]))).toEqual(new Set(["a", "b", "c"]));
+  // The replies came through other nodes, and this node may lag slightly behind them.
+  await eventually("an empty list", async () => (await producer.llen("io:work")) === 0);
 });
 
-test("scripts of one's own, known by their digest everywhere", async () => {
+test("runs a custom script by its digest at every node", async () => {
   const script = "return {KEYS[1], redis.call('INCRBY', KEYS[1], ARGV[1])}";
   for (const node of [0, 1, 2]) {
     const redis = connect(node, { scripts: { addTo: { lua: script, numberOfKeys: 1 } } });
@@ -82,7 +82,7 @@ test("scripts of one's own, known by their digest everywhere", async () => {
   }
 });
 
-test("pipelines that it makes by itself", async () => {
+test("works with auto-pipelining", async () => {
   const redis = connect(0, { enableAutoPipelining: true });
   const keys = Array.from({ length: 500 }, (_, at) => `io:auto:${at}`);
   await Promise.all(keys.map((key) => redis.set(key, key)));

@@ -1,4 +1,4 @@
-/** Redlock: one at a time, through any node, also while the leader dies. */
+/** Redlock provides mutual exclusion through any node, even while the leader is killed. */
 import { Redlock, type Lock } from "@sesamecare-oss/redlock";
 import { Redis } from "ioredis";
 import { afterAll, expect, test } from "vitest";
@@ -8,9 +8,9 @@ import { useServers } from "./servers.ts";
 const servers = useServers();
 const PROGRAMS = 6;
 const TURNS = 25;
-/** Longer than the node of somebody who has the lock is away: what he has asked for comes late, and has to be his turn still. */
+/** Longer than the lock holder's node is down, so that its delayed requests still run while it holds the lock. */
 const LOCKED_MS = 40_000;
-/** Of a lock that is kept by making it longer in time: on a busy machine that may come seconds late. */
+/** The TTL of a lock that is extended automatically. On a busy machine, an extension may be seconds late. */
 const SHORT_MS = 4000;
 
 const clients: Redis[] = [];
@@ -19,7 +19,7 @@ afterAll(() => {
 });
 
 function connect(node: number): Redis {
-  // By default it gives up on a node that is away for ten seconds, which a start on a busy machine may take.
+  // By default, ioredis gives up after a node has been down for ten seconds. A restart on a busy machine may take that long.
   const client = new Redis({
     port: servers.port(node),
     host: "127.0.0.1",
@@ -30,7 +30,7 @@ function connect(node: number): Redis {
   return client;
 }
 
-/** Reads, waits and writes: two who do that at once lose a turn. */
+/** A non-atomic increment, which loses an update if two clients run it at once. */
 async function count(client: Redis): Promise<void> {
   const seen = Number((await client.get("turns")) ?? 0);
   await new Promise((resolve) => setTimeout(resolve, 1));
@@ -38,9 +38,8 @@ async function count(client: Redis): Promise<void> {
 }
 
 /**
- * A release whose answer has died with its node is sent again by ioredis, and finds the lock gone. Redlock takes that for a
- * failure, and would try as often as it tries to get a lock.
- * True when the lock was found gone.
+ * Releases the lock, and returns whether it was already gone. If the reply to a release is lost with its node, ioredis sends it again
+ * and finds no lock. Redlock treats that as a failure, and would retry as often as it does for an acquisition.
  */
 async function release(locks: Redlock, lock: Lock, client: Redis): Promise<boolean> {
   let wasGone = false;
@@ -53,7 +52,7 @@ async function release(locks: Redlock, lock: Lock, client: Redis): Promise<boole
   return wasGone;
 }
 
-test("a lock keeps all others out", async () => {
+test("a lock excludes all other clients", async () => {
   const programs = Array.from({ length: PROGRAMS }, async (_, program) => {
     const client = connect(program);
     const locks = new Redlock([client], { retryCount: 20_000, retryDelay: 10, retryJitter: 10 });
@@ -64,19 +63,19 @@ test("a lock keeps all others out", async () => {
       await count(client);
       if (await release(locks, lock, client)) foundGone++;
     }
-    // One leader dies, and with it one answer at most.
+    // One leader is killed, so at most one reply is lost.
     expect(foundGone).toBeLessThanOrEqual(1);
   });
   await Promise.all([...programs, servers.loseLeader()]);
   const reader = connect(1);
-  // A node that just came back may be a moment behind.
+  // A node that has just restarted may lag slightly.
   await eventually(
-    "no turn is lost",
+    "no increment is lost",
     async () => (await reader.get("turns")) === String(PROGRAMS * TURNS),
   );
 });
 
-test("a lock that takes longer is kept, and a lost one is told", async () => {
+test("a lock is extended during long work, and extending a lost lock fails", async () => {
   const client = connect(2);
   const locks = new Redlock([client], { retryCount: 0, automaticExtensionThreshold: 3000 });
   const other = new Redlock([connect(0)], { retryCount: 0 });

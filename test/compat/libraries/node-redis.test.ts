@@ -1,4 +1,4 @@
-/** What applications build with node-redis: transactions, pub/sub, queues, and a cache in the client that is told when to forget. */
+/** Common uses of node-redis: transactions, pub/sub, consumer groups and client-side caching. */
 import { BasicClientSideCache, createClient, WatchError, type RedisClientType } from "redis";
 import { afterAll, expect, test } from "vitest";
 import { eventually } from "./eventually.ts";
@@ -19,7 +19,7 @@ async function connect(node: number): Promise<RedisClientType> {
   return client;
 }
 
-test("transactions, and what is watched", async () => {
+test("runs transactions, and aborts one whose watched key has changed", async () => {
   const [one, other] = [await connect(0), await connect(1)];
   expect(await one.multi().set("nr:a", "1").incr("nr:a").get("nr:a").exec()).toEqual([
     "OK",
@@ -32,20 +32,20 @@ test("transactions, and what is watched", async () => {
   expect(await one.get("nr:a")).toBe("taken");
 });
 
-test("messages, also by pattern and in shards", async () => {
+test("delivers messages to channel, pattern and shard channel subscribers", async () => {
   const subscriber = await connect(2);
   const publisher = await connect(0);
-  const heard: string[] = [];
-  await subscriber.subscribe("nr:news", (text, channel) => heard.push(`${channel} ${text}`));
-  await subscriber.pSubscribe("nr:n?ws", (text) => heard.push(`pattern ${text}`));
-  await subscriber.sSubscribe("nr:shard", (text) => heard.push(`shard ${text}`));
+  const received: string[] = [];
+  await subscriber.subscribe("nr:news", (text, channel) => received.push(`${channel} ${text}`));
+  await subscriber.pSubscribe("nr:n?ws", (text) => received.push(`pattern ${text}`));
+  await subscriber.sSubscribe("nr:shard", (text) => received.push(`shard ${text}`));
   expect(await publisher.publish("nr:news", "hello")).toBe(2);
   expect(await publisher.sPublish("nr:shard", "part")).toBe(1);
-  await eventually("three messages", () => heard.length === 3);
-  expect(heard).toEqual(["nr:news hello", "pattern hello", "shard part"]);
+  await eventually("three messages", () => received.length === 3);
+  expect(received).toEqual(["nr:news hello", "pattern hello", "shard part"]);
 });
 
-test("a cache in the client forgets what others change, through any node", async () => {
+test("invalidates the client-side cache after a write through another node", async () => {
   const cache = new BasicClientSideCache({ maxEntries: 100 });
   const reader = createClient({
     RESP: 3,
@@ -56,20 +56,20 @@ test("a cache in the client forgets what others change, through any node", async
   await reader.connect();
   const writer = await connect(0);
   await writer.set("nr:cached", "old");
-  await eventually("it came there", async () => (await reader.get("nr:cached")) === "old");
+  await eventually("the first value at the reader", async () => (await reader.get("nr:cached")) === "old");
   const hits = cache.stats().hitCount;
   expect(await reader.get("nr:cached")).toBe("old");
   expect(cache.stats().hitCount).toBe(hits + 1);
   await writer.set("nr:cached", "new");
-  await eventually("it is told", async () => (await reader.get("nr:cached")) === "new");
+  await eventually("the invalidation", async () => (await reader.get("nr:cached")) === "new");
 });
 
-test("streams with a group of readers who wait", async () => {
+test("serves a consumer that blocks in XREADGROUP", async () => {
   const [reader, writer] = [await connect(1), await connect(2)];
   await writer.xGroupCreate("nr:log", "group", "$", { MKSTREAM: true });
   const waiting = reader.xReadGroup("group", "me", { key: "nr:log", id: ">" }, { BLOCK: 20_000 });
   const id = await writer.xAdd("nr:log", "*", { event: "made" });
-  const answer = await waiting;
-  expect(JSON.stringify(answer)).toContain(id);
+  const reply = await waiting;
+  expect(JSON.stringify(reply)).toContain(id);
   expect(await reader.xAck("nr:log", "group", id)).toBe(1);
 });

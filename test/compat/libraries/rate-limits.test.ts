@@ -1,4 +1,4 @@
-/** rate-limiter-flexible: points that all nodes count together. */
+/** rate-limiter-flexible: all nodes share one count of points. */
 import { Redis } from "ioredis";
 import { RateLimiterRedis, RateLimiterRes } from "rate-limiter-flexible";
 import { afterAll, expect, test } from "vitest";
@@ -24,21 +24,21 @@ function limiter(node: number, options: { blockDuration?: number } = {}): RateLi
   });
 }
 
-test("so many get through as there are points, whichever node they ask", async () => {
+test("exactly as many requests pass as there are points, across all nodes", async () => {
   const limiters = [0, 1, 2].map((node) => limiter(node));
   const asked = Array.from({ length: POINTS * 3 }, (_, at) => limiters[at % 3].consume("user"));
-  const answers = await Promise.allSettled(asked);
-  expect(answers.filter(({ status }) => status === "fulfilled")).toHaveLength(POINTS);
-  const refused = answers.flatMap((answer) =>
-    answer.status === "rejected" ? [answer.reason] : [],
+  const results = await Promise.allSettled(asked);
+  expect(results.filter(({ status }) => status === "fulfilled")).toHaveLength(POINTS);
+  const refused = results.flatMap((result) =>
+    result.status === "rejected" ? [result.reason] : [],
   );
   for (const reason of refused) {
     expect(reason).toBeInstanceOf(RateLimiterRes);
     expect((reason as RateLimiterRes).msBeforeNext).toBeGreaterThan(0);
   }
-  // Reads may be a moment behind the answers of other nodes.
+  // A read may lag slightly behind the replies of other nodes.
   await eventually(
-    "all are counted",
+    "all requests are counted",
     async () => (await limiters[1].get("user"))?.consumedPoints === POINTS * 3,
   );
   await limiters[2].reward("user", POINTS * 3);
@@ -46,12 +46,12 @@ test("so many get through as there are points, whichever node they ask", async (
   expect(await limiters[0].delete("user")).toBe(true);
 });
 
-test("who asks for too much is shut out for a while", async () => {
+test("a user who exceeds the limit is blocked for a while", async () => {
   const limits = limiter(0, { blockDuration: 200 });
   await expect(limits.consume("greedy", POINTS + 1)).rejects.toBeInstanceOf(RateLimiterRes);
   const other = limiter(1, { blockDuration: 200 });
   await eventually(
-    "another node knows it",
+    "the block is visible at another node",
     async () => ((await other.get("greedy"))?.msBeforeNext ?? 0) > 10_000,
   );
 });

@@ -15,7 +15,7 @@ export interface Servers {
 const redisPort = Number(process.env["LIBRARY_PORT"] ?? 0);
 const NODES = 3;
 /** How long the killed leader stays down. */
-const AWAY_MS = 1500;
+const DOWN_MS = 1500;
 
 /** Starts the servers once for the test file. */
 export function useServers(): Servers {
@@ -33,7 +33,7 @@ export function useServers(): Servers {
       if (cluster === null) return;
       const leader = await cluster.leader();
       await cluster.end(leader, "SIGKILL");
-      await new Promise((resolve) => setTimeout(resolve, AWAY_MS));
+      await new Promise((resolve) => setTimeout(resolve, DOWN_MS));
       cluster.spawn(leader);
       await cluster.ready(leader);
     },

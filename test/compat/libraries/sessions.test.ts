@@ -1,4 +1,4 @@
-/** express-session with connect-redis: a session begun at one node goes on at another. */
+/** express-session with connect-redis: a session that starts at one node continues at another. */
 import { createServer, type RequestListener, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { RedisStore } from "connect-redis";
@@ -13,11 +13,11 @@ declare module "express-session" {
   }
 }
 
-/** One visitor comes to several servers, and so to several nodes: what one has written the next has to see. */
+/** One visitor reaches several web servers, and so several nodes. Each must see what the previous one wrote. */
 const servers = useServers();
-const ended: (() => void)[] = [];
+const cleanups: (() => void)[] = [];
 afterAll(() => {
-  for (const end of ended) end();
+  for (const cleanup of cleanups) cleanup();
 });
 
 /** A web server that counts the visits of each session, at one node. */
@@ -26,7 +26,7 @@ async function shop(node: number): Promise<{ url: string; store: RedisStore }> {
   await client.connect();
   const store = new RedisStore({ client, prefix: "session:", ttl: 60 });
   const sessions = session({ store, secret: "made up", resave: false, saveUninitialized: false });
-  // Without a framework: the request and response of Node.js are what the middleware asks for.
+  // No framework is needed, because the middleware works with Node.js's own request and response.
   const handle = sessions as unknown as (
     request: unknown,
     response: unknown,
@@ -46,7 +46,7 @@ async function shop(node: number): Promise<{ url: string; store: RedisStore }> {
   };
   const server: Server = createServer(listener);
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  ended.push(() => {
+  cleanups.push(() => {
     server.closeAllConnections();
     server.close();
     client.destroy();
@@ -54,7 +54,7 @@ async function shop(node: number): Promise<{ url: string; store: RedisStore }> {
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, store };
 }
 
-test("visits are counted over all servers, and an ended session is gone everywhere", async () => {
+test("visits are counted across all servers, and a destroyed session is gone on all of them", async () => {
   const shops = await Promise.all([0, 1, 2].map((node) => shop(node)));
   const first = await fetch(shops[0].url);
   const cookie = first.headers.get("set-cookie")?.split(";")[0] ?? "";

@@ -1,4 +1,4 @@
-/** @socket.io/redis-adapter: rooms over three web servers, each at a node of its own. */
+/** @socket.io/redis-adapter: rooms that span three web servers, each connected to a different node. */
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { createAdapter } from "@socket.io/redis-adapter";
@@ -10,9 +10,9 @@ import { eventually } from "./eventually.ts";
 import { useServers } from "./servers.ts";
 
 const servers = useServers();
-const ended: (() => unknown)[] = [];
+const cleanups: (() => unknown)[] = [];
 afterAll(async () => {
-  for (const end of ended.toReversed()) await end();
+  for (const cleanup of cleanups.toReversed()) await cleanup();
 });
 
 const address = (node: number) => ({ port: servers.port(node), host: "127.0.0.1" });
@@ -24,8 +24,8 @@ async function chat(
   const [publisher, subscriber] = [connect(), connect()];
   // Both report the connections that break when the leader is killed.
   for (const client of [publisher, subscriber]) client.on("error", () => undefined);
-  // The adapter does not wait for the end of its subscriptions; QUIT is answered after that.
-  ended.push(
+  // The adapter does not wait until it has unsubscribed. The reply to QUIT comes after that.
+  cleanups.push(
     () => publisher.quit(),
     () => subscriber.quit(),
   );
@@ -36,7 +36,7 @@ async function chat(
     transports: ["polling"],
   });
   await new Promise<void>((resolve) => http.listen(0, "127.0.0.1", resolve));
-  ended.push(async () => await server.close());
+  cleanups.push(async () => await server.close());
   server.on("connection", (socket) => {
     socket.on("join", async (room: string, done: () => void) => {
       await socket.join(room);
@@ -46,15 +46,15 @@ async function chat(
   return { server, url: `http://127.0.0.1:${(http.address() as AddressInfo).port}` };
 }
 
-async function guest(url: string, room: string, heard: string[]): Promise<Socket> {
+async function guest(url: string, room: string, received: string[]): Promise<Socket> {
   const socket = io(url, { transports: ["polling"] });
-  ended.push(() => socket.disconnect());
-  socket.on("said", (text: string) => heard.push(text));
+  cleanups.push(() => socket.disconnect());
+  socket.on("said", (text: string) => received.push(text));
   await socket.emitWithAck("join", room);
   return socket;
 }
 
-test("what is said in a room is heard at all servers, in order", async () => {
+test("messages to a room reach its members at all servers, in order", async () => {
   const chats = await Promise.all(
     [0, 1, 2].map((node) => chat(() => new Redis(address(node)), "standalone")),
   );
@@ -65,14 +65,14 @@ test("what is said in a room is heard at all servers, in order", async () => {
     );
     return servers.port(0) === servers.port(1) || counts.every((count) => count === 3);
   });
-  const heard: string[][] = [[], [], []];
-  for (const [at, { url }] of chats.entries()) await guest(url, "kitchen", heard[at]);
+  const received: string[][] = [[], [], []];
+  for (const [at, { url }] of chats.entries()) await guest(url, "kitchen", received[at]);
   const elsewhere: string[] = [];
   await guest(chats[1].url, "garden", elsewhere);
-  const said = Array.from({ length: 50 }, (_, at) => `word ${at}`);
-  for (const text of said) chats[0].server.to("kitchen").emit("said", text);
-  await eventually("all heard", () => heard.every((texts) => texts.length === said.length));
-  expect(heard).toEqual([said, said, said]);
+  const messages = Array.from({ length: 50 }, (_, at) => `word ${at}`);
+  for (const text of messages) chats[0].server.to("kitchen").emit("said", text);
+  await eventually("all messages are received", () => received.every((texts) => texts.length === messages.length));
+  expect(received).toEqual([messages, messages, messages]);
   expect(elsewhere).toEqual([]);
   const sockets = await chats[2].server.in("kitchen").fetchSockets();
   expect(sockets).toHaveLength(3);
@@ -85,8 +85,8 @@ test("what is said in a room is heard at all servers, in order", async () => {
 test("with ioredis's Cluster, every server is counted once, also after the leader is killed", async () => {
   const nodes = [0, 1, 2].map(address);
   const chats = await Promise.all(nodes.map(() => chat(() => new Cluster(nodes), "cluster")));
-  const heard: string[][] = [[], [], []];
-  for (const [at, { url }] of chats.entries()) await guest(url, "hall", heard[at]);
+  const received: string[][] = [[], [], []];
+  for (const [at, { url }] of chats.entries()) await guest(url, "hall", received[at]);
   for (const phase of ["before", "after"]) {
     if (phase === "after") await servers.loseLeader();
     const counts = () =>
@@ -94,6 +94,6 @@ test("with ioredis's Cluster, every server is counted once, also after the leade
     await expect.poll(counts, { timeout: 30_000 }).toEqual([3, 3, 3]);
     for (const { server } of chats) expect(await server.in("hall").fetchSockets()).toHaveLength(3);
     chats[0].server.to("hall").emit("said", phase);
-    await eventually("all heard", () => heard.every((texts) => texts.at(-1) === phase));
+    await eventually("all messages are received", () => received.every((texts) => texts.at(-1) === phase));
   }
 });

@@ -104,7 +104,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --compare", () => {
     expect(code).toBe(3);
   });
 
-  test("does not take a refusal for a result", async () => {
+  test("fails if the source refuses a command, instead of reporting a result", async () => {
     const { source, sides } = await startSides();
     await source.call("SADD", "set", "1");
     await runImport(...sides);

@@ -49,7 +49,7 @@ async function startMonitored() {
 }
 
 describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
-  test("takes back the writes that a Sentinel failover has lost", async () => {
+  test("undoes the writes that a Sentinel failover has lost", async () => {
     const { primary, replica, sentinel, world, from } = await startMonitored();
     const { target, to } = await startTarget();
     await primary.ask([
@@ -60,7 +60,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
     const following = startImport([...from, ...to, "--follow"], world);
     await following.says("all keys are copied");
 
-    // The link counts neither for WAIT nor as a replica that Sentinel knows.
+    // The import's replication link neither counts for WAIT nor appears as a replica in Sentinel.
     expect(
       await primary.ask([
         ["SET", "waited", "1"],
@@ -92,7 +92,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
     expect(await target.call("INFO", "keyspace")).toMatch(/db0:keys=4,.*\s+db2:keys=1,\S*\s*$/);
   });
 
-  test("holds the source beyond Sentinel's timeout, until the manual's recipe has moved its clients", async () => {
+  test("keeps the source paused beyond Sentinel's timeout, until the manual's recipe has moved its clients", async () => {
     const { primary, replica, sentinel, world, from } = await startMonitored();
     const { target, to } = await startTarget();
     await target.call("CONFIG", "SET", "requirepass", "data-secret");
@@ -213,7 +213,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
     expect(await target.call("GET", "a")).toBe("1");
   });
 
-  test("gets a snapshot with an expiring field, and copies or names its hash", async ({ skip }) => {
+  test("copies or reports a hash with an expiring field in the snapshot", async ({ skip }) => {
     const [source, { target, to }] = await Promise.all([Server.start(), startTarget()]);
     const [, reply] = await source.ask([
       ["SET", "plain", "1"],

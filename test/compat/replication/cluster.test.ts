@@ -97,7 +97,7 @@ describe.skipIf(missing)("a replica of a cluster with values on disk", () => {
     expect(await infoOf(at(1))).toMatchObject({ sync_partial_ok: "1", sync_full: "0" });
   });
 
-  test("is told about values that Redis has no form for in the log and in INFO", async () => {
+  test("is not sent values that Redis cannot store, which the node reports in its log and in INFO", async () => {
     await call("BF.ADD seen a");
     const replica = await follow(cluster.nodes[2].port);
     await caughtUp(at(2), replica.session);

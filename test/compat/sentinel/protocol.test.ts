@@ -1,4 +1,4 @@
-/** What a Sentinel port replies, to whom, and what it does without a quorum. */
+/** The replies of a Sentinel port, its access control, and its behaviour without a quorum. */
 import { spawn } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -151,7 +151,7 @@ it.skipIf(missingRedis() !== null)(
   },
 );
 
-it("closes its clients and names no master without a quorum, until that returns", async () => {
+it("disconnects its clients and names no master until it has a quorum again", async () => {
   const { cluster, links } = sentinels;
   await sentinels.leadFromFirst();
   expect(cluster.log(1).split("a Redis Sentinel monitors").length).toBeLessThanOrEqual(2);

@@ -59,22 +59,22 @@ it("clients work unmodified, and see no error while slots move", async () => {
     clients["go-redis"] = run(join(INSTALLED, "go-cluster"));
     clients["jedis"] = run("java", "-XX:TieredStopAtLevel=1", "Cluster");
   }
-  const everyClientEndsARound = async (): Promise<void> => {
+  const everyClientFinishesARound = async (): Promise<void> => {
     await operator.del("rounds");
     const { length } = Object.keys(clients);
-    await until("each ends a round", async () => (await operator.hlen("rounds")) === length);
+    await until("every client finishes a round", async () => (await operator.hlen("rounds")) === length);
   };
   const swapSlots = async (): Promise<void> => {
     const { shards } = (await cluster.list())!;
     for (const { id, slots } of shards) {
-      await everyClientEndsARound();
+      await everyClientFinishesARound();
       const target = toolNodeId(shards[1 - id].members[0].id);
       const ranges = ["SLOTSRANGE", ...slots.flat().map(String), "NODE", target];
       expect(await operator.call("CLUSTER", "MIGRATESLOTS", ...ranges)).toBe("OK");
       await cluster.settled();
     }
     expect((await cluster.list())!.shards[0].slots).toEqual(shards[1].slots);
-    await everyClientEndsARound();
+    await everyClientFinishesARound();
     await operator.set("stop", "1");
   };
   await Promise.all([swapSlots(), ...Object.values(clients)]);

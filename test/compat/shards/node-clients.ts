@@ -39,12 +39,12 @@ export async function runIoredis(port: number, password: string): Promise<void> 
 
     await subscriber.subscribe("io");
     for (const node of client.nodes("master")) {
-      const [heard] = await Promise.all([once(subscriber, "message"), node.publish("io", "all")]);
-      expect(heard).toEqual(["io", "all"]);
+      const [received] = await Promise.all([once(subscriber, "message"), node.publish("io", "all")]);
+      expect(received).toEqual(["io", "all"]);
     }
     await subscriber.ssubscribe("io");
-    const [heard] = await Promise.all([once(subscriber, "smessage"), client.spublish("io", "one")]);
-    expect(heard.slice(0, 2)).toEqual(["io", "one"]);
+    const [received] = await Promise.all([once(subscriber, "smessage"), client.spublish("io", "one")]);
+    expect(received.slice(0, 2)).toEqual(["io", "one"]);
 
     for (let count = 0; (await client.exists("stop")) === 0; count += 4) {
       const run = async (key: string): Promise<unknown[]> => [
@@ -91,11 +91,11 @@ export async function runNodeRedis(port: number, password: string): Promise<void
     expect(await client.multi().incr("{node}a").incr("{node}b").exec()).toEqual([2, 3]);
     expect(await client.multi().incr("{node}a").incr("{node}b").execAsPipeline()).toEqual([3, 4]);
 
-    const heard: string[] = [];
-    await client.subscribe("node", (message) => void heard.push(message));
+    const received: string[] = [];
+    await client.subscribe("node", (message) => void received.push(message));
     for (const master of masters) await master.publish("node", "all");
-    await expect.poll(() => heard).toEqual(masters.map(() => "all"));
-    await client.sSubscribe("node", (message) => void heard.push(message));
+    await expect.poll(() => received).toEqual(masters.map(() => "all"));
+    await client.sSubscribe("node", (message) => void received.push(message));
 
     for (let count = 0; (await client.exists("stop")) === 0; count += 2) {
       const run = async (key: string): Promise<unknown[]> => [
@@ -109,7 +109,7 @@ export async function runNodeRedis(port: number, password: string): Promise<void
     }
     // The channel's slot has moved, and the client has subscribed again by itself.
     await expect.poll(() => client.sPublish("node", "one")).toBe(1);
-    await expect.poll(() => heard.at(-1)).toBe("one");
+    await expect.poll(() => received.at(-1)).toBe("one");
     expect(errors).toEqual([]);
   } finally {
     client.destroy();
