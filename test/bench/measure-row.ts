@@ -44,9 +44,9 @@ export async function measureRow(
   const count = row.once ? 1 : settings.rounds;
   // Rounds with negative numbers warm up the servers and are not counted.
   const first = row.once ? 0 : -settings.uncountedRounds;
-  const turns = new PeerSwitch(settings);
+  const peerSwitch = new PeerSwitch(settings);
   const measure = async (side: Side, round: Round): Promise<Measurement> => {
-    await turns.begin(side.peer);
+    await peerSwitch.begin(side.peer);
     return side.measure(round);
   };
   for (let number = first; number < count; number++) {

@@ -32,20 +32,20 @@ export async function insertAnswers(
     const requests = Array.from({ length: count }, (_, at) => insertion(embeddings, from + at));
     const last = query(embeddingAt(embeddings, from + count - 1));
     // Connect only now, because the node closes idle connections.
-    const lines = await Promise.all(
+    const connections = await Promise.all(
       Array.from({ length: INSERTING_CLIENTS }, () => HttpConnection.open(port)),
     );
     const sinceMs = performance.now();
     await Promise.all(
-      lines.map(async (line) => {
+      connections.map(async (connection) => {
         for (let next = requests.pop(); next !== undefined; next = requests.pop()) {
-          await line.ask(next);
+          await connection.ask(next);
         }
       }),
     );
-    await lines[0].ask(last);
+    await connections[0].ask(last);
     ms += performance.now() - sinceMs;
-    for (const line of lines) line.close();
+    for (const connection of connections) connection.close();
   }
   return ((end - first) * 1000) / ms;
 }
@@ -56,20 +56,20 @@ export async function askAnswers(
   queries: Embeddings,
   nearest: readonly number[],
 ): Promise<Hits> {
-  const requests = nearest.map((_, place) => query(embeddingAt(queries, place)));
-  const line = await HttpConnection.open(port);
+  const requests = nearest.map((_, index) => query(embeddingAt(queries, index)));
+  const connection = await HttpConnection.open(port);
   const histogram = new LatencyHistogram();
   for (let count = 0; count < WARM_QUERIES; count++) {
-    await line.ask(requests[count % requests.length]);
+    await connection.ask(requests[count % requests.length]);
   }
   let found = 0;
-  for (const [place, request] of requests.entries()) {
+  for (const [index, request] of requests.entries()) {
     const sinceMs = performance.now();
-    const answer = await line.ask(request);
+    const response = await connection.ask(request);
     histogram.record(performance.now() - sinceMs);
-    if (answer.includes(`"response":"${responseOf(nearest[place])}"`)) found++;
+    if (response.includes(`"response":"${responseOf(nearest[index])}"`)) found++;
   }
-  line.close();
+  connection.close();
   return {
     medianMs: histogram.percentileMs(0.5),
     p99Ms: histogram.percentileMs(0.99),
@@ -77,12 +77,12 @@ export async function askAnswers(
   };
 }
 
-function insertion(embeddings: Embeddings, place: number): Buffer {
+function insertion(embeddings: Embeddings, index: number): Buffer {
   return postRequest("/insert", {
-    embedding: [...embeddingAt(embeddings, place)],
+    embedding: [...embeddingAt(embeddings, index)],
     model_id: MODEL,
-    query_text: `What is said about number ${place}?`,
-    response: responseOf(place),
+    query_text: `What is said about number ${index}?`,
+    response: responseOf(index),
   });
 }
 
@@ -91,6 +91,6 @@ function query(embedding: Float32Array): Buffer {
   return postRequest("/query", { embedding: [...embedding], model_id: MODEL, threshold: 0 });
 }
 
-function responseOf(place: number): string {
-  return `This is what is said about number ${place}.`;
+function responseOf(index: number): string {
+  return `This is what is said about number ${index}.`;
 }

@@ -44,7 +44,7 @@ export async function compareGets(
   plainKeys: number,
 ): Promise<string> {
   const processId = await processIdOf(port);
-  const alone = async <Result>(work: () => Promise<Result>): Promise<Result> => {
+  const whilePaused = async <Result>(work: () => Promise<Result>): Promise<Result> => {
     process.kill(processId, "SIGSTOP");
     try {
       return await work();
@@ -55,9 +55,9 @@ export async function compareGets(
   const other = await startSingleFerrite(folder);
   try {
     const [otherPort] = other.ports;
-    await alone(() => fillForGets(otherPort, plainKeys).then(() => perSecond(otherPort, GETS_MS)));
+    await whilePaused(() => fillForGets(otherPort, plainKeys).then(() => perSecond(otherPort, GETS_MS)));
     const ours = (): Promise<number> => perSecond(port, ROUND_MS);
-    const theirs = (): Promise<number> => alone(() => perSecond(otherPort, ROUND_MS));
+    const theirs = (): Promise<number> => whilePaused(() => perSecond(otherPort, ROUND_MS));
     const ratios: number[] = [];
     for (let round = 0; round < ROUNDS; round++) {
       if (round % 2 === 0) ratios.push((await ours()) / (await theirs()));

@@ -16,18 +16,18 @@ export interface Embeddings {
   readonly numbers: Float32Array;
 }
 
-export function embeddingAt({ dimensions, numbers }: Embeddings, place: number): Float32Array {
-  return numbers.subarray(place * dimensions, (place + 1) * dimensions);
+export function embeddingAt({ dimensions, numbers }: Embeddings, index: number): Float32Array {
+  return numbers.subarray(index * dimensions, (index + 1) * dimensions);
 }
 
 export function makeEmbeddings(dimensions: number, count: number): Embeddings {
   const random = randomNumbers(SEED);
-  const directions = Float32Array.from({ length: DIRECTIONS * dimensions }, () => bell(random));
+  const directions = Float32Array.from({ length: DIRECTIONS * dimensions }, () => nearNormal(random));
   const numbers = new Float32Array(count * dimensions);
   const meaning = new Float32Array(DIRECTIONS);
   const noise = NOISE * Math.sqrt(DIRECTIONS);
   for (let start = 0; start < numbers.length; start += dimensions) {
-    for (let at = 0; at < DIRECTIONS; at++) meaning[at] = bell(random);
+    for (let at = 0; at < DIRECTIONS; at++) meaning[at] = nearNormal(random);
     let squares = 0;
     for (let dimension = 0; dimension < dimensions; dimension++) {
       let sum = (random() - 0.5) * noise;
@@ -43,7 +43,7 @@ export function makeEmbeddings(dimensions: number, count: number): Embeddings {
 }
 
 /** Approximates a normal distribution by a sum of uniform values. */
-function bell(random: () => number): number {
+function nearNormal(random: () => number): number {
   return random() + random() + random() + random() - 2;
 }
 

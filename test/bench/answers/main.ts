@@ -39,7 +39,7 @@ function part(all: Embeddings, first: number, end: number): Embeddings {
 }
 
 /** The memory of the cache entries on one node, in its keyspace and its index. */
-async function keptBytes(port: number): Promise<number> {
+async function cacheBytes(port: number): Promise<number> {
   const keyspaceBytes = Number(await infoField(port, "memory", "used_memory_dataset"));
   const tableBytes = await answersMetric(port, "table_bytes");
   return keyspaceBytes + tableBytes + (await answersMetric(port, "vector_bytes"));
@@ -57,7 +57,7 @@ async function measureFerrite(
       ferrite.ports.map(async (each) => Number(await infoField(each, "server", "process_id"))),
     );
     const http = httpPortOf(port);
-    const before = await keptBytes(port);
+    const before = await cacheBytes(port);
     await insertAnswers(http, stored, { first: 0, end: FEW });
     const few = await askAnswers(http, queries, nearest.few);
     // V8 compiles during the first half.
@@ -70,15 +70,15 @@ async function measureFerrite(
       const times = processes.flatMap((id) => [...threadTimes(id).values()]);
       return times.reduce((sum, timeUs) => sum + timeUs / 1000, 0);
     });
-    const ordered = await askAnswers(http, queries, nearest.all);
-    const bytesEach = ((await keptBytes(port)) - before) / stored.count;
+    const indexed = await askAnswers(http, queries, nearest.all);
+    const bytesEach = ((await cacheBytes(port)) - before) / stored.count;
     const name = ferrite.version;
     return [
       { name: `${name}, at once`, few, all, addedPerSecond, bytesEach },
       {
         name: `${name}, at rest; the second half of the new ones`,
         few,
-        all: ordered,
+        all: indexed,
         addedPerSecond: laterPerSecond,
         bytesEach,
       },
@@ -111,15 +111,15 @@ function shown({ medianMs, p99Ms, recall }: Hits): readonly string[] {
 
 const folder = mkdtempSync(join(tmpdir(), "ferrite-answers-"));
 try {
-  const made = makeEmbeddings(dimensions, entries + QUERIES);
-  const stored = part(made, 0, entries);
-  const queries = part(made, entries, made.count);
+  const embeddings = makeEmbeddings(dimensions, entries + QUERIES);
+  const stored = part(embeddings, 0, entries);
+  const queries = part(embeddings, entries, embeddings.count);
   const nearest = {
-    few: trueNearest(part(made, 0, FEW), queries),
+    few: trueNearest(part(embeddings, 0, FEW), queries),
     all: trueNearest(stored, queries),
   };
   const file = join(folder, "embeddings");
-  writeFileSync(file, made.numbers);
+  writeFileSync(file, embeddings.numbers);
   const heads = [FEW, entries].flatMap((count) => [`${count}: median ms`, "p99 ms", "nearest"]);
   const head = [`${dimensions} dimensions`, ...heads, "new a second", "bytes each"];
   console.log(`| ${head.join(" | ")} |\n|${"---|".repeat(head.length)}`);

@@ -26,31 +26,31 @@ import { embeddingAt, makeEmbeddings } from "./made-embeddings.ts";
 
 const DIMENSIONS = 384;
 const PIPELINE = 100;
-const PLACE = { model: MODEL, scope: "", conversation: "" };
-const ORDERING_MS = 10_000;
+const NAMESPACE = { model: MODEL, scope: "", conversation: "" };
+const INDEXING_MS = 10_000;
 /** The approximate size and write rate of entries. */
-const ANSWER_BYTES = 2000;
-const ANSWERS_PER_MS = 20;
+const ENTRY_BYTES = 2000;
+const ENTRIES_PER_MS = 20;
 const STEP_TIMEOUT_MS = 600_000;
 
 const { values } = parseArgs({ options: { entries: { type: "string", default: "1000000" } } });
 const entries = Number(values.entries);
-const made = makeEmbeddings(DIMENSIONS, entries);
+const embeddings = makeEmbeddings(DIMENSIONS, entries);
 
-function keyOf(place: number): string {
-  return cacheEntryKey(PLACE, `00000000-0000-7000-8000-${String(place).padStart(12, "0")}`);
+function keyOf(index: number): string {
+  return cacheEntryKey(NAMESPACE, `00000000-0000-7000-8000-${String(index).padStart(12, "0")}`);
 }
 
-function insertion(place: number): readonly (string | Buffer)[] {
-  const texts = { question: `What is said about ${place}?`, answer: `This, about ${place}.` };
-  const embedding = embeddingAt(made, place);
+function insertion(index: number): readonly (string | Buffer)[] {
+  const texts = { question: `What is said about ${index}?`, answer: `This, about ${index}.` };
+  const embedding = embeddingAt(embeddings, index);
   const record = writeCacheEntry({ ...texts, embedding, partEnds: [], tokens: 0, milliseconds: 0 });
-  return ["SET", keyOf(place), record];
+  return ["SET", keyOf(index), record];
 }
 
 async function forAll(
   port: number,
-  command: (place: number) => readonly (string | Buffer)[],
+  command: (index: number) => readonly (string | Buffer)[],
 ): Promise<void> {
   const client = await RespClient.connect(port, "127.0.0.1");
   try {
@@ -66,9 +66,9 @@ async function forAll(
   }
 }
 
-function untilKnown(port: number, count: number): Promise<void> {
-  const isSo = async (): Promise<boolean> => (await answersMetric(port, "indexed")) === count;
-  return waitUntil(`an index of ${count}`, STEP_TIMEOUT_MS, isSo, 500);
+function untilIndexed(port: number, count: number): Promise<void> {
+  const isIndexed = async (): Promise<boolean> => (await answersMetric(port, "indexed")) === count;
+  return waitUntil(`an index of ${count}`, STEP_TIMEOUT_MS, isIndexed, 500);
 }
 
 async function step(node: Peer, name: string, work: () => Promise<string | void>): Promise<void> {
@@ -85,7 +85,7 @@ async function step(node: Peer, name: string, work: () => Promise<string | void>
 /** The longest pause of a program that only allocates as much memory, with the same page size as a node. */
 function bareGapMs(): string {
   const program = join(import.meta.dirname, "bare-growth.ts");
-  const words = [program, String(entries * ANSWER_BYTES), String(entries / ANSWERS_PER_MS)];
+  const words = [program, String(entries * ENTRY_BYTES), String(entries / ENTRIES_PER_MS)];
   const env = withHugePages(process.env) ?? process.env;
   return execFileSync(process.execPath, words, { env, encoding: "utf8" }).trim();
 }
@@ -97,26 +97,26 @@ try {
   let [port] = node.ports;
   await fillForGets(port);
   // The first query starts the index.
-  await askAnswers(httpPortOf(port), made, [0]);
+  await askAnswers(httpPortOf(port), embeddings, [0]);
   await gets(port);
   console.log(
     "| | s | own, p99.9, ms | own, longest | loop, longest | GET/s | other threads, % | taken by the host, % |",
   );
   console.log(`|---|${"---:|".repeat(7)}`);
   await step(node, "no answers", () => gets(port));
-  await step(node, "written", () => forAll(port, insertion).then(() => untilKnown(port, entries)));
+  await step(node, "written", () => forAll(port, insertion).then(() => untilIndexed(port, entries)));
   await step(node, "being put in order", () => gets(port));
   const toEmpty = await compareGets(port, mkdtempSync(join(folder, "other-")), 0);
   const toFull = await compareGets(port, mkdtempSync(join(folder, "other-")), entries);
   await node.stop();
   node = await startSingleFerrite(folder);
   [port] = node.ports;
-  await step(node, "read after a start", () => untilKnown(port, entries));
-  await step(node, "their vectors too", () => delay(ORDERING_MS));
-  const atMs = String(Date.now() + entries / ANSWERS_PER_MS);
-  await forAll(port, (place) => ["PEXPIREAT", keyOf(place), atMs]);
+  await step(node, "read after a start", () => untilIndexed(port, entries));
+  await step(node, "their vectors too", () => delay(INDEXING_MS));
+  const atMs = String(Date.now() + entries / ENTRIES_PER_MS);
+  await forAll(port, (index) => ["PEXPIREAT", keyOf(index), atMs]);
   await delay(Number(atMs) - Date.now());
-  await step(node, "all expire at once", () => untilKnown(port, 0));
+  await step(node, "all expire at once", () => untilIndexed(port, 0));
   await step(node, "no answers again", () => gets(port));
   console.log(`\nGETs while answers are put in order, to those of a node without any: ${toEmpty}`);
   console.log(`The same to those of a node with as many plain keys: ${toFull}`);

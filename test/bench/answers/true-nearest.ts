@@ -5,13 +5,13 @@ export function trueNearest(stored: Embeddings, queries: Embeddings): readonly n
   const nearest = Array.from({ length: queries.count }, () => 0);
   const most = new Float64Array(queries.count).fill(-Infinity);
   // In this loop order the queries stay in the CPU cache, and each stored vector is fetched once.
-  for (let place = 0; place < stored.count; place++) {
-    const embedding = embeddingAt(stored, place);
+  for (let index = 0; index < stored.count; index++) {
+    const embedding = embeddingAt(stored, index);
     for (let query = 0; query < queries.count; query++) {
       const product = similarity(embedding, queries.numbers, query * queries.dimensions);
       if (product <= most[query]) continue;
       most[query] = product;
-      nearest[query] = place;
+      nearest[query] = index;
     }
   }
   return nearest;

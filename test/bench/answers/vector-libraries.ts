@@ -42,7 +42,7 @@ export async function measureLibraries(python: string, job: LibraryJob): Promise
     // Avoid the error's message, which quotes the whole command with a number for each query.
     const { code, stderr } = error as { readonly code?: unknown; readonly stderr?: string };
     const reason =
-      stderr === undefined ? (error as Error).message : `ended with ${String(code)}\n${stderr}`;
+      stderr === undefined ? (error as Error).message : `exited with ${String(code)}\n${stderr}`;
     throw new BenchError(`${python}: ${reason}`);
   }
 }

@@ -7,16 +7,16 @@ import { fullSettings } from "../settings.ts";
 import { Takers } from "./takers.ts";
 
 const READ_BUFFER_BYTES = 256 * 1024;
-const ANSWERS_MAX = 64;
+const REPLIES_MAX = 64;
 const STAR = 0x2a;
 /** `*3` marks a SET, LPUSH or BLPOP. Any other request is treated as a GET. */
 const WRITE_WORDS = 0x33;
 const NAME_AT = "*3\r\n$5\r\n".length;
 const KEY_LENGTH_AT = NAME_AT + "BLPOP\r\n".length;
 
-/** The reply repeated 0 to `ANSWERS_MAX` times, indexed by the count. */
-const repeated = (answer: string): readonly Buffer[] =>
-  Array.from({ length: ANSWERS_MAX + 1 }, (_, count) => Buffer.from(answer.repeat(count)));
+/** The reply repeated 0 to `REPLIES_MAX` times, indexed by the count. */
+const repeated = (reply: string): readonly Buffer[] =>
+  Array.from({ length: REPLIES_MAX + 1 }, (_, count) => Buffer.from(reply.repeat(count)));
 const OKS = repeated("+OK\r\n");
 const VALUES = repeated(
   `$${fullSettings.valueBytes}\r\n${"x".repeat(fullSettings.valueBytes)}\r\n`,
@@ -53,7 +53,7 @@ export function serveClients(
 ): void {
   const bytes = Buffer.allocUnsafe(READ_BUFFER_BYTES);
   let readers: Waiting[] = [];
-  const answerReads = (): void => {
+  const replyToReads = (): void => {
     for (const { client, count } of readers) client.write(VALUES[count], ignore);
     readers = [];
   };
@@ -65,9 +65,9 @@ export function serveClients(
       const waiting = { client, count: countRequests(bytes, length), key, isTaker };
       if (bytes[1] === WRITE_WORDS) onWrites(waiting, bytes, length);
       // Reply to all readers together, as Redis does, so that the load generator finds many replies per wake-up.
-      else if (readers.push(waiting) === 1) setImmediate(answerReads);
+      else if (readers.push(waiting) === 1) setImmediate(replyToReads);
     });
-    if (socket === null) throw new Error("this Node.js has no short way to read a socket");
+    if (socket === null) throw new Error("this Node.js cannot read a socket into a static buffer");
     const client = directSocket(socket);
     socket.on("error", () => socket.destroy());
     socket.on("end", () => socket.end());
@@ -91,8 +91,8 @@ function countRequests(bytes: Buffer, length: number): number {
   let firstBytes = 1;
   while (firstBytes < length && bytes[firstBytes] !== STAR) firstBytes += 1;
   const count = length / firstBytes;
-  if (!Number.isInteger(count) || count > ANSWERS_MAX) {
-    throw new Error(`${length} bytes are not up to ${ANSWERS_MAX} requests of ${firstBytes}`);
+  if (!Number.isInteger(count) || count > REPLIES_MAX) {
+    throw new Error(`${length} bytes are not up to ${REPLIES_MAX} requests of ${firstBytes}`);
   }
   return count;
 }

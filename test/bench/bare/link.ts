@@ -40,7 +40,7 @@ export class Link {
       this.#takeFrames();
     };
     if (!readTlsIntoStaticBuffer(socket, read, onBytes)) {
-      throw new Error("this Node.js has no short way to read a socket");
+      throw new Error("this Node.js cannot read a socket into a static buffer");
     }
     socket.resume();
   }

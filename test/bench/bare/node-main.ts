@@ -101,7 +101,7 @@ function lead(): void {
     durable = count;
     planRound();
   });
-  const takeIn = (socket: TLSSocket): void => {
+  const acceptFollower = (socket: TLSSocket): void => {
     const link = new Link(socket, {
       batch(bytes) {
         append(bytes, follower);
@@ -117,7 +117,7 @@ function lead(): void {
     const follower: Follower = { link, durable: 0, unsentCount: 0, awaited: 0, commitSent: 0 };
     if (followers.push(follower) === FOLLOWER_COUNT) serve(planRound);
   };
-  createServer({ ...credentials, requestCert: true }, takeIn).listen(
+  createServer({ ...credentials, requestCert: true }, acceptFollower).listen(
     node.leaderPeerPort,
     "127.0.0.1",
     () => console.log("listening"),

@@ -12,10 +12,10 @@ export class OwnWrites {
   #length = 0;
   #gathered: Waiting[] = [];
   /** Oldest first. */
-  readonly #onTheirWay: Waiting[][] = [];
-  #clientsOnTheirWay = 0;
+  readonly #inFlight: Waiting[][] = [];
+  #clientsInFlight = 0;
   /** The log indexes of the batches in flight, as far as they are known. */
-  readonly #places: number[] = [];
+  readonly #indexes: number[] = [];
 
   add(waiting: Waiting, bytes: Buffer, length: number): void {
     this.#length += bytes.copy(this.#bytes, this.#length, 0, length);
@@ -23,29 +23,29 @@ export class OwnWrites {
   }
 
   get isGathered(): boolean {
-    return this.#gathered.length > 0 && this.#gathered.length >= this.#clientsOnTheirWay;
+    return this.#gathered.length > 0 && this.#gathered.length >= this.#clientsInFlight;
   }
 
   /** Returns the batch, which is valid until the next `add`. */
   seal(): Buffer {
     const batch = this.#bytes.subarray(0, this.#length);
-    this.#onTheirWay.push(this.#gathered);
-    this.#clientsOnTheirWay += this.#gathered.length;
+    this.#inFlight.push(this.#gathered);
+    this.#clientsInFlight += this.#gathered.length;
     this.#gathered = [];
     this.#length = 0;
     return batch;
   }
 
   /** Records the log index of the oldest batch that has none yet. */
-  placed(place: number): void {
-    this.#places.push(place);
+  placed(index: number): void {
+    this.#indexes.push(index);
   }
 
-  answerUpTo(place: number): void {
-    while (this.#places.length > 0 && this.#places[0] <= place) {
-      this.#places.shift();
-      const waiting = this.#onTheirWay.shift()!;
-      this.#clientsOnTheirWay -= waiting.length;
+  answerUpTo(index: number): void {
+    while (this.#indexes.length > 0 && this.#indexes[0] <= index) {
+      this.#indexes.shift();
+      const waiting = this.#inFlight.shift()!;
+      this.#clientsInFlight -= waiting.length;
       answerWrites(waiting);
     }
   }

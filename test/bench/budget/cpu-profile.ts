@@ -31,31 +31,31 @@ export interface Shares {
   readonly functions: ReadonlyMap<string, number>;
 }
 
-interface Place {
+interface Location {
   readonly stage: Stage;
   readonly name: string;
 }
 
 export function sharesOf(file: string, spans: readonly Span[]): readonly Shares[] {
   const profile: CpuProfile = JSON.parse(readFileSync(file, "utf8"));
-  const places = placesOf(profile.nodes);
-  const times = spans.map(() => new Map<Place, number>());
+  const locations = locationsOf(profile.nodes);
+  const times = spans.map(() => new Map<Location, number>());
   let nowUs = profile.startTime;
   for (const [at, id] of profile.samples.entries()) {
     nowUs += profile.timeDeltas[at];
-    const place = places.get(id);
+    const location = locations.get(id);
     const span = spans.findIndex(({ fromUs, toUs }) => fromUs <= nowUs && nowUs < toUs);
-    if (place === undefined || span === -1) continue;
+    if (location === undefined || span === -1) continue;
     const time = times[span];
-    time.set(place, (time.get(place) ?? 0) + profile.timeDeltas[at]);
+    time.set(location, (time.get(location) ?? 0) + profile.timeDeltas[at]);
   }
   return times.map(toShares);
 }
 
 /** Maps each node of the call tree to its stage and function. Idle nodes are omitted. */
-function placesOf(nodes: readonly ProfileNode[]): Map<number, Place> {
+function locationsOf(nodes: readonly ProfileNode[]): Map<number, Location> {
   const byId = new Map(nodes.map((node) => [node.id, node]));
-  const places = new Map<number, Place>();
+  const locations = new Map<number, Location>();
   const visit = (first: ProfileNode): void => {
     const open: [ProfileNode, Stage][] = [[first, "Node.js and the kernel"]];
     for (let next = open.pop(); next !== undefined; next = open.pop()) {
@@ -66,7 +66,7 @@ function placesOf(nodes: readonly ProfileNode[]): Map<number, Place> {
       const stage = isCollector ? "collector" : (stageOf(url) ?? above);
       const file = url.replace(/^.*packages\/([a-z]+)\/dist\//, "$1/");
       if (functionName !== "(idle)") {
-        places.set(node.id, {
+        locations.set(node.id, {
           stage,
           name: `${functionName || "(anonymous)"} ${file}:${lineNumber + 1}`,
         });
@@ -76,10 +76,10 @@ function placesOf(nodes: readonly ProfileNode[]): Map<number, Place> {
     }
   };
   visit(nodes[0]);
-  return places;
+  return locations;
 }
 
-function toShares(times: ReadonlyMap<Place, number>): Shares {
+function toShares(times: ReadonlyMap<Location, number>): Shares {
   const all = [...times.values()].reduce((sum, time) => sum + time, 0);
   const stages = new Map<Stage, number>();
   const functions = new Map<string, number>();

@@ -16,7 +16,7 @@ export const STAGES = [
 export type Stage = (typeof STAGES)[number];
 
 /** Patterns for `package/path`, where the path is below `dist/`. The first match wins. */
-const places: readonly (readonly [RegExp, Stage])[] = [
+const STAGE_PATTERNS: readonly (readonly [RegExp, Stage])[] = [
   [/^node\/engine\/(resp|lua)\/.*(reply|encoder|writer)/, "reply"],
   [/^node\/server\/redis\/(output\/|dispatch\/blocked-answer|sockets\/direct-socket)/, "reply"],
   [/^node\/engine\/resp\//, "read and parse"],
@@ -36,8 +36,8 @@ const places: readonly (readonly [RegExp, Stage])[] = [
 
 /** `url` is a file name from a profile. Returns null for code outside Ferrite. */
 export function stageOf(url: string): Stage | null {
-  const place = /packages\/([a-z]+)\/dist\/(.*)$/.exec(url);
-  if (place === null) return null;
-  const path = `${place[1]}/${place[2]}`;
-  return places.find(([pattern]) => pattern.test(path))?.[1] ?? "rest of the node";
+  const match = /packages\/([a-z]+)\/dist\/(.*)$/.exec(url);
+  if (match === null) return null;
+  const path = `${match[1]}/${match[2]}`;
+  return STAGE_PATTERNS.find(([pattern]) => pattern.test(path))?.[1] ?? "rest of the node";
 }

@@ -80,7 +80,7 @@ export async function countCost(
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
   const nextLine = async (): Promise<string> => {
     const line = await lines.next();
-    if (line.done === true) throw new BenchError(`${name} ended early under valgrind`);
+    if (line.done === true) throw new BenchError(`${name} exited early under valgrind`);
     return line.value;
   };
   const codeMap = join(folder, `perf-${child.pid}.map`);

@@ -25,7 +25,7 @@ const { job, warmupRounds, countedRounds } = workload;
 const cluster = await MemoryCluster.start();
 const clients = Array.from({ length: job.connections }, () => cluster.connect());
 
-/** Returns a function that gives one pipeline after the other. */
+/** Returns a function that produces the next pipeline on each call. */
 function pipelines(of: LoadJob, keys: KeySequence): () => Buffer {
   const unit = new RequestUnit(of);
   return () => {

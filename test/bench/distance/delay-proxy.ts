@@ -14,9 +14,9 @@ export class DelayProxy {
 
   /** `targetPort` need not be listening yet. */
   static async before(targetPort: number, delay: Delay): Promise<DelayProxy> {
-    const line = new DelayProxy(targetPort, delay);
-    await once(line.#server.listen(0, "127.0.0.1"), "listening");
-    return line;
+    const proxy = new DelayProxy(targetPort, delay);
+    await once(proxy.#server.listen(0, "127.0.0.1"), "listening");
+    return proxy;
   }
 
   private constructor(targetPort: number, delay: Delay) {

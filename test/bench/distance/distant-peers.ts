@@ -7,12 +7,12 @@ import { DelayProxy, type Delay } from "./delay-proxy.ts";
 export type DistantPeer = Pick<Peer, "ports" | "stop">;
 
 export async function startDistantFerrite(delay: Delay): Promise<DistantPeer> {
-  const lines: DelayProxy[] = [];
+  const proxies: DelayProxy[] = [];
   const cluster = await TestCluster.start({
     peerAddress: async ({ peerPort }) => {
-      const line = await DelayProxy.before(peerPort, delay);
-      lines.push(line);
-      return `127.0.0.1:${line.port}`;
+      const proxy = await DelayProxy.before(peerPort, delay);
+      proxies.push(proxy);
+      return `127.0.0.1:${proxy.port}`;
     },
   });
   const leader = await cluster.leader();
@@ -21,22 +21,22 @@ export async function startDistantFerrite(delay: Delay): Promise<DistantPeer> {
     ports: [...ports.slice(leader), ...ports.slice(0, leader)],
     stop: async () => {
       await cluster.close();
-      await Promise.all(lines.map((line) => line.close()));
+      await Promise.all(proxies.map((proxy) => proxy.close()));
     },
   };
 }
 
 export async function startDistantRedis(folder: string, delay: Delay): Promise<DistantPeer> {
-  const lines: DelayProxy[] = [];
+  const proxies: DelayProxy[] = [];
   const redis = await startReplicatedRedis(folder, async (masterPort) => {
-    lines.push(await DelayProxy.before(masterPort, delay));
-    return lines[0].port;
+    proxies.push(await DelayProxy.before(masterPort, delay));
+    return proxies[0].port;
   });
   return {
     ports: redis.ports,
     stop: async () => {
       await redis.stop();
-      await Promise.all(lines.map((line) => line.close()));
+      await Promise.all(proxies.map((proxy) => proxy.close()));
     },
   };
 }

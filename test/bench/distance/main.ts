@@ -39,7 +39,7 @@ const { values } = parseArgs({
   },
 });
 
-const turns = new PeerSwitch({ ...fullSettings, warmupMs: WARMUP_MS });
+const peerSwitch = new PeerSwitch({ ...fullSettings, warmupMs: WARMUP_MS });
 
 async function write(
   { ports }: DistantPeer,
@@ -47,7 +47,7 @@ async function write(
   clients: Clients,
   durationMs = Number(values.seconds) * 1000,
 ): Promise<LoadResult> {
-  await turns.begin(String(ports[0]));
+  await peerSwitch.begin(String(ports[0]));
   const { keyCount, valueBytes } = fullSettings;
   const job = { kind, ports: [ports[0]], keyCount, valueBytes, seed: 1 };
   return runLoad({ ...job, ...clients, warmupMs: WARMUP_MS, durationMs });

@@ -9,8 +9,8 @@ const TRIPS = 31;
 export async function roundTripMs(delay: Delay): Promise<number> {
   const echo = createServer({ noDelay: true }, (socket) => socket.pipe(socket));
   await once(echo.listen(0, "127.0.0.1"), "listening");
-  const line = await DelayProxy.before((echo.address() as AddressInfo).port, delay);
-  const socket = connect({ host: "127.0.0.1", port: line.port, noDelay: true });
+  const proxy = await DelayProxy.before((echo.address() as AddressInfo).port, delay);
+  const socket = connect({ host: "127.0.0.1", port: proxy.port, noDelay: true });
   try {
     const times: number[] = [];
     for (let trip = 0; trip < TRIPS; trip++) {
@@ -22,7 +22,7 @@ export async function roundTripMs(delay: Delay): Promise<number> {
     return median(times);
   } finally {
     socket.destroy();
-    await line.close();
+    await proxy.close();
     echo.close();
   }
 }

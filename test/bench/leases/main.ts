@@ -33,7 +33,7 @@ const READ_INTERVAL_MS = 20;
 /** Long enough for a follower to get a lease. */
 const LEASE_WAIT_MS = 300;
 /** A node loads more code after it is ready. */
-const REST_MS = 2000;
+const SETTLE_MS = 2000;
 const WRITES_AFTER_STOP = 32;
 
 /** The distance from the leader's index. */
@@ -142,7 +142,7 @@ async function writePauseMs(
   offset: number,
   signal: NodeJS.Signals,
 ): Promise<number> {
-  await pause(REST_MS);
+  await pause(SETTLE_MS);
   const stopped = ((await cluster.leader()) + offset) % NODES.length;
   const others = NODES.filter((node) => node !== stopped);
   const workloads = others.map(() => new CounterWorkload(`pause:${counters++}`));

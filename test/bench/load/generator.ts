@@ -82,7 +82,7 @@ export class Generator {
           callback: (byteCount: number, buffer: Uint8Array) => {
             const replies = counter.push(buffer, byteCount);
             if (lane.isIn) this.#receive(lane, replies);
-            else if (replies > 0) letIn();
+            else if (replies > 0) markReady();
             return true;
           },
         },
@@ -97,7 +97,7 @@ export class Generator {
         operations: 0,
         sentMs: 0,
       };
-      const letIn = (): void => {
+      const markReady = (): void => {
         clearTimeout(timer);
         lane.isIn = true;
         this.#lanes.push(lane);
@@ -108,7 +108,7 @@ export class Generator {
         reject(new LoadError(`no connection to port ${port} in ${CONNECT_TIMEOUT_MS} ms`));
       }, CONNECT_TIMEOUT_MS);
       socket.once(tls ? "secureConnect" : "connect", () => {
-        if (login === undefined) letIn();
+        if (login === undefined) markReady();
         else socket.write(`AUTH ${login.user} ${login.password}\r\n`);
       });
       socket.on("error", (error) => {
@@ -181,12 +181,12 @@ export class Generator {
       this.#retire();
       return;
     }
-    const whole = commands === unit.operations;
+    const isFullUnit = commands === unit.operations;
     lane.operations = commands;
-    lane.repliesLeft = whole ? unit.replyCount : commands;
+    lane.repliesLeft = isFullUnit ? unit.replyCount : commands;
     lane.sentMs = performance.now();
     lane.socket.write(
-      whole ? unit.bytes : unit.bytes.subarray(0, (unit.bytes.length / unit.operations) * commands),
+      isFullUnit ? unit.bytes : unit.bytes.subarray(0, (unit.bytes.length / unit.operations) * commands),
     );
   }
 
@@ -231,7 +231,7 @@ export class Generator {
       latencyP99Ms: this.#histogram.percentileMs(0.99),
       latencyMaxMs: this.#histogram.maxMs,
       errorReplies: errors + unreplicated,
-      firstError: firstError ?? (unreplicated > 0 ? "WAIT was answered with 0 replicas" : ""),
+      firstError: firstError ?? (unreplicated > 0 ? "WAIT returned 0 replicas" : ""),
       generatorLoad: cpuMs / measuredMs,
     };
   }

@@ -25,7 +25,7 @@ if (isMainThread && file !== undefined && process.argv.includes("--supervised"))
   const all = createHistogram();
   const own = createHistogram();
   let last = { atMs: performance.now(), waitedMs: waitedMs(schedstat) };
-  const look = (): void => {
+  const sample = (): void => {
     const now = { atMs: performance.now(), waitedMs: waitedMs(schedstat) };
     const lateMs = now.atMs - last.atMs - RESOLUTION_MS;
     const record = (histogram: typeof all, ms: number): void =>
@@ -33,9 +33,9 @@ if (isMainThread && file !== undefined && process.argv.includes("--supervised"))
     record(all, lateMs);
     record(own, lateMs - (now.waitedMs - last.waitedMs));
     last = now;
-    setTimeout(look, RESOLUTION_MS);
+    setTimeout(sample, RESOLUTION_MS);
   };
-  setTimeout(look, RESOLUTION_MS);
+  setTimeout(sample, RESOLUTION_MS);
   process.on("SIGUSR2", () => {
     const taken = [all, own].map((histogram) => {
       const seen = { p999Ms: histogram.percentile(99.9) / 1000, maxMs: histogram.max / 1000 };

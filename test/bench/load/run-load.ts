@@ -55,7 +55,7 @@ function runProgram(argument: string, timeoutMs: number): Promise<string> {
         resolve(Buffer.concat(output).toString("utf8"));
       } else {
         const reason = Buffer.concat(errors).toString("utf8").trim();
-        reject(new BenchError(`load generator ended with ${code ?? "a signal"}: ${reason}`));
+        reject(new BenchError(`load generator exited with ${code ?? "a signal"}: ${reason}`));
       }
     });
   });

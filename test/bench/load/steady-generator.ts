@@ -64,11 +64,11 @@ export class SteadyGenerator {
         clearTimeout(timer);
         reject(error);
       });
-      let isIn = login === undefined;
+      let isAuthenticated = login === undefined;
       socket.on("data", (bytes: Buffer) => {
         const replies = lane.counter.push(bytes, bytes.length);
-        if (isIn) this.#answered += replies;
-        isIn = true;
+        if (isAuthenticated) this.#answered += replies;
+        isAuthenticated = true;
         ready();
       });
       socket.on("close", () => (this.#failure ??= new LoadError("a connection was closed")));
@@ -90,8 +90,8 @@ export class SteadyGenerator {
           return;
         }
         const due = ((nowMs - startedMs) / 1000) * perSecond;
-        const room = this.#answered + OUTSTANDING_SECONDS_MAX * perSecond;
-        this.#send(Math.floor(Math.min(due, room)) - this.#sent);
+        const sendLimit = this.#answered + OUTSTANDING_SECONDS_MAX * perSecond;
+        this.#send(Math.floor(Math.min(due, sendLimit)) - this.#sent);
       }, TICK_MS);
     });
   }

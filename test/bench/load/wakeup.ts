@@ -57,33 +57,33 @@ async function runPair(
   record: (beganMs: number) => void,
 ): Promise<void> {
   const isList = job.kind === "list";
-  const giver = new Asker(job.fromPort);
-  const taker = new Asker(job.toPort);
+  const producer = new Client(job.fromPort);
+  const consumer = new Client(job.toPort);
   const take = isList
     ? ["BLPOP", key, "0"]
     : ["XREADGROUP", "GROUP", GROUP, "one", "BLOCK", "0", "NOACK", "STREAMS", key, ">"];
   const give = isList ? ["LPUSH", key, "element"] : ["XADD", key, "MAXLEN", "100", "*", "f", "v"];
   const gives = job.awaitsReplica ? [give, ["WAIT", "1", "0"]] : [give];
   try {
-    await taker.ask(["DEL", key]);
-    if (!isList) await taker.ask(["XGROUP", "CREATE", key, GROUP, "$", "MKSTREAM"]);
+    await consumer.ask(["DEL", key]);
+    if (!isList) await consumer.ask(["XGROUP", "CREATE", key, GROUP, "$", "MKSTREAM"]);
     while (performance.now() < endMs) {
-      const taken = taker.ask(take);
+      const taken = consumer.ask(take);
       // The promise is awaited only after the pause, so prevent an unhandled rejection until then.
       taken.catch(() => undefined);
       await delay(WAITING_MS);
       const beganMs = performance.now();
-      await Promise.all([taken, giver.ask(...gives)]);
+      await Promise.all([taken, producer.ask(...gives)]);
       record(beganMs);
     }
   } finally {
-    giver.close();
-    taker.close();
+    producer.close();
+    consumer.close();
   }
 }
 
 /** A connection with one pipeline in flight. */
-class Asker {
+class Client {
   readonly #socket: Socket;
   readonly #counter: ReplyCounter = new ReplyCounter();
   #left = 0;

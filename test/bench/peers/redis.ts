@@ -15,15 +15,15 @@ const REPLICA_COUNT = 2;
 const COMMON = ["--bind", "127.0.0.1", "--save", "", "--protected-mode", "yes"];
 
 /**
- * One master and two replicas, each of which syncs its append-only file on every write. With WAIT 1, a write is then on
- * a second server, as in Ferrite. `wayTo` gives the port at which the replicas reach the master.
+ * One master and two replicas, each of which syncs its append-only file on every write. With WAIT 1, a write is then on a second
+ * server, as in Ferrite. `routeTo` gives the port at which the replicas reach the master.
  */
 export async function startReplicatedRedis(
   folder: string,
-  wayTo: (masterPort: number) => Promise<number> = (port) => Promise.resolve(port),
+  routeTo: (masterPort: number) => Promise<number> = (port) => Promise.resolve(port),
 ): Promise<Peer> {
   const base = await freePortBase([0, 1, 2]);
-  const master = ["127.0.0.1", String(await wayTo(base))];
+  const master = ["127.0.0.1", String(await routeTo(base))];
   const durable = ["--appendonly", "yes", "--appendfsync", "always"];
   const servers = [startServer(folder, base, durable)];
   for (let index = 1; index <= REPLICA_COUNT; index++) {

@@ -17,7 +17,7 @@ export function respCall(port: number, ...words: readonly string[]): Promise<str
       socket.destroy();
       reject(new BenchError(`${words.join(" ")} on port ${port}: ${message}`));
     };
-    socket.setTimeout(TIMEOUT_MS, () => fail("no answer"));
+    socket.setTimeout(TIMEOUT_MS, () => fail("no reply"));
     socket.on("error", (error) => fail(error.message));
     socket.on("close", () => fail("connection closed"));
     socket.on("data", (chunk: Buffer) => {

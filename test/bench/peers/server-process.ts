@@ -41,7 +41,7 @@ export class ServerProcess {
     const { exitCode, signalCode, pid } = this.#child;
     if (!this.#stopping && (pid === undefined || exitCode !== null || signalCode !== null)) {
       const tail = readFileSync(this.#logFile, "utf8").slice(-LOG_TAIL_CHARACTERS);
-      throw new BenchError(`${this.#name} ended (${exitCode ?? signalCode}):\n${tail}`);
+      throw new BenchError(`${this.#name} exited (${exitCode ?? signalCode}):\n${tail}`);
     }
   }
 

@@ -5,7 +5,7 @@ import { startFerrite } from "./ferrite.ts";
 import { infoField, waitUntil, type Peer, type LoopDelays } from "./peer.ts";
 
 const PRELOAD = fileURLToPath(new URL("../load/loop-delay-preload.ts", import.meta.url));
-const ANSWER_TIMEOUT_MS = 10_000;
+const REPORT_TIMEOUT_MS = 10_000;
 
 /** A single node that reports its event loop delays. */
 export async function startSingleFerrite(folder: string): Promise<Peer> {
@@ -20,7 +20,7 @@ export async function startSingleFerrite(folder: string): Promise<Peer> {
     takeLoopDelays: async () => {
       rmSync(file, { force: true });
       process.kill(processId, "SIGUSR2");
-      await waitUntil("an answer of the node", ANSWER_TIMEOUT_MS, async () => existsSync(file));
+      await waitUntil("the node's report", REPORT_TIMEOUT_MS, async () => existsSync(file));
       return JSON.parse(readFileSync(file, "utf8")) as LoopDelays;
     },
   };

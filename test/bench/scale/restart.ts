@@ -16,7 +16,7 @@ import { median } from "../statistics.ts";
 import { fill } from "./sizes.ts";
 
 const START_TIMEOUT_MS = 300_000;
-const LOOK_MS = 5;
+const POLL_MS = 5;
 
 export interface Restarted {
   readonly name: string;
@@ -66,7 +66,7 @@ export async function timeRestart(
   try {
     const hasAll = async (): Promise<boolean> =>
       Number(await respCall(port, "DBSIZE")) === keyCount;
-    await waitUntil(`start of ${name}`, START_TIMEOUT_MS, hasAll, LOOK_MS).catch(
+    await waitUntil(`start of ${name}`, START_TIMEOUT_MS, hasAll, POLL_MS).catch(
       (error: unknown) => {
         server.assertRunning();
         throw error;

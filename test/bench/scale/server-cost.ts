@@ -13,7 +13,7 @@ export interface Cost {
   readonly residentBytes: number;
 }
 
-const LOOK_MS = 100;
+const SAMPLE_MS = 100;
 
 export async function costOf(peer: Peer, job: Omit<LoadJob, "ports">): Promise<Cost> {
   const processes = await Promise.all(
@@ -21,21 +21,21 @@ export async function costOf(peer: Peer, job: Omit<LoadJob, "ports">): Promise<C
       Number(await infoField(port, "server", "process_id")),
     ),
   );
-  const looks: { readonly atMs: number; readonly timeUs: number; readonly bytes: number }[] = [];
-  const look = (): void => {
+  const samples: { readonly atMs: number; readonly timeUs: number; readonly bytes: number }[] = [];
+  const sample = (): void => {
     const times = processes.flatMap((id) => [...threadTimes(id).values()]);
     const timeUs = times.reduce((sum, one) => sum + one, 0);
-    looks.push({ atMs: Date.now(), timeUs, bytes: residentBytesOf(processes[0]) });
+    samples.push({ atMs: Date.now(), timeUs, bytes: residentBytesOf(processes[0]) });
   };
-  look();
-  const timer = setInterval(look, LOOK_MS);
+  sample();
+  const timer = setInterval(sample, SAMPLE_MS);
   const load = await runLoad({ ...job, ports: [peer.ports[0]] }).finally(() =>
     clearInterval(timer),
   );
-  const first = looks.findLast(({ atMs }) => atMs <= load.startedAtMs) ?? looks[0];
-  const last = looks.findLast(({ atMs }) => atMs <= load.startedAtMs + load.measuredMs) ?? first;
+  const first = samples.findLast(({ atMs }) => atMs <= load.startedAtMs) ?? samples[0];
+  const last = samples.findLast(({ atMs }) => atMs <= load.startedAtMs + load.measuredMs) ?? first;
   const requests = (load.operationsPerSecond * (last.atMs - first.atMs)) / 1000;
-  const residentBytes = Math.max(...looks.map(({ bytes }) => bytes));
+  const residentBytes = Math.max(...samples.map(({ bytes }) => bytes));
   return { load, requestUs: (last.timeUs - first.timeUs) / requests, residentBytes };
 }
 

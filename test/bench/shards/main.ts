@@ -31,7 +31,7 @@ const KEYS_AT_ONCE = 2000;
 const UPPER_HALF = [[8192, 16_383]] as const;
 const MB = 1e6;
 /** Long enough for a node to release its log cache and collect its garbage. */
-const REST_MS = 20_000;
+const SETTLE_MS = 20_000;
 const OPTIONS = {
   nodes: 3,
   settings: { "election-timeout-ms": "1000", "proto-max-bulk-len": "512mb" },
@@ -114,7 +114,7 @@ async function verify(cluster: ShardedCluster, versions: Uint32Array): Promise<v
 }
 
 async function printMemory(cluster: ShardedCluster): Promise<void> {
-  await pause(REST_MS);
+  await pause(SETTLE_MS);
   const memories = await Promise.all(
     cluster.shards.flatMap((shard) => shard.nodes.map(({ index }) => shard.info(index, "memory"))),
   );

@@ -49,19 +49,19 @@ export class SearchedSet {
   /** Adds the missing elements, and returns the number added per second. */
   async load(
     embeddings: Embeddings,
-    optionsOf: (place: number) => Words = () => [],
+    optionsOf: (index: number) => Words = () => [],
   ): Promise<number> {
     const present = Number((await this.#client.ask("VCARD", KEY)).slice(1));
     const startedMs = performance.now();
     for (let first = present; first < embeddings.count; first += AT_ONCE) {
       const end = Math.min(first + AT_ONCE, embeddings.count);
-      for (let place = first; place < end; place++) {
-        const vector = bytesOf(embeddingAt(embeddings, place));
-        this.#send(["VADD", KEY, "FP32", vector, `e${place}`, ...optionsOf(place)]);
+      for (let index = first; index < end; index++) {
+        const vector = bytesOf(embeddingAt(embeddings, index));
+        this.#send(["VADD", KEY, "FP32", vector, `e${index}`, ...optionsOf(index)]);
       }
-      for (let place = first; place < end; place++) {
+      for (let index = first; index < end; index++) {
         const reply = await this.#client.reply();
-        if (reply !== ":1\r\n") throw new Error(`VADD was answered ${reply}`);
+        if (reply !== ":1\r\n") throw new Error(`VADD replied ${reply}`);
       }
     }
     return ((embeddings.count - present) * 1000) / (performance.now() - startedMs);
@@ -77,15 +77,15 @@ export class SearchedSet {
     let found = 0;
     let wanted = 0;
     const before = await this.processorMs();
-    for (let place = 0; place < queries.count; place++) {
+    for (let index = 0; index < queries.count; index++) {
       const startedMs = performance.now();
-      this.#send(requestOf(embeddingAt(queries, place)));
+      this.#send(requestOf(embeddingAt(queries, index)));
       const reply = await this.#client.reply();
       if (reply.startsWith("-")) throw new Error(`a search failed: ${reply}`);
       times.push(performance.now() - startedMs);
-      const places = Array.from(reply.matchAll(/^e(\d+)\r$/gm), ([, digits]) => Number(digits));
-      found += places.filter((one) => nearest[place].has(one)).length;
-      wanted += nearest[place].size;
+      const indexes = Array.from(reply.matchAll(/^e(\d+)\r$/gm), ([, digits]) => Number(digits));
+      found += indexes.filter((one) => nearest[index].has(one)).length;
+      wanted += nearest[index].size;
     }
     const processorMs = ((await this.processorMs()) - before) / queries.count;
     times.sort((one, other) => one - other);

@@ -46,8 +46,8 @@ const ranks = (size: number) =>
   ["a", "b"].flatMap((key, at) => [
     ...add(["ZADD", key], size, (n) => [drawn(n, 1e6), member(n + (at * size) / 2)]),
   ]);
-const place = (n: number): Words => [10 + drawn(n, 9973) / 5000, 50 + drawn(n, 9967) / 5000];
-const places = (size: number) => add(["GEOADD", "g"], size, (n) => [...place(n), member(n)]);
+const coordinates = (n: number): Words => [10 + drawn(n, 9973) / 5000, 50 + drawn(n, 9967) / 5000];
+const geoMembers = (size: number) => add(["GEOADD", "g"], size, (n) => [...coordinates(n), member(n)]);
 const bitmaps = (size: number): Words[] =>
   ["a", "b"].map((key, at) => ["SET", key, noise(size, at)]);
 const counters = (size: number) =>
@@ -192,15 +192,15 @@ export const WORKLOADS: readonly Workload[] = [
   ),
   whole(write("zunionstore", WHOLE, ranks, () => [["ZUNIONSTORE", "c", 2, "a", "b"]])),
 
-  write("geoadd", FEW, places, (size, n) => [
-    ["GEOADD", "g", ...place(n + 7), member(drawn(n, size))],
+  write("geoadd", FEW, geoMembers, (size, n) => [
+    ["GEOADD", "g", ...coordinates(n + 7), member(drawn(n, size))],
     ["INCR", "n"],
   ]),
-  read("geosearch", FEW, places, (_size, n) => [
+  read("geosearch", FEW, geoMembers, (_size, n) => [
     "GEOSEARCH",
     "g",
     "FROMLONLAT",
-    ...place(n),
+    ...coordinates(n),
     "BYRADIUS",
     2,
     "km",

@@ -1,4 +1,4 @@
-/** Whole jobs, as users meet them. Redis syncs every write here too, but does not wait for a replica. */
+/** End-to-end jobs, as users run them. Redis syncs every write here too, but does not wait for a replica. */
 import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
