@@ -60,7 +60,11 @@ function minutesOf(words: readonly string[]): number {
 }
 
 /** Prints a stuck run's last output, CPU time, stack and open handles, and then kills it. */
-async function diagnoseAndKill(child: ChildProcess, dumps: string, lastOutput: string): Promise<void> {
+async function diagnoseAndKill(
+  child: ChildProcess,
+  dumps: string,
+  lastOutput: string,
+): Promise<void> {
   report(`chaos: ${child.spawnargs.slice(-4).join(" ")} did not exit\n${lastOutput.slice(-2000)}`);
   const scheduling = `/proc/${child.pid}/schedstat`;
   if (existsSync(scheduling)) {
@@ -178,20 +182,23 @@ it("exits with 2 and names the invalid argument", async () => {
 
 const canUseNamespaces = isPossible({ network: true });
 if (!canUseNamespaces) report("no network namespaces here: the run in them is skipped");
-it.skipIf(!canUseNamespaces)("finds no violation when the nodes run in network namespaces", async () => {
-  const { output, ended } = chaos(
-    "--network",
-    "namespaces",
-    "--minutes",
-    "0.3",
-    "--faults",
-    "partition,kill",
-  );
-  const code = await ended;
-  keptDirectory(output());
-  expect(output(), summaryOf(output())).toContain("chaos: nothing found");
-  expect(code).toBe(0);
-});
+it.skipIf(!canUseNamespaces)(
+  "finds no violation when the nodes run in network namespaces",
+  async () => {
+    const { output, ended } = chaos(
+      "--network",
+      "namespaces",
+      "--minutes",
+      "0.3",
+      "--faults",
+      "partition,kill",
+    );
+    const code = await ended;
+    keptDirectory(output());
+    expect(output(), summaryOf(output())).toContain("chaos: nothing found");
+    expect(code).toBe(0);
+  },
+);
 
 /** Process ids of the nodes that a run has started. */
 function nodesOf(pid: number): number[] {

@@ -98,7 +98,9 @@ export class Machines {
     });
     child.once("exit", (code, signal) => {
       if (this.#ending.has(index)) return;
-      this.unexpectedEnds.push(`${this.name(index)} exited unexpectedly: ${signal ?? `code ${code}`}`);
+      this.unexpectedEnds.push(
+        `${this.name(index)} exited unexpectedly: ${signal ?? `code ${code}`}`,
+      );
     });
   }
 

@@ -127,8 +127,7 @@ export class ChaosRun {
   }
 
   async #check(machines: Machines, history: History): Promise<void> {
-    if (this.#ports.abort.aborted)
-      return this.#addVerdict("run", 0, ["the run was interrupted"]);
+    if (this.#ports.abort.aborted) return this.#addVerdict("run", 0, ["the run was interrupted"]);
     if (this.#verdicts.some(({ violations }) => violations.length > 0)) return;
     const canary = this.#options.canary;
     if (canary !== null) this.#ports.print(`canary: ${await canary(machines, history)}`);

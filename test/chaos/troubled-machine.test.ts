@@ -189,9 +189,7 @@ it.skipIf(!canMount)(
         status === "fulfilled" && !("value" in rest && rest.value instanceof RespError),
     );
     expect(served).toEqual([]);
-    report(
-      `the revocation was confirmed after ${revokedMs} ms, with one of three nodes paused`,
-    );
+    report(`the revocation was confirmed after ${revokedMs} ms, with one of three nodes paused`);
     await waitUntilCaughtUp();
     expect(await cluster.call(TROUBLED, "GET", "greeting")).toBe("new");
     administrator.close();

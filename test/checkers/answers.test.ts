@@ -117,11 +117,7 @@ describe("the semantic cache checker", () => {
     ["on the node that deleted it", remove([2, 3], "x"), {}],
     ["on another node, with a linearizable search", remove([2, 3], "x"), everywhere],
     ["after an invalidation that listed it", invalidate([2, 3], ["x"]), {}],
-    [
-      "after a matching invalidation that did not list it",
-      invalidate([2, 3], []),
-      everywhere,
-    ],
+    ["after a matching invalidation that did not list it", invalidate([2, 3], []), everywhere],
   ])("rejects a search that finds a removed entry: %s", (_where, end, more) => {
     expect(kindsIn([insert([0, 1], answer("x")), end, search([4, 5], near("x"), more)])).toContain(
       "gone",
@@ -175,7 +171,11 @@ describe("the semantic cache checker", () => {
     ["a wrong similarity", near("x", 0.95), {}],
     ["a similarity below the threshold", near("x", 0), { embedding: UP }],
     ["a namespace that was not requested", near("x"), { places: ["all"] }],
-    ["a different question marked as an exact match", { ...near("x"), isExact: true }, { question: "y?" }],
+    [
+      "a different question marked as an exact match",
+      { ...near("x"), isExact: true },
+      { question: "y?" },
+    ],
   ])("rejects a hit with %s", (_what, found, asks) => {
     expect(kindsIn([insert([0, 1], answer("x")), search([2, 3], found, { asks })])).toEqual([
       "untrue",

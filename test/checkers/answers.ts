@@ -159,7 +159,9 @@ function problemOf(operation: AnswerOperation, lives: ReadonlyMap<string, Life>)
       const left = [...lives.values()].find((life) => {
         const isAsked = life.answer.place === input.place && surelyMatches(input, life.answer);
         return (
-          isAsked && !textsIn(output).includes(life.answer.text) && mustBeVisible(operation, life, true)
+          isAsked &&
+          !textsIn(output).includes(life.answer.text) &&
+          mustBeVisible(operation, life, true)
         );
       });
       return left === undefined ? null : `missed: ${left.answer.text} was not invalidated`;
@@ -175,12 +177,16 @@ function problemOfSearch(
   lives: ReadonlyMap<string, Life>,
 ): string | null {
   const [found] = operation.output!.found;
-  const inNamespaces = [...lives.values()].filter(({ answer }) => search.places.includes(answer.place));
+  const inNamespaces = [...lives.values()].filter(({ answer }) =>
+    search.places.includes(answer.place),
+  );
   if (found === undefined) {
     const missed = inNamespaces.find(
       ({ answer }) => isWanted(search, answer) && isReported(answer.text),
     );
-    return missed === undefined ? null : `missed: nothing is found although ${missed.answer.text} matches`;
+    return missed === undefined
+      ? null
+      : `missed: nothing is found although ${missed.answer.text} matches`;
   }
   const life = lives.get(found.text);
   const flaw = life === undefined ? "phantom" : flawOf(operation, search, found, life);
@@ -239,7 +245,9 @@ function isBetter(
 /** Whether the entry existed throughout the operation, and the operation must reflect that. */
 function mustBeVisible(operation: AnswerOperation, life: Life, seesAllNodes: boolean): boolean {
   const { startMs, endMs, node, output } = operation;
-  const isKnown = life.seen.some((seen) => seen.ms < startMs && (seesAllNodes || seen.node === node));
+  const isKnown = life.seen.some(
+    (seen) => seen.ms < startMs && (seesAllNodes || seen.node === node),
+  );
   const mayBeRemoved = life.endings.some((end) => end !== operation && end.startMs <= endMs);
   const isHeld = life.answer.lifeMs === null || output!.held.has(life.answer.text);
   return isKnown && isHeld && !mayBeRemoved;

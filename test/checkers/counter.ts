@@ -59,9 +59,13 @@ function checkBounds(
     own +
     [...others, ...increments.unknown].filter(({ startMs }) => startMs <= operation.endMs).length;
   if (value < least)
-    problems.push(`${operation.input.kind} returned ${value}, but ${least} increments had been acknowledged`);
+    problems.push(
+      `${operation.input.kind} returned ${value}, but ${least} increments had been acknowledged`,
+    );
   if (value > most)
-    problems.push(`${operation.input.kind} returned ${value}, but at most ${most} increments had begun`);
+    problems.push(
+      `${operation.input.kind} returned ${value}, but at most ${most} increments had begun`,
+    );
 }
 
 /** A value is never below one that was returned before the operation began. */
@@ -76,6 +80,9 @@ function checkMonotonic(operations: readonly CounterOperation[], problems: strin
       highest = Math.max(highest, byEnd[at].output!.value);
     const { value } = operation.output!;
     const isBack = operation.input.kind === "increment" ? value <= highest : value < highest;
-    if (isBack) problems.push(`${operation.input.kind} returned ${value} after an earlier reply of ${highest}`);
+    if (isBack)
+      problems.push(
+        `${operation.input.kind} returned ${value} after an earlier reply of ${highest}`,
+      );
   }
 }

@@ -72,7 +72,10 @@ function checkSession(
         report("monotonic writes", `${input.element} took effect before an earlier append`);
       const known = outcome === "ok" ? read : longestReadBefore(reads, startMs);
       if (position < known)
-        report("writes follow reads", `${input.element} is ordered before the end of an earlier read`);
+        report(
+          "writes follow reads",
+          `${input.element} is ordered before the end of an earlier read`,
+        );
       lastAppend = Math.max(lastAppend, position);
       // An append with an unknown outcome may take effect at any time.
       if (outcome === "ok") written = Math.max(written, position + 1);
@@ -81,8 +84,12 @@ function checkSession(
     if (outcome !== "ok" || output === null || !("elements" in output)) continue;
     const { length } = output.elements;
     if (length < written)
-      report("read your writes", `read ${length} elements after appending element number ${written}`);
-    if (length < read) report("monotonic reads", `read ${length} elements after an earlier read of ${read}`);
+      report(
+        "read your writes",
+        `read ${length} elements after appending element number ${written}`,
+      );
+    if (length < read)
+      report("monotonic reads", `read ${length} elements after an earlier read of ${read}`);
     read = Math.max(read, length);
     reads.push({ length, endMs });
   }

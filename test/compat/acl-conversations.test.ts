@@ -105,7 +105,8 @@ describe.skipIf(missing !== null)("ACL replies match redis-server's:", () => {
       expect(ours.length, bits).toBe(theirs.length);
       expect(ours.toString()).toMatch(/^\$\d+\r\n[0-9a-f]+\r\n$/);
     }
-    for (let count = 0; count < 50; count++) passwords.add((await ask("ACL", "GENPASS"))[1].toString());
+    for (let count = 0; count < 50; count++)
+      passwords.add((await ask("ACL", "GENPASS"))[1].toString());
     expect(passwords.size).toBe(50);
     expect([...passwords][0]).toHaveLength("$64\r\n".length + 64 + 2);
   });

@@ -17,7 +17,8 @@ const MASKS: readonly Mask[] = [
   {
     request: /^ACL GETUSER /,
     hide: hideFields,
-    reason: "Ferrite hashes passwords differently, and prints command rules and %RW~* as they were given",
+    reason:
+      "Ferrite hashes passwords differently, and prints command rules and %RW~* as they were given",
   },
   {
     request: /^ACL LOG\b/,

@@ -107,7 +107,10 @@ describe.skipIf(missing !== null)("Access control matches redis-server's", () =>
   });
 
   /** Runs the scenarios on both servers. Returns the numbers of compared replies and of denials. */
-  async function runScenarios(arbitrary: fc.Arbitrary<Scenario>, numRuns: number): Promise<number[]> {
+  async function runScenarios(
+    arbitrary: fc.Arbitrary<Scenario>,
+    numRuns: number,
+  ): Promise<number[]> {
     let compared = 0;
     let denied = 0;
     const explained = new Map<string, number>();

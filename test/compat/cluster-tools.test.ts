@@ -82,22 +82,19 @@ describe.skipIf(skipTools)("redis-cli", () => {
     }
   });
 
-  test.each([0, 1, 2])(
-    "--scan, --bigkeys and --memkeys cover all keys: node %i",
-    async (node) => {
-      const found = await cli(["--scan", "--pattern", "tool:*"], "", node);
-      expect(new Set(found.trim().split("\n")).size).toBe(KEYS + COLLECTIONS.length);
-      const sizes = await cli(["--bigkeys"], "", node);
-      expect(sizes).toContain(`Biggest string found '"tool:${KEYS - 1}"' has ${KEYS} bytes`);
-      expect(sizes).toContain(`Biggest   list found '"tool:list"' has 3 items`);
-      expect(sizes).toContain("1 streams with 1 entries");
-      expect(sizes).not.toMatch(/error|warning/i);
-      const memory = await cli(["--memkeys", "--memkeys-samples", "0"], "", node);
-      expect(memory).toMatch(/Biggest string found '"tool:\d+"' has \d+ bytes/);
-      expect(memory).toMatch(/Biggest stream found '"tool:stream"' has \d+ bytes/);
-      expect(memory).not.toMatch(/failed|error/i);
-    },
-  );
+  test.each([0, 1, 2])("--scan, --bigkeys and --memkeys cover all keys: node %i", async (node) => {
+    const found = await cli(["--scan", "--pattern", "tool:*"], "", node);
+    expect(new Set(found.trim().split("\n")).size).toBe(KEYS + COLLECTIONS.length);
+    const sizes = await cli(["--bigkeys"], "", node);
+    expect(sizes).toContain(`Biggest string found '"tool:${KEYS - 1}"' has ${KEYS} bytes`);
+    expect(sizes).toContain(`Biggest   list found '"tool:list"' has 3 items`);
+    expect(sizes).toContain("1 streams with 1 entries");
+    expect(sizes).not.toMatch(/error|warning/i);
+    const memory = await cli(["--memkeys", "--memkeys-samples", "0"], "", node);
+    expect(memory).toMatch(/Biggest string found '"tool:\d+"' has \d+ bytes/);
+    expect(memory).toMatch(/Biggest stream found '"tool:stream"' has \d+ bytes/);
+    expect(memory).not.toMatch(/failed|error/i);
+  });
 
   test("--pipe does a mass insertion and counts every error", async () => {
     const lines = Array.from({ length: 2000 }, (_, at) => `SET pipe:${at} ${at}\r\n`).join("");
@@ -163,24 +160,27 @@ describe("Client libraries", () => {
     expect(errors).toEqual([]);
   });
 
-  test.each([2, 3] as const)("node-redis over RESP%i sets its name and selects its database", async (RESP) => {
-    const client = createClient({
-      RESP,
-      name: "orders",
-      database: 0,
-      clientInfoTag: "shop",
-      socket: { port: Number(port(2)), reconnectStrategy: false },
-    });
-    const errors: unknown[] = [];
-    client.on("error", (error) => errors.push(error));
-    await client.connect();
-    expect(await client.clientGetName()).toBe("orders");
-    const info: unknown = await client.sendCommand(["CLIENT", "INFO"]);
-    expect(String(info)).toMatch(/ lib-name=node-redis\(shop\) lib-ver=\d/);
-    expect(await client.get("tool:0")).toBe("v");
-    client.destroy();
-    expect(errors).toEqual([]);
-  });
+  test.each([2, 3] as const)(
+    "node-redis over RESP%i sets its name and selects its database",
+    async (RESP) => {
+      const client = createClient({
+        RESP,
+        name: "orders",
+        database: 0,
+        clientInfoTag: "shop",
+        socket: { port: Number(port(2)), reconnectStrategy: false },
+      });
+      const errors: unknown[] = [];
+      client.on("error", (error) => errors.push(error));
+      await client.connect();
+      expect(await client.clientGetName()).toBe("orders");
+      const info: unknown = await client.sendCommand(["CLIENT", "INFO"]);
+      expect(String(info)).toMatch(/ lib-name=node-redis\(shop\) lib-ver=\d/);
+      expect(await client.get("tool:0")).toBe("v");
+      client.destroy();
+      expect(errors).toEqual([]);
+    },
+  );
 
   test("The commands that Redis Insight sends at startup all succeed", async () => {
     const client = await cluster.client(0);

@@ -37,10 +37,7 @@ export class Conversation {
   }
 
   /** Sends a request and returns what each client received as a result. */
-  async say({
-    client: sender,
-    words,
-  }: Line): Promise<Readonly<Record<string, readonly string[]>>> {
+  async say({ client: sender, words }: Line): Promise<Readonly<Record<string, readonly string[]>>> {
     const sent = words.map((word) => (word.startsWith("@") ? this.#ids.get(word.slice(1))! : word));
     const mine = await this.#hear(sender, words, encode(sent));
     const others = [...this.#clients.keys()].filter((name) => name !== sender);

@@ -20,7 +20,9 @@ export function explainKeyEvents(
         ? "PFCOUNT changes nothing, and so keeps no estimate"
         : null;
     case "BITFIELD":
-      return isMadeLonger(words) && withoutNewEvents(theirs).length === 0 && theirs.changed.length === 0
+      return isMadeLonger(words) &&
+        withoutNewEvents(theirs).length === 0 &&
+        theirs.changed.length === 0
         ? "a string that was made longer has changed, though no field fitted"
         : null;
     case "SET":

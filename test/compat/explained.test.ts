@@ -43,7 +43,9 @@ describe("a nil from MEMORY USAGE where Redis reports a size", () => {
     [["SET key v EXAT 99999999999"]],
     [["SET other key PXAT 1"]],
     [["SET key v PXAT 1", "SET key v"]],
-  ])("is an unexplained difference after %j", (earlier: string[]) => expect(explain(earlier)).toBeNull());
+  ])("is an unexplained difference after %j", (earlier: string[]) =>
+    expect(explain(earlier)).toBeNull(),
+  );
 });
 
 const row = (words: string): Buffer =>

@@ -62,7 +62,8 @@ export function explainDifference(
         ? "large collections have no order"
         : null;
     case "MEMORY":
-      if (numberOf(theirs) > 0 && numberOf(ours) > 0) return "values have a different memory layout";
+      if (numberOf(theirs) > 0 && numberOf(ours) > 0)
+        return "values have a different memory layout";
       return numberOf(theirs) > 0 && isNull(ours) && wasSetToExpired(words[2], earlier)
         ? "Redis reports the size of an expired key until it removes the key"
         : null;

@@ -186,79 +186,89 @@ describe.skipIf(missingRedisOrValkey() !== null)("an exported file", () => {
     ["8.8", REDIS_SERVER],
     ["7.0", OLDER_REDIS_SERVER],
     ["valkey-9.1", VALKEY_SERVER],
-  ])("comes with users that %s loads, with no more permissions than in Ferrite", async (target, binary) => {
-    await ours.ask(
-      requests(
-        ...Object.entries(USERS).map(([name, rules]) => `ACL SETUSER ${name} reset on ${rules}`),
-      ),
-    );
-    const path = join(node.directory, "users.acl");
-    const words = ["export", join(node.directory, "unused.rdb"), "--users", path, "--for", target];
-    const { code, printed } = await node.run([...words, "--port", node.port]);
-    expect(code).toBe(2);
-    expect(printed).toContain('user "shop": set its password again');
-    expect(printed).toContain(
-      'user "guest": it is off, because the server cannot enforce expire-at, ops-per-sec, -hello',
-    );
-    expect(printed).toContainEqual(expect.stringMatching(/^user "shop": it has lost .*json\.\*/));
-    const [port] = await freePorts(1);
-    const server = await startRedis(port, null, ["--aclfile", path], binary);
-    const theirs = openSession(port);
-    onTestFinished(async () => {
-      theirs.close();
-      await server.stop();
-    });
-    const commands = (await theirs.askOne("COMMAND", "LIST")) as string[];
-    const probes = ["shop", "reader", "odd"].flatMap((user) =>
-      commands.flatMap((command) =>
-        ["shop:1", "other"].flatMap((word) =>
-          [0, 1, 2, 3].map((count) => [
-            "ACL",
-            "DRYRUN",
-            user,
-            ...command.split("|"),
-            ...Array<string>(count).fill(word),
-          ]),
+  ])(
+    "comes with users that %s loads, with no more permissions than in Ferrite",
+    async (target, binary) => {
+      await ours.ask(
+        requests(
+          ...Object.entries(USERS).map(([name, rules]) => `ACL SETUSER ${name} reset on ${rules}`),
         ),
-      ),
-    );
-    const [there, here] = [await theirs.ask(probes), await ours.ask(probes)];
-    expect(there.filter((reply) => reply === "OK").length).toBeGreaterThan(500);
-    const infos = await theirs.ask(commands.map((command) => ["COMMAND", "INFO", command]));
-    const countsKeys = new Set(
-      commands.filter((_, at) => JSON.stringify(infos[at]).includes("movablekeys")),
-    );
-    const gained = probes.filter(([, , , command], at) => {
-      // A denial is a string, and an error is about the number of arguments.
-      const denial = here[at];
-      if (there[at] !== "OK" || typeof denial !== "string" || denial === "OK") return false;
-      // Redis 7.0 and Valkey check no key of a PFMERGE without sources, whatever the rules are.
-      if (command === "pfmerge" && probes[at].length === 5) return false;
-      // With an invalid key count, Ferrite denies the request, and Redis refuses it when it runs.
-      return !(countsKeys.has(command) && denial.includes("key"));
-    });
-    expect(gained.map((words) => words.join(" "))).toEqual([]);
-    const allowed = [
-      "shop SET shop:1 v",
-      "shop COMMAND",
-      "reader GET other",
-      "reader SELECT 2",
-      "odd GET shop:1",
-    ];
-    expect(await theirs.ask(requests(...allowed.map((line) => `ACL DRYRUN ${line}`)))).toEqual(
-      allowed.map(() => "OK"),
-    );
-    expect(await theirs.askOne("ACL", "DRYRUN", "shop", "SYNC")).toContain("no permissions");
-    const logIn = (...credentials: string[]): Promise<unknown> =>
-      theirs.askOne("AUTH", ...credentials);
-    await expect(logIn("shop", "secret")).rejects.toThrow("WRONGPASS");
-    await expect(logIn("guest", "x")).rejects.toThrow("WRONGPASS");
-    const tenant = await logIn("tenant", "x").catch(() => "off");
-    expect(tenant).toBe(binary === VALKEY_SERVER ? "OK" : "off");
-    await logIn("default", "x");
-    await theirs.askOne("ACL", "SETUSER", "shop", ">secret");
-    expect(await logIn("shop", "secret")).toBe("OK");
-  });
+      );
+      const path = join(node.directory, "users.acl");
+      const words = [
+        "export",
+        join(node.directory, "unused.rdb"),
+        "--users",
+        path,
+        "--for",
+        target,
+      ];
+      const { code, printed } = await node.run([...words, "--port", node.port]);
+      expect(code).toBe(2);
+      expect(printed).toContain('user "shop": set its password again');
+      expect(printed).toContain(
+        'user "guest": it is off, because the server cannot enforce expire-at, ops-per-sec, -hello',
+      );
+      expect(printed).toContainEqual(expect.stringMatching(/^user "shop": it has lost .*json\.\*/));
+      const [port] = await freePorts(1);
+      const server = await startRedis(port, null, ["--aclfile", path], binary);
+      const theirs = openSession(port);
+      onTestFinished(async () => {
+        theirs.close();
+        await server.stop();
+      });
+      const commands = (await theirs.askOne("COMMAND", "LIST")) as string[];
+      const probes = ["shop", "reader", "odd"].flatMap((user) =>
+        commands.flatMap((command) =>
+          ["shop:1", "other"].flatMap((word) =>
+            [0, 1, 2, 3].map((count) => [
+              "ACL",
+              "DRYRUN",
+              user,
+              ...command.split("|"),
+              ...Array<string>(count).fill(word),
+            ]),
+          ),
+        ),
+      );
+      const [there, here] = [await theirs.ask(probes), await ours.ask(probes)];
+      expect(there.filter((reply) => reply === "OK").length).toBeGreaterThan(500);
+      const infos = await theirs.ask(commands.map((command) => ["COMMAND", "INFO", command]));
+      const countsKeys = new Set(
+        commands.filter((_, at) => JSON.stringify(infos[at]).includes("movablekeys")),
+      );
+      const gained = probes.filter(([, , , command], at) => {
+        // A denial is a string, and an error is about the number of arguments.
+        const denial = here[at];
+        if (there[at] !== "OK" || typeof denial !== "string" || denial === "OK") return false;
+        // Redis 7.0 and Valkey check no key of a PFMERGE without sources, whatever the rules are.
+        if (command === "pfmerge" && probes[at].length === 5) return false;
+        // With an invalid key count, Ferrite denies the request, and Redis refuses it when it runs.
+        return !(countsKeys.has(command) && denial.includes("key"));
+      });
+      expect(gained.map((words) => words.join(" "))).toEqual([]);
+      const allowed = [
+        "shop SET shop:1 v",
+        "shop COMMAND",
+        "reader GET other",
+        "reader SELECT 2",
+        "odd GET shop:1",
+      ];
+      expect(await theirs.ask(requests(...allowed.map((line) => `ACL DRYRUN ${line}`)))).toEqual(
+        allowed.map(() => "OK"),
+      );
+      expect(await theirs.askOne("ACL", "DRYRUN", "shop", "SYNC")).toContain("no permissions");
+      const logIn = (...credentials: string[]): Promise<unknown> =>
+        theirs.askOne("AUTH", ...credentials);
+      await expect(logIn("shop", "secret")).rejects.toThrow("WRONGPASS");
+      await expect(logIn("guest", "x")).rejects.toThrow("WRONGPASS");
+      const tenant = await logIn("tenant", "x").catch(() => "off");
+      expect(tenant).toBe(binary === VALKEY_SERVER ? "OK" : "off");
+      await logIn("default", "x");
+      await theirs.askOne("ACL", "SETUSER", "shop", ">secret");
+      expect(await logIn("shop", "secret")).toBe("OK");
+    },
+  );
 
   test("has a library that registers through Valkey's `server` only if it is for Valkey", async () => {
     await ours.ask([library("two", "server")]);

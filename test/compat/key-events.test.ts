@@ -69,7 +69,8 @@ describe.skipIf(missingRedis() !== null)("redis-server and Ferrite", () => {
     for (const [index, words] of requests.entries()) {
       ours.run(encodeWords(words));
       const actual = recorder.take();
-      if (isSame(expected[index], actual) || explainKeyEvents(words, expected[index], actual)) continue;
+      if (isSame(expected[index], actual) || explainKeyEvents(words, expected[index], actual))
+        continue;
       return [
         `seed ${seed}, classes ${classes}, request ${index}:`,
         ...requests.slice(Math.max(0, index - 12), index + 1).map(shown),

@@ -70,13 +70,18 @@ describe.skipIf(missingRedis() !== null)("redis-server and Ferrite", () => {
     ["sortedSets", 2],
     ["sortedSets", 3],
     ["streams", 2],
-  ] as const)("give the same replies to commands called from scripts (%s, RESP%d)", async (profile, protocol) => {
-    const theirs = await redis.target.open(protocol);
-    const ours = await new TableTarget().open(protocol);
-    const sequences = Array.from({ length: SEEDS }, (_, at) => sequence(FIRST_SEED + at, profile));
-    const result = await compareSequences(theirs, ours, { sequences, explain });
-    await theirs.close();
-    expect(result.differences).toEqual([]);
-    expect(result.compared).toBe(SEEDS * REQUESTS_PER_SEED);
-  });
+  ] as const)(
+    "give the same replies to commands called from scripts (%s, RESP%d)",
+    async (profile, protocol) => {
+      const theirs = await redis.target.open(protocol);
+      const ours = await new TableTarget().open(protocol);
+      const sequences = Array.from({ length: SEEDS }, (_, at) =>
+        sequence(FIRST_SEED + at, profile),
+      );
+      const result = await compareSequences(theirs, ours, { sequences, explain });
+      await theirs.close();
+      expect(result.differences).toEqual([]);
+      expect(result.compared).toBe(SEEDS * REQUESTS_PER_SEED);
+    },
+  );
 });

@@ -81,7 +81,12 @@ function valuesOf(evaluator: Evaluator): Values {
 }
 
 /** Returns a message for each unreported change, and for each report of an unchanged key. */
-function wrongReports(words: readonly string[], reported: KeyEvents, before: Values, after: Values): string[] {
+function wrongReports(
+  words: readonly string[],
+  reported: KeyEvents,
+  before: Values,
+  after: Values,
+): string[] {
   const command = words[0].toUpperCase();
   const hasChanged = (key: string): boolean => before.get(key) !== after.get(key);
   const changed = [...new Set([...before.keys(), ...after.keys()])].filter(hasChanged);
@@ -92,33 +97,38 @@ function wrongReports(words: readonly string[], reported: KeyEvents, before: Val
     (key) => key !== ALL_KEYS && !hasChanged(key) && !reported.events.includes(`expired ${key}`),
   );
   return [
-    ...(command in SILENT ? [] : unreported.map((key) => `${key} has changed, but was not reported`)),
+    ...(command in SILENT
+      ? []
+      : unreported.map((key) => `${key} has changed, but was not reported`)),
     ...(UNCONDITIONAL_WRITES.has(command)
       ? []
       : unchanged.map((key) => `${key} is unchanged, but was reported as changed`)),
   ];
 }
 
-test.each(PROFILES)("every changed key is reported, and every reported key has changed (%s)", (profile) => {
-  const recorder = new RecordedKeyEvents();
-  const evaluator = new Evaluator({ nowMs: () => NOW_MS, random: () => 0.5 });
-  evaluator.changes.changeListener = recorder;
-  let changes = 0;
-  for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
-    const generator = new CommandGenerator(new Prng(seed), profile);
-    evaluator.clear();
-    let before: Values = new Map();
-    for (let index = 0; index < REQUESTS_PER_SEED; index++) {
-      const words = generator.next();
-      recorder.take();
-      evaluator.run(encodeWords(words));
-      const reported = recorder.take();
-      const after = valuesOf(evaluator);
-      const where = `seed ${seed}, request ${index}: ${JSON.stringify(words).slice(0, 300)}`;
-      expect(wrongReports(words, reported, before, after), where).toEqual([]);
-      changes += reported.changed.length;
-      before = after;
+test.each(PROFILES)(
+  "every changed key is reported, and every reported key has changed (%s)",
+  (profile) => {
+    const recorder = new RecordedKeyEvents();
+    const evaluator = new Evaluator({ nowMs: () => NOW_MS, random: () => 0.5 });
+    evaluator.changes.changeListener = recorder;
+    let changes = 0;
+    for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
+      const generator = new CommandGenerator(new Prng(seed), profile);
+      evaluator.clear();
+      let before: Values = new Map();
+      for (let index = 0; index < REQUESTS_PER_SEED; index++) {
+        const words = generator.next();
+        recorder.take();
+        evaluator.run(encodeWords(words));
+        const reported = recorder.take();
+        const after = valuesOf(evaluator);
+        const where = `seed ${seed}, request ${index}: ${JSON.stringify(words).slice(0, 300)}`;
+        expect(wrongReports(words, reported, before, after), where).toEqual([]);
+        changes += reported.changed.length;
+        before = after;
+      }
     }
-  }
-  expect(changes).toBeGreaterThan(0);
-});
+    expect(changes).toBeGreaterThan(0);
+  },
+);

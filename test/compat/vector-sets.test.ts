@@ -29,25 +29,28 @@ describe.skipIf(missing !== null)("redis-server 8 and Ferrite", () => {
     await redis.stop();
   });
 
-  test.each([2, 3] as const)("give the same replies to vector set commands in RESP%i", async (protocol) => {
-    const theirs = await redis.target.open(protocol);
-    const ours = await new TableTarget().open(protocol);
-    for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
-      await Promise.all([theirs.clear(), ours.clear()]);
-      const requests = new VectorSetRequests(new Prng(seed));
-      const words = Array.from({ length: REQUESTS }, () => requests.next());
-      const encoded = words.map(encodeWords);
-      const [expected, actual] = [await theirs.exchange(encoded), await ours.exchange(encoded)];
-      for (const [index, reply] of expected.entries()) {
-        const about = `seed ${seed}, request ${index}: ${JSON.stringify(words[index].map(String))}`;
-        const isSearch = words[index][0] === "VSIM";
-        const [left, right] = [reply, actual[index]].map(nodeOf);
-        expect(isSearch ? byName(right) : right, about).toEqual(
-          matching(isSearch ? byName(left) : left, isSearch ? byName(right) : right),
-        );
+  test.each([2, 3] as const)(
+    "give the same replies to vector set commands in RESP%i",
+    async (protocol) => {
+      const theirs = await redis.target.open(protocol);
+      const ours = await new TableTarget().open(protocol);
+      for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
+        await Promise.all([theirs.clear(), ours.clear()]);
+        const requests = new VectorSetRequests(new Prng(seed));
+        const words = Array.from({ length: REQUESTS }, () => requests.next());
+        const encoded = words.map(encodeWords);
+        const [expected, actual] = [await theirs.exchange(encoded), await ours.exchange(encoded)];
+        for (const [index, reply] of expected.entries()) {
+          const about = `seed ${seed}, request ${index}: ${JSON.stringify(words[index].map(String))}`;
+          const isSearch = words[index][0] === "VSIM";
+          const [left, right] = [reply, actual[index]].map(nodeOf);
+          expect(isSearch ? byName(right) : right, about).toEqual(
+            matching(isSearch ? byName(left) : left, isSearch ? byName(right) : right),
+          );
+        }
       }
-    }
-  });
+    },
+  );
 
   test("hold the same data after Ferrite restores a DUMP payload of Redis", async () => {
     const theirs = await redis.target.open(2);

@@ -228,7 +228,9 @@ describe.skipIf(missing !== null)("Blocking commands match redis-server:", () =>
         history.push(shown(step, expected));
         if (isGenerated && hasRetryError(step, expected, blocked)) return;
         const replies = await ours.play(step, [...expected.keys()]);
-        expect([...history.slice(0, -1), shown(step, replies)].slice(-12)).toEqual(history.slice(-12));
+        expect([...history.slice(0, -1), shown(step, replies)].slice(-12)).toEqual(
+          history.slice(-12),
+        );
         for (const client of expected.keys()) blocked.delete(client);
       }
     } catch (error) {

@@ -28,7 +28,14 @@ it.each([
     const rules = ["on", ">sesame", "+ferrite.backup", "+ferrite.status", "+ping", "%R~*"];
     expect(await cluster.call(other, "ACL", "SETUSER", "backup", ...rules)).toBe("OK");
     const destination = join(cluster.directory, "kept/");
-    const words = ["backup", destination, "--archive", "1s", "--port", String(cluster.nodes[source].port)];
+    const words = [
+      "backup",
+      destination,
+      "--archive",
+      "1s",
+      "--port",
+      String(cluster.nodes[source].port),
+    ];
     const archive = spawn(process.execPath, [FERRITE, ...words, "--every", "2s", ...login], {
       env: { ...process.env, FERRITE_PASSWORD: login.length === 0 ? "" : "sesame" },
       stdio: ["ignore", "ignore", "pipe"],
@@ -36,7 +43,8 @@ it.each([
     onTestFinished(() => void archive.kill("SIGKILL"));
     let errorOutput = "";
     archive.stderr.on("data", (bytes: Buffer) => (errorOutput += bytes.toString()));
-    const names = (): readonly string[] => (existsSync(destination) ? readdirSync(destination) : []);
+    const names = (): readonly string[] =>
+      existsSync(destination) ? readdirSync(destination) : [];
     await until("there is a backup", () => names().some((name) => name.endsWith(".backup")));
 
     links.isolate(source);
@@ -49,7 +57,10 @@ it.each([
     );
     expect(errorOutput).toContain("CLUSTERDOWN this node knows no leader");
 
-    await until("the partitioned node rejects all requests", async () => (await cluster.call(source, "PING")) !== "PONG");
+    await until(
+      "the partitioned node rejects all requests",
+      async () => (await cluster.call(source, "PING")) !== "PONG",
+    );
     const backups = (): number => names().filter((name) => name.endsWith(".backup")).length;
     // One backup may already be in progress.
     const enough = backups() + 2;

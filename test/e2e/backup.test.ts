@@ -263,7 +263,9 @@ it(
     const recover = ["recover", "--from-survivor", ...cluster.flags(leader)];
     const found = await ferrite(...recover, "--find-slower-than-ms", "5000");
     const [, position] = /^too slow +(\S+): BITOP of user "default", /m.exec(found)!;
-    expect(found).toContain(`nothing was changed; --before ${position} recovers without these writes`);
+    expect(found).toContain(
+      `nothing was changed; --before ${position} recovers without these writes`,
+    );
     const recovery = await ferrite(
       ...recover,
       "--before",

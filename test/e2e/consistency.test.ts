@@ -235,18 +235,18 @@ describe("a follower whose two peers were killed", () => {
     });
   });
 
-  it.each(["lease", "linearizable", "session"])(
-    "fails the first %s read",
-    async (level) => {
-      await client.call("FERRITE.CONSISTENCY", level);
-      expect(errorText(await client.call("GET", "kept"))).toMatch(/^CLUSTERDOWN /);
-    },
-  );
+  it.each(["lease", "linearizable", "session"])("fails the first %s read", async (level) => {
+    await client.call("FERRITE.CONSISTENCY", level);
+    expect(errorText(await client.call("GET", "kept"))).toMatch(/^CLUSTERDOWN /);
+  });
 
   it("serves again when a peer returns, and has not applied the refused writes", async () => {
     cluster.spawn(others[0]);
     await cluster.ready(others[0]);
-    await until("a write is accepted", async () => (await other.call("SET", "again", "1")) === "OK");
+    await until(
+      "a write is accepted",
+      async () => (await other.call("SET", "again", "1")) === "OK",
+    );
     await client.call("FERRITE.CONSISTENCY", "linearizable");
     let found: RespValue = null;
     await until("a read is confirmed", async () => {

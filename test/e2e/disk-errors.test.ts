@@ -84,7 +84,10 @@ describe.skipIf(!canMount)("a disk that reports being full only at fsync", () =>
     thin.fill();
     for (let tries = 0; shortages.length === 0 && tries < 200; tries++) {
       write();
-      await until("the write is durable, or waits for space", () => durable === submitted || shortages.length > 0);
+      await until(
+        "the write is durable, or waits for space",
+        () => durable === submitted || shortages.length > 0,
+      );
     }
     expect(shortages).toEqual(["room"]);
     for (let more = 0; more < 60; more++) write();

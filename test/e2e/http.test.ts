@@ -172,7 +172,10 @@ describe("reloading certificates", () => {
     const file = join(cluster.directory, "certs", "node3.crt");
     writeFileSync(file, "spoiled");
     const [status, response] = await ask(2, "POST /admin/reload-certificates");
-    expect([status, response]).toEqual([409, { error: expect.stringContaining("cert") as unknown }]);
+    expect([status, response]).toEqual([
+      409,
+      { error: expect.stringContaining("cert") as unknown },
+    ]);
     expect(await cluster.call(2, "SET", "k", "still")).toBe("OK");
   });
 });

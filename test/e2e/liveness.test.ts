@@ -71,9 +71,7 @@ describe("a member", () => {
     const suspectedMs = await untilSeen(member, true);
     process.kill(cluster.pid(member), "SIGCONT");
     const clearedMs = await untilSeen(member, false);
-    report(
-      `suspected after ${suspectedMs.toFixed()} ms, forgiven after ${clearedMs.toFixed()} ms`,
-    );
+    report(`suspected after ${suspectedMs.toFixed()} ms, forgiven after ${clearedMs.toFixed()} ms`);
   });
 
   it("that is killed is suspected by all others, until it restarts", async () => {
@@ -145,7 +143,9 @@ it("A node that UDP cannot reach keeps working, and the others warn about it onc
   const [unusedPort] = await freePorts(1);
   cluster.spawn(member, { "gossip-announce": `127.0.0.1:${unusedPort}` });
   await cluster.ready(member);
-  await until("the others warn", () => others.every((node) => pingMessages(node).includes(warning)));
+  await until("the others warn", () =>
+    others.every((node) => pingMessages(node).includes(warning)),
+  );
   await untilSeen(member, false);
   expect(await cluster.call(member, "SET", "blocked", "yes")).toBe("OK");
   // A stall of the machine may cause a second warning, but only after a notice of recovery.

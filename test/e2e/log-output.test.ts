@@ -95,7 +95,9 @@ it.skipIf(!SmallDisk.isPossible())(
     );
     const lost = await node.lostLines();
     node.process.kill("SIGHUP");
-    await until("logging has resumed", () => /missing before[^]*SIGHUP/.test(readFileSync(logFile, "utf8")));
+    await until("logging has resumed", () =>
+      /missing before[^]*SIGHUP/.test(readFileSync(logFile, "utf8")),
+    );
     expect(await node.lostLines()).toBe(lost);
   },
 );

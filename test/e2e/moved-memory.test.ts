@@ -29,7 +29,9 @@ async function invalidations(preload: string): Promise<readonly string[]> {
 /** Fills and queries the semantic cache, with enough embeddings that their compact form exceeds one WebAssembly page. */
 async function useSemanticCache(address: string): Promise<void> {
   const post = async (path: string, number: number, fields: object): Promise<unknown> => {
-    const embedding = Array.from({ length: 4096 }, (_, dimension) => Math.sin(number * dimension + 1));
+    const embedding = Array.from({ length: 4096 }, (_, dimension) =>
+      Math.sin(number * dimension + 1),
+    );
     const body = JSON.stringify({ embedding, model_id: "m", ...fields });
     const headers = { "content-type": "application/json" };
     return await (await fetch(address + path, { method: "POST", headers, body })).json();
@@ -45,5 +47,7 @@ it("password hashing, large values and the semantic cache invalidate no V8 prote
 });
 
 it("canary: detaching an ArrayBuffer is detected", async () => {
-  expect(await invalidations(TRACE + MOVE)).toContain("Invalidating protector cell ArrayBufferDetaching");
+  expect(await invalidations(TRACE + MOVE)).toContain(
+    "Invalidating protector cell ArrayBufferDetaching",
+  );
 });

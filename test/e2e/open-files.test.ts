@@ -25,7 +25,9 @@ it("caps maxclients according to the open file limit, as Redis does", async () =
   expect(maxClients).toBeGreaterThan(50);
   expect(maxClients).toBeLessThan(OPEN_FILES_MAX / 2);
   await cluster.says(0, `maxclients is reduced to ${maxClients} because of the open file limit`);
-  expect(await cluster.call(0, "CONFIG", "SET", "maxclients", String(maxClients + 1))).toMatchObject({
+  expect(
+    await cluster.call(0, "CONFIG", "SET", "maxclients", String(maxClients + 1)),
+  ).toMatchObject({
     text: expect.stringContaining(
       `The operating system is not able to handle the specified number of clients, try with ${maxClients}`,
     ) as string,
@@ -43,7 +45,10 @@ it("still creates log segments after HTTP connections have used up all file desc
       idle.push(connect(httpPort, "127.0.0.1").on("error", () => undefined));
     }
     const descriptors = `/proc/${cluster.pid(0)}/fd`;
-    await until("no file descriptor is left", () => readdirSync(descriptors).length >= OPEN_FILES_MAX);
+    await until(
+      "no file descriptor is left",
+      () => readdirSync(descriptors).length >= OPEN_FILES_MAX,
+    );
     for (let at = 0; at < WRITES; at++) {
       expect(await client.call("SET", `key:${at}`, VALUE)).toBe("OK");
     }

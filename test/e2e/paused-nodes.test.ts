@@ -66,7 +66,8 @@ it("a node logs that it stalled because the operating system did not run it", as
   pauseNode(0);
   await pause(2000);
   resume(0);
-  const stallMessage = /"lateMs":\d{3,},.*stalled because the operating system did not run the process/;
+  const stallMessage =
+    /"lateMs":\d{3,},.*stalled because the operating system did not run the process/;
   await expect.poll(() => cluster.log(0)).toMatch(stallMessage);
   await cluster.caughtUp();
 });
@@ -185,7 +186,9 @@ describe.skipIf(machine === null)("a machine", () => {
     expect((refusal as RespError).text).toMatch(
       /^CLUSTERDOWN .* for 3[56]\d{5} ms, .*\(acl-max-staleness-ms\)$/,
     );
-    await until("the suspension is logged", () => /"suspendedMs":3[56]\d{5},/.test(cluster.log(SLEEPER)));
+    await until("the suspension is logged", () =>
+      /"suspendedMs":3[56]\d{5},/.test(cluster.log(SLEEPER)),
+    );
     for (const node of others) resume(node);
     await until("the node serves", async () => (await client.call("GET", "before")) === "sleep");
     client.close();

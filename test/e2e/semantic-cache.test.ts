@@ -118,7 +118,10 @@ it("answers-port serves ferrocache clients with ferrocache's response formats", 
 it("an invalidation deletes the matching entries on all nodes, whichever node inserted them", async () => {
   const namespace = { cache_scope: "stale" };
   const ids = await Promise.all(NODES.map((node) => insert(node, namespace)));
-  const [status, answer] = await ask(1, "POST /admin/invalidate", { ...namespace, threshold: 0.99 });
+  const [status, answer] = await ask(1, "POST /admin/invalidate", {
+    ...namespace,
+    threshold: 0.99,
+  });
   expect([status, answer["invalidated_count"]]).toEqual([200, 3]);
   expect((answer["uuids"] as readonly string[]).toSorted()).toEqual(ids.toSorted());
   await everywhere("they are gone", false, namespace);

@@ -140,13 +140,17 @@ it(
   },
 );
 
-it("pipelined slow writes succeed, although together they exceed the timeouts", { timeout: TEST_TIMEOUT_MS }, async () => {
-  const pipeline = [slowWrite("queued"), slowWrite("queued"), ["GET", "queued"]];
-  await expectOnlyDelays(async () =>
-    (await Promise.all(NODES.map((node) => errorsOf(node, pipeline)))).flat(),
-  );
-  for (const node of NODES) expect(await cluster.call(node, "GET", "queued")).toBe("6");
-});
+it(
+  "pipelined slow writes succeed, although together they exceed the timeouts",
+  { timeout: TEST_TIMEOUT_MS },
+  async () => {
+    const pipeline = [slowWrite("queued"), slowWrite("queued"), ["GET", "queued"]];
+    await expectOnlyDelays(async () =>
+      (await Promise.all(NODES.map((node) => errorsOf(node, pipeline)))).flat(),
+    );
+    for (const node of NODES) expect(await cluster.call(node, "GET", "queued")).toBe("6");
+  },
+);
 
 it("slow reads on the leader, or on all followers, cause no election", async () => {
   const leader = await cluster.leader();

@@ -145,9 +145,7 @@ async function checkUsers(users: readonly AclFileUser[]): Promise<string | null>
       .map((user) => user.describe())
       .join("\n"),
   );
-  return one === other
-    ? null
-    : `the saved file yields different users: ${one}\n${other}`;
+  return one === other ? null : `the saved file yields different users: ${one}\n${other}`;
 }
 
 /** Returns the users' lines with hashed passwords, or an error text. */
@@ -169,7 +167,8 @@ function checkErrors(
   const lines = text.split("\n");
   if (errors.length === 0) return "it is refused without a reason";
   for (const { lineNumber, message } of errors) {
-    if (!(lineNumber >= 0 && lineNumber <= lines.length)) return `line ${lineNumber} does not exist`;
+    if (!(lineNumber >= 0 && lineNumber <= lines.length))
+      return `line ${lineNumber} does not exist`;
     if (!/^[^\r\n]+$/.test(message)) return `not a one-line error: ${JSON.stringify(message)}`;
     if (message.includes(SECRET) && isOnlyInPasswordRules(lines[lineNumber - 1] ?? "")) {
       return `a password is echoed: ${message}`;
@@ -237,7 +236,8 @@ describe("A mutated ACL file", () => {
       (lineNumber: number, message: string): Parse =>
       () => ({ ok: false, errors: [{ lineNumber, message }] });
     const file = Buffer.from(`user default off\nuser a >${SECRET}\n`);
-    const found = async (read: Parse): Promise<string> => (await checkFile(read, file)).problem ?? "";
+    const found = async (read: Parse): Promise<string> =>
+      (await checkFile(read, file)).problem ?? "";
     expect(await found(() => JSON.parse("{"))).toMatch(/^it threw SyntaxError/);
     expect(await found(refusing(9, "bad"))).toBe("line 9 does not exist");
     expect(await found(refusing(2, ""))).toMatch(/^not a one-line error/);

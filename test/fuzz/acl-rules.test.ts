@@ -176,8 +176,10 @@ function checkAccepted(table: UserTable, { name, rules }: Change): string | null
   if (!read.ok) return `the user's line cannot be parsed: ${line}: ${read.errorText}`;
   const twin = copy.get(name);
   if (twin === undefined) return `the user's line names another user: ${line}`;
-  if (twin.describe() !== line) return `the user's line changes when it is parsed: ${twin.describe()}`;
-  if (decisionsOf(twin) !== decisionsOf(user)) return `the user's line gives different permissions: ${line}`;
+  if (twin.describe() !== line)
+    return `the user's line changes when it is parsed: ${twin.describe()}`;
+  if (decisionsOf(twin) !== decisionsOf(user))
+    return `the user's line gives different permissions: ${line}`;
   return null;
 }
 

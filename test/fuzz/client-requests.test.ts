@@ -122,9 +122,7 @@ describe("A node that receives malformed requests", () => {
       expect(rssBytes() - startRssBytes).toBeLessThan(RSS_GROWTH_BYTES_MAX);
     }
     const attackers = ROUNDS * CONNECTIONS;
-    report(
-      `${attackers} connections: ${answered} got a reply, ${closed} were closed by the node`,
-    );
+    report(`${attackers} connections: ${answered} got a reply, ${closed} were closed by the node`);
     report(`memory grew by ${Math.round((rssBytes() - startRssBytes) / MEBIBYTE)} MiB`);
     // Otherwise the mutations are too heavy or too light to test much.
     expect(answered).toBeGreaterThan(attackers / 4);

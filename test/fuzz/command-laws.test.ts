@@ -41,7 +41,11 @@ function scribble({ keyspace, nowMs }: WriteContext): void {
 
 const CANARIES: readonly (readonly [law: string, command: string, ...steps: Run[]])[] = [
   ["does not send exactly one reply", "append", runAppend, runAppend],
-  ["without a notification", "append", (context) => runAppend({ ...context, changed: () => undefined })],
+  [
+    "without a notification",
+    "append",
+    (context) => runAppend({ ...context, changed: () => undefined }),
+  ],
   ["changes a key but returns an error", "append", ({ reply }) => reply.error("ERR no"), runAppend],
   ["changes a key without an ACL check", "append", scribble],
   ["is a read that changes data", "get", scribble],

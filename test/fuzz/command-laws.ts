@@ -91,15 +91,18 @@ export class CommandLaws {
     const after = this.#values(atMs);
     const isError = reply.toString("latin1", 0, 1) === "-";
     if (!isError) this.succeeded.add(command.name);
-    if (readReply(reply)?.end !== reply.length) this.#breaks(request, "does not send exactly one reply");
-    if (hash !== null && keyspace.stateHash() !== hash) this.#breaks(request, "is a read that changes data");
+    if (readReply(reply)?.end !== reply.length)
+      this.#breaks(request, "does not send exactly one reply");
+    if (hash !== null && keyspace.stateHash() !== hash)
+      this.#breaks(request, "is a read that changes data");
     if (told.includes(ALL_KEYS)) return reply;
     for (const key of KEYS.filter((_, at) => before[at] !== after[at])) {
       // Even a failing write may delete a hash whose last field has expired.
       if (isError && !events.includes(`hexpired ${key}`))
         this.#breaks(request, "changes a key but returns an error");
       if (!told.includes(key)) this.#breaks(request, "changes a key without a notification");
-      if (!this.#writtenKeys(command).includes(key)) this.#breaks(request, "changes a key without an ACL check");
+      if (!this.#writtenKeys(command).includes(key))
+        this.#breaks(request, "changes a key without an ACL check");
     }
     return reply;
   }

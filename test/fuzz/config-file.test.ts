@@ -89,7 +89,8 @@ function checkFile(parse: Parse, content: string): { problem: string | null; ref
       const line = Number(match?.[1]);
       // A conflict between settings may be attributed to a default value.
       const hasValidSource = source === "default" || (line >= 1 && line <= lines);
-      if (!hasValidSource || text === "") return { problem: `a problem without a valid line or text: ${source}`, refused };
+      if (!hasValidSource || text === "")
+        return { problem: `a problem without a valid line or text: ${source}`, refused };
     }
     if (error.problems.length === 0) return { problem: "refused without a problem", refused };
     if (error.message.includes(PASSWORD) && isOnlyAfterRequirepass(content)) {
@@ -134,9 +135,15 @@ describe("A mutated configuration file", () => {
       };
     const crashing: Parse = () => JSON.parse("{");
     expect(checkFile(crashing, "a").problem).toMatch(/^threw SyntaxError/);
-    expect(checkFile(refusing(`${FILE}:9`, "bad"), "a\nb").problem).toMatch(/^a problem without a valid line or text/);
-    expect(checkFile(refusing("somewhere", "bad"), "a").problem).toMatch(/^a problem without a valid line or text/);
-    expect(checkFile(refusing(`${FILE}:1`, "no hunter2"), "a").problem).toBe("a password is echoed");
+    expect(checkFile(refusing(`${FILE}:9`, "bad"), "a\nb").problem).toMatch(
+      /^a problem without a valid line or text/,
+    );
+    expect(checkFile(refusing("somewhere", "bad"), "a").problem).toMatch(
+      /^a problem without a valid line or text/,
+    );
+    expect(checkFile(refusing(`${FILE}:1`, "no hunter2"), "a").problem).toBe(
+      "a password is echoed",
+    );
     const slow: Parse = () => {
       const untilMs = threadMs() + PARSE_MS_MAX + 10;
       while (threadMs() < untilMs);

@@ -174,7 +174,9 @@ describe("A node with a corrupt data directory", () => {
   test("canary: detects wrong data, unexplained loss, and a refusal that names no file or changes files", () => {
     const damage = { what: "nothing", files: whole };
     expect(checkOutcome(damage, { kind: "started", count: -1 })).toBe("wrong data");
-    expect(checkOutcome(damage, { kind: "started", count: WRITES - 1 })).toMatch(/^1 writes were cut/);
+    expect(checkOutcome(damage, { kind: "started", count: WRITES - 1 })).toMatch(
+      /^1 writes were cut/,
+    );
     expect(checkOutcome(damage, { kind: "refused", log: "it does not work" })).toMatch(
       /^no file is named/,
     );

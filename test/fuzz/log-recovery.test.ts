@@ -87,7 +87,8 @@ function checkRecovery(known: KnownLog, damage: Damage, open: Open): string | nu
     return checkRefusal(error, directory, damage.files);
   }
   const isLast = isDeepStrictEqual(state, known.states.at(-1));
-  if (!isLast && !hasLostBytes(known.files, damage.files)) return "the log was cut without a torn write";
+  if (!isLast && !hasLostBytes(known.files, damage.files))
+    return "the log was cut without a torn write";
   if (!known.states.some((one) => isDeepStrictEqual(one, state))) {
     return `a state that never existed: ${state.entries.length} entries`;
   }
@@ -143,7 +144,9 @@ describe("A corrupt log", () => {
 
   test("canary: detects altered data with a valid checksum", () => {
     const files = withForgedRecord(known.files);
-    expect(checkRecovery(known, { what: "forged", files }, openReally)).toMatch(/cut|never existed/);
+    expect(checkRecovery(known, { what: "forged", files }, openReally)).toMatch(
+      /cut|never existed/,
+    );
   });
 
   test("canary: detects a recovery that loses an entry, deletes a file, or changes files when it refuses", () => {

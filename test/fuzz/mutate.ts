@@ -37,7 +37,8 @@ function flipBits(bytes: Buffer, random: Prng): Buffer {
 
 function setByte(bytes: Buffer, random: Prng): Buffer {
   const copy = Buffer.from(bytes);
-  if (copy.length > 0) copy[randomOffset(copy, random)] = random.pick([0, 1, 0x7f, 0x80, 0xff, 0x2a]);
+  if (copy.length > 0)
+    copy[randomOffset(copy, random)] = random.pick([0, 1, 0x7f, 0x80, 0xff, 0x2a]);
   return copy;
 }
 
@@ -68,7 +69,8 @@ function copyRange(bytes: Buffer, random: Prng): Buffer {
   return copy;
 }
 
-const truncate: Mutator = (bytes, random) => Buffer.from(bytes.subarray(0, randomOffset(bytes, random)));
+const truncate: Mutator = (bytes, random) =>
+  Buffer.from(bytes.subarray(0, randomOffset(bytes, random)));
 
 const extend: Mutator = (bytes, random) => {
   const length = 1 + random.below(random.pick([1, 64, 5000]));
@@ -128,7 +130,12 @@ export function mutateStream(bytes: Buffer, random: Prng, tokens: readonly strin
   for (let count = 1 + random.below(4); count > 0; count--) {
     if (tokens.length > 0 && random.oneIn(2)) {
       const token = Buffer.from(random.pick(tokens), "latin1");
-      mutated = spliced(mutated, randomOffset(mutated, random), random.below(token.length + 1), token);
+      mutated = spliced(
+        mutated,
+        randomOffset(mutated, random),
+        random.below(token.length + 1),
+        token,
+      );
     } else {
       mutated = random.pick(STREAM_MUTATORS)(mutated, random);
     }

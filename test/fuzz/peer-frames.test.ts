@@ -56,7 +56,10 @@ function decode(pieces: readonly Buffer[], read: Read): Decoded[] {
 }
 
 /** Decodes the bytes. `problem` describes a violation, or is null. */
-function checkFrames(pieces: readonly Buffer[], read: Read): { problem: string | null; frames: number } {
+function checkFrames(
+  pieces: readonly Buffer[],
+  read: Read,
+): { problem: string | null; frames: number } {
   let decoded: Decoded[];
   try {
     decoded = decode(pieces, read);
@@ -68,7 +71,10 @@ function checkFrames(pieces: readonly Buffer[], read: Read): { problem: string |
       const [again] = decode([encode(payload, senderTimeMs)], readPayload);
       expect(again).toEqual({ payload, senderTimeMs });
     } catch (error) {
-      return { problem: `the message cannot be encoded again: ${String(error)}`, frames: decoded.length };
+      return {
+        problem: `the message cannot be encoded again: ${String(error)}`,
+        frames: decoded.length,
+      };
     }
   }
   return { problem: null, frames: decoded.length };
@@ -128,6 +134,8 @@ describe("The peer frame decoder", () => {
       requestId: 1,
       count: -1,
     });
-    expect(checkFrames([samples[0]], inventive).problem).toMatch(/^the message cannot be encoded again/);
+    expect(checkFrames([samples[0]], inventive).problem).toMatch(
+      /^the message cannot be encoded again/,
+    );
   });
 });

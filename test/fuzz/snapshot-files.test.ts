@@ -66,7 +66,8 @@ async function checkOpening(known: Known, damage: Damage, open: Open): Promise<s
     const opened = await open(directory);
     const newest = newestIndex(damage.files);
     const meta = opened.latest();
-    if (meta === null) return newest === null ? null : "no snapshot is returned although one exists";
+    if (meta === null)
+      return newest === null ? null : "no snapshot is returned although one exists";
     if (meta.index !== newest) return `snapshot ${meta.index} in place of ${newest}`;
     const body = known.bodies.get(meta.index);
     if (body === undefined) return `a snapshot that was never stored: ${meta.index}`;
@@ -96,7 +97,9 @@ describe("A corrupt snapshot directory", () => {
 
   test("returns the newest snapshot from the intact fixture", async () => {
     expect(known.files.size).toBe(BODY_BYTES.length);
-    expect(await checkOpening(known, { what: "nothing", files: known.files }, openReally)).toBeNull();
+    expect(
+      await checkOpening(known, { what: "nothing", files: known.files }, openReally),
+    ).toBeNull();
   });
 
   test("is refused with the file's name, or returns the stored bytes", async () => {
@@ -128,7 +131,9 @@ describe("A corrupt snapshot directory", () => {
     bytes.writeUInt32LE(crc32(bytes.subarray(checksumsAt, trailerAt)), trailerAt + 16);
     bytes.writeUInt32LE(crc32(bytes.subarray(trailerAt, trailerAt + 24)), trailerAt + 24);
     const files = new Map([...known.files, [name, bytes]]);
-    expect(await checkOpening(known, { what: "forged", files }, openReally)).toBe("the body differs");
+    expect(await checkOpening(known, { what: "forged", files }, openReally)).toBe(
+      "the body differs",
+    );
   });
 
   test("canary: detects a store that skips a corrupt snapshot", async () => {
@@ -138,6 +143,8 @@ describe("A corrupt snapshot directory", () => {
       rmSync(join(directory, name));
       return await openReally(directory);
     };
-    expect(await checkOpening(known, { what: "cut", files }, lenient)).toMatch(/^snapshot 20 in place/);
+    expect(await checkOpening(known, { what: "cut", files }, lenient)).toMatch(
+      /^snapshot 20 in place/,
+    );
   });
 });

@@ -27,18 +27,21 @@ describe("ReplyCounter", () => {
     "+OK\r\n$3\r\n\r\nx\r\n$-1\r\n:1\r\n:0\r\n-ERR no\r\n$0\r\n\r\n_\r\n*0\r\n*2\r\n*1\r\n$1\r\na\r\n*-1\r\n:0\r\n",
   );
 
-  test.each([stream.length, 7, 2, 1])("counts replies that arrive in chunks of %i bytes", (chunkBytes) => {
-    const counter = new ReplyCounter();
-    let replies = 0;
-    for (let at = 0; at < stream.length; at += chunkBytes) {
-      const chunk = stream.subarray(at, at + chunkBytes);
-      replies += counter.push(chunk, chunk.length);
-    }
-    expect(replies).toBe(11);
-    expect(counter.errorReplies).toBe(1);
-    expect(counter.endedWithZero).toBe(true);
-    expect(counter.firstError).toBe("ERR no");
-  });
+  test.each([stream.length, 7, 2, 1])(
+    "counts replies that arrive in chunks of %i bytes",
+    (chunkBytes) => {
+      const counter = new ReplyCounter();
+      let replies = 0;
+      for (let at = 0; at < stream.length; at += chunkBytes) {
+        const chunk = stream.subarray(at, at + chunkBytes);
+        replies += counter.push(chunk, chunk.length);
+      }
+      expect(replies).toBe(11);
+      expect(counter.errorReplies).toBe(1);
+      expect(counter.endedWithZero).toBe(true);
+      expect(counter.firstError).toBe("ERR no");
+    },
+  );
 
   test("does not count an incomplete reply", () => {
     const half = Buffer.from("$3\r\nab");

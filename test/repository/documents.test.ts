@@ -24,7 +24,11 @@ function anchorsOf(page: string): readonly string[] {
   });
 }
 
-function linkResolves(from: string, target: string, read: (path: string) => string | null): boolean {
+function linkResolves(
+  from: string,
+  target: string,
+  read: (path: string) => string | null,
+): boolean {
   if (/^[a-z]+:/.test(target)) return true;
   const [path = "", anchor] = target.split("#");
   const page = read(path === "" ? from : normalize(join(dirname(from), path)));
@@ -47,7 +51,9 @@ function readPage(path: string): string | null {
 }
 
 test.each(pages)("%s has no broken links", (path) => {
-  const broken = linksOf(readPage(path) ?? "").filter((link) => !linkResolves(path, link, readPage));
+  const broken = linksOf(readPage(path) ?? "").filter(
+    (link) => !linkResolves(path, link, readPage),
+  );
   expect(broken).toEqual([]);
 });
 

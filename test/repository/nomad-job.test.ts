@@ -103,7 +103,10 @@ describe.skipIf(nomad === null)("The Nomad job", () => {
   ])("passes maxdisk=%s to the nodes", async (maxdisk, maxDiskBytes) => {
     const { Templates } = await taskOf(`maxdisk=${maxdisk}`);
     const template = Templates.find(({ DestPath }) => DestPath.endsWith("/ferrite.conf"));
-    const file = { path: "ferrite.conf", content: filledIn(template!.EmbeddedTmpl, TASK_ENVIRONMENT) };
+    const file = {
+      path: "ferrite.conf",
+      content: filledIn(template!.EmbeddedTmpl, TASK_ENVIRONMENT),
+    };
     const host = { hostname: "n", workingDirectory: "/", isTerminal: false };
     expect(parseConfig({ file }, host).config).toMatchObject({ maxDiskBytes });
   });
@@ -151,7 +154,10 @@ describe.skipIf(nomad === null)("The Nomad job", () => {
     const textOf = (id: number, file: string): string =>
       groups[id].Tasks[0].Templates.find(({ DestPath }) => DestPath.endsWith(file))!.EmbeddedTmpl;
     const configOf = (id: number): unknown => {
-      const file = { path: "ferrite.conf", content: filledIn(textOf(id, "/ferrite.conf"), TASK_ENVIRONMENT) };
+      const file = {
+        path: "ferrite.conf",
+        content: filledIn(textOf(id, "/ferrite.conf"), TASK_ENVIRONMENT),
+      };
       const host = { hostname: "n", workingDirectory: "/", isTerminal: false };
       return parseConfig({ file }, host).config;
     };
@@ -217,11 +223,14 @@ describe.skipIf(nomad === null)("The Nomad job", () => {
 });
 
 describe("The scripts for Vault and volumes", () => {
-  it.each(SCRIPTS)("%s prints its usage for --help and when run without arguments", async (script) => {
-    const asked = await runProgram(script, ["--help"]);
-    expect(asked).toMatchObject({ exitCode: 0, output: expect.stringContaining("Usage:") });
-    expect(await runProgram(script, [])).toMatchObject({ exitCode: 1, output: asked.output });
-  });
+  it.each(SCRIPTS)(
+    "%s prints its usage for --help and when run without arguments",
+    async (script) => {
+      const asked = await runProgram(script, ["--help"]);
+      expect(asked).toMatchObject({ exitCode: 0, output: expect.stringContaining("Usage:") });
+      expect(await runProgram(script, [])).toMatchObject({ exitCode: 1, output: asked.output });
+    },
+  );
 
   it.each(["ferrite-1", "ferrite-s1-0", "ferrite-west-0"])(
     "refuse a client named like the node %s",

@@ -80,13 +80,16 @@ describe("The package", () => {
 describe("The package's launcher", () => {
   const program = join(repository, "scripts/package/ferrite.cjs");
 
-  test.each(["0.12.18", "18.20.8"])("names the required version when run on Node.js %s", (version) => {
-    const pretend = `Object.defineProperty(process.versions, "node", { value: "${version}" });`;
-    const script = `${pretend} require(${JSON.stringify(program)});`;
-    const { status, stderr } = spawnSync(process.execPath, ["-e", script], { encoding: "utf8" });
-    expect(stderr).toContain(`this is Node.js ${version}; Ferrite needs 26 or newer`);
-    expect(status).toBe(1);
-  });
+  test.each(["0.12.18", "18.20.8"])(
+    "names the required version when run on Node.js %s",
+    (version) => {
+      const pretend = `Object.defineProperty(process.versions, "node", { value: "${version}" });`;
+      const script = `${pretend} require(${JSON.stringify(program)});`;
+      const { status, stderr } = spawnSync(process.execPath, ["-e", script], { encoding: "utf8" });
+      expect(stderr).toContain(`this is Node.js ${version}; Ferrite needs 26 or newer`);
+      expect(status).toBe(1);
+    },
+  );
 
   test("reports that it was installed without being compiled", () => {
     tree.write("scripts/package/ferrite.cjs", readFileSync(program, "utf8"));

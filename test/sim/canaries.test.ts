@@ -17,14 +17,11 @@ const KNOWN_SEEDS: Readonly<Record<string, number | undefined>> = {
 };
 
 describe("the simulated cluster", () => {
-  it.each(Object.entries(CANARIES))(
-    "detects the planted defect %s",
-    async (name, canary) => {
-      const all = Array.from({ length: SEEDS_MAX }, (_, at) => at + 1);
-      for (const seed of new Set([KNOWN_SEEDS[name] ?? 1, ...all])) {
-        if ((await simulate({ seed, canary })).problems.length > 0) return;
-      }
-      expect.fail(`${SEEDS_MAX} seeds did not catch it`);
-    },
-  );
+  it.each(Object.entries(CANARIES))("detects the planted defect %s", async (name, canary) => {
+    const all = Array.from({ length: SEEDS_MAX }, (_, at) => at + 1);
+    for (const seed of new Set([KNOWN_SEEDS[name] ?? 1, ...all])) {
+      if ((await simulate({ seed, canary })).problems.length > 0) return;
+    }
+    expect.fail(`${SEEDS_MAX} seeds did not catch it`);
+  });
 });

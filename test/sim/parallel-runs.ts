@@ -92,7 +92,12 @@ function runPiece(
     child.on("exit", (code, signal) => {
       running.delete(child);
       if (tally !== null) resolve(tally);
-      else reject(new Error(`the process with seeds from ${from} exited without results: ${signal ?? code}`));
+      else
+        reject(
+          new Error(
+            `the process with seeds from ${from} exited without results: ${signal ?? code}`,
+          ),
+        );
     });
   });
 }

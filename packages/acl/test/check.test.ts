@@ -47,7 +47,14 @@ describe("commands", () => {
         ["+select|0", "+select|Ten"],
         firstArgument === undefined ? { command: "select" } : { command: "select", firstArgument },
       );
-    expect([verdictFor("0"), verdictFor("tEN"), verdictFor("1"), verdictFor("00"), verdictFor("0\0x"), verdictFor("")]).toEqual([
+    expect([
+      verdictFor("0"),
+      verdictFor("tEN"),
+      verdictFor("1"),
+      verdictFor("00"),
+      verdictFor("0\0x"),
+      verdictFor(""),
+    ]).toEqual([
       Verdict.Allowed,
       Verdict.Allowed,
       Verdict.Command,
@@ -104,11 +111,14 @@ describe("keys", () => {
     [["%R~*"], "", Read, Verdict.Key],
     [[], "x", Read, Verdict.Key],
     [["~"], "", Read, Verdict.Allowed],
-  ])("with %j, key %j with access %i gets verdict %i (F21, F36)", (rules, key, access, expected) => {
-    expect(verdict(["+get", ...rules], { command: "get", keys: [key], access: [access] })).toBe(
-      expected,
-    );
-  });
+  ])(
+    "with %j, key %j with access %i gets verdict %i (F21, F36)",
+    (rules, key, access, expected) => {
+      expect(verdict(["+get", ...rules], { command: "get", keys: [key], access: [access] })).toBe(
+        expected,
+      );
+    },
+  );
 
   it("are binary: they may contain newlines, NUL bytes and invalid UTF-8 (D10)", () => {
     const key = "app:\n\0\xff\xfe";

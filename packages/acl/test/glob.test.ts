@@ -70,11 +70,14 @@ describe("A glob pattern", () => {
     ["app", "apple", 4],
     ["*ab", "xxab", 6],
     ["a[bc]", "ac", 4],
-  ])("%s on %s is charged to a script as %i comparisons, the same in every version", (pattern, text, looks) => {
-    const glob = new Glob(Buffer.from(pattern));
-    glob.matches(Buffer.from(text), 0, text.length);
-    expect(glob.looks).toBe(looks);
-  });
+  ])(
+    "%s on %s is charged to a script as %i comparisons, the same in every version",
+    (pattern, text, looks) => {
+      const glob = new Glob(Buffer.from(pattern));
+      glob.matches(Buffer.from(text), 0, text.length);
+      expect(glob.looks).toBe(looks);
+    },
+  );
 
   test("S11: takes steps in proportion to pattern times text, however many stars it has", () => {
     let steps = 0;

@@ -8,7 +8,12 @@ const COMMIT_UPDATE = append({ ...ENVELOPE, previousIndex: 1, previousTerm: 1, c
 
 /** Returns a follower that has acknowledged the first entry from `b`. */
 function follower(): Bench {
-  const first = append({ ...ENVELOPE, previousIndex: 0, previousTerm: 0, entries: [entryOf(1, 1)] });
+  const first = append({
+    ...ENVELOPE,
+    previousIndex: 0,
+    previousTerm: 0,
+    entries: [entryOf(1, 1)],
+  });
   return new Bench({ id: "a" }).step(first).forget();
 }
 

@@ -59,15 +59,18 @@ describe("paper 5.2: leader election", () => {
     expect(node.hardStates.at(-1)).toMatchObject({ term: 1, vote: "a" });
   });
 
-  test.each([3, 10])("a single voter is elected even if a write takes %i election timeouts", (slow) => {
-    const node = new Bench({ id: "a", voters: ["a"] });
-    node.holdWrites = true;
-    node.tickUntilCampaign();
-    for (let writes = 0; writes < 10 && node.core.role() !== "leader"; writes += 1) {
-      node.tick(slow * ELECTION_TICKS).persistOldest();
-    }
-    expect(node.core.role()).toBe("leader");
-  });
+  test.each([3, 10])(
+    "a single voter is elected even if a write takes %i election timeouts",
+    (slow) => {
+      const node = new Bench({ id: "a", voters: ["a"] });
+      node.holdWrites = true;
+      node.tickUntilCampaign();
+      for (let writes = 0; writes < 10 && node.core.role() !== "leader"; writes += 1) {
+        node.tick(slow * ELECTION_TICKS).persistOldest();
+      }
+      expect(node.core.role()).toBe("leader");
+    },
+  );
 
   test("a candidate's timeout returns to normal once its own vote is persisted in time", () => {
     const node = new Bench({ id: "a" });

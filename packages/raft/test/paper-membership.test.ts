@@ -243,7 +243,9 @@ describe("paper 6 and thesis 4: membership", () => {
     { name: "an id above 255 bytes", configuration: simpleConfiguration(["x".repeat(256)]) },
     {
       name: "more than 255 voters",
-      configuration: simpleConfiguration(Array.from({ length: 256 }, (_, position) => `n${position}`)),
+      configuration: simpleConfiguration(
+        Array.from({ length: 256 }, (_, position) => `n${position}`),
+      ),
     },
     {
       name: "a future learner that is not leaving",

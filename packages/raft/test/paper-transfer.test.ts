@@ -52,12 +52,15 @@ describe("thesis 3.10: leadership transfer", () => {
     expect(leader.core.status().transferTarget).toBe("c");
   });
 
-  test.each(["a", "d", "nobody"])("a transfer to %s is refused, because it cannot take over", (target) => {
-    const leader = new Bench({ id: "a", voters: ["a", "b", "c"], learners: ["d"] }).makeLeader();
-    leader.acknowledge("d");
-    expect(leader.core.transferLeadership(target)).toBe(false);
-    expect(leader.core.status().transferTarget).toBeNull();
-  });
+  test.each(["a", "d", "nobody"])(
+    "a transfer to %s is refused, because it cannot take over",
+    (target) => {
+      const leader = new Bench({ id: "a", voters: ["a", "b", "c"], learners: ["d"] }).makeLeader();
+      leader.acknowledge("d");
+      expect(leader.core.transferLeadership(target)).toBe(false);
+      expect(leader.core.status().transferTarget).toBeNull();
+    },
+  );
 
   test("a transfer is refused by a single voter and by a follower", () => {
     expect(new Bench({ id: "a", voters: ["a"] }).tick().core.transferLeadership()).toBe(false);

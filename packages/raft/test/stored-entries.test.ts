@@ -81,21 +81,24 @@ describe("the terms of compacted entries", () => {
     return log;
   }
 
-  it.each([1, 2, 3, 6])("match the original log when it is compacted %i entries at a time", (step) => {
-    const log = logOf([1, 2, 2, 2, 4, 5]);
-    const forgotten = new ForgottenTerms(START);
-    for (let index = START.index + step; index <= log.lastIndex; index += step) {
-      forgotten.keep(log, index);
-    }
-    for (let index = 0; index < 11; index += 1) {
-      expect(forgotten.termAt(index)).toBe(log.termAt(index));
-      for (let term = 0; term < 7; term += 1) {
-        expect(forgotten.lastIndexOfTermAtMost(index, term)).toBe(
-          log.lastIndexOfTermAtMost(index, term),
-        );
+  it.each([1, 2, 3, 6])(
+    "match the original log when it is compacted %i entries at a time",
+    (step) => {
+      const log = logOf([1, 2, 2, 2, 4, 5]);
+      const forgotten = new ForgottenTerms(START);
+      for (let index = START.index + step; index <= log.lastIndex; index += step) {
+        forgotten.keep(log, index);
       }
-    }
-  });
+      for (let index = 0; index < 11; index += 1) {
+        expect(forgotten.termAt(index)).toBe(log.termAt(index));
+        for (let term = 0; term < 7; term += 1) {
+          expect(forgotten.lastIndexOfTermAtMost(index, term)).toBe(
+            log.lastIndexOfTermAtMost(index, term),
+          );
+        }
+      }
+    },
+  );
 
   it("are limited to forgottenTermsMax", () => {
     const log = logOf(Array.from({ length: forgottenTermsMax + 2 }, (_, at) => at + 2));

@@ -55,7 +55,9 @@ export async function compareGets(
   const other = await startSingleFerrite(folder);
   try {
     const [otherPort] = other.ports;
-    await whilePaused(() => fillForGets(otherPort, plainKeys).then(() => perSecond(otherPort, GETS_MS)));
+    await whilePaused(() =>
+      fillForGets(otherPort, plainKeys).then(() => perSecond(otherPort, GETS_MS)),
+    );
     const ours = (): Promise<number> => perSecond(port, ROUND_MS);
     const theirs = (): Promise<number> => whilePaused(() => perSecond(otherPort, ROUND_MS));
     const ratios: number[] = [];

@@ -22,7 +22,9 @@ export function embeddingAt({ dimensions, numbers }: Embeddings, index: number):
 
 export function makeEmbeddings(dimensions: number, count: number): Embeddings {
   const random = randomNumbers(SEED);
-  const directions = Float32Array.from({ length: DIRECTIONS * dimensions }, () => nearNormal(random));
+  const directions = Float32Array.from({ length: DIRECTIONS * dimensions }, () =>
+    nearNormal(random),
+  );
   const numbers = new Float32Array(count * dimensions);
   const meaning = new Float32Array(DIRECTIONS);
   const noise = NOISE * Math.sqrt(DIRECTIONS);

@@ -104,7 +104,9 @@ try {
   );
   console.log(`|---|${"---:|".repeat(7)}`);
   await step(node, "no answers", () => gets(port));
-  await step(node, "written", () => forAll(port, insertion).then(() => untilIndexed(port, entries)));
+  await step(node, "written", () =>
+    forAll(port, insertion).then(() => untilIndexed(port, entries)),
+  );
   await step(node, "being put in order", () => gets(port));
   const toEmpty = await compareGets(port, mkdtempSync(join(folder, "other-")), 0);
   const toFull = await compareGets(port, mkdtempSync(join(folder, "other-")), entries);

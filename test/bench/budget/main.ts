@@ -100,7 +100,8 @@ const seconds = Number(values.seconds);
 const ids = positionals.length === 0 ? DEFAULT_ROWS : positionals;
 const rows = ids.map((id) => {
   const row = allRows.find((candidate) => candidate.id === id);
-  if (row?.ours.peer !== "ferrite") throw new BenchError(`no row that measures a Ferrite cluster is called ${id}`);
+  if (row?.ours.peer !== "ferrite")
+    throw new BenchError(`no row that measures a Ferrite cluster is called ${id}`);
   return row;
 });
 

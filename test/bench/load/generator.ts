@@ -186,7 +186,9 @@ export class Generator {
     lane.repliesLeft = isFullUnit ? unit.replyCount : commands;
     lane.sentMs = performance.now();
     lane.socket.write(
-      isFullUnit ? unit.bytes : unit.bytes.subarray(0, (unit.bytes.length / unit.operations) * commands),
+      isFullUnit
+        ? unit.bytes
+        : unit.bytes.subarray(0, (unit.bytes.length / unit.operations) * commands),
     );
   }
 

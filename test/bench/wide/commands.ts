@@ -47,7 +47,8 @@ const ranks = (size: number) =>
     ...add(["ZADD", key], size, (n) => [drawn(n, 1e6), member(n + (at * size) / 2)]),
   ]);
 const coordinates = (n: number): Words => [10 + drawn(n, 9973) / 5000, 50 + drawn(n, 9967) / 5000];
-const geoMembers = (size: number) => add(["GEOADD", "g"], size, (n) => [...coordinates(n), member(n)]);
+const geoMembers = (size: number) =>
+  add(["GEOADD", "g"], size, (n) => [...coordinates(n), member(n)]);
 const bitmaps = (size: number): Words[] =>
   ["a", "b"].map((key, at) => ["SET", key, noise(size, at)]);
 const counters = (size: number) =>

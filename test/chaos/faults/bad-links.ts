@@ -23,12 +23,16 @@ export const badLinks: readonly FaultKind[] = [
     aim: (aim) => {
       const delayMs = drawMs(aim.random, DELAY_MIN_MS, DELAY_MAX_MS);
       const jitterMs = drawMs(aim.random, 0, delayMs);
-      return badLink(aim, `delayed by ${delayMs} to ${delayMs + jitterMs} ms`, { delayMs, jitterMs });
+      return badLink(aim, `delayed by ${delayMs} to ${delayMs + jitterMs} ms`, {
+        delayMs,
+        jitterMs,
+      });
     },
   },
   {
     name: "line-thin",
-    missing: ({ network }) => (network.can.has("rate") ? null : "this network cannot limit bandwidth"),
+    missing: ({ network }) =>
+      network.can.has("rate") ? null : "this network cannot limit bandwidth",
     aim: (aim) => {
       const bytesPerMs = aim.random.between(THIN_MIN_BYTES_PER_MS, THIN_MAX_BYTES_PER_MS);
       return badLink(aim, `limited to ${bytesPerMs} kB/s`, { bytesPerMs });
@@ -36,7 +40,8 @@ export const badLinks: readonly FaultKind[] = [
   },
   {
     name: "line-resets",
-    missing: ({ network }) => (network.can.has("reset") ? null : "this network cannot reset connections"),
+    missing: ({ network }) =>
+      network.can.has("reset") ? null : "this network cannot reset connections",
     aim: ({ machines, random }) => {
       const node = random.pick(machines.nodeIndexes);
       return {

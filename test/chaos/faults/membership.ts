@@ -123,7 +123,9 @@ async function votesAgain(
     await pause(ASK_AGAIN_MS);
   }
   const name = machines.name(node);
-  throw new Error(`${name} did not become a stable voter within ${RETURN_TIMEOUT_MS} ms; last: ${role}`);
+  throw new Error(
+    `${name} did not become a stable voter within ${RETURN_TIMEOUT_MS} ms; last: ${role}`,
+  );
 }
 
 /**

@@ -56,7 +56,10 @@ test("invalidates the client-side cache after a write through another node", asy
   await reader.connect();
   const writer = await connect(0);
   await writer.set("nr:cached", "old");
-  await eventually("the first value at the reader", async () => (await reader.get("nr:cached")) === "old");
+  await eventually(
+    "the first value at the reader",
+    async () => (await reader.get("nr:cached")) === "old",
+  );
   const hits = cache.stats().hitCount;
   expect(await reader.get("nr:cached")).toBe("old");
   expect(cache.stats().hitCount).toBe(hits + 1);

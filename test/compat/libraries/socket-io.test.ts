@@ -71,7 +71,9 @@ test("messages to a room reach its members at all servers, in order", async () =
   await guest(chats[1].url, "garden", elsewhere);
   const messages = Array.from({ length: 50 }, (_, at) => `word ${at}`);
   for (const text of messages) chats[0].server.to("kitchen").emit("said", text);
-  await eventually("all messages are received", () => received.every((texts) => texts.length === messages.length));
+  await eventually("all messages are received", () =>
+    received.every((texts) => texts.length === messages.length),
+  );
   expect(received).toEqual([messages, messages, messages]);
   expect(elsewhere).toEqual([]);
   const sockets = await chats[2].server.in("kitchen").fetchSockets();
@@ -94,6 +96,8 @@ test("with ioredis's Cluster, every server is counted once, also after the leade
     await expect.poll(counts, { timeout: 30_000 }).toEqual([3, 3, 3]);
     for (const { server } of chats) expect(await server.in("hall").fetchSockets()).toHaveLength(3);
     chats[0].server.to("hall").emit("said", phase);
-    await eventually("all messages are received", () => received.every((texts) => texts.at(-1) === phase));
+    await eventually("all messages are received", () =>
+      received.every((texts) => texts.at(-1) === phase),
+    );
   }
 });

@@ -62,7 +62,10 @@ it("clients work unmodified, and see no error while slots move", async () => {
   const everyClientFinishesARound = async (): Promise<void> => {
     await operator.del("rounds");
     const { length } = Object.keys(clients);
-    await until("every client finishes a round", async () => (await operator.hlen("rounds")) === length);
+    await until(
+      "every client finishes a round",
+      async () => (await operator.hlen("rounds")) === length,
+    );
   };
   const swapSlots = async (): Promise<void> => {
     const { shards } = (await cluster.list())!;

@@ -39,11 +39,17 @@ export async function runIoredis(port: number, password: string): Promise<void> 
 
     await subscriber.subscribe("io");
     for (const node of client.nodes("master")) {
-      const [received] = await Promise.all([once(subscriber, "message"), node.publish("io", "all")]);
+      const [received] = await Promise.all([
+        once(subscriber, "message"),
+        node.publish("io", "all"),
+      ]);
       expect(received).toEqual(["io", "all"]);
     }
     await subscriber.ssubscribe("io");
-    const [received] = await Promise.all([once(subscriber, "smessage"), client.spublish("io", "one")]);
+    const [received] = await Promise.all([
+      once(subscriber, "smessage"),
+      client.spublish("io", "one"),
+    ]);
     expect(received.slice(0, 2)).toEqual(["io", "one"]);
 
     for (let count = 0; (await client.exists("stop")) === 0; count += 4) {

@@ -44,7 +44,10 @@ it("a partitioned node closes subscribed, blocked and idle clients, and disables
   try {
     const lost = { status: "rejected", reason: expect.any(ConnectionLost) };
     expect(await waits).toEqual(WAITING.map(() => lost));
-    await until("the subscriber and the idle client are closed", () => !subscriber.isOpen && !idle.isOpen);
+    await until(
+      "the subscriber and the idle client are closed",
+      () => !subscriber.isOpen && !idle.isOpen,
+    );
     expect(await connectionHeader()).toBe("close");
   } finally {
     signalOthers("SIGCONT");

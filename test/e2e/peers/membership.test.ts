@@ -180,7 +180,11 @@ describe("a new node", () => {
     a.network.setMembers(linked(nodes, { welcome: "anybody" }));
     const peers: RawPeer[] = [];
     for (const name of ["node-4", "node-5"]) {
-      const peer = await RawPeer.connect(addresses["node-1"], await fixture.nodeFiles(name), "node-1");
+      const peer = await RawPeer.connect(
+        addresses["node-1"],
+        await fixture.nodeFiles(name),
+        "node-1",
+      );
       peers.push(peer);
       peer.sayHello(helloOf(name, randomUUID()));
       if (name === "node-4") await seen(() => a.logText.includes("A node asks to join"));
@@ -196,7 +200,11 @@ describe("a new node", () => {
     a.network.setMembers(linked(nodes, { welcome: "anybody" }));
     const requests = requestsAt(a);
     for (const name of ["node-4", "node-5"]) {
-      const peer = await RawPeer.connect(addresses["node-1"], await fixture.nodeFiles(name), "node-1");
+      const peer = await RawPeer.connect(
+        addresses["node-1"],
+        await fixture.nodeFiles(name),
+        "node-1",
+      );
       const id = randomUUID();
       peer.sayHello(helloOf(name, id));
       await Promise.race([seen(() => requests.some((request) => request.id === id)), peer.closed]);
@@ -262,7 +270,9 @@ describe("a node with a member's name and a different disk", () => {
     a.network.setMembers(now);
     await seen(() => notices.length > 0);
     b.network.setMembers(now);
-    expect(notices[0]).toMatch(/"node-1" says: .* was removed from cluster .* empty data directory/);
+    expect(notices[0]).toMatch(
+      /"node-1" says: .* was removed from cluster .* empty data directory/,
+    );
     await c.network.stop();
     const back = await fixture.node("node-3", await fixture.nodeFiles("node-3"), addresses, {
       limits,

@@ -33,8 +33,18 @@ async function proxiedPair(
   const proxy = await TcpProxy.to(addresses["node-2"]);
   proxies.push(proxy);
   const throughProxy = { ...addresses, "node-2": proxy.address };
-  const first = await fixture.node("node-1", await fixture.nodeFiles("node-1"), throughProxy, changes);
-  const second = await fixture.node("node-2", await fixture.nodeFiles("node-2"), addresses, changes);
+  const first = await fixture.node(
+    "node-1",
+    await fixture.nodeFiles("node-1"),
+    throughProxy,
+    changes,
+  );
+  const second = await fixture.node(
+    "node-2",
+    await fixture.nodeFiles("node-2"),
+    addresses,
+    changes,
+  );
   await Promise.all([first.network.start(), second.network.start()]);
   await Promise.all([first.network.form(), second.network.form()]);
   first.network.activate();

@@ -278,24 +278,27 @@ describe("unauthenticated connections", () => {
   });
 
   // Other systems have only one loopback address.
-  it.runIf(process.platform === "linux")("neither lock a member out nor close its link", async () => {
-    const limits = { pendingHandshakesMax: 3, handshakeTimeoutMs: 600_000 };
-    const node = await startNode(GENESIS, { limits });
-    node.network.activate();
-    const [lone, oldest] = [await dialTcp("127.0.0.8"), await dialTcp("127.0.0.9")];
-    await dialTcp("127.0.0.9");
-    const peer = await rawPeer();
-    peer.sayHello(formed());
-    peer.send(timeoutNow(PEER));
-    await node.receivedCount(1);
-    await oldest.closed;
-    expect(lone.socket.closed).toBe(false);
-    for (let host = 10; host < 20; host++) await dialTcp(`127.0.0.${host}`);
-    await fixture.eventWaiter.until(() => node.network.counters.handshakesRefused === 10);
-    peer.send(timeoutNow(PEER));
-    await node.receivedCount(2);
-    peer.socket.destroy();
-  });
+  it.runIf(process.platform === "linux")(
+    "neither lock a member out nor close its link",
+    async () => {
+      const limits = { pendingHandshakesMax: 3, handshakeTimeoutMs: 600_000 };
+      const node = await startNode(GENESIS, { limits });
+      node.network.activate();
+      const [lone, oldest] = [await dialTcp("127.0.0.8"), await dialTcp("127.0.0.9")];
+      await dialTcp("127.0.0.9");
+      const peer = await rawPeer();
+      peer.sayHello(formed());
+      peer.send(timeoutNow(PEER));
+      await node.receivedCount(1);
+      await oldest.closed;
+      expect(lone.socket.closed).toBe(false);
+      for (let host = 10; host < 20; host++) await dialTcp(`127.0.0.${host}`);
+      await fixture.eventWaiter.until(() => node.network.counters.handshakesRefused === 10);
+      peer.send(timeoutNow(PEER));
+      await node.receivedCount(2);
+      peer.socket.destroy();
+    },
+  );
 
   it("beyond the limit of pending handshakes are closed unread, and the slots are released afterwards", async () => {
     const node = await startNode(GENESIS, { limits: { pendingHandshakesMax: 3 } });

@@ -235,7 +235,10 @@ describe("a link between shards is refused", () => {
     const authority = await fixture.authority();
     const pair = await issueNodeCertificate(authority, { name: "a" });
     const files = await withList(fixture.directory, await fixture.nodeFiles("b"), authority);
-    const [a, b] = [await start("a", {}, await fixture.files("a", pair)), await start("b", {}, files)];
+    const [a, b] = [
+      await start("a", {}, await fixture.files("a", pair)),
+      await start("b", {}, files),
+    ];
     const waiting = Promise.all([ask(a, b, "ignore"), ask(b, a, "ignore")]);
     await fixture.eventWaiter.until(() => received.length === 2);
     await writeList(files, authority, [pair]);

@@ -108,7 +108,13 @@ it("The newest entry with the same text wins, and a namespace keeps its dimensio
     await insert(0, namespace);
     for (const shard of [0, 1]) {
       for (const request of ["POST /insert", "POST /query", "POST /admin/invalidate"]) {
-        const other = { ...entry(0), ...namespace, embedding: [1, 2], query_text: "", threshold: 0.5 };
+        const other = {
+          ...entry(0),
+          ...namespace,
+          embedding: [1, 2],
+          query_text: "",
+          threshold: 0.5,
+        };
         const { response: _, query_text: __, ...rest } = other as Fields;
         expect(await ask(shard, request, request === "POST /insert" ? other : rest)).toEqual([
           400,

@@ -54,7 +54,10 @@ export async function readPage(machine: Machine, page: string, reader: Reader): 
   }
   const shown = new Set(commands.map(({ text }) => text));
   const leftOver = [...Object.keys(scenes).filter((text) => !shown.has(text)), ...unused];
-  return [...problems, ...leftOver.map((text) => `listed in readers.ts but no longer on the page: ${text}`)];
+  return [
+    ...problems,
+    ...leftOver.map((text) => `listed in readers.ts but no longer on the page: ${text}`),
+  ];
 }
 
 async function problemOf(
@@ -65,14 +68,17 @@ async function problemOf(
   if (scene.notRun !== undefined) return null;
   if (scene.before !== undefined) {
     const before = await machine.run(scene.before, COMMAND_TIMEOUT_MS);
-    if (before.exitCode !== 0) return `its "before" command failed: ${before.output}${before.errorOutput}`;
+    if (before.exitCode !== 0)
+      return `its "before" command failed: ${before.output}${before.errorOutput}`;
   }
   const result = await machine.run(asTyped(text, scene), COMMAND_TIMEOUT_MS);
   const problem =
     scene.isRefused === true ? refusalMissing(result) : manualMismatch(comment, result);
   if (problem !== null || scene.after === undefined) return problem;
   const after = await machine.run(scene.after, COMMAND_TIMEOUT_MS);
-  return after.exitCode === 0 ? null : `its "after" command failed: ${after.output}${after.errorOutput}`;
+  return after.exitCode === 0
+    ? null
+    : `its "after" command failed: ${after.output}${after.errorOutput}`;
 }
 
 function refusalMissing({ exitCode, output }: Answer): string | null {

@@ -153,26 +153,30 @@ it("recovers a single node with every acknowledged write", { timeout: TIMEOUT_MS
   );
 });
 
-it("recovers three nodes, but refuses to skip the command while one is down", { timeout: TIMEOUT_MS }, async () => {
-  await hangOldRelease(3);
-  startAll();
-  const { held, position } = await reachSafeMode();
-  const absent = (held + 1) % 3;
-  await cluster.end(absent, "SIGKILL");
-  await pause(REPLY_AGE_MS_MAX);
-  expect(await operate(held, "skip", position)).toMatchObject({
-    exitCode: 1,
-    errorOutput: expect.stringContaining(`node${absent + 1}`),
-  });
-  cluster.spawn(absent);
-  await until("the skip is accepted", async () => {
-    await reachSafeMode();
-    return (await operate(held, "skip", position)).exitCode === 0;
-  });
-  await expectAllWrites();
-  for (const { index } of cluster.nodes) expect(auditLog(index)).toContain('"safe-mode.skipped"');
-  await cluster.endAll();
-  startAll();
-  await expectAllWrites();
-  expect(await cluster.call(0, "FERRITE.STATE", "CHECK")).toContain("equal");
-});
+it(
+  "recovers three nodes, but refuses to skip the command while one is down",
+  { timeout: TIMEOUT_MS },
+  async () => {
+    await hangOldRelease(3);
+    startAll();
+    const { held, position } = await reachSafeMode();
+    const absent = (held + 1) % 3;
+    await cluster.end(absent, "SIGKILL");
+    await pause(REPLY_AGE_MS_MAX);
+    expect(await operate(held, "skip", position)).toMatchObject({
+      exitCode: 1,
+      errorOutput: expect.stringContaining(`node${absent + 1}`),
+    });
+    cluster.spawn(absent);
+    await until("the skip is accepted", async () => {
+      await reachSafeMode();
+      return (await operate(held, "skip", position)).exitCode === 0;
+    });
+    await expectAllWrites();
+    for (const { index } of cluster.nodes) expect(auditLog(index)).toContain('"safe-mode.skipped"');
+    await cluster.endAll();
+    startAll();
+    await expectAllWrites();
+    expect(await cluster.call(0, "FERRITE.STATE", "CHECK")).toContain("equal");
+  },
+);

@@ -67,45 +67,41 @@ it.for(Object.entries(RELEASE_LEVELS).filter(([, level]) => level < RELEASED_LEV
   },
 );
 
-it.for([0, 1])(
-  "upgrades two shards of 0.2.0, starting with shard %i",
-  TIMEOUT,
-  async (early) => {
-    const released = releasedProgram("1e3d5e2");
-    const programs = [released, released];
-    const cluster = new ShardedCluster({ settings: { shards: "2", "join-token": JOIN_TOKEN } });
-    onTestFinished(() => cluster.close());
-    for (const id of [0, 1]) await cluster.prepareShard({ programOf: () => programs[id] });
-    await Promise.all([0, 1].map((id) => cluster.startShard(id)));
-    // The second shard serves its key once half of the slots have moved there.
-    for (const [id, key] of [
-      [1, "{a}"],
-      [0, "{b}"],
-    ] as const) {
-      await until(
-        `shard ${id} has stored ${key}`,
-        async () => (await cluster.shards[id].call(0, "SET", key, key)) === "OK",
-      );
-    }
-    await until("all moves have ended", async () => {
-      const list = await cluster.shards[0].call(0, "FERRITE.SHARD", "LIST");
-      return JSON.stringify(list).includes('"moves",[]');
-    });
-    const upgrade = async (id: number): Promise<void> => {
-      await cluster.shards[id].end(0, "SIGTERM");
-      programs[id] = FERRITE;
-      cluster.shards[id].spawn(0);
-    };
+it.for([0, 1])("upgrades two shards of 0.2.0, starting with shard %i", TIMEOUT, async (early) => {
+  const released = releasedProgram("1e3d5e2");
+  const programs = [released, released];
+  const cluster = new ShardedCluster({ settings: { shards: "2", "join-token": JOIN_TOKEN } });
+  onTestFinished(() => cluster.close());
+  for (const id of [0, 1]) await cluster.prepareShard({ programOf: () => programs[id] });
+  await Promise.all([0, 1].map((id) => cluster.startShard(id)));
+  // The second shard serves its key once half of the slots have moved there.
+  for (const [id, key] of [
+    [1, "{a}"],
+    [0, "{b}"],
+  ] as const) {
+    await until(
+      `shard ${id} has stored ${key}`,
+      async () => (await cluster.shards[id].call(0, "SET", key, key)) === "OK",
+    );
+  }
+  await until("all moves have ended", async () => {
+    const list = await cluster.shards[0].call(0, "FERRITE.SHARD", "LIST");
+    return JSON.stringify(list).includes('"moves",[]');
+  });
+  const upgrade = async (id: number): Promise<void> => {
+    await cluster.shards[id].end(0, "SIGTERM");
+    programs[id] = FERRITE;
+    cluster.shards[id].spawn(0);
+  };
 
-    await upgrade(early);
-    await cluster.shards[1].says(0, ADVICE);
+  await upgrade(early);
+  await cluster.shards[1].says(0, ADVICE);
 
-    await upgrade(1 - early);
-    for (const shard of cluster.shards) {
-      await shard.ready(0);
-      await shard.newestLevel();
-    }
-    await cluster.settled(2);
-    for (const key of ["{a}", "{b}"]) expect(await cluster.call("GET", key)).toBe(key);
-  },
-);
+  await upgrade(1 - early);
+  for (const shard of cluster.shards) {
+    await shard.ready(0);
+    await shard.newestLevel();
+  }
+  await cluster.settled(2);
+  for (const key of ["{a}", "{b}"]) expect(await cluster.call("GET", key)).toBe(key);
+});

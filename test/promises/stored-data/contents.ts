@@ -133,7 +133,9 @@ export function contentsAt(contents: StoredContents, nowMs: number): StoredConte
     if (!isLive(key.expiresAtMs)) return [];
     if (key.type !== "hash")
       return [[name, { ...key, value: withShortDoubles(key.type, key.value) }]];
-    const fields = (key.value as readonly StoredField[]).filter(([, , deadlineMs]) => isLive(deadlineMs));
+    const fields = (key.value as readonly StoredField[]).filter(([, , deadlineMs]) =>
+      isLive(deadlineMs),
+    );
     return fields.length === 0 ? [] : [[name, { ...key, value: fields }]];
   };
   const isUser = (line: string): boolean => {

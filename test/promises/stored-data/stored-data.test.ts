@@ -81,11 +81,16 @@ describe.each(cases)("The data of $format, $of", ({ format, kind }) => {
     }
   });
 
-  it.runIf(answers.length > 0)("returns the recorded response to every semantic cache query, on each node", async () => {
-    for (const port of opened.httpPorts) {
-      await expect.poll(() => askAgain(httpAccess(kind, port), answers), SETTLED).toEqual(answers);
-    }
-  });
+  it.runIf(answers.length > 0)(
+    "returns the recorded response to every semantic cache query, on each node",
+    async () => {
+      for (const port of opened.httpPorts) {
+        await expect
+          .poll(() => askAgain(httpAccess(kind, port), answers), SETTLED)
+          .toEqual(answers);
+      }
+    },
+  );
 
   it("accepts each user's recorded password, and no other", async () => {
     const [client] = opened.clients;
@@ -123,7 +128,12 @@ describe.each(cases)("The data of $format, $of", ({ format, kind }) => {
     }
     for (const directory of kind.dataDirectories) {
       const auditFolder = join(opened.folder, directory, "audit");
-      const verified = await runProgram(process.execPath, [FERRITE, "audit", "verify", auditFolder]);
+      const verified = await runProgram(process.execPath, [
+        FERRITE,
+        "audit",
+        "verify",
+        auditFolder,
+      ]);
       expect(verified).toMatchObject({ exitCode: 0, errorOutput: "" });
     }
   });

@@ -480,7 +480,9 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
 
     test("define pods that meet the restricted Pod Security Standard", async () => {
       const pod = podOf(renderChart(...COMPLETE));
-      expect(await server.dryRunApply(pod)).toBe("pod/ferrite-0 serverside-applied (server dry run)");
+      expect(await server.dryRunApply(pod)).toBe(
+        "pod/ferrite-0 serverside-applied (server dry run)",
+      );
       expect(await server.dryRunApply(backupPodOf(renderChart(...COMPLETE)))).toBe(
         "pod/backup serverside-applied (server dry run)",
       );

@@ -113,7 +113,9 @@ describe("rotation under load", () => {
     for (const node of NODES) {
       expect(await cluster.call(node, "DBSIZE")).toBe(writes);
       expect(filesWith(cluster.nodes[node].dataDir, CANARY)).toEqual([]);
-      const auditLog = [...filesBelow(join(cluster.nodes[node].dataDir, "audit")).values()].join("");
+      const auditLog = [...filesBelow(join(cluster.nodes[node].dataDir, "audit")).values()].join(
+        "",
+      );
       for (const action of ["created", "rotate", "rewrap", "settled"]) {
         expect(auditLog).toContain(`"at-rest.${action}"`);
       }

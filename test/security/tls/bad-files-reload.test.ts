@@ -132,7 +132,10 @@ async function keepsTheOldPair(node: number, use: Use, bad: BadFiles): Promise<v
 
   const afterFile = await reloads(node, use, "refused");
   process.kill(cluster.base.pid(node), "SIGHUP");
-  await until("SIGHUP triggers a reload", async () => (await reloads(node, use, "refused")) > afterFile);
+  await until(
+    "SIGHUP triggers a reload",
+    async () => (await reloads(node, use, "refused")) > afterFile,
+  );
   expect(await serves(node, use)).toBe(before);
 
   const valid = putGoodPair(place);

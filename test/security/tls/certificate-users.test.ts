@@ -165,11 +165,14 @@ describe("the common name (S30, F86)", () => {
     ["followed by text that looks like a second name", "alice, CN=bob"],
     ["with a trailing space", "alice "],
     ["that is disabled", "sleeper"],
-  ])("of a user %s is refused on every node, with the same error (S30, S14)", async (_what, name) => {
-    await expectRefused(cluster.pki.client(name), NO_SUCH_USER);
-  });
+  ])(
+    "of a user %s is refused on every node, with the same error (S30, S14)",
+    async (_what, name) => {
+      await expectRefused(cluster.pki.client(name), NO_SUCH_USER);
+    },
+  );
 
-  it("authenticates a client as the default user only if it is \"default\" (S30)", async () => {
+  it('authenticates a client as the default user only if it is "default" (S30)', async () => {
     const defaultUser = cluster.pki.client("default");
     for (const node of NODES) expect(await whoIs(node, defaultUser)).toBe("default");
     const logins = NODES.flatMap((node) => cluster.audit(node)).filter(

@@ -137,7 +137,9 @@ async function isRefusedAndReported(
   expect(await cluster.attempt(node, options)).toMatch(REFUSED);
   expect(await count()).toBe(counted + 1);
   await until("the refusal is audited", () => refusals() === recorded + 1);
-  await until("the refusal is logged", () => cluster.log(node).some((line) => line["reason"] === reason));
+  await until("the refusal is logged", () =>
+    cluster.log(node).some((line) => line["reason"] === reason),
+  );
 }
 
 describe("tls-auth-clients yes, the default once a CA is configured", () => {
@@ -198,7 +200,8 @@ describe("a revocation list that is past its next update (S35)", () => {
     const open = await Promise.all(NODES.map((node) => cluster.connect(node, alice.options)));
     await cluster.configureAll("tls-crl-stale", "refuse");
     await until("they are closed", () => open.every((client) => !client.isOpen));
-    for (const node of NODES) await isRefusedAndReported(node, alice.options, "staleRevocationList");
+    for (const node of NODES)
+      await isRefusedAndReported(node, alice.options, "staleRevocationList");
     publish({ number: 3 });
     for (const node of NODES) {
       await until("the client is accepted with a fresh list", async () => {

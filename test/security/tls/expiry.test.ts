@@ -89,7 +89,9 @@ describe("a client certificate that expires while it is in use (S33)", () => {
       expect(await cluster.attempt(node, options)).not.toBe("+PONG");
     }
     await cluster.configureAll("tls-close-expired", "yes");
-    await until("the setting closes the expired connections", () => clients.every((client) => !client.isOpen));
+    await until("the setting closes the expired connections", () =>
+      clients.every((client) => !client.isOpen),
+    );
   });
 });
 

@@ -244,7 +244,10 @@ describe("no certificate crashes a node (S30)", () => {
 it("afterwards, no peer link was lost, and writes reach every node (S31)", async () => {
   await cluster.admin(0, "SET", "whole", "yes");
   for (const node of NODES) {
-    await until("the node has the write", async () => (await cluster.admin(node, "GET", "whole")) === "yes");
+    await until(
+      "the node has the write",
+      async () => (await cluster.admin(node, "GET", "whole")) === "yes",
+    );
     expect(await cluster.metric(node, "ferrite_peer_links_lost_total")).toBe(0);
   }
 });

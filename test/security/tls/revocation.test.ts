@@ -174,7 +174,9 @@ describe("a revoked node (S35, S31)", () => {
           .log(node)
           .some((line) => line["reason"] === "revoked" && line["side"] !== undefined),
       );
-      await until("the refusal is audited", () => JSON.stringify(cluster.audit(node)).includes("revoked"));
+      await until("the refusal is audited", () =>
+        JSON.stringify(cluster.audit(node)).includes("revoked"),
+      );
     }
     await until("the others serve", async () => {
       const answer = await cluster.base.call(OTHERS[0], "SET", "while", "2").catch(() => null);

@@ -34,7 +34,8 @@ export function loadMutation(mutation: Mutation): LoadedMutation {
   return {
     checkLoaded: () => {
       for (const url of waiting.keys()) {
-        if (!loaded.has(url)) throw new PatchError(`${url} was never loaded, so nothing was mutated`);
+        if (!loaded.has(url))
+          throw new PatchError(`${url} was never loaded, so nothing was mutated`);
       }
     },
   };

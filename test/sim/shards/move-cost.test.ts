@@ -25,7 +25,10 @@ function keysRead(otherKeys: number): number {
   return count;
 }
 
-it.each([10, 20_000])("a slot move reads only the keys of its slot, with %i other keys on the shard", (otherKeys) => {
-  // Once to copy each key, and once to delete it.
-  expect(keysRead(otherKeys)).toBe(2 * MOVED_KEYS);
-});
+it.each([10, 20_000])(
+  "a slot move reads only the keys of its slot, with %i other keys on the shard",
+  (otherKeys) => {
+    // Once to copy each key, and once to delete it.
+    expect(keysRead(otherKeys)).toBe(2 * MOVED_KEYS);
+  },
+);

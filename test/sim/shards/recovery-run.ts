@@ -212,7 +212,10 @@ function checkLoss(
     (key) => !loss.keys.has(key) && !stored.some((keys) => keys.has(key)),
   );
   if (missing !== undefined)
-    throw new Violation("stored values", `${missing} survived the fault but was lost in the repair`);
+    throw new Violation(
+      "stored values",
+      `${missing} survived the fault but was lost in the repair`,
+    );
   const owned = shards.groups.reduce((count, group) => count + countSlots(group.owned), 0);
   if (owned !== 16_384) throw new Violation("one owner", `${owned} slots have an owner`);
 }

@@ -84,23 +84,26 @@ it("a key whose name does not fit into a frame stops the move with an error that
 it.each([
   ["allkeys-lru", { failure: null, owner: 1, value: "value" }],
   ["noeviction", stopped(/earlier chunks of its value are missing/)],
-])("if a partly copied value disappears at the target, the outcome depends on the eviction policy: %s", (policy, outcome) => {
-  const { shards, client, send, move } = scene();
-  const { nodes, leader } = shards.groups[1];
-  send(leader, "CONFIG", "SET", "maxmemory-policy", policy);
-  const key = Buffer.from(`${KEY}large`);
-  client.ask("SETRANGE", String(key), String(1024 * 1024), "x");
-  // The chunks are far apart, so all nodes lose the value at the same log position.
-  shards.links.latencyMs = { low: 100, high: 100 };
-  shards.onStep = (step, moment) => {
-    if (step !== "import" || moment !== "applied") return;
-    shards.onStep = () => undefined;
-    shards.scheduler.after(150, () => {
-      for (const { replica } of nodes) replica!.machine.keyspace.remove(key, 0, key.length, 0);
-    });
-  };
-  expect(move()).toEqual(outcome);
-});
+])(
+  "if a partly copied value disappears at the target, the outcome depends on the eviction policy: %s",
+  (policy, outcome) => {
+    const { shards, client, send, move } = scene();
+    const { nodes, leader } = shards.groups[1];
+    send(leader, "CONFIG", "SET", "maxmemory-policy", policy);
+    const key = Buffer.from(`${KEY}large`);
+    client.ask("SETRANGE", String(key), String(1024 * 1024), "x");
+    // The chunks are far apart, so all nodes lose the value at the same log position.
+    shards.links.latencyMs = { low: 100, high: 100 };
+    shards.onStep = (step, moment) => {
+      if (step !== "import" || moment !== "applied") return;
+      shards.onStep = () => undefined;
+      shards.scheduler.after(150, () => {
+        for (const { replica } of nodes) replica!.machine.keyspace.remove(key, 0, key.length, 0);
+      });
+    };
+    expect(move()).toEqual(outcome);
+  },
+);
 
 it.each([3000, -3000])("a target whose clock is off by %i ms gets no slots", (offsetMs) => {
   const { shards, move } = scene();

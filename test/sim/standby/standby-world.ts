@@ -90,7 +90,9 @@ export class StandbyWorld {
     }
     const running: NonNullable<StandbyNode["running"]> = { promotion: this.#promotionOf(node) };
     node.running = running;
-    running.promotion.sharedLinks().listen(() => this.problems.push("an unexpected kind of request"));
+    running.promotion
+      .sharedLinks()
+      .listen(() => this.problems.push("an unexpected kind of request"));
   }
 
   #promotionOf(node: StandbyNode): Promotion {

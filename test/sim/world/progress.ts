@@ -38,8 +38,7 @@ export function isWhole(nodes: readonly SimNode[]): boolean {
 
 /** Returns the problems of nodes that should have converged by now. */
 export function differences(nodes: readonly SimNode[]): readonly string[] {
-  if (!hasConverged(nodes))
-    return [`liveness: the nodes did not converge: ${statesOf(nodes)}`];
+  if (!hasConverged(nodes)) return [`liveness: the nodes did not converge: ${statesOf(nodes)}`];
   const hashes = new Set(nodes.map((node) => node.replica?.machine.stateHash()));
   return hashes.size === 1 ? [] : [`the nodes hold different states: ${statesOf(nodes)}`];
 }

@@ -317,7 +317,12 @@ describe("ferrite audit verify", () => {
     const lines = trailLines("n1", AUDIT_LOGS.n1);
     const anchor = `5:${hashOf(lines[4])}`;
     expect((await verify(auditLogDirectory("a", lines), "--anchor", anchor)).code).toBe(0);
-    const cut = await verify(auditLogDirectory("b", lines.slice(0, 3)), "--anchor", anchor, "--json");
+    const cut = await verify(
+      auditLogDirectory("b", lines.slice(0, 3)),
+      "--anchor",
+      anchor,
+      "--json",
+    );
     expect(cut.code).toBe(1);
     expect(JSON.parse(cut.world.output)).toMatchObject([{ problem: { kind: "cut", sequence: 3 } }]);
   });
@@ -342,7 +347,10 @@ describe("ferrite audit verify", () => {
     const bad = await verify(forged, ...node);
     expect(bad.code).toBe(1);
     expect(bad.world.output).toContain("the audit log was rewritten");
-    const unknownNode = await verify(auditLogDirectory("x", trailLines("n9", AUDIT_LOGS.n2)), ...node);
+    const unknownNode = await verify(
+      auditLogDirectory("x", trailLines("n9", AUDIT_LOGS.n2)),
+      ...node,
+    );
     expect([unknownNode.code, unknownNode.world.errors]).toEqual([
       1,
       expect.stringContaining("has recorded no anchor for node id-n9"),

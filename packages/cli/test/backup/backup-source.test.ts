@@ -45,8 +45,11 @@ it.each([
   ["LOADING wait", 1, 0],
   ["CLUSTERDOWN behind", 0, 2],
   ["NOPERM no ping", 0, 1],
-])("when n1 replies %s, a backup requested through n%i is read from n%i", async (refusal, asked, read) => {
-  const ports = await threeNodes(refusal);
-  const flags = { host: "127.0.0.1", port: ports[asked], timeout: 60_000, json: false };
-  expect((await new BackupSources(new FakeWorld(), flags).choose()).port).toBe(ports[read]);
-});
+])(
+  "when n1 replies %s, a backup requested through n%i is read from n%i",
+  async (refusal, asked, read) => {
+    const ports = await threeNodes(refusal);
+    const flags = { host: "127.0.0.1", port: ports[asked], timeout: 60_000, json: false };
+    expect((await new BackupSources(new FakeWorld(), flags).choose()).port).toBe(ports[read]);
+  },
+);

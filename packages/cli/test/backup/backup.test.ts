@@ -168,7 +168,12 @@ describe("an invalid backup is refused with a specific error", () => {
 
   it("truncated at any position", async () => {
     const intact = backup();
-    for (const length of [intact.length - 1, intact.length - 40, Math.floor(intact.length / 2), 40]) {
+    for (const length of [
+      intact.length - 1,
+      intact.length - 40,
+      Math.floor(intact.length / 2),
+      40,
+    ]) {
       const { code, errors } = await verify(intact.subarray(0, length));
       expect(errors).toContain("it was not written or copied completely");
       expect(code).toBe(1);

@@ -100,7 +100,11 @@ describe("ferrite certs check", () => {
   it.each<[string, (file: string) => void, RegExp]>([
     ["is missing", (file) => rmSync(file, { force: true }), /./],
     ["is empty", (file) => writeFileSync(file, ""), /empty/],
-    ["is truncated", (file) => writeFileSync(file, readFileSync(path("n1.crt")).subarray(0, 200)), /./],
+    [
+      "is truncated",
+      (file) => writeFileSync(file, readFileSync(path("n1.crt")).subarray(0, 200)),
+      /./,
+    ],
   ])("(S33) reports a certificate file that %s", async (_what, corrupt, message) => {
     const file = path("damaged.crt");
     corrupt(file);

@@ -119,11 +119,7 @@ describe("ferrite certs gen", () => {
       Array.from({ length: NODES_MAX + 1 }, (_, at) => `n${at}`),
       /exceed the maximum of 100/,
     ],
-    [
-      "nodes that outlive the CA",
-      ["n1", "--days", "20", "--ca-days", "10"],
-      /would outlast/,
-    ],
+    ["nodes that outlive the CA", ["n1", "--days", "20", "--ca-days", "10"], /would outlast/],
   ])("refuses %s and leaves nothing behind", async (_what, words, message) => {
     await expect(certs("gen", ...words, "--out", path("new"))).rejects.toThrow(message);
     expect(existsSync(path("new"))).toBe(false);

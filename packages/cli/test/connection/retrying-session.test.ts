@@ -55,7 +55,15 @@ describe("RetryingSession", () => {
 
   it("retries authentication while a restarted node is loading, but not after a wrong password", async () => {
     const ok = "+OK\r\n";
-    const port = await serverReplying(ok, null, "-LOADING wait\r\n", ok, ok, null, "-WRONGPASS no\r\n");
+    const port = await serverReplying(
+      ok,
+      null,
+      "-LOADING wait\r\n",
+      ok,
+      ok,
+      null,
+      "-WRONGPASS no\r\n",
+    );
     const world = new FakeWorld();
     world.environment = { FERRITE_PASSWORD: "sesame" };
     const session = await openImportSession(world, {

@@ -72,7 +72,14 @@ describe("commands over TLS", () => {
     const host = `rediss://127.0.0.1:${node.tlsPort}`;
     const result = await node.run(["user", "list", "--host", host, ...caFlags(), ...clientFlags()]);
     expect(result).toMatchObject({ code: 0, errors: "" });
-    const status = await node.run(["status", ...PATIENTLY, "--host", host, ...caFlags(), ...clientFlags()]);
+    const status = await node.run([
+      "status",
+      ...PATIENTLY,
+      "--host",
+      host,
+      ...caFlags(),
+      ...clientFlags(),
+    ]);
     expect(status.code).toBe(0);
   });
 
@@ -118,7 +125,9 @@ describe("commands over TLS", () => {
 
   it("opens a key with a passphrase", async () => {
     const pass = ["--key-passphrase-file", path("pass")];
-    expect(await list(...caFlags(), ...clientFlags("client-locked"), ...pass)).toMatchObject({ code: 0 });
+    expect(await list(...caFlags(), ...clientFlags("client-locked"), ...pass)).toMatchObject({
+      code: 0,
+    });
     const without = await list(...caFlags(), ...clientFlags("client-locked"));
     expect(without.errors).toMatch(
       /locked.key is encrypted: supply its passphrase with --key-passphrase-file/,
@@ -268,7 +277,12 @@ describe("ferrite certs renew on a running node", () => {
 describe("ferrite audit verify", () => {
   it("requests the recorded anchors from a node given as a rediss:// URL", async () => {
     const auditLog = join(node.directory, "data", "audit");
-    const options = ["--node", `rediss://127.0.0.1:${node.tlsPort}`, ...caFlags(), ...clientFlags()];
+    const options = [
+      "--node",
+      `rediss://127.0.0.1:${node.tlsPort}`,
+      ...caFlags(),
+      ...clientFlags(),
+    ];
     const result = await node.run(["audit", "verify", auditLog, ...options]);
     // A node without peers may have no anchor yet. This only checks that the connection succeeded.
     expect(result.errors).not.toMatch(/certificate|TLS|connection refused/);

@@ -56,7 +56,9 @@ function up(name: string, reported: Reported = {}): ExaminedMember {
     linkProblems: reported.linkProblems ?? {},
   } as unknown as ExaminedNode["membership"];
   const clock = { offsetMs: reported.offsetMs ?? 0, uncertaintyMs: 2 };
-  const settings = new Map(Object.entries(reported.settings ?? { maxmemory: reported.maxmemory ?? "0" }));
+  const settings = new Map(
+    Object.entries(reported.settings ?? { maxmemory: reported.maxmemory ?? "0" }),
+  );
   return member(name, { status, membership, clock, checkup: [], settings });
 }
 
@@ -124,10 +126,14 @@ it("does not count a node of another cluster that replies at a member's address"
 
 it("detects broken links, dropped pings, and differences in clocks, versions and settings", () => {
   expect(problems([up("n1", { cut: ["n2"] }), up("n2"), up("n3")])).toEqual(["error links"]);
-  expect(problems([up("n1"), up("n2", { suspected: ["n3"] }), up("n3")])).toEqual(["warning links"]);
+  expect(problems([up("n1"), up("n2", { suspected: ["n3"] }), up("n3")])).toEqual([
+    "warning links",
+  ]);
   expect(problems([up("n1"), up("n2", { offsetMs: 2000 }), up("n3")])).toEqual(["warning clocks"]);
   expect(problems([up("n1"), up("n2", { offsetMs: -90_000 }), up("n3")])).toEqual(["error clocks"]);
-  expect(problems([up("n1", { version: "1.1.0" }), up("n2"), up("n3")])).toEqual(["warning versions"]);
+  expect(problems([up("n1", { version: "1.1.0" }), up("n2"), up("n3")])).toEqual([
+    "warning versions",
+  ]);
   expect(problems([up("n1", { maxmemory: "5" }), up("n2"), up("n3")])).toEqual([
     "warning settings-alike",
   ]);

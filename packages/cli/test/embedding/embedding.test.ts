@@ -106,23 +106,20 @@ describe("the plan of a cluster", () => {
   });
 });
 
-it.each([0, 500])(
-  "a cluster start fails after %d ms if not all nodes join",
-  async (timeoutMs) => {
-    const directory = mkdtempSync(join(tmpdir(), "ferrite-embedding-"));
-    onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
-    const nodeNames = ["node1", "node2", "node3"];
-    const certificates = await ensureDevelopmentCertificates({ directory, nodeNames });
-    const ports = await reservePorts(6);
-    const [alone] = planCluster({ settings: {}, shards: 1, directory, certificates, ports });
-    const cluster = new EmbeddedCluster([alone], undefined, () => Promise.resolve());
-    await expect(cluster.start(timeoutMs)).rejects.toThrow(
-      `joined the cluster within ${timeoutMs} ms`,
-    );
-    expect(cluster.nodes[0].handle).toBeNull();
-    releasePorts(ports);
-  },
-);
+it.each([0, 500])("a cluster start fails after %d ms if not all nodes join", async (timeoutMs) => {
+  const directory = mkdtempSync(join(tmpdir(), "ferrite-embedding-"));
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  const nodeNames = ["node1", "node2", "node3"];
+  const certificates = await ensureDevelopmentCertificates({ directory, nodeNames });
+  const ports = await reservePorts(6);
+  const [alone] = planCluster({ settings: {}, shards: 1, directory, certificates, ports });
+  const cluster = new EmbeddedCluster([alone], undefined, () => Promise.resolve());
+  await expect(cluster.start(timeoutMs)).rejects.toThrow(
+    `joined the cluster within ${timeoutMs} ms`,
+  );
+  expect(cluster.nodes[0].handle).toBeNull();
+  releasePorts(ports);
+});
 
 describe("ports of embedded nodes", () => {
   it("are free, and reserved within this process until they are released", async () => {

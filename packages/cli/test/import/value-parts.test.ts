@@ -11,31 +11,34 @@ function vectorOf(number: number): Buffer {
   return Buffer.from(numbers.buffer);
 }
 
-it.each(["Q8", "NOQUANT", "BIN"])("A large vector set is written element by element (%s)", (form) => {
-  const [source, target] = [new Asked(), new Asked()];
-  for (let number = 0; number < 50; number++) {
-    const attribute = number % 2 === 0 ? ["SETATTR", `{"n":${number}}`] : [];
-    const element = [`element ${number}`, form, "M", "7", ...attribute];
-    source.send(["VADD", "v", "FP32", vectorOf(number), ...element]);
-  }
-  const dumped = Buffer.from(source.ask("DUMP v") as string, "latin1");
-  const parts = valueParts(Buffer.from("v"), payloadContent(dumped)!);
-  expect(parts).toHaveLength(50);
-  for (const words of parts) {
-    const bytes = words.map((word) => (typeof word === "string" ? word : Buffer.from(word)));
-    expect(target.send(bytes)).toBe(1);
-  }
-  for (const key of ["element 3", "element 48"]) {
-    const [left, right] = [source, target].map(
-      (asked) => asked.send(["VEMB", "v", key, "RAW"]) as readonly string[],
-    );
-    // The stored components are identical. The vector's norm is recomputed from them.
-    if (form !== "NOQUANT") expect(right[1]).toBe(left[1]);
-    expect(target.send(["VGETATTR", "v", key])).toBe(source.send(["VGETATTR", "v", key]));
-  }
-  const search = ["VSIM", "v", "ELE", "element 7", "COUNT", "5"];
-  expect(target.send(search)).toEqual(source.send(search));
-});
+it.each(["Q8", "NOQUANT", "BIN"])(
+  "A large vector set is written element by element (%s)",
+  (form) => {
+    const [source, target] = [new Asked(), new Asked()];
+    for (let number = 0; number < 50; number++) {
+      const attribute = number % 2 === 0 ? ["SETATTR", `{"n":${number}}`] : [];
+      const element = [`element ${number}`, form, "M", "7", ...attribute];
+      source.send(["VADD", "v", "FP32", vectorOf(number), ...element]);
+    }
+    const dumped = Buffer.from(source.ask("DUMP v") as string, "latin1");
+    const parts = valueParts(Buffer.from("v"), payloadContent(dumped)!);
+    expect(parts).toHaveLength(50);
+    for (const words of parts) {
+      const bytes = words.map((word) => (typeof word === "string" ? word : Buffer.from(word)));
+      expect(target.send(bytes)).toBe(1);
+    }
+    for (const key of ["element 3", "element 48"]) {
+      const [left, right] = [source, target].map(
+        (asked) => asked.send(["VEMB", "v", key, "RAW"]) as readonly string[],
+      );
+      // The stored components are identical. The vector's norm is recomputed from them.
+      if (form !== "NOQUANT") expect(right[1]).toBe(left[1]);
+      expect(target.send(["VGETATTR", "v", key])).toBe(source.send(["VGETATTR", "v", key]));
+    }
+    const search = ["VSIM", "v", "ELE", "element 7", "COUNT", "5"];
+    expect(target.send(search)).toEqual(source.send(search));
+  },
+);
 
 it("A large JSON document is written with one command", () => {
   const source = new Asked();

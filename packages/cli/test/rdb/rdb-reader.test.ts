@@ -156,7 +156,11 @@ describe("An RDB file from an older version or another program", () => {
   it.each([
     ["an unknown opcode", [200], "unknown opcode 200"],
     ["an invalid length", [1, 1, 0x61, 0xc0], "expected a length"],
-    ["an invalid string encoding", [0, 1, 0x61, 0xc9], "a string begins with the unknown byte 0xc9"],
+    [
+      "an invalid string encoding",
+      [0, 1, 0x61, 0xc9],
+      "a string begins with the unknown byte 0xc9",
+    ],
     [
       "a compressed string that claims a gigabyte",
       [0, 1, 0x61, 0xc3, 2, 0x80, 0, 0xf, 0, 0, 0, 0x61],

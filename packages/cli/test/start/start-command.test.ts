@@ -138,7 +138,11 @@ describe("ferrite start: each error is one clear message, with status 1 and no s
     ],
     ["too many arguments", ["a.conf", "b.conf"], /too many arguments/],
     ["two files", ["a.conf", "--config", "b.conf"], /given twice: a\.conf and --config/],
-    ["an argument that is not a file", ["redis"], /^ferrite: redis: configuration file: .*does not exist/],
+    [
+      "an argument that is not a file",
+      ["redis"],
+      /^ferrite: redis: configuration file: .*does not exist/,
+    ],
   ])("%s", async (_name, args, message) => {
     const world = new FakeWorld();
     expect(await run(["start", ...args], world)).toBe(1);

@@ -26,7 +26,9 @@ function symptoms(list: Partial<ShardList>, ...nodes: (Partial<NodeReport> | nul
     failure: null,
     ...list,
   } as ShardList;
-  return shardChecks(shardList, new Map(reports)).map(({ state, symptom }) => `${state}: ${symptom}`);
+  return shardChecks(shardList, new Map(reports)).map(
+    ({ state, symptom }) => `${state}: ${symptom}`,
+  );
 }
 
 it("finds no problem in a balanced cluster, or while slots move", () => {

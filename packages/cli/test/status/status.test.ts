@@ -242,11 +242,7 @@ describe("ferrite status", () => {
       "HTTP/1.1 400 Bad Request\r\n\r\n",
       "the reply is not in the Redis protocol",
     ],
-    [
-      "is not Ferrite",
-      "-ERR unknown command 'FERRITE.STATUS'\r\n",
-      "this is not a Ferrite node",
-    ],
+    ["is not Ferrite", "-ERR unknown command 'FERRITE.STATUS'\r\n", "this is not a Ferrite node"],
     ["sends an oversized reply", `$2000000\r\n${"x".repeat(1_100_000)}`, "the reply is too large"],
     [
       "replies in an unknown format",

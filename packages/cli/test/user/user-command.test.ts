@@ -55,13 +55,7 @@ describe("ferrite user set", () => {
       expect(refused.errors).toContain("use `ferrite user passwd`");
       expect(refused.errors).not.toContain("sesame");
     }
-    const allowed = await node.user([
-      "set",
-      "--allow-password-arguments",
-      "insister",
-      ">pw",
-      "on",
-    ]);
+    const allowed = await node.user(["set", "--allow-password-arguments", "insister", ">pw", "on"]);
     expect(allowed.code).toBe(0);
     expect(await canLogIn("insister", "pw")).toBe(true);
   });

@@ -172,11 +172,7 @@ describe("errors name the setting's source and the fix", () => {
       { flags: [{ name: "prt", value: "1", flag: "--set prt=1" }] },
       `--set prt=1: unknown setting "prt" (did you mean "port"?)`,
     ],
-    [
-      "an unclosed quote",
-      { file: file('requirepass "abc') },
-      `ferrite.conf:1: unbalanced quotes`,
-    ],
+    ["an unclosed quote", { file: file('requirepass "abc') }, `ferrite.conf:1: unbalanced quotes`],
     ["no value", { file: file("port") }, `ferrite.conf:1: port: takes one value, got 0`],
     ["too many values", { file: file("port 1 2") }, `ferrite.conf:1: port: takes one value, got 2`],
     [
@@ -356,7 +352,11 @@ describe("settings that depend on each other", () => {
       { "client-query-buffer-limit": "1mb" },
       "--client-query-buffer-limit: client-query-buffer-limit: must be at least proto-max-bulk-len",
     ],
-    ["one port for RESP and HTTP", { port: "8080" }, "default: http-port: is the same as port (8080)"],
+    [
+      "one port for RESP and HTTP",
+      { port: "8080" },
+      "default: http-port: is the same as port (8080)",
+    ],
     [
       "one port for peers and clients",
       { port: "7000", "peer-port": "7000", peers: "b=h:1", ...TLS },

@@ -132,7 +132,9 @@ describe("a network with random faults", () => {
   test.each<Canary>(["forgetVoteAtRestart", "acknowledgeBeforePersist", "loseLogTailAtRestart"])(
     "catches a driver with the bug %s",
     (canary) => {
-      expect(firstFailure({ nodes: 3, steps: 3000, canary, storm: true }, 1500)).toBe("an invariant");
+      expect(firstFailure({ nodes: 3, steps: 3000, canary, storm: true }, 1500)).toBe(
+        "an invariant",
+      );
     },
   );
 

@@ -78,34 +78,32 @@ describe("the lock of a data directory", () => {
       lockDataDirectory(directory).release();
     }));
 
-  it.skipIf(process.platform !== "linux")(
-    "is taken over from a zombie process",
-    () =>
-      withDirectory(async (directory) => {
-        // The shell execs a program that never reaps the child.
-        const script = '"$0" --input-type=module -e "$1" & exec sleep 60';
-        const parent = spawn("sh", ["-c", script, process.execPath, holdingProgram(directory)], {
-          stdio: ["ignore", "pipe", "inherit"],
-        });
-        const [line] = (await once(parent.stdout, "data")) as [Buffer];
-        const pid = Number(line.toString());
-        try {
-          expect(dataDirectoryOwner(directory)).toBe(pid);
-          process.kill(pid, "SIGKILL");
-          const isZombie = (): boolean =>
-            /\) Z /.test(readFileSync(`/proc/${pid}/stat`, "utf8")) &&
-            readdirSync(`/proc/${pid}/task`).length === 1;
-          while (!isZombie()) {
-            await new Promise((resolve) => setTimeout(resolve, 5));
-          }
-          expect(dataDirectoryOwner(directory)).toBeNull();
-          lockDataDirectory(directory).release();
-        } finally {
-          process.kill(pid, "SIGKILL");
-          parent.kill("SIGKILL");
-          await once(parent, "exit");
+  it.skipIf(process.platform !== "linux")("is taken over from a zombie process", () =>
+    withDirectory(async (directory) => {
+      // The shell execs a program that never reaps the child.
+      const script = '"$0" --input-type=module -e "$1" & exec sleep 60';
+      const parent = spawn("sh", ["-c", script, process.execPath, holdingProgram(directory)], {
+        stdio: ["ignore", "pipe", "inherit"],
+      });
+      const [line] = (await once(parent.stdout, "data")) as [Buffer];
+      const pid = Number(line.toString());
+      try {
+        expect(dataDirectoryOwner(directory)).toBe(pid);
+        process.kill(pid, "SIGKILL");
+        const isZombie = (): boolean =>
+          /\) Z /.test(readFileSync(`/proc/${pid}/stat`, "utf8")) &&
+          readdirSync(`/proc/${pid}/task`).length === 1;
+        while (!isZombie()) {
+          await new Promise((resolve) => setTimeout(resolve, 5));
         }
-      }),
+        expect(dataDirectoryOwner(directory)).toBeNull();
+        lockDataDirectory(directory).release();
+      } finally {
+        process.kill(pid, "SIGKILL");
+        parent.kill("SIGKILL");
+        await once(parent, "exit");
+      }
+    }),
   );
 });
 

@@ -178,7 +178,9 @@ describe.each(modes)("on a $mode disk", ({ encryption }) => {
           const before = filesOf(disk);
           const start = startRepairing(disk, repairPaths);
           const violation = violationOf(start, history);
-          expect(violation === null ? null : `seed ${seed}, ${corruption}: ${violation}`).toBeNull();
+          expect(
+            violation === null ? null : `seed ${seed}, ${corruption}: ${violation}`,
+          ).toBeNull();
           if (start.plan !== null) {
             expect(lostFiles(before, disk), `seed ${seed}, ${corruption}`).toEqual([]);
             // After one repair, the next start needs no repair and has the same floor.
@@ -222,7 +224,9 @@ describe.each(modes)("on a $mode disk", ({ encryption }) => {
         const start = startRepairing(disk, repairPaths);
         const violation = violationOf(start, history);
         expect(
-          violation === null ? null : `seed ${seed}, ${corruption}, crash at ${steps}: ${violation}`,
+          violation === null
+            ? null
+            : `seed ${seed}, ${corruption}, crash at ${steps}: ${violation}`,
         ).toBeNull();
         expect(start.opened, `seed ${seed}, ${corruption}, crash at ${steps}`).not.toBeNull();
       }

@@ -174,23 +174,26 @@ class Run {
   }
 }
 
-describe.each(modes)("a $mode segmented log under random operations and crashes", ({ encryption }) => {
-  it("R14, R22: recovers all synced writes, and a prefix of the unsynced ones", async () => {
-    let crashes = 0;
-    let tornTails = 0;
-    await assert(
-      property(integer(), (seed) => {
-        const run = new Run(seed, encryption);
-        for (let i = 0; i < 150; i += 1) {
-          run.step();
-        }
-        crashes += run.crashes;
-        tornTails += run.tornTails;
-      }),
-      { numRuns: 80 },
-    );
-    // A test that never crashed in the middle of a write would prove nothing.
-    expect(crashes).toBeGreaterThan(100);
-    expect(tornTails).toBeGreaterThan(5);
-  });
-});
+describe.each(modes)(
+  "a $mode segmented log under random operations and crashes",
+  ({ encryption }) => {
+    it("R14, R22: recovers all synced writes, and a prefix of the unsynced ones", async () => {
+      let crashes = 0;
+      let tornTails = 0;
+      await assert(
+        property(integer(), (seed) => {
+          const run = new Run(seed, encryption);
+          for (let i = 0; i < 150; i += 1) {
+            run.step();
+          }
+          crashes += run.crashes;
+          tornTails += run.tornTails;
+        }),
+        { numRuns: 80 },
+      );
+      // A test that never crashed in the middle of a write would prove nothing.
+      expect(crashes).toBeGreaterThan(100);
+      expect(tornTails).toBeGreaterThan(5);
+    });
+  },
+);

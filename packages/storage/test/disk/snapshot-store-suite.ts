@@ -121,7 +121,8 @@ export function snapshotStoreSuite(name: string, makeHome: () => StoreHome): voi
         await new Promise<void>((resolve) => {
           for (const [meta, lengthBytes] of requests) {
             opened.read(meta, { offsetBytes: 0, lengthBytes }, (error, bytes) => {
-              if (results.push(error === null ? bytes.length : "error") === requests.length) resolve();
+              if (results.push(error === null ? bytes.length : "error") === requests.length)
+                resolve();
             });
           }
         });

@@ -55,12 +55,15 @@ describe("a key's access frequency (LFU)", () => {
     { logFactor: 10, uses: 1000, from: 14, to: 24 },
     { logFactor: 10, uses: 100_000, from: 125, to: 160 },
     { logFactor: 10, uses: 1_000_000, from: 255, to: 255 },
-  ])("is in the expected range after $uses uses with a factor of $logFactor", ({ logFactor, uses, from, to }) => {
-    counting.logFactor = logFactor;
-    const frequency = after(uses);
-    expect(frequency).toBeGreaterThanOrEqual(from);
-    expect(frequency).toBeLessThanOrEqual(to);
-  });
+  ])(
+    "is in the expected range after $uses uses with a factor of $logFactor",
+    ({ logFactor, uses, from, to }) => {
+      counting.logFactor = logFactor;
+      const frequency = after(uses);
+      expect(frequency).toBeGreaterThanOrEqual(from);
+      expect(frequency).toBeLessThanOrEqual(to);
+    },
+  );
 
   it("starts at 5 and decays according to lfu-decay-time", () => {
     const clock = access.begin(NOW_MS);

@@ -149,23 +149,26 @@ describe("compaction without memory pressure", () => {
     expect(Math.round((before - keyspace.usedBytes) / SLAB_BYTES)).toBe(slabsMax);
   });
 
-  it.each([0, 500])("writes of %i bytes cause compaction work in proportion to their size", (length) => {
-    const keyspace = filled(100_000, 1000);
-    const kept = Array.from({ length: 50_000 }, (_, half) => `old:${2 * half + 1}`);
-    for (let number = 0; number < 100_000; number += 2) removeText(keyspace, `old:${number}`);
-    const refs = kept.map((key) => findText(keyspace, key, 0));
-    const before = keyspace.blockBytes;
-    for (let number = 0; number < 2000; number++) {
-      keyspace.makeRoom();
-      setText(keyspace, `new:${number}`, "n".repeat(length));
-    }
-    const moved = kept.filter((key, at) => findText(keyspace, key, 0) !== refs[at]);
-    const movedBytes = (moved.length / kept.length) * before;
-    const earnedBytes =
-      2000 * EARNED_PER_WRITE_BYTES + (keyspace.blockBytes - before) * EARNED_PER_BYTE;
-    expect(movedBytes).toBeGreaterThan(earnedBytes);
-    expect(movedBytes).toBeLessThan(earnedBytes + (COMPACTED_SLABS_MAX + 1) * SLAB_BYTES);
-  });
+  it.each([0, 500])(
+    "writes of %i bytes cause compaction work in proportion to their size",
+    (length) => {
+      const keyspace = filled(100_000, 1000);
+      const kept = Array.from({ length: 50_000 }, (_, half) => `old:${2 * half + 1}`);
+      for (let number = 0; number < 100_000; number += 2) removeText(keyspace, `old:${number}`);
+      const refs = kept.map((key) => findText(keyspace, key, 0));
+      const before = keyspace.blockBytes;
+      for (let number = 0; number < 2000; number++) {
+        keyspace.makeRoom();
+        setText(keyspace, `new:${number}`, "n".repeat(length));
+      }
+      const moved = kept.filter((key, at) => findText(keyspace, key, 0) !== refs[at]);
+      const movedBytes = (moved.length / kept.length) * before;
+      const earnedBytes =
+        2000 * EARNED_PER_WRITE_BYTES + (keyspace.blockBytes - before) * EARNED_PER_BYTE;
+      expect(movedBytes).toBeGreaterThan(earnedBytes);
+      expect(movedBytes).toBeLessThan(earnedBytes + (COMPACTED_SLABS_MAX + 1) * SLAB_BYTES);
+    },
+  );
 });
 
 it("everything up to blockBytesMax fits, whatever was added and removed before", async () => {

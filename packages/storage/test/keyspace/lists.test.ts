@@ -64,7 +64,9 @@ class Pair {
     if (this.elements.length === 0) return;
     const { lists } = this.keyspace;
     const removed = lists.removeEqual(this.ref, textRange(value), limit, isBackward);
-    const positions = this.elements.flatMap((element, position) => (element === value ? [position] : []));
+    const positions = this.elements.flatMap((element, position) =>
+      element === value ? [position] : [],
+    );
     const gone = new Set(isBackward ? positions.slice(-limit) : positions.slice(0, limit));
     expect(removed).toBe(gone.size);
     this.elements = this.elements.filter((_, position) => !gone.has(position));
@@ -104,7 +106,9 @@ class Pair {
   #expectFound(value: string): void {
     const { elements } = this;
     const { length } = elements;
-    const positions = elements.flatMap((element, position) => (element === value ? [position] : []));
+    const positions = elements.flatMap((element, position) =>
+      element === value ? [position] : [],
+    );
     for (const isBackward of [false, true]) {
       const found: number[] = [];
       const where = { rank: isBackward ? length - 1 : 0, count: length, isBackward };

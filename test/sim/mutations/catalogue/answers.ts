@@ -56,8 +56,7 @@ export const answers: readonly Mutation[] = [
   {
     id: "answers-row",
     bugs: [],
-    title:
-      "The vector worker is not notified of a deleted entry, whose row is then reused",
+    title: "The vector worker is not notified of a deleted entry, whose row is then reused",
     source: "The row of a deleted entry is reused",
     patches: [
       {
@@ -85,8 +84,7 @@ export const answers: readonly Mutation[] = [
   {
     id: "answers-tenant",
     bugs: [],
-    title:
-      "Vectors of deleted entries remain, so a reused row returns another tenant's entry",
+    title: "Vectors of deleted entries remain, so a reused row returns another tenant's entry",
     source: "The row of a deleted entry is reused",
     patches: [
       {

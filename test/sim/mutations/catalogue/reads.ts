@@ -104,8 +104,7 @@ export const reads: readonly Mutation[] = [
   {
     id: "C24",
     bugs: [],
-    title:
-      "Read request IDs restart at 1, so an old confirmation matches a new request",
+    title: "Read request IDs restart at 1, so an old confirmation matches a new request",
     source: "Thesis, 6.4; found here by review",
     patches: [
       {

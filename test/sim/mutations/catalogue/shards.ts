@@ -141,7 +141,8 @@ export const shards: readonly Mutation[] = [
   {
     id: "move-search",
     bugs: [],
-    title: "A search accepts the shards' partial results although they miss a slot or cover it twice",
+    title:
+      "A search accepts the shards' partial results although they miss a slot or cover it twice",
     source: "Redis 8.4's known limitations; valkey-search #181",
     patches: [
       {

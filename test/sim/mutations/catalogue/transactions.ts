@@ -54,8 +54,7 @@ export const transactions: readonly Mutation[] = [
   {
     id: "watch-early",
     bugs: [],
-    title:
-      "Watched keys are checked when EXEC arrives, but not when it is applied",
+    title: "Watched keys are checked when EXEC arrives, but not when it is applied",
     source: "EXEC must not overwrite a concurrent write to a watched key",
     patches: [
       {

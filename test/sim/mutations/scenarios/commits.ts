@@ -54,8 +54,7 @@ const figure8: Scenario = {
 /** The target of a leadership transfer never receives TimeoutNow. */
 const lostTransfer: Scenario = {
   name: "lost-transfer",
-  about:
-    "the target of a leadership transfer never gets TimeoutNow; writes wait and then resume",
+  about: "the target of a leadership transfer never gets TimeoutNow; writes wait and then resume",
   members: 3,
   play(stage) {
     const leader = stage.servingLeader();

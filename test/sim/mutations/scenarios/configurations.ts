@@ -74,7 +74,8 @@ const halfOfJoint: Scenario = {
 /** A configuration stops applying when its log entry is overwritten. */
 const takenBack: Scenario = {
   name: "taken-back",
-  about: "an isolated leader appends a configuration that no other node receives; it is overwritten",
+  about:
+    "an isolated leader appends a configuration that no other node receives; it is overwritten",
   members: 3,
   play(stage) {
     const leader = stage.servingLeader();
@@ -156,7 +157,8 @@ const lonelyRemoval: Scenario = {
 /** The voters' pre-vote requests are dropped, so only a learner could win. */
 const quietLearner: Scenario = {
   name: "quiet-learner",
-  about: "the leader dies and the voters' pre-vote requests are dropped; the learner does not campaign",
+  about:
+    "the leader dies and the voters' pre-vote requests are dropped; the learner does not campaign",
   members: 3,
   joiners: 1,
   play(stage) {
@@ -170,7 +172,10 @@ const quietLearner: Scenario = {
     });
     stage.wait(() => learner.replica?.role() === "leader", 2000);
     if (learner.replica?.role() === "leader") {
-      stage.violated("leaders are voters", `${learner.member.name} is leader although it is a learner`);
+      stage.violated(
+        "leaders are voters",
+        `${learner.member.name} is leader although it is a learner`,
+      );
     }
   },
 };

@@ -19,7 +19,10 @@ const loneFollower: Scenario = {
     stage.network.heal();
     stage.run(1000);
     if (stage.elections !== before) {
-      stage.violated("stable leader", `${stage.elections - before} elections caused by an isolated follower`);
+      stage.violated(
+        "stable leader",
+        `${stage.elections - before} elections caused by an isolated follower`,
+      );
     }
   },
 };
@@ -52,7 +55,10 @@ const brokenLink: Scenario = {
     if (stage.prng.chance(0.5)) stage.network.cut(follower.member.id, leader.member.id);
     stage.run(stage.prng.between(3000, 5000));
     if (stage.elections !== before) {
-      stage.violated("stable leader", `${stage.elections - before} elections caused by a broken link`);
+      stage.violated(
+        "stable leader",
+        `${stage.elections - before} elections caused by a broken link`,
+      );
     }
   },
 };
@@ -60,8 +66,7 @@ const brokenLink: Scenario = {
 /** An isolated leader must step down (check-quorum). */
 const isolatedLeader: Scenario = {
   name: "isolated-leader",
-  about:
-    "the leader is isolated; it steps down, and its pending write gets a reply",
+  about: "the leader is isolated; it steps down, and its pending write gets a reply",
   members: 3,
   limits: { timeoutMs: 1500 },
   play(stage) {
@@ -115,7 +120,9 @@ function campaignTogether(stage: Stage, rivals: readonly SimNode[], voter: SimNo
       if (kind === "voteRequest") return "hold";
       return kind === "preVoteResponse" && from === voter.member.id ? "hold" : "pass";
     });
-    stage.until("the pre-votes of both rivals", () => ids.every((id) => held("preVoteResponse", id).length > 0));
+    stage.until("the pre-votes of both rivals", () =>
+      ids.every((id) => held("preVoteResponse", id).length > 0),
+    );
     network.releaseSome((_from, _to, payload) => messageOf(payload)?.kind === "preVoteResponse");
     const requests = (): Message[] => ids.flatMap((id) => held("voteRequest", id));
     if (!stage.wait(() => requests().length === ids.length, 30)) continue;

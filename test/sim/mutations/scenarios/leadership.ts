@@ -13,8 +13,7 @@ function holdLease(stage: Stage, leader: SimNode): void {
 /** A leader with a lease is paused. Its tick count does not reflect the pause when it resumes. */
 const leaseAfterPause: Scenario = {
   name: "lease-after-pause",
-  about:
-    "a leader with a lease is paused until its successor has written; it resumes with a read",
+  about: "a leader with a lease is paused until its successor has written; it resumes with a read",
   members: 3,
   limits: { leaseReads: true },
   play(stage) {
@@ -33,7 +32,8 @@ const leaseAfterPause: Scenario = {
 /** A follower restarts after it has promised not to vote. */
 const leaseAfterRestart: Scenario = {
   name: "lease-after-restart",
-  about: "a follower that promised not to vote during a lease restarts and gets a vote request at once",
+  about:
+    "a follower that promised not to vote during a lease restarts and gets a vote request at once",
   members: 3,
   limits: { leaseReads: true },
   play(stage) {
@@ -83,15 +83,15 @@ const usersAfterSleep: Scenario = {
     sleeper.pause(true);
     stage.run(stage.prng.between(1100, 5000));
     sleeper.resume();
-    if (acceptsUsers()) stage.problems.push("a node accepts users from its ACL state before a suspension");
+    if (acceptsUsers())
+      stage.problems.push("a node accepts users from its ACL state before a suspension");
   },
 };
 
 /** The leader's disk hangs while the rest of the node keeps running. */
 const hungDisk: Scenario = {
   name: "hung-disk",
-  about:
-    "the leader's disk hangs while its heartbeats continue; another node soon becomes leader",
+  about: "the leader's disk hangs while its heartbeats continue; another node soon becomes leader",
   members: 3,
   play(stage) {
     const old = stage.servingLeader();
@@ -110,8 +110,7 @@ const hungDisk: Scenario = {
 /** The leader's disk hangs, and its TimeoutNow messages are dropped. */
 const hungDiskAlone: Scenario = {
   name: "hung-disk-alone",
-  about:
-    "the leader's disk hangs and its TimeoutNow is lost; it steps down anyway",
+  about: "the leader's disk hangs and its TimeoutNow is lost; it steps down anyway",
   members: 3,
   play(stage) {
     const old = stage.servingLeader();

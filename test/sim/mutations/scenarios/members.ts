@@ -105,8 +105,7 @@ const staysLearner: Scenario = {
 
 const removedStaysOut: Scenario = {
   name: "a-removed-disk-stays-out",
-  about:
-    "a member is removed; its name is added again, and its old disk asks to join",
+  about: "a member is removed; its name is added again, and its old disk asks to join",
   members: 3,
   joiners: 1,
   play(stage) {

@@ -51,13 +51,14 @@ const toldOfAWrite: Scenario = {
       const wanted = expected.shift() ?? 0;
       const found = numberIn(reply);
       if (found >= wanted) return;
-      stage.problems.push(`messages: after message ${wanted}, a client of the same node reads ${found}`);
+      stage.problems.push(
+        `messages: after message ${wanted}, a client of the same node reads ${found}`,
+      );
     });
     const listen = talk(stage, far, (reply) => {
       if (reply.kind !== "list" || numberIn(reply.items[2]) < 0) return;
       const reported = numberIn(reply.items[2]);
-      if (reported !== heard.length + 1)
-        stage.problems.push("messages: they arrive out of order");
+      if (reported !== heard.length + 1) stage.problems.push("messages: they arrive out of order");
       heard.push(reported);
       expected.push(reported);
       read("GET", "k");

@@ -60,8 +60,7 @@ export function electUnsureLeader(stage: Stage, old: SimNode): SimNode {
 /** A new leader has an acknowledged entry and does not know yet that it is committed. */
 const unsureLeader: Scenario = {
   name: "unsure-leader",
-  about:
-    "a new leader whose no-op is not committed yet gets a read of an acknowledged value",
+  about: "a new leader whose no-op is not committed yet gets a read of an acknowledged value",
   members: 3,
   play(stage) {
     const old = stage.servingLeader();
@@ -78,7 +77,8 @@ const unsureLeader: Scenario = {
 /** A follower gets ReadIndex responses, but not the entries up to that index. */
 const followerBehind: Scenario = {
   name: "follower-behind",
-  about: "a follower whose appends are dropped gets a read of a value that was acknowledged elsewhere",
+  about:
+    "a follower whose appends are dropped gets a read of a value that was acknowledged elsewhere",
   members: 3,
   play(stage) {
     const leader = stage.servingLeader();
@@ -100,8 +100,7 @@ const followerBehind: Scenario = {
 /** A ReadIndex response for a dead process reaches the restarted node. */
 const answerToTheDead: Scenario = {
   name: "answer-to-the-dead",
-  about:
-    "ReadIndex responses are delayed until the node that requested them has restarted",
+  about: "ReadIndex responses are delayed until the node that requested them has restarted",
   members: 3,
   play(stage) {
     const asker = stage.nodes[stage.prng.between(0, 3)];

@@ -214,7 +214,9 @@ export class Stage {
       members.map(({ replica }) => JSON.stringify(replica?.core.status().configuration)),
     );
     if (configurations.size !== 1) {
-      this.problems.push("equal configurations: nodes with the same log use different configurations");
+      this.problems.push(
+        "equal configurations: nodes with the same log use different configurations",
+      );
     }
     const tokens = splitTokens(members[0].valueFrom(STAGE_KEY, 0));
     this.problems.push(...checkHistory(this.client.history, new Map([[STAGE_KEY, tokens]])));

@@ -136,7 +136,8 @@ const aSilentNode: Scenario = {
     const verdict = compare(stage, leader);
     expectOutcome(stage, verdict, "incomplete");
     const states = verdict.members.filter(({ id }) => id === silent.member.id);
-    if (states[0]?.state !== "unknown") stage.violated("states", "a missing report counts as a reply");
+    if (states[0]?.state !== "unknown")
+      stage.violated("states", "a missing report counts as a reply");
     // A late report still counts.
     stage.heal();
     stage.until("a late verdict", () => stopped.has(silent));
@@ -188,7 +189,8 @@ const halfDiffer: Scenario = {
 
 const twoAreBusy: Scenario = {
   name: "two-are-busy",
-  about: "two of three nodes are taking snapshots during a comparison, and cannot hash their states",
+  about:
+    "two of three nodes are taking snapshots during a comparison, and cannot hash their states",
   members: 3,
   play(stage) {
     fill(stage);

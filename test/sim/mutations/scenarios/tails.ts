@@ -158,8 +158,7 @@ const tailOfTheDeposed: Scenario = {
 /** A later leader's first append falls inside a deposed leader's long tail. */
 const longTail: Scenario = {
   name: "long-tail",
-  about:
-    "the first append of a leader two terms later falls inside a deposed leader's long tail",
+  about: "the first append of a leader two terms later falls inside a deposed leader's long tail",
   members: 3,
   play(stage) {
     const old = stage.servingLeader();

@@ -56,7 +56,8 @@ function waitUntilBlocked(stage: Stage, count: number): void {
 /** The first blocked client's node has died, so the second client must get the element. */
 const goneWaiter: Scenario = {
   name: "gone-waiter",
-  about: "an element arrives for a blocked client whose node has just died; the next client gets it",
+  about:
+    "an element arrives for a blocked client whose node has just died; the next client gets it",
   members: 3,
   play(stage) {
     readyToChange(stage);
@@ -79,7 +80,8 @@ const goneWaiter: Scenario = {
 /** The client disconnects while an element is being delivered to it. */
 const leftWaiter: Scenario = {
   name: "left-waiter",
-  about: "a blocked client disconnects while an element is being delivered; the element returns to the list",
+  about:
+    "a blocked client disconnects while an element is being delivered; the element returns to the list",
   members: 3,
   play(stage) {
     readyToChange(stage);
@@ -98,7 +100,8 @@ const leftWaiter: Scenario = {
 /** The node stops as soon as it has unblocked its client. */
 const withdrawnWaiter: Scenario = {
   name: "withdrawn-waiter",
-  about: "a node unblocks a client while an element arrives; either the client or the list has the element",
+  about:
+    "a node unblocks a client while an element arrives; either the client or the list has the element",
   members: 3,
   play(stage) {
     readyToChange(stage);

@@ -53,8 +53,7 @@ const givenUp: Scenario = {
 /** The second of two batches reaches the leader and the first does not. */
 const overtaken: Scenario = {
   name: "overtaken",
-  about:
-    "the first of two forwarded batches is lost; it is resent, and no batch is skipped",
+  about: "the first of two forwarded batches is lost; it is resent, and no batch is skipped",
   members: 3,
   play(stage) {
     const old = stage.servingLeader();
@@ -64,7 +63,10 @@ const overtaken: Scenario = {
     old.replica!.core.transferLeadership(third.member.id);
     stage.until("a transfer", () => third.replica?.role() === "leader");
     stage.servingLeader([third]);
-    stage.until("learning of the new leader", () => origin.replica?.core.leader() === third.member.id);
+    stage.until(
+      "learning of the new leader",
+      () => origin.replica?.core.leader() === third.member.id,
+    );
     stage.network.rule((_from, _to, payload) => (payload.kind === "forward" ? "drop" : "pass"));
     const first = stage.client.write(origin);
     stage.run(stage.prng.between(2, 20));

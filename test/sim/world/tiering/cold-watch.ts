@@ -45,7 +45,9 @@ export class ColdWatch {
         const known = this.#segments.get(segment.id);
         if (known === undefined) this.#segments.set(segment.id, Buffer.from(bytes));
         else if (!known.equals(bytes))
-          this.#problem(`equal segments: ${node.label} seals different bytes as segment ${segment.id}`);
+          this.#problem(
+            `equal segments: ${node.label} seals different bytes as segment ${segment.id}`,
+          );
         tier.sealed(segment, bytes);
       },
       expect: (place) => !isPeeking() && tier.expect(place),

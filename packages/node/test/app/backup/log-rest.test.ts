@@ -69,21 +69,24 @@ it.each([
   [3, 1, "ab", 3],
   [3, 3, "abcd", 1],
   [4, 1, "abcde", 0],
-])("replaying up to entry %i, command %i gives %s, with %i later writes", (index, at, value, behind) => {
-  const place = { index, command: at };
-  const machine = emptyState(CLUSTER, CONFIGURATION);
-  replay(machine, entriesBefore(LOG, place), expect.unreachable);
-  expect(valueIn(machine)).toBe(value);
-  expect(restOfLog(LOG, place, machine.users)).toEqual({
-    place,
-    name: "append",
-    user: "default",
-    sizeBytes: append("a").length,
-    timeMs: 1000 * index,
-    writesBehind: behind,
-    lastTimeMs: 4000,
-  });
-});
+])(
+  "replaying up to entry %i, command %i gives %s, with %i later writes",
+  (index, at, value, behind) => {
+    const place = { index, command: at };
+    const machine = emptyState(CLUSTER, CONFIGURATION);
+    replay(machine, entriesBefore(LOG, place), expect.unreachable);
+    expect(valueIn(machine)).toBe(value);
+    expect(restOfLog(LOG, place, machine.users)).toEqual({
+      place,
+      name: "append",
+      user: "default",
+      sizeBytes: append("a").length,
+      timeMs: 1000 * index,
+      writesBehind: behind,
+      lastTimeMs: 4000,
+    });
+  },
+);
 
 it.each([
   [LOG, 6, 1, "after its snapshot, this data directory has entries 1 to 5, not 6"],

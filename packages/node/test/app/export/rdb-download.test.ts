@@ -73,8 +73,11 @@ it("refuses without enough memory, and releases the snapshot", async () => {
 it.each([
   ["stopped reading", Infinity, true],
   ["lost its permission", 0, false],
-])("fails without the final EOF marker if the client has %s", async (cause, waitingBytes, isWanted) => {
-  const { download, text } = prepared({ stallMsMax: 10 }, waitingBytes);
-  await expect(download(isWanted)).rejects.toThrow(cause);
-  expect(text()).toMatch(/^\$EOF:\w{40}\r\n$/);
-});
+])(
+  "fails without the final EOF marker if the client has %s",
+  async (cause, waitingBytes, isWanted) => {
+    const { download, text } = prepared({ stallMsMax: 10 }, waitingBytes);
+    await expect(download(isWanted)).rejects.toThrow(cause);
+    expect(text()).toMatch(/^\$EOF:\w{40}\r\n$/);
+  },
+);

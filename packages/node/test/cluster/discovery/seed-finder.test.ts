@@ -204,11 +204,7 @@ describe("Seeds in a file", () => {
 
   it.each([
     ["a directory", () => mkdirSync(seedsFile), /directory/i],
-    [
-      "a binary file",
-      () => writeFileSync(seedsFile, Buffer.of(0x31, 0xff, 0x80)),
-      /line 1|UTF-8/,
-    ],
+    ["a binary file", () => writeFileSync(seedsFile, Buffer.of(0x31, 0xff, 0x80)), /line 1|UTF-8/],
     [
       "a list in quotes",
       () => writeFileSync(seedsFile, '"127.0.0.1:1"\n'),

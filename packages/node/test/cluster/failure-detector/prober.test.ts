@@ -29,23 +29,26 @@ function silence(cluster: ProbedCluster, leader: ProbedNode, forMs: number): voi
 }
 
 describe("a paused member", () => {
-  it.each([3, 5])("is suspected by all others of %i within a second, and is alive again after it resumes", (size) => {
-    for (const seed of SEEDS) {
-      const cluster = settled(size, seed);
-      const [victim, ...others] = cluster.nodes;
-      cluster.beat(others[0]);
-      cluster.run(1000);
-      cluster.stop(victim);
-      cluster.run(1000);
-      expect(seenBy(cluster, others, victim)).not.toContain("alive");
-      cluster.resume(victim);
-      cluster.run(1000);
-      expect(seenBy(cluster, others, victim)).toEqual(["alive"]);
-      expect(others.map((node) => cluster.healthSeenBy(victim, node))).toEqual(
-        others.map(() => "alive"),
-      );
-    }
-  });
+  it.each([3, 5])(
+    "is suspected by all others of %i within a second, and is alive again after it resumes",
+    (size) => {
+      for (const seed of SEEDS) {
+        const cluster = settled(size, seed);
+        const [victim, ...others] = cluster.nodes;
+        cluster.beat(others[0]);
+        cluster.run(1000);
+        cluster.stop(victim);
+        cluster.run(1000);
+        expect(seenBy(cluster, others, victim)).not.toContain("alive");
+        cluster.resume(victim);
+        cluster.run(1000);
+        expect(seenBy(cluster, others, victim)).toEqual(["alive"]);
+        expect(others.map((node) => cluster.healthSeenBy(victim, node))).toEqual(
+          others.map(() => "alive"),
+        );
+      }
+    },
+  );
 
   it("is marked as failed once others confirm the suspicion", () => {
     const cluster = settled(3);
@@ -183,14 +186,17 @@ describe("a leader", () => {
 });
 
 describe("the message count", () => {
-  it.each([3, 16, 64])("per idle node and second does not grow with the cluster: %i members", (size) => {
-    const cluster = new ProbedCluster(size);
-    // Waits until every member has enough response times of every other.
-    cluster.run(SETTLED_MS + size * 500);
-    const sent = (): number => cluster.nodes.reduce((sum, node) => sum + node.sent, 0);
-    const before = sent();
-    cluster.run(2000);
-    // Five pings and about as many responses.
-    expect((sent() - before) / size / 2).toBeLessThanOrEqual(12);
-  });
+  it.each([3, 16, 64])(
+    "per idle node and second does not grow with the cluster: %i members",
+    (size) => {
+      const cluster = new ProbedCluster(size);
+      // Waits until every member has enough response times of every other.
+      cluster.run(SETTLED_MS + size * 500);
+      const sent = (): number => cluster.nodes.reduce((sum, node) => sum + node.sent, 0);
+      const before = sent();
+      cluster.run(2000);
+      // Five pings and about as many responses.
+      expect((sent() - before) / size / 2).toBeLessThanOrEqual(12);
+    },
+  );
 });

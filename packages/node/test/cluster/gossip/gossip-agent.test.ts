@@ -89,7 +89,12 @@ describe.each(GOSSIP_TOPICS)("a misbehaving member on the topic %s", (topic) => 
     const receiver = new Receiver();
     const before = receiver.agent.heard();
     const good = encodeGossipUpdate({ stamp: { incarnation: 5, sequence: 5 }, update });
-    const malformed = [new Uint8Array(), Buffer.from("hello"), good.subarray(0, -1), good.subarray(1)];
+    const malformed = [
+      new Uint8Array(),
+      Buffer.from("hello"),
+      good.subarray(0, -1),
+      good.subarray(1),
+    ];
     for (const lie of malformed) expect(receiver.observe(LIAR.key, topic, lie)).toBe(false);
     expect(receiver.agent.heard()).toEqual(before);
     expect(receiver.dropped()).toEqual({ malformed: malformed.length });
@@ -132,9 +137,9 @@ describe.each(GOSSIP_TOPICS)("a misbehaving member on the topic %s", (topic) => 
     receiver.clock.run(1000);
     expect(receiver.say(renamed.key, update)).toBe(true);
     const facts = factsOf(HONEST.name, 2_000_000);
-    expect(receiver.say(HONEST.key, { topic: "facts", facts }, { incarnation: 5, sequence: 6 })).toBe(
-      true,
-    );
+    expect(
+      receiver.say(HONEST.key, { topic: "facts", facts }, { incarnation: 5, sequence: 6 }),
+    ).toBe(true);
     expect(receiver.agent.heard()).toHaveLength(2);
   });
 

@@ -149,16 +149,19 @@ it.each([
       },
     },
   ],
-] satisfies [string, Partial<RPC>][])("a flood of %s closes the sender's connection", async (_, rpc) => {
-  await send(repeat(RPC.encode(rpc), 20_000));
-  await until(() => victim.network.counters.floodsEnded > 0);
-  // The sender is banned for a while.
-  const { floodsEnded, bytesReceived } = victim.network.counters;
-  await send(repeat(RPC.encode(rpc), 1000)).catch(() => undefined);
-  expect(victim.network.counters.floodsEnded).toBe(floodsEnded);
-  expect(victim.network.counters.bytesReceived - bytesReceived).toBeLessThan(10_000);
-  await expectOnlyFriend();
-});
+] satisfies [string, Partial<RPC>][])(
+  "a flood of %s closes the sender's connection",
+  async (_, rpc) => {
+    await send(repeat(RPC.encode(rpc), 20_000));
+    await until(() => victim.network.counters.floodsEnded > 0);
+    // The sender is banned for a while.
+    const { floodsEnded, bytesReceived } = victim.network.counters;
+    await send(repeat(RPC.encode(rpc), 1000)).catch(() => undefined);
+    expect(victim.network.counters.floodsEnded).toBe(floodsEnded);
+    expect(victim.network.counters.bytesReceived - bytesReceived).toBeLessThan(10_000);
+    await expectOnlyFriend();
+  },
+);
 
 it("an oversized or malformed frame is not buffered", async () => {
   // The hostile member's writes end when it is disconnected.

@@ -103,7 +103,11 @@ describe("a leader whose disk hangs (R50)", () => {
     const leader = cluster.leader();
     leader.disk.hang();
     leader.write(0, "SET", "asked", "while it hangs");
-    cluster.runUntil("the stall is reported", () => leader.stalls.length > 0, 2 * ELECTION_TIMEOUT_MS);
+    cluster.runUntil(
+      "the stall is reported",
+      () => leader.stalls.length > 0,
+      2 * ELECTION_TIMEOUT_MS,
+    );
     return leader;
   }
 

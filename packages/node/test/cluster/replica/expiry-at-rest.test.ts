@@ -5,24 +5,21 @@ import { TestCluster } from "./cluster.ts";
 const CYCLES = 20;
 const LIFE_MS = 5000;
 
-it.each([1, 3])(
-  "%i idle nodes remove many expired keys as fast as busy ones",
-  (size) => {
-    // A tick fires before the next scan is due, like a real timer that is slightly early.
-    const cluster = new TestCluster(size, { tickMs: 5 });
-    cluster.settle();
-    const leader = cluster.leader();
-    const count = 4 * CYCLES * EXPIRY_KEYS_PER_CYCLE;
-    const script = `for n = 1, ${count} do redis.call('SET', 'k' .. n, 'v', 'PX', ${LIFE_MS}) end`;
-    const written = leader.write(0, "EVAL", script, "0");
-    cluster.runUntil("the keys", () => written.outcome !== null);
-    expect(leader.replica.keyspace.size).toBe(count);
-    // The first scan may take 100 ms to start. The others follow every 10 or 20 ms, not every 100.
-    cluster.run(LIFE_MS + 100 + CYCLES * 20);
-    for (const { replica } of cluster.nodes) expect(replica.keyspace.size).toBe(0);
-    for (const { replica } of cluster.nodes) replica.stop();
-  },
-);
+it.each([1, 3])("%i idle nodes remove many expired keys as fast as busy ones", (size) => {
+  // A tick fires before the next scan is due, like a real timer that is slightly early.
+  const cluster = new TestCluster(size, { tickMs: 5 });
+  cluster.settle();
+  const leader = cluster.leader();
+  const count = 4 * CYCLES * EXPIRY_KEYS_PER_CYCLE;
+  const script = `for n = 1, ${count} do redis.call('SET', 'k' .. n, 'v', 'PX', ${LIFE_MS}) end`;
+  const written = leader.write(0, "EVAL", script, "0");
+  cluster.runUntil("the keys", () => written.outcome !== null);
+  expect(leader.replica.keyspace.size).toBe(count);
+  // The first scan may take 100 ms to start. The others follow every 10 or 20 ms, not every 100.
+  cluster.run(LIFE_MS + 100 + CYCLES * 20);
+  for (const { replica } of cluster.nodes) expect(replica.keyspace.size).toBe(0);
+  for (const { replica } of cluster.nodes) replica.stop();
+});
 
 it("expired keys do not pile up when they are written faster than one entry per cycle can remove them", () => {
   const cluster = new TestCluster(1, { tickMs: 10 });

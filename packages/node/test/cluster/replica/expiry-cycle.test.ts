@@ -106,9 +106,9 @@ describe("the leader's expiry scan", () => {
     sweep("h", NOW_MS + 1);
     keyspace.database = 0;
     keyspace.checkInvariants();
-    expect(keysIn(cycle.tick(keyspace, NOW_MS + 1, 100)).filter((key) => key.includes("h"))).toEqual(
-      ["h", "15:h"],
-    );
+    expect(
+      keysIn(cycle.tick(keyspace, NOW_MS + 1, 100)).filter((key) => key.includes("h")),
+    ).toEqual(["h", "15:h"]);
   });
 
   it("soon rescans a hash with more expired fields than one entry removes", () => {

@@ -42,16 +42,19 @@ it("a returned member keeps a score that was written after the pop", () => {
   expect(write("ZPOPMIN", "q", "2")).toBe(listOf(["other", "2", "moved", "9"]));
 });
 
-it.each([0, 0.5, 1.5])("a list regains its order when clients disconnect %d ms apart", (apartMs) => {
-  const jobs = ["a", "b", "c", "d", "e", "f", "g", "h"];
-  write("RPUSH", "q", ...jobs);
-  for (const pop of ["BLPOP", "BLPOP", "BRPOP", "BLPOP", "BRPOP", "BLPOP"]) {
-    abandon(`${pop} q 0`);
-    cluster.run(apartMs);
-  }
-  allBack();
-  expect(write("LPOP", "q", "100")).toBe(listOf(jobs));
-});
+it.each([0, 0.5, 1.5])(
+  "a list regains its order when clients disconnect %d ms apart",
+  (apartMs) => {
+    const jobs = ["a", "b", "c", "d", "e", "f", "g", "h"];
+    write("RPUSH", "q", ...jobs);
+    for (const pop of ["BLPOP", "BLPOP", "BRPOP", "BLPOP", "BRPOP", "BLPOP"]) {
+      abandon(`${pop} q 0`);
+      cluster.run(apartMs);
+    }
+    allBack();
+    expect(write("LPOP", "q", "100")).toBe(listOf(jobs));
+  },
+);
 
 it("a list regains its order when blocked clients disconnect", () => {
   const workers = [1, 2, 3].map(() => waitAt(cluster, node, ["BLPOP", "q", "0"]));

@@ -273,7 +273,9 @@ describe("the snapshot server", () => {
     made.asked("a", { ...ask, minimumIndex: 10, mayTake: true });
     made.asked("b", { ...ask, minimumIndex: 10, mayTake: true });
     made.asked("a", { ...ask, mayTake: true });
-    expect(responses.map((response) => response.kind === "snapshotOffer" && response.offer)).toEqual([
+    expect(
+      responses.map((response) => response.kind === "snapshotOffer" && response.offer),
+    ).toEqual([
       { state: "none" },
       { state: "beingTaken", index: 11 },
       { state: "none" },

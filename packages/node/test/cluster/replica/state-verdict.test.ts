@@ -31,7 +31,11 @@ describe("the verdict about the members' states (R32)", () => {
     ["one report is not a majority", { a: "1" }, "incomplete a:unknown b:unknown c:unknown"],
     ["two that differ, one missing", { a: "1", b: "2" }, "undecided a:unknown b:unknown c:unknown"],
     ["all differ", { a: "1", b: "2", c: "3" }, "undecided a:unknown b:unknown c:unknown"],
-    ["all members are busy", { a: BUSY, b: BUSY, c: BUSY }, "incomplete a:unknown b:unknown c:unknown"],
+    [
+      "all members are busy",
+      { a: BUSY, b: BUSY, c: BUSY },
+      "incomplete a:unknown b:unknown c:unknown",
+    ],
     ["no reports", {}, "incomplete a:unknown b:unknown c:unknown"],
   ])("%s", (_, reports, expected) => {
     expect(evaluate(reports, three)).toBe(expected);

@@ -125,15 +125,18 @@ describe("the ticks of a replica", () => {
     expect(test.lateMs).toEqual([0, 370]);
   });
 
-  it.each([false, true])("are reported as missed after a long turn; a message arrives first: %s", (hears) => {
-    const test = bench(5);
-    test.pass(50);
-    expect(test.missed).toEqual([]);
-    test.freeze(400);
-    if (hears) test.observe();
-    test.pass(0);
-    expect(test.missed).toEqual([hears ? 36 : 35]);
-  });
+  it.each([false, true])(
+    "are reported as missed after a long turn; a message arrives first: %s",
+    (hears) => {
+      const test = bench(5);
+      test.pass(50);
+      expect(test.missed).toEqual([]);
+      test.freeze(400);
+      if (hears) test.observe();
+      test.pass(0);
+      expect(test.missed).toEqual([hears ? 36 : 35]);
+    },
+  );
 
   it("report a pause that begins inside the timer callback", () => {
     const test = bench(5);

@@ -44,18 +44,21 @@ function refusals(): (string | undefined)[] {
 }
 
 describe("a change of the users in a cluster", () => {
-  it.each([0, 1, 2])("made on node %i is applied by all nodes before it is acknowledged (S09)", (at) => {
-    for (let round = 0; round < 5; round++) {
-      expect(ended(cluster.nodes[at].propose(BOB))).toMatchObject({ ok: true });
-      expect(cluster.nodes.map((node) => node.userNames())).toEqual(
-        Array.from({ length: 3 }, () => ["bob", "default"]),
-      );
-      expect(ended(cluster.nodes[at].propose(NO_BOB))).toMatchObject({ ok: true, count: 1 });
-      expect(cluster.nodes.map((node) => node.userNames())).toEqual(
-        Array.from({ length: 3 }, () => ["default"]),
-      );
-    }
-  });
+  it.each([0, 1, 2])(
+    "made on node %i is applied by all nodes before it is acknowledged (S09)",
+    (at) => {
+      for (let round = 0; round < 5; round++) {
+        expect(ended(cluster.nodes[at].propose(BOB))).toMatchObject({ ok: true });
+        expect(cluster.nodes.map((node) => node.userNames())).toEqual(
+          Array.from({ length: 3 }, () => ["bob", "default"]),
+        );
+        expect(ended(cluster.nodes[at].propose(NO_BOB))).toMatchObject({ ok: true, count: 1 });
+        expect(cluster.nodes.map((node) => node.userNames())).toEqual(
+          Array.from({ length: 3 }, () => ["default"]),
+        );
+      }
+    },
+  );
 
   it("replaces a stored password once, whichever nodes propose it, and never one that was changed or deleted", () => {
     const stored = (iterations: number, salt: string): string =>
@@ -125,7 +128,10 @@ describe("a change of the users in a cluster", () => {
     expect(pending.endedAtMs - startedAtMs).toBeLessThan(100);
     expect(slow.userNames()).toContain("bob");
     cluster.drops = () => false;
-    cluster.runUntil("credentials accepted", () => slow.replica.access.credentialsRefusal() === null);
+    cluster.runUntil(
+      "credentials accepted",
+      () => slow.replica.access.credentialsRefusal() === null,
+    );
     expect(slow.userNames()).toEqual(["default"]);
   });
 
@@ -330,7 +336,10 @@ describe("credentials", () => {
       cluster.run(5000);
       expect(refusals().filter((refusal) => refusal === "CLUSTERDOWN")).toHaveLength(1);
       cluster.heal();
-      cluster.runUntil("credentials accepted", () => alone.replica.access.credentialsRefusal() === null);
+      cluster.runUntil(
+        "credentials accepted",
+        () => alone.replica.access.credentialsRefusal() === null,
+      );
       // The node has caught up before it accepts credentials.
       expect(alone.userNames()).toEqual(["default"]);
     },
@@ -408,7 +417,10 @@ describe("a node that rejoins", () => {
     node.kill();
     makeBob();
     node.start();
-    cluster.runUntil("credentials accepted", () => node.replica.access.credentialsRefusal() === null);
+    cluster.runUntil(
+      "credentials accepted",
+      () => node.replica.access.credentialsRefusal() === null,
+    );
     expect(node.userNames()).toEqual(["bob", "default"]);
   });
 

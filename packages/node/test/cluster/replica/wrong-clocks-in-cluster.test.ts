@@ -75,20 +75,23 @@ it("clocks that are all set ahead are followed at once", () => {
   expectAhead(cluster, HOUR_MS);
 });
 
-it.each([1, 3])("keys still expire after the clocks of %i nodes are set back to the true time", (size) => {
-  const cluster = settled(size);
-  const aheadMs = 20_000;
-  for (const node of cluster.nodes) node.clockOffsetMs = aheadMs;
-  cluster.run(1000);
-  expectAhead(cluster, aheadMs);
-  for (const node of cluster.nodes) node.clockOffsetMs = 0;
-  write(cluster, cluster.leader(), "SET", "lock", "owner", "PX", "1000");
-  const keys = (): readonly number[] => cluster.nodes.map(({ replica }) => replica.keyspace.size);
-  cluster.run(900);
-  expect(keys()).toEqual(cluster.nodes.map(() => 2));
-  cluster.run(600);
-  expect(keys()).toEqual(cluster.nodes.map(() => 1));
-  // A reported clock counts until two newer reports have arrived.
-  cluster.run(aheadMs / (1 - CATCH_UP_RATE) + 15_000);
-  expectAhead(cluster, 0);
-});
+it.each([1, 3])(
+  "keys still expire after the clocks of %i nodes are set back to the true time",
+  (size) => {
+    const cluster = settled(size);
+    const aheadMs = 20_000;
+    for (const node of cluster.nodes) node.clockOffsetMs = aheadMs;
+    cluster.run(1000);
+    expectAhead(cluster, aheadMs);
+    for (const node of cluster.nodes) node.clockOffsetMs = 0;
+    write(cluster, cluster.leader(), "SET", "lock", "owner", "PX", "1000");
+    const keys = (): readonly number[] => cluster.nodes.map(({ replica }) => replica.keyspace.size);
+    cluster.run(900);
+    expect(keys()).toEqual(cluster.nodes.map(() => 2));
+    cluster.run(600);
+    expect(keys()).toEqual(cluster.nodes.map(() => 1));
+    // A reported clock counts until two newer reports have arrived.
+    cluster.run(aheadMs / (1 - CATCH_UP_RATE) + 15_000);
+    expectAhead(cluster, 0);
+  },
+);

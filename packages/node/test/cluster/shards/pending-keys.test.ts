@@ -309,7 +309,11 @@ describe.each(Object.entries(KINDS))("a large %s", (_name, { fill, writes }) => 
 
 describe("changes that exceed what a move remembers", () => {
   it.each([
-    ["changes at more than 1,024 separate positions of a list", "list", lines(1500, (n) => `LSET k ${n * 7} x`)],
+    [
+      "changes at more than 1,024 separate positions of a list",
+      "list",
+      lines(1500, (n) => `LSET k ${n * 7} x`),
+    ],
     [
       "removals of more than 16,384 members",
       "sorted set",

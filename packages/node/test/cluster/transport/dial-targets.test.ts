@@ -57,9 +57,7 @@ describe("the peers of a node", () => {
   it("are marked as unknown if they are configured but the existing cluster does not list them", () => {
     const unknownPeers = (table: DialTargets): string[] =>
       table.targets().flatMap(({ name, isUnknownPeer }) => (isUnknownPeer ? [name] : []));
-    expect(unknownPeers(new DialTargets(member("a"), [{ name: "c", address: "c:1" }]))).toEqual(
-      [],
-    );
+    expect(unknownPeers(new DialTargets(member("a"), [{ name: "c", address: "c:1" }]))).toEqual([]);
     const table = tableOf(["a", "b"], ["b", "c"]);
     expect(unknownPeers(table)).toEqual(["c"]);
     table.vouch("b", [hint("c")]);

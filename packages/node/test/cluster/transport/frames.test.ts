@@ -93,7 +93,9 @@ describe("frames", () => {
         fc.array(fc.nat(), { maxLength: 8 }),
         (payloads, positions) => {
           const bytes = encode(payloads);
-          const cuts = positions.map((position) => position % (bytes.length + 1)).toSorted((a, b) => a - b);
+          const cuts = positions
+            .map((position) => position % (bytes.length + 1))
+            .toSorted((a, b) => a - b);
           const decoded = decode(bytes, cuts);
           expect(decoded.map((each) => each.payload)).toEqual(payloads);
           expect(decoded.map((each) => each.senderTimeMs)).toEqual(

@@ -167,14 +167,9 @@ describe("a large frame", () => {
     queue.flush();
     socket.finishAll();
     expect(received().map(named)).toEqual(
-      [
-        heartbeat(1),
-        heartbeat(2),
-        forward(2 * MEBIBYTE),
-        reply(1),
-        reply(2),
-        append(3, [50]),
-      ].map(named),
+      [heartbeat(1), heartbeat(2), forward(2 * MEBIBYTE), reply(1), reply(2), append(3, [50])].map(
+        named,
+      ),
     );
   });
 

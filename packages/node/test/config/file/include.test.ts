@@ -89,7 +89,11 @@ describe("include", () => {
       { "main.conf": "include a.conf", "a.conf": "include main.conf" },
       "main.conf would include itself",
     ],
-    ["is given as two paths", { "main.conf": "include a.conf b.conf" }, "include: takes one path, got 2"],
+    [
+      "is given as two paths",
+      { "main.conf": "include a.conf b.conf" },
+      "include: takes one path, got 2",
+    ],
   ])("fails the start if the file %s", (_name, files, words) => {
     write(files);
     expect(refused()).toContain(words);

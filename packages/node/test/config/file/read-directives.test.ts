@@ -141,17 +141,20 @@ describe("names with spaces in tls-auth-clients-user-map", () => {
 });
 
 describe("an address to listen on", () => {
-  it.each(["bind", "tls-bind", "peer-bind", "http-bind"])("%s refuses an address with a port", (name) => {
-    for (const [text, host] of [
-      ["127.0.0.1:6379", "127.0.0.1"],
-      ["[::1]:6379", "::1"],
-      ["localhost:6379", "localhost"],
-    ]) {
-      expect(refusalOf({ file: file(`${name} ${text}`) })).toContain(
-        `${name}: "${text}" includes a port, which is a separate setting: the address is ${host}`,
-      );
-    }
-  });
+  it.each(["bind", "tls-bind", "peer-bind", "http-bind"])(
+    "%s refuses an address with a port",
+    (name) => {
+      for (const [text, host] of [
+        ["127.0.0.1:6379", "127.0.0.1"],
+        ["[::1]:6379", "::1"],
+        ["localhost:6379", "localhost"],
+      ]) {
+        expect(refusalOf({ file: file(`${name} ${text}`) })).toContain(
+          `${name}: "${text}" includes a port, which is a separate setting: the address is ${host}`,
+        );
+      }
+    },
+  );
 
   it.each(["0", "127.1", "10.0.0", "256.0.0.1", "0x7f000001", "a b"])(
     "refuses %s, although the operating system might accept it",
@@ -162,7 +165,10 @@ describe("an address to listen on", () => {
     },
   );
 
-  it.each(["127.0.0.1", "::1", "fe80::1%eth0", "localhost", "db-1.example.org"])("accepts %s", (text) => {
-    expect(configOf({ file: file(`http-bind ${text}`) }).httpBind).toBe(text);
-  });
+  it.each(["127.0.0.1", "::1", "fe80::1%eth0", "localhost", "db-1.example.org"])(
+    "accepts %s",
+    (text) => {
+      expect(configOf({ file: file(`http-bind ${text}`) }).httpBind).toBe(text);
+    },
+  );
 });

@@ -49,7 +49,10 @@ it("reports only the included file that holds the secret", async () => {
   expect(await reportedFiles(files)).toEqual(["more.conf"]);
 });
 
-it.each(["atRestVaultTokenFile", "auditSyslogKeyFile", "tlsKeyFile"])("reports the file named by %s", async (field) => {
-  const named = (directory: string) => ({ [field]: join(directory, "secret") });
-  expect(await reportedFiles({ secret: "x" }, named)).toEqual(["secret"]);
-});
+it.each(["atRestVaultTokenFile", "auditSyslogKeyFile", "tlsKeyFile"])(
+  "reports the file named by %s",
+  async (field) => {
+    const named = (directory: string) => ({ [field]: join(directory, "secret") });
+    expect(await reportedFiles({ secret: "x" }, named)).toEqual(["secret"]);
+  },
+);

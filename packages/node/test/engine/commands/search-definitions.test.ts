@@ -200,11 +200,14 @@ describe("an alias", () => {
     expect(node.ask("FT.INFO a")).toBe("-Unknown index name");
   });
 
-  it.each(["FT.DROPINDEX i", "FT.DROPINDEX a", "FLUSHALL"])("is deleted with its index: %s", (line) => {
-    expect(node.ask(line)).toBe("OK");
-    expect(node.ask("FT.CREATE i SCHEMA g TAG")).toBe("OK");
-    expect(node.ask("FT.INFO a")).toBe("-Unknown index name");
-  });
+  it.each(["FT.DROPINDEX i", "FT.DROPINDEX a", "FLUSHALL"])(
+    "is deleted with its index: %s",
+    (line) => {
+      expect(node.ask(line)).toBe("OK");
+      expect(node.ask("FT.CREATE i SCHEMA g TAG")).toBe("OK");
+      expect(node.ask("FT.INFO a")).toBe("-Unknown index name");
+    },
+  );
 
   it.each([
     ["FT.ALIASADD a j", "Alias already exists"],

@@ -128,7 +128,11 @@ describe("a join request", () => {
     expect(join(members, record(9, { featureLevel: 0 }))).toBe(
       "REFUSED n9 supports feature level 0, the cluster is at 1: run 1.0.0 or later",
     );
-    const byNonMember = members.join(uuid(9), { write: "join", record: record(9), anybody: true }, 0);
+    const byNonMember = members.join(
+      uuid(9),
+      { write: "join", record: record(9), anybody: true },
+      0,
+    );
     expect(byNonMember).toMatch(/only a member/);
   });
 

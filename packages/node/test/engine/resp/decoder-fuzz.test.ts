@@ -34,7 +34,9 @@ const nearlyRequests = fc
 const cuts = fc.array(fc.nat({ max: 200 }), { maxLength: 12 });
 
 function cutAt(bytes: Buffer, positions: readonly number[]): Buffer[] {
-  const sorted = positions.map((position) => Math.min(position, bytes.length)).toSorted((a, b) => a - b);
+  const sorted = positions
+    .map((position) => Math.min(position, bytes.length))
+    .toSorted((a, b) => a - b);
   const pieces: Buffer[] = [];
   let from = 0;
   for (const position of [...sorted, bytes.length]) {

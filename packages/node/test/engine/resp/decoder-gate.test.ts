@@ -164,18 +164,23 @@ it("A stream yields the same requests however it is split, apart from refusals",
   const stream = fc.array(command, { minLength: 1, maxLength: 8 });
   const sizes = fc.array(fc.integer({ min: 1, max: 60 }), { minLength: 1, maxLength: 5 });
   await fc.assert(
-    fc.property(stream, sizes, fc.integer({ min: 8, max: 60 }), (commands, pieces, uncheckedBytes) => {
-      const decoder = new Decoder({ ...DEFAULT_LIMITS, uncheckedBytesMax: uncheckedBytes });
-      decoder.gate = new NameGate();
-      const text = commands.map(([name, rest]) => encode(name, ...rest)).join("");
-      const fed = feed(decoder, cut(text, pieces));
-      expect(fed.error).toBeNull();
-      const names = fed.answers.map((answer) => answer.replace("no ", ""));
-      expect(names).toEqual(
-        commands.map(([name], index) => (names[index] === "name" ? "name" : name)),
-      );
-      expect(decoder.isSkipping).toBe(false);
-    }),
+    fc.property(
+      stream,
+      sizes,
+      fc.integer({ min: 8, max: 60 }),
+      (commands, pieces, uncheckedBytes) => {
+        const decoder = new Decoder({ ...DEFAULT_LIMITS, uncheckedBytesMax: uncheckedBytes });
+        decoder.gate = new NameGate();
+        const text = commands.map(([name, rest]) => encode(name, ...rest)).join("");
+        const fed = feed(decoder, cut(text, pieces));
+        expect(fed.error).toBeNull();
+        const names = fed.answers.map((answer) => answer.replace("no ", ""));
+        expect(names).toEqual(
+          commands.map(([name], index) => (names[index] === "name" ? "name" : name)),
+        );
+        expect(decoder.isSkipping).toBe(false);
+      },
+    ),
     { numRuns: scaled(2_000) },
   );
 });

@@ -44,8 +44,12 @@ const request = (line: string): Buffer => encodeRequest(line.split(" "));
 
 const prefetchRecords = (prefetcher: RecordingPrefetcher, reader: BatchReader): number =>
   new Lookahead().readRecords(prefetcher, reader);
-const prefetchRequests = (prefetcher: RecordingPrefetcher, bytes: Buffer, from: number, to: number): number =>
-  new Lookahead().readRequests(prefetcher, bytes, from, to, DEFAULT_LIMITS);
+const prefetchRequests = (
+  prefetcher: RecordingPrefetcher,
+  bytes: Buffer,
+  from: number,
+  to: number,
+): number => new Lookahead().readRequests(prefetcher, bytes, from, to, DEFAULT_LIMITS);
 
 function readerOf(records: readonly Buffer[]): BatchReader {
   const builder = new BatchBuilder(BatchKind.Commands);
@@ -107,7 +111,9 @@ describe("prefetching the keys of upcoming commands", () => {
         reader.next();
         const { recordStart, recordEnd } = reader;
         expect(
-          prefetcher.ranges.filter(([from, to]) => from < recordStart || to < from || to > recordEnd),
+          prefetcher.ranges.filter(
+            ([from, to]) => from < recordStart || to < from || to > recordEnd,
+          ),
         ).toEqual([]);
       }),
       { numRuns: scaled(1000) },
@@ -171,7 +177,9 @@ describe("prefetching the keys of upcoming commands", () => {
         const end = prefetchRequests(prefetcher, bytes, 0, last + 1);
         expect(end).toBeGreaterThan(0);
         expect(end).toBeLessThanOrEqual(last + 1);
-        expect(prefetcher.ranges.filter(([from, to]) => from < 0 || to < from || to > last)).toEqual([]);
+        expect(
+          prefetcher.ranges.filter(([from, to]) => from < 0 || to < from || to > last),
+        ).toEqual([]);
       }),
       { numRuns: scaled(1000) },
     );

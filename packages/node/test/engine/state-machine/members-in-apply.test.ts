@@ -88,7 +88,10 @@ function apply(data: Uint8Array, kind: EntryKind = EntryKind.Normal, heard = lis
 }
 
 /** An entry of a kind that only a leader creates. */
-function leaderEntry(kind: typeof BatchKind.Raise | typeof BatchKind.Leader, ...words: string[]): Buffer {
+function leaderEntry(
+  kind: typeof BatchKind.Raise | typeof BatchKind.Leader,
+  ...words: string[]
+): Buffer {
   const [name, ...rest] = words;
   const record = encodeInternalWrite(name as InternalWrite, rest);
   const builder = new BatchBuilder(kind);
@@ -210,8 +213,12 @@ describe("permissions for membership writes", () => {
 
   it("leader writes are in entries that no node can forward", () => {
     const word = memberWriteText({ write: "drop", id: uuid(2) });
-    expect(isWholeBatch(leaderEntry(BatchKind.Leader, InternalWrite.LeadMembers, word))).toBe(false);
-    expect(isWholeBatch(leaderEntry(BatchKind.Raise, InternalWrite.RaiseLevel, "1", ""))).toBe(false);
+    expect(isWholeBatch(leaderEntry(BatchKind.Leader, InternalWrite.LeadMembers, word))).toBe(
+      false,
+    );
+    expect(isWholeBatch(leaderEntry(BatchKind.Raise, InternalWrite.RaiseLevel, "1", ""))).toBe(
+      false,
+    );
     // In a node's ordinary batch they have no effect.
     const record = encodeInternalWrite(InternalWrite.RaiseLevel, ["1", "x"]);
     apply(batch(1, record));

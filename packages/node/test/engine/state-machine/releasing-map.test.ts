@@ -37,15 +37,18 @@ it("skips entries that are deleted during iteration", () => {
   expect(seen).toEqual([1, 3]);
 });
 
-it.each([3, 2000, 20_000])("keeps the order of %i entries through many insertions and deletions", (size) => {
-  const map = new ReleasingMap<number, number>();
-  const gone = 3 * Math.max(size, DELETIONS_MIN);
-  for (let key = 0; key < gone + size; key++) {
-    map.set(key, -key);
-    map.delete(key - size);
-  }
-  expect([...map]).toEqual(Array.from({ length: size }, (_, at) => [gone + at, -gone - at]));
-});
+it.each([3, 2000, 20_000])(
+  "keeps the order of %i entries through many insertions and deletions",
+  (size) => {
+    const map = new ReleasingMap<number, number>();
+    const gone = 3 * Math.max(size, DELETIONS_MIN);
+    for (let key = 0; key < gone + size; key++) {
+      map.set(key, -key);
+      map.delete(key - size);
+    }
+    expect([...map]).toEqual(Array.from({ length: size }, (_, at) => [gone + at, -gone - at]));
+  },
+);
 
 it("iterates over entries that are added meanwhile, despite many deletions", () => {
   const map = new ReleasingMap<number, null>();

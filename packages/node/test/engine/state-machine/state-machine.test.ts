@@ -128,16 +128,19 @@ describe("the replicated state machine", () => {
 
   it("takes its time only from the log, and never moves it back", () => {
     const target = machine();
-    target.apply(entry(1, { commands: [["SET", "k", "v", "PX", "100"]], timeMs: 5000 }), NO_CLIENTS);
+    target.apply(
+      entry(1, { commands: [["SET", "k", "v", "PX", "100"]], timeMs: 5000 }),
+      NO_CLIENTS,
+    );
     target.apply(entry(2, { commands: [["SET", "other", "v"]], timeMs: 4000 }), NO_CLIENTS);
     expect(target.timeMs).toBe(5000);
     expect(
       repliesTo(target, entry(3, { commands: [["SET", "k", "w", "XX", "GET"]], timeMs: 5099 })),
     ).toBe("$1\r\nv\r\n");
     target.apply(entry(4, { commands: [["PEXPIRE", "k", "100"]], timeMs: 5099 }), NO_CLIENTS);
-    expect(repliesTo(target, entry(5, { commands: [["SET", "k", "x", "GET"]], timeMs: 6000 }))).toBe(
-      "$-1\r\n",
-    );
+    expect(
+      repliesTo(target, entry(5, { commands: [["SET", "k", "x", "GET"]], timeMs: 6000 })),
+    ).toBe("$-1\r\n");
   });
 
   it("removes the keys of an expiry entry, unless they were written again meanwhile", () => {
@@ -189,21 +192,24 @@ describe("the replicated state machine", () => {
     ["BF.ADD gone a", 1],
     ["LPOP gone", 0],
     ["SET gone new XX", 0],
-  ])("counts an expired key once, whether a write or an expiry entry removes it: %s", (line, byTheWrite) => {
-    const target = machine();
-    const counts: number[] = [];
-    const listener = { ...NO_CLIENTS, expired: (count: number) => void counts.push(count) };
-    const first = [
-      ["SET", "gone", "v", "PX", "10"],
-      ["SADD", "set", "1"],
-    ];
-    target.apply(entry(1, { commands: first, timeMs: 1000 }), listener);
-    target.apply(entry(2, { commands: [line.split(" ")], timeMs: 2000 }), listener);
-    expect(counts).toHaveLength(byTheWrite);
-    const sweep = { commands: [["gone"]], kind: BatchKind.Expiry, timeMs: 2000 };
-    target.apply(entry(3, sweep), listener);
-    expect(counts).toEqual([1]);
-  });
+  ])(
+    "counts an expired key once, whether a write or an expiry entry removes it: %s",
+    (line, byTheWrite) => {
+      const target = machine();
+      const counts: number[] = [];
+      const listener = { ...NO_CLIENTS, expired: (count: number) => void counts.push(count) };
+      const first = [
+        ["SET", "gone", "v", "PX", "10"],
+        ["SADD", "set", "1"],
+      ];
+      target.apply(entry(1, { commands: first, timeMs: 1000 }), listener);
+      target.apply(entry(2, { commands: [line.split(" ")], timeMs: 2000 }), listener);
+      expect(counts).toHaveLength(byTheWrite);
+      const sweep = { commands: [["gone"]], kind: BatchKind.Expiry, timeMs: 2000 };
+      target.apply(entry(3, sweep), listener);
+      expect(counts).toEqual([1]);
+    },
+  );
 
   it("removes expired hash fields, and the key with its last field", () => {
     const target = machine();

@@ -16,7 +16,8 @@ const SHAPES: Readonly<Record<string, Shape>> = {
   "with a few very large numbers": (number, place) => (place % 400 === 194 ? 8 : number),
   "that are padded with zeros": (number, place) => (place < 384 ? number : 0),
   "whose first components dominate": (number, place) => number / Math.sqrt(place + 8),
-  "whose only non-zero components are the last": (number, place, all) => (all.length - place > 256 ? 0 : number),
+  "whose only non-zero components are the last": (number, place, all) =>
+    all.length - place > 256 ? 0 : number,
   "that are mostly zeros": (number) => (Math.abs(number) > 1.3 ? number : 0),
 };
 

@@ -37,10 +37,7 @@ describe("Decodes the same text from every format that editors and shells save",
     ["UTF-16BE with a BOM", utf16be(`\ufeff${TEXT}`)],
     ["UTF-16LE without a BOM", Buffer.from(TEXT, "utf16le")],
     ["UTF-16BE without a BOM", utf16be(TEXT)],
-    [
-      "two files joined, each with a BOM",
-      Buffer.from(`\ufeff${TEXT.replace("\n", "\r\n\ufeff")}`),
-    ],
+    ["two files joined, each with a BOM", Buffer.from(`\ufeff${TEXT.replace("\n", "\r\n\ufeff")}`)],
     ["joined by copy a+b of Windows", Buffer.from(`${TEXT}\x1a`)],
   ])("%s", (_form, bytes) => {
     expect(decodeText(bytes, FILE)).toBe(TEXT);

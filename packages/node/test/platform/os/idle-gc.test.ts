@@ -9,7 +9,10 @@ import {
 const GARBAGE = GARBAGE_BYTES_MIN;
 
 /** Returns the zero-based intervals at whose end a collection begins. */
-function collections(overheads: readonly number[], busyIntervals: readonly number[] = []): number[] {
+function collections(
+  overheads: readonly number[],
+  busyIntervals: readonly number[] = [],
+): number[] {
   const watch = new IdleWatch(0);
   return overheads.flatMap((overheadBytes, interval) => {
     const utilization = busyIntervals.includes(interval) ? IDLE_UTILIZATION : 0;

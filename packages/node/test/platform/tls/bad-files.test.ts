@@ -18,18 +18,21 @@ async function failureOf(work: Promise<unknown>): Promise<CertificateError> {
 }
 
 describe("A start (S33)", () => {
-  it.each(MATRIX)("fails with $what, and reports the cause", async ({ code, says, spoil, files }) => {
-    const world = new CredentialWorld();
-    const given = files?.(world) ?? world.files;
-    spoil(world);
-    const error = await failureOf(world.open("peers", { files: given }));
-    expect(error.code).toBe(code);
-    expect(error.message).toMatch(says);
-    // The message names the setting and the file.
-    expect(error.message).toMatch(/peer-tls-[a-z-]+ /);
-    expect(error.message).toContain(world.directory);
-    expect(error.message).not.toContain("correct horse");
-  });
+  it.each(MATRIX)(
+    "fails with $what, and reports the cause",
+    async ({ code, says, spoil, files }) => {
+      const world = new CredentialWorld();
+      const given = files?.(world) ?? world.files;
+      spoil(world);
+      const error = await failureOf(world.open("peers", { files: given }));
+      expect(error.code).toBe(code);
+      expect(error.message).toMatch(says);
+      // The message names the setting and the file.
+      expect(error.message).toMatch(/peer-tls-[a-z-]+ /);
+      expect(error.message).toContain(world.directory);
+      expect(error.message).not.toContain("correct horse");
+    },
+  );
 
   it("reports all problems at once", async () => {
     const world = new CredentialWorld();

@@ -65,7 +65,11 @@ const CASES: readonly (readonly [string, Buffer, readonly Leaf[]])[] = [
     constraints([dns("example.org")], [dns("secret.example.org")]),
     [names(dns("a.example.org")), names(dns("a.secret.example.org"))],
   ],
-  ["all DNS names excluded", constraints([], [dns("")]), [names(dns("a")), names(uri("http://a/"))]],
+  [
+    "all DNS names excluded",
+    constraints([], [dns("")]),
+    [names(dns("a")), names(uri("http://a/"))],
+  ],
   [
     "email addresses",
     constraints([email("alice@example.org"), email("example.com"), email(".example.net")]),

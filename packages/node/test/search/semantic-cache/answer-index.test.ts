@@ -174,7 +174,9 @@ describe("The semantic cache index", () => {
 
   it("finds the exact nearest among 16 entries whose quantized vectors are indistinguishable", async () => {
     const { cache } = makeLocal();
-    const keys = Array.from({ length: 16 }, (_, id) => cache.write(SHOP, `${id}`, [1, id / 10_000]));
+    const keys = Array.from({ length: 16 }, (_, id) =>
+      cache.write(SHOP, `${id}`, [1, id / 10_000]),
+    );
     for (const [id, key] of keys.entries()) {
       const [found] = await cache.index.nearest(SHOP, Float32Array.of(1, id / 10_000), 1);
       expect(found.key).toBe(key);
@@ -299,7 +301,9 @@ describe("The limits of the semantic cache index", () => {
       await cache.index.ready();
     }
     expect(cache.index.count).toBe(2);
-    expect(cache.warnings).toEqual(["the semantic cache has more entries than this node can index"]);
+    expect(cache.warnings).toEqual([
+      "the semantic cache has more entries than this node can index",
+    ]);
   });
 
   it("rescans all keys if too many changes are queued", async () => {
@@ -375,7 +379,8 @@ describe("The limits of the semantic cache index", () => {
   it("sends no more worker requests for a search that timed out", async () => {
     const loop = new SlowLoop();
     const { cache, threads } = makeLocal({ limits: { searchesMax: 1 }, loop });
-    for (let id = 0; id < 100; id++) cache.run("PEXPIRE", cache.write(SHOP, `${id}`, [1, id]), "10");
+    for (let id = 0; id < 100; id++)
+      cache.run("PEXPIRE", cache.write(SHOP, `${id}`, [1, id]), "10");
     await cache.index.nearest(SHOP, RIGHT, 1);
     cache.nowMs += 11;
     const before = threads[0].requests;

@@ -28,9 +28,12 @@ function written(spread: number, limits: Partial<SemanticCacheLimits> = {}) {
   return { cache, thread, embeddings, nearest, foundAgain };
 }
 
-it.each([0.003, 0.01, 0.03])("finds each entry by its own embedding, at a spread of %d", async (spread) => {
-  expect(await written(spread).foundAgain()).toBe(ASKED);
-});
+it.each([0.003, 0.01, 0.03])(
+  "finds each entry by its own embedding, at a spread of %d",
+  async (spread) => {
+    expect(await written(spread).foundAgain()).toBe(ASKED);
+  },
+);
 
 it("finds the exact nearest entry for a nearby query", async () => {
   const { embeddings, nearest } = written(0.02);

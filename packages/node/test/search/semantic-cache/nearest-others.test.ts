@@ -84,21 +84,18 @@ it("serves one caller at a time", async () => {
   expect(await cache.index.nearestOthers([SHOP])).toHaveLength(10);
 });
 
-it.each([0, 10_000])(
-  "yields to the event loop, with nearNumbersMax %i",
-  async (nearNumbersMax) => {
-    const cache = open({ nearNumbersMax });
-    fill(cache, SHOP, 100);
-    await cache.index.ready();
-    let isDone = false;
-    let turns = 0;
-    const turn = (): void => {
-      turns++;
-      if (!isDone) setImmediate(turn);
-    };
-    setImmediate(turn);
-    expect(await cache.index.nearestOthers([SHOP])).toHaveLength(100);
-    isDone = true;
-    expect(turns).toBeGreaterThan(20);
-  },
-);
+it.each([0, 10_000])("yields to the event loop, with nearNumbersMax %i", async (nearNumbersMax) => {
+  const cache = open({ nearNumbersMax });
+  fill(cache, SHOP, 100);
+  await cache.index.ready();
+  let isDone = false;
+  let turns = 0;
+  const turn = (): void => {
+    turns++;
+    if (!isDone) setImmediate(turn);
+  };
+  setImmediate(turn);
+  expect(await cache.index.nearestOthers([SHOP])).toHaveLength(100);
+  isDone = true;
+  expect(turns).toBeGreaterThan(20);
+});

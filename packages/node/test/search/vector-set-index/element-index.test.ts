@@ -203,28 +203,25 @@ describe("The limits of the vector set index", () => {
 test.each<[string, (drawn: number) => number]>([
   ["of any size", (drawn) => drawn ** 5],
   ["that are mostly 0", (drawn) => (drawn > 6 ? 1 : 0)],
-])(
-  "In a binary set the worker agrees with a linear scan, for numbers %s",
-  async (_what, shape) => {
-    const vectors = new RandomVectors(64, 1, 1);
-    const values = (): string[] => [
-      "VALUES",
-      "64",
-      ...Array.from(vectors.next(10), (drawn) => `${shape(drawn)}`),
-    ];
-    const scoresIn = (reply: string): string[] => namesIn(reply).filter((word) => /^\d/.test(word));
-    sets = new SearchedSets();
-    for (let position = 0; position < 400; position++)
-      sets.run("VADD", "set", ...values(), `e${position}`, "BIN");
-    for (let round = 0; round < 5; round++) {
-      const words = ["VSIM", "set", ...values(), "WITHSCORES"];
-      const truth = scoresIn(await sets.search(...words, "TRUTH"));
-      expect(truth).toHaveLength(10);
-      expect(scoresIn(await sets.search(...words))).toEqual(truth);
-    }
-    expect(sets.vectors.searches).toBe(5);
-  },
-);
+])("In a binary set the worker agrees with a linear scan, for numbers %s", async (_what, shape) => {
+  const vectors = new RandomVectors(64, 1, 1);
+  const values = (): string[] => [
+    "VALUES",
+    "64",
+    ...Array.from(vectors.next(10), (drawn) => `${shape(drawn)}`),
+  ];
+  const scoresIn = (reply: string): string[] => namesIn(reply).filter((word) => /^\d/.test(word));
+  sets = new SearchedSets();
+  for (let position = 0; position < 400; position++)
+    sets.run("VADD", "set", ...values(), `e${position}`, "BIN");
+  for (let round = 0; round < 5; round++) {
+    const words = ["VSIM", "set", ...values(), "WITHSCORES"];
+    const truth = scoresIn(await sets.search(...words, "TRUTH"));
+    expect(truth).toHaveLength(10);
+    expect(scoresIn(await sets.search(...words))).toEqual(truth);
+  }
+  expect(sets.vectors.searches).toBe(5);
+});
 
 test.each(["Q8", "NOQUANT"])(
   "Finds the nearest among nearly identical elements (%s)",

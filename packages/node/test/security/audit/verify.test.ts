@@ -78,14 +78,17 @@ function forge(lines: readonly string[], change: (text: string) => string): stri
 }
 
 describe("Verifying an audit log", () => {
-  it.each(["", "no record\n"])("identifies its node even if the first file holds %j", async (text) => {
-    const { dataDirectory } = await logOfTen({ files: true });
-    const { nodeId } = await verify(dataDirectory);
-    const files = auditFiles(dataDirectory);
-    writeFileSync(files[0], text);
-    expect(nodeId).not.toBeNull();
-    expect(await nodeOfAuditLog(files)).toBe(nodeId);
-  });
+  it.each(["", "no record\n"])(
+    "identifies its node even if the first file holds %j",
+    async (text) => {
+      const { dataDirectory } = await logOfTen({ files: true });
+      const { nodeId } = await verify(dataDirectory);
+      const files = auditFiles(dataDirectory);
+      writeFileSync(files[0], text);
+      expect(nodeId).not.toBeNull();
+      expect(await nodeOfAuditLog(files)).toBe(nodeId);
+    },
+  );
 
   it("reports line endings that an editor has changed", async () => {
     const { dataDirectory } = await logOfTen();

@@ -8,8 +8,11 @@ it.each([
   [{ kind: "set", name: ">a-password", rules: [] }, " (about >(redacted)"],
   [{ kind: "delete", names: ["alice", "bob"] }, " (about alice bob)"],
   [{ kind: "replace", lines: ["user default off"] }, ""],
-] as const)("the audit record of a failed change names its users, but no rules: %j", (proposal, about) => {
-  const records = recordsOfProposal(proposal, null, UNKNOWN);
-  expect(records).toMatchObject([{ outcome: "failure", reason: UNKNOWN.errorText + about }]);
-  expect(JSON.stringify(records)).not.toContain("a-password");
-});
+] as const)(
+  "the audit record of a failed change names its users, but no rules: %j",
+  (proposal, about) => {
+    const records = recordsOfProposal(proposal, null, UNKNOWN);
+    expect(records).toMatchObject([{ outcome: "failure", reason: UNKNOWN.errorText + about }]);
+    expect(JSON.stringify(records)).not.toContain("a-password");
+  },
+);

@@ -154,7 +154,12 @@ describe("Vault's errors are distinguished", () => {
     ["a sealed Vault", { isSealed: true }, "VAULT_UNAVAILABLE", /sealed or in maintenance/],
     ["a rate limit", failing(429), "VAULT_UNAVAILABLE", /busy \(status 429\)/],
     ["a standby that cannot forward", failing(473), "VAULT_UNAVAILABLE", /busy/],
-    ["an internal error", failing(500, "1 error:\n\t* disk"), "VAULT_UNAVAILABLE", /500.*1 error: \* disk/],
+    [
+      "an internal error",
+      failing(500, "1 error:\n\t* disk"),
+      "VAULT_UNAVAILABLE",
+      /500.*1 error: \* disk/,
+    ],
     ["a redirect", { redirectsTo: "https://a" }, "VAULT_REFUSED", /active node's address/],
   ] as const)("%s", async (_, change, code, message) => {
     const { source, vault } = await world();

@@ -106,15 +106,18 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
     expect(refusals).toBe(0);
   });
 
-  it.each([1, 2_000_000])("responds to a POST of %d bytes with 503 and the reason", async (bytes) => {
-    await takeAllSlots();
-    const late = await open();
-    late.write(post(bytes));
-    expect(await untilClosed(late)).toMatch(
-      /^HTTP\/1\.1 503 .*retry-after: 1.*"this port has reached its limit of 2 connections \(http-connections-max\)/s,
-    );
-    expect(refusals).toBe(1);
-  });
+  it.each([1, 2_000_000])(
+    "responds to a POST of %d bytes with 503 and the reason",
+    async (bytes) => {
+      await takeAllSlots();
+      const late = await open();
+      late.write(post(bytes));
+      expect(await untilClosed(late)).toMatch(
+        /^HTTP\/1\.1 503 .*retry-after: 1.*"this port has reached its limit of 2 connections \(http-connections-max\)/s,
+      );
+      expect(refusals).toBe(1);
+    },
+  );
 
   it("frees a slot when a connection closes or the limit is raised", async () => {
     const [withSlot] = await takeAllSlots();
@@ -166,7 +169,8 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
     expect(await oldest).toBe("");
     pings[0]();
     expect(await untilClosed(probe)).toMatch(/^HTTP\/1\.1 200 /);
-    for (const socket of [next, withSlot]) expect(await ask(socket, GET)).toMatch(/^HTTP\/1\.1 200 /);
+    for (const socket of [next, withSlot])
+      expect(await ask(socket, GET)).toMatch(/^HTTP\/1\.1 200 /);
   });
 
   it("closes the oldest spare connection if all are waiting for slow responses", async () => {
@@ -191,10 +195,13 @@ it.each([
   [{ answersPort: 3000 }, 11_266, 436],
   [{}, 10_138, 256],
   [{ httpConnectionsMax: 10 }, 10_138, 10],
-])("HTTP slots use the file descriptors that maxclients leaves: %o of %s", (change, files, places) => {
-  const config = { ...testConfig(), maxClients: 10_000, maxClientsReserved: 5, ...change };
-  expect(httpConnectionLimit(config, files)).toBe(places);
-});
+])(
+  "HTTP slots use the file descriptors that maxclients leaves: %o of %s",
+  (change, files, places) => {
+    const config = { ...testConfig(), maxClients: 10_000, maxClientsReserved: 5, ...change };
+    expect(httpConnectionLimit(config, files)).toBe(places);
+  },
+);
 
 it.each([
   [null, 4096],

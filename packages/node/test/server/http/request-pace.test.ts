@@ -170,7 +170,8 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
   });
 
   it("a probe overtakes queued POSTs, and on a new connection all queued requests", async () => {
-    while (sockets.length < 4 * requestsPerTickMax) await responses(sent(await open(), post("")), 1);
+    while (sockets.length < 4 * requestsPerTickMax)
+      await responses(sent(await open(), post("")), 1);
     const [kept, ...others] = sockets;
     const fresh = await open();
     for (const [probe, request] of [

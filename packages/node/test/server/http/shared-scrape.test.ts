@@ -25,32 +25,35 @@ it("scrapes that arrive during a collection share the next one, which starts aft
   expect((await Promise.all(later)).map(String)).toEqual(["new", "new"]);
 });
 
-it.each(["http-port", "answers-port"])("pipelined scrapes at %s share collections", async (port) => {
-  const registry = new Registry();
-  const gatherings = new Gauge({
-    name: "gatherings",
-    help: "How often it was asked.",
-    registers: [],
-    collect() {
-      this.inc();
-    },
-  });
-  registry.registerMetric(gatherings);
-  const server = await (port === "http-port"
-    ? new FakeNode().start({ registry })
-    : startFerrocacheServer({
-        host: "127.0.0.1",
-        port: 0,
-        nodeId: "a",
-        entryCount: () => 0,
-        registry,
-        loadApi: () => Promise.reject(new Error("not needed")),
-      }));
-  const socket = connect(server.address).setEncoding("latin1");
-  const request = "GET /metrics HTTP/1.1\r\nhost: x\r\n";
-  socket.write(`${`${request}\r\n`.repeat(63)}${request}connection: close\r\n\r\n`);
-  const counts = (await socket.toArray()).join("").match(/^gatherings \d+$/gm);
-  await server.close();
-  expect(counts).toHaveLength(64);
-  expect(new Set(counts).size).toBeLessThanOrEqual(16);
-});
+it.each(["http-port", "answers-port"])(
+  "pipelined scrapes at %s share collections",
+  async (port) => {
+    const registry = new Registry();
+    const gatherings = new Gauge({
+      name: "gatherings",
+      help: "How often it was asked.",
+      registers: [],
+      collect() {
+        this.inc();
+      },
+    });
+    registry.registerMetric(gatherings);
+    const server = await (port === "http-port"
+      ? new FakeNode().start({ registry })
+      : startFerrocacheServer({
+          host: "127.0.0.1",
+          port: 0,
+          nodeId: "a",
+          entryCount: () => 0,
+          registry,
+          loadApi: () => Promise.reject(new Error("not needed")),
+        }));
+    const socket = connect(server.address).setEncoding("latin1");
+    const request = "GET /metrics HTTP/1.1\r\nhost: x\r\n";
+    socket.write(`${`${request}\r\n`.repeat(63)}${request}connection: close\r\n\r\n`);
+    const counts = (await socket.toArray()).join("").match(/^gatherings \d+$/gm);
+    await server.close();
+    expect(counts).toHaveLength(64);
+    expect(new Set(counts).size).toBeLessThanOrEqual(16);
+  },
+);

@@ -47,14 +47,17 @@ const READS = [
   { requests: ["MULTI", "GET k", "EXEC"], before: "+OK\r\n+QUEUED\r\n*1\r\n" },
 ];
 
-it.each(READS)("$requests finds a value whose expiry was removed in time", async ({ requests, before }) => {
-  const { reader, renew, waits, confirm } = await expiring("linearizable");
-  reader.send(...requests);
-  await waits();
-  await renew();
-  confirm(null);
-  expect(await reader.expectBytes(before + VALUE)).toBe(before + VALUE);
-});
+it.each(READS)(
+  "$requests finds a value whose expiry was removed in time",
+  async ({ requests, before }) => {
+    const { reader, renew, waits, confirm } = await expiring("linearizable");
+    reader.send(...requests);
+    await waits();
+    await renew();
+    confirm(null);
+    expect(await reader.expectBytes(before + VALUE)).toBe(before + VALUE);
+  },
+);
 
 it.each(READS)("$requests misses a value that has expired", async ({ requests, before }) => {
   const { reader, waits, confirm } = await expiring("lease");

@@ -19,11 +19,7 @@ describe("the audit log of a dangerous command", () => {
     ["a read", ["SET k v", "SORT_RO k"], failed("sort_ro", "WRONGTYPE")],
     ["an edge command", ["CLIENT KILL 127.0.0.1:1"], failed("client|kill", "ERR")],
     ["one with a deferred reply", ["CONFIG REWRITE"], failed("config|rewrite", "ERR")],
-    [
-      "one under CLIENT REPLY OFF",
-      ["CLIENT REPLY OFF", "FLUSHALL now"],
-      failed("flushall", "ERR"),
-    ],
+    ["one under CLIENT REPLY OFF", ["CLIENT REPLY OFF", "FLUSHALL now"], failed("flushall", "ERR")],
     [
       "parts of a transaction",
       ["SET k v", "MULTI", "SORT k", "SORT_RO k", "FLUSHDB", "EXEC"],

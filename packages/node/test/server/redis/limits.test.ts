@@ -7,16 +7,8 @@ const MEBIBYTE = 1024 * 1024;
 
 describe("malformed RESP", () => {
   it.each([
-    [
-      "an invalid bulk header",
-      "*1\r\n:4\r\n",
-      "-ERR Protocol error: expected '$', got ':'\r\n",
-    ],
-    [
-      "a non-numeric bulk length",
-      "*1\r\n$x\r\n",
-      "-ERR Protocol error: invalid bulk length\r\n",
-    ],
+    ["an invalid bulk header", "*1\r\n:4\r\n", "-ERR Protocol error: expected '$', got ':'\r\n"],
+    ["a non-numeric bulk length", "*1\r\n$x\r\n", "-ERR Protocol error: invalid bulk length\r\n"],
     ["a negative bulk length", "*1\r\n$-1\r\n", "-ERR Protocol error: invalid bulk length\r\n"],
     [
       "a bulk over proto-max-bulk-len",
@@ -25,11 +17,7 @@ describe("malformed RESP", () => {
     ],
     ["too many arguments", "*1048577\r\n", "-ERR Protocol error: invalid multibulk length\r\n"],
     ["a non-numeric argument count", "*x\r\n", "-ERR Protocol error: invalid multibulk length\r\n"],
-    [
-      "an unclosed quote",
-      'GET "a\r\n',
-      "-ERR Protocol error: unbalanced quotes in request\r\n",
-    ],
+    ["an unclosed quote", 'GET "a\r\n', "-ERR Protocol error: unbalanced quotes in request\r\n"],
     [
       "an endless inline request",
       "x".repeat(70_000),

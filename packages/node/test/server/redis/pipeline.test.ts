@@ -181,19 +181,22 @@ describe("a pipeline", () => {
 });
 
 describe("a client that disconnects", () => {
-  it.each(["reset", "closed"] as const)("(%s) does not cancel its writes in flight", async (how) => {
-    const { replica, connect, server } = await prepared();
-    const client = await connect();
-    client.send("SET a 1", "GET a", "SET b 2");
-    await until(() => replica.pending.length === 2);
-    if (how === "reset") client.socket.resetAndDestroy();
-    else client.destroy();
-    const other = await connect();
-    await other.ask("PING");
-    replica.commit();
-    expect(await other.ask("GET", "b")).toBe("$1\r\n2\r\n");
-    await until(() => server.clientCount === 1);
-  });
+  it.each(["reset", "closed"] as const)(
+    "(%s) does not cancel its writes in flight",
+    async (how) => {
+      const { replica, connect, server } = await prepared();
+      const client = await connect();
+      client.send("SET a 1", "GET a", "SET b 2");
+      await until(() => replica.pending.length === 2);
+      if (how === "reset") client.socket.resetAndDestroy();
+      else client.destroy();
+      const other = await connect();
+      await other.ask("PING");
+      replica.commit();
+      expect(await other.ask("GET", "b")).toBe("$1\r\n2\r\n");
+      await until(() => server.clientCount === 1);
+    },
+  );
 
   it("by half-closing still gets the replies to its requests", async () => {
     const { replica, connect } = await prepared();

@@ -49,10 +49,13 @@ it.each([
   ["scripts", SCRIPT],
   ["scripts in transactions", request("MULTI") + SCRIPT + request("EXEC")],
   ["unions", request("SUNIONSTORE", "to", "from")],
-])("submits only a thousand %s, which may be slow, before the first has run", async (_what, write) => {
-  const { load } = await afterWritesOf(0.002);
-  await load(1000, write);
-});
+])(
+  "submits only a thousand %s, which may be slow, before the first has run",
+  async (_what, write) => {
+    const { load } = await afterWritesOf(0.002);
+    await load(1000, write);
+  },
+);
 
 it("gives each pipeline of slow writes half of the remaining work budget, and at least what Redis reads at once", async () => {
   const { server, replica, load } = await afterWritesOf(0.098);

@@ -28,11 +28,14 @@ it("reads that arrive together share a time, and later ones get a later time", a
   expect(await ask(READ, READ)).toEqual([998, 998]);
 });
 
-it.each(["PING", "NO-SUCH-COMMAND", "WATCH k"])("the time is not shared across %s", async (between) => {
-  const ask = await reader(Infinity);
-  const [before, after] = await ask(READ, between, READ);
-  expect(after).toBeLessThan(before);
-});
+it.each(["PING", "NO-SUCH-COMMAND", "WATCH k"])(
+  "the time is not shared across %s",
+  async (between) => {
+    const ask = await reader(Infinity);
+    const [before, after] = await ask(READ, between, READ);
+    expect(after).toBeLessThan(before);
+  },
+);
 
 it("the time is not shared after a read that used up the tick's budget", async () => {
   const ask = await reader(0);

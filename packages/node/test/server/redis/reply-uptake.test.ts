@@ -74,7 +74,9 @@ describe.each(["TCP", "TLS"])("over %s", (way) => {
 
   it("a client that reads one large reply slowly is not idle until it stops reading", async () => {
     const ping = request("PING");
-    const { client, served, pass } = await stalledClient(ONE_LARGE + ping, { idleTimeoutSeconds: 10 });
+    const { client, served, pass } = await stalledClient(ONE_LARGE + ping, {
+      idleTimeoutSeconds: 10,
+    });
     pass(0);
     for (let round = 0; round < 2; round++) {
       await take(client, 12 * MEBIBYTE);

@@ -79,18 +79,21 @@ describe("a client whose password is being checked", () => {
 it.each([
   ["on", "$3\r\njob\r\n"],
   ["off", ""],
-])("a blocked client that half-closes while its user is set %s receives %j", async (rule, expected) => {
-  const test = await startTestServer();
-  const [administrator, worker] = [await test.connect(), await test.connect()];
-  await administrator.ask("RPUSH", "jobs", "job");
-  await administrator.ask("ACL", "SETUSER", "worker", "on", "nopass", "+@all", "~*");
-  await worker.ask("AUTH", "worker", "any");
-  test.replica.autoCommit = false;
-  worker.send("BRPOPLPUSH jobs taken 0");
-  await until(() => test.replica.pending.length === 1);
-  worker.socket.end();
-  await until(() => ![...test.server.clients()].some(({ isBlocked }) => isBlocked));
-  expect(await administrator.ask("ACL", "SETUSER", "worker", rule)).toBe("+OK\r\n");
-  test.replica.commit();
-  expect(await worker.rest()).toBe(expected);
-});
+])(
+  "a blocked client that half-closes while its user is set %s receives %j",
+  async (rule, expected) => {
+    const test = await startTestServer();
+    const [administrator, worker] = [await test.connect(), await test.connect()];
+    await administrator.ask("RPUSH", "jobs", "job");
+    await administrator.ask("ACL", "SETUSER", "worker", "on", "nopass", "+@all", "~*");
+    await worker.ask("AUTH", "worker", "any");
+    test.replica.autoCommit = false;
+    worker.send("BRPOPLPUSH jobs taken 0");
+    await until(() => test.replica.pending.length === 1);
+    worker.socket.end();
+    await until(() => ![...test.server.clients()].some(({ isBlocked }) => isBlocked));
+    expect(await administrator.ask("ACL", "SETUSER", "worker", rule)).toBe("+OK\r\n");
+    test.replica.commit();
+    expect(await worker.rest()).toBe(expected);
+  },
+);

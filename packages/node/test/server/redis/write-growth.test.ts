@@ -88,18 +88,21 @@ describe("A pipeline of writes that allocate far more than their length", () => 
     ["GEOSEARCHSTORE # from FROMLONLAT 1 1 BYRADIUS 1 km", GEO_SET],
     ["GEORADIUS from 1 1 1 km STORE #", GEO_SET],
     ["GEORADIUSBYMEMBER from first 1 km STORE #", GEO_SET],
-  ])("stops near maxmemory, even if its source key is still in flight: %s", async (line, source) => {
-    const { replica, client } = await prepared(LIMIT_BYTES);
-    replica.autoCommit = false;
-    // Applies all writes in flight at once.
-    const commits = setInterval(() => replica.commit(), 1);
-    onTestFinished(() => clearInterval(commits));
-    client.send(source, ...many(line));
-    const replies: string[] = [];
-    while (replies.length <= WRITES) replies.push(await client.reply());
-    expect(replies.at(-1)).toBe(`-${OOM}\r\n`);
-    expect(replica.keyspace.dataBytes).toBeLessThan(LIMIT_BYTES + 2 * IN_FLIGHT_BYTES);
-  });
+  ])(
+    "stops near maxmemory, even if its source key is still in flight: %s",
+    async (line, source) => {
+      const { replica, client } = await prepared(LIMIT_BYTES);
+      replica.autoCommit = false;
+      // Applies all writes in flight at once.
+      const commits = setInterval(() => replica.commit(), 1);
+      onTestFinished(() => clearInterval(commits));
+      client.send(source, ...many(line));
+      const replies: string[] = [];
+      while (replies.length <= WRITES) replies.push(await client.reply());
+      expect(replies.at(-1)).toBe(`-${OOM}\r\n`);
+      expect(replica.keyspace.dataBytes).toBeLessThan(LIMIT_BYTES + 2 * IN_FLIGHT_BYTES);
+    },
+  );
 
   it.each([`SETBIT # ${STEP_BYTES * 8} 1`, "COPY from #", SCRIPT])(
     "also stops there if each write is in a transaction: %s",

@@ -108,7 +108,9 @@ describe.each([Infinity, 0])("with a sending slice of %d ms", (sliceMs) => {
     ])("before any of them gets the reply to %s", async (_what, lines) => {
       const sockets = await start(sliceMs);
       await changeAtOnce(sockets, mode, lines);
-      expect(KEYS.map((key, at) => sockets.invalidationsBefore(key, `${700 + at}`))).toEqual([3, 3, 3]);
+      expect(KEYS.map((key, at) => sockets.invalidationsBefore(key, `${700 + at}`))).toEqual([
+        3, 3, 3,
+      ]);
     });
   });
 
@@ -122,7 +124,9 @@ describe.each([Infinity, 0])("with a sending slice of %d ms", (sliceMs) => {
     async (mode, lines) => {
       const sockets = await start(sliceMs);
       await changeAtOnce(sockets, mode, lines);
-      expect(KEYS.map((key, at) => sockets.invalidationsBefore(key, `${700 + at}`))).toEqual([2, 2, 2]);
+      expect(KEYS.map((key, at) => sockets.invalidationsBefore(key, `${700 + at}`))).toEqual([
+        2, 2, 2,
+      ]);
     },
   );
 });

@@ -52,12 +52,7 @@ const OF_LUA: readonly (readonly [string, string, number, string])[] = [
   ["a long replacement", "local r = string.rep('%1', 1e4)", 100, "string.gsub('', '(b?)', r)"],
   ["a format of escapes", "local f = string.rep('%%', 1e4)", 20, "string.format(f)"],
   ["a piece of a long string", LONG, 300, "string.format('%.1s', s)"],
-  [
-    "an unterminated string",
-    "local s = string.rep('a', 2e6)",
-    210,
-    "pcall(struct.unpack, 's', s)",
-  ],
+  ["an unterminated string", "local s = string.rep('a', 2e6)", 210, "pcall(struct.unpack, 's', s)"],
   [
     "huge numbers as texts",
     "local t = {} for i = 1, 1000 do t[i] = 1e300 end",

@@ -28,17 +28,20 @@ it.each<[MemberHealth, boolean, string]>([
   ["failed", false, "dead"],
   ["unknown", true, "alive"],
   ["unknown", false, "suspected"],
-])("a member with ping health %s (connected: %s) is reported as %s", async (health, connected, status) => {
-  api = await ApiFixture.open();
-  const { replica } = api.resp;
-  replica.extraMembers = [{ ...OTHER, connected }];
-  replica.liveness = { address: null, of: () => ({ ...UNWATCHED, health, phi: 1.5 }) };
-  const [, answer] = await api.ask("/cluster/status");
-  expect(answer).toMatchObject({
-    mode: "clustered",
-    node_count: 2,
-    peer_health: { [OTHER.id]: { status, phi: 1.5 } },
-  });
-  const { dead_nodes: dead } = answer as { readonly dead_nodes?: readonly string[] };
-  expect(dead).toEqual(status === "dead" ? [OTHER.id] : undefined);
-});
+])(
+  "a member with ping health %s (connected: %s) is reported as %s",
+  async (health, connected, status) => {
+    api = await ApiFixture.open();
+    const { replica } = api.resp;
+    replica.extraMembers = [{ ...OTHER, connected }];
+    replica.liveness = { address: null, of: () => ({ ...UNWATCHED, health, phi: 1.5 }) };
+    const [, answer] = await api.ask("/cluster/status");
+    expect(answer).toMatchObject({
+      mode: "clustered",
+      node_count: 2,
+      peer_health: { [OTHER.id]: { status, phi: 1.5 } },
+    });
+    const { dead_nodes: dead } = answer as { readonly dead_nodes?: readonly string[] };
+    expect(dead).toEqual(status === "dead" ? [OTHER.id] : undefined);
+  },
+);
