@@ -3,7 +3,7 @@ import { EdgeGenerator } from "./cluster-edge-generator.ts";
 import { CommandGenerator } from "./command-generator.ts";
 import type { Prng } from "./prng.ts";
 
-/** Excludes commands that change the connection's user (see acl-streams.test.ts) or whose replies vary between runs. */
+/** Excludes commands that change the connection's user or whose replies vary between runs. */
 const EXCLUDED = /^(auth|reset|hello|client (list|kill|reply)|config (set|resetstat)|wait|quit)\b/i;
 
 const ACL_REQUESTS: readonly (readonly string[])[] = [

@@ -10,7 +10,7 @@ const FALLOC_FL_ZERO_RANGE = 0x10;
 /** Returns null on other systems, and if an option of Node.js forbids `node:ffi`. */
 export function spaceAllocation(): Allocate | null {
   const ffi = process.platform === "linux" ? process.getBuiltinModule("node:ffi") : undefined;
-  if (ffi === undefined || process.permission?.has("ffi") === false) return null;
+  if (ffi === undefined || ("permission" in process && !process.permission.has("ffi"))) return null;
   const { fallocate, __errno_location: errnoLocation } = ffi.dlopen(null, {
     fallocate: { arguments: ["i32", "i32", "i64", "i64"], return: "i32" },
     __errno_location: { arguments: [], return: "pointer" },
