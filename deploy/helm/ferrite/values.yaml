@@ -1,4 +1,4 @@
-# docs/operating/kubernetes.md describes these values. The defaults produce the same resources as deploy/kubernetes/base.
+# docs/operating/kubernetes.md explains how to use the chart. The defaults produce the same resources as deploy/kubernetes/base.
 
 image:
   repository: ferrite
@@ -68,7 +68,7 @@ storage:
 resources:
   requests: { cpu: 500m, memory: 1Gi }
   limits: { memory: 1Gi }
-# If empty, half of the memory limit. Use a third for a semantic cache, because its index is not counted.
+# If empty, half of the memory limit.
 maxmemory: ""
 # The quota for values that move to disk at maxmemory, such as 4gb. If empty, all data stays in memory.
 maxdisk: ""
