@@ -2,7 +2,6 @@
 import { FIXED_SETTINGS, shownFixed } from "./redis/fixed-settings.ts";
 import { IGNORED_DIRECTIVES } from "./redis/ignored-directives.ts";
 import {
-  environmentName,
   listedNames,
   SETTING_FIELDS,
   SETTINGS,
@@ -27,6 +26,7 @@ const GROUP_TITLES: Readonly<Record<SettingGroup, string>> = {
 const AGREED_INTRODUCTION = `These settings are cluster-wide: they are replicated and have the same value on all members. A new cluster takes them from
 the configuration of the first node to start. After that, \`CONFIG SET\` on any node changes them everywhere, and \`CONFIG GET\`
 shows the cluster's value. A restart [applies the values that you have edited](../operating/running.md#changing-cluster-wide-values).
+The same holds for the common settings that are marked *cluster-wide*.
 `;
 
 function introduction(): string {
@@ -36,15 +36,19 @@ A node needs no configuration: \`ferrite start\` runs a complete single-node clu
 their \`redis.conf\` names. They are read from these sources, in order of precedence:
 
 1. flags of \`ferrite start\`: \`--port 7000\`, or \`--set port=7000\` for any setting;
-2. environment variables: \`port\` is \`FERRITE_PORT\`;
+2. environment variables, for any setting: \`tls-port\` is \`FERRITE_TLS_PORT\`;
 3. a file in \`redis.conf\` syntax, specified as \`ferrite start my.conf\`, with \`--config\` or in \`FERRITE_CONFIG\`;
 4. the defaults below.
 
 Invalid values, unknown names and conflicting settings prevent the start. They are all reported together, each with its
 source. Byte units are \`kb\`, \`mb\`, \`gb\` (powers of 1024) and \`k\`, \`m\`, \`g\` (powers of 1000).
 
-\`pnpm pages\` generates this page from the table of settings.
+Most clusters need only the [common settings](#common-settings). The [other settings](#other-settings) are at the end of this page.
+\`CONFIG SET\` [changes](#changing-settings-at-runtime) those marked *live*. \`pnpm pages\` generates this page.
 
+## Common settings
+
+${entries((setting) => setting.common === true).join("\n")}
 ## The configuration file
 
 \`\`\`
@@ -74,7 +78,7 @@ a value are removed. A password in quotes is rejected, because the quotes could 
 
 ### Changing settings at runtime
 
-\`CONFIG SET\` changes the settings marked *live*. The change applies only to the node that receives it, except for
+\`CONFIG SET\` applies only to the node that receives it, except for
 [cluster-wide settings](#collections-and-eviction). \`CONFIG REWRITE\` saves the node's current settings to its configuration
 file, including those from flags and variables. It updates existing values, appends missing lines, and preserves comments
 and order. It never modifies included files and never writes secrets. \`CONFIG GET\` shows \`(redacted)\` for a secret that is set.
@@ -101,6 +105,10 @@ If a file sets a different value, the node logs a warning at startup; for the la
 \`CONFIG GET\` returns the fixed value, and \`CONFIG SET\` rejects any other.
 
 ${fixedTable()}
+
+## Other settings
+
+The remaining sections list the settings that few clusters need, by topic.
 `;
 }
 
@@ -110,28 +118,38 @@ export function configurationMarkdown(): string {
 }
 
 function groupSection(group: SettingGroup): string {
-  const entries = SETTING_FIELDS.filter((field) => SETTINGS[field].group === group).map(
+  const words = group === "agreed" ? [AGREED_INTRODUCTION] : [];
+  const others = entries((setting) => setting.group === group && setting.common !== true);
+  return [`## ${GROUP_TITLES[group]}\n`, ...words, ...others].join("\n");
+}
+
+function entries(isListed: (setting: Setting<unknown>) => boolean): string[] {
+  return SETTING_FIELDS.filter((field) => isListed(SETTINGS[field] as Setting<unknown>)).map(
     settingEntry,
   );
-  const words = group === "agreed" ? [AGREED_INTRODUCTION] : [];
-  return [`## ${GROUP_TITLES[group]}\n`, ...words, ...entries].join("\n");
 }
 
 function settingEntry(field: SettingField): string {
   const setting = SETTINGS[field] as Setting<unknown>;
-  const names = listedNames(field);
-  const { kind, defaultText, defaultMeaning } = setting;
+  const [name, ...olderNames] = listedNames(field);
+  const { kind, defaultText, defaultMeaning, environmentAliases = [] } = setting;
   const byDefault = defaultMeaning ?? (defaultText === "" ? "empty" : `\`${defaultText}\``);
-  const variables = [...names.map(environmentName), ...(setting.environmentAliases ?? [])];
+  const label = kind.label.replace(
+    /^[a-z]+(?= |,|$)/,
+    (word) => word[0].toUpperCase() + word.slice(1),
+  );
   const facts = [
-    `Value: ${kind.label}${kind.range === "" ? "" : `, ${kind.range}`}.`,
+    `${label}${kind.range === "" ? "" : `, ${kind.range}`}.`,
     `Default: ${byDefault}.`,
-    `Environment: ${variables.map((variable) => `\`${variable}\``).join(", ")}.`,
-    ...names.slice(1).map((name) => `Also named \`${name}\`.`),
+    ...olderNames.map((older) => `Also named \`${older}\`.`),
+    ...environmentAliases.map((variable) => `Also read from \`${variable}\`.`),
     ...(setting.live ? ["*Live.*"] : []),
+    ...(setting.common && setting.group === "agreed"
+      ? ["[*Cluster-wide.*](#collections-and-eviction)"]
+      : []),
     ...(setting.secret ? ["*Secret.*"] : []),
   ];
-  return [`### ${names[0]}\n`, `${setting.about}\n`, `${facts.join(" ")}\n`].join("\n");
+  return [`### ${name}\n`, `${setting.about}\n`, `${facts.join(" ")}\n`].join("\n");
 }
 
 function fixedTable(): string {

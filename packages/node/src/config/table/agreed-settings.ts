@@ -9,6 +9,9 @@ import type { SettingValues } from "../../engine/commands/setting-declarations.t
 import { bytes, choice, count, integer, type ValueKind } from "../kinds/value-kinds.ts";
 import type { Setting, SettingTable } from "./setting.ts";
 
+/** The cluster-wide settings that most operators need. */
+const COMMON: ReadonlySet<string> = new Set(["maxmemory-policy", "maxdisk"]);
+
 export const AGREED_SETTINGS = Object.fromEntries(
   AGREED_FIELDS.map((field) => [field, settingOf(field)]),
 ) as SettingTable<Pick<AgreedSettings, AgreedField>>;
@@ -23,6 +26,7 @@ function settingOf(field: AgreedField): Setting<number | string> {
     defaultText: kind.print(value),
     about,
     live: true,
+    ...(COMMON.has(name) ? { common: true } : {}),
     ...(formerName === undefined ? {} : { alsoNamed: [formerName] }),
   };
 }

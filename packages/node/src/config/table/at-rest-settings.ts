@@ -27,9 +27,10 @@ export const AT_REST_SETTINGS: SettingTable<AtRestConfig> = {
     kind: yesNo,
     defaultText: "no",
     about:
-      "Whether the Raft log, snapshots and the ACL file are encrypted. Needs a key-encryption " +
-      "key: at-rest-key-file, at-rest-key or at-rest-vault-address. Existing data is rewritten " +
-      "in the background. Encryption cannot be turned off again for the same data directory.",
+      "Whether the Raft log, snapshots, cold values and the ACL file are encrypted. Needs a " +
+      "key-encryption key: at-rest-key-file, at-rest-key or at-rest-vault-address. Existing data " +
+      "is rewritten in the background. " +
+      "Encryption cannot be turned off again for the same data directory.",
     common: true,
   },
   atRestKeyFile: {

@@ -187,6 +187,7 @@ export const CLIENT_SETTINGS: SettingTable<ClientConfig> = {
       "according to `maxmemory-policy`, or writes that need more memory fail with OOM. 0 means " +
       "no limit. All members store the same keys, so eviction uses the lowest limit of any member.",
     live: true,
+    common: true,
   },
   maxMemorySamples: {
     name: "maxmemory-samples",

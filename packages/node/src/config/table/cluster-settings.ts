@@ -76,6 +76,7 @@ export const CLUSTER_SETTINGS: SettingTable<ClusterConfig> = {
     defaultText: "",
     about: "Nodes form a cluster only with nodes that have the same token.",
     secret: true,
+    common: true,
   },
   heartbeatIntervalMs: {
     name: "heartbeat-interval-ms",

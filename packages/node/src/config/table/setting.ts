@@ -27,7 +27,7 @@ export interface Setting<T> {
   readonly live?: true;
   /** Never shown: not by CONFIG GET, not in logs, not in errors. */
   readonly secret?: true;
-  /** Listed by `ferrite start --help`. Unlisted settings have flags too. */
+  /** Listed by `ferrite start --help`, and first in the manual. Unlisted settings have flags too. */
   readonly common?: true;
   /** A newer name that works wherever `name` does, and that the manual shows. `name` stays for existing programs. */
   readonly preferredName?: string;

@@ -9,9 +9,9 @@ import { CommandTable } from "../../../src/engine/commands/registry/table.ts";
 const PAGE = new URL("../../../../../docs/reference/commands.md", import.meta.url);
 const table = createCommandTable();
 
-/** The table cell that names a command. */
+/** A command's name as the page shows it. */
 function shown(name: string): string {
-  return `| \`${name.toUpperCase().replace("|", " ")}\` |`;
+  return `\`${name.toUpperCase().replace("|", " ")}\``;
 }
 
 describe("docs/reference/commands.md", () => {
@@ -33,7 +33,7 @@ describe("docs/reference/commands.md", () => {
     expect(names.length).toBeGreaterThan(250);
     for (const name of names) {
       expect(
-        lines.filter((line) => line.startsWith(shown(name))),
+        lines.filter((line) => line.startsWith("| ") && line.split("|")[1].includes(shown(name))),
         name,
       ).toHaveLength(1);
     }
@@ -44,8 +44,10 @@ describe("docs/reference/commands.md", () => {
     const [first, ...others] = table.commands.filter((command) => command.kind !== "container");
     const renamed: CommandSpec = { ...first, name: "planted", differs: "says a|b" };
     const changed = commandsMarkdown(new CommandTable([...others, renamed]));
-    expect(page).toContain(shown(first.name));
-    expect(changed).not.toContain(shown(first.name));
-    expect(changed).toContain(`${shown("planted")} ${first.summary} | **differs**: says a\\|b |`);
+    expect(page).toContain(`| ${shown(first.name)} |`);
+    expect(changed).not.toContain(`| ${shown(first.name)} |`);
+    expect(changed).toContain(
+      `| ${shown("planted")} | ${first.summary}. **Differs**: says a\\|b |`,
+    );
   });
 });

@@ -7,7 +7,8 @@ import { secretsFrom } from "../secret-arguments.ts";
 export const auth: EdgeCommand = edge("auth", "connection", {
   answersLater: true,
   summary: "Authenticates the connection",
-  differs: "failed attempts are throttled ([security.md](../operating/security.md#before-login))",
+  differs:
+    "failed attempts are throttled ([users.md](../operating/users.md#brute-force-protection))",
   complexity: "O(N) where N is the number of passwords of the user",
   since: "1.0.0",
   arity: -2,

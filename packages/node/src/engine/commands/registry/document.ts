@@ -35,13 +35,9 @@ const GROUP_TITLES: Readonly<Record<CommandGroup, string>> = {
 
 const INTRODUCTION = `# Commands
 
-This page lists every Redis 8.8 command with its status in Ferrite, followed by Ferrite's own commands.
-
-| Status | Meaning |
-|---|---|
-| same | Requests, replies and errors match Redis 8.8 byte for byte, or Valkey for a command that only Valkey has. Probabilistic structures match RedisBloom 2.6, which is part of Redis Stack. |
-| **differs** | The command differs from Redis only as described. |
-| **refused** | The command is not supported, and support is not planned. It returns an unknown command error that gives the reason. |
+This page lists every command of Redis 8.8, followed by Ferrite's own. Unless a command is marked **Differs**, its requests, replies and
+errors match Redis 8.8 byte for byte, or Valkey if only Valkey has it. JSON and search follow the modules of Redis 8, and the probabilistic
+structures follow RedisBloom 2.6. A **refused** command returns an unknown command error with the reason, and support is not planned.
 
 For behavior common to all commands, see [clients.md](../using/clients.md) and [migrating-from-redis.md](../getting-started/migrating-from-redis.md#what-differs).
 \`COMMAND DOCS\` returns the arguments, complexity and history of each command. Commands with subcommands list them
@@ -50,31 +46,11 @@ with \`HELP\`.
 \`pnpm pages\` generates this page from the command table.
 `;
 
-/** The reference implementation of each group that Redis has in a module. */
-const LIKENESS: Readonly<Partial<Record<CommandGroup, string>>> = {
-  probabilistic: "RedisBloom 2.6",
-  "vector-set": "Redis 8.8",
-  json: "RedisJSON in Redis 8",
-  search: "Redis 8",
-};
-
-interface Row {
-  readonly name: string;
-  readonly cells: readonly string[];
-}
-
 export function commandsMarkdown(table: CommandTable): string {
   const known = table.commands.flatMap(callable);
   const sections = (Object.keys(GROUP_TITLES) as CommandGroup[]).map((group) => {
     const ofGroup = known.filter((command) => command.group === group);
-    if (group === "ferrite")
-      return section(group, "| Command | Description |", ofGroup.map(ownRow));
-    const absent = (UNSUPPORTED_BY_GROUP[group] ?? []).filter(isWhole).map(absentRow);
-    const likeness = LIKENESS[group] ?? "Redis 8.8";
-    return section(group, `| Command | Description | ${likeness} |`, [
-      ...ofGroup.map(redisRow),
-      ...absent,
-    ]);
+    return section(group, ofGroup, (UNSUPPORTED_BY_GROUP[group] ?? []).filter(isWhole));
   });
   const refused = [
     ...UNSUPPORTED_PREFIXES.map(([prefix, reason]) => `- \`${prefix}*\` commands: ${reason}.`),
@@ -101,29 +77,28 @@ function isWhole([name]: UnsupportedCommand): boolean {
   return name === container || !UNSUPPORTED_COMMANDS.some(([other]) => other === container);
 }
 
-function ownRow({ name, summary }: CommandSpec): Row {
-  return { name, cells: [summary] };
-}
-
-function redisRow({ name, summary, differs }: CommandSpec): Row {
-  return { name, cells: [summary, differs === undefined ? "same" : `**differs**: ${differs}`] };
-}
-
-function absentRow([name, , refused]: UnsupportedCommand): Row {
-  return { name, cells: ["", `**refused**: ${refused}`] };
-}
-
-function section(group: CommandGroup, heading: string, rows: readonly Row[]): string {
-  const lines = rows
+/** A table of the supported commands, and one of the refused ones that gives each reason once. */
+function section(
+  group: CommandGroup,
+  commands: readonly CommandSpec[],
+  absent: readonly UnsupportedCommand[],
+): string {
+  const supported = commands
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
-    .map(({ name, cells }) => {
-      const words = name.toUpperCase().replace("|", " ");
-      return `| \`${words}\` |${cells.map(cell).join("")}`;
-    });
-  const rule = heading.replaceAll(/[^|]+/g, "---");
-  return [`## ${GROUP_TITLES[group]}`, "", heading, rule, ...lines, ""].join("\n");
+    .map(({ name, summary, differs }) =>
+      row([name], differs === undefined ? summary : `${summary}. **Differs**: ${differs}`),
+    );
+  const refused = [...Map.groupBy(absent, ([, , reason]) => reason)].map(([reason, same]) =>
+    row(same.map(([name]) => name).toSorted(), reason),
+  );
+  return [
+    `## ${GROUP_TITLES[group]}\n`,
+    `| Command | Description |\n|---|---|\n${supported.join("")}`,
+    ...(refused.length === 0 ? [] : [`| Refused | Reason |\n|---|---|\n${refused.join("")}`]),
+  ].join("\n");
 }
 
-function cell(text: string): string {
-  return text === "" ? " |" : ` ${text.replaceAll("|", "\\|")} |`;
+function row(names: readonly string[], text: string): string {
+  const shown = names.map((name) => `\`${name.toUpperCase().replace("|", " ")}\``);
+  return `| ${shown.join(", ")} | ${text.replaceAll("|", "\\|")} |\n`;
 }

@@ -32,7 +32,8 @@ export const ftAggregate: ReadCommand = {
   ...PIPELINE_FACTS,
   name: "ft.aggregate",
   summary: "Groups, transforms and sorts the documents of a search index that match a query",
-  differs: "a cursor returns all rows in its first batch; see [search](../using/search.md)",
+  differs:
+    "a cursor returns all rows in its first batch; see [aggregation](../using/aggregation.md)",
   complexity: "O(N) where N is the number of matches",
   arity: -3,
   arguments: [

@@ -47,7 +47,7 @@ export const ftHybrid: ReadCommand = {
   since: "8.4.0",
   name: "ft.hybrid",
   summary: "Combines the rankings of a text search and a vector search",
-  differs: "there is no cursor; see [search](../using/search.md)",
+  differs: "there is no cursor; see [aggregation](../using/aggregation.md)",
   complexity: "O(N) where N is the number of matches, or of vectors that are compared",
   arity: -7,
   arguments: [
