@@ -7,6 +7,8 @@ import { assemble } from "../../scripts/package/assemble.mjs";
 import { checkDependencies } from "../../scripts/package/manifest.mjs";
 import { PlantedTree, repository } from "./planted-tree.ts";
 
+const CONSOLE = "packages/node/src/server/http/console";
+
 let tree: PlantedTree;
 beforeEach(() => {
   const entry = { "@ferrite/source": "./src/index.ts", types: "./dist/index.d.ts" };
@@ -24,7 +26,6 @@ beforeEach(() => {
     .write("packages/node/src/index.ts", `export const start = (): string => "started";\n`)
     .write("packages/node/src/log-worker.ts", `await import("@scope/late/part");\n`)
     .write("packages/node/src/unused.ts", `import "unused";\n`)
-    .write("packages/node/src/page/index.html", "<p>")
     .write(
       "packages/cli/dist/embedding/index.d.ts",
       `export type A = import("./a.ts").A;\n//# sourceMappingURL=index.d.ts.map`,
@@ -34,6 +35,8 @@ beforeEach(() => {
   const links = join(tree.root, "packages/cli/node_modules/@ferrite");
   mkdirSync(links, { recursive: true });
   symlinkSync(join(tree.root, "packages/node"), join(links, "node"));
+  mkdirSync(join(tree.root, CONSOLE), { recursive: true });
+  symlinkSync(join(repository, CONSOLE, "page"), join(tree.root, CONSOLE, "page"));
 });
 
 const written = (path: string): string => readFileSync(join(tree.root, "dist", path), "utf8");
@@ -49,7 +52,8 @@ describe("The package", () => {
       "page",
     ]);
     expect(written("cli/embedding.js")).toContain(`() => "started"`);
-    expect(written("cli/page/index.html")).toBe("<p>");
+    expect(written("cli/page/index.html")).toContain("main.js");
+    expect(written("cli/page/licenses.txt")).toMatch(/^preact \d/m);
   });
 
   test("has the declarations of the embedding API, with relative imports", async () => {

@@ -34,7 +34,8 @@ Run \`ferrite <command> --help\` for details.`;
 const STACK_VARIABLE = "FERRITE_STACK_TRACE";
 
 const NODE_ADVICE =
-  "`ferrite dev` starts a cluster in this folder; --port and --host select another node";
+  "`ferrite dev` starts a cluster in this folder; --port and --host select another node, as does " +
+  "the folder of `ferrite init`";
 
 /** The exit status of `ferrite doctor` when nothing could be checked. Status 1 means that it found a problem. */
 const NOT_EXAMINED_EXIT_CODE = 2;

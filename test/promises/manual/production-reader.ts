@@ -46,8 +46,9 @@ export const PRODUCTION: Reader = {
         after: VERIFYING_CLIENT,
       },
     "scp -r west1 root@10.1.0.1: && ssh root@10.1.0.1 sh west1/install.sh": {
-      after: `eventually 'openssl s_client -connect 10.1.0.1:6380 2>&1 | openssl x509 | cmp - certs/west1/cert.pem'
-        ferrite doctor --security --strict --host west1`,
+      after: `eventually 'openssl s_client -connect 10.1.0.1:6380 2>&1 | openssl x509 | cmp - certs/west1/cert.pem' &&
+        ferrite doctor --security --strict --host west1 &&
+        scp -r west2 root@10.1.0.1: && ssh root@10.1.0.1 sh west2/install.sh 2>&1 | grep 'another node or cluster'`,
     },
   },
 };

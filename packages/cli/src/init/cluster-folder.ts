@@ -2,7 +2,8 @@
  * Creates or extends the folder of `ferrite init`. CAs, keys and passwords are generated only by the first run, and a machine's
  * `ferrite.conf` only if it is missing. Every run copies the other files of the machines' folders anew.
  */
-import { randomBytes } from "node:crypto";
+import { randomBytes, X509Certificate } from "node:crypto";
+import { isIP } from "node:net";
 import { join } from "node:path";
 import { DEFAULT_ITERATIONS, hashPassword } from "@ferrite/acl";
 import { parseConfig } from "@ferrite/node/config";
@@ -28,7 +29,7 @@ import { generatePassword } from "../user/new-password.ts";
 import type { World } from "../world.ts";
 import {
   archiverOf,
-  newMachines,
+  withMachines,
   readPlan,
   type ClusterPlan,
   type Machine,
@@ -74,12 +75,14 @@ export async function initialize(
 ): Promise<void> {
   const folder = world.workingDirectory;
   const before = isThere(join(folder, PLAN_FILE)) ? await readPlan(folder) : null;
-  const added = newMachines(before?.machines ?? [], words);
+  const known = before?.machines ?? [];
+  const machines = withMachines(known, words, (name) => isThere(join(folder, name)));
+  const added = machines.filter((machine) => !known.includes(machine));
   let plan: ClusterPlan = {
     token: before?.token ?? generatePassword(),
     users: before?.users ?? [],
     backups: backupTarget(flags.backups ?? before?.backups ?? BACKUPS_DEFAULT),
-    machines: [...(before?.machines ?? []), ...added],
+    machines,
   };
   for (const machine of added) checkMachine(world, plan, machine);
   refuseExisting(folder, [
@@ -227,7 +230,7 @@ async function writeMachine(folder: string, plan: ClusterPlan, machine: Machine)
     ["ferrite-backup.service", backupUnit(plan, machine)],
     ["install.sh", installScript(plan, machine)],
   ]);
-  for (const [name, source] of Object.entries(copies)) {
+  for (const [file, source] of Object.entries(copies)) {
     const bytes = await readIfThere(join(folder, source));
     if (bytes === null) {
       throw new CliError(
@@ -235,13 +238,24 @@ async function writeMachine(folder: string, plan: ClusterPlan, machine: Machine)
         `${source} is missing: put it back, and run the command again`,
       );
     }
-    files.set(name, bytes.toString());
+    files.set(file, bytes.toString());
   }
-  const home = join(folder, machine.name);
+  const certificate = new X509Certificate(files.get("cert.pem") ?? "");
+  const { name, address } = machine;
+  if (
+    (isIP(address) === 0 ? certificate.checkHost(address) : certificate.checkIP(address)) ===
+    undefined
+  ) {
+    throw new CliError(
+      "refused",
+      `the certificate of ${name} does not cover ${address}: delete its folder, and run \`ferrite init ${name}=${address}\``,
+    );
+  }
+  const home = join(folder, name);
   if (!isThere(join(home, "ferrite.conf")))
     files.set("ferrite.conf", configurationOf(plan, machine));
   await makeDirectory(home);
-  for (const [name, text] of files) await replaceFile(join(home, name), text, KEY_MODE);
+  for (const [file, text] of files) await replaceFile(join(home, file), text, KEY_MODE);
 }
 
 /** What was written, and the commands that the operator runs next. */
@@ -265,6 +279,10 @@ function summary(
       (takesBackups(machine) ? `, backups in ${plan.backups}/${machine.region}/` : ""),
   );
   if (before === null) {
+    lines.unshift(
+      "This is a new cluster. To extend an existing one, run the command in its folder.",
+      "",
+    );
     lines.push(
       `${SECRETS}/  the passwords of ${Object.keys(USER_RULES).join(", ")}, and the keys for data and backups`,
       "Keep this folder safe. Without its keys, neither disks nor backups can be read.",

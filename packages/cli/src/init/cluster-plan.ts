@@ -61,28 +61,45 @@ export async function readPlan(folder: string): Promise<ClusterPlan> {
   }
 }
 
-/** Returns the machines among `words` that are not `known` yet. @throws CliError badArgument, CertificateError */
-export function newMachines(known: readonly Machine[], words: readonly string[]): Machine[] {
+/**
+ * Returns the `known` machines and those that `words` name. A known machine without a folder is replaced by a new description of it.
+ * @throws CliError badArgument, CertificateError
+ */
+export function withMachines(
+  known: readonly Machine[],
+  words: readonly string[],
+  hasFolder: (name: string) => boolean,
+): Machine[] {
   const all = [...known];
   for (const word of words) {
     const machine = parseMachine(word, all[0]?.region ?? REGION_DEFAULT);
-    const twin = all.find(
-      ({ name, address }) =>
-        name.toLowerCase() === machine.name.toLowerCase() || address === machine.address,
+    const replaced = known.find(
+      ({ name, shard }) => name === machine.name && shard === machine.shard && !hasFolder(name),
     );
-    if (twin === undefined) {
+    const twin = all.find(
+      (other) =>
+        other !== replaced &&
+        (other.name.toLowerCase() === machine.name.toLowerCase() ||
+          other.address === machine.address),
+    );
+    if (twin === undefined && replaced !== undefined) {
+      all[known.indexOf(replaced)] = { ...machine, isFounder: replaced.isFounder };
+    } else if (twin === undefined) {
       const first = all.find(({ shard }) => shard === machine.shard);
       const isFounder =
         first === undefined || (!known.includes(first) && first.region === machine.region);
       all.push({ ...machine, isFounder });
     } else if (!known.includes(twin) || describe(twin) !== describe(machine)) {
-      refuse(`${word} conflicts with ${describe(twin)}: each machine has its own name and address`);
+      const remedy = known.includes(twin)
+        ? `; to correct ${twin.name}, delete its folder and name it again`
+        : "";
+      refuse(`${word} conflicts with ${describe(twin)}${remedy}`);
     }
   }
   if (!all.some(({ shard }) => shard === 0)) {
     refuse("name the machines of the first shard, as in `ferrite init node1=10.0.0.1 ...`");
   }
-  return all.slice(known.length);
+  return all;
 }
 
 function parseMachine(word: string, defaultRegion: string): Omit<Machine, "isFounder"> {

@@ -164,6 +164,12 @@ if ! (PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin && command -v ferri
   echo "systemd would not find ferrite: install it in /usr/local/bin or /usr/bin." >&2
   exit 1
 fi
+identity() { grep -E '^(node-name|cluster-token) ' "$1" | tr -d '"' | tr -s ' '; }
+if [ -e /etc/ferrite/ferrite.conf ] && [ "$(identity ferrite.conf)" != "$(identity /etc/ferrite/ferrite.conf)" ]; then
+  echo "/etc/ferrite/ferrite.conf belongs to another node or cluster, so nothing was installed. To discard that node and its data," >&2
+  echo "stop ferrite and ferrite-backup, and move /etc/ferrite and /var/lib/ferrite away." >&2
+  exit 1
+fi
 id ferrite > /dev/null 2>&1 || useradd --system --user-group --home-dir /var/lib/ferrite --shell /usr/sbin/nologin ferrite
 install -d -o ferrite -g ferrite -m 700 /etc/ferrite
 put() {

@@ -17,7 +17,7 @@ import {
   type ChangeReport,
   type MemberReport,
 } from "./member-report.ts";
-import { NewcomerWatch, NO_CONTACT } from "./newcomer-watch.ts";
+import { NewcomerWatch, NO_CONTACT, PROBLEM_MS_MAX } from "./newcomer-watch.ts";
 import { describeChange, isOver, progressLine } from "./render-members.ts";
 
 export interface ChangeFlags extends ConnectionFlags {
@@ -65,7 +65,16 @@ export async function changeMembership(
   words: readonly string[],
 ): Promise<void> {
   const members = flags.wait ? await findMembers(world, flags) : [];
-  const taken = await withSession(world, flags, (session) => askChange(session, words));
+  const taken = await withSession(world, flags, (session) => askChange(session, words)).catch(
+    (cause: unknown) => {
+      if (!(cause instanceof CliError && cause.message.includes("change in progress"))) throw cause;
+      throw new CliError(
+        cause.code,
+        `${cause.message}\nwait for it, or end it with \`ferrite member cancel\``,
+        { cause },
+      );
+    },
+  );
   await finishChange({ world, flags, members }, taken);
 }
 
@@ -134,7 +143,8 @@ async function follow(following: Following, taken: ChangeReport): Promise<Change
   const { world, flags, members } = following;
   const targets = [flags, ...members.map((member) => member.flags)];
   let target = 0;
-  const endMs = Date.now() + flags.waitTimeout * 1000;
+  const startMs = Date.now();
+  const endMs = startMs + flags.waitTimeout * 1000;
   let printed = "";
   const show = (line: string): void => {
     if (line !== printed && !flags.json) world.complain(line);
@@ -149,8 +159,7 @@ async function follow(following: Following, taken: ChangeReport): Promise<Change
   while (!isOver(change)) {
     const isHopeless = (await watch?.isHopeless()) ?? false;
     if (isHopeless || Date.now() > endMs) {
-      const isAbsent = change.phase === "waiting" && change.reason === null;
-      const cause = watch?.problem ?? (isAbsent ? NO_CONTACT : null);
+      const cause = watch?.problem ?? (isAbsent(change) ? NO_CONTACT : null);
       const state = cause === null ? printed : printable(`${change.newcomer}: ${cause}`);
       throw new CliError(
         "unreachable",
@@ -173,7 +182,8 @@ async function follow(following: Following, taken: ChangeReport): Promise<Change
       }
       if (!knowsIt) continue;
       change = now.id > taken.id ? outcomeByMembers(change, report.members) : now;
-      const problem = watch?.problem ?? null;
+      const isLate = isAbsent(change) && Date.now() - startMs > PROBLEM_MS_MAX;
+      const problem = watch?.problem ?? (isLate ? NO_CONTACT : null);
       const because = problem === null ? "" : printable(` (${problem})`);
       if (!isOver(change)) show(progressLine(report, change) + because);
     } catch (error) {
@@ -192,6 +202,10 @@ async function follow(following: Following, taken: ChangeReport): Promise<Change
     await watch?.untilReplicating(endMs, (state) => show(printable(`${what}: ${state}`)));
   }
   return change;
+}
+
+function isAbsent({ phase, reason }: ChangeReport): boolean {
+  return phase === "waiting" && reason === null;
 }
 
 const NOT_DONE =

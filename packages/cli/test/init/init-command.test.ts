@@ -139,6 +139,21 @@ describe("ferrite init", () => {
     );
   });
 
+  it("corrects a machine's address once its folder is deleted", async () => {
+    await init("a=10.0.0.1", "b=10.0.0.22");
+    expect((await ferrite("init", "b=10.0.0.2")).errors).toContain("delete its folder");
+    writeFileSync(
+      join(folder, "ferrite-cluster.json"),
+      read("ferrite-cluster.json").replace(".22", ".2"),
+    );
+    expect((await ferrite("init")).errors).toContain("does not cover 10.0.0.2");
+    rmSync(join(folder, "b"), { recursive: true });
+    await init("b=10.0.0.2");
+    expect(configOf("b")).toMatchObject({ nodeAddress: "10.0.0.2", expectedMembers: ["a", "b"] });
+    expect(new X509Certificate(read("b/cert.pem")).checkIP("10.0.0.2")).toBeDefined();
+    expect(read("a/seeds")).toBe("10.0.0.2:16379 # b\n");
+  });
+
   it("lets a single machine form its cluster alone", async () => {
     await init("only=10.0.0.1");
     expect(configOf("only")).toMatchObject({ seedsFile: null, expectedMembers: null });

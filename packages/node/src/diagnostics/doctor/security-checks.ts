@@ -48,7 +48,7 @@ const MANUAL: readonly CheckResult[] = [
   manual(
     "backups",
     "backups are taken, can be restored, and are stored separately from their keys",
-    "ferrite backup verify FILE",
+    "ferrite backup verify FILE   # where the backups are; add --key-file if they are encrypted",
   ),
   manual(
     "drills",
