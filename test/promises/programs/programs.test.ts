@@ -18,6 +18,8 @@ const ROOT = join(import.meta.dirname, "../../..");
 const CORRECTED: Readonly<Record<string, string>> = {
   'the command "ferrite.backup|stored" has arity "-3" and not "3"':
     "it also takes the interval of a log archive",
+  'the command line "ferrite member add" has arguments "<name...>" and not "<name>"':
+    "it also takes several names",
 };
 
 /** COMMAND describes these commands as Redis 8.8 does. */
