@@ -1,6 +1,12 @@
 /** Verifies an arena's bookkeeping, for tests. */
-import { CHUNK_SHIFT, SLAB_MASK, SLAB_SHIFT, UNIT_MASK } from "./arena-address.ts";
-import { SLABS_PER_CHUNK, type ArenaBooks } from "./arena.ts";
+import {
+  CHUNK_SHIFT,
+  SLAB_MASK,
+  SLAB_SHIFT,
+  UNIT_MASK,
+  SLABS_PER_CHUNK,
+  type ArenaBooks,
+} from "./arena.ts";
 import { assertInvariant } from "./errors.ts";
 import { CLASS_BLOCKS, CLASS_BYTES, CLASS_COUNT, sizeClassOf } from "./size-classes.ts";
 

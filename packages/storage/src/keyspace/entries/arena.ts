@@ -16,13 +16,18 @@
  * The number of slabs in use depends on the allocation history, but `blockBytes` does not. Blocks can be moved (compaction.ts), so that any
  * total below `blockBytesMax` fits.
  */
-import { CHUNK_SHIFT, SLAB_MASK, SLAB_SHIFT, UNIT_MASK } from "./arena-address.ts";
 import { CHUNK_BYTES, ChunkSupply } from "./chunk-supply.ts";
 import { copyBytes } from "./copy-bytes.ts";
 import { assertInvariant, KeyspaceError } from "./errors.ts";
 import type { TouchMemory } from "./ports.ts";
 import { CLASS_BLOCKS, CLASS_BYTES, CLASS_COUNT, SLAB_BYTES, sizeClassOf } from "./size-classes.ts";
 
+/** Address to chunk number. */
+export const CHUNK_SHIFT = 17;
+/** The part of an address inside its chunk, in units. */
+export const UNIT_MASK = 0x1ffff;
+export const SLAB_SHIFT = 13;
+export const SLAB_MASK = 0x1fff;
 export const SLABS_PER_CHUNK: number = CHUNK_BYTES / SLAB_BYTES;
 const ALL_SLABS_FREE = (1 << SLABS_PER_CHUNK) - 1;
 const CHUNK_NUMBER_MAX = 2 ** 15 - 1;

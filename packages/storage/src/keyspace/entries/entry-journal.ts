@@ -2,8 +2,8 @@
  * Records the entries of one store as they were before a request first changed them, so that `rollBack` can restore them. Images are
  * kept by key, because entries move. A value in a Buffer of its own is retained instead of copied.
  */
+import { CHUNK_SHIFT, UNIT_MASK } from "./arena.ts";
 import type { Stub } from "./cold-stub.ts";
-import { CHUNK_SHIFT, UNIT_MASK } from "./arena-address.ts";
 import {
   FLAG_EXPIRY,
   FLAG_WIDE,

@@ -4,8 +4,7 @@
  * A reference is the arena address of the entry's block. It stays valid until the entry is destroyed or moved. A narrow
  * entry fits into its block; a wide one keeps its value in an external Buffer (entry-layout.ts).
  */
-import { CHUNK_SHIFT, UNIT_MASK } from "./arena-address.ts";
-import { Arena, CACHE_LINE_WORDS } from "./arena.ts";
+import { CHUNK_SHIFT, UNIT_MASK, Arena, CACHE_LINE_WORDS } from "./arena.ts";
 import type { Stub, StubOwner } from "./cold-stub.ts";
 import { copyBytes } from "./copy-bytes.ts";
 import {

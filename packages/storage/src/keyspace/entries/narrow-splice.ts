@@ -3,8 +3,7 @@
  * narrow if it fits into one block of the arena, and otherwise wide. Each byte is moved only once, even if the entry
  * changes its size class.
  */
-import { CHUNK_SHIFT, UNIT_MASK } from "./arena-address.ts";
-import type { Arena } from "./arena.ts";
+import { CHUNK_SHIFT, UNIT_MASK, type Arena } from "./arena.ts";
 import { copyBytes } from "./copy-bytes.ts";
 import {
   FLAG_WIDE,

@@ -2,8 +2,7 @@
  * Handles wide entries: those too large for a block of the arena, whose value, and perhaps key, has a Buffer of its
  * own, and cold ones, whose value is on disk. `entry-layout.ts` describes their extra header words.
  */
-import { CHUNK_SHIFT, UNIT_MASK } from "./arena-address.ts";
-import type { Arena } from "./arena.ts";
+import { CHUNK_SHIFT, UNIT_MASK, type Arena } from "./arena.ts";
 import {
   readStub,
   STUB_BYTES,
