@@ -113,6 +113,12 @@ describe.runIf(process.platform === "linux")("allocating on the real disk", () =
     expect(readFileSync(path).equals(expected)).toBe(true);
   });
 
+  it("reports a file that cannot allocate as unsupported", () => {
+    const handle = new NodeFileSystem(null, null, spaceAllocation()).open("/dev/null", "readWrite");
+    expect(handle.allocate(0, MIB)).toBe(false);
+    handle.close();
+  });
+
   it("throws the system's error", () => {
     expect(() => spaceAllocation()!(-1, 0, 1)).toThrow(expect.objectContaining({ code: "EBADF" }));
   });

@@ -6,6 +6,12 @@ import { getSystemErrorName } from "node:util";
 export type Allocate = (descriptor: number, startBytes: number, endBytes: number) => boolean;
 
 const FALLOC_FL_ZERO_RANGE = 0x10;
+/** The errors with which a file system, a kernel or a sandbox declines the call. The caller then writes zeros. */
+const UNSUPPORTED: ReadonlySet<number> = new Set(
+  (["EOPNOTSUPP", "ENOSYS", "EINVAL", "ENODEV", "EPERM"] as const).map(
+    (name) => constants.errno[name],
+  ),
+);
 
 /** Returns null on other systems, and if an option of Node.js forbids `node:ffi`. */
 export function spaceAllocation(): Allocate | null {
@@ -20,7 +26,7 @@ export function spaceAllocation(): Allocate | null {
     const range = [BigInt(startBytes), BigInt(endBytes - startBytes)] as const;
     if (fallocate(descriptor, FALLOC_FL_ZERO_RANGE, ...range) === 0) return true;
     const errno = ffi.getInt32(errnoAddress);
-    if (errno === constants.errno.EOPNOTSUPP || errno === constants.errno.ENOSYS) return false;
+    if (UNSUPPORTED.has(errno)) return false;
     // libuv has no name for a full quota.
     const code = errno === constants.errno.EDQUOT ? "EDQUOT" : getSystemErrorName(-errno);
     throw Object.assign(new Error(`${code}: fallocate failed`), { code, errno: -errno });
