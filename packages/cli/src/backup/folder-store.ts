@@ -83,6 +83,7 @@ export class FolderStore implements BackupStore {
         // Writing continues during a sync, but only until the next one is due.
         await syncing;
         syncing = file.datasync();
+        // A failure is thrown where this promise is awaited, and must not count as unhandled until then.
         syncing.catch(() => undefined);
         syncedBytes = sizeBytes;
       };
@@ -93,6 +94,7 @@ export class FolderStore implements BackupStore {
           await writing;
           writing = append(piece);
           // This only keeps the rejection from counting as unhandled. The next await throws the error.
+          // As above, the failure is thrown by the next `await writing`.
           writing.catch(() => undefined);
         }
         await writing;

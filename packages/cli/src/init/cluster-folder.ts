@@ -1,6 +1,6 @@
 /**
  * Creates or extends the folder of `ferrite init`. CAs, keys and passwords are generated only by the first run, and a machine's
- * `ferrite.conf` only if it is missing. Every run copies the other files of the machines' folders anew.
+ * `ferrite.conf` only if it is missing. Every run copies the other files of the machines' folders again.
  */
 import { randomBytes, X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
