@@ -84,8 +84,9 @@ it("a removed member has acknowledged every write of its clients that was applie
   const counting = clients.map(async (client) => {
     while (typeof (await settled(client.call("INCR", "count"))) === "number") acknowledged++;
   });
+  // A node that has just started can be removed before it has replied to its first write.
+  await expect.poll(() => acknowledged).toBeGreaterThan(clients.length);
   await cluster.call(leader, "FERRITE.MEMBER", "REMOVE", going.name);
   await Promise.all(counting);
-  expect(acknowledged).toBeGreaterThan(0);
   expect(await cluster.call(leader, "INCRBY", "count", "0")).toBe(acknowledged);
 });
