@@ -224,7 +224,9 @@ export class Keyspace implements KeyspaceApi {
   touch(ref: EntryRef, nowMs: number): void {
     const { store, access } = this.#live;
     const { entries } = store;
-    entries.setAccessClock(ref, access.use(entries.accessClock(ref), nowMs));
+    // Only an LFU counter depends on the previous value.
+    const previous = access.countsUses ? entries.accessClock(ref) : 0;
+    entries.setAccessClock(ref, access.use(previous, nowMs));
   }
 
   bringUse(ref: EntryRef, use: BroughtUse, nowMs: number): void {
