@@ -57,7 +57,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "packages/node/test/engine/state-machine/{cold-pages,disk-waits,waiting-service,scripts/limits,scripts/work}",
     "packages/node/test/engine/state-machine/returns-to-disk",
     "packages/node/test/engine/state-machine/budget/declared-costs",
-    "packages/node/test/engine/vectors/vector-graph",
+    "packages/node/test/search/vectors/vector-graph",
     "packages/storage/test/keyspace/compaction",
     "packages/node/test/cluster/shards/pending-keys",
     "test/sim/{simulator,canaries,restored-state,shards/{every-step,stopped-moves,independence}}",

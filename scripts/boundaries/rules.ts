@@ -67,7 +67,7 @@ export const groups: Layers = [
 export const modules: Readonly<Record<string, Layers>> = {
   app: [["promotion"], ["backup"], ["startup"], ["export"]],
   diagnostics: [["metrics"], ["doctor"]],
-  server: [["redis"], ["http", "pubsub", "tracking"]],
+  server: [["redis"], ["http", "pubsub", "tracking"], ["commands"]],
   cluster: [
     ["disk-repair", "standby"],
     ["discovery", "transport", "failure-detector", "gossip"],
@@ -76,7 +76,8 @@ export const modules: Readonly<Record<string, Layers>> = {
   ],
   search: [
     ["semantic-cache", "vector-set-index", "document-index"],
-    ["worker", "follower"],
+    ["commands", "worker", "follower"],
+    ["vectors"],
   ],
   security: [
     ["user-recovery"],
@@ -95,6 +96,7 @@ export const modules: Readonly<Record<string, Layers>> = {
 };
 
 const NOTHING = { values: [], types: [], builtins: [], registry: [], packages: [] } as const;
+const COMMANDS = { ...NOTHING, builtins: ["node:buffer"], packages: ["storage", "acl", "raft"] };
 const ENGINE = `${NODE_SOURCE}/engine`;
 
 /** The first rule whose folder contains a file applies to it. */
@@ -108,7 +110,7 @@ export const folderRules: readonly FolderRule[] = [
   { ...NOTHING, folder: `${ENGINE}/shards` },
   { ...NOTHING, folder: `${ENGINE}/replay`, values: ["feature-level.ts"] },
   {
-    ...NOTHING,
+    ...COMMANDS,
     folder: `${ENGINE}/commands`,
     values: [
       "resp",
@@ -123,8 +125,6 @@ export const folderRules: readonly FolderRule[] = [
       "feature-level.ts",
     ],
     types: ["../platform/tls"],
-    builtins: ["node:buffer"],
-    packages: ["storage", "acl", "raft"],
   },
   {
     ...NOTHING,
@@ -151,6 +151,15 @@ export const folderRules: readonly FolderRule[] = [
     packages: ["storage", "acl", "raft"],
   },
   { ...NOTHING, folder: ENGINE },
+  // Apply runs some of these commands too, so they import only deterministic code.
+  { ...COMMANDS, folder: `${NODE_SOURCE}/search/commands`, values: ["../engine"] },
+  {
+    ...COMMANDS,
+    folder: `${NODE_SOURCE}/server/commands`,
+    values: ["../engine", "../search/commands"],
+    types: [".."],
+  },
+  { ...NOTHING, folder: `${NODE_SOURCE}/search/vectors`, values: ["../engine/vectors"] },
   {
     ...NOTHING,
     folder: `${NODE_SOURCE}/platform/files`,

@@ -6,7 +6,7 @@ import {
 } from "../../packages/node/src/security/authorization/request-filler.ts";
 import { commandCatalogue } from "../../packages/node/src/engine/commands/registry/catalogue.ts";
 import type { RunnableCommand } from "../../packages/node/src/engine/commands/command.ts";
-import { valueDigest } from "../../packages/node/src/engine/commands/debug/content-digest.ts";
+import { valueDigest } from "../../packages/node/src/server/commands/debug/content-digest.ts";
 import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts";
 import { readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 import { CollectedBytes, finish } from "../../packages/storage/test/keyspace/snapshot-taking.ts";

@@ -37,6 +37,8 @@ describe("A violation is reported", () => {
     "packages/storage/src/keyspace",
     "packages/acl/src",
     "packages/node/src/engine/commands",
+    "packages/node/src/server/commands",
+    "packages/node/src/search/commands",
     "packages/node/src/engine/membership",
     "packages/node/src/engine/state-machine",
   ];

@@ -4,7 +4,7 @@
  * Prints CPU time, which is comparable on a busy machine. No client waits for replies, as on every node except the client's.
  */
 import { EntryKind, type Entry } from "@ferrite/raft";
-import { createCommandTable } from "../src/engine/commands/all-commands.ts";
+import { createCommandTable } from "../src/server/commands/all-commands.ts";
 import { FEATURE_LEVEL_MAX } from "../src/engine/feature-level.ts";
 import { accessPorts } from "../src/app/startup/boot/access-ports.ts";
 import type { ApplyListener } from "../src/engine/state-machine/apply-listener.ts";

@@ -4,7 +4,7 @@
  * Prints the time of the fastest round, which other processes disturbed least.
  */
 import { Keyspace } from "@ferrite/storage";
-import { createCommandTable } from "../src/engine/commands/all-commands.ts";
+import { createCommandTable } from "../src/server/commands/all-commands.ts";
 import type { WriteContext } from "../src/engine/commands/command.ts";
 import { Argv } from "../src/engine/resp/argv.ts";
 import { RespReply } from "../src/engine/resp/encoder.ts";

@@ -57,7 +57,7 @@ export type {
   MemberLinks,
 } from "./engine/membership/membership-ports.ts";
 export { MembershipService } from "./engine/membership/membership-service.ts";
-export { createCommandTable } from "./engine/commands/all-commands.ts";
+export { createCommandTable } from "./server/commands/all-commands.ts";
 export type { CommandTable } from "./engine/commands/registry/table.ts";
 export type { ReadCommand } from "./engine/commands/command.ts";
 export type { Genesis, Member } from "./engine/membership/member.ts";
@@ -108,7 +108,7 @@ export type {
 export type { UsersProposal } from "./engine/commands/views/access-state.ts";
 export type { AccessPorts } from "./engine/state-machine/write-check.ts";
 export type { WriteClient } from "./engine/state-machine/write-client.ts";
-export type { ProcessFacts } from "./engine/commands/views/server-view.ts";
+export type { ProcessFacts } from "./server/commands/server-view.ts";
 export { Argv } from "./engine/resp/argv.ts";
 export { semanticCacheBackend } from "./app/startup/wiring/semantic-cache-backend.ts";
 export { accessPorts } from "./app/startup/boot/access-ports.ts";

@@ -397,7 +397,7 @@ export const shards: readonly Mutation[] = [
     "shards-unjoined",
     "A restored first shard ignores the shards that have not joined it again",
     {
-      file: "packages/node/src/engine/commands/cluster/shared-level.ts",
+      file: "packages/node/src/engine/commands/shared-level.ts",
       find: " || slots.length > 0 || repair !== undefined",
       replace: "",
     },

@@ -4,7 +4,7 @@
  */
 import type { Configuration, Entry, Index, Term } from "@ferrite/raft";
 import type { ColdSegment, ColdValues, InvalidKey } from "@ferrite/storage";
-import { createCommandTable } from "../../engine/commands/all-commands.ts";
+import { createCommandTable } from "../../server/commands/all-commands.ts";
 import type { Member } from "../../engine/membership/member.ts";
 import { accessPorts } from "../startup/boot/access-ports.ts";
 import { keyspaceSeed } from "../startup/identity/identity.ts";

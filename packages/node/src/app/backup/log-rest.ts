@@ -20,13 +20,13 @@ export function entriesBefore(entries: readonly Entry[], place: CommandPosition)
   return [...before, { ...entry, data: withFirstRecords(entry.data, place.command - 1) }];
 }
 
-/** `users` must be the user table at that position. @throws BackupError NO_PLACE */
+/** The machine must have the user table at that position. @throws BackupError NO_PLACE */
 export function restOfLog(
   entries: readonly Entry[],
   place: CommandPosition,
-  users: StateMachine["users"],
+  machine: Pick<StateMachine, "users" | "table">,
 ): LogRest {
-  return describeCommand(entryAt(entries, place), place.command, entries, users);
+  return describeCommand(entryAt(entries, place), place.command, entries, machine);
 }
 
 function entryAt(entries: readonly Entry[], { index, command }: CommandPosition): Entry {

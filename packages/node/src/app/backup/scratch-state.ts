@@ -1,5 +1,5 @@
 /** A private state in memory, on which a tool finds out whether a cluster would accept a write. */
-import { createCommandTable } from "../../engine/commands/all-commands.ts";
+import { createCommandTable } from "../../server/commands/all-commands.ts";
 import { OverBudget } from "../../engine/commands/views/budget-view.ts";
 import { FEATURE_LEVEL_MAX } from "../../engine/feature-level.ts";
 import { Decoder } from "../../engine/resp/decoder.ts";

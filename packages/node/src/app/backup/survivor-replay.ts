@@ -3,7 +3,7 @@ import type { Entry } from "@ferrite/raft";
 import { KeyspaceError, type ColdPlace } from "@ferrite/storage";
 import type { CommandPosition } from "../../cluster/replica/safe-mode/command-position.ts";
 import { withoutCommand } from "../../cluster/replica/safe-mode/logged-command.ts";
-import { createCommandTable } from "../../engine/commands/all-commands.ts";
+import { createCommandTable } from "../../server/commands/all-commands.ts";
 import { isSpill } from "../../engine/state-machine/batch.ts";
 import { NeededValues } from "../../engine/state-machine/needed-values.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";

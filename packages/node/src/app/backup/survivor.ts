@@ -81,7 +81,7 @@ export async function readSurvivor(
   if (machine.appliedIndex === 0) {
     throw new BackupError("DIRECTORY", `${parts.config.dataDir} holds a node that has no data yet`);
   }
-  const leftOut = before === null ? null : restOfLog(entries, before, machine.users);
+  const leftOut = before === null ? null : restOfLog(entries, before, machine);
   const lostKeys: { readonly key: Buffer; readonly database: number }[] = [];
   const onLost: OnLost = ({ name, database }) => {
     if (lostKeys.length < LOST_KEYS_NAMED_MAX) lostKeys.push({ key: name, database });
@@ -99,7 +99,7 @@ export async function readSurvivor(
 export async function readSlowRest(parts: DiskParts, timeoutMs: number): Promise<LogRest | null> {
   const { machine, entries } = await readDisk(parts);
   const place = findSlowCommand(machine, entries, timeoutMs, (text) => parts.logger.warn(text));
-  return place === null ? null : restOfLog(entries, place, machine.users);
+  return place === null ? null : restOfLog(entries, place, machine);
 }
 
 /** Opens the cold values of another member's data directory. */

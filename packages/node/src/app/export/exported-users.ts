@@ -10,7 +10,7 @@ import {
   type UserTable,
   type UserTableRecord,
 } from "@ferrite/acl";
-import { createCommandTable } from "../../engine/commands/all-commands.ts";
+import { createCommandTable } from "../../server/commands/all-commands.ts";
 import type { CommandSpec } from "../../engine/commands/command.ts";
 import { commandCatalogue } from "../../engine/commands/registry/catalogue.ts";
 import {

@@ -39,7 +39,7 @@ import {
   type ConfiguredSettingsParts,
 } from "./configured-settings.ts";
 import type { AppliedConfig } from "./identity/applied-config-file.ts";
-import { changeClusterSettings } from "../../engine/commands/server/config/config-set.ts";
+import { changeClusterSettings } from "../../server/commands/server/config/config-set.ts";
 import { NODE_ACTOR_ID } from "../../engine/state-machine/batch.ts";
 import { pauseAtDeparture, waitForReturnedElements, type Draining } from "./shutdown/draining.ts";
 import type { ClusterLinks } from "./boot/join-cluster.ts";
@@ -47,7 +47,7 @@ import type { LiveReplicaView } from "./wiring/live-replica-view.ts";
 import { NodeAccess } from "./wiring/node-access.ts";
 import { attachAtRest } from "./wiring/node-at-rest.ts";
 import { CERTIFICATE_FIELDS, type NodeCertificates } from "./wiring/node-certificates.ts";
-import { tieringHitRate } from "../../engine/commands/tiering-hit-rate.ts";
+import { tieringHitRate } from "../../server/commands/tiering-hit-rate.ts";
 import { createCheckup } from "./wiring/node-checkup.ts";
 import { createGossip } from "./wiring/node-gossip.ts";
 import { startHttp } from "./wiring/node-http.ts";

@@ -4,7 +4,7 @@
  */
 import { reserveSpareSpace, lockDataDirectory, NodeFileSystem } from "@ferrite/storage";
 import { pino, type Logger } from "pino";
-import { createCommandTable } from "../../engine/commands/all-commands.ts";
+import { createCommandTable } from "../../server/commands/all-commands.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { Settings } from "../../config/settings.ts";
 import { RepairError } from "../../cluster/disk-repair/errors.ts";

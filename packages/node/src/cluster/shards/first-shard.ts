@@ -18,7 +18,7 @@ import {
   withGroup,
   type GroupReport,
 } from "../../engine/shards/map-changes.ts";
-import { sharedLevel } from "../../engine/commands/cluster/shared-level.ts";
+import { sharedLevel } from "../../engine/commands/shared-level.ts";
 import { FIRST_SHARD, joinedShards, shardOf, type SlotMap } from "../../engine/shards/slot-map.ts";
 import { commonSlots } from "../../engine/shards/slots.ts";
 import { coversRule } from "../../engine/state-machine/shards/isolation-in-apply.ts";

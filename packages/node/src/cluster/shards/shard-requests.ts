@@ -3,7 +3,7 @@ import { AGREED_FIELDS, OPTIONAL_FIELDS } from "../../engine/commands/agreed-set
 import type { AgreedChange } from "../../engine/commands/views/cluster-settings-view.ts";
 import type { UsersProposal } from "../../engine/commands/views/access-state.ts";
 import type { ShardActor, SharedCommand } from "../../engine/commands/views/shards-view.ts";
-import { SHARED_COMMANDS } from "../../engine/commands/cluster/request-slot.ts";
+import { SHARED_COMMANDS } from "../../engine/commands/registry/request-slot.ts";
 import { SHARD_NAMES_MAX, type GroupReport } from "../../engine/shards/map-changes.ts";
 import { SHARDS_MAX, type ShardChange } from "../../engine/shards/slot-map.ts";
 import { isSlotRanges } from "../../engine/shards/slots.ts";

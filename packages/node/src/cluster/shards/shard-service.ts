@@ -11,7 +11,7 @@ import type {
 } from "../../engine/commands/views/shards-view.ts";
 import type { AgreedChange } from "../../engine/commands/views/cluster-settings-view.ts";
 import { isPaused, type SlotOwnership } from "../../engine/shards/shard-state.ts";
-import { copyHolders } from "../../engine/commands/cluster/shared-level.ts";
+import { copyHolders } from "../../engine/commands/shared-level.ts";
 import { FIRST_SHARD, type ShardChange } from "../../engine/shards/slot-map.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Confirmation } from "../replica/users/freshness.ts";

@@ -1,11 +1,7 @@
 /** Metrics of client traffic: connections, commands, pub/sub, latency and rejected HTTP requests. */
 import type { Metric } from "prom-client";
 import { counter, counterBy, gauge, histogram } from "./metric.ts";
-import type {
-  ServerCounters,
-  ServerView,
-  TlsView,
-} from "../../engine/commands/views/server-view.ts";
+import type { ServerCounters, ServerView, TlsView } from "../../server/commands/server-view.ts";
 import type { SubscriptionKind } from "../../engine/commands/views/client-subscriptions.ts";
 import type { PubSubCounters } from "../../server/pubsub/pubsub.ts";
 import type { DurationCounts } from "../../platform/os/duration-counts.ts";

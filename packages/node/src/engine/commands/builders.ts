@@ -1,4 +1,5 @@
 /** Builders that declare commands, their key specifications and their arguments. */
+import type { Reply } from "../resp/reply.ts";
 import {
   ACL_CATEGORIES,
   type AclCategory,
@@ -8,11 +9,11 @@ import {
   type CommandGroup,
   type CommandSpec,
   type ContainerCommand,
-  type EdgeCommand,
   type KeyFlag,
   type KeySpec,
   type ReadCommand,
   type WriteCommand,
+  type PromptCommand,
 } from "./command.ts";
 
 /** These lists are empty by default. `categories` names only the ones that the group and the flags do not imply. */
@@ -22,9 +23,13 @@ type Declared<Command> = Command extends unknown
   ? Omit<Command, "kind" | "name" | "group" | keyof Lists> & Partial<Lists>
   : never;
 
-type Builder<Command> = (name: string, group: CommandGroup, rest: Declared<Command>) => Command;
+export type Builder<Command> = (
+  name: string,
+  group: CommandGroup,
+  rest: Declared<Command>,
+) => Command;
 
-function builderOf<Command extends CommandSpec>(kind: Command["kind"]): Builder<Command> {
+export function builderOf<Command extends CommandSpec>(kind: Command["kind"]): Builder<Command> {
   return (name, group, rest) => {
     const { flags = [], categories = [] }: Partial<Lists> = rest;
     const ofGroup = kind === "container" ? undefined : categoryOfGroup(group, name);
@@ -36,7 +41,8 @@ function builderOf<Command extends CommandSpec>(kind: Command["kind"]): Builder<
 
 export const read: Builder<ReadCommand> = builderOf("read");
 export const write: Builder<WriteCommand> = builderOf("write");
-export const edge: Builder<EdgeCommand> = builderOf("edge");
+/** An edge command that uses neither the connection nor the node. */
+export const stateless: Builder<PromptCommand<{ readonly reply: Reply }>> = builderOf("edge");
 export const container: Builder<ContainerCommand> = builderOf("container");
 
 const CATEGORY_OF_GROUP: Partial<Record<CommandGroup, AclCategory>> = {

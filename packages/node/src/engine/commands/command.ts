@@ -1,6 +1,6 @@
 /**
  * The types that define a command. The specification is data, which COMMAND, key extraction and the ACL read; `run` is
- * the behaviour. Commands are declared with `builders.ts` and collected in `all-commands.ts`.
+ * the behaviour. Commands are declared with `builders.ts` and collected in `server/commands/all-commands.ts`.
  */
 import type { OlderRedis } from "../replay/older-redis.ts";
 import type { KeyspaceApi } from "@ferrite/storage";
@@ -13,10 +13,8 @@ import type { KeyEvent } from "./key-event.ts";
 import type { AudienceView, SubscribersView } from "./views/pubsub-view.ts";
 import type { ScriptRequester, ScriptOutlet, ScriptsView } from "./views/scripts-view.ts";
 import type { SecretsOf } from "./secret-arguments.ts";
-import type { ClientView, Unblock } from "./views/client-view.ts";
 import type { DocumentSearchView, SearchReader } from "./views/document-search-view.ts";
 import type { ElementSearchView } from "./views/element-search-view.ts";
-import type { ServerView } from "./views/server-view.ts";
 import type { EffectsView } from "./views/feed-view.ts";
 import type { WaitQueues } from "./wait-queues.ts";
 import type { BudgetView, Cost } from "./views/budget-view.ts";
@@ -320,36 +318,6 @@ export interface WriteContext extends KeyContext {
   exchanged(first: number, second: number): void;
 }
 
-/** The context of edge commands, such as PING or CLIENT, which act on the connection or on the client's node. */
-export interface EdgeContext {
-  readonly argv: Argv;
-  readonly reply: Reply;
-  readonly client: ClientView;
-  readonly server: ServerView;
-  /** The running command, for subcommands that share code. */
-  readonly command: RunnableCommand;
-  /**
-   * Reserves this reply's position and lets later commands run meanwhile, as PUBLISH does. Call the returned function
-   * once with a callback that writes the reply, and write nothing else. `sizeBytes` is the request's size, if it is
-   * retained until then. Not allowed if `answersNow` is set.
-   */
-  answerLater(sizeBytes?: number): LateAnswer;
-  /** The reply is part of an EXEC reply, so it cannot be deferred. */
-  readonly answersNow: boolean;
-}
-
-/** The context of edge commands that may block their connection. */
-export interface LaterContext extends EdgeContext {
-  /**
-   * Defers the reply, as WAIT does: the connection runs no further command until `resume` is called, and `reply` stays
-   * valid until then. If the client disconnects first, `onGone` runs, `resume` does nothing, and the command must not
-   * write to `reply`. The arguments are invalid once `run` has returned.
-   * With `unblock`, which CLIENT UNBLOCK calls, the client counts as blocked (`ClientView.isBlocked`). Without it, the
-   * command must finish by itself, because the server waits for it even after a half-close and during shutdown.
-   */
-  defer(onGone: () => void, unblock?: Unblock): { resume(): void };
-}
-
 /**
  * The hooks of a blocking write. The client joins the wait queue at the log position where `run` found nothing
  * (`WaitQueues.join`).
@@ -393,8 +361,6 @@ export interface WaitingRead {
   /** Runs the `request` of an `AwaitedRead`. Returns false if there is still no data. */
   serve(context: KeyContext): boolean;
 }
-
-export type LateAnswer = (answer: (reply: Reply) => void) => void;
 
 export interface GrowthToLength {
   lengthOf(argv: Argv): number;
@@ -446,16 +412,19 @@ export interface GatheredRead {
   merge(context: KeyContext, parts: readonly unknown[]): unknown;
 }
 
-/** A command that acts on the connection or server, such as PING, CLIENT or INFO. */
+/**
+ * A command that acts on the connection or server, such as PING, CLIENT or INFO. The server declares these commands and their
+ * contexts (server/commands/edge-command.ts), so no lower layer can run one.
+ */
 export type EdgeCommand = PromptCommand | LaterCommand;
 
 /** An edge command that never blocks its connection. */
-export interface PromptCommand extends CommandFacts {
+export interface PromptCommand<Context = never> extends CommandFacts {
   readonly kind: "edge";
   readonly answersLater?: undefined;
   /** The command reads replicated state, so like a read it waits until this node is up to date (`needsConfirmation`). */
   readonly isConfirmed?: true;
-  readonly run: (context: EdgeContext) => void;
+  readonly run: (context: Context) => void;
   /**
    * The implementation for scripts, which must be deterministic and so cannot use the connection or node. If absent,
    * scripts cannot call the command.
@@ -471,11 +440,11 @@ export interface ScriptContext extends WriteContext {
 }
 
 /** An edge command that may block its connection until it has replied. */
-export interface LaterCommand extends CommandFacts {
+export interface LaterCommand<Context = never> extends CommandFacts {
   readonly kind: "edge";
   /** Whether a request may block even if `answersNow` is set. Transactions reject such requests. */
   readonly answersLater: boolean | ((argv: Argv) => boolean);
-  readonly run: (context: LaterContext) => void;
+  readonly run: (context: Context) => void;
   readonly runInScript?: undefined;
 }
 

@@ -4,7 +4,7 @@
  */
 import type { Keyspace } from "@ferrite/storage";
 import type { WriteCommand } from "../commands/command.ts";
-import { isImportCommand } from "../commands/ferrite/import.ts";
+import { isImportCommand } from "../commands/import.ts";
 import { isFull, KEYSPACE_FULL } from "../commands/memory-refusals.ts";
 import type { ApplyContext } from "./apply-context.ts";
 import type { ApplyListener } from "./apply-listener.ts";

@@ -4,7 +4,7 @@ import { selectedDatabase } from "../commands/arguments/database.ts";
 import { parseSmallInteger } from "../commands/arguments/integer.ts";
 import type { WriteCommand } from "../commands/command.ts";
 import { SYNTAX_ERROR } from "../commands/error-texts.ts";
-import { BEFORE_EXPIRY_MS, forEachImported, ImportFailures } from "../commands/ferrite/import.ts";
+import { BEFORE_EXPIRY_MS, forEachImported, ImportFailures } from "../commands/import.ts";
 import { extractKeys } from "../commands/registry/key-extraction.ts";
 import { Argv } from "../resp/argv.ts";
 import { SilentReply } from "../resp/silent-reply.ts";

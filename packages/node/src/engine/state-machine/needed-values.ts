@@ -2,7 +2,7 @@
  * Finds the cold values of the keys that a request or a log entry names, so that they can be read ahead together. The request
  * waits for any other value when it meets it. Below feature level 12, such a read blocks in apply.
  */
-import { isImportCommand } from "../commands/ferrite/import.ts";
+import { isImportCommand } from "../commands/import.ts";
 import { EntryKind, type Entry } from "@ferrite/raft";
 import type { ColdPlace, EntryRef, KeyspaceApi } from "@ferrite/storage";
 import { nameIn, usableDatabase, withDatabase } from "../commands/arguments/database.ts";

@@ -7,7 +7,7 @@ import {
   SHARED,
   slotOfRequest,
   type RequestSlot,
-} from "../commands/cluster/request-slot.ts";
+} from "../commands/registry/request-slot.ts";
 import type { CommandSpec } from "../commands/command.ts";
 import { Argv } from "../resp/argv.ts";
 import { isSending, SlotState, withoutIntactCopy, type ShardState } from "../shards/shard-state.ts";

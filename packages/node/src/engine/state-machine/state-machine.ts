@@ -31,7 +31,7 @@ import { ClusterSettings } from "./cluster-settings.ts";
 import { CommandsInApply } from "./commands-in-apply.ts";
 import { readCommandRecord } from "./command-record.ts";
 import { ReplicaError, unreadableEntry } from "./errors.ts";
-import { BEFORE_EXPIRY_MS } from "../commands/ferrite/import.ts";
+import { BEFORE_EXPIRY_MS } from "../commands/import.ts";
 import { ImportTable } from "./import-table.ts";
 import { KeyChanges } from "./key-changes.ts";
 import { isInternalWrite } from "./internal-writes.ts";
@@ -49,7 +49,7 @@ import { isTransaction } from "./transaction-record.ts";
 import { TransactionsInApply } from "./transactions-in-apply.ts";
 import { WaitingService, type ServicePlace } from "./waiting-service.ts";
 import { WriteCheck } from "./write-check.ts";
-import type { WriteClient } from "./write-client.ts";
+import type { WriteClient, WriteLookup } from "./write-client.ts";
 import { rehearseLaterWrites, type WriteRehearsalParts } from "./write-rehearsal.ts";
 import { ApplyContext } from "./apply-context.ts";
 import type { ApplyListener, CommandObserver } from "./apply-listener.ts";
@@ -78,6 +78,7 @@ export class StateMachine {
   readonly shards: ShardState = new ShardState();
   readonly imports: ImportTable = new ImportTable();
   readonly supportedLevel: number;
+  readonly table: WriteLookup;
   /** The entry that upgraded an existing cluster to the level of this version, if this machine has applied it. Otherwise 0. */
   upgradeIndex = 0;
   readonly #membership: MembersInApply;
@@ -102,6 +103,7 @@ export class StateMachine {
     const chunksMax = options.keyspaceChunksMax;
     this.keyspace = new Keyspace({ hashSeed, chunksMax, useCounting, touchMemory, coldValues });
     this.#observer = options.observer;
+    this.table = options.commands;
     this.changes = new KeyChanges(this.keyspace);
     this.keyspace.observer = this.changes;
     this.changes.onFlush = () => {

@@ -5,7 +5,7 @@
  *   field:  | number of values + 1, or 0 if it is missing, u32 | ( length u32 | value ) ... |
  */
 import type { MapEntry } from "@ferrite/storage";
-import type { Document, FieldValues } from "../../engine/commands/search/document-reader.ts";
+import type { Document, FieldValues } from "../commands/document-reader.ts";
 import { byteString, writeByteString } from "../../engine/resp/byte-strings.ts";
 
 const HEAD_BYTES = 12;

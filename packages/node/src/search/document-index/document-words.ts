@@ -7,7 +7,7 @@
 import type { MapEntry } from "@ferrite/storage";
 import type { IndexDefinition } from "../../engine/search/index-definition.ts";
 import { stopWordsOf, wordsOf } from "../../engine/search/terms.ts";
-import type { FieldValues } from "../../engine/commands/search/document-reader.ts";
+import type { FieldValues } from "../commands/document-reader.ts";
 import { idAt, idKey } from "./postings.ts";
 import { stemmerOf } from "./stemmer.ts";
 

@@ -6,7 +6,7 @@ import type { OrderedMap, OrderedMaps } from "@ferrite/storage";
 import type { VectorField } from "../../engine/search/index-definition.ts";
 import type { Vector } from "../../engine/search/query.ts";
 import { vectorTypeOf } from "../../engine/search/terms.ts";
-import { DIMENSIONS_MAX } from "../../engine/vectors/memory-map.ts";
+import { DIMENSIONS_MAX } from "../vectors/memory-map.ts";
 import type { VectorSearch } from "../worker/vector-messages.ts";
 import type { VectorsThread } from "../worker/vectors-thread.ts";
 import { idKey, idOf } from "./postings.ts";

@@ -5,7 +5,7 @@ import type { IndexDefinition } from "../../engine/search/index-definition.ts";
 import type { EventLoop } from "../../platform/os/event-loop.ts";
 import type { ColdKeys } from "../../engine/commands/views/cold-keys.ts";
 import { KeyFollower } from "../follower/key-follower.ts";
-import { DocumentReader } from "../../engine/commands/search/document-reader.ts";
+import { DocumentReader } from "../commands/document-reader.ts";
 import type { VectorPorts } from "./field-vectors.ts";
 import type { IndexFacts } from "../../engine/commands/views/document-search-view.ts";
 import type { IndexAccess } from "./index-access.ts";

@@ -3,11 +3,7 @@ import { OrderedMaps, type MapEntry, type OrderedMap } from "@ferrite/storage";
 import { scoreAt } from "../../engine/commands/geo/cells.ts";
 import type { IndexDefinition, IndexField } from "../../engine/search/index-definition.ts";
 import { tagsOf } from "../../engine/search/terms.ts";
-import {
-  InvalidDocument,
-  parsePosition,
-  type Document,
-} from "../../engine/commands/search/document-reader.ts";
+import { InvalidDocument, parsePosition, type Document } from "../commands/document-reader.ts";
 import { DocumentRecord, encodeRecord } from "./document-record.ts";
 import { DocumentWords } from "./document-words.ts";
 import { FieldVectors, type VectorPorts } from "./field-vectors.ts";

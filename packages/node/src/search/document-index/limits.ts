@@ -1,7 +1,4 @@
-import {
-  DOCUMENT_LIMITS,
-  type DocumentLimits,
-} from "../../engine/commands/search/document-reader.ts";
+import { DOCUMENT_LIMITS, type DocumentLimits } from "../commands/document-reader.ts";
 import type { ThreadLimits } from "../worker/limits.ts";
 
 /** Limits of FT indexes. */

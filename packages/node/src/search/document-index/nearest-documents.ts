@@ -5,7 +5,7 @@
  * farthest result so far.
  */
 import type { NearestQuery } from "../../engine/search/query.ts";
-import { leadsClearly } from "../../engine/vectors/rough-order.ts";
+import { leadsClearly } from "../vectors/rough-order.ts";
 import { BestMatches, type Match } from "./best-matches.ts";
 import type { FilterPlan } from "./filter-plan.ts";
 import { kept, seek } from "./id-sets.ts";

@@ -11,7 +11,7 @@ import {
   InvalidDocument,
   type DocumentReader,
   type FieldValues,
-} from "../../engine/commands/search/document-reader.ts";
+} from "../commands/document-reader.ts";
 import { hasAngle, lengthOf, type Candidates, type ThreadQuestion } from "./field-vectors.ts";
 import { distinct, kept, scored, unionOf, type Matches } from "./id-sets.ts";
 import type { IndexAccess } from "./index-access.ts";

@@ -19,7 +19,7 @@ import type { StoredCacheEntries } from "./stored-entries.ts";
 import type { VectorFeeder } from "./vector-feeder.ts";
 import type { VectorSearch } from "../worker/vector-messages.ts";
 import type { VectorsThread } from "../worker/vectors-thread.ts";
-import { leadsClearly } from "../../engine/vectors/rough-order.ts";
+import { leadsClearly } from "../vectors/rough-order.ts";
 import { cacheValues } from "../../engine/commands/views/cold-keys.ts";
 
 export interface CacheSearchPorts {

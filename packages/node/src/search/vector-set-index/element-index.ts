@@ -16,7 +16,7 @@ import { DurationCounts } from "../../platform/os/duration-counts.ts";
 import { eventLoop, type EventLoop } from "../../platform/os/event-loop.ts";
 import type { KeyEvents } from "../follower/key-follower.ts";
 import { VectorsThread } from "../worker/vectors-thread.ts";
-import { DIMENSIONS_MAX } from "../../engine/vectors/memory-map.ts";
+import { DIMENSIONS_MAX } from "../vectors/memory-map.ts";
 import { ElementSearch, type AskedQuestion, type FoundElements } from "./element-search.ts";
 import { IndexedSets, type IndexedSet } from "./indexed-sets.ts";
 import { DEFAULT_ELEMENT_INDEX_LIMITS, type ElementIndexLimits } from "./limits.ts";

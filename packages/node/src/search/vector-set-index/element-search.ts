@@ -6,7 +6,7 @@ import type { VectorSets } from "@ferrite/storage";
 import { BestElements } from "../../engine/commands/vector-set/best-elements.ts";
 import type { ElementQuery } from "../../engine/commands/views/element-search-view.ts";
 import type { VectorsThread } from "../worker/vectors-thread.ts";
-import { leadsClearly } from "../../engine/vectors/rough-order.ts";
+import { leadsClearly } from "../vectors/rough-order.ts";
 import type { IndexedSet } from "./indexed-sets.ts";
 import type { StoredSets } from "./stored-sets.ts";
 import type { EventLoop } from "../../platform/os/event-loop.ts";

@@ -11,7 +11,7 @@ export interface VectorChanges {
   readonly floats: Float32Array;
 }
 
-/** All vectors of a space, in their compact form (engine/vectors/row-form.ts). */
+/** All vectors of a space, in their compact form (search/vectors/row-form.ts). */
 export interface VectorRows {
   readonly space: number;
   readonly dimensions: number;

@@ -2,7 +2,7 @@
  * The vectors of one thread, in spaces: collections that are searched as a unit. The owner identifies each space by a
  * number (`name`).
  */
-import { VectorSpace, type Neighbour } from "../../engine/vectors/vector-space.ts";
+import { VectorSpace, type Neighbour } from "../vectors/vector-space.ts";
 import type {
   VectorChanges,
   VectorReport,

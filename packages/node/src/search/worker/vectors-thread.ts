@@ -15,7 +15,7 @@ import type {
   VectorSearch,
   VectorChanges,
 } from "./vector-messages.ts";
-import { DIMENSIONS_MAX } from "../../engine/vectors/memory-map.ts";
+import { DIMENSIONS_MAX } from "../vectors/memory-map.ts";
 
 export interface VectorsThreadOptions {
   /** What the vectors belong to, in the plural. Used in the log and in the thread's name. */

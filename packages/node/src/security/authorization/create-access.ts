@@ -2,7 +2,7 @@
 import type { UserTable } from "@ferrite/acl";
 import type { AuditTrail } from "../audit/audit-trail.ts";
 import type { NumberedCatalogue } from "../../engine/commands/registry/catalogue.ts";
-import { clientLine } from "../../engine/commands/connection/client-line.ts";
+import { clientLine } from "../../engine/commands/views/client-line.ts";
 import type { CommandTable } from "../../engine/commands/registry/table.ts";
 import type { AccessState } from "../../engine/commands/views/access-state.ts";
 import type { Authenticator } from "../authentication/authenticator.ts";

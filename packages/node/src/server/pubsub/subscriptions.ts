@@ -1,6 +1,6 @@
 /** The subscriptions of this node's clients. */
 import { Glob } from "@ferrite/acl";
-import { isCountedLocally } from "../../engine/commands/presentation.ts";
+import { isCountedLocally } from "../commands/presentation.ts";
 import { NameMap, NameSet } from "../../engine/commands/registry/name-map.ts";
 import type { ClientView } from "../../engine/commands/views/client-view.ts";
 import type {

@@ -16,7 +16,7 @@ import type { PubSubTransport } from "../pubsub/transport.ts";
 import type { Readiness } from "../../cluster/replica/readiness.ts";
 import type { WritePath } from "../../cluster/replica/write-path.ts";
 import type { ServerClock } from "./clock.ts";
-import type { ProcessFacts } from "../../engine/commands/views/server-view.ts";
+import type { ProcessFacts } from "../commands/server-view.ts";
 import type { ShardsView } from "../../engine/commands/views/shards-view.ts";
 import type { SettingsView } from "../../engine/commands/views/settings-view.ts";
 import type { SentinelPortOf } from "./sentinel/topology.ts";

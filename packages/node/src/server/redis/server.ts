@@ -35,13 +35,9 @@ import type { ConnectionHost } from "./client/connection-host.ts";
 import type { Consistency } from "../../engine/commands/arguments/consistency-levels.ts";
 import { ConnectedClients, type PartingLimits } from "./connection/connected-clients.ts";
 import type { Connection } from "./connection/connection.ts";
-import { usedMemoryBytes } from "../../engine/commands/server/memory/memory-figures.ts";
+import { usedMemoryBytes } from "../commands/server/memory/memory-figures.ts";
 import type { ClientView } from "../../engine/commands/views/client-view.ts";
-import type {
-  ProcessFacts,
-  ServerCounters,
-  ServerView,
-} from "../../engine/commands/views/server-view.ts";
+import type { ProcessFacts, ServerCounters, ServerView } from "../commands/server-view.ts";
 import type {
   HotKeysView,
   LatencyView,

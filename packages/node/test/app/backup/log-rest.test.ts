@@ -3,7 +3,7 @@ import { describe, expect, it, vi } from "vitest";
 import { emptyState, replay } from "../../../src/app/backup/loaded-state.ts";
 import { entriesBefore, restOfLog } from "../../../src/app/backup/log-rest.ts";
 import { findSlowCommand } from "../../../src/app/backup/slow-command.ts";
-import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import { incr } from "../../../src/engine/commands/string/counter-commands.ts";
 import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
 import {
@@ -76,7 +76,7 @@ it.each([
     const machine = emptyState(CLUSTER, CONFIGURATION);
     replay(machine, entriesBefore(LOG, place), expect.unreachable);
     expect(valueIn(machine)).toBe(value);
-    expect(restOfLog(LOG, place, machine.users)).toEqual({
+    expect(restOfLog(LOG, place, machine)).toEqual({
       place,
       name: "append",
       user: "default",
@@ -128,7 +128,11 @@ it.each([
   [null, command("secret")],
 ])("reports a command's name (%s), but none of its arguments", (name, record) => {
   const { users } = emptyState(CLUSTER, CONFIGURATION);
-  const rest = restOfLog([batch(1, [record], 7)], { index: 1, command: 1 }, users);
+  const rest = restOfLog(
+    [batch(1, [record], 7)],
+    { index: 1, command: 1 },
+    { users, table: createCommandTable() },
+  );
   expect(rest).toMatchObject({ name, user: null });
   expect(JSON.stringify(rest)).not.toContain("secret");
 });

@@ -1,6 +1,6 @@
 /** Some commands get an injected bug: they read past the end of a buffer halfway through their reply. */
 import { beforeEach, expect, it, vi } from "vitest";
-import { clientId } from "../../../src/engine/commands/connection/client-identity.ts";
+import { clientId } from "../../../src/server/commands/connection/client-identity.ts";
 import { blpop, lpop } from "../../../src/engine/commands/list/pop-commands.ts";
 import { llen } from "../../../src/engine/commands/list/read-commands.ts";
 import type { Reply } from "../../../src/engine/resp/reply.ts";

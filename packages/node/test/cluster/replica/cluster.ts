@@ -3,7 +3,7 @@ import type {
   UsersOutcome,
   UsersProposal,
 } from "../../../src/engine/commands/views/access-state.ts";
-import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
 import {
   DEFAULT_REPLICA_LIMITS,

@@ -1,7 +1,7 @@
 import type { SnapshotChunk, SnapshotMeta } from "@ferrite/raft";
 import type { SnapshotSink, SnapshotStore } from "@ferrite/storage";
 import { beforeEach, describe, expect, it } from "vitest";
-import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import { encodeHeader } from "../../../src/engine/state-machine/snapshot-format.ts";
 import { SnapshotInstaller } from "../../../src/cluster/replica/snapshots/snapshot-installer.ts";
 import { StateMachine } from "../../../src/engine/state-machine/state-machine.ts";

@@ -1,6 +1,6 @@
 import type { SnapshotSink, SnapshotStore } from "@ferrite/storage";
 import { describe, expect, it } from "vitest";
-import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import {
   SLICE_BYTES,
   SnapshotTaker,

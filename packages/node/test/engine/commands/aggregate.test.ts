@@ -3,7 +3,7 @@ import {
   FORMATTED_BYTES_MAX,
   SPLIT_PARTS_MAX,
   TIME_FORMAT_BYTES_MAX,
-} from "../../../src/engine/commands/search/aggregate/functions.ts";
+} from "../../../src/search/commands/aggregate/functions.ts";
 import { EXPRESSION_DEPTH_MAX } from "../../../src/engine/search/aggregate/expression-parser.ts";
 import {
   EXPRESSION_BYTES_MAX,

@@ -1,6 +1,6 @@
 import { createUserTable } from "@ferrite/acl";
 import { describe, expect, it } from "vitest";
-import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import { commandCatalogue } from "../../../src/engine/commands/registry/catalogue.ts";
 import { UNSUPPORTED_COMMANDS } from "../../../src/engine/commands/registry/unsupported-commands.ts";
 

@@ -1,7 +1,7 @@
 /** `released-levels.txt` lists the commands of the latest release under the feature level that they need. Only a release adds to it. */
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import type { CommandSpec } from "../../../src/engine/commands/command.ts";
 import { commandCatalogue } from "../../../src/engine/commands/registry/catalogue.ts";
 import { FEATURE_LEVEL_MAX, RELEASED_LEVEL } from "../../../src/engine/feature-level.ts";

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import type { CommandSpec } from "../../../src/engine/commands/command.ts";
 import { commandsMarkdown } from "../../../src/engine/commands/registry/document.ts";
 import { UNSUPPORTED_COMMANDS } from "../../../src/engine/commands/registry/unsupported-commands.ts";

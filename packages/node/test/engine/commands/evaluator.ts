@@ -5,9 +5,8 @@ import { createUserTable, type UserTable } from "@ferrite/acl";
 import { defaultAgreedSettings } from "../../../src/engine/commands/agreed-settings.ts";
 import { commandCatalogue } from "../../../src/engine/commands/registry/catalogue.ts";
 import { Computations } from "../../../src/engine/commands/computations.ts";
-import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import type {
-  LaterContext,
   WriteContext,
   ReadCommand,
   WriteCommand,
@@ -106,7 +105,7 @@ export class Evaluator {
         access: { users: () => this.users },
         replica: { scripts: this.scripts },
       };
-      command.run({ argv, reply, server } as unknown as LaterContext);
+      command.run({ argv, reply, server } as never);
     } else if (command.kind === "transaction")
       throw new Error("transactions belong to connections");
     else if (SPILLS_ALL) this.#runAndSpill(command, request);

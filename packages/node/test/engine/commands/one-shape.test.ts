@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import type { CommandSpec } from "../../../src/engine/commands/command.ts";
-import { connectionCommands } from "../../../src/engine/commands/connection/index.ts";
+import { connectionCommands } from "../../../src/server/commands/connection/index.ts";
 import { listCommands } from "../../../src/engine/commands/list/index.ts";
 import { inOneShape } from "../../../src/engine/commands/registry/one-shape.ts";
 

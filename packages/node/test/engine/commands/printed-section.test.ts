@@ -1,6 +1,6 @@
 import { array, assert, constantFrom, property, tuple } from "fast-check";
 import { expect, it } from "vitest";
-import { PrintedSection } from "../../../src/engine/commands/server/info/printed-section.ts";
+import { PrintedSection } from "../../../src/server/commands/server/info/printed-section.ts";
 
 const line = tuple(constantFrom("a", "é"), constantFrom<string | number>("", 1, 2, 10, "é", "ab"));
 

@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
-import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import type { CommandSpec, ReadCommand } from "../../../src/engine/commands/command.ts";
 import { extractKeys } from "../../../src/engine/commands/registry/key-extraction.ts";
 import { CommandTable } from "../../../src/engine/commands/registry/table.ts";

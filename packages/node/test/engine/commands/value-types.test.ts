@@ -1,7 +1,7 @@
 /** What every value type has to support. A new type does not compile until it has a sample here. */
 import { ValueType } from "@ferrite/storage";
 import { describe, expect, it } from "vitest";
-import { valueDigest } from "../../../src/engine/commands/debug/content-digest.ts";
+import { valueDigest } from "../../../src/server/commands/debug/content-digest.ts";
 import { VALUE_TYPES } from "../../../src/engine/commands/value-types.ts";
 import { isKnownValueType } from "../../../src/engine/rdb/value-reader.ts";
 import { sha1 } from "../../../src/platform/os/sha1.ts";

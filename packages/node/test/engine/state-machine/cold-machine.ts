@@ -8,7 +8,7 @@ import {
 } from "../../../../storage/test/keyspace/snapshot-taking.ts";
 import { findText } from "../../../../storage/test/keyspace/twin.ts";
 import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
-import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import type { CommandTable } from "../../../src/engine/commands/registry/table.ts";
 import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";

@@ -1,7 +1,7 @@
 /** Behaviour at the limit of a keyspace's addressable memory, which is small here. */
 import { describe, expect, it } from "vitest";
 import { EntryKind, type Entry } from "@ferrite/raft";
-import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
 import type { ApplyListener } from "../../../src/engine/state-machine/apply-listener.ts";
 import {

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { EntryKind, encodeConfiguration, type Configuration } from "@ferrite/raft";
 import { decodeMessagePack } from "@ferrite/storage";
-import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import { memberWriteText } from "../../../src/engine/membership/member-writes.ts";
 import type { MemberWrite } from "../../../src/engine/membership/member-writes.ts";
 import {

@@ -13,7 +13,7 @@ import { atDepth } from "../../../../../test/depth.ts";
 import { familyOf } from "../../../../../test/fuzz/command-rounds.ts";
 import { KEYS } from "../../../../../test/fuzz/described-requests.ts";
 import { roundName, roundRandom, rounds } from "../../../../../test/fuzz/fuzz-seed.ts";
-import { valueDigest } from "../../../src/engine/commands/debug/content-digest.ts";
+import { valueDigest } from "../../../src/server/commands/debug/content-digest.ts";
 import { SearchIndexes } from "../../../src/engine/commands/search-indexes.ts";
 import { SketchValue } from "../../../src/engine/commands/sketch/sketch-value.ts";
 import { ChangeStamps } from "../../../src/engine/state-machine/change-stamps.ts";

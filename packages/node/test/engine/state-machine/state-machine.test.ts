@@ -4,7 +4,7 @@ import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
 import { PREFETCHED_KEYSPACE_MIN } from "../../../../storage/src/keyspace/entries/key-prefetcher.ts";
-import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import { LEVEL_0_1 } from "../../../src/engine/feature-level.ts";
 import {
   BatchBuilder,

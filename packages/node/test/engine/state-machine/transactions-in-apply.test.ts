@@ -1,6 +1,6 @@
 import { EntryKind, type Entry } from "@ferrite/raft";
 import { describe, expect, it } from "vitest";
-import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import { LEVEL_0_1, LEVEL_FIRST_RELEASE } from "../../../src/engine/feature-level.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";

@@ -1,7 +1,7 @@
 import { DEFAULT_ACL_LIMITS, type UsersChange } from "@ferrite/acl";
 import { EntryKind, encodeConfiguration, type Entry } from "@ferrite/raft";
 import { beforeEach, describe, expect, it, vi } from "vitest";
-import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import { LEVEL_0_3 } from "../../../src/engine/feature-level.ts";
 import { encodeAnchor } from "../../../src/engine/state-machine/anchors.ts";
 import {

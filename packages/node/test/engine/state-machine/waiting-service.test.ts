@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { EntryKind } from "@ferrite/raft";
 import { expect, it, vi } from "vitest";
-import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
 import type { ApplyListener } from "../../../src/engine/state-machine/apply-listener.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { LayeredGraph, type Distances } from "../../../src/engine/vectors/layered-graph.ts";
 import { topLayerOf, type LayeredLinks } from "../../../src/engine/vectors/layered-links.ts";
-import { cosine } from "./exact-space.ts";
+import { cosine } from "../../search/vectors/exact-space.ts";
 import { RandomVectors } from "./random-vectors.ts";
 
 const COUNT = 1500;

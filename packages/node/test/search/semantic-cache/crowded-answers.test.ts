@@ -2,7 +2,7 @@
 import { expect, it, onTestFinished } from "vitest";
 import type { SemanticCacheLimits } from "../../../src/search/semantic-cache/limits.ts";
 import { LocalVectors } from "../worker/local-vectors.ts";
-import { cosine } from "../../engine/vectors/exact-space.ts";
+import { cosine } from "../vectors/exact-space.ts";
 import { RandomVectors } from "../../engine/vectors/random-vectors.ts";
 import { IndexedCache } from "./indexed-cache.ts";
 

@@ -1,7 +1,7 @@
 /** Embeddings of templated prompts form tight clusters, in which a plain nearest-neighbour graph loses many of them. */
 import { expect, it, vi } from "vitest";
 import { VectorSpaces } from "../../../src/search/worker/vector-spaces.ts";
-import { VectorSpace } from "../../../src/engine/vectors/vector-space.ts";
+import { VectorSpace } from "../../../src/search/vectors/vector-space.ts";
 import { RandomVectors } from "../../engine/vectors/random-vectors.ts";
 
 const DIMENSIONS = 384;

@@ -10,7 +10,7 @@ import {
 } from "@ferrite/acl";
 import { fileSealing, type FileSealing } from "../../../src/security/authorization/file-sealing.ts";
 import { AclFile } from "../../../src/security/authorization/acl-file.ts";
-import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import { commandCatalogue } from "../../../src/engine/commands/registry/catalogue.ts";
 import type {
   AccessState,

@@ -12,7 +12,7 @@ import {
   AccessRequestFiller,
 } from "../../../src/security/authorization/request-filler.ts";
 import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
-import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import { commandCatalogue } from "../../../src/engine/commands/registry/catalogue.ts";
 import type {
   CommandArgument,

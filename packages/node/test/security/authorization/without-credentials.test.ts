@@ -5,7 +5,7 @@
  */
 import { expect, it } from "vitest";
 import { isServedWithoutCredentials } from "../../../src/security/authorization/without-credentials.ts";
-import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import { LOADING } from "../../../src/engine/commands/error-texts.ts";
 
 const ALWAYS = `

@@ -1,6 +1,6 @@
 import { KeyspaceError } from "@ferrite/storage";
 import { expect, it } from "vitest";
-import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import type { RunnableCommand } from "../../../src/engine/commands/command.ts";
 import type { ClientStream } from "../../../src/server/redis/client/client-stream.ts";
 import { commandThrew } from "../../../src/server/redis/dispatch/command-defect.ts";

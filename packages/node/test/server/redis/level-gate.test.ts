@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import type { RunnableCommand } from "../../../src/engine/commands/command.ts";
 import { LevelGate } from "../../../src/server/redis/client/level-gate.ts";
 import { FEATURE_LEVEL_MIN, RELEASED_LEVEL } from "../../../src/engine/feature-level.ts";

@@ -9,7 +9,7 @@ import {
 import { QueuedWork } from "../../../src/server/redis/queued-work.ts";
 import { CommandCounts } from "../../../src/server/redis/monitoring/command-counts.ts";
 import { WritesInFlight } from "../../../src/server/redis/dispatch/writes-in-flight.ts";
-import { echo, ping } from "../../../src/engine/commands/connection/basic-commands.ts";
+import { echo, ping } from "../../../src/server/commands/connection/basic-commands.ts";
 
 describe("the input buffer", () => {
   it("returns its bytes in order, however it is filled and consumed", async () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { createCommandTable } from "../../../src/engine/commands/all-commands.ts";
+import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import { Argv } from "../../../src/engine/resp/argv.ts";
 import { UnreadRequestGate } from "../../../src/server/redis/connection/unread-request.ts";
 

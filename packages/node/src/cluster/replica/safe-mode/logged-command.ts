@@ -1,6 +1,5 @@
 /** Describes one command of a log entry, or removes it. */
 import { EntryKind, type Entry } from "@ferrite/raft";
-import { createCommandTable } from "../../../engine/commands/all-commands.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
 import {
   BatchKind,
@@ -17,6 +16,7 @@ import {
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import { isTransaction } from "../../../engine/state-machine/transaction-record.ts";
 import type { CommandPosition } from "./command-position.ts";
+import type { WriteLookup } from "../../../engine/state-machine/write-client.ts";
 
 const SKIPPED = encodeInternalWrite(InternalWrite.Skipped, []);
 
@@ -51,19 +51,19 @@ export function withoutCommand(entry: Entry, command: number): Entry {
   return { ...entry, data };
 }
 
-/** `users` is the ACL state at the command's position. Later writes are counted in `entries`. */
+/** The machine has the ACL state at the command's position. Later writes are counted in `entries`. */
 export function describeCommand(
   own: Entry,
   command: number,
   entries: readonly Entry[],
-  users: StateMachine["users"],
+  { users, table }: Pick<StateMachine, "users" | "table">,
 ): LogRest {
   const place = { index: own.index, command };
   const reader = readerAt(own, command);
   if (reader === null) throw new RangeError(`entry ${own.index} has no command ${command}`);
   const first = {
     place,
-    name: nameOf(reader),
+    name: nameOf(reader, table),
     user: users.byId(reader.recordUserId)?.name ?? null,
     sizeBytes: reader.recordEnd - reader.recordStart,
     timeMs: reader.timeMs,
@@ -100,10 +100,13 @@ function countWrites(reader: BatchReader): number {
   return writes;
 }
 
-function nameOf({ buffer, recordStart, recordEnd }: BatchReader): string | null {
+function nameOf(
+  { buffer, recordStart, recordEnd }: BatchReader,
+  table: WriteLookup,
+): string | null {
   if (isTransaction(buffer, recordStart, recordEnd)) return "exec";
   const argv = new Argv();
   const start = commandStart(buffer, recordStart, recordEnd);
   if (!readCommandRecord(buffer, start, recordEnd, argv)) return null;
-  return createCommandTable().resolve(argv)?.name ?? null;
+  return table.resolve(argv)?.name ?? null;
 }

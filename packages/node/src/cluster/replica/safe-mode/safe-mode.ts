@@ -81,8 +81,7 @@ export class SafeMode {
   holds(entry: Entry, tail: readonly Entry[], resume: (error: Error | null) => void): boolean {
     const place = this.votes.undecidedIn(entry) ?? this.#suspectIn(entry);
     if (place === undefined) return false;
-    const { users } = this.#ports.machine();
-    const command = describeCommand(entry, place.command, tail, users);
+    const command = describeCommand(entry, place.command, tail, this.#ports.machine());
     this.#hold = {
       command,
       sinceMs: this.#ports.monotonicMs(),

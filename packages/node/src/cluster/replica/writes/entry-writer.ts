@@ -16,7 +16,7 @@ import {
 import type { EntryPool } from "../../../engine/state-machine/entry-pool.ts";
 import { CommitPush, type CommitPushPorts } from "./commit-push.ts";
 import { CapacityCheck } from "./capacity-check.ts";
-import { BEFORE_EXPIRY_MS } from "../../../engine/commands/ferrite/import.ts";
+import { BEFORE_EXPIRY_MS } from "../../../engine/commands/import.ts";
 import { ExpiryCycle, UserExpiryCycle } from "./expiry-cycle.ts";
 import { ForwardedWrites } from "./forwarding.ts";
 import type { LogicalClock } from "../logical-clock.ts";

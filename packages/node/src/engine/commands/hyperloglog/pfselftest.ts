@@ -1,4 +1,4 @@
-import { edge } from "../builders.ts";
+import { stateless } from "../builders.ts";
 import type { EdgeCommand } from "../command.ts";
 import { DENSE, ENCODING_AT, HEADER_BYTES, REGISTERS } from "./layout.ts";
 import { countDense, readRegister, writeRegister } from "./dense-registers.ts";
@@ -7,7 +7,7 @@ import { hashElement, rankOf, registerOf } from "./element-hash.ts";
 import { estimateFrom } from "./estimate.ts";
 
 /** PFSELFTEST */
-export const pfselftest: EdgeCommand = edge("pfselftest", "hyperloglog", {
+export const pfselftest: EdgeCommand = stateless("pfselftest", "hyperloglog", {
   summary: "Runs the HyperLogLog self-test",
   differs: "runs a shorter test to avoid blocking other clients",
   complexity: "N/A",

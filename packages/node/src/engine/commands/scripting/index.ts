@@ -1,7 +1,5 @@
 import type { CommandSpec } from "../command.ts";
 import { evalCommand, evalRo, evalsha, evalshaRo, fcall, fcallRo } from "./call-commands.ts";
-import { functionCommand } from "./function.ts";
-import { script } from "./script.ts";
 
 export const scriptingCommands: readonly CommandSpec[] = [
   evalCommand,
@@ -10,6 +8,4 @@ export const scriptingCommands: readonly CommandSpec[] = [
   evalshaRo,
   fcall,
   fcallRo,
-  functionCommand,
-  script,
 ];

@@ -61,7 +61,7 @@ import {
   sameSlot,
   slotOfRequest,
   type RequestSlot,
-} from "../../commands/cluster/request-slot.ts";
+} from "../../commands/registry/request-slot.ts";
 import type { ShardState } from "../../shards/shard-state.ts";
 import { slotOf } from "../../shards/slots.ts";
 import { admitWrite, scriptRefusal } from "../slot-check.ts";

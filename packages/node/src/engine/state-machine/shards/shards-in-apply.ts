@@ -5,7 +5,7 @@
  */
 import type { User, UsersChange, UserTable, UserTableRecord } from "@ferrite/acl";
 import { isSharedSetting } from "../../commands/agreed-settings.ts";
-import { sharedLevel } from "../../commands/cluster/shared-level.ts";
+import { sharedLevel } from "../../commands/shared-level.ts";
 import type { SearchIndexes } from "../../commands/search-indexes.ts";
 import { LEVEL_0_2, LEVEL_0_3, LEVEL_0_4 } from "../../feature-level.ts";
 import {

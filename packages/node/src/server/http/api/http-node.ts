@@ -1,6 +1,6 @@
 /** The parts of the node that routes use. */
 import type { CredentialHealth } from "../../../platform/tls/live-credentials.ts";
-import type { ServerView } from "../../../engine/commands/views/server-view.ts";
+import type { ServerView } from "../../commands/server-view.ts";
 import type { AuditService } from "../../../security/audit/audit-service.ts";
 import type { SemanticCacheService } from "../semantic-cache/cache-service.ts";
 import type { ConsoleBackend } from "../console/console-backend.ts";

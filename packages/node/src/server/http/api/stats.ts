@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { CommandStatistic } from "../../../engine/commands/views/server-view.ts";
+import type { CommandStatistic } from "../../commands/server-view.ts";
 import type { HttpNode } from "./http-node.ts";
 import { route, type HttpRoute } from "./route.ts";
 

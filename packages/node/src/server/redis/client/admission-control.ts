@@ -22,7 +22,7 @@ import {
 } from "../../../security/authentication/client-endpoints.ts";
 import type { ClientTls } from "../../../platform/tls/client-tls.ts";
 import type { ClientOrigin, ClientView } from "../../../engine/commands/views/client-view.ts";
-import type { ServerCounters } from "../../../engine/commands/views/server-view.ts";
+import type { ServerCounters } from "../../commands/server-view.ts";
 
 /** A connection that has not been accepted yet. */
 export interface Newcomer {

@@ -1,8 +1,11 @@
 /** The per-connection state that commands change, such as the name, user, database and reply mode. */
 import type { User, UserTable } from "@ferrite/acl";
-import { ClientAccess } from "../../../security/authorization/client-access.ts";
-import type { ImplicitDefault } from "../../../security/authorization/client-access.ts";
-import type { RunnableCommand, LateAnswer } from "../../../engine/commands/command.ts";
+import {
+  ClientAccess,
+  type ImplicitDefault,
+} from "../../../security/authorization/client-access.ts";
+import type { RunnableCommand } from "../../../engine/commands/command.ts";
+import type { LateAnswer } from "../../commands/edge-command.ts";
 import type { Decoder } from "../../../engine/resp/decoder.ts";
 import type { RespReply } from "../../../engine/resp/encoder.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";

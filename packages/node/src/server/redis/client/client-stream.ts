@@ -5,7 +5,7 @@
  *      '---> ended (the client closed its side: what it sent is still answered) --^
  */
 import type { User, UserTable } from "@ferrite/acl";
-import type { LateAnswer } from "../../../engine/commands/command.ts";
+import type { LateAnswer } from "../../commands/edge-command.ts";
 import {
   needsConfirmation,
   type Consistency,

@@ -14,7 +14,7 @@ import type { AdmissionControl } from "./admission-control.ts";
 import type { FlushedClient } from "../output/flush-round.ts";
 import type { NotifiedClient } from "../output/invalidation-order.ts";
 import type { ClientView } from "../../../engine/commands/views/client-view.ts";
-import type { ServerView } from "../../../engine/commands/views/server-view.ts";
+import type { ServerView } from "../../commands/server-view.ts";
 import type { KeyEvents } from "../key-events.ts";
 import type { LevelGate } from "./level-gate.ts";
 import type { ConnectionLimits } from "../limits.ts";

@@ -1,11 +1,11 @@
 /** Carries CLIENT KILL, PAUSE and UNPAUSE to the other nodes of all shards, and repeats them for a node that has not confirmed them. */
 import { z } from "zod";
-import { killMatching } from "../../../engine/commands/connection/client-kill.ts";
+import { killMatching } from "../../commands/connection/client-kill.ts";
 import type {
   KillFilter,
   OtherNodesView,
 } from "../../../engine/commands/views/other-nodes-view.ts";
-import type { ServerView } from "../../../engine/commands/views/server-view.ts";
+import type { ServerView } from "../../commands/server-view.ts";
 import type { NodeRequests, Peer } from "../../pubsub/node-requests.ts";
 
 const RETRY_INTERVAL_MS = 1000;

@@ -10,9 +10,8 @@ import type {
   ReadCommand,
   ReadRun,
   RunnableCommand,
-  LaterContext,
-  LateAnswer,
 } from "../../../engine/commands/command.ts";
+import type { LaterContext, LateAnswer, NodeCommand } from "../../commands/edge-command.ts";
 import {
   freesMemory,
   isFull,
@@ -26,7 +25,7 @@ import type { Reply } from "../../../engine/resp/reply.ts";
 import type { ClientStream } from "../client/client-stream.ts";
 import { commandThrew } from "./command-defect.ts";
 import type { ConnectionHost } from "../client/connection-host.ts";
-import type { ServerView } from "../../../engine/commands/views/server-view.ts";
+import type { ServerView } from "../../commands/server-view.ts";
 import { auditRefusal } from "./audit-refusal.ts";
 import { lateRedirection } from "./slot-routing.ts";
 
@@ -238,7 +237,7 @@ export function perform(
   const startedMs = isTimed ? watch.begin(client) : 0;
   context.isRunning = read === null;
   try {
-    if (read === null) (command as EdgeCommand).run(context);
+    if (read === null) (command as NodeCommand).run(context);
     else host.writePath.runRead(read, argv, context.reply, client, atMs);
   } catch (error) {
     commandThrew(client, command, error);

@@ -8,7 +8,7 @@
  *                                           -> read, PING, ECHO, TIME -----> Pipeline.putAside
  *                                           -> AUTH, WAIT, CLIENT ... -----> stays, until all before it is answered
  */
-import { isImportCommand, renamedImportRefusal } from "../../../engine/commands/ferrite/import.ts";
+import { isImportCommand, renamedImportRefusal } from "../../../engine/commands/import.ts";
 import type {
   CommandSpec,
   ReadCommand,
@@ -44,7 +44,7 @@ import { isForSubscribers, subscriberText } from "./subscriber-mode.ts";
 import type { Transaction } from "../transactions/transaction.ts";
 import { TransactionHandler } from "./transaction-handler.ts";
 import { noteHttp, notePlaintext } from "../client/wrong-protocol.ts";
-import { SHARED, slotOfRequest } from "../../../engine/commands/cluster/request-slot.ts";
+import { SHARED, slotOfRequest } from "../../../engine/commands/registry/request-slot.ts";
 import { SHARED_IN_TRANSACTION } from "../../../engine/state-machine/slot-check.ts";
 import { runSharedWrite } from "./shared-write.ts";
 import { SlotRouter } from "./slot-routing.ts";

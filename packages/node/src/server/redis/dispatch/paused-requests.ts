@@ -3,8 +3,8 @@
  * slot moves, they are redirected like all later ones. If it stays, they run here before any later request, because a
  * client would retry a redirected one too late.
  */
-import { NO_SLOT, type RequestSlot } from "../../../engine/commands/cluster/request-slot.ts";
-import type { LateAnswer } from "../../../engine/commands/command.ts";
+import { NO_SLOT, type RequestSlot } from "../../../engine/commands/registry/request-slot.ts";
+import type { LateAnswer } from "../../commands/edge-command.ts";
 import { RespReply } from "../../../engine/resp/encoder.ts";
 import { isPaused, SlotState } from "../../../engine/shards/shard-state.ts";
 import type { ClientStream } from "../client/client-stream.ts";

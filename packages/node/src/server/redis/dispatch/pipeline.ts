@@ -36,7 +36,7 @@ import {
   NO_SLOT,
   slotOfRequest,
   type RequestSlot,
-} from "../../../engine/commands/cluster/request-slot.ts";
+} from "../../../engine/commands/registry/request-slot.ts";
 import { slotOfTransaction } from "../../../engine/state-machine/slot-check.ts";
 import type { SubmittedTransaction } from "../transactions/transaction.ts";
 import { PausedRequests } from "./paused-requests.ts";

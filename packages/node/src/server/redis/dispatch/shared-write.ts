@@ -4,7 +4,7 @@
  */
 import type { WriteCommand } from "../../../engine/commands/command.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
-import { sharedLevel, SHARDS_NOT_UPGRADED } from "../../../engine/commands/cluster/shared-level.ts";
+import { sharedLevel, SHARDS_NOT_UPGRADED } from "../../../engine/commands/shared-level.ts";
 import type { ClientStream } from "../client/client-stream.ts";
 import { countCommand, countFailure } from "./command-runner.ts";
 

@@ -4,7 +4,7 @@ import {
   NO_SLOT,
   slotOfRequest,
   type RequestSlot,
-} from "../../../engine/commands/cluster/request-slot.ts";
+} from "../../../engine/commands/registry/request-slot.ts";
 import type { RunnableCommand } from "../../../engine/commands/command.ts";
 import { addressFor } from "../../../engine/commands/views/shards-view.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";

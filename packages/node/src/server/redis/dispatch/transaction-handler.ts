@@ -21,7 +21,7 @@ import { TOO_LARGE, type Transaction } from "../transactions/transaction.ts";
 import { usableDatabase } from "../../../engine/commands/arguments/database.ts";
 import { LEVEL_0_4 } from "../../../engine/feature-level.ts";
 import { stampWithoutMemory } from "../../../engine/state-machine/transaction-record.ts";
-import type { RequestSlot } from "../../../engine/commands/cluster/request-slot.ts";
+import type { RequestSlot } from "../../../engine/commands/registry/request-slot.ts";
 import { slotOfTransaction } from "../../../engine/state-machine/slot-check.ts";
 
 const NOT_INSIDE = "ERR Command not allowed inside a transaction";

@@ -17,7 +17,7 @@ import {
 import type { ClientTls } from "../../../platform/tls/client-tls.ts";
 import type { Connection } from "../connection/connection.ts";
 import type { AdmissionControl } from "../client/admission-control.ts";
-import type { ServerCounters } from "../../../engine/commands/views/server-view.ts";
+import type { ServerCounters } from "../../commands/server-view.ts";
 import { HANDSHAKE_LOG_INTERVAL_MS } from "../limits.ts";
 import type { ListenAddress, ListenOptions } from "./listener.ts";
 import type { ServerLogger } from "../../../platform/logging/server-logger.ts";

@@ -1,5 +1,5 @@
 /** The per-command statistics of INFO. */
-import type { CommandStatistic } from "../../../engine/commands/views/server-view.ts";
+import type { CommandStatistic } from "../../commands/server-view.ts";
 import type { LatencyDistribution } from "../../../engine/commands/views/monitoring-view.ts";
 import { RecentWork } from "../queued-work.ts";
 import { FAST_COMMANDS } from "./fast-commands.ts";

@@ -1,6 +1,6 @@
 /** Reads count their hits and misses where INFO and CONFIG RESETSTAT find them. */
 import type { LookupCounters } from "../../../engine/commands/command.ts";
-import type { ServerCounters } from "../../../engine/commands/views/server-view.ts";
+import type { ServerCounters } from "../../commands/server-view.ts";
 import type { KeyspaceEvents } from "../../pubsub/keyspace-events.ts";
 
 export class KeyspaceLookups implements LookupCounters {

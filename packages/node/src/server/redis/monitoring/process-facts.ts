@@ -2,7 +2,7 @@
 import { arch, platform, release, totalmem, type } from "node:os";
 import { getHeapStatistics } from "node:v8";
 import { shortageOf, untouchedBytes } from "@ferrite/storage";
-import type { ProcessFacts } from "../../../engine/commands/views/server-view.ts";
+import type { ProcessFacts } from "../../commands/server-view.ts";
 
 /** Reading the resident size opens a file, so it is sampled, as in Redis. */
 const RESIDENT_SAMPLE_MS = 100;

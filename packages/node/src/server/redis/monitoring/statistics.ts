@@ -5,7 +5,7 @@ import type {
   CommandStatistic,
   ServerCounters,
   ServerStatistics,
-} from "../../../engine/commands/views/server-view.ts";
+} from "../../commands/server-view.ts";
 import { CommandCounts } from "./command-counts.ts";
 
 /** Bounds the number of distinct error codes, because scripts can invent their own. */

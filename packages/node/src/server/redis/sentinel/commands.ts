@@ -1,6 +1,7 @@
 /** The commands of a Sentinel port: SENTINEL, and a few that it shares with the data ports. */
-import type { CommandSpec, LaterCommand, LaterContext } from "../../../engine/commands/command.ts";
-import { runTransferTo } from "../../../engine/commands/ferrite/leader/leader.ts";
+import type { CommandSpec, LaterCommand } from "../../../engine/commands/command.ts";
+import type { LaterContext } from "../../commands/edge-command.ts";
+import { runTransferTo } from "../../commands/ferrite/leader/leader.ts";
 import { replyHelp } from "../../../engine/commands/registry/help.ts";
 import { CommandTable } from "../../../engine/commands/registry/table.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
@@ -49,7 +50,7 @@ export function sentinelTable(
     };
   });
   const subcommands = SUBCOMMANDS.filter(({ name }) => name !== "failover" || isOffered(name)).map(
-    ({ name, run, ...facts }): LaterCommand => ({
+    ({ name, run, ...facts }): LaterCommand<LaterContext> => ({
       ...FACTS,
       ...facts,
       kind: "edge",

@@ -4,7 +4,7 @@ import type { NodeConfig } from "../../../config/node-config.ts";
 import { splitAddress } from "../../../engine/commands/arguments/host-and-port.ts";
 import type { CommandSpec } from "../../../engine/commands/command.ts";
 import type { CommandTable } from "../../../engine/commands/registry/table.ts";
-import type { ServerView } from "../../../engine/commands/views/server-view.ts";
+import type { ServerView } from "../../commands/server-view.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
 import { LogLimiter } from "../../../platform/logging/log-limiter.ts";
 import type { ServerLogger } from "../../../platform/logging/server-logger.ts";

@@ -2,10 +2,10 @@
 import type { NodeId } from "@ferrite/raft";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import { splitAddress } from "../../../engine/commands/arguments/host-and-port.ts";
-import { memberTlsAddress } from "../../../engine/commands/cluster/topology.ts";
+import { memberTlsAddress } from "../../commands/cluster/topology.ts";
 import type { MemberView } from "../../../engine/commands/views/replica-view.ts";
 import type { SentinelView } from "../../../engine/commands/views/sentinel-view.ts";
-import type { ServerView } from "../../../engine/commands/views/server-view.ts";
+import type { ServerView } from "../../commands/server-view.ts";
 import { announcedMembers } from "../../../engine/membership/regions.ts";
 import type { LeaderWatch } from "./leader-watch.ts";
 

@@ -1,5 +1,5 @@
 /** What INFO and the metrics say about TLS. */
-import type { TlsView } from "../../../engine/commands/views/server-view.ts";
+import type { TlsView } from "../../commands/server-view.ts";
 import { HANDSHAKE_FAILURE_REASONS, type HandshakeFailureReason } from "./tls-failure.ts";
 
 export class TlsStatistics implements TlsView {

@@ -3,7 +3,7 @@ import { createUserTable, type UserTable } from "@ferrite/acl";
 import type { CheckedNode, LiveNode } from "../../../../src/diagnostics/doctor/checked-node.ts";
 import { AT_REST_OFF } from "../../../../src/security/encryption-at-rest/at-rest-off.ts";
 import { commandCatalogue } from "../../../../src/engine/commands/registry/catalogue.ts";
-import { createCommandTable } from "../../../../src/engine/commands/all-commands.ts";
+import { createCommandTable } from "../../../../src/server/commands/all-commands.ts";
 import { parseConfig } from "../../../../src/config/parse-config.ts";
 import { TIERING_OFF } from "../../../../src/engine/commands/views/tiering-facts.ts";
 

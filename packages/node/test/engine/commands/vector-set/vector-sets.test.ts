@@ -1,6 +1,6 @@
 /** Vector set behaviour that Redis transcripts cannot cover: limits, differences and older members. */
 import { describe, expect, it } from "vitest";
-import { valueDigest } from "../../../../src/engine/commands/debug/content-digest.ts";
+import { valueDigest } from "../../../../src/server/commands/debug/content-digest.ts";
 import { footerOf, REDIS_7_0 } from "../../../../src/engine/rdb/payload.ts";
 import { Asked } from "../asked.ts";
 import { sha1 } from "../../../../src/platform/os/sha1.ts";

@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, it } from "vitest";
-import { createCommandTable } from "../../../../src/engine/commands/all-commands.ts";
+import { createCommandTable } from "../../../../src/server/commands/all-commands.ts";
 import type { Finding } from "./measure-costs.ts";
 
 /** CPU time varies between machines and with their load. A missing term in a cost shows as a factor of hundreds. */

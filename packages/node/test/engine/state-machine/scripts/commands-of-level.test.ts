@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { createCommandTable } from "../../../../src/engine/commands/all-commands.ts";
+import { createCommandTable } from "../../../../src/server/commands/all-commands.ts";
 import { LEVEL_0_1, LEVEL_0_2 } from "../../../../src/engine/feature-level.ts";
 import { Argv } from "../../../../src/engine/resp/argv.ts";
 import { Decoder } from "../../../../src/engine/resp/decoder.ts";

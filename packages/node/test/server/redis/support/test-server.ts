@@ -4,7 +4,7 @@ import type { ConnectionOptions } from "node:tls";
 import { onTestFinished } from "vitest";
 import { requirepassRules } from "../../../../src/security/authorization/access-service.ts";
 import { defaultAgreedSettings } from "../../../../src/engine/commands/agreed-settings.ts";
-import { createCommandTable } from "../../../../src/engine/commands/all-commands.ts";
+import { createCommandTable } from "../../../../src/server/commands/all-commands.ts";
 import type { CertificatesView } from "../../../../src/engine/commands/views/certificates-view.ts";
 import type { ElementIndex } from "../../../../src/search/vector-set-index/element-index.ts";
 import type { LiveCredentials } from "../../../../src/platform/tls/live-credentials.ts";

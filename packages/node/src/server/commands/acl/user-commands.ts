@@ -1,0 +1,274 @@
+/** The ACL subcommands that change, list, save and load users. */
+import type { SelectorDescription, User } from "@ferrite/acl";
+import type { Reply } from "../../../engine/resp/reply.ts";
+import { arg, multiple, optional } from "../../../engine/commands/builders.ts";
+import { edge, type LaterContext } from "../edge-command.ts";
+import type { EdgeCommand } from "../../../engine/commands/command.ts";
+import { secretsFrom } from "../../../engine/commands/secret-arguments.ts";
+import { answerLater, type Answer } from "./answer-later.ts";
+import { replyBytes, replyByteStrings } from "./byte-string.ts";
+import type { UsersProposal } from "../../../engine/commands/views/access-state.ts";
+import { levelForRules, newCommandRefusal } from "./new-commands.ts";
+
+const MALFORMED_NAME = "ERR Usernames can't contain spaces or null characters";
+/** Matches the whitespace of C's `isspace`, and the zero byte. */
+const NOT_IN_A_NAME = /[\0\t-\r ]/;
+
+/**
+ * ACL SETUSER username [rule ...]
+ * Applies all rules or none. Passwords are hashed before anything leaves this node. OK means that the rules are in
+ * force on every reachable node.
+ */
+export const aclSetuser: EdgeCommand = edge("acl|setuser", "server", {
+  answersLater: true,
+  summary: "Creates a user or modifies its rules",
+  differs:
+    "the change applies cluster-wide before the reply is sent; accepts additional rules " +
+    "([users.md](../operating/users.md#rules)) and rejects some that Redis interprets in an " +
+    "unintended way",
+  complexity: "O(N) where N is the number of rules given",
+  since: "6.0.0",
+  arity: -3,
+  tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
+  flags: ["admin", "noscript", "loading", "stale"],
+  arguments: [arg("username", "string"), optional(multiple(arg("rule", "string")))],
+  history: [
+    ["6.2.0", "Added channel patterns."],
+    ["7.0.0", "Added selectors and separate read and write permissions."],
+  ],
+  secretsOf: secretsFrom(2),
+  run(context) {
+    const { argv, reply, server, client } = context;
+    const name = argv.latin1(2);
+    if (NOT_IN_A_NAME.test(name)) return reply.error(MALFORMED_NAME);
+    const rules: string[] = [];
+    for (let index = 3; index < argv.count; index++) rules.push(argv.latin1(index));
+    const { access } = server;
+    // Reject invalid rules before paying for hashing and replication. Apply validates them again, against the state at
+    // that time.
+    const problem = access.users().checkRules(name, rules, server.nowMs());
+    if (problem !== null) return reply.error(problem);
+    const answer = answerLater(context);
+    void access.prepareRules(rules, access.users().get(name)).then((prepared) => {
+      if (!prepared.ok) return answer((later) => later.error(prepared.errorText));
+      return proposeWith(
+        { server, client },
+        { kind: "set", name, rules: prepared.rules },
+        { answer, write: (later) => later.ok() },
+      );
+    });
+  },
+});
+
+/** ACL DELUSER username [username ...]: closes the users' connections on every node before it replies. */
+export const aclDeluser: EdgeCommand = edge("acl|deluser", "server", {
+  answersLater: true,
+  summary: "Removes users",
+  differs:
+    "the change applies cluster-wide, and the user's connections are closed, before the reply " +
+    "is sent",
+  complexity: "O(1) for each user",
+  since: "6.0.0",
+  arity: -3,
+  tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
+  flags: ["admin", "noscript", "loading", "stale"],
+  arguments: [multiple(arg("username", "string"))],
+  run(context) {
+    const { argv, reply } = context;
+    const names: string[] = [];
+    for (let index = 2; index < argv.count; index++) {
+      const name = argv.latin1(index);
+      if (name === "default") return reply.error("ERR The 'default' user cannot be removed");
+      names.push(name);
+    }
+    return proposeUsers(context, { kind: "delete", names }, (later, count) => later.integer(count));
+  },
+});
+
+/** ACL GETUSER username: the fields of Redis, followed by Ferrite's limits if the user has any. */
+export const aclGetuser: EdgeCommand = edge("acl|getuser", "server", {
+  summary: "Returns information about the rules of a user",
+  differs:
+    "returns command rules as they were entered, slow password hashes, and limits that Redis " +
+    "does not have",
+  complexity: "O(N) where N is the number of rules and passwords of the user",
+  since: "6.0.0",
+  arity: 3,
+  flags: ["admin", "noscript", "loading", "stale"],
+  arguments: [arg("username", "string")],
+  history: [
+    ["6.2.0", "Added channel patterns."],
+    ["7.0.0", "Added selectors; patterns are returned in rule syntax."],
+  ],
+  run({ argv, reply, server }) {
+    const user = server.access.users().get(argv.latin1(2));
+    if (user === undefined) return reply.nullBulk();
+    const [own, ...selectors] = user.selectors();
+    const limits = limitsOf(user);
+    reply.map(REDIS_FIELDS + limits.length + Number(own.databases !== undefined));
+    replyFlags(reply, user.flags());
+    reply.bulkText("passwords");
+    replyByteStrings(reply, user.passwords);
+    replySelector(reply, own);
+    reply.bulkText("selectors");
+    reply.array(selectors.length);
+    for (const selector of selectors) {
+      reply.map(3 + Number(selector.databases !== undefined));
+      replySelector(reply, selector);
+    }
+    for (const [name, value] of limits) {
+      reply.bulkText(name);
+      reply.integer(value);
+    }
+  },
+});
+
+/** The number of fields in the reply of Redis. */
+const REDIS_FIELDS = 6;
+
+function replyFlags(reply: Reply, flags: readonly string[]): void {
+  reply.bulkText("flags");
+  reply.set(flags.length);
+  for (const flag of flags) reply.bulkText(flag);
+}
+
+/** Writes three fields, plus Valkey's `databases` if the selector restricts them. */
+function replySelector(
+  reply: Reply,
+  { commands, keys, channels, databases }: SelectorDescription,
+): void {
+  reply.bulkText("commands");
+  replyBytes(reply, commands);
+  reply.bulkText("keys");
+  replyBytes(reply, keys);
+  reply.bulkText("channels");
+  replyBytes(reply, channels);
+  if (databases === undefined) return;
+  reply.bulkText("databases");
+  reply.bulkText(databases);
+}
+
+/** Uses the units of the ACL rules: Unix seconds, connections, and commands per second. */
+function limitsOf(user: User): readonly (readonly [string, number])[] {
+  const all: readonly (readonly [string, number])[] = [
+    ["expire-at", Math.ceil(user.expiresAtMs / 1000)],
+    ["max-clients", user.clientsMax],
+    ["ops-per-sec", user.operationsPerSecondMax],
+  ];
+  return all.filter(([, value]) => value > 0);
+}
+
+/** ACL LIST: sorted by user name. */
+export const aclList: EdgeCommand = edge("acl|list", "server", {
+  summary: "Lists all users in ACL file format",
+  differs: "returns command rules as they were entered, and slow password hashes",
+  complexity: "O(N) where N is the number of users",
+  since: "6.0.0",
+  arity: 2,
+  flags: ["admin", "noscript", "loading", "stale"],
+  run: ({ reply, server }) => {
+    const users = server.access.users().all();
+    replyByteStrings(
+      reply,
+      users.map((user) => user.describe()),
+    );
+  },
+});
+
+/** ACL USERS: sorted bytewise. */
+export const aclUsers: EdgeCommand = edge("acl|users", "server", {
+  summary: "Lists the names of all users",
+  complexity: "O(N) where N is the number of users",
+  since: "6.0.0",
+  arity: 2,
+  flags: ["admin", "noscript", "loading", "stale"],
+  run: ({ reply, server }) => {
+    const users = server.access.users().all();
+    replyByteStrings(
+      reply,
+      users.map((user) => user.name),
+    );
+  },
+});
+
+/**
+ * ACL LOAD: replaces the cluster's users with the ones in this node's ACL file. One invalid line rejects the whole
+ * file.
+ */
+export const aclLoad: EdgeCommand = edge("acl|load", "server", {
+  answersLater: true,
+  summary: "Reloads all users from the ACL file",
+  differs:
+    "replaces the users of the whole cluster; without `aclfile` it reads `acl.conf` in the data directory",
+  complexity: "O(N) where N is the number of users",
+  since: "6.0.0",
+  arity: 2,
+  flags: ["admin", "noscript", "loading", "stale"],
+  run(context) {
+    const { server, client } = context;
+    const answer = answerLater(context);
+    void server.access.file.read().then((file) => {
+      if (!file.ok) return answer((reply) => reply.error(file.errorText));
+      return proposeWith(
+        { server, client },
+        { kind: "replace", lines: file.lines },
+        { answer, write: (reply) => reply.ok() },
+      );
+    });
+  },
+});
+
+/** ACL SAVE: writes all users to this node's ACL file. */
+export const aclSave: EdgeCommand = edge("acl|save", "server", {
+  answersLater: true,
+  summary: "Writes all users to the ACL file",
+  differs: "without `aclfile` it writes `acl.conf` in the data directory",
+  complexity: "O(N) where N is the number of users",
+  since: "6.0.0",
+  arity: 2,
+  tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
+  flags: ["admin", "noscript", "loading", "stale"],
+  run: (context) => {
+    const answer = answerLater(context);
+    void context.server.access.file.save().then((errorText) => {
+      answer((reply) => {
+        if (errorText === null) reply.ok();
+        else reply.error(errorText);
+      });
+    });
+  },
+});
+
+/**
+ * Proposes a change and replies once every reachable node has applied it, or with an error. `write` receives the number
+ * of affected users.
+ */
+function proposeUsers(
+  context: LaterContext,
+  proposal: UsersProposal,
+  write: (reply: Reply, count: number) => void,
+): void {
+  proposeWith(context, proposal, { answer: answerLater(context), write });
+}
+
+/** Like `proposeUsers`, for a client whose reply is already deferred. */
+function proposeWith(
+  { server, client }: Pick<LaterContext, "server" | "client">,
+  proposal: UsersProposal,
+  { answer, write }: { answer: Answer; write: (reply: Reply, count: number) => void },
+): void {
+  const { access, replica } = server;
+  const level = (): number =>
+    levelForRules(replica.membership.featureLevel(), server.shards.slots.record?.map.shards ?? []);
+  const refusal = newCommandRefusal(proposal, access.catalogue, level);
+  if (refusal !== null) {
+    answer((reply) => reply.error(refusal));
+    return;
+  }
+  access.propose(proposal, client, (outcome) => {
+    answer((reply) => {
+      if (outcome.ok) write(reply, outcome.count);
+      else reply.error(outcome.errorText);
+    });
+  });
+}

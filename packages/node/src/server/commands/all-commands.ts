@@ -1,0 +1,89 @@
+/** Every command that Ferrite implements, by family. */
+import { acl } from "./acl/acl.ts";
+import { bitmapCommands } from "../../engine/commands/bitmap/index.ts";
+import { bloomCommands } from "../../engine/commands/bloom/index.ts";
+import { clusterCommands } from "./cluster/index.ts";
+import type { CommandSpec } from "../../engine/commands/command.ts";
+import { connectionCommands } from "./connection/index.ts";
+import { countMinCommands } from "../../engine/commands/count-min/commands.ts";
+import { cuckooCommands } from "../../engine/commands/cuckoo/index.ts";
+import { debug } from "./debug/debug.ts";
+import { dumpCommands } from "../../engine/commands/dump/index.ts";
+import { ferricstoreCommands } from "../../engine/commands/ferricstore/index.ts";
+import { ferriteCommands } from "./ferrite/index.ts";
+import { genericCommands } from "../../engine/commands/generic/index.ts";
+import { geoCommands } from "../../engine/commands/geo/index.ts";
+import { hashCommands } from "../../engine/commands/hash/index.ts";
+import { hyperLogLogCommands } from "../../engine/commands/hyperloglog/index.ts";
+import { commandCommand } from "./introspection/index.ts";
+import type { TableView } from "./introspection/table-view.ts";
+import { jsonCommands } from "../../engine/commands/json/index.ts";
+import { hotkeys } from "./hotkeys/hotkeys.ts";
+import { latency } from "./latency/latency.ts";
+import { listCommands } from "../../engine/commands/list/index.ts";
+import { module } from "./module/module.ts";
+import { pubsubCommands } from "./pubsub/index.ts";
+import { scriptingCommands } from "../../engine/commands/scripting/index.ts";
+import { searchCommands } from "../../search/commands/index.ts";
+import { serverCommands } from "./server/index.ts";
+import { setCommands } from "../../engine/commands/set/index.ts";
+import { slowlog } from "./slowlog/slowlog.ts";
+import { sortedSetCommands } from "../../engine/commands/sorted-set/index.ts";
+import { stringCommands } from "../../engine/commands/string/index.ts";
+import { streamCommands } from "../../engine/commands/stream/index.ts";
+import { tDigestCommands } from "../../engine/commands/t-digest/index.ts";
+import { topKCommands } from "../../engine/commands/top-k/commands.ts";
+import { transactionCommands } from "./transactions/commands.ts";
+import { vectorSetCommands } from "../../engine/commands/vector-set/index.ts";
+import { inOneShape } from "../../engine/commands/registry/one-shape.ts";
+import { CommandTable } from "../../engine/commands/registry/table.ts";
+import { functionCommand } from "./scripting/function.ts";
+import { script } from "./scripting/script.ts";
+
+const FAMILIES: readonly (readonly CommandSpec[])[] = [
+  [acl],
+  connectionCommands,
+  serverCommands,
+  [slowlog, hotkeys, latency, module, debug],
+  clusterCommands,
+  stringCommands,
+  bitmapCommands,
+  hyperLogLogCommands,
+  listCommands,
+  hashCommands,
+  setCommands,
+  sortedSetCommands,
+  geoCommands,
+  streamCommands,
+  bloomCommands,
+  cuckooCommands,
+  countMinCommands,
+  topKCommands,
+  tDigestCommands,
+  vectorSetCommands,
+  jsonCommands,
+  searchCommands,
+  genericCommands,
+  transactionCommands,
+  dumpCommands,
+  pubsubCommands,
+  scriptingCommands,
+  [script, functionCommand],
+  ferriteCommands,
+  ferricstoreCommands,
+];
+
+/** Builds the command table. COMMAND is created here because it describes the table that contains it. */
+export function createCommandTable(): CommandTable {
+  // COMMAND reads the table only when it runs, so the view may refer to the table before it exists.
+  const view: TableView = {
+    get commands() {
+      return table.commands;
+    },
+    byName: (name) => table.byName(name),
+    resolve: (argv) => table.resolve(argv),
+  };
+  const commands = [...FAMILIES.flat(), commandCommand(view)];
+  const table: CommandTable = new CommandTable(commands.map(inOneShape));
+  return table;
+}

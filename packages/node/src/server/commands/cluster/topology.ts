@@ -1,0 +1,105 @@
+/** The nodes and slots as the CLUSTER commands list them. An unsharded cluster is one shard that owns every slot. */
+import { announcedMembers } from "../../../engine/membership/regions.ts";
+import type { SlotOwnership, ShardRecord } from "../../../engine/shards/shard-state.ts";
+import { ALL_SLOTS, SLOT_COUNT, type SlotRanges } from "../../../engine/shards/slots.ts";
+import type { EdgeContext } from "../edge-command.ts";
+import { UNWATCHED, type MemberLiveness } from "../../../engine/commands/views/liveness-view.ts";
+import type { ServerView } from "../server-view.ts";
+import { addressFor } from "../../../engine/commands/views/shards-view.ts";
+
+export interface ListedNode {
+  readonly id: string;
+  /** The address for the requesting client: the TLS address if that client uses TLS. */
+  readonly address: string;
+  readonly clientAddress: string;
+  readonly tlsAddress: string | null;
+  readonly isSelf: boolean;
+  readonly isConnected: boolean;
+  readonly liveness: MemberLiveness;
+  readonly offset: number;
+  /** Empty if the node has no `availability-zone`. */
+  readonly zone: string;
+}
+
+export interface ListedShard {
+  /** The Raft term. For this node's shard it also rises when the slots change, which makes a cluster-wide scan restart. */
+  readonly epoch: number;
+  readonly slots: SlotRanges;
+  /** In a sharded cluster a member stands in for a missing leader, because clients do not start unless every slot has a master. */
+  readonly masterId: string | null;
+  readonly isInContact: boolean;
+  readonly nodes: readonly ListedNode[];
+}
+
+/** A record is replaced whenever it changes, so this cache cannot go stale. */
+const slotsByRecord = new WeakMap<ShardRecord, ReadonlyMap<number, SlotRanges>>();
+
+export function listShards({ server, client }: EdgeContext): readonly ListedShard[] {
+  const { replica, shards } = server;
+  const { record } = shards.slots;
+  if (record === null) return [unsharded(server, client.tls !== null)];
+  const slots = slotsByShard(shards.slots, record);
+  return record.map.shards.flatMap(({ id }): ListedShard[] => {
+    const { term, isInContact, nodes } = shards.statusOf(id);
+    if (nodes.length === 0) return [];
+    const listed = nodes.map((node): ListedNode => {
+      const health = node.isUp ? "alive" : isInContact ? "failed" : "suspected";
+      return {
+        id: node.id,
+        address: addressFor(node, client.tls !== null),
+        clientAddress: node.clientAddress,
+        tlsAddress: node.tlsAddress,
+        isSelf: node.id === replica.nodeId,
+        isConnected: node.isUp,
+        liveness: id === record.id ? replica.liveness.of(node.id) : { ...UNWATCHED, health },
+        offset: node.appliedIndex,
+        zone: node.location?.zone ?? "",
+      };
+    });
+    const masterId = nodes[0].id;
+    const epoch = id === record.id ? term + (record.epoch ?? 0) : term;
+    return [{ epoch, slots: slots.get(id) ?? [], masterId, isInContact, nodes: listed }];
+  });
+}
+
+/** Returns null if the member has no TLS port, or if its client address is that port. */
+export function memberTlsAddress(server: ServerView, memberId: string): string | null {
+  if (!server.hasPlaintextPort) return null;
+  return server.replica.membership.all().find(({ id }) => id === memberId)?.tlsAddress ?? null;
+}
+
+function unsharded(server: ServerView, isTls: boolean): ListedShard {
+  const { replica } = server;
+  const nodes = announcedMembers(replica.members()).map(
+    ({ id, clientAddress, isSelf, connected, matchIndex, location }): ListedNode => {
+      const tlsAddress = memberTlsAddress(server, id);
+      return {
+        id,
+        address: addressFor({ clientAddress, tlsAddress }, isTls),
+        clientAddress,
+        tlsAddress,
+        isSelf,
+        isConnected: connected,
+        liveness: replica.liveness.of(id),
+        offset: matchIndex ?? replica.commitIndex(),
+        zone: location?.zone ?? "",
+      };
+    },
+  );
+  const masterId = replica.leaderId();
+  return { epoch: replica.term(), slots: ALL_SLOTS, masterId, isInContact: true, nodes };
+}
+
+function slotsByShard(slots: SlotOwnership, record: ShardRecord): ReadonlyMap<number, SlotRanges> {
+  const known = slotsByRecord.get(record);
+  if (known !== undefined) return known;
+  const byShard = new Map<number, [number, number][]>();
+  for (let first = 0, last = 0; first < SLOT_COUNT; first = ++last) {
+    const owner = slots.ownerOf(first);
+    while (last + 1 < SLOT_COUNT && slots.ownerOf(last + 1) === owner) last++;
+    if (!byShard.has(owner)) byShard.set(owner, []);
+    byShard.get(owner)!.push([first, last]);
+  }
+  slotsByRecord.set(record, byShard);
+  return byShard;
+}

@@ -1,0 +1,185 @@
+/** The CLIENT subcommands that name and describe connections. */
+import { LEVEL_0_2 } from "../../../engine/feature-level.ts";
+import { parseInteger } from "../../../engine/commands/arguments/integer.ts";
+import { arg, multiple, oneOf, optional, word } from "../../../engine/commands/builders.ts";
+import { edge, type EdgeContext } from "../edge-command.ts";
+import type { EdgeCommand } from "../../../engine/commands/command.ts";
+import { quotedArgument, syntaxErrorText } from "../../../engine/commands/registry/refusal.ts";
+import type { ClientView } from "../../../engine/commands/views/client-view.ts";
+import { clientLine } from "../../../engine/commands/views/client-line.ts";
+import { clientTypeOf, readClientType, unknownClientType } from "./client-type.ts";
+
+/** CLIENT ID */
+export const clientId: EdgeCommand = edge("client|id", "connection", {
+  summary: "Returns the ID of the connection",
+  complexity: "O(1)",
+  since: "5.0.0",
+  arity: 2,
+  flags: ["noscript", "loading", "stale"],
+  run: ({ reply, client }) => reply.integer(client.id),
+});
+
+/** CLIENT GETNAME */
+export const clientGetname: EdgeCommand = edge("client|getname", "connection", {
+  summary: "Returns the name of this connection",
+  complexity: "O(1)",
+  since: "2.6.9",
+  arity: 2,
+  flags: ["noscript", "loading", "stale"],
+  run: ({ reply, client }) => {
+    if (client.name === "") reply.nullBulk();
+    else reply.bulkText(client.name);
+  },
+});
+
+/** CLIENT SETNAME connection-name: an empty name clears it. */
+export const clientSetname: EdgeCommand = edge("client|setname", "connection", {
+  summary: "Sets the name of the connection",
+  complexity: "O(1)",
+  since: "2.6.9",
+  arity: 3,
+  tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
+  flags: ["noscript", "loading", "stale"],
+  arguments: [arg("connection-name", "string")],
+  run: ({ argv, reply, client }) => {
+    const name = argv.latin1(2);
+    if (!isPrintable(name)) {
+      reply.error(INVALID_CLIENT_NAME);
+      return;
+    }
+    client.name = name;
+    reply.ok();
+  },
+});
+
+/** CLIENT SETINFO LIB-NAME libname | LIB-VER libver: from Redis 7.2, as current client libraries send it. */
+export const clientSetinfo: EdgeCommand = edge("client|setinfo", "connection", {
+  summary: "Sets the name or version of the client library",
+  complexity: "O(1)",
+  since: "7.2.0",
+  arity: 4,
+  flags: ["noscript", "loading", "stale"],
+  arguments: [
+    oneOf("attr", arg("libname", "string", "LIB-NAME"), arg("libver", "string", "LIB-VER")),
+  ],
+  tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
+  run({ argv, reply, client }) {
+    const isName = argv.isWord(2, "LIB-NAME");
+    if (!isName && !argv.isWord(2, "LIB-VER")) {
+      reply.error(`ERR Unrecognized option '${quotedArgument(argv, 2)}'`);
+      return;
+    }
+    const value = argv.latin1(3);
+    if (!isPrintable(value)) {
+      const attribute = argv.latin1(2);
+      reply.error(`ERR ${attribute} cannot contain spaces, newlines or special characters.`);
+      return;
+    }
+    if (isName) client.libraryName = value;
+    else client.libraryVersion = value;
+    reply.ok();
+  },
+});
+
+/** CLIENT CAPA capability [capability ...], from Valkey */
+export const clientCapa: EdgeCommand = edge("client|capa", "connection", {
+  summary: "Declares capabilities of the client, as in Valkey",
+  complexity: "O(1)",
+  since: "8.0.0",
+  arity: -3,
+  needsLevel: LEVEL_0_2,
+  flags: ["noscript", "loading", "stale", "allow_busy"],
+  differs: "has no effect, because every node accepts writes and none redirects",
+  arguments: [multiple(arg("capability", "string"))],
+  run: ({ reply }) => reply.ok(),
+});
+
+/** CLIENT INFO */
+export const clientInfo: EdgeCommand = edge("client|info", "connection", {
+  summary: "Returns information about this connection",
+  complexity: "O(1)",
+  since: "6.2.0",
+  arity: 2,
+  flags: ["noscript", "loading", "stale"],
+  tips: ["nondeterministic_output"],
+  run: ({ reply, client, server }) =>
+    reply.verbatim("txt", Buffer.from(`${clientLine(client, server.nowMs())}\n`, "latin1")),
+});
+
+/** CLIENT LIST [TYPE type | ID id [id ...]] */
+export const clientList: EdgeCommand = edge("client|list", "connection", {
+  summary: "Returns information about all connections",
+  complexity: "O(N) where N is the number of connections",
+  since: "2.4.0",
+  arity: -2,
+  flags: ["admin", "noscript", "loading", "stale"],
+  arguments: [
+    {
+      ...optional(
+        oneOf("client-type", word("NORMAL"), word("MASTER"), word("REPLICA"), word("PUBSUB")),
+      ),
+      token: "TYPE",
+      since: "5.0.0",
+    },
+    {
+      ...optional(multiple(arg("client-id", "integer"))),
+      token: "ID",
+      since: "6.2.0",
+    },
+  ],
+  history: [
+    ["2.8.12", "Added the `id` field."],
+    ["5.0.0", "Added the `TYPE` filter."],
+    ["6.0.0", "Added the `user` field."],
+    ["6.2.0", "Added the `argv-mem`, `tot-mem`, `laddr` and `redir`, and the filter `ID` fields."],
+    ["7.0.0", "Added the `resp`, `multi-mem`, `rbs` and `rbp` fields."],
+    ["7.0.3", "Added the `ssub` field."],
+    ["7.2.0", "Added the `lib-name` and `lib-ver` fields."],
+    ["7.4.0", "Added the `watch` field."],
+    ["8.0.0", "Added the `io-thread` field."],
+  ],
+  tips: ["nondeterministic_output"],
+  run(context) {
+    const chosen = chooseClients(context);
+    if (typeof chosen === "string") {
+      context.reply.error(chosen);
+      return;
+    }
+    const nowMs = context.server.nowMs();
+    let text = "";
+    for (const client of chosen) text += `${clientLine(client, nowMs)}\n`;
+    context.reply.verbatim("txt", Buffer.from(text, "latin1"));
+  },
+});
+
+/** Returns the matching clients, or an error text. */
+function chooseClients({ argv, server }: EdgeContext): Iterable<ClientView> | string {
+  if (argv.count === 2) return server.clients();
+  if (argv.count === 4 && argv.isWord(2, "TYPE")) {
+    const type = readClientType(argv, 3);
+    if (type === null) return unknownClientType(argv, 3);
+    return [...server.clients()].filter((client) => clientTypeOf(client) === type);
+  }
+  if (argv.count > 3 && argv.isWord(2, "ID")) {
+    const found: ClientView[] = [];
+    for (let index = 3; index < argv.count; index++) {
+      const id = parseInteger(argv.buffer, argv.starts[index], argv.ends[index]);
+      if (id === null) return "ERR Invalid client ID";
+      const client = server.clientById(Number(id));
+      if (client !== undefined) found.push(client);
+    }
+    return found;
+  }
+  return syntaxErrorText(argv, "CLIENT LIST");
+}
+
+export const INVALID_CLIENT_NAME =
+  "ERR Client names cannot contain spaces, newlines or special characters.";
+
+/**
+ * Whether latin1 text is printable ASCII without spaces. Other client or library names would break the lines of CLIENT
+ * LIST.
+ */
+export function isPrintable(text: string): boolean {
+  return /^[!-~]*$/.test(text);
+}

@@ -1,0 +1,113 @@
+/** The CLIENT subcommands that pause and release other clients. */
+import { parseInt64, parseInteger } from "../../../engine/commands/arguments/integer.ts";
+import { arg, oneOf, optional, word } from "../../../engine/commands/builders.ts";
+import { edge, type EdgeContext, type LaterContext } from "../edge-command.ts";
+import type { EdgeCommand } from "../../../engine/commands/command.ts";
+import { NOT_AN_INTEGER } from "../../../engine/commands/error-texts.ts";
+import { subcommandSyntaxText } from "../../../engine/commands/registry/refusal.ts";
+
+/** CLIENT PAUSE timeout [WRITE | ALL] */
+export const clientPause: EdgeCommand = edge("client|pause", "connection", {
+  summary: "Suspends command processing on all nodes for a given time",
+  differs: "`CLIENT UNPAUSE` is served during the pause",
+  complexity: "O(1)",
+  since: "3.0.0",
+  arity: -3,
+  flags: ["admin", "noscript", "loading", "stale"],
+  arguments: [
+    arg("timeout", "integer"),
+    { ...optional(oneOf("mode", word("WRITE"), word("ALL"))), since: "6.2.0" },
+  ],
+  history: [["6.2.0", "Added the `WRITE` mode."]],
+  run(context) {
+    const { argv, reply, server } = context;
+    if (argv.count > 4) return reply.error(subcommandSyntaxText(argv, "CLIENT"));
+    const isForWrites = argv.count === 4 && argv.isWord(3, "WRITE");
+    if (argv.count === 4 && !isForWrites && !argv.isWord(3, "ALL")) {
+      return reply.error("ERR CLIENT PAUSE mode must be WRITE or ALL");
+    }
+    const milliseconds = parseInt64(argv.buffer, argv.starts[2], argv.ends[2]);
+    if (milliseconds === null) return reply.error("ERR timeout is not an integer or out of range");
+    if (milliseconds < 0n) return reply.error("ERR timeout is negative");
+    const held = isForWrites ? "writes" : "all";
+    server.pause.begin(held, Number(milliseconds));
+    return server.otherNodes.pause(held, Number(milliseconds), okWhenDone(context));
+  },
+});
+
+/** Returns a function that replies OK. A transaction cannot wait, so it gets the reply at once. */
+function okWhenDone(context: EdgeContext): () => void {
+  if (context.answersNow) {
+    context.reply.ok();
+    return () => undefined;
+  }
+  const answer = context.answerLater();
+  return () => answer((reply) => reply.ok());
+}
+
+/** CLIENT UNPAUSE */
+export const clientUnpause: EdgeCommand = edge("client|unpause", "connection", {
+  summary: "Resumes command processing on all nodes",
+  complexity: "O(N) where N is the number of paused connections",
+  since: "6.2.0",
+  arity: 2,
+  flags: ["admin", "noscript", "loading", "stale"],
+  run: (context) => {
+    context.server.pause.end();
+    context.server.otherNodes.unpause(okWhenDone(context));
+  },
+});
+
+/** CLIENT UNBLOCK client-id [TIMEOUT | ERROR] */
+export const clientUnblock: EdgeCommand = edge("client|unblock", "connection", {
+  answersLater: false,
+  summary: "Unblocks a client that is waiting in a blocking command",
+  complexity: "O(1)",
+  since: "5.0.0",
+  arity: -3,
+  flags: ["admin", "noscript", "loading", "stale"],
+  arguments: [
+    arg("client-id", "integer"),
+    optional(oneOf("unblock-type", word("TIMEOUT"), word("ERROR"))),
+  ],
+  run: runUnblock,
+});
+
+function runUnblock(context: LaterContext): void {
+  const { argv, reply, server } = context;
+  if (argv.count > 4) return reply.error(subcommandSyntaxText(argv, "CLIENT"));
+  const isError = argv.count > 3 && argv.isWord(3, "ERROR");
+  if (argv.count > 3 && !isError && !argv.isWord(3, "TIMEOUT")) {
+    reply.error("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
+    return;
+  }
+  const id = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
+  if (id === null) {
+    reply.error(NOT_AN_INTEGER);
+    return;
+  }
+  const client = server.clientById(Number(id));
+  if (client === undefined) {
+    reply.integer(0);
+    return;
+  }
+  const how = isError ? "error" : "timeout";
+  if (context.answersNow) {
+    reply.integer(client.isBlocked ? 1 : 0);
+    return client.unblock(how, () => undefined);
+  }
+  const state = { isAnswered: false, isGone: false };
+  let waiting: { resume(): void } | null = null;
+  // Whether the blocked client was served first is known only once the cancellation is committed.
+  client.unblock(how, (hasEnded) => {
+    state.isAnswered = true;
+    if (state.isGone) return;
+    reply.integer(hasEnded ? 1 : 0);
+    waiting?.resume();
+  });
+  if (!state.isAnswered) {
+    waiting = context.defer(() => {
+      state.isGone = true;
+    });
+  }
+}

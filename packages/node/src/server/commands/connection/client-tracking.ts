@@ -1,0 +1,223 @@
+/** The CLIENT subcommands of client-side caching. */
+import type { Argv } from "../../../engine/resp/argv.ts";
+import { parseInt64 } from "../../../engine/commands/arguments/integer.ts";
+import { arg, oneOf, optional, word } from "../../../engine/commands/builders.ts";
+import { edge, type EdgeContext } from "../edge-command.ts";
+import type { EdgeCommand } from "../../../engine/commands/command.ts";
+import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../../engine/commands/error-texts.ts";
+import { NameSet } from "../../../engine/commands/registry/name-map.ts";
+import type {
+  ClientTracking,
+  TrackingMode,
+} from "../../../engine/commands/views/client-tracking.ts";
+import type { ClientView } from "../../../engine/commands/views/client-view.ts";
+
+/** CLIENT TRACKING ON|OFF [REDIRECT id] [PREFIX prefix ...] [BCAST] [OPTIN] [OPTOUT] [NOLOOP] */
+export const clientTracking: EdgeCommand = edge("client|tracking", "connection", {
+  summary: "Controls invalidation messages for client-side caching",
+  differs:
+    "rejects all overlapping prefixes; Redis registers some of them despite returning an " +
+    "error",
+  complexity: "O(1), and O(N) in the prefixes",
+  since: "6.0.0",
+  arity: -3,
+  flags: ["noscript", "loading", "stale"],
+  arguments: [
+    oneOf("status", word("ON"), word("OFF")),
+    optional(arg("client-id", "integer", "REDIRECT")),
+    { ...arg("prefix", "string", "PREFIX"), flags: ["optional", "multiple", "multiple_token"] },
+    optional(word("BCAST")),
+    optional(word("OPTIN")),
+    optional(word("OPTOUT")),
+    optional(word("NOLOOP")),
+  ],
+  run(context) {
+    const { argv, reply, client, server } = context;
+    const asked = readOptions(context);
+    if (typeof asked === "string") return reply.error(asked);
+    if (argv.isWord(2, "ON")) {
+      const problem = problemOf(asked, client);
+      if (problem !== null) return reply.error(problem);
+      server.tracking.begin(client, asked.mode, asked.prefixes);
+    } else if (argv.isWord(2, "OFF")) {
+      server.tracking.end(client);
+    } else {
+      return reply.error(SYNTAX_ERROR);
+    }
+    reply.ok();
+  },
+});
+
+interface Asked {
+  readonly mode: TrackingMode;
+  readonly prefixes: readonly string[];
+}
+
+/** Parses the options after ON or OFF, or returns an error text. */
+function readOptions({ argv, server }: EdgeContext): Asked | string {
+  const flags = new Set<string>();
+  const prefixes: string[] = [];
+  let redirectsTo = 0;
+  for (let index = 3; index < argv.count; index++) {
+    const hasValue = index + 1 < argv.count;
+    if (hasValue && argv.isWord(index, "REDIRECT")) {
+      if (redirectsTo !== 0) return "ERR A client can only redirect to a single other client";
+      index++;
+      const id = parseInt64(argv.buffer, argv.starts[index], argv.ends[index]);
+      if (id === null) return NOT_AN_INTEGER;
+      redirectsTo = Number(id);
+      if (server.clientById(redirectsTo) === undefined) {
+        return "ERR The client ID you want redirect to does not exist";
+      }
+    } else if (hasValue && argv.isWord(index, "PREFIX")) {
+      prefixes.push(argv.latin1(++index));
+    } else {
+      const flag = flagAt(argv, index);
+      if (flag === undefined) return SYNTAX_ERROR;
+      flags.add(flag);
+    }
+  }
+  const mode = {
+    isBroadcast: flags.has("BCAST"),
+    isOptIn: flags.has("OPTIN"),
+    isOptOut: flags.has("OPTOUT"),
+    isNoLoop: flags.has("NOLOOP"),
+    redirectsTo,
+  };
+  return { mode, prefixes };
+}
+
+function flagAt(argv: Argv, index: number): string | undefined {
+  return ["BCAST", "OPTIN", "OPTOUT", "NOLOOP"].find((word) => argv.isWord(index, word));
+}
+
+/**
+ * Returns an error if the options conflict with each other or with the client's current mode. The checks are in the
+ * order of Redis.
+ */
+function problemOf({ mode, prefixes }: Asked, { tracking }: ClientView): string | null {
+  const { isBroadcast, isOptIn, isOptOut } = mode;
+  if (!isBroadcast && prefixes.length > 0) {
+    return "ERR PREFIX option requires BCAST mode to be enabled";
+  }
+  if (tracking !== null && tracking.isBroadcast !== isBroadcast)
+    return cantSwitch("BCAST mode on/off");
+  if (isBroadcast && (isOptIn || isOptOut)) {
+    return "ERR OPTIN and OPTOUT are not compatible with BCAST";
+  }
+  if (isOptIn && isOptOut) return "ERR You can't specify both OPTIN mode and OPTOUT mode";
+  if ((isOptIn && tracking?.isOptOut === true) || (isOptOut && tracking?.isOptIn === true)) {
+    return cantSwitch("OPTIN/OPTOUT mode");
+  }
+  return overlapOf(prefixes, tracking?.prefixes ?? []);
+}
+
+function cantSwitch(what: string): string {
+  return (
+    `ERR You can't switch ${what} before disabling tracking for this client, and then re-enabling it ` +
+    "with a different mode."
+  );
+}
+
+/** Prefixes must not overlap, or a key would be invalidated twice. */
+function overlapOf(prefixes: readonly string[], existing: readonly string[]): string | null {
+  const overlapping = overlappingOf([...existing, ...prefixes]);
+  const index = prefixes.findIndex((prefix) => overlapping.has(prefix));
+  if (index < 0) return null;
+  const prefix = prefixes[index];
+  const old = existing.find((other) => overlaps(prefix, other));
+  if (old !== undefined) return overlapText(prefix, `an existing prefix '${old}'`);
+  const next = prefixes.slice(index + 1).find((other) => overlaps(prefix, other))!;
+  return overlapText(prefix, `another provided prefix '${next}'`);
+}
+
+/** After sorting, all strings that begin with a prefix directly follow it. */
+function overlappingOf(prefixes: readonly string[]): NameSet {
+  const found = new NameSet();
+  let stem: string | null = null;
+  for (const prefix of prefixes.toSorted()) {
+    if (stem !== null && prefix.startsWith(stem)) found.add(stem).add(prefix);
+    else stem = prefix;
+  }
+  return found;
+}
+
+function overlaps(one: string, other: string): boolean {
+  return one.startsWith(other) || other.startsWith(one);
+}
+
+function overlapText(prefix: string, other: string): string {
+  return `ERR Prefix '${prefix}' overlaps with ${other}. Prefixes for a single client must not overlap.`;
+}
+
+/** CLIENT TRACKINGINFO */
+export const clientTrackinginfo: EdgeCommand = edge("client|trackinginfo", "connection", {
+  summary: "Returns the client-side caching settings of the connection",
+  complexity: "O(1)",
+  since: "6.2.0",
+  arity: 2,
+  flags: ["noscript", "loading", "stale"],
+  run: ({ reply, client: { tracking } }) => {
+    const flags = tracking === null ? ["off"] : flagsOf(tracking);
+    const prefixes = tracking?.prefixes ?? [];
+    reply.map(3);
+    reply.bulkText("flags");
+    reply.set(flags.length);
+    for (const flag of flags) reply.bulkText(flag);
+    reply.bulkText("redirect");
+    reply.integer(tracking?.redirectsTo ?? -1);
+    reply.bulkText("prefixes");
+    reply.array(prefixes.length);
+    for (const prefix of prefixes) reply.bulk(Buffer.from(prefix, "latin1"));
+  },
+});
+
+function flagsOf(tracking: ClientTracking): readonly string[] {
+  const { isCachingGiven, isOptIn, isOptOut } = tracking;
+  const flags: readonly (readonly [string, boolean])[] = [
+    ["on", true],
+    ["bcast", tracking.isBroadcast],
+    ["optin", isOptIn],
+    ["caching-yes", isOptIn && isCachingGiven],
+    ["optout", isOptOut],
+    ["caching-no", isOptOut && isCachingGiven],
+    ["noloop", tracking.isNoLoop],
+    ["broken_redirect", tracking.isRedirectBroken],
+  ];
+  return flags.filter(([, isSet]) => isSet).map(([flag]) => flag);
+}
+
+const NOT_TRACKING =
+  "ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode enabled";
+
+/** CLIENT CACHING YES|NO */
+export const clientCaching: EdgeCommand = edge("client|caching", "connection", {
+  summary: "Sets whether the keys that the next command reads are tracked",
+  complexity: "O(1)",
+  since: "6.0.0",
+  arity: 3,
+  flags: ["noscript", "loading", "stale"],
+  arguments: [oneOf("mode", word("YES"), word("NO"))],
+  run: ({ argv, reply, client: { tracking } }) => {
+    if (tracking === null) return reply.error(NOT_TRACKING);
+    const isYes = argv.isWord(2, "YES");
+    if (!isYes && !argv.isWord(2, "NO")) return reply.error(SYNTAX_ERROR);
+    if (isYes ? !tracking.isOptIn : !tracking.isOptOut) {
+      const [word, mode] = isYes ? ["YES", "OPTIN"] : ["NO", "OPTOUT"];
+      const text = `ERR CLIENT CACHING ${word} is only valid when tracking is enabled in ${mode} mode.`;
+      return reply.error(text);
+    }
+    tracking.isCachingGiven = true;
+    reply.ok();
+  },
+});
+
+/** CLIENT GETREDIR */
+export const clientGetredir: EdgeCommand = edge("client|getredir", "connection", {
+  summary: "Returns the ID of the client that receives this connection's invalidation messages",
+  complexity: "O(1)",
+  since: "6.0.0",
+  arity: 2,
+  flags: ["noscript", "loading", "stale"],
+  run: ({ reply, client }) => reply.integer(client.tracking?.redirectsTo ?? -1),
+});

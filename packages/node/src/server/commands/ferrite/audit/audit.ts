@@ -1,0 +1,182 @@
+/** FERRITE.AUDIT and its subcommands. */
+import type { Reply } from "../../../../engine/resp/reply.ts";
+import { arg, container, optional } from "../../../../engine/commands/builders.ts";
+import { edge } from "../../edge-command.ts";
+import type { ContainerCommand, EdgeCommand } from "../../../../engine/commands/command.ts";
+import { SYNTAX_ERROR } from "../../../../engine/commands/error-texts.ts";
+import { replyHelp } from "../../../../engine/commands/registry/help.ts";
+import type { SinkStatus } from "../../../../engine/commands/views/audit-log-view.ts";
+import { staysBlocked } from "../../../../engine/commands/views/client-view.ts";
+import { replyFacts, type Fact } from "../facts-reply.ts";
+import { COUNT_DEFAULT, COUNT_RANGE, readCount, replyPage, SEQUENCE_RANGE } from "./audit-page.ts";
+
+/** FERRITE.AUDIT STATUS */
+const auditStatus: EdgeCommand = edge("ferrite.audit|status", "ferrite", {
+  summary: "Returns the status of this node's audit log and the anchors of all nodes",
+  complexity: "O(N) where N is the number of nodes",
+  since: "0.1.0",
+  arity: 2,
+  flags: ["admin", "noscript", "loading", "stale"],
+  tips: ["nondeterministic_output"],
+  run({ reply, server }) {
+    const status = server.audit.log?.status();
+    if (status === undefined) return reply.error("ERR the audit log is disabled on this node");
+    const facts: readonly Fact[] = [
+      ["enabled", Number(status.enabled)],
+      ["node_id", server.replica.nodeId],
+      ["chain", status.chain],
+      ["sequence", status.head.sequence],
+      ["head", status.head.hash],
+      ["anchored_sequence", status.anchored?.sequence ?? null],
+      ["anchored_head", status.anchored?.hash ?? null],
+      ["records", status.records],
+      ["dropped", status.dropped],
+      ["repeated", status.repeated],
+      ["refusal", status.refusal],
+    ];
+    replyFacts(reply, facts, 2);
+    reply.bulkText("anchors");
+    reply.array(status.anchors.length);
+    for (const [nodeId, { sequence, hash }] of status.anchors) {
+      replyFacts(reply, [
+        ["node_id", nodeId],
+        ["sequence", sequence],
+        ["head", hash],
+      ]);
+    }
+    reply.bulkText("sinks");
+    reply.array(status.sinks.length);
+    for (const sink of status.sinks) replySink(reply, sink);
+  },
+});
+
+function replySink(reply: Reply, sink: SinkStatus): void {
+  const facts: readonly Fact[] = [
+    ["name", sink.name],
+    ["delivered", sink.delivered],
+    ["failures", sink.failures],
+    ["dropped", sink.dropped],
+    ["queued_records", sink.queuedRecords],
+    ["queued_bytes", sink.queuedBytes],
+    ["failure", sink.failure],
+  ];
+  replyFacts(reply, facts);
+}
+
+/** FERRITE.AUDIT RECENT count: newest first. */
+const auditRecent: EdgeCommand = edge("ferrite.audit|recent", "ferrite", {
+  answersLater: true,
+  summary: "Returns the most recent audit records",
+  complexity: "O(N) where N is the number of records returned",
+  since: "0.1.0",
+  arity: 3,
+  flags: ["admin", "noscript", "loading", "stale"],
+  arguments: [arg("count", "integer")],
+  tips: ["nondeterministic_output"],
+  run(context) {
+    const count = readCount(context, 2, COUNT_RANGE);
+    if (count === null) return;
+    replyPage(context, (log, done) => {
+      let isWanted = true;
+      log.newest(count, (page) => {
+        if (isWanted) done(page);
+      });
+      return () => {
+        isWanted = false;
+      };
+    });
+  },
+});
+
+/** FERRITE.AUDIT SINCE sequence [COUNT count]: oldest first. */
+const auditSince: EdgeCommand = edge("ferrite.audit|since", "ferrite", {
+  answersLater: true,
+  summary: "Returns the audit records after a sequence number",
+  complexity: "O(N) where N is the number of records returned",
+  since: "0.1.0",
+  arity: -3,
+  flags: ["admin", "noscript", "loading", "stale"],
+  arguments: [arg("sequence", "integer"), optional(arg("count", "integer", "COUNT"))],
+  tips: ["nondeterministic_output"],
+  run(context) {
+    const { argv, reply } = context;
+    const hasCount = argv.count === 5 && argv.isWord(3, "COUNT");
+    if (argv.count !== 3 && !hasCount) return reply.error(SYNTAX_ERROR);
+    const after = readCount(context, 2, SEQUENCE_RANGE);
+    if (after === null) return undefined;
+    const count = hasCount ? readCount(context, 4, COUNT_RANGE) : COUNT_DEFAULT;
+    if (count === null) return undefined;
+    return replyPage(context, (log, done) => {
+      let isWanted = true;
+      log.since(after, count, (page) => {
+        if (isWanted) done(page);
+      });
+      return () => {
+        isWanted = false;
+      };
+    });
+  },
+});
+
+const TIMEOUT_MS_DEFAULT = 30_000;
+const TIMEOUT_RANGE = { min: 1, max: 300_000 } as const;
+
+/**
+ * FERRITE.AUDIT FOLLOW sequence [timeout-ms]: like SINCE, but waits until there is a record. The client repeats it
+ * with the sequence of the last record it received, so a broken connection loses no record.
+ */
+const auditFollow: EdgeCommand = edge("ferrite.audit|follow", "ferrite", {
+  answersLater: true,
+  summary: "Blocks until there are audit records after a sequence number",
+  complexity: "O(N) where N is the number of records returned",
+  since: "0.1.0",
+  arity: -3,
+  flags: ["admin", "noscript", "blocking", "loading", "stale"],
+  arguments: [arg("sequence", "integer"), optional(arg("timeout-ms", "integer"))],
+  tips: ["nondeterministic_output"],
+  run(context) {
+    const { argv, reply } = context;
+    if (argv.count > 4)
+      return reply.error("ERR wrong number of arguments for 'ferrite.audit|follow' command");
+    const after = readCount(context, 2, SEQUENCE_RANGE);
+    if (after === null) return undefined;
+    const timeoutMs = argv.count === 4 ? readCount(context, 3, TIMEOUT_RANGE) : TIMEOUT_MS_DEFAULT;
+    if (timeoutMs === null) return undefined;
+    return replyPage(
+      context,
+      (log, done) => log.follow({ after, count: COUNT_DEFAULT, timeoutMs }, done),
+      staysBlocked,
+    );
+  },
+});
+
+const LINES: readonly string[] = [
+  "RECENT <count>",
+  "    Return the newest records, newest first.",
+  "SINCE <sequence> [COUNT <count>]",
+  "    Return the records above <sequence>, oldest first, at most 1000.",
+  "FOLLOW <sequence> [<timeout-ms>]",
+  "    Like SINCE, but block until there is a record. Return an empty reply on timeout.",
+  "STATUS",
+  "    Return the head of the hash chain, its anchors, and the status of files and receivers.",
+];
+
+/** FERRITE.AUDIT HELP */
+const auditHelp: EdgeCommand = edge("ferrite.audit|help", "ferrite", {
+  summary: "Returns help text for the subcommands",
+  complexity: "O(1)",
+  since: "0.1.0",
+  arity: 2,
+  flags: ["loading", "stale"],
+  run: (context) => replyHelp(context, "FERRITE.AUDIT", LINES),
+});
+
+/** FERRITE.AUDIT */
+export const ferriteAudit: ContainerCommand = container("ferrite.audit", "ferrite", {
+  summary: "A container for commands that read the audit log of this node",
+  complexity: "Depends on the subcommand",
+  since: "0.1.0",
+  arity: -2,
+  categories: ["admin", "dangerous"],
+  subcommands: [auditFollow, auditHelp, auditRecent, auditSince, auditStatus],
+});

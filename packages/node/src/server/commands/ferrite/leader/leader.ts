@@ -1,0 +1,160 @@
+/** FERRITE.LEADER and its subcommands. */
+import type { Reply } from "../../../../engine/resp/reply.ts";
+import { answerLater } from "../../acl/answer-later.ts";
+import { arg, optional } from "../../../../engine/commands/builders.ts";
+import { edge, type EdgeContext, type LaterContext } from "../../edge-command.ts";
+import type {
+  CommandFacts,
+  ContainerCommand,
+  EdgeCommand,
+} from "../../../../engine/commands/command.ts";
+import { replyHelp } from "../../../../engine/commands/registry/help.ts";
+import type { LeadershipOutcome } from "../../../../engine/commands/views/leadership-control.ts";
+import { replyFacts } from "../facts-reply.ts";
+
+const ERRORS: Readonly<Record<Exclude<LeadershipOutcome, "accepted">, string>> = {
+  notLeader: "CLUSTERDOWN no leader responded; leadership is unchanged",
+  timeout: "CLUSTERDOWN no leader responded; leadership is unchanged",
+  nobody: "REFUSED no voter can take over: no eligible target is in contact with the leader",
+  underWay:
+    "REFUSED a leadership transfer is already in progress; cancel it with FERRITE.LEADER CANCEL",
+  nothing: "REFUSED no leadership transfer is in progress",
+  stays: "REFUSED the target node did not take over in time; the leader is unchanged",
+};
+
+function replyOutcome(reply: Reply, outcome: LeadershipOutcome): void {
+  if (outcome === "accepted") reply.ok();
+  else reply.error(ERRORS[outcome]);
+}
+
+/** How long the leader keeps trying, and the client waits. */
+const TIMEOUT_MS = 10_000;
+
+/** FERRITE.LEADER TRANSFER [name]: replies when another node is the leader. Meanwhile, writes wait instead of failing. */
+const leaderTransfer: EdgeCommand = edge("ferrite.leader|transfer", "ferrite", {
+  answersLater: true,
+  summary: "Transfers leadership to a member, or to the most up-to-date voter",
+  complexity: "O(N) where N is the number of members",
+  since: "0.1.0",
+  arity: -2,
+  flags: ["admin", "noscript", "stale"],
+  arguments: [optional(arg("name", "string"))],
+  run(context) {
+    const { argv, reply } = context;
+    if (argv.count > 3) return reply.error("ERR syntax error");
+    const target = argv.count === 3 ? memberNamed(context, argv.latin1(2)) : null;
+    if (target === undefined) return reply.error("ERR no member has this name");
+    if (target?.isLeader === true) return reply.ok();
+    runTransferTo(context, target?.id ?? null);
+  },
+});
+
+/** `target` is a node ID, or null for the most up-to-date voter. */
+export function runTransferTo(context: LaterContext, target: string | null): void {
+  const answer = answerLater(context);
+  context.server.replica.leadership.ask(
+    { kind: "transfer", target },
+    { until: "moved", timeoutMs: TIMEOUT_MS },
+    (outcome) => answer((later) => replyOutcome(later, outcome)),
+  );
+}
+
+function memberNamed(
+  { server }: LaterContext,
+  name: string,
+): { readonly id: string; readonly isLeader: boolean } | undefined {
+  return server.replica.members().find((member) => member.name === name);
+}
+
+/** FERRITE.LEADER STEPDOWN: the leader steps down at once, for any successor. Writes wait for the election. */
+const leaderStepdown: EdgeCommand = edge("ferrite.leader|stepdown", "ferrite", {
+  answersLater: true,
+  summary: "Makes the leader step down without waiting for a successor",
+  complexity: "O(1)",
+  since: "0.1.0",
+  arity: 2,
+  flags: ["admin", "noscript", "stale"],
+  run(context) {
+    const answer = answerLater(context);
+    const options = { until: "accepted", timeoutMs: TIMEOUT_MS } as const;
+    context.server.replica.leadership.ask({ kind: "stepDown" }, options, (outcome) =>
+      answer((later) => replyOutcome(later, outcome)),
+    );
+  },
+});
+
+/**
+ * FERRITE.LEADER CANCEL: the leader accepts writes again. A target that has already received TimeoutNow may still take
+ * over.
+ */
+const leaderCancel: EdgeCommand = edge("ferrite.leader|cancel", "ferrite", {
+  answersLater: true,
+  summary: "Cancels a leadership transfer",
+  complexity: "O(1)",
+  since: "0.1.0",
+  arity: 2,
+  flags: ["admin", "noscript", "stale"],
+  run(context) {
+    const answer = answerLater(context);
+    const options = { until: "accepted", timeoutMs: TIMEOUT_MS } as const;
+    context.server.replica.leadership.ask({ kind: "cancel" }, options, (outcome) =>
+      answer((later) => replyOutcome(later, outcome)),
+    );
+  },
+});
+
+const LINES: readonly string[] = [
+  "(no subcommand)",
+  "    Return the current leader as known to this node.",
+  "CANCEL",
+  "    Cancel a leadership transfer.",
+  "STEPDOWN",
+  "    Make the leader step down without waiting for a successor.",
+  "TRANSFER [<name>]",
+  "    Transfer leadership to a member, or to the most up-to-date voter. Writes pause during " +
+    "the transfer.",
+];
+
+/** FERRITE.LEADER HELP */
+const leaderHelp: EdgeCommand = edge("ferrite.leader|help", "ferrite", {
+  summary: "Returns help text for the subcommands",
+  complexity: "O(1)",
+  since: "0.1.0",
+  arity: 2,
+  flags: ["loading", "stale"],
+  run: (context) => replyHelp(context, "FERRITE.LEADER", LINES),
+});
+
+const FACTS: CommandFacts = {
+  name: "ferrite.leader",
+  summary: "Returns the current leader; subcommands change the leader",
+  complexity: "Depends on the subcommand",
+  since: "0.1.0",
+  group: "ferrite",
+  arity: -1,
+  flags: ["stale"],
+  categories: ["slow"],
+  keySpecs: [],
+  arguments: [],
+};
+
+/** FERRITE.LEADER */
+export const ferriteLeader: ContainerCommand = {
+  ...FACTS,
+  kind: "container",
+  subcommands: [leaderCancel, leaderHelp, leaderStepdown, leaderTransfer],
+  bare: { ...FACTS, kind: "edge", run: runLeader },
+};
+
+/** Reports this node's view. The name, ID and address are null while it knows no leader. */
+function runLeader({ reply, server: { replica } }: EdgeContext): void {
+  const leader = replica.members().find((member) => member.isLeader) ?? null;
+  replyFacts(reply, [
+    ["name", leader?.name ?? null],
+    ["id", replica.leaderId()],
+    ["client_address", leader?.clientAddress ?? null],
+    ["term", replica.term()],
+    ["self", leader?.isSelf ?? false],
+    ["handing_over", replica.leadership.isHandingOver()],
+  ]);
+}

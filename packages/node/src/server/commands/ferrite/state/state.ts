@@ -1,0 +1,101 @@
+/** FERRITE.STATE and its subcommands. */
+import type { Reply } from "../../../../engine/resp/reply.ts";
+import { answerLater } from "../../acl/answer-later.ts";
+import { edge, type EdgeContext } from "../../edge-command.ts";
+import type {
+  CommandFacts,
+  ContainerCommand,
+  EdgeCommand,
+} from "../../../../engine/commands/command.ts";
+import { replyHelp } from "../../../../engine/commands/registry/help.ts";
+import type { MemberView, StateVerdict } from "../../../../engine/commands/views/replica-view.ts";
+import { replyFacts } from "../facts-reply.ts";
+
+/** Writes the result of a state check. A member's `report` is its hash, "busy", or null if it did not respond. */
+function replyVerdict(reply: Reply, verdict: StateVerdict, members: readonly MemberView[]): void {
+  reply.map(3);
+  reply.bulkText("outcome");
+  reply.bulkText(verdict.outcome);
+  reply.bulkText("index");
+  reply.integer(verdict.index);
+  reply.bulkText("members");
+  reply.array(verdict.members.length);
+  for (const { id, state, report } of verdict.members) {
+    const name = members.find((member) => member.id === id)?.name ?? null;
+    replyFacts(reply, [
+      ["name", name],
+      ["id", id],
+      ["state", state],
+      ["report", report],
+    ]);
+  }
+}
+
+/**
+ * FERRITE.STATE CHECK: all members hash their state at one log index. Replies when all have reported, or after a
+ * minute.
+ */
+const stateCheck: EdgeCommand = edge("ferrite.state|check", "ferrite", {
+  answersLater: true,
+  summary: "Compares the data of all members at the same log index",
+  complexity: "O(N) where N is the size of the data on every node, in time slices",
+  since: "0.1.0",
+  arity: 2,
+  flags: ["admin", "noscript"],
+  run(context) {
+    const answer = answerLater(context);
+    const { replica } = context.server;
+    replica.checks.check((verdict) =>
+      answer((later) => {
+        if (typeof verdict === "string") later.error(verdict);
+        else replyVerdict(later, verdict, replica.members());
+      }),
+    );
+  },
+});
+
+const LINES: readonly string[] = [
+  "(no subcommand)",
+  "    Return the result of the latest consistency check, or nil if none has run.",
+  "CHECK",
+  "    Compare the data of all members at one log index. A member that differs from the " +
+    "majority stops.",
+];
+
+/** FERRITE.STATE HELP */
+const stateHelp: EdgeCommand = edge("ferrite.state|help", "ferrite", {
+  summary: "Returns help text for the subcommands",
+  complexity: "O(1)",
+  since: "0.1.0",
+  arity: 2,
+  flags: ["loading", "stale"],
+  run: (context) => replyHelp(context, "FERRITE.STATE", LINES),
+});
+
+const FACTS: CommandFacts = {
+  name: "ferrite.state",
+  summary: "Returns the result of the latest consistency check between members",
+  complexity: "Depends on the subcommand",
+  since: "0.1.0",
+  group: "ferrite",
+  arity: -1,
+  flags: ["stale"],
+  categories: ["slow"],
+  keySpecs: [],
+  arguments: [],
+};
+
+/** FERRITE.STATE */
+export const ferriteState: ContainerCommand = {
+  ...FACTS,
+  kind: "container",
+  subcommands: [stateCheck, stateHelp],
+  bare: { ...FACTS, kind: "edge", run: runState },
+};
+
+/** Replies with null before the first check. */
+function runState({ reply, server: { replica } }: EdgeContext): void {
+  const { verdict } = replica.checks;
+  if (verdict === null) reply.nullBulk();
+  else replyVerdict(reply, verdict, replica.members());
+}

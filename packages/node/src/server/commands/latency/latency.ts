@@ -1,0 +1,193 @@
+/** LATENCY and its subcommands. */
+import { arg, container, multiple, optional } from "../../../engine/commands/builders.ts";
+import { edge, type EdgeContext } from "../edge-command.ts";
+import type { ContainerCommand, EdgeCommand } from "../../../engine/commands/command.ts";
+import { replyHelp } from "../../../engine/commands/registry/help.ts";
+import { quotedArgument } from "../../../engine/commands/registry/refusal.ts";
+import type { CommandStatistic } from "../server-view.ts";
+import { delayGraph, delayReport } from "./delay-graph.ts";
+
+/** LATENCY LATEST */
+const latencyLatest: EdgeCommand = edge("latency|latest", "server", {
+  summary: "Returns the latest latency sample of each event",
+  complexity: "O(1)",
+  since: "2.8.13",
+  arity: 2,
+  flags: ["admin", "noscript", "loading", "stale"],
+  tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
+  run({ reply, server }) {
+    const events = server.latency.events();
+    reply.array(events.length);
+    for (const { name, samples, worstMilliseconds } of events) {
+      const last = samples.at(-1);
+      reply.array(4);
+      reply.bulkText(name);
+      reply.integer(last?.atSeconds ?? 0);
+      reply.integer(last?.milliseconds ?? 0);
+      reply.integer(worstMilliseconds);
+    }
+  },
+});
+
+/** LATENCY HISTORY event */
+const latencyHistory: EdgeCommand = edge("latency|history", "server", {
+  summary: "Returns the latency samples of an event",
+  complexity: "O(1)",
+  since: "2.8.13",
+  arity: 3,
+  flags: ["admin", "noscript", "loading", "stale"],
+  arguments: [arg("event", "string")],
+  tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
+  run({ argv, reply, server }) {
+    const name = argv.latin1(2);
+    const samples = server.latency.events().find((event) => event.name === name)?.samples ?? [];
+    reply.array(samples.length);
+    for (const { atSeconds, milliseconds } of samples) {
+      reply.array(2);
+      reply.integer(atSeconds);
+      reply.integer(milliseconds);
+    }
+  },
+});
+
+/** LATENCY HISTOGRAM [command ...] */
+const latencyHistogram: EdgeCommand = edge("latency|histogram", "server", {
+  summary: "Returns the latency distribution of commands",
+  differs:
+    "`calls` counts all calls, but the distribution is based on the sampled calls (see `SLOWLOG " +
+    "GET`)",
+  complexity: "O(N) where N is the number of commands shown",
+  since: "7.0.0",
+  arity: -2,
+  flags: ["admin", "noscript", "loading", "stale"],
+  arguments: [optional(multiple(arg("command", "string")))],
+  tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
+  run({ argv, reply, server }) {
+    const known = server.statistics.commands().filter(({ latency }) => latency !== null);
+    const chosen = argv.count === 2 ? known : asked(argv, known);
+    reply.map(chosen.length);
+    for (const { name, calls, latency } of chosen) {
+      const shares = latency?.shares() ?? [];
+      reply.bulkText(name);
+      reply.map(2);
+      reply.bulkText("calls");
+      reply.integer(calls);
+      reply.bulkText("histogram_usec");
+      reply.map(shares.length);
+      for (const [microseconds, share] of shares) {
+        reply.integer(microseconds);
+        reply.integer(Math.round(share * calls));
+      }
+    }
+  },
+});
+
+/** Returns the statistics in request order. A container's name selects all its subcommands. */
+function asked(
+  argv: EdgeContext["argv"],
+  known: readonly CommandStatistic[],
+): readonly CommandStatistic[] {
+  const chosen: CommandStatistic[] = [];
+  for (let index = 2; index < argv.count; index++) {
+    const wanted = argv.latin1(index).toLowerCase();
+    chosen.push(...known.filter(({ name }) => name === wanted || name.startsWith(`${wanted}|`)));
+  }
+  return chosen;
+}
+
+/** LATENCY GRAPH event */
+const latencyGraph: EdgeCommand = edge("latency|graph", "server", {
+  summary: "Returns a latency graph for an event",
+  complexity: "O(1)",
+  since: "2.8.13",
+  arity: 3,
+  flags: ["admin", "noscript", "loading", "stale"],
+  arguments: [arg("event", "string")],
+  tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
+  run({ argv, reply, server }) {
+    const name = argv.latin1(2);
+    const event = server.latency.events().find((one) => one.name === name);
+    if (event === undefined) {
+      return reply.error(`ERR No samples available for event '${quotedArgument(argv, 2)}'`);
+    }
+    return reply.verbatim("txt", delayGraph(event, Math.floor(server.nowMs() / 1000)));
+  },
+});
+
+/** LATENCY DOCTOR */
+const latencyDoctor: EdgeCommand = edge("latency|doctor", "server", {
+  summary: "Returns a human-readable latency analysis report",
+  differs: "the report uses Ferrite's own wording",
+  complexity: "O(1)",
+  since: "2.8.13",
+  arity: 2,
+  flags: ["admin", "noscript", "loading", "stale"],
+  tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
+  run({ reply, server }) {
+    const isOff = server.settings.get("latency-monitor-threshold") === "0";
+    const events = server.latency.events();
+    reply.verbatim("txt", delayReport(events, { isOff, nowSeconds: server.nowMs() / 1000 }));
+  },
+});
+
+/** LATENCY RESET [event ...] */
+const latencyReset: EdgeCommand = edge("latency|reset", "server", {
+  summary: "Resets the recorded latency samples",
+  complexity: "O(1)",
+  since: "2.8.13",
+  arity: -2,
+  flags: ["admin", "noscript", "loading", "stale"],
+  arguments: [optional(multiple(arg("event", "string")))],
+  tips: ["request_policy:all_nodes", "response_policy:agg_sum"],
+  run({ argv, reply, server }) {
+    const { latency } = server;
+    if (argv.count === 2) return reply.integer(latency.reset());
+    let count = 0;
+    for (let index = 2; index < argv.count; index++) count += latency.reset(argv.latin1(index));
+    return reply.integer(count);
+  },
+});
+
+const LINES: readonly string[] = [
+  "DOCTOR",
+  "    Return a human readable latency analysis report.",
+  "GRAPH <event>",
+  "    Return an ASCII latency graph for the <event> class.",
+  "HISTORY <event>",
+  "    Return time-latency samples for the <event> class.",
+  "LATEST",
+  "    Return the latest latency samples for all events.",
+  "RESET [<event> ...]",
+  "    Reset latency data of one or more <event> classes.",
+  "    (default: reset all data for all event classes)",
+  "HISTOGRAM [COMMAND ...]",
+  "    Return a cumulative distribution of latencies in the format of a histogram for the specified command names.",
+  "    If no commands are specified then all histograms are replied.",
+];
+
+/** LATENCY HELP */
+const latencyHelp: EdgeCommand = edge("latency|help", "server", {
+  summary: "Returns help text for the subcommands",
+  complexity: "O(1)",
+  since: "2.8.13",
+  arity: 2,
+  flags: ["loading", "stale"],
+  run: (context) => replyHelp(context, "LATENCY", LINES),
+});
+
+/** LATENCY DOCTOR | GRAPH | HELP | HISTOGRAM | HISTORY | LATEST | RESET */
+export const latency: ContainerCommand = container("latency", "server", {
+  summary: "A container for latency diagnostics commands",
+  complexity: "Depends on the subcommand",
+  since: "2.8.13",
+  arity: -2,
+  subcommands: [
+    latencyDoctor,
+    latencyGraph,
+    latencyHelp,
+    latencyHistogram,
+    latencyHistory,
+    latencyLatest,
+    latencyReset,
+  ],
+});

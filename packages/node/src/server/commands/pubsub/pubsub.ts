@@ -1,0 +1,198 @@
+/** PUBSUB and its subcommands. */
+import { GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
+import { LEVEL_0_4 } from "../../../engine/feature-level.ts";
+import type { Argv } from "../../../engine/resp/argv.ts";
+import type { Reply } from "../../../engine/resp/reply.ts";
+import { arg, container, multiple, optional } from "../../../engine/commands/builders.ts";
+import { edge, type EdgeContext } from "../edge-command.ts";
+import type {
+  ContainerCommand,
+  EdgeCommand,
+  ScriptContext,
+} from "../../../engine/commands/command.ts";
+import { replyHelp } from "../../../engine/commands/registry/help.ts";
+import { quotedArgument } from "../../../engine/commands/registry/refusal.ts";
+import type { SubscriptionKind } from "../../../engine/commands/views/client-subscriptions.ts";
+
+/** Redis's error for a PUBSUB subcommand with too many arguments. */
+function wrongCountText(argv: Argv): string {
+  return `ERR unknown subcommand or wrong number of arguments for '${quotedArgument(argv, 1)}'. Try PUBSUB HELP.`;
+}
+
+/** PUBSUB CHANNELS [pattern] */
+const pubsubChannels: EdgeCommand = edge("pubsub|channels", "pubsub", {
+  summary: "Lists the active channels on all nodes",
+  complexity: "O(N) where N is the number of channels",
+  since: "2.8.0",
+  arity: -2,
+  flags: ["pubsub", "loading", "stale"],
+  arguments: [optional(arg("pattern", "pattern"))],
+  run: (context) => runChannels(context, "channel"),
+  scriptsNeedLevel: LEVEL_0_4,
+  runInScript: (context) => channelsInScript(context, "channel"),
+});
+
+function patternRefusal(argv: Argv): string | null {
+  if (argv.count > 3) return wrongCountText(argv);
+  return argv.count === 3 && argv.length(2) > GLOB_BYTES_MAX ? PATTERN_TOO_LONG : null;
+}
+
+function channelsInScript(context: ScriptContext, kind: SubscriptionKind): void {
+  const { argv, reply } = context;
+  const refusal = patternRefusal(argv);
+  if (refusal !== null) return reply.error(refusal);
+  return replyNames(reply, namesInScript(context, kind, argv.count === 3 ? argv.latin1(2) : null));
+}
+
+function namesInScript(
+  { subscribers, budget }: ScriptContext,
+  kind: SubscriptionKind,
+  pattern: string | null,
+): readonly string[] {
+  budget?.require(subscribers.listingNs(pattern?.length ?? 0), 0);
+  return subscribers.names(kind, pattern);
+}
+
+function runChannels(context: EdgeContext, kind: SubscriptionKind): void {
+  const { argv, reply, server } = context;
+  const refusal = patternRefusal(argv);
+  if (refusal !== null) return reply.error(refusal);
+  const pattern = argv.count === 3 ? argv.latin1(2) : null;
+  if (context.answersNow) return replyNames(reply, server.pubsub.names(kind, pattern));
+  const answer = context.answerLater();
+  server.pubsub.allNames(kind, pattern, (names) => answer((later) => replyNames(later, names)));
+}
+
+function replyNames(reply: Reply, names: readonly string[]): void {
+  reply.array(names.length);
+  for (const name of names) reply.bulk(Buffer.from(name, "latin1"));
+}
+
+/** PUBSUB SHARDCHANNELS [pattern] */
+const pubsubShardchannels: EdgeCommand = edge("pubsub|shardchannels", "pubsub", {
+  summary: "Lists the active shard channels on all nodes",
+  complexity: "O(N) where N is the number of channels",
+  since: "7.0.0",
+  arity: -2,
+  flags: ["pubsub", "loading", "stale"],
+  arguments: [optional(arg("pattern", "pattern"))],
+  run: (context) => runChannels(context, "shard"),
+  scriptsNeedLevel: LEVEL_0_4,
+  runInScript: (context) => channelsInScript(context, "shard"),
+});
+
+const COUNTS_DIFFER: string =
+  "outside scripts and transactions, only its own node counts a subscriber of ioredis's " +
+  "`Cluster`, as in Redis Cluster";
+
+/** PUBSUB NUMSUB [channel [channel ...]] */
+const pubsubNumsub: EdgeCommand = edge("pubsub|numsub", "pubsub", {
+  summary:
+    "Returns the number of subscribers of each channel on all nodes, excluding pattern " +
+    "subscribers",
+  differs: COUNTS_DIFFER,
+  complexity: "O(N) where N is the number of channels",
+  since: "2.8.0",
+  arity: -2,
+  flags: ["pubsub", "loading", "stale"],
+  arguments: [optional(multiple(arg("channel", "string")))],
+  run: (context) => runNumsub(context, "channel"),
+  scriptsNeedLevel: LEVEL_0_4,
+  runInScript: (context) => numsubInScript(context, "channel"),
+});
+
+function numsubInScript(context: ScriptContext, kind: SubscriptionKind): void {
+  const { argv, reply, subscribers, budget } = context;
+  reply.array((argv.count - 2) * 2);
+  for (let index = 2; index < argv.count; index++) {
+    budget?.require(subscribers.lookupNs(argv.length(index)), 0);
+    reply.bulk(argv.bytes(index));
+    reply.integer(subscribers.count(kind, argv.latin1(index)));
+  }
+}
+
+function runNumsub(context: EdgeContext, kind: SubscriptionKind): void {
+  const { argv, server } = context;
+  const names = Array.from({ length: argv.count - 2 }, (_, index) => argv.latin1(index + 2));
+  const replyCounts = (reply: Reply, counts: readonly number[]): void => {
+    reply.array(names.length * 2);
+    for (const [index, name] of names.entries()) {
+      reply.bulk(Buffer.from(name, "latin1"));
+      reply.integer(counts[index]);
+    }
+  };
+  if (context.answersNow) return replyCounts(context.reply, server.pubsub.counts(kind, names));
+  const answer = context.answerLater();
+  server.pubsub.allCounts(kind, names, (counts) => answer((later) => replyCounts(later, counts)));
+}
+
+/** PUBSUB SHARDNUMSUB [shardchannel [shardchannel ...]] */
+const pubsubShardnumsub: EdgeCommand = edge("pubsub|shardnumsub", "pubsub", {
+  summary: "Returns the number of subscribers of each shard channel on all nodes",
+  differs: COUNTS_DIFFER,
+  complexity: "O(N) where N is the number of channels",
+  since: "7.0.0",
+  arity: -2,
+  flags: ["pubsub", "loading", "stale"],
+  arguments: [optional(multiple(arg("shardchannel", "string")))],
+  run: (context) => runNumsub(context, "shard"),
+  scriptsNeedLevel: LEVEL_0_4,
+  runInScript: (context) => numsubInScript(context, "shard"),
+});
+
+/** PUBSUB NUMPAT */
+const pubsubNumpat: EdgeCommand = edge("pubsub|numpat", "pubsub", {
+  summary: "Returns the number of subscribed patterns on all nodes",
+  complexity: "O(N) where N is the number of patterns",
+  since: "2.8.0",
+  arity: 2,
+  flags: ["pubsub", "loading", "stale"],
+  run: (context) => {
+    const { pubsub } = context.server;
+    if (context.answersNow) return context.reply.integer(pubsub.names("pattern", null).length);
+    const answer = context.answerLater();
+    pubsub.allNames("pattern", null, (names) => answer((reply) => reply.integer(names.length)));
+  },
+  scriptsNeedLevel: LEVEL_0_4,
+  runInScript: (context) => context.reply.integer(namesInScript(context, "pattern", null).length),
+});
+
+const LINES: readonly string[] = [
+  "CHANNELS [<pattern>]",
+  "    Return the currently active channels matching a <pattern> (default: '*').",
+  "NUMPAT",
+  "    Return number of subscriptions to patterns.",
+  "NUMSUB [<channel> ...]",
+  "    Return the number of subscribers for the specified channels, excluding",
+  "    pattern subscriptions(default: no channels).",
+  "SHARDCHANNELS [<pattern>]",
+  "    Return the currently active shard level channels matching a <pattern> (default: '*').",
+  "SHARDNUMSUB [<shardchannel> ...]",
+  "    Return the number of subscribers for the specified shard level channel(s)",
+];
+
+/** PUBSUB HELP */
+const pubsubHelp: EdgeCommand = edge("pubsub|help", "pubsub", {
+  summary: "Returns help text for the subcommands",
+  complexity: "O(1)",
+  since: "6.2.0",
+  arity: 2,
+  flags: ["loading", "stale"],
+  run: (context) => replyHelp(context, "PUBSUB", LINES),
+});
+
+/** PUBSUB */
+export const pubsub: ContainerCommand = container("pubsub", "pubsub", {
+  summary: "A container for Pub/Sub introspection commands",
+  complexity: "Depends on the subcommand",
+  since: "2.8.0",
+  arity: -2,
+  subcommands: [
+    pubsubChannels,
+    pubsubHelp,
+    pubsubNumpat,
+    pubsubNumsub,
+    pubsubShardchannels,
+    pubsubShardnumsub,
+  ],
+});

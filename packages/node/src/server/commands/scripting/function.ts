@@ -1,0 +1,326 @@
+/** FUNCTION and its subcommands. */
+import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
+import { checksFooterAsRelease03 } from "../../../engine/commands/dump/payload-version.ts";
+import { dumpLibraries, readLibraries } from "../../../engine/rdb/libraries.ts";
+import type { Argv } from "../../../engine/resp/argv.ts";
+import type { Reply } from "../../../engine/resp/reply.ts";
+import { arg, container, oneOf, optional, word, write } from "../../../engine/commands/builders.ts";
+import { edge } from "../edge-command.ts";
+import type {
+  ContainerCommand,
+  EdgeCommand,
+  WriteCommand,
+} from "../../../engine/commands/command.ts";
+import { basicCost, scriptCost, unpackingCharge } from "../../../engine/commands/costs.ts";
+import { replyHelp } from "../../../engine/commands/registry/help.ts";
+import { quotedArgument, subcommandSyntaxText } from "../../../engine/commands/registry/refusal.ts";
+import type {
+  Library,
+  RestorePolicy,
+  ScriptFunction,
+} from "../../../engine/commands/views/scripts-view.ts";
+import { SCRIPT_FLAGS } from "../../../engine/commands/scripting/script-flags.ts";
+
+/** FUNCTION LOAD [REPLACE] function-code */
+const functionLoad: WriteCommand = write("function|load", "scripting", {
+  summary: "Loads a function library",
+  complexity: "O(N) where N is the length of the code",
+  since: "7.0.0",
+  arity: -3,
+  flags: ["write", "denyoom", "noscript"],
+  arguments: [optional(word("REPLACE")), arg("function-code", "string")],
+  tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
+  cost: scriptCost,
+  run: ({ argv, reply, scripts, budget, slots }) => {
+    const last = argv.count - 1;
+    for (let index = 2; index < last; index++) {
+      if (argv.isWord(index, "REPLACE")) continue;
+      return reply.error(`ERR Unknown option given: ${quotedArgument(argv, index)}`);
+    }
+    const code = argv.latin1(last);
+    // Cluster clients send the command to every shard, and the first call loads it for all of them.
+    const isRepeated =
+      slots?.isSharded === true && scripts.libraries.all.some((one) => one.code === code);
+    const library = scripts.libraries.load(code, last > 2 || isRepeated, budget);
+    if (typeof library === "string") reply.error(library);
+    else reply.bulkText(library.name);
+  },
+});
+
+/** FUNCTION DELETE library-name */
+const functionDelete: WriteCommand = write("function|delete", "scripting", {
+  summary: "Deletes a library with its functions",
+  complexity: "O(1)",
+  since: "7.0.0",
+  arity: 3,
+  flags: ["write", "noscript"],
+  arguments: [arg("library-name", "string")],
+  tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
+  cost: basicCost,
+  run: ({ argv, reply, scripts, slots }) => {
+    // Cluster clients send the command to every shard, and the first call deletes it for all of them.
+    if (scripts.libraries.delete(argv.latin1(2)) || slots?.isSharded === true) reply.ok();
+    else reply.error("ERR Library not found");
+  },
+});
+
+/** FUNCTION FLUSH [ASYNC | SYNC]: the option has no effect. */
+const functionFlush: WriteCommand = write("function|flush", "scripting", {
+  summary: "Deletes all libraries",
+  complexity: "O(N) where N is the number of functions",
+  since: "7.0.0",
+  arity: -2,
+  flags: ["write", "noscript"],
+  arguments: [optional(oneOf("flush-type", word("ASYNC"), word("SYNC")))],
+  tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
+  cost: basicCost,
+  run: ({ argv, reply, scripts }) => {
+    if (argv.count > 3) return reply.error(subcommandSyntaxText(argv, "FUNCTION"));
+    if (argv.count === 3 && !argv.isWord(2, "ASYNC") && !argv.isWord(2, "SYNC")) {
+      return reply.error("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
+    }
+    scripts.libraries.clear();
+    reply.ok();
+  },
+});
+
+/** FUNCTION LIST [LIBRARYNAME library-name-pattern] [WITHCODE] */
+const functionList: EdgeCommand = edge("function|list", "scripting", {
+  summary: "Lists the libraries and their functions",
+  complexity: "O(N) where N is the number of functions",
+  since: "7.0.0",
+  arity: -2,
+  flags: ["noscript"],
+  arguments: [
+    optional(arg("library-name-pattern", "string", "LIBRARYNAME")),
+    optional(word("WITHCODE")),
+  ],
+  tips: ["nondeterministic_output_order"],
+  isConfirmed: true,
+  run({ argv, reply, server }) {
+    const options = readOptions(argv);
+    if (typeof options === "string") return reply.error(options);
+    const { patternAt, withCode } = options;
+    if (patternAt > 0 && argv.length(patternAt) > GLOB_BYTES_MAX) {
+      return reply.error(PATTERN_TOO_LONG);
+    }
+    const pattern = patternAt === 0 ? null : new Glob(argv.bytes(patternAt), { ignoreCase: true });
+    const { all } = server.replica.scripts.libraries;
+    const found = pattern === null ? all : all.filter(({ name }) => matches(pattern, name));
+    reply.array(found.length);
+    for (const library of found) replyLibrary(reply, library, withCode);
+  },
+});
+
+interface Options {
+  /** The index of the pattern argument; 0 lists all libraries. */
+  readonly patternAt: number;
+  readonly withCode: boolean;
+}
+
+/** Returns an error text for an unknown or repeated option. */
+function readOptions(argv: Argv): Options | string {
+  let patternAt = 0;
+  let withCode = false;
+  for (let index = 2; index < argv.count; index++) {
+    if (!withCode && argv.isWord(index, "WITHCODE")) withCode = true;
+    else if (patternAt === 0 && argv.isWord(index, "LIBRARYNAME")) {
+      index++;
+      if (index === argv.count) return "ERR library name argument was not given";
+      patternAt = index;
+    } else return `ERR Unknown argument ${quotedArgument(argv, index)}`;
+  }
+  return { patternAt, withCode };
+}
+
+function matches(pattern: Glob, name: string): boolean {
+  const bytes = Buffer.from(name, "latin1");
+  return pattern.matches(bytes, 0, bytes.length);
+}
+
+function replyLibrary(reply: Reply, { name, code, functions }: Library, withCode: boolean): void {
+  reply.map(withCode ? 4 : 3);
+  reply.bulkText("library_name");
+  reply.bulkText(name);
+  reply.bulkText("engine");
+  reply.bulkText("LUA");
+  reply.bulkText("functions");
+  reply.array(functions.length);
+  for (const each of functions) replyFunction(reply, each);
+  if (!withCode) return;
+  reply.bulkText("library_code");
+  reply.bulk(Buffer.from(code, "latin1"));
+}
+
+function replyFunction(reply: Reply, { name, description, flags }: ScriptFunction): void {
+  reply.map(3);
+  reply.bulkText("name");
+  reply.bulkText(name);
+  reply.bulkText("description");
+  if (description === null) reply.nullBulk();
+  else reply.bulk(Buffer.from(description, "latin1"));
+  reply.bulkText("flags");
+  const named = SCRIPT_FLAGS.filter((_, at) => (flags & (1 << at)) !== 0);
+  reply.set(named.length);
+  for (const flag of named) reply.simple(flag);
+}
+
+/** FUNCTION DUMP */
+const functionDump: EdgeCommand = edge("function|dump", "scripting", {
+  summary: "Serializes all libraries for FUNCTION RESTORE",
+  complexity: "O(N) where N is the length of their code",
+  since: "7.0.0",
+  arity: 2,
+  flags: ["noscript"],
+  isConfirmed: true,
+  run: ({ reply, server }) => {
+    reply.bulk(dumpLibraries(server.replica.scripts.libraries.all.map(({ code }) => code)));
+  },
+});
+
+/** FUNCTION RESTORE serialized-value [FLUSH | APPEND | REPLACE] */
+const functionRestore: WriteCommand = write("function|restore", "scripting", {
+  summary: "Restores libraries serialized by FUNCTION DUMP",
+  complexity: "O(N) where N is the length of their code",
+  since: "7.0.0",
+  arity: -3,
+  flags: ["write", "denyoom", "noscript"],
+  arguments: [
+    arg("serialized-value", "string"),
+    optional(oneOf("policy", word("FLUSH"), word("APPEND"), word("REPLACE"))),
+  ],
+  tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
+  cost: scriptCost,
+  run(context) {
+    const { argv, reply, scripts } = context;
+    if (argv.count > 4) return reply.error(subcommandSyntaxText(argv, "FUNCTION"));
+    const policy = argv.count === 4 ? policyOf(argv) : "append";
+    if (policy === null) {
+      return reply.error(
+        "ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.",
+      );
+    }
+    const codes = readLibraries(
+      argv.bytes(2),
+      checksFooterAsRelease03(context),
+      unpackingCharge(context),
+    );
+    if (typeof codes === "string") return reply.error(codes);
+    // Cluster clients send the command to every shard, and the first call loads it for all of them.
+    const loaded =
+      context.slots?.isSharded === true && policy === "append" ? scripts.libraries.all : [];
+    const added = codes.filter((code) => !loaded.some((library) => library.code === code));
+    const error = scripts.libraries.restore(added, policy, context.budget);
+    if (error === null) reply.ok();
+    else reply.error(error);
+  },
+});
+
+function policyOf(argv: Argv): RestorePolicy | null {
+  if (argv.isWord(3, "APPEND")) return "append";
+  if (argv.isWord(3, "REPLACE")) return "replace";
+  return argv.isWord(3, "FLUSH") ? "flush" : null;
+}
+
+/** FUNCTION STATS: never reports a running function, because no command runs during one. */
+const functionStats: EdgeCommand = edge("function|stats", "scripting", {
+  summary: "Returns the running function and the number of functions",
+  complexity: "O(1)",
+  since: "7.0.0",
+  arity: 2,
+  flags: ["noscript", "allow_busy"],
+  tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
+  run: ({ reply, server }) => {
+    const { all } = server.replica.scripts.libraries;
+    reply.map(2);
+    reply.bulkText("running_script");
+    reply.nullBulk();
+    reply.bulkText("engines");
+    reply.map(1);
+    reply.bulkText("LUA");
+    reply.map(2);
+    reply.bulkText("libraries_count");
+    reply.integer(all.length);
+    reply.bulkText("functions_count");
+    reply.integer(all.reduce((sum, { functions }) => sum + functions.length, 0));
+  },
+});
+
+/** FUNCTION KILL: never finds a running function, because no command runs during one. */
+const functionKill: EdgeCommand = edge("function|kill", "scripting", {
+  summary: "Terminates the running function",
+  differs: "never finds anything to terminate; `request-work-limit` aborts code that runs too long",
+  complexity: "O(1)",
+  since: "7.0.0",
+  arity: 2,
+  flags: ["noscript", "allow_busy"],
+  tips: ["request_policy:all_shards", "response_policy:one_succeeded"],
+  run: ({ reply }) => reply.error("NOTBUSY No scripts in execution right now."),
+});
+
+/** FUNCTION HELP */
+const functionHelp: EdgeCommand = edge("function|help", "scripting", {
+  summary: "Returns help text for the subcommands",
+  complexity: "O(1)",
+  since: "7.0.0",
+  arity: 2,
+  flags: ["loading", "stale"],
+  run: (context) =>
+    replyHelp(context, "FUNCTION", [
+      "LOAD [REPLACE] <FUNCTION CODE>",
+      "    Create a new library with the given library name and code.",
+      "DELETE <LIBRARY NAME>",
+      "    Delete the given library.",
+      "LIST [LIBRARYNAME PATTERN] [WITHCODE]",
+      "    Return general information on all the libraries:",
+      "    * Library name",
+      "    * The engine used to run the Library",
+      "    * Functions list",
+      "    * Library code (if WITHCODE is given)",
+      "    It also possible to get only function that matches a pattern using LIBRARYNAME argument.",
+      "STATS",
+      "    Return information about the current function running:",
+      "    * Function name",
+      "    * Command used to run the function",
+      "    * Duration in MS that the function is running",
+      "    If no function is running, return nil",
+      "    In addition, returns a list of available engines.",
+      "KILL",
+      "    Kill the current running function.",
+      "FLUSH [ASYNC|SYNC]",
+      "    Delete all the libraries.",
+      "    When called without the optional mode argument, the behavior is determined by the",
+      "    lazyfree-lazy-user-flush configuration directive. Valid modes are:",
+      "    * ASYNC: Asynchronously flush the libraries.",
+      "    * SYNC: Synchronously flush the libraries.",
+      "DUMP",
+      "    Return a serialized payload representing the current libraries, can be restored using FUNCTION RESTORE command",
+      "RESTORE <PAYLOAD> [FLUSH|APPEND|REPLACE]",
+      "    Restore the libraries represented by the given payload, it is possible to give a restore policy to",
+      "    control how to handle existing libraries (default APPEND):",
+      "    * FLUSH: delete all existing libraries.",
+      "    * APPEND: appends the restored libraries to the existing libraries. On collision, abort.",
+      "    * REPLACE: appends the restored libraries to the existing libraries, On collision, replace the old",
+      "      libraries with the new libraries (notice that even on this option there is a chance of failure",
+      "      in case of functions name collision with another library).",
+    ]),
+});
+
+/** FUNCTION DELETE | DUMP | FLUSH | HELP | KILL | LIST | LOAD | RESTORE | STATS */
+export const functionCommand: ContainerCommand = container("function", "scripting", {
+  summary: "A container for commands about libraries of functions",
+  complexity: "Depends on the subcommand",
+  since: "7.0.0",
+  arity: -2,
+  subcommands: [
+    functionDelete,
+    functionDump,
+    functionFlush,
+    functionHelp,
+    functionKill,
+    functionList,
+    functionLoad,
+    functionRestore,
+    functionStats,
+  ],
+});

@@ -1,0 +1,94 @@
+/** CONFIG and its subcommands, apart from SET. */
+import { answerLater } from "../../acl/answer-later.ts";
+import { arg, container, multiple } from "../../../../engine/commands/builders.ts";
+import { edge } from "../../edge-command.ts";
+import type { ContainerCommand, EdgeCommand } from "../../../../engine/commands/command.ts";
+import { replyHelp } from "../../../../engine/commands/registry/help.ts";
+import { configSet } from "./config-set.ts";
+
+/** CONFIG GET pattern [pattern ...] */
+const configGet: EdgeCommand = edge("config|get", "server", {
+  summary: "Returns settings",
+  differs: "secrets are `(redacted)`",
+  complexity: "O(N) where N is the number of names given",
+  since: "2.0.0",
+  arity: -3,
+  flags: ["admin", "noscript", "loading", "stale"],
+  arguments: [multiple(arg("parameter", "string"))],
+  history: [["7.0.0", "Accepts multiple patterns."]],
+  run: ({ argv, reply, server }) => {
+    const patterns: string[] = [];
+    for (let index = 2; index < argv.count; index++) patterns.push(argv.utf8(index));
+    const pairs = server.settings.match(patterns);
+    reply.map(pairs.length);
+    for (const [name, value] of pairs) {
+      reply.bulkText(name);
+      reply.bulkText(value);
+    }
+  },
+});
+
+/** CONFIG REWRITE */
+const configRewrite: EdgeCommand = edge("config|rewrite", "server", {
+  answersLater: true,
+  summary: "Writes the current settings to the configuration file",
+  differs: "writes no secrets",
+  complexity: "O(1)",
+  since: "2.8.0",
+  arity: 2,
+  tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
+  flags: ["admin", "noscript", "loading", "stale"],
+  run: (context) => {
+    const answer = answerLater(context);
+    void context.server.settings.rewrite().then((errorText) => {
+      answer((reply) => {
+        if (errorText === null) reply.ok();
+        else reply.error(errorText);
+      });
+    });
+  },
+});
+
+/** CONFIG RESETSTAT */
+const configResetstat: EdgeCommand = edge("config|resetstat", "server", {
+  summary: "Resets the statistics reported by INFO",
+  complexity: "O(1)",
+  since: "2.0.0",
+  arity: 2,
+  tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
+  flags: ["admin", "noscript", "loading", "stale"],
+  run: ({ reply, server }) => {
+    server.statistics.reset();
+    reply.ok();
+  },
+});
+
+const LINES: readonly string[] = [
+  "GET <pattern>",
+  "    Return parameters matching the glob-like <pattern> and their values.",
+  "SET <directive> <value>",
+  "    Set the configuration <directive> to <value>.",
+  "RESETSTAT",
+  "    Reset statistics reported by the INFO command.",
+  "REWRITE",
+  "    Rewrite the configuration file.",
+];
+
+/** CONFIG HELP */
+const configHelp: EdgeCommand = edge("config|help", "server", {
+  summary: "Returns help text for the subcommands",
+  complexity: "O(1)",
+  since: "5.0.0",
+  arity: 2,
+  flags: ["loading", "stale"],
+  run: (context) => replyHelp(context, "CONFIG", LINES),
+});
+
+/** CONFIG */
+export const config: ContainerCommand = container("config", "server", {
+  summary: "A container for commands that read and change settings",
+  complexity: "Depends on the subcommand",
+  since: "2.0.0",
+  arity: -2,
+  subcommands: [configGet, configHelp, configResetstat, configRewrite, configSet],
+});

@@ -1,0 +1,61 @@
+import { NameSet } from "../../../../engine/commands/registry/name-map.ts";
+import { arg, multiple, optional } from "../../../../engine/commands/builders.ts";
+import { edge, type EdgeContext } from "../../edge-command.ts";
+import type { EdgeCommand } from "../../../../engine/commands/command.ts";
+import { presentedRole } from "../../presentation.ts";
+import { SECTIONS_IN_SCRIPTS } from "./info-in-scripts.ts";
+import { infoSections, type InfoSection } from "./info-sections.ts";
+import { sentinelSections } from "./info-sentinel.ts";
+import { PrintedSection } from "./printed-section.ts";
+
+const printedSections = new Map<string, PrintedSection>();
+
+/** INFO [section [section ...]] */
+export const info: EdgeCommand = edge("info", "server", {
+  summary: "Returns server information and statistics",
+  differs:
+    "adds fields for Raft, certificates and users; fields for forks, replication buffers and " +
+    "defragmentation are 0. Scripts see only the fields that are identical on all nodes",
+  complexity: "O(1)",
+  since: "1.0.0",
+  arity: -1,
+  flags: ["loading", "stale"],
+  categories: ["dangerous"],
+  arguments: [optional(multiple(arg("section", "string")))],
+  history: [["7.0.0", "Accepts multiple sections."]],
+  tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
+  run: (context) => {
+    const { sentinel } = context.client;
+    const sections =
+      sentinel === null ? infoSections(presentedRole(context)) : sentinelSections(sentinel);
+    answer(context, sections, context.server);
+  },
+  runInScript: (context) => answer(context, SECTIONS_IN_SCRIPTS, context),
+});
+
+function answer<Source>(
+  { argv, reply }: Pick<EdgeContext, "argv" | "reply">,
+  sections: readonly InfoSection<Source>[],
+  source: Source,
+): void {
+  const parts = sections.filter(chosenSections(argv)).map((section) => {
+    const printed = printedSections.getOrInsertComputed(
+      section.name,
+      () => new PrintedSection(section),
+    );
+    return printed.print(section.lines(source));
+  });
+  // The first section has no empty line before it.
+  reply.verbatim("txt", Buffer.concat(parts).subarray(2));
+}
+
+/** Sections are printed in their own order, each once, whatever the order they were asked for in. */
+function chosenSections(
+  argv: EdgeContext["argv"],
+): (section: Pick<InfoSection, "name" | "isDefault">) => boolean {
+  if (argv.count === 1) return (section) => section.isDefault;
+  const names = new NameSet();
+  for (let index = 1; index < argv.count; index++) names.add(argv.latin1(index).toLowerCase());
+  if (names.has("all") || names.has("everything")) return () => true;
+  return (section) => names.has(section.name) || (names.has("default") && section.isDefault);
+}

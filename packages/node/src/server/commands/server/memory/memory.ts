@@ -1,0 +1,182 @@
+/** MEMORY and its subcommands. */
+import type { Argv } from "../../../../engine/resp/argv.ts";
+import { parseInteger } from "../../../../engine/commands/arguments/integer.ts";
+import {
+  arg,
+  container,
+  KEY,
+  keyAt,
+  optional,
+  read,
+} from "../../../../engine/commands/builders.ts";
+import { edge } from "../../edge-command.ts";
+import type {
+  ContainerCommand,
+  EdgeCommand,
+  ReadCommand,
+} from "../../../../engine/commands/command.ts";
+import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../../../engine/commands/error-texts.ts";
+import { measuringCost } from "../../../../engine/commands/generic/costs.ts";
+import { keyBytes } from "../../../../engine/commands/key-bytes.ts";
+import { replyHelp } from "../../../../engine/commands/registry/help.ts";
+import { memoryFigures, percentOf } from "./memory-figures.ts";
+import { memoryReport } from "./memory-report.ts";
+
+/**
+ * MEMORY USAGE key [SAMPLES count]: the bytes of the entry, with its share of the index. A large collection is estimated
+ * from a fixed number of its pages, so the count is validated and ignored.
+ */
+const memoryUsage: ReadCommand = read("memory|usage", "server", {
+  summary: "Returns the memory usage of a key in bytes",
+  differs:
+    "returns the size in Ferrite's memory layout, which is an estimate for a large collection; " +
+    "`SAMPLES` has no effect. Scripts get a size that is identical on all nodes",
+  complexity: "O(1)",
+  since: "4.0.0",
+  arity: -3,
+  flags: ["readonly"],
+  keySpecs: [keyAt(2, "RO")],
+  arguments: [KEY, optional(arg("count", "integer", "SAMPLES"))],
+  cost: measuringCost(2),
+  run(context) {
+    const { argv, keyspace, nowMs, reply } = context;
+    const problem = checkOptions(argv);
+    if (problem !== null) {
+      reply.error(problem);
+      return;
+    }
+    // Introspection counts neither as an access nor as a keyspace hit.
+    const ref = keyspace.find(argv.buffer, argv.starts[2], argv.ends[2], nowMs);
+    if (ref === 0) reply.nullBulk();
+    else reply.integer(keyBytes(context, ref));
+  },
+});
+
+/** Returns an error text or null. */
+function checkOptions(argv: Argv): string | null {
+  for (let index = 3; index < argv.count; index += 2) {
+    if (!argv.isWord(index, "SAMPLES") || index + 1 === argv.count) return SYNTAX_ERROR;
+    const count = parseInteger(argv.buffer, argv.starts[index + 1], argv.ends[index + 1]);
+    if (count === null) return NOT_AN_INTEGER;
+    if (count < 0) return SYNTAX_ERROR;
+  }
+  return null;
+}
+
+/** MEMORY STATS */
+const memoryStats: EdgeCommand = edge("memory|stats", "server", {
+  summary: "Returns a breakdown of memory usage",
+  differs: "returns only the fields that apply to Ferrite; `INFO memory` has more",
+  complexity: "O(1)",
+  since: "4.0.0",
+  arity: 2,
+  tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
+  run({ reply, server }) {
+    const { used, peak, resident, process, dataset, clients } = memoryFigures(server);
+    const keys = server.replica.keyspace.size;
+    const integers: readonly (readonly [string, number])[] = [
+      ["peak.allocated", peak],
+      ["total.allocated", used],
+      ["clients.normal", clients],
+      ["overhead.total", used - dataset],
+      ["keys.count", keys],
+      ["keys.bytes-per-key", keys === 0 ? 0 : Math.round(dataset / keys)],
+      ["dataset.bytes", dataset],
+      ["fragmentation.bytes", resident - process],
+    ];
+    const doubles: readonly (readonly [string, number])[] = [
+      ["dataset.percentage", percentOf(dataset, used)],
+      ["peak.percentage", percentOf(used, peak)],
+      ["fragmentation", resident / process],
+    ];
+    reply.map(integers.length + doubles.length);
+    for (const [name, value] of integers) {
+      reply.bulkText(name);
+      reply.integer(value);
+    }
+    for (const [name, value] of doubles) {
+      reply.bulkText(name);
+      reply.double(value);
+    }
+  },
+});
+
+/** MEMORY DOCTOR */
+const memoryDoctor: EdgeCommand = edge("memory|doctor", "server", {
+  summary: "Reports memory problems on this node",
+  differs: "the report uses Ferrite's own wording; `FERRITE.DOCTOR` runs broader checks",
+  complexity: "O(N) where N is the number of connections",
+  since: "4.0.0",
+  arity: 2,
+  tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
+  run({ reply, server }) {
+    reply.verbatim("txt", memoryReport(server));
+  },
+});
+
+/** MEMORY MALLOC-STATS */
+const memoryMallocStats: EdgeCommand = edge("memory|malloc-stats", "server", {
+  summary: "Returns memory allocation statistics",
+  differs:
+    "reports the sizes of the keyspace blocks and of the V8 heap, which holds everything else",
+  complexity: "O(N) where N is the number of connections",
+  since: "4.0.0",
+  arity: 2,
+  tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
+  run({ reply, server }) {
+    const { process, resident, clients } = memoryFigures(server);
+    const { keyspace } = server.replica;
+    const lines = [
+      ["heap and buffers", process],
+      ["resident", resident],
+      ["blocks of keys and values", keyspace.usedBytes],
+      ["of those in use", keyspace.dataBytes],
+      ["requests and replies of clients", clients],
+    ] as const;
+    reply.verbatim("txt", lines.map(([name, bytes]) => `${name}: ${bytes}\n`).join(""));
+  },
+});
+
+/** MEMORY PURGE: does nothing, because there is no allocator to purge. */
+const memoryPurge: EdgeCommand = edge("memory|purge", "server", {
+  summary: "Releases free memory to the operating system",
+  differs: "has no effect; a node runs garbage collection automatically after two idle seconds",
+  complexity: "O(1)",
+  since: "4.0.0",
+  arity: 2,
+  tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
+  run: ({ reply }) => reply.ok(),
+});
+
+const LINES: readonly string[] = [
+  "DOCTOR",
+  "    Return memory problems reports.",
+  "MALLOC-STATS",
+  "    Return internal statistics report from the memory allocator.",
+  "PURGE",
+  "    Attempt to purge dirty pages for reclamation by the allocator.",
+  "STATS",
+  "    Return information about the memory usage of the server.",
+  "USAGE <key> [SAMPLES <count>]",
+  "    Return memory in bytes used by <key> and its value. Nested values are",
+  "    sampled up to <count> times (default: 5, 0 means sample all).",
+];
+
+/** MEMORY HELP */
+const memoryHelp: EdgeCommand = edge("memory|help", "server", {
+  summary: "Returns help text for the subcommands",
+  complexity: "O(1)",
+  since: "4.0.0",
+  arity: 2,
+  flags: ["loading", "stale"],
+  run: (context) => replyHelp(context, "MEMORY", LINES),
+});
+
+/** MEMORY DOCTOR | HELP | MALLOC-STATS | PURGE | STATS | USAGE */
+export const memory: ContainerCommand = container("memory", "server", {
+  summary: "A container for commands about memory",
+  complexity: "Depends on the subcommand",
+  since: "4.0.0",
+  arity: -2,
+  subcommands: [memoryDoctor, memoryHelp, memoryMallocStats, memoryPurge, memoryStats, memoryUsage],
+});

@@ -1,0 +1,56 @@
+/** REPLICAOF and its older name SLAVEOF. */
+import { arg, block, oneOf, word } from "../../../engine/commands/builders.ts";
+import { edge, type EdgeContext } from "../edge-command.ts";
+import type { CommandArgument, EdgeCommand } from "../../../engine/commands/command.ts";
+import { presentedRole } from "../presentation.ts";
+
+const REPLICAOF_ARGUMENTS: readonly CommandArgument[] = [
+  oneOf(
+    "args",
+    block("host-port", arg("host", "string"), arg("port", "integer")),
+    block("no-one", word("NO"), word("ONE")),
+  ),
+];
+
+const REPLICAOF_DIFFERS: string =
+  "accepts only `NO ONE`, and only where `ROLE` reports a master; use `FAILOVER` to transfer " +
+  "leadership and `FERRITE.MEMBER` to change membership";
+
+/** REPLICAOF NO ONE, which tools and tests send to make sure that they are connected to a master. */
+export const replicaof: EdgeCommand = edge("replicaof", "server", {
+  summary: "Confirms that this node is not a replica",
+  differs: REPLICAOF_DIFFERS,
+  complexity: "O(1)",
+  since: "5.0.0",
+  arity: 3,
+  flags: ["admin", "noscript", "stale", "no_async_loading"],
+  arguments: REPLICAOF_ARGUMENTS,
+  run: runReplicaof,
+});
+
+const NO_REDIS_TO_FOLLOW =
+  "ERR a node replicates only from its own cluster: use `ferrite import --follow` to copy from " +
+  "Redis";
+const FOLLOWS =
+  "ERR this node is a follower: use FAILOVER or FERRITE.LEADER to transfer leadership";
+
+function runReplicaof({ argv, reply, server, client }: EdgeContext): void {
+  if (!argv.isWord(1, "NO") || !argv.isWord(2, "ONE")) return reply.error(NO_REDIS_TO_FOLLOW);
+  if (presentedRole({ server, client }) === "replica") return reply.error(FOLLOWS);
+  return reply.ok();
+}
+
+/** SLAVEOF NO ONE: the older name of REPLICAOF. */
+export const slaveof: EdgeCommand = edge("slaveof", "server", {
+  summary: "Confirms that this node is not a replica",
+  differs: REPLICAOF_DIFFERS,
+  complexity: "O(1)",
+  since: "1.0.0",
+  arity: 3,
+  flags: ["admin", "noscript", "stale", "no_async_loading"],
+  arguments: REPLICAOF_ARGUMENTS,
+  docFlags: ["deprecated"],
+  deprecatedSince: "5.0.0",
+  replacedBy: "`REPLICAOF`",
+  run: runReplicaof,
+});

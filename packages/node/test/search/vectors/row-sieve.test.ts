@@ -1,0 +1,71 @@
+import { describe, expect, test } from "vitest";
+
+import { scaled } from "../../../../../test/depth.ts";
+import { RowPrefilter } from "../../../src/search/vectors/graph-walk.ts";
+import { similarityKernel } from "../../../src/search/vectors/similarity-kernel.ts";
+import { VectorMemory } from "../../../src/search/vectors/vector-memory.ts";
+import { VectorScratch } from "../../../src/search/vectors/vector-scratch.ts";
+import { cosine } from "./exact-space.ts";
+import { RandomVectors } from "../../engine/vectors/random-vectors.ts";
+
+const PAIRS = scaled(300);
+
+type Shape = (number: number, place: number, all: Float32Array) => number;
+const SHAPES: Readonly<Record<string, Shape>> = {
+  "that are even": (number) => number,
+  "with a few very large numbers": (number, place) => (place % 400 === 194 ? 8 : number),
+  "that are padded with zeros": (number, place) => (place < 384 ? number : 0),
+  "whose first components dominate": (number, place) => number / Math.sqrt(place + 8),
+  "whose only non-zero components are the last": (number, place, all) =>
+    all.length - place > 256 ? 0 : number,
+  "that are mostly zeros": (number) => (Math.abs(number) > 1.3 ? number : 0),
+};
+
+/** Counts the rows that pass the prefilter, each with its own query, if the threshold is `ahead` above the row's similarity. */
+function countPassing(dimensions: number, shape: Shape, ahead: number): number {
+  const random = new RandomVectors(dimensions, 2, 3);
+  const bench = new VectorScratch(dimensions);
+  const memory = new VectorMemory(similarityKernel());
+  memory.shape(bench.form.blocks, bench.form.words);
+  const prefilter = new RowPrefilter();
+  let count = 0;
+  for (let pair = 0; pair < PAIRS; pair++) {
+    const [query, row] = [random.next().map(shape), random.next().map(shape)];
+    bench.shorten(row);
+    memory.setRows(bench.vector.words);
+    bench.ask(query, true);
+    memory.ask(bench.query);
+    prefilter.ask(bench.query);
+    const score = (cosine(query, row) + ahead) / bench.query.factor;
+    count += memory.similarities.siftListed(1, prefilter.leastSum(score, score));
+  }
+  return count;
+}
+
+describe.each([1024, 1100, 1536, 3072])("the prefilter for %i dimensions", (dimensions) => {
+  test.each(Object.entries(SHAPES))(
+    "keeps rows that are as near as the best, for vectors %s",
+    (_, shape) => {
+      expect(countPassing(dimensions, shape, 0)).toBeGreaterThanOrEqual(PAIRS - 1);
+    },
+  );
+
+  test("removes nearly all rows that are far behind the best", () => {
+    expect(countPassing(dimensions, SHAPES["that are even"], 0.35)).toBeLessThan(PAIRS / 50);
+  });
+});
+
+test.each([
+  [1024, true, true],
+  [960, true, false],
+  [1536, false, false],
+])(
+  "with %i dimensions and wantsBest %s, the prefilter is used: %s",
+  (dimensions, wantsBest, isUsed) => {
+    const bench = new VectorScratch(dimensions);
+    bench.ask(new RandomVectors(dimensions, 1, 1).next(), wantsBest);
+    const prefilter = new RowPrefilter();
+    prefilter.ask(bench.query);
+    expect(prefilter.isUsed).toBe(isUsed);
+  },
+);
