@@ -74,7 +74,7 @@ describe.skipIf(mayBeSkipped)("Access to the console", () => {
     ]);
     await cluster.newestLevel();
     origin = `http://127.0.0.1:${cluster.nodes[0].httpPort}`;
-    for (const name of ["ops", "other", "leaver"])
+    for (const name of ["ops", "other", "leaver", "demoted"])
       await call(`acl setuser ${name} on >${PASSWORD} ~* +@all`);
     await call(`acl setuser guest on >${PASSWORD} ~open +@read`);
     await call("set payroll secret");
@@ -95,6 +95,37 @@ describe.skipIf(mayBeSkipped)("Access to the console", () => {
     const tab = await showSecret("leaver");
     await call("acl deluser leaver");
     await expectLoggedOut(tab);
+  });
+
+  it("discards values, replies and the dialog when the user's rules are narrowed", async () => {
+    const tab = await showSecret("demoted");
+    await tab.click("Overview");
+    expect(await tab.run("GET payroll")).toBe('"secret"');
+    await tab.click("Keys");
+    await tab.click("Edit");
+    await tab.dialog.waitFor();
+    await call("acl setuser demoted resetkeys ~open");
+    await tab.detail.getByText("NOPERM").waitFor();
+    expect(await tab.dialog.count()).toBe(0);
+    await tab.click("Overview");
+    await tab.page.getByRole("log").waitFor({ state: "attached" });
+    expect(await tab.page.content()).not.toContain("secret");
+  });
+
+  it("records a login as a success only, and a wrong token as a failure", async () => {
+    const sinceMs = Date.now();
+    const tab = await openTab();
+    await tab.logIn("other");
+    const refusals = async (): Promise<unknown[]> => {
+      const { records } = await tab.page.evaluate<{ records: { ts: string; outcome: string }[] }>(
+        "fetch('console/api/audit?count=50').then((response) => response.json())",
+      );
+      return records.filter(
+        ({ ts, outcome }) => Date.parse(ts) >= sinceMs && outcome !== "success",
+      );
+    };
+    await fetch(`${origin}/console/session`, { headers: { authorization: "Bearer wrong" } });
+    await expect.poll(refusals).toMatchObject([{ reason: "no such token" }]);
   });
 
   it("ends in all tabs on logout, and reports a failed logout", async () => {
@@ -209,6 +240,30 @@ describe.skipIf(mayBeSkipped)("Access to the console", () => {
     expect(await context.cookies()).toMatchObject([
       { secure: true, httpOnly: true, sameSite: "Strict" },
     ]);
+  });
+
+  it("links to no member whose HTTP port is on the loopback interface of another machine", async () => {
+    const pair = await TestCluster.prepare({ nodes: 2, settings: { "gossip-port": "auto" } });
+    onTestFinished(() => pair.close());
+    pair.spawn(0, { requirepass: PASSWORD });
+    // Nothing connects to this name.
+    pair.spawn(1, { requirepass: PASSWORD, "client-announce": "elsewhere.invalid:6379" });
+    const members = [];
+    for (const [index, { httpPort }] of pair.nodes.entries()) {
+      await pair.says(index, READY);
+      const page = await (await browser.newContext()).newPage();
+      onTestFinished(() => page.context().close());
+      await page.goto(`http://127.0.0.1:${httpPort}/console`);
+      await new ConsoleUser(page, "").logIn("default");
+      members.push(page.getByRole("table", { name: "Members" }));
+    }
+    await members[1].getByRole("link", { name: "node1" }).waitFor();
+    // The load arrives in the same gossip message as the address.
+    const row = members[0].getByRole("row", { name: "node2" });
+    await expect
+      .poll(() => row.locator("td.number").last().textContent(), { timeout: 30_000 })
+      .toMatch(/\d/);
+    expect(await row.getByRole("link").count()).toBe(0);
   });
 
   // The node and a second browser share a network namespace, whose address is reserved for documentation.

@@ -72,6 +72,7 @@ describe.skipIf(mayBeSkipped)("The console of three nodes", () => {
     await cluster.end(2, "SIGKILL");
     await row.getByText("not responding").waitFor();
     expect(await load()).toBe("–,–");
+    expect(await row.getByRole("link").count()).toBe(0);
     expect(await user.page.evaluate("document.activeElement.textContent")).toBe("node2");
     await user.page.getByRole("status").getByText("No response from node3.").waitFor();
     await user.click("Slow log");

@@ -237,6 +237,33 @@ describe.skipIf(mayBeSkipped)("The console's data views", () => {
     expect(await call("ttl k")).toBeGreaterThan(8000);
   });
 
+  it("notice a change of equal length on another page, but no change of other keys", async () => {
+    await call(`rpush k ${"old ".repeat(150).trim()}`);
+    await open("ops");
+    for (const [button, label, value] of [
+      ["Delete key", "Delete", "new"],
+      ["Set expiry", "Save", "now"],
+    ]) {
+      await user.show("k", "old");
+      await user.click(button);
+      if (label === "Save") await user.dialog.getByRole("textbox").fill("9000");
+      await call(`lset k 140 ${value}`);
+      await user.click(label, user.dialog);
+      await user.dialog.getByText("has changed or expired").waitFor();
+      expect(await call("ttl k")).toBe(-1);
+      await user.click("Cancel");
+    }
+    await user.show("k", "old");
+    await user.click("Delete key");
+    // These changes would fill the table of change stamps.
+    for (let round = 0; round < 10; round++) {
+      const pairs = Array.from({ length: 10_000 }, (_, at) => [`other:${round}:${at}`, "x"]);
+      await client.call("mset", ...pairs.flat());
+    }
+    await user.confirm("Delete");
+    expect(await call("exists k")).toBe(0);
+  });
+
   it("keep an expiry that is saved unchanged, and do not add to a key that has expired", async () => {
     await call("rpush k old");
     await call("expire k 1000");

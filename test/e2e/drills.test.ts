@@ -1,6 +1,6 @@
 /** Runs `ferrite drill` against a `ferrite dev` cluster, both through the CLI. */
 import { execFile, spawn } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
@@ -78,6 +78,22 @@ it("protects every node with FERRITE_AUTH_TOKEN, which is written to no configur
     expect((await fetch(url)).status).toBe(401);
     expect((await fetch(url, { headers: { authorization: `Bearer ${TOKEN}` } })).status).toBe(200);
   }
+});
+
+it("runs as the doctor suggests it, with the doctor's login", async () => {
+  const run = (words: string): Promise<string> =>
+    new Promise((resolve) => {
+      const all = [FERRITE, ...words.split(" "), "--json"];
+      execFile(process.execPath, all, { cwd: folder }, (_, out, errors) => resolve(out || errors));
+    });
+  writeFileSync(join(folder, "password"), "any-password", { mode: 0o600 });
+  const login = "--user default --login-password-file password";
+  const { results } = JSON.parse(await run(`doctor --security --port ${port} ${login}`)) as {
+    results: { check: string; command: string }[];
+  };
+  const { command } = results.find(({ check }) => check === "drills")!;
+  expect(command).toBe(`ferrite drill rotate-certs ${login}`);
+  expect(JSON.parse(await run(command.replace("ferrite ", "")))).toMatchObject({ passed: true });
 });
 
 it.each(["partition", "wipe-node"])(

@@ -1,7 +1,7 @@
 /** The checks that compare the replies of all nodes. They do no I/O. */
 import { error, good, warning, type CheckResult, timeText, unknown } from "@ferrite/node/checkup";
 import { isLoopbackAddress, SETTINGS, parseHostPort } from "@ferrite/node/config";
-import { linkProblemIn } from "../member/member-report.ts";
+import { linkProblemIn } from "../status/member-report.ts";
 import { shellWord } from "../terminal/typed-command.ts";
 import { LAG_ENTRIES_MAX } from "../status/cluster-report.ts";
 import type { ClusterResult } from "./diagnosis.ts";

@@ -46,7 +46,7 @@ export async function examineCluster(
 ): Promise<readonly Finding[]> {
   // Only the folder of `ferrite init` provides the host.
   const folder = filledIn.includes("host")
-    ? { machines: (await readPlan(world.workingDirectory)).machines, filledIn }
+    ? { ...(await readPlan(world.workingDirectory)), filledIn }
     : null;
   const contacted = { world, folder, flags, members: [] };
   let first: { readonly seen: NodeReport; readonly list: ShardList | null };

@@ -2,7 +2,7 @@
 import type { CheckResult } from "@ferrite/node/checkup";
 import type { NodeSession } from "../connection/node-session.ts";
 import { RespError, type RespValue } from "../connection/resp-value.ts";
-import { decodeMembership, type MembershipReport } from "../member/member-report.ts";
+import { decodeMembership, type MembershipReport } from "../status/member-report.ts";
 import type { NodeReport } from "../status/node-report.ts";
 import { readFields, text } from "../connection/reply-fields.ts";
 import { readStatus } from "../status/members.ts";

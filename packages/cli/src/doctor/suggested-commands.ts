@@ -1,21 +1,24 @@
 /** Completes suggested commands with the operator's way to connect and log in, so that they work as printed. */
+import { resolve } from "node:path";
 import { formatHostPort, isLoopbackAddress } from "@ferrite/node/config";
+import { isThere } from "@ferrite/node/text-files";
 import {
   resolveFlags,
   TLS_PORT_DEFAULT,
   type ConnectionFlags,
 } from "../connection/connection-options.ts";
 import { wasPasswordTyped } from "../connection/operator-login.ts";
-import type { Machine } from "../init/cluster-plan.ts";
-import { PEER_AUTHORITY } from "../init/folder-layout.ts";
+import { controlPath } from "../dev/control-messages.ts";
+import { DATA_DIRECTORY_DEFAULT } from "../dev/plan.ts";
+import { archiverOf, type ClusterPlan } from "../init/cluster-plan.ts";
+import { PEER_AUTHORITY, SECRETS } from "../init/folder-layout.ts";
 import type { Member } from "../status/members.ts";
 import { shellWord } from "../terminal/typed-command.ts";
 import type { World } from "../world.ts";
 import type { Finding } from "./diagnosis.ts";
 
-/** In the folder of `ferrite init`: its machines, and the options that every command fills in by itself. */
-export interface ClusterFolder {
-  readonly machines: readonly Machine[];
+/** In the folder of `ferrite init`: its plan, and the options that every command fills in by itself. */
+export interface ClusterFolder extends Pick<ClusterPlan, "machines" | "backups"> {
   readonly filledIn: readonly string[];
 }
 
@@ -34,7 +37,7 @@ const REDIS_CLI = /^redis-cli(?: -h \S+)?(?: -p \d+)?/;
 /** One command changes these settings on all nodes. */
 const CLUSTER_WIDE = / config set (?:maxdisk|default-read-consistency|acl-new-commands) /;
 /** These commands create files for a node wherever the CA is. */
-const NEEDS_AUTHORITY = /^ferrite (?:certs (?:init|node|crl)|drill|backup)\b/;
+const NEEDS_AUTHORITY = /^ferrite (?:certs (?:init|node|crl)|backup)\b/;
 /** Standard input or a pipe, which cannot be read a second time. */
 const READ_ONCE = /^(?:-$|\/dev\/(?:stdin$|fd\/)|\/proc\/self\/)/;
 const LOGIN_OPTIONS = {
@@ -48,6 +51,10 @@ const LOGIN_OPTIONS = {
 
 /** Returns the finding with a command that reaches the nodes that it is meant for. */
 export function withWorkingCommand({ on, ...finding }: Finding, group: ExaminedGroup): Finding {
+  if (finding.state === "manual" && finding.check === "backups")
+    return { ...finding, command: verifyCommand(finding, group) };
+  if (finding.state === "manual" && finding.check === "drills")
+    return { ...finding, command: drillCommand(group) };
   if (finding.command === null) return finding;
   const line = group.folder === null ? finding.command : inFolder(finding, finding.command);
   const [command = "", ...notes] = line.split("   # ");
@@ -72,6 +79,26 @@ export function withWorkingCommand({ on, ...finding }: Finding, group: ExaminedG
     ![REDIS_CLI, ASKS_CLUSTER, NEEDS_AUTHORITY].some((pattern) => pattern.test(command));
   const note = [...(isForHost ? ["on the node's host"] : []), ...notes].join("; ");
   return { ...finding, command: parts.join(" && ") + (note === "" ? "" : `   # ${note}`) };
+}
+
+/** Only the folder of `ferrite init` tells where the backups are. */
+function verifyCommand({ node }: Finding, { folder }: ExaminedGroup): string | null {
+  const region = folder?.machines.find(({ name }) => name === node)?.region;
+  if (folder === null || region === undefined) return null;
+  const verify = `ferrite backup verify ${shellWord(`${folder.backups}/${region}/`)} --key-file`;
+  if (folder.backups.startsWith("s3://"))
+    return `${verify} ${SECRETS}/backup.key   # with the AWS variables of backup.env`;
+  const archiver = archiverOf(folder, region);
+  return archiver ? `${verify} /etc/ferrite/backup.key   # as root on ${archiver.name}` : null;
+}
+
+/** A drill works only on the development cluster of this folder, and connects to it by itself. */
+function drillCommand({ world, flags }: ExaminedGroup): string | null {
+  const absolute = (path: string): string => resolve(world.workingDirectory, path);
+  const isRunning = isThere(absolute(controlPath(world, absolute(DATA_DIRECTORY_DEFAULT))));
+  if (!isRunning || !isLoopbackAddress(formatHostPort(resolveFlags(flags)))) return null;
+  const login = namedOptions(flags, ["cacert", "cert", "key", "keyPassphraseFile"]);
+  return ["ferrite drill rotate-certs", ...login].join(" ");
 }
 
 /** The folder has the CAs and every machine's certificates, and `install.sh` puts them on the machine. */
@@ -104,12 +131,16 @@ function ferriteOptions({ flags, folder }: ExaminedGroup): string[] {
   return [...where.map(shellWord), ...loginOptions(flags)];
 }
 
-function loginOptions(flags: ConnectionFlags, filledIn: readonly string[] = []): string[] {
-  const named = Object.entries(LOGIN_OPTIONS).flatMap(([name, option]) => {
+function namedOptions(flags: ConnectionFlags, omitted: readonly string[]): string[] {
+  return Object.entries(LOGIN_OPTIONS).flatMap(([name, option]) => {
     const value = flags[name as keyof typeof LOGIN_OPTIONS];
-    const isOmitted = value === undefined || READ_ONCE.test(value) || filledIn.includes(name);
+    const isOmitted = value === undefined || READ_ONCE.test(value) || omitted.includes(name);
     return isOmitted ? [] : [option, shellWord(value)];
   });
+}
+
+function loginOptions(flags: ConnectionFlags, filledIn: readonly string[] = []): string[] {
+  const named = namedOptions(flags, filledIn);
   if (flags.insecure === true) return [...named, "--insecure"];
   return flags.tls === true && flags.cacert === undefined ? [...named, "--tls"] : named;
 }

@@ -131,7 +131,10 @@ function refuse(message: string): never {
 }
 
 /** The machine that takes the backups of a region. Adding machines does not change it. */
-export function archiverOf({ machines }: ClusterPlan, region: string): Machine | undefined {
+export function archiverOf(
+  { machines }: Pick<ClusterPlan, "machines">,
+  region: string,
+): Machine | undefined {
   const local = machines.filter((machine) => machine.region === region && machine.shard === 0);
   return local.findLast(({ isFounder }) => isFounder) ?? local[0];
 }

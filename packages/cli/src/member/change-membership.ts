@@ -16,9 +16,9 @@ import {
   readMembership,
   type ChangeReport,
   type MemberReport,
-} from "./member-report.ts";
+} from "../status/member-report.ts";
 import { NewcomerWatch, NO_CONTACT, PROBLEM_MS_MAX } from "./newcomer-watch.ts";
-import { describeChange, isOver, progressLine } from "./render-members.ts";
+import { describeChange, isOver, progressLine } from "../status/change-progress.ts";
 
 export interface ChangeFlags extends ConnectionFlags {
   readonly wait: boolean;

@@ -10,7 +10,7 @@ import type { World } from "../world.ts";
 import { CliError } from "../errors.ts";
 import { readStatus } from "../status/members.ts";
 import { addMember, changeMembership, withChange, type ChangeFlags } from "./change-membership.ts";
-import { readMembership } from "./member-report.ts";
+import { readMembership } from "../status/member-report.ts";
 import { membershipLines } from "./render-members.ts";
 
 const EXAMPLES = `

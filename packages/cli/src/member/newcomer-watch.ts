@@ -4,7 +4,7 @@ import { CliError } from "../errors.ts";
 import { askMembers, type Member } from "../status/members.ts";
 import { printable } from "../terminal/table.ts";
 import type { World } from "../world.ts";
-import { linkProblemIn, readMembership, type MembershipReport } from "./member-report.ts";
+import { linkProblemIn, readMembership, type MembershipReport } from "../status/member-report.ts";
 
 /** The command gives up when a link problem has lasted this long. Nodes forget a refusal sooner, so it must have recurred. */
 export const PROBLEM_MS_MAX = 15_000;

@@ -5,7 +5,7 @@ import { withSession } from "../connection/operator-login.ts";
 import { openShardSession, shardsOf } from "../connection/shard-discovery.ts";
 import { readShardList, type ShardList } from "../connection/shard-list.ts";
 import { CliError } from "../errors.ts";
-import { linkProblemIn } from "../member/member-report.ts";
+import { linkProblemIn } from "../status/member-report.ts";
 import { surveyMembers } from "../member/newcomer-watch.ts";
 import { findMembers, readStatus } from "../status/members.ts";
 import { printable } from "../terminal/table.ts";

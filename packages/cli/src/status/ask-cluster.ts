@@ -1,10 +1,13 @@
 /** Queries the status of one node, and then of every member that it names, in every shard. */
 import { type HostPort, formatHostPort } from "@ferrite/node/config";
 import { memberAddress } from "../connection/member-address.ts";
+import type { NodeAddress } from "../connection/node-socket.ts";
 import type { ShardList } from "../connection/shard-list.ts";
 import { CliError } from "../errors.ts";
+import { linkProblemIn } from "./member-report.ts";
+import { isOver, progressLine } from "./change-progress.ts";
 import type { World } from "../world.ts";
-import { askNode, askShardList, type AskOptions } from "./ask-node.ts";
+import { askMembership, askNode, askShardList, type AskOptions } from "./ask-node.ts";
 import { clusterReport, type MemberAnswer } from "./cluster-report.ts";
 import {
   groupOfShard,
@@ -13,6 +16,7 @@ import {
   type MemberReport,
   type NodeReport,
 } from "./node-report.ts";
+import { leaderOf } from "./shard-checks.ts";
 import { shardedReport, type GroupAnswer, type StatusReport } from "./sharded-report.ts";
 
 export interface AskedNode {
@@ -40,10 +44,14 @@ export async function askCluster(world: World, asked: AskedNode): Promise<Cluste
   const login = { ...options, tls };
   const nodes: AskedNode[] = [{ ...asked, login: options }];
   const answers = new Map<string, MemberAnswer>([[seen.nodeId, { kind: "report", report: seen }]]);
+  const contacts = new Map<string, [NodeAddress, AskOptions]>([[seen.nodeId, [named, options]]]);
   const ask = async (member: MemberReport): Promise<void> => {
     if (answers.has(member.id)) return;
     const place = memberAddress(member.clientAddress, first);
-    if (place !== null) nodes.push({ address: place, memberName: member.name, login });
+    if (place !== null) {
+      nodes.push({ address: place, memberName: member.name, login });
+      contacts.set(member.id, [{ ...place, memberName: member.name }, login]);
+    }
     answers.set(member.id, await askMember(member, place, login));
   };
   const responsesOf = ({ members, clusterId }: Group) =>
@@ -57,7 +65,11 @@ export async function askCluster(world: World, asked: AskedNode): Promise<Cluste
     // A shard knows its members better than the slot map does.
     const group = listed === seen ? seen : (responsesOf(listed).at(0) ?? listed);
     await Promise.all(group.members.map(ask));
-    return { report: clusterReport(group, answers), responses: responsesOf(group) };
+    const [report, responses] = [clusterReport(group, answers), responsesOf(group)];
+    const leaderId = leaderOf(responses)?.nodeId;
+    const leader = leaderId === undefined ? undefined : contacts.get(leaderId);
+    const changes = leader === undefined ? [] : await changeWarnings(...leader);
+    return { report: { ...report, warnings: [...report.warnings, ...changes] }, responses };
   };
   const list = seen.shardId === null ? null : await askShardList(named, options);
   if (list === null) return { report: (await askGroup(seen)).report, nodes };
@@ -65,6 +77,21 @@ export async function askCluster(world: World, asked: AskedNode): Promise<Cluste
     [...groupsOf(list, seen)].map(async ([id, group]) => [id, await askGroup(group)] as const),
   );
   return { report: shardedReport(list, new Map(groups)), nodes };
+}
+
+/** Reports an unfinished membership change, which blocks all others. A node that waits to be added is not a member yet. */
+async function changeWarnings(leader: NodeAddress, options: AskOptions): Promise<string[]> {
+  try {
+    const report = await askMembership(leader, options);
+    if (!report?.change || isOver(report.change)) return [];
+    const problem = linkProblemIn([report], report.change.newcomer ?? report.change.name);
+    const because = problem === null ? "" : ` (${problem})`;
+    const progress = progressLine(report, report.change) + because;
+    return [`${progress}; \`ferrite member cancel\` cancels this change`];
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error;
+    return [`a membership change in progress would not be shown: ${error.message}`];
+  }
 }
 
 function groupsOf(list: ShardList, own: Group): Map<number, Group> {

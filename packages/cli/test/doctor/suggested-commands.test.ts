@@ -6,7 +6,10 @@ import { FakeWorld } from "../fixtures/fake-world.ts";
 
 const LOGIN = { cacert: "ca.pem", user: "admin", loginPasswordFile: "my secret" };
 const FOLDER: ClusterFolder = {
-  machines: [{ name: "a", address: "10.0.0.1", hosts: [], region: "", shard: 0, isFounder: true }],
+  machines: [
+    { name: "a", address: "10.0.0.1", hosts: [], region: "main", shard: 0, isFounder: true },
+  ],
+  backups: "/backups",
   filledIn: ["host", ...Object.keys(LOGIN)],
 };
 
@@ -52,6 +55,20 @@ it("omits the options that the folder of ferrite init provides, but only for its
   expect(suggested("ferrite certs renew /etc/ferrite/peer-cert.pem", renewal)).toMatch(
     /^ferrite certs renew a --out peer-certs && ferrite init {3}# then copy/,
   );
+});
+
+it("verifies the backups where ferrite init has put them, and suggests nothing that cannot run", () => {
+  const backups = { state: "manual", check: "backups", node: "a" } as const;
+  const ofOldNode = "ferrite backup verify FILE";
+  expect(suggested(ofOldNode, { ...backups, folder: FOLDER })).toBe(
+    "ferrite backup verify /backups/main/ --key-file /etc/ferrite/backup.key   # as root on a",
+  );
+  expect(suggested(ofOldNode, { ...backups, folder: { ...FOLDER, backups: "s3://b/p" } })).toMatch(
+    /^ferrite backup verify s3:\/\/b\/p\/main\/ --key-file secrets\/backup.key /,
+  );
+  expect(suggested(ofOldNode, backups)).toBeNull();
+  const drills = { state: "manual", check: "drills", given: { host: "127.0.0.1" } } as const;
+  expect(suggested("ferrite drill rotate-certs", drills)).toBeNull();
 });
 
 it("points redis-cli at the affected nodes", () => {

@@ -3,7 +3,7 @@ import { createServer, type AddressInfo, type Server } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
 import { run } from "../../src/program.ts";
 import { outcomeByMembers } from "../../src/member/change-membership.ts";
-import { decodeMembership } from "../../src/member/member-report.ts";
+import { decodeMembership } from "../../src/status/member-report.ts";
 import { surplus } from "../../src/member/member-command.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 

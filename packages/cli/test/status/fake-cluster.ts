@@ -34,6 +34,8 @@ interface FakeState {
 /** Members that reply to FERRITE.STATUS, each on its own port. */
 export class FakeCluster {
   readonly states = new Map<string, FakeState>();
+  /** The reply of the leader to FERRITE.MEMBER LIST. */
+  membership: RespValue = map({ members: [] });
   readonly servers = new Map<string, Server>();
 
   static async start(names: readonly string[]): Promise<FakeCluster> {
@@ -86,6 +88,7 @@ export class FakeCluster {
           authenticated = received.includes(`\r\n${password}\r\n`);
           socket.write(authenticated ? "+OK\r\n" : encode(new RespError("WRONGPASS no")));
         }
+        if (received.includes("FERRITE.MEMBER")) socket.write(encode(this.membership));
         if (!received.includes("FERRITE.STATUS")) return;
         const allowed = password === null || authenticated;
         const reply = encode(

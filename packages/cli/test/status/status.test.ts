@@ -4,7 +4,12 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { run } from "../../src/program.ts";
 import { LAG_ENTRIES_MAX } from "../../src/status/cluster-report.ts";
 import { decodeStatus } from "../../src/status/node-report.ts";
-import { encodeCommands, respReader, type RespValue } from "../../src/connection/resp-value.ts";
+import {
+  encodeCommands,
+  RespError,
+  respReader,
+  type RespValue,
+} from "../../src/connection/resp-value.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 import { encode, FakeCluster, map, PATIENTLY } from "./fake-cluster.ts";
 
@@ -50,6 +55,29 @@ describe("ferrite status", () => {
     expect(rows[0]).toEqual(["NODE", "ROLE", "REDIS", "TERM", "APPLIED", "LAG", "STATE"]);
     expect(rows.map((row) => row[1])).toEqual(["ROLE", "leader", "follower", "follower"]);
     expect(rows[1]?.slice(-4)).toEqual(["7", "100", "0", "ok"]);
+  });
+
+  it("warns of a membership change until it is over, and says if it may not ask", async () => {
+    const cluster = await FakeCluster.start(["n1", "n2"]);
+    const warnings = async (membership: RespValue): Promise<string[]> => {
+      cluster.membership = membership;
+      const { code, world } = await status(cluster, "n2");
+      expect(code).toBe(0);
+      return world.printed.filter((line) => line.startsWith("Warning"));
+    };
+    const adding = (phase: string): RespValue =>
+      map({
+        members: [],
+        change: map({ id: 1, kind: "add", name: "n3", newcomer: "n3", phase }),
+        link_problems: map({ n3: "wrong CA" }),
+      });
+    expect(await warnings(adding("waiting"))).toEqual([
+      "Warning: add n3: waiting for n3 to connect (wrong CA); `ferrite member cancel` cancels this change",
+    ]);
+    expect(await warnings(adding("done"))).toEqual([]);
+    expect(await warnings(new RespError("NOPERM no"))).toEqual([
+      expect.stringMatching(/would not be shown: .*NOPERM/),
+    ]);
   });
 
   it("reports the cluster as unhealthy and names a member that does not respond", async () => {

@@ -47,13 +47,12 @@ const MANUAL: readonly CheckResult[] = [
   ),
   manual(
     "backups",
-    "backups are taken, can be restored, and are stored separately from their keys",
-    "ferrite backup verify FILE   # where the backups are; add --key-file if they are encrypted",
+    "backups are taken, pass `ferrite backup verify`, and are stored separately from their keys",
   ),
   manual(
     "drills",
-    "certificate rotation and user deletion have been rehearsed under load",
-    "ferrite drill rotate-certs   # in the folder of a running `ferrite dev`",
+    "certificate rotation and user deletion have been rehearsed under load; " +
+      "`ferrite drill` rehearses failures on a cluster of `ferrite dev`",
   ),
   manual(
     "alarms",

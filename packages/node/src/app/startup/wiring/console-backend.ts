@@ -79,6 +79,15 @@ function dataBackend(server: RespServer): DataBackend {
       const command = words[0].toString("latin1").toLowerCase();
       return result.verdict === Verdict.Allowed ? null : denialText(result.verdict, command, name);
     },
+    watchKey(key, database) {
+      const { watchedKeys } = server;
+      const watch = { keys: [], hasWatchedKeyChanged: false };
+      watchedKeys.add(watch, key, database);
+      return {
+        hasChanged: () => watch.hasWatchedKeyChanged || watchedKeys.hasExpired(watch),
+        end: () => watchedKeys.remove(watch),
+      };
+    },
     auditRefusal: () => server.audit.refusal(),
     recordEdit({ user, from }, edit) {
       const client = { ...auditEnds(from.ends, tlsOf(from.isTls)), name: "console", user };

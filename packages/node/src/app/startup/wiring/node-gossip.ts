@@ -6,6 +6,7 @@ import { certificateDaysLeft } from "../../../engine/commands/certificate-days.t
 import { FERRITE_VERSION } from "../../../engine/commands/ferrite-version.ts";
 import type { MemberFacts } from "../../../engine/commands/views/gossip-view.ts";
 import { isMissing } from "../../../engine/commands/views/liveness-view.ts";
+import { isLoopback } from "../../../config/derive-ports.ts";
 import { formatHostPort, parseHostPort } from "../../../config/host-port.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import type { Settings } from "../../../config/settings.ts";
@@ -82,7 +83,9 @@ function factsOf(
   const days = certificates
     .health()
     .map(({ validUntilMs }) => certificateDaysLeft(validUntilMs, nowMs));
-  const host = parseHostPort(config.clientAnnounce)?.host;
+  // A port on the loopback interface cannot be reached at the announced host.
+  const { httpBind, clientAnnounce } = config;
+  const host = isLoopback(httpBind) ? httpBind : parseHostPort(clientAnnounce)?.host;
   return {
     name: view.nodeName,
     version: FERRITE_VERSION,

@@ -1,4 +1,5 @@
 /** The routes that only the web console needs: sessions, the prompt and the views of the data. */
+import { hash } from "node:crypto";
 import { z } from "zod";
 import { Argv } from "../../../engine/resp/argv.ts";
 import { splitInline } from "../../../engine/resp/inline.ts";
@@ -11,7 +12,7 @@ import type { TokenRights } from "../tokens/token.ts";
 import { auditRoute } from "./audit.ts";
 import { clientsRoute } from "./clients.ts";
 import { clusterStatusRoute } from "./cluster-status.ts";
-import { LOGIN_PATH } from "./gate.ts";
+import { LOGIN_PATH, SESSION_PATH } from "./gate.ts";
 import { HttpError } from "../http-error.ts";
 import type { HttpNode } from "./http-node.ts";
 import { route, type Call, type HttpRoute, type RouteRights } from "./route.ts";
@@ -45,6 +46,10 @@ const SESSION = z.object({
     .nullable()
     .describe("The user name, or null for a token that has scopes instead of a user."),
   token: z.string().nullable().describe("The token's name, or null if no token was used."),
+  rules_digest: z
+    .string()
+    .nullable()
+    .describe("Changes with the user's ACL rules; null if there is no user."),
   node: z.string(),
   nodes: z.array(z.string()).describe("The names of the members of all shards."),
   shards: z
@@ -86,7 +91,7 @@ export const loginRoute: HttpRoute = route({
 export const sessionRoute: HttpRoute = route({
   ...SHARED,
   method: "GET",
-  path: "/console/session",
+  path: SESSION_PATH,
   summary: "Get the caller's identity and permissions",
   description: "Describes the console session or the token that made the request.",
   answer: SESSION,
@@ -213,10 +218,12 @@ async function described(
   token: string | null,
 ): Promise<z.infer<typeof SESSION>> {
   const may = (wanted: RouteRights): boolean => rights !== null && wouldAdmit(node, rights, wanted);
+  const user = rights?.kind === "user" ? node.server.access.users().get(rights.user) : undefined;
   return {
     identity: session?.identity ?? null,
     user: rights?.kind === "user" ? Buffer.from(rights.user, "latin1").toString("utf8") : null,
     token,
+    rules_digest: user ? hash("sha256", JSON.stringify(user.selectors()), "base64url") : null,
     node: node.server.replica.nodeName,
     nodes: (await node.console.data()).nodeNames(),
     shards: shardsWithKeys(node),

@@ -48,6 +48,8 @@ export interface GateOptions extends GuessesOptions {
 
 /** The only route that accepts a password. */
 export const LOGIN_PATH = "/console/login";
+/** The page asks here whether it needs a login, so a request without credentials is not recorded as a failure. */
+export const SESSION_PATH = "/console/session";
 /** The header in which the console's page names the user that it shows. All tabs of a browser share one cookie. */
 const IDENTITY = "console-identity";
 const BEARER = /^Bearer +(\S.*)$/i;
@@ -176,6 +178,7 @@ export class Gate {
     anonymous: Caller,
   ): Promise<Token> {
     const shown = BEARER.exec(incoming.headers.authorization ?? "")?.[1];
+    if (isSessionProbe(incoming, anonymous)) throw challenge(UNAUTHORIZED);
     if (shown === undefined) throw this.#unauthorized(anonymous, "no token");
     const { tokens } = this.#options;
     const { socket } = incoming;
@@ -209,17 +212,19 @@ export class Gate {
   }
 
   /** With no token configured, admits only local clients that RESP would admit without a password. */
-  #checkLocal({ headers }: IncomingMessage, { origin }: ClientEndpoints, anonymous: Caller): void {
-    if (!isLocalOrigin(origin) || !isMeantForThisMachine(headers)) {
+  #checkLocal(incoming: IncomingMessage, { origin }: ClientEndpoints, anonymous: Caller): void {
+    const isProbe = isSessionProbe(incoming, anonymous);
+    if (!isLocalOrigin(origin) || !isMeantForThisMachine(incoming.headers)) {
       const text =
         "no token is set, so only local clients that use the host name localhost are served; " +
         "set auth-token or auth-token-file";
-      throw this.#denied("token", anonymous, text);
+      throw isProbe ? new HttpError(403, text) : this.#denied("token", anonymous, text);
     }
     // Always checks as if in protected mode: turning that off opens the RESP port, not this one.
     if (admission(origin, this.#options.access.users(), true) === "implicitDefault") return;
     const reason = "the default user needs a password, and no token is set";
-    throw this.#unauthorized(anonymous, reason, `${reason}; set auth-token or auth-token-file`);
+    const text = `${reason}; set auth-token or auth-token-file`;
+    throw isProbe ? challenge(text) : this.#unauthorized(anonymous, reason, text);
   }
 
   #checkRights(
@@ -256,13 +261,21 @@ export class Gate {
   #unauthorized(caller: Caller, reason: string, text: string = UNAUTHORIZED): HttpError {
     this.#options.refusals.token++;
     this.#recordRefusal(caller, reason);
-    return new HttpError(401, text, { "www-authenticate": "Bearer" });
+    return challenge(text);
   }
 
   #recordRefusal({ client }: Caller, reason: string): void {
     const user = client.user ?? "";
     this.#options.audit.record(authenticationRefused(client, { user, method: "token", reason }));
   }
+}
+
+function challenge(text: string): HttpError {
+  return new HttpError(401, text, { "www-authenticate": "Bearer" });
+}
+
+function isSessionProbe({ headers }: IncomingMessage, { request }: Caller): boolean {
+  return request === `GET ${SESSION_PATH}` && headers.authorization === undefined;
 }
 
 /**

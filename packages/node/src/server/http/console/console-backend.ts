@@ -41,6 +41,11 @@ export interface PoolBackend {
   clientsMax(): number;
 }
 
+export interface KeyWatch {
+  hasChanged(): boolean;
+  end(): void;
+}
+
 export interface DataBackend extends PoolBackend {
   readonly shards: ShardsView;
   /** The members of all shards, with this node first. */
@@ -49,6 +54,8 @@ export interface DataBackend extends PoolBackend {
   aclRevision(): number;
   /** The error with which the user's rules would deny a command, or null. No denial is recorded. */
   denialOf(user: string, words: readonly Buffer[], database: number): string | null;
+  /** Watches a key as WATCH does, but for no client. */
+  watchKey(key: Buffer, database: number): KeyWatch;
   /** Why audited commands are refused now, or null. */
   auditRefusal(): string | null;
   recordEdit(

@@ -19,6 +19,10 @@ export const DATA_LIMITS = {
   editAttemptsMax: 20,
   /** The inspections that one edit may depend on. */
   seenMax: 8,
+  /** The keys that a node watches for pages. Beyond these limits, the oldest watch ends. */
+  watchesMax: 1024,
+  watchedBytesMax: 16_777_216,
+  watchMs: 3_600_000,
 } as const;
 
 /** Commands that neither change data, nor block, nor change the state of the shared client. */
@@ -60,6 +64,7 @@ export interface Reading {
 export interface Inspection extends Target, Reading {
   readonly skip_denied: boolean;
   readonly dry_run: readonly Command[];
+  readonly watch?: boolean | undefined;
 }
 
 export interface Edit extends Target {
@@ -67,6 +72,7 @@ export interface Edit extends Target {
   readonly commands: readonly Command[];
   readonly unchanged?: { readonly command: Command; readonly reply: string | null } | undefined;
   readonly seen?: readonly (Reading & { readonly digest: string })[] | undefined;
+  readonly watch_id?: string | undefined;
 }
 
 export interface DataReplies {
@@ -74,6 +80,7 @@ export interface DataReplies {
   /** For each command of `dry_run`, the reason for its denial, or null. */
   readonly denials: readonly (string | null)[];
   readonly digest?: string | undefined;
+  readonly watch_id?: string | undefined;
 }
 
 export interface DataMessage {
@@ -134,6 +141,7 @@ export const INSPECTION: z.ZodType<Inspection> = z.strictObject({
   dry_run: listOf(commandOf(EDITING), DATA_LIMITS.commandsMax)
     .default([])
     .describe("Edits that are only checked against the user's rules."),
+  watch: z.boolean().optional().describe("Starts to watch `key`, if the user may read it."),
 });
 
 export const EDIT: z.ZodType<Edit> = z
@@ -148,6 +156,10 @@ export const EDIT: z.ZodType<Edit> = z
     seen: listOf(z.strictObject({ ...READING, digest: z.string() }), DATA_LIMITS.seenMax)
       .optional()
       .describe("The edit is made only if these inspections still have these digests."),
+    watch_id: z
+      .uuid()
+      .optional()
+      .describe("The edit is made only if the key has not changed since this watch began."),
   })
   .refine(
     ({ key, commands }) =>
@@ -181,6 +193,7 @@ export const DATA_REPLIES: z.ZodType<DataReplies> = z.object({
     .describe("A string, null, an array, `{error}`, or `{start, cut}` for a truncated reply."),
   denials: z.array(z.string().nullable()),
   digest: z.string().optional().describe("A hash of an inspection's replies, for `seen`."),
+  watch_id: z.string().optional().describe("Names the watch that an inspection has started."),
 });
 
 export function dataReply(reply: ReplyValue): DataReply {

@@ -19,8 +19,10 @@ import {
 } from "./data-messages.ts";
 import { ConsoleClient } from "./inner-client.ts";
 import { replyText } from "./reply-text.ts";
+import { ShownKeys } from "./shown-keys.ts";
 
 const CHANGED = "the key has changed or expired since it was loaded; nothing was saved";
+const UNWATCHED = "the key may have changed since it was loaded; nothing was saved";
 
 /** A client serves one request at a time, because SELECT and WATCH apply to the whole connection. */
 interface ClientState {
@@ -32,11 +34,13 @@ interface ClientState {
 export class DataRunner {
   readonly #backend: DataBackend;
   readonly #clients: CommandClients;
+  readonly #shownKeys: ShownKeys;
   readonly #states = new WeakMap<CommandClient, ClientState>();
 
   constructor(backend: DataBackend) {
     this.#backend = backend;
     this.#clients = new CommandClients(backend);
+    this.#shownKeys = new ShownKeys(backend);
   }
 
   /** @throws HttpError */
@@ -89,7 +93,7 @@ export class DataRunner {
   }
 
   async #inspect(client: CommandClient, user: string, request: Inspection): Promise<DataReplies> {
-    const { commands, database } = request;
+    const { commands, database, key } = request;
     const denialOf = (command: Command): string | null =>
       this.#backend.denialOf(user, bytesOf(command), database);
     client.limitReplies(
@@ -103,7 +107,10 @@ export class DataRunner {
       }),
     );
     const digest = hash("sha256", JSON.stringify(replies), "base64url");
-    return { replies, denials: request.dry_run.map(denialOf), digest };
+    const result = { replies, denials: request.dry_run.map(denialOf), digest };
+    // The reads have brought this node up to date, so no earlier change counts as a conflict.
+    const watches = request.watch === true && key !== undefined && denialOf(["TYPE", key]) === null;
+    return watches ? { ...result, watch_id: this.#shownKeys.watch(key, database) } : result;
   }
 
   /** Unlike ordinary writes, edits are always recorded. */
@@ -129,7 +136,7 @@ export class DataRunner {
   }
 
   async #edit(client: CommandClient, user: string, edit: Edit): Promise<readonly ReplyValue[]> {
-    const { database, key, commands, unchanged, seen = [] } = edit;
+    const { database, key, commands, unchanged, seen = [], watch_id: watchId } = edit;
     const check = async (): Promise<void> => {
       const now = unchanged && dataReply(accepted(await ask(client, unchanged.command)));
       if (now !== unchanged?.reply) throw new HttpError(409, CHANGED);
@@ -138,12 +145,16 @@ export class DataRunner {
         if ((await this.#inspect(client, user, again)).digest !== digest)
           throw new HttpError(409, CHANGED);
       }
+      // This comes last, because the reads make this node apply all acknowledged changes.
+      const hasChanged = watchId !== undefined && this.#shownKeys.hasChanged(watchId);
+      if (hasChanged !== false) throw new HttpError(409, hasChanged ? CHANGED : UNWATCHED);
     };
-    // A user without transactions may still delete and add. `seen` is then checked just before the write.
+    // A user without transactions may still delete and add. The conditions are then checked just before the write.
     const mayWatch = [["WATCH", key], ["MULTI"], ["EXEC"]].every(
       (command) => this.#backend.denialOf(user, bytesOf(command), database) === null,
     );
-    if (unchanged === undefined && commands.length === 1 && (seen.length === 0 || !mayWatch)) {
+    const isConditional = seen.length > 0 || watchId !== undefined;
+    if (unchanged === undefined && commands.length === 1 && !(isConditional && mayWatch)) {
       await check();
       const reply = accepted(await ask(client, commands[0]));
       // Only SET with a failed condition replies with nil.

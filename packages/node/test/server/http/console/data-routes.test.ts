@@ -184,3 +184,20 @@ it.each(["+@all", "+@read +@write"])(
     ]);
   },
 );
+
+it("refuses an edit whose watch has ended, and watches no key that the user may not read", async () => {
+  await run("SET k old");
+  const watch = { key: "k", commands: [], watch: true };
+  const outsider = await logIn("outsider", "~open +@all");
+  expect((await post("inspect", watch, outsider))[1]).not.toHaveProperty("watch_id");
+  const oldest = (await post("inspect", watch))[1] as { readonly watch_id: string };
+  const large = { ...watch, key: "k".repeat(DATA_LIMITS.watchedBytesMax / 8) };
+  for (let count = 0; count < 8; count++) await post("inspect", large);
+  expect(await post("edit", { ...SET, watch_id: oldest.watch_id })).toEqual([
+    409,
+    error(/may have changed/),
+  ]);
+  const { watch_id } = (await post("inspect", watch))[1] as { readonly watch_id: string };
+  expect((await post("edit", { ...SET, watch_id }))[0]).toBe(200);
+  expect(await post("edit", { ...SET, watch_id })).toEqual([409, error(/has changed/)]);
+});

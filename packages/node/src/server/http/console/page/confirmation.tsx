@@ -4,7 +4,7 @@ import { useLayoutEffect, useRef } from "preact/hooks";
 import { bytesOf, nameText, unescaped } from "./bytes-text.ts";
 import { Button, Form, Problem, VERBATIM } from "./elements.tsx";
 import { useAction } from "./loading.tsx";
-import { identity } from "./node-api.ts";
+import { access } from "./node-api.ts";
 
 interface Confirmation {
   title: string;
@@ -23,7 +23,7 @@ interface Confirmation {
 
 const current = signal<Confirmation | null>(null);
 const close = () => void (current.value = null);
-identity.subscribe(close);
+access.subscribe(close);
 
 /** The dialog stays open, with the input, if the action fails. */
 export function confirm(confirmation: Confirmation): void {

@@ -11,11 +11,20 @@ export type Reply =
   | Reply[]
   | { error: string }
   | { start: string | Reply[]; cut: number };
-export type Options = { string_bytes?: number; skip_denied?: boolean; dry_run?: Command[] };
-type Replies = { replies: Reply[]; denials: (string | null)[]; digest?: string };
+export type Options = {
+  string_bytes?: number;
+  skip_denied?: boolean;
+  dry_run?: Command[];
+  watch?: boolean;
+};
+type Replies = { replies: Reply[]; denials: (string | null)[]; digest?: string; watch_id?: string };
 /** Commands and the digest of their replies, with which the node can tell whether the replies have changed. */
 export type Seen = { commands: Command[]; string_bytes: number | undefined; digest: string };
-export type Conditions = { unchanged?: { command: Command; reply: Reply }; seen?: Seen[] };
+export type Conditions = {
+  unchanged?: { command: Command; reply: Reply };
+  seen?: Seen[];
+  watch_id?: string | undefined;
+};
 
 /** The most bytes of a value that the node sends. */
 export const VALUE_BYTES_MAX = 262_144;
@@ -26,6 +35,7 @@ export const QUIETLY = { skip_denied: true };
 /** Reads from one target, and remembers what it has read. */
 export class Reader {
   readonly seen: Seen[] = [];
+  watchId: string | undefined;
   readonly #target: Target;
 
   constructor(target: Target) {
@@ -35,8 +45,14 @@ export class Reader {
   async inspect(commands: Command[], options: Options = {}): Promise<Replies> {
     const result = await request<Replies>("inspect", { ...this.#target, commands, ...options });
     const { digest } = result;
+    this.watchId ??= result.watch_id;
     if (digest) this.seen.push({ commands, string_bytes: options.string_bytes, digest });
     return result;
+  }
+
+  /** These conditions hold while no part of the key has changed. */
+  get untouched(): Conditions {
+    return { seen: this.seen, watch_id: this.watchId };
   }
 
   /** Runs one command, and throws its error. */
@@ -48,8 +64,8 @@ export class Reader {
 }
 
 /** Returns the first reply. */
-export async function edit(target: Target, commands: Command[], { seen, unchanged }: Conditions) {
-  const body = { ...target, commands, unchanged, seen: seen?.length ? seen : undefined };
+export async function edit(target: Target, commands: Command[], { seen, ...more }: Conditions) {
+  const body = { ...target, commands, ...more, seen: seen?.length ? seen : undefined };
   return (await request<Replies>("edit", body)).replies[0];
 }
 

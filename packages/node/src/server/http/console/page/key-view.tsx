@@ -42,8 +42,9 @@ export function KeyView(props: { database: number; name: string; onRead: (facts:
       // The key is read before its facts, so that a change between the two counts as a conflict.
       await reader.inspect([["TYPE", key]], QUIETLY);
       const exists = [...reader.seen];
-      // A shard that still runs release 0.3.0 sends no digest, and refuses this command.
-      if (exists.length > 0) await reader.inspect([["PEXPIRETIME", key]], QUIETLY);
+      // A shard that still runs release 0.3.0 sends no digest, and refuses this request.
+      if (exists.length > 0)
+        await reader.inspect([["PEXPIRETIME", key]], { ...QUIETLY, watch: true });
       const { replies, denials } = await new Reader(target).inspect(factCommands(key), options);
       const facts = factsOf(replies);
       if (!signal.aborted) onRead(facts);
@@ -105,7 +106,7 @@ function setExpiry({ key, reader, change }: OpenKey, { ttlMs }: Facts, atMs: num
     if (!/^(?:[1-9]\d{0,11})?$/.test(seconds))
       throw new NodeError(400, "Enter a whole number of seconds, at least 1.");
     const command = seconds === "" ? ["PERSIST", key] : ["PEXPIRE", key, `${seconds}000`];
-    await change([command], isForced ? {} : { seen: reader.seen });
+    await change([command], isForced ? {} : reader.untouched);
   };
   const fields = [{ label: "Seconds from now, or nothing for no expiry", text, rows: 1 }];
   confirm({
@@ -118,7 +119,7 @@ function setExpiry({ key, reader, change }: OpenKey, { ttlMs }: Facts, atMs: num
 
 function deleteKey({ key, reader, change }: OpenKey): void {
   const run = (_: string[], isForced: boolean) =>
-    change([["DEL", key]], isForced ? {} : { seen: reader.seen });
+    change([["DEL", key]], isForced ? {} : reader.untouched);
   const action = { label: "Delete", run, canForce: true };
   confirm({ title: "Delete this key?", names: [key], note: "This cannot be undone.", action });
 }

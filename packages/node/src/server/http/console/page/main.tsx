@@ -10,7 +10,15 @@ import { useAction, useLoad } from "./loading.tsx";
 import { LoginView } from "./login-view.tsx";
 import { summaryOf, type Status } from "./members-view.tsx";
 import { MemoryView } from "./memory-view.tsx";
-import { findSession, logOut, refreshSession, request, session, type Session } from "./node-api.ts";
+import {
+  access,
+  findSession,
+  logOut,
+  refreshSession,
+  request,
+  session,
+  type Session,
+} from "./node-api.ts";
 import { Overview } from "./overview.tsx";
 import { navigate, route } from "./route.ts";
 
@@ -88,7 +96,7 @@ function Console({ current }: { current: Session }) {
 
 function Page() {
   const current = session.value;
-  return current ? <Console key={current.identity} current={current} /> : <LoginView />;
+  return current ? <Console key={access.value} current={current} /> : <LoginView />;
 }
 
 render(<Page />, document.getElementById("page")!);

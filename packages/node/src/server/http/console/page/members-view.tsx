@@ -20,7 +20,12 @@ interface Sharding {
     slots: string;
     slot_count: number;
     leader_name: string | null;
-    members: { name: string; is_up: boolean; http_address: string | null }[];
+    members: {
+      name: string;
+      is_up: boolean;
+      client_address: string;
+      http_address: string | null;
+    }[];
   }[];
   move: {
     from: number;
@@ -48,6 +53,7 @@ export interface Status {
 
 /** The lag, in entries, up to which a node counts as ready. */
 const SLOW_ENTRIES = 10_000;
+const LOOPBACK = /^(?:127(?:\.\d+){3}|\[::1\]|(?:.+\.)?localhost)(?::\d+)?$/;
 
 /** Describes the whole cluster, with the worst problem first. */
 export function summaryOf(status: Status): { text: string; isHealthy: boolean } {
@@ -81,15 +87,17 @@ export function Members({ status }: { status: Status }) {
   const rows = status.members.map((member) => {
     const reached = member.id === self ? status.applied_index : member.match_index;
     const lag = reached === null ? null : Math.max(0, status.commit_index - reached);
+    const health = healthOf(member.id, status);
     // A symbol and a word show the state, so that it does not depend on colour.
     const [sign, kind, word] = {
       dead: ["✕", "bad", "not responding"],
       suspected: ["!", "doubtful", "suspected"],
       alive: [member.role === "leader" ? "★" : "●", "good", member.role],
-    }[healthOf(member.id, status)];
+    }[health];
     return [
       <span>
-        {link(member)} {member.id === self && <small>this node</small>}
+        {health === "dead" ? member.name : link(member)}{" "}
+        {member.id === self && <small>this node</small>}
       </span>,
       <span class={`state ${kind}`}>
         <span class="sign" aria-hidden="true">
@@ -157,6 +165,13 @@ function healthOf(id: string, status: Status) {
   return status.peer_health?.[id]?.status ?? "alive";
 }
 
-function link({ name, http_address: address }: Pick<Member, "name" | "http_address">) {
-  return address ? <a href={`${location.protocol}//${address}/console`}>{name}</a> : name;
+function link(member: Pick<Member, "name" | "client_address" | "http_address">) {
+  const { name, http_address: address } = member;
+  // A port on the loopback interface is in reach only if the browser and the member share a machine.
+  const isLocal = LOOPBACK.test(location.host) && LOOPBACK.test(member.client_address);
+  return address && (isLocal || !LOOPBACK.test(address)) ? (
+    <a href={`${location.protocol}//${address}/console`}>{name}</a>
+  ) : (
+    name
+  );
 }

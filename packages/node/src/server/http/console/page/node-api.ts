@@ -7,6 +7,7 @@ export interface Session {
   identity: string | null;
   user: string | null;
   token: string | null;
+  rules_digest: string | null;
   node: string;
   nodes: string[];
   shards: number[];
@@ -35,8 +36,9 @@ const GET_TIMEOUT_MS = 5000;
 const LOGGED_OUT = "You have been logged out.";
 
 export const session = signal<Session | null>(null);
-/** Everything that the page has loaded belongs to one identity, and is discarded when it changes. */
 export const identity = computed(() => session.value?.identity ?? null);
+/** Everything that the page has loaded belongs to one identity with its ACL rules, and is discarded when either changes. */
+export const access = computed(() => `${identity.value} ${session.value?.rules_digest}`);
 /** What the login form shows. It is null until the node has been asked for a session. */
 export const loginOffer = signal<{ message: string; needsNoPassword: boolean } | null>(null);
 

@@ -1,7 +1,7 @@
 import { signal } from "@preact/signals";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Form, Select, VERBATIM } from "./elements.tsx";
-import { findSession, identity, nodeError, request, type Session } from "./node-api.ts";
+import { access, findSession, nodeError, request, type Session } from "./node-api.ts";
 
 const ENTRIES_MAX = 200;
 /** Commands that may contain passwords, so their arguments are neither echoed nor kept in the history. */
@@ -14,7 +14,7 @@ type Outcome = { reply: string; is_error: boolean };
 
 /** They are outside the component, so that they can remain after AUTH. */
 const entries = signal<(Outcome & { line: string; node: string })[]>([]);
-identity.subscribe(() => (entries.value = []));
+access.subscribe(() => (entries.value = []));
 
 export function Prompt({ session }: { session: Session }) {
   const [node, setNode] = useState("");
@@ -33,13 +33,14 @@ export function Prompt({ session }: { session: Session }) {
     input.current!.value = "";
     setBusy(true);
     const earlier = entries.value.slice(1 - ENTRIES_MAX);
+    const accessBefore = access.value;
     const outcome = await request<Outcome>("command", { line, ...(node && { node }) }).catch(
       failed,
     );
     const isLogin = LOGIN.test(line) && !outcome.is_error;
     if (isLogin || END.test(line)) await findSession();
     const entry = { ...outcome, node, line: isSecret ? `${line.split(/\s/, 1)[0]} …` : line };
-    if (isLogin || identity.value === session.identity) entries.value = [...earlier, entry];
+    if (isLogin || access.value === accessBefore) entries.value = [...earlier, entry];
     setBusy(false);
   };
   const recall = (event: KeyboardEvent) => {
