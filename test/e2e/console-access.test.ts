@@ -108,7 +108,7 @@ describe.skipIf(mayBeSkipped)("Access to the console", () => {
     await tab.detail.getByText("NOPERM").waitFor();
     expect(await tab.dialog.count()).toBe(0);
     await tab.click("Overview");
-    await tab.page.getByRole("log").waitFor({ state: "attached" });
+    await tab.page.getByLabel("Command", { exact: true }).waitFor();
     expect(await tab.page.content()).not.toContain("secret");
   });
 
