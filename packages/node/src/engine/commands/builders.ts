@@ -15,28 +15,100 @@ import {
   type WriteCommand,
   type PromptCommand,
 } from "./command.ts";
+import { basicCost } from "./costs.ts";
 
-/** These lists are empty by default. `categories` names only the ones that the group and the flags do not imply. */
-type Lists = Pick<CommandFacts, "flags" | "categories" | "keySpecs" | "arguments">;
+/** The fields that a declaration may omit. `categories` names only the ones that the group and the flags do not imply. */
+type Defaulted =
+  | "flags"
+  | "categories"
+  | "keySpecs"
+  | "arguments"
+  | "arity"
+  | "complexity"
+  | "cost";
 
-type Declared<Command> = Command extends unknown
-  ? Omit<Command, "kind" | "name" | "group" | keyof Lists> & Partial<Lists>
+type Declared<Command, Given> = Command extends unknown
+  ? Omit<Command, "kind" | "name" | "group" | Defaulted | (Given & string)> &
+      Partial<Pick<Command, keyof Command & (Defaulted | Given)>>
   : never;
 
-export type Builder<Command> = (
-  name: string,
-  group: CommandGroup,
-  rest: Declared<Command>,
-) => Command;
+/** The group of related commands, and the other fields that they have in common. */
+export type SharedFacts = Pick<CommandFacts, "group"> &
+  Partial<Omit<WriteCommand, "kind" | "name" | "run" | "waits">>;
+
+export interface Builder<Command> {
+  (name: string, group: CommandGroup, own: Declared<Command, never>): Command;
+  <Shared extends SharedFacts>(
+    name: string,
+    shared: Shared,
+    own: Declared<Command, keyof Shared>,
+  ): Command;
+}
 
 export function builderOf<Command extends CommandSpec>(kind: Command["kind"]): Builder<Command> {
-  return (name, group, rest) => {
-    const { flags = [], categories = [] }: Partial<Lists> = rest;
+  return (name: string, shared: CommandGroup | SharedFacts, own: object) => {
+    const facts: SharedFacts = {
+      ...(typeof shared === "string" ? { group: shared } : shared),
+      ...own,
+    };
+    const {
+      group,
+      arguments: parts = [],
+      keySpecs = parts[0] === KEY ? (USUAL_KEY[kind] ?? []) : [],
+    } = facts;
+    const { categories = group === "generic" && kind !== "container" ? ["keyspace"] : [] } = facts;
+    // Only the commands that a script calls determine whether it reads or writes.
+    const access = keySpecs.length > 0 && group !== "scripting" ? ACCESS_FLAG[kind] : undefined;
+    const flags = [...new Set([...(access ? [access] : []), ...(facts.flags ?? [])])];
     const ofGroup = kind === "container" ? undefined : categoryOfGroup(group, name);
-    const all = categoriesOf(flags, ofGroup ? [ofGroup, ...categories] : categories);
-    const command = { kind, name, group, flags, keySpecs: [], arguments: [], ...rest };
-    return { ...command, categories: all } as unknown as Command;
+    return {
+      kind,
+      name,
+      arity: kind === "container" ? -2 : arityOf(name, parts),
+      complexity: kind === "container" ? "Depends on the subcommand" : "O(1)",
+      cost: kind === "read" || kind === "write" ? basicCost : undefined,
+      docFlags: facts.deprecatedSince === undefined ? undefined : ["deprecated"],
+      ...facts,
+      flags,
+      keySpecs,
+      arguments: parts,
+      categories: categoriesOf(flags, ofGroup ? [ofGroup, ...categories] : categories),
+    } as unknown as Command;
   };
+}
+
+const ACCESS_FLAG: Partial<Record<string, CommandFlag>> = { read: "readonly", write: "write" };
+
+/** For a command whose first argument is `KEY`. A write needs both read and write permission unless it declares less. */
+const USUAL_KEY: Partial<Record<string, readonly KeySpec[]>> = {
+  read: [keyAt(1, "RO", "access")],
+  write: [keyAt(1, "RW", "access", "update")],
+};
+
+function arityOf(name: string, parts: readonly CommandArgument[]): number {
+  const count = name.split("|").length + requiredWords(parts);
+  return parts.some(variesInLength) ? -count : count;
+}
+
+function requiredWords(parts: readonly CommandArgument[]): number {
+  let count = 0;
+  for (const { type, token, flags, arguments: inner = [] } of parts) {
+    if (flags?.includes("optional")) continue;
+    if (token !== undefined) count++;
+    if (type === "block") count += requiredWords(inner);
+    else if (type === "oneof") count += Math.min(...inner.map((choice) => requiredWords([choice])));
+    else if (type !== "pure-token") count++;
+  }
+  return count;
+}
+
+function variesInLength({ flags = [], arguments: inner = [] }: CommandArgument): boolean {
+  return flags.length > 0 || inner.some(variesInLength);
+}
+
+/** Collects the commands of modules that export nothing else. */
+export function commandsIn(...modules: readonly Record<string, CommandSpec>[]): CommandSpec[] {
+  return modules.flatMap((module) => Object.values(module));
 }
 
 export const read: Builder<ReadCommand> = builderOf("read");
@@ -93,6 +165,11 @@ function categoriesOf(
 
 export const KEY: CommandArgument = { name: "key", type: "key", keySpecIndex: 0 };
 
+/** A key that the key specification at `keySpecIndex` locates. */
+export function keyArg(name: string, keySpecIndex: number): CommandArgument {
+  return { name, type: "key", keySpecIndex };
+}
+
 /** An argument with a value, after the keyword `token` if that is given. */
 export function arg(name: string, type: CommandArgument["type"], token?: string): CommandArgument {
   return token === undefined ? { name, type } : { name, type, token };
@@ -119,6 +196,29 @@ export function multiple(argument: CommandArgument): CommandArgument {
   return { ...argument, flags: ["multiple"] };
 }
 
+/** Puts the keyword `token` before an argument. */
+export function after(token: string, argument: CommandArgument): CommandArgument {
+  return { ...argument, token };
+}
+
+export const LIMIT_OPTION: CommandArgument = optional(
+  after("LIMIT", block("limit", arg("offset", "integer"), arg("count", "integer"))),
+);
+
+/** A choice of the four ways to give an expiry, and of the keyword `token`. */
+export function expirationOption(token: string): CommandArgument {
+  return optional(
+    oneOf(
+      "expiration",
+      arg("seconds", "integer", "EX"),
+      arg("milliseconds", "integer", "PX"),
+      arg("unix-time-seconds", "unix-time", "EXAT"),
+      arg("unix-time-milliseconds", "unix-time", "PXAT"),
+      word(token),
+    ),
+  );
+}
+
 /** One key, which is argument `index`. */
 export function keyAt(index: number, ...flags: readonly KeyFlag[]): KeySpec {
   return keyRange(index, 0, ...flags);
@@ -140,4 +240,13 @@ export function countedKeys(index: number, ...flags: readonly KeyFlag[]): KeySpe
     beginSearch: { kind: "index", index },
     findKeys: { kind: "keynum", keyNumberIndex: 0, firstKey: 1, keyStep: 1 },
   };
+}
+
+/** One key, which follows `keyword`. The search for the keyword begins at argument `startFrom`. */
+export function keyAfter(
+  keyword: string,
+  startFrom: number,
+  ...flags: readonly KeyFlag[]
+): KeySpec {
+  return { ...keyAt(0, ...flags), beginSearch: { kind: "keyword", keyword, startFrom } };
 }

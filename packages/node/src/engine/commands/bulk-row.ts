@@ -21,10 +21,8 @@ export class BulkRow {
   add(buffer: Buffer, start: number, end: number): void {
     const reply = this.#reply!;
     const length = end - start;
-    if (length > WORD_COPY_BYTES_MAX || reply.bulkRoom === undefined) {
-      reply.bulkRange(buffer, start, end);
-      return;
-    }
+    if (length > WORD_COPY_BYTES_MAX || reply.bulkRoom === undefined)
+      return reply.bulkRange(buffer, start, end);
     if (buffer !== this.#buffer) {
       this.#buffer = buffer;
       this.#words = wordsOf(buffer);

@@ -1,18 +1,21 @@
 /** The shared implementation of HSCAN, SSCAN and ZSCAN. */
 import { ValueType, type ByteRange, type EntryRef } from "@ferrite/storage";
 import { ByteStrings } from "./algorithms/byte-strings.ts";
-import type { KeyContext } from "./command.ts";
+import type { KeyContext, ReadCommand } from "./command.ts";
 import { matchesWithEffort } from "./effort.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "./lookup.ts";
 import {
   INVALID_CURSOR,
   parseCursor,
   parseScanOptions,
+  LONG_PATTERNS,
+  SCAN_ARGUMENTS,
   type ScanExtra,
 } from "./arguments/scan-options.ts";
-import { COPY_NS } from "./costs.ts";
+import { COPY_NS, collectionScanCost } from "./costs.ts";
 import { FEATURE_LEVEL_MAX } from "../feature-level.ts";
 import { hasRedis8Options } from "../replay/level-rules.ts";
+import { KEY } from "./builders.ts";
 
 /** Enough for a scan with the default count. */
 const EXPECTED_STRINGS = 32;
@@ -34,20 +37,14 @@ export type ScanElements = (
 export function scanCollection(context: KeyContext, type: ValueType, scan: ScanElements): void {
   const { argv, reply, budget } = context;
   const cursor = parseCursor(context, 2);
-  if (cursor === null) {
-    reply.error(INVALID_CURSOR);
-    return;
-  }
+  if (cursor === null) return reply.error(INVALID_CURSOR);
   const ref = findOfTypeToRead(context, 1, type);
   if (ref === OTHER_TYPE) return;
   const found = new ByteStrings(EXPECTED_STRINGS);
   let next = 0;
   if (ref !== 0) {
     const options = parseScanOptions(argv, 3, extraOption(context, type));
-    if (typeof options === "string") {
-      reply.error(options);
-      return;
-    }
+    if (typeof options === "string") return reply.error(options);
     const { count, glob, noValues } = options;
     next = scan(ref, { cursor: Number(cursor), count }, (buffer, start, end, value) => {
       if (glob !== null && !matchesWithEffort(budget, glob, buffer, start, end)) return;
@@ -71,3 +68,15 @@ function extraOption(
   if (type === ValueType.Hash) return "noValues";
   return type === ValueType.SortedSet && hasRedis8Options(featureLevel) ? "noScores" : undefined;
 }
+
+/** The facts that HSCAN, SSCAN and ZSCAN share. */
+export const COLLECTION_SCAN: Pick<
+  ReadCommand,
+  "differs" | "since" | "arguments" | "tips" | "cost"
+> = {
+  differs: LONG_PATTERNS,
+  since: "2.8.0",
+  arguments: [KEY, ...SCAN_ARGUMENTS],
+  tips: ["nondeterministic_output"],
+  cost: collectionScanCost,
+};

@@ -3,10 +3,10 @@
  * temporary memory (bytes) before it runs; see `views/budget-view.ts`.
  */
 import type { Argv } from "../resp/argv.ts";
-import { parseInteger } from "./arguments/integer.ts";
 import type { Cost, Estimate } from "./views/budget-view.ts";
 import { REPEATED_DRAWS_MAX } from "./random-ranks.ts";
 import type { KeyContext } from "./command.ts";
+import { integerAt } from "./arguments/integer.ts";
 
 /** For each byte that is copied into new memory. */
 export const COPY_NS = 1;
@@ -37,12 +37,6 @@ export const seekCost: Cost = costPerArgument(SEEK_NS / 2);
 /** The command visits every element of its key. */
 export function costPerElement(ns: number): Cost {
   return (estimate) => estimate.work(estimate.length(1) * ns);
-}
-
-/** Returns NaN if the argument is missing or not an integer. */
-export function integerAt(argv: Argv, index: number): number {
-  if (index >= argv.count) return NaN;
-  return Number(parseInteger(argv.buffer, argv.starts[index], argv.ends[index]) ?? NaN);
 }
 
 /** The largest integer that follows the word `name`, from argument `first` on; 0 if there is none. */

@@ -1,4 +1,5 @@
 /** Errors that many commands share, as Redis words them. */
+import type { Reply } from "../resp/reply.ts";
 export const SYNTAX_ERROR = "ERR syntax error";
 export const NOT_AN_INTEGER = "ERR value is not an integer or out of range";
 export const NOT_A_FLOAT = "ERR value is not a valid float";
@@ -21,3 +22,9 @@ export const COLD_UNREADABLE =
 /** Follows the code LOADING. */
 export const AWAITS_RAISE =
   "the members are forming a cluster, or some of them run a release before 0.3.0";
+
+/** Replies with an error, for a function whose result is null after an error reply. */
+export function refused(reply: Reply, text: string): null {
+  reply.error(text);
+  return null;
+}

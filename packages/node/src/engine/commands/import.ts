@@ -5,7 +5,7 @@
 import { LEVEL_0_4 } from "../feature-level.ts";
 import { Argv } from "../resp/argv.ts";
 import { parseSmallInteger } from "./arguments/integer.ts";
-import { arg, block, container, stateless, multiple, read, write } from "./builders.ts";
+import { arg, block, container, multiple, read, stateless, write } from "./builders.ts";
 import type {
   CommandFacts,
   ContainerCommand,
@@ -39,7 +39,6 @@ const SHARED = {
 const begin: WriteCommand = write("ferrite.import|begin", "ferrite", {
   ...SHARED,
   summary: "Begins an import, during which expired keys are hidden but not removed",
-  arity: 3,
   arguments: [ID],
 });
 
@@ -60,7 +59,6 @@ const apply: WriteCommand = write("ferrite.import|apply", "ferrite", {
 const end: WriteCommand = write("ferrite.import|end", "ferrite", {
   ...SHARED,
   summary: "Ends an import, and returns the number of keys that were evicted during it",
-  arity: 3,
   arguments: [ID],
 });
 
@@ -69,7 +67,6 @@ const scanAll: ReadCommand = read("ferrite.import|scan", "ferrite", {
   complexity: scan.complexity,
   since: "0.4.0",
   needsLevel: LEVEL_0_4,
-  arity: -3,
   flags: ["readonly", "noscript"],
   authorizedAs: "scan",
   arguments: scan.arguments,

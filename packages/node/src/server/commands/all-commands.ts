@@ -5,7 +5,7 @@ import { bloomCommands } from "../../engine/commands/bloom/index.ts";
 import { clusterCommands } from "./cluster/index.ts";
 import type { CommandSpec } from "../../engine/commands/command.ts";
 import { connectionCommands } from "./connection/index.ts";
-import { countMinCommands } from "../../engine/commands/count-min/commands.ts";
+import * as countMin from "../../engine/commands/count-min/commands.ts";
 import { cuckooCommands } from "../../engine/commands/cuckoo/index.ts";
 import { debug } from "./debug/debug.ts";
 import { dumpCommands } from "../../engine/commands/dump/index.ts";
@@ -23,7 +23,7 @@ import { latency } from "./latency/latency.ts";
 import { listCommands } from "../../engine/commands/list/index.ts";
 import { module } from "./module/module.ts";
 import { pubsubCommands } from "./pubsub/index.ts";
-import { scriptingCommands } from "../../engine/commands/scripting/index.ts";
+import * as scriptCalls from "../../engine/commands/scripting/call-commands.ts";
 import { searchCommands } from "../../search/commands/index.ts";
 import { serverCommands } from "./server/index.ts";
 import { setCommands } from "../../engine/commands/set/index.ts";
@@ -32,13 +32,14 @@ import { sortedSetCommands } from "../../engine/commands/sorted-set/index.ts";
 import { stringCommands } from "../../engine/commands/string/index.ts";
 import { streamCommands } from "../../engine/commands/stream/index.ts";
 import { tDigestCommands } from "../../engine/commands/t-digest/index.ts";
-import { topKCommands } from "../../engine/commands/top-k/commands.ts";
+import * as topK from "../../engine/commands/top-k/commands.ts";
 import { transactionCommands } from "./transactions/commands.ts";
 import { vectorSetCommands } from "../../engine/commands/vector-set/index.ts";
 import { inOneShape } from "../../engine/commands/registry/one-shape.ts";
 import { CommandTable } from "../../engine/commands/registry/table.ts";
 import { functionCommand } from "./scripting/function.ts";
 import { script } from "./scripting/script.ts";
+import { commandsIn } from "../../engine/commands/builders.ts";
 
 const FAMILIES: readonly (readonly CommandSpec[])[] = [
   [acl],
@@ -57,8 +58,8 @@ const FAMILIES: readonly (readonly CommandSpec[])[] = [
   streamCommands,
   bloomCommands,
   cuckooCommands,
-  countMinCommands,
-  topKCommands,
+  commandsIn(countMin),
+  commandsIn(topK),
   tDigestCommands,
   vectorSetCommands,
   jsonCommands,
@@ -67,7 +68,7 @@ const FAMILIES: readonly (readonly CommandSpec[])[] = [
   transactionCommands,
   dumpCommands,
   pubsubCommands,
-  scriptingCommands,
+  commandsIn(scriptCalls),
   [script, functionCommand],
   ferriteCommands,
   ferricstoreCommands,

@@ -2,7 +2,7 @@
 import * as fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
-import { RestoredPending } from "../../../src/engine/commands/dump/restored-pending.ts";
+import { RestoredPending } from "../../../src/engine/commands/dump/restored-stream.ts";
 import { MEMORY_ROOM_BYTES_MIN } from "../../../src/engine/state-machine/budget/budget.ts";
 import { Asked } from "./asked.ts";
 

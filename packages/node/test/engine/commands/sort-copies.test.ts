@@ -3,7 +3,7 @@ import {
   COPY_OVERHEAD_BYTES,
   SORT_COPIES_BYTES_MAX,
   TOO_MUCH_TO_COPY,
-} from "../../../src/engine/commands/generic/sort-copies.ts";
+} from "../../../src/engine/commands/generic/sort-elements.ts";
 import { LEVEL_0_1 } from "../../../src/engine/feature-level.ts";
 import { Asked } from "./asked.ts";
 

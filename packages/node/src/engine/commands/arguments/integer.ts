@@ -2,6 +2,7 @@
  * 64-bit integers in the syntax of Redis: an optional minus, and no plus, whitespace or leading zeros. Small values are
  * doubles, and the rest are BigInt.
  */
+import type { Argv } from "../../resp/argv.ts";
 
 export const INT64_MAX = 9_223_372_036_854_775_807n;
 export const INT64_MIN = -9_223_372_036_854_775_808n;
@@ -82,3 +83,9 @@ export function writeDecimal(out: Uint8Array, start: number, length: number, val
 
 /** The error for -2^63 where a command negates its argument. */
 export const NOT_NEGATABLE: string = `ERR value is out of range, value must between ${INT64_MIN + 1n} and ${-(INT64_MIN + 1n)}`;
+
+/** Returns the 64-bit integer at argument `index`, which is rounded above 2^53, or NaN if it is missing or invalid. */
+export function integerAt(argv: Argv, index: number): number {
+  if (index >= argv.count) return NaN;
+  return Number(parseInteger(argv.buffer, argv.starts[index], argv.ends[index]) ?? NaN);
+}

@@ -1,6 +1,7 @@
 /** BITFIELD and BITFIELD_RO. */
 import type { Argv } from "../../resp/argv.ts";
 import {
+  after,
   arg,
   block,
   KEY,
@@ -12,8 +13,7 @@ import {
   word,
   write,
 } from "../builders.ts";
-import type { KeyFlag, ReadCommand, WriteCommand } from "../command.ts";
-import { basicCost } from "../costs.ts";
+import type { KeyFlag, ReadCommand, WriteCommand, KeyContext } from "../command.ts";
 import { STRING_TOO_LONG } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
 import { growthCost } from "../string/costs.ts";
@@ -24,8 +24,103 @@ import {
   openRange,
   STRING_BYTES_MAX,
 } from "../string/value.ts";
-import { runFieldOperations } from "./field-changes.ts";
-import { farthestChangedByte, readFieldOperations } from "./field-operations.ts";
+import {
+  farthestChangedByte,
+  readFieldOperations,
+  type FieldOperation,
+} from "./field-operations.ts";
+import type { EntryRef } from "@ferrite/storage";
+import {
+  fitSmall,
+  fitWide,
+  readBits,
+  readWideBits,
+  SMALL_FIELD_BITS,
+  writeBits,
+  writeWideBits,
+} from "./bit-field.ts";
+
+/** The bytes of a string. The range is empty for a missing key. */
+interface StringBytes {
+  readonly buffer: Uint8Array;
+  readonly start: number;
+  readonly end: number;
+  isChanged: boolean;
+}
+
+const NO_BYTES = new Uint8Array(0);
+
+/**
+ * Replies with each operation's result, and returns whether a field changed. The caller must have grown the string for
+ * all writes.
+ */
+function runFieldOperations(
+  { keyspace, reply }: KeyContext,
+  ref: EntryRef,
+  operations: readonly FieldOperation[],
+): boolean {
+  const start = ref === 0 ? 0 : keyspace.valueStart(ref);
+  const string: StringBytes = {
+    buffer: ref === 0 ? NO_BYTES : keyspace.valueBuffer(ref),
+    start,
+    end: ref === 0 ? 0 : start + keyspace.valueLength(ref),
+    isChanged: false,
+  };
+  reply.array(operations.length);
+  for (const operation of operations) {
+    const { type, operand } = operation;
+    const isSmall = type.width <= SMALL_FIELD_BITS && typeof operand === "number";
+    const result = isSmall ? runSmall(string, operation, operand) : runWide(string, operation);
+    if (result === null) reply.nullBulk();
+    else reply.integer(result);
+  }
+  return string.isChanged;
+}
+
+/** Computes with doubles. Returns null on overflow in mode `fail`. */
+function runSmall(
+  string: StringBytes,
+  { kind, type, offset, overflow }: FieldOperation,
+  operand: number,
+): number | null {
+  const { buffer, start, end } = string;
+  const { isSigned, width } = type;
+  const span = 2 ** width;
+  const bits = readBits(buffer, start, end, offset, width);
+  const old = isSigned && bits >= span / 2 ? bits - span : bits;
+  if (kind === "get") return old;
+  const value = fitSmall(kind === "set" ? operand : old + operand, type, overflow);
+  if (Number.isNaN(value)) return null;
+  string.isChanged ||= value !== old;
+  writeBits(buffer, start, offset, width, value < 0 ? value + span : value);
+  return kind === "set" ? old : value;
+}
+
+/** `runSmall` for fields and operands of up to 64 bits. */
+function runWide(
+  string: StringBytes,
+  { kind, type, offset, operand, overflow }: FieldOperation,
+): bigint | null {
+  const { buffer, start, end } = string;
+  const { isSigned, width } = type;
+  const bits = readWideBits(buffer, start, end, offset, width);
+  const old = isSigned ? BigInt.asIntN(width, bits) : bits;
+  if (kind === "get") return old;
+  const value = fitWide(kind === "set" ? BigInt(operand) : old + BigInt(operand), type, overflow);
+  if (value === null) return null;
+  string.isChanged ||= value !== old;
+  writeWideBits(buffer, start, offset, width, value);
+  return kind === "set" ? old : value;
+}
+
+const FIELD = [arg("encoding", "string"), arg("offset", "integer")];
+const GET = after("GET", block("get-block", ...FIELD));
+const SET = after("SET", block("set-block", ...FIELD, arg("value", "integer")));
+const INCRBY = after("INCRBY", block("incrby-block", ...FIELD, arg("increment", "integer")));
+const CHANGE = oneOf("write-operation", SET, INCRBY);
+const OVERFLOW = optional(
+  after("OVERFLOW", oneOf("overflow-block", word("WRAP"), word("SAT"), word("FAIL"))),
+);
 
 /** BITFIELD key [GET encoding offset | [OVERFLOW <WRAP | SAT | FAIL>] <SET encoding offset value | INCRBY encoding offset increment> [GET encoding offset | [OVERFLOW <WRAP | SAT | FAIL>] <SET encoding offset value | INCRBY encoding offset increment> ...]] */
 export const bitfield: WriteCommand = write("bitfield", "bitmap", {
@@ -35,58 +130,14 @@ export const bitfield: WriteCommand = write("bitfield", "bitmap", {
     "starts in the last byte",
   complexity: "O(1) for each operation",
   since: "3.2.0",
-  arity: -2,
-  flags: ["write", "denyoom"],
+  flags: ["denyoom"],
   keySpecs: [
     {
-      flags: ["RW", "access", "update", "variable_flags"],
       notes: "Reads, writes or both, as the operations say",
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
+      ...keyAt(1, "RW", "access", "update", "variable_flags"),
     },
   ],
-  arguments: [
-    KEY,
-    optional(
-      multiple(
-        oneOf(
-          "operation",
-          {
-            ...block("get-block", arg("encoding", "string"), arg("offset", "integer")),
-            token: "GET",
-          },
-          block(
-            "write",
-            {
-              ...optional(oneOf("overflow-block", word("WRAP"), word("SAT"), word("FAIL"))),
-              token: "OVERFLOW",
-            },
-            oneOf(
-              "write-operation",
-              {
-                ...block(
-                  "set-block",
-                  arg("encoding", "string"),
-                  arg("offset", "integer"),
-                  arg("value", "integer"),
-                ),
-                token: "SET",
-              },
-              {
-                ...block(
-                  "incrby-block",
-                  arg("encoding", "string"),
-                  arg("offset", "integer"),
-                  arg("increment", "integer"),
-                ),
-                token: "INCRBY",
-              },
-            ),
-          ),
-        ),
-      ),
-    ),
-  ],
+  arguments: [KEY, optional(multiple(oneOf("operation", GET, block("write", OVERFLOW, CHANGE))))],
   keyFlagsOf: keyFlags,
   grows: { lengthOf: farthestChangedByte },
   cost: growthCost(farthestChangedByte),
@@ -100,10 +151,7 @@ export const bitfield: WriteCommand = write("bitfield", "bitmap", {
     }
     const ref = length === 0 ? findStringToRead(context, 1) : findString(context, 1);
     if (ref === NOT_A_STRING) return;
-    if (length > STRING_BYTES_MAX) {
-      context.reply.error(STRING_TOO_LONG);
-      return;
-    }
+    if (length > STRING_BYTES_MAX) return context.reply.error(STRING_TOO_LONG);
     const old = ref === 0 ? 0 : context.keyspace.valueLength(ref);
     let entry = length === 0 ? ref : openRange(context, ref, length, length);
     for (const { kind, offset, type } of operations) {
@@ -140,25 +188,13 @@ export const bitfieldRo: ReadCommand = read("bitfield_ro", "bitmap", {
   summary: "Returns integers of any width inside a string",
   complexity: "O(1) for each operation",
   since: "6.0.0",
-  arity: -2,
-  flags: ["readonly", "fast"],
-  keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [
-    KEY,
-    {
-      ...block("get-block", arg("encoding", "string"), arg("offset", "integer")),
-      token: "GET",
-      flags: ["optional", "multiple", "multiple_token"],
-    },
-  ],
-  cost: basicCost,
+  flags: ["fast"],
+  arguments: [KEY, { ...GET, flags: ["optional", "multiple", "multiple_token"] }],
   run(context) {
     const operations = readFieldOperations(context);
     if (operations === null) return;
-    if (operations.some(({ kind }) => kind !== "get")) {
-      context.reply.error("ERR BITFIELD_RO only supports the GET subcommand");
-      return;
-    }
+    if (operations.some(({ kind }) => kind !== "get"))
+      return context.reply.error("ERR BITFIELD_RO only supports the GET subcommand");
     const ref = findStringToRead(context, 1);
     if (ref !== NOT_A_STRING) runFieldOperations(context, ref, operations);
   },

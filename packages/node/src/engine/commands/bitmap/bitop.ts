@@ -1,5 +1,5 @@
 import type { ByteRange } from "@ferrite/storage";
-import { keyAt, keyRange, write, oneOf, word } from "../builders.ts";
+import { keyArg, keyAt, keyRange, multiple, oneOf, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
@@ -19,16 +19,15 @@ export const bitop: WriteCommand = write("bitop", "bitmap", {
   summary: "Combines strings bit by bit with AND, OR, XOR or NOT and stores the result",
   complexity: "O(N) where N is the number of bytes in the longest string",
   since: "2.6.0",
-  arity: -4,
-  flags: ["write", "denyoom"],
+  flags: ["denyoom"],
   keySpecs: [keyAt(2, "OW", "update"), keyRange(3, -1, "RO", "access")],
   arguments: [
     oneOf(
       "operation",
       ...["AND", "OR", "XOR", "NOT", "DIFF", "DIFF1", "ANDOR", "ONE"].map((token) => word(token)),
     ),
-    { name: "destkey", type: "key", keySpecIndex: 0 },
-    { name: "key", type: "key", keySpecIndex: 1, flags: ["multiple"] },
+    keyArg("destkey", 0),
+    multiple(keyArg("key", 1)),
   ],
   grows: "byCopies",
   cost: bitopCost,
@@ -38,14 +37,9 @@ export const bitop: WriteCommand = write("bitop", "bitmap", {
 function runBitop(context: WriteContext): void {
   const { argv, keyspace, nowMs, reply } = context;
   const operation = readOperation(context);
-  if (operation === null) {
-    reply.error(SYNTAX_ERROR);
-    return;
-  }
-  if (operation === "not" && argv.count !== 4) {
-    reply.error("ERR BITOP NOT must be called with a single source key.");
-    return;
-  }
+  if (operation === null) return reply.error(SYNTAX_ERROR);
+  if (operation === "not" && argv.count !== 4)
+    return reply.error("ERR BITOP NOT must be called with a single source key.");
   if (AGAINST_OTHERS.has(operation) && argv.count === 4) {
     reply.error(
       `ERR BITOP ${operation.toUpperCase()} must be called with at least two source keys.`,

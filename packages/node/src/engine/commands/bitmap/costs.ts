@@ -1,4 +1,5 @@
-import { COPY_NS, integerAt } from "../costs.ts";
+import { COPY_NS } from "../costs.ts";
+import { integerAt } from "../arguments/integer.ts";
 import type { Cost } from "../views/budget-view.ts";
 
 /** A scan of a string whose optional range begins at argument `first`. */

@@ -1,7 +1,7 @@
 /** One operation of BITFIELD or BITFIELD_RO. All operations are parsed before the first one runs. */
 import type { Argv } from "../../resp/argv.ts";
 import type { KeyContext } from "../command.ts";
-import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
+import { NOT_AN_INTEGER, refused, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger, parseSmallInteger } from "../arguments/integer.ts";
 import { NO_OFFSET, readFieldOffset } from "./bit-offset.ts";
 import type { FieldType, Overflow } from "./bit-field.ts";
@@ -38,15 +38,11 @@ export function readFieldOperations(context: KeyContext): FieldOperation[] | nul
       index += kind === "get" ? 3 : 4;
     } else if (argv.isWord(index, "OVERFLOW") && following >= 1) {
       const mode = readOverflow(context, index + 1);
-      if (mode === null) {
-        reply.error("ERR Invalid OVERFLOW type specified");
-        return null;
-      }
+      if (mode === null) return refused(reply, "ERR Invalid OVERFLOW type specified");
       overflow = mode;
       index += 2;
     } else {
-      reply.error(SYNTAX_ERROR);
-      return null;
+      return refused(reply, SYNTAX_ERROR);
     }
   }
   return operations;
@@ -94,18 +90,12 @@ function readOperation(
 ): FieldOperation | null {
   const { argv, reply } = context;
   const type = readType(context, index + 1);
-  if (type === null) {
-    reply.error(BAD_TYPE);
-    return null;
-  }
+  if (type === null) return refused(reply, BAD_TYPE);
   const offset = readFieldOffset(context, index + 2, type.width);
   if (offset === NO_OFFSET) return null;
   if (kind === "get") return { kind, type, offset, operand: 0, overflow };
   const operand = parseInteger(argv.buffer, argv.starts[index + 3], argv.ends[index + 3]);
-  if (operand === null) {
-    reply.error(NOT_AN_INTEGER);
-    return null;
-  }
+  if (operand === null) return refused(reply, NOT_AN_INTEGER);
   const isSet = kind === "set";
   return { kind, type, offset, operand: isSet ? asMeasured(operand, type) : operand, overflow };
 }

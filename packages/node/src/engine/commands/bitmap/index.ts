@@ -1,17 +1,12 @@
 /** The bitmap commands, which treat strings as arrays of bits. */
+import { commandsIn } from "../builders.ts";
 import type { CommandSpec } from "../command.ts";
-import { bitcount } from "./bitcount.ts";
-import { bitfield, bitfieldRo } from "./bitfield.ts";
+import * as rangeCommands from "./range-commands.ts";
+import * as bitfieldCommands from "./bitfield.ts";
 import { bitop } from "./bitop.ts";
-import { bitpos } from "./bitpos.ts";
-import { getbit, setbit } from "./single-bits.ts";
+import * as singleBits from "./single-bits.ts";
 
 export const bitmapCommands: readonly CommandSpec[] = [
-  bitcount,
-  bitfield,
-  bitfieldRo,
+  ...commandsIn(rangeCommands, bitfieldCommands, singleBits),
   bitop,
-  bitpos,
-  getbit,
-  setbit,
 ];

@@ -1,23 +1,24 @@
 /** GETBIT and SETBIT. */
-import { parseSmallInteger } from "../arguments/integer.ts";
-import { arg, KEY, keyAt, read, write } from "../builders.ts";
+import { parseSmallInteger, integerAt } from "../arguments/integer.ts";
+import { arg, KEY, read, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand } from "../command.ts";
-import { basicCost, integerAt } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
 import { growthCost } from "../string/costs.ts";
-import { findString, findStringToRead, NOT_A_STRING, openRange } from "../string/value.ts";
+import {
+  findString,
+  findStringToRead,
+  NOT_A_STRING,
+  openRange,
+  FIXED_STRING_LIMIT,
+} from "../string/value.ts";
 import { NO_OFFSET, readBitOffset } from "./bit-offset.ts";
 
 /** GETBIT key offset */
 export const getbit: ReadCommand = read("getbit", "bitmap", {
   summary: "Returns one bit of a string",
-  complexity: "O(1)",
   since: "2.2.0",
-  arity: 3,
-  flags: ["readonly", "fast"],
-  keySpecs: [keyAt(1, "RO", "access")],
+  flags: ["fast"],
   arguments: [KEY, arg("offset", "integer")],
-  cost: basicCost,
   run(context) {
     const offset = readBitOffset(context, 2);
     if (offset === NO_OFFSET) return;
@@ -25,10 +26,7 @@ export const getbit: ReadCommand = read("getbit", "bitmap", {
     if (ref === NOT_A_STRING) return;
     const { keyspace, reply } = context;
     const byte = offset >>> 3;
-    if (ref === 0 || byte >= keyspace.valueLength(ref)) {
-      reply.integer(0);
-      return;
-    }
+    if (ref === 0 || byte >= keyspace.valueLength(ref)) return reply.integer(0);
     const value = keyspace.valueBuffer(ref)[keyspace.valueStart(ref) + byte];
     reply.integer((value >>> (7 - (offset & 7))) & 1);
   },
@@ -37,14 +35,9 @@ export const getbit: ReadCommand = read("getbit", "bitmap", {
 /** SETBIT key offset value */
 export const setbit: WriteCommand = write("setbit", "bitmap", {
   summary: "Sets one bit of a string and returns its previous value",
-  differs:
-    "accepts strings up to 512 MiB regardless of `proto-max-bulk-len`, so that a write has the " +
-    "same result on every node",
-  complexity: "O(1)",
+  differs: FIXED_STRING_LIMIT,
   since: "2.2.0",
-  arity: 4,
-  flags: ["write", "denyoom"],
-  keySpecs: [keyAt(1, "RW", "access", "update")],
+  flags: ["denyoom"],
   arguments: [KEY, arg("offset", "integer"), arg("value", "integer")],
   grows: { lengthOf: (argv) => parseSmallInteger(argv.buffer, argv.starts[2], argv.ends[2]) >>> 3 },
   cost: growthCost((argv) => integerAt(argv, 2) / 8),
@@ -53,10 +46,7 @@ export const setbit: WriteCommand = write("setbit", "bitmap", {
     if (offset === NO_OFFSET) return;
     const { argv, keyspace, reply } = context;
     const bit = parseSmallInteger(argv.buffer, argv.starts[3], argv.ends[3]);
-    if (bit !== 0 && bit !== 1) {
-      reply.error("ERR bit is not an integer or out of range");
-      return;
-    }
+    if (bit !== 0 && bit !== 1) return reply.error("ERR bit is not an integer or out of range");
     const ref = findString(context, 1);
     if (ref === NOT_A_STRING) return;
     const byte = offset >>> 3;

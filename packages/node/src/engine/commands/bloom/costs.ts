@@ -1,6 +1,7 @@
 import { ValueType } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
-import { integerAt, largestOption } from "../costs.ts";
+import { largestOption } from "../costs.ts";
+import { integerAt } from "../arguments/integer.ts";
 import { creationCost } from "../sketch/costs.ts";
 import { readNumber } from "../sketch/options.ts";
 import type { Cost } from "../views/budget-view.ts";

@@ -8,11 +8,12 @@ import type { ReadCommand, WriteCommand } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { wrongArityText } from "../registry/refusal.ts";
-import { GROWN_KEY, READ_KEY } from "../sketch/key-specs.ts";
-import { placeOf, readInteger, readNumber } from "../sketch/options.ts";
+import { GROWN_KEY } from "../sketch/key-specs.ts";
+import { placeOf, readNumber } from "../sketch/options.ts";
 import { BloomFilter, type BloomPart, type BloomSettings } from "./bloom-filter.ts";
 import { bloomCost, bloomReserveCost } from "./costs.ts";
 import { DEFAULTS, EXPANSION_MAX, makeFilter, requireFilter } from "./found-filter.ts";
+import { integerAt } from "../arguments/integer.ts";
 
 const ARGUMENTS_MAX = 7;
 const OPTIONS_AT = 4;
@@ -21,10 +22,8 @@ const OPTIONS_AT = 4;
 export const bfReserve: WriteCommand = write("bf.reserve", "probabilistic", {
   summary: "Creates an empty Bloom filter",
   differs: "a filter is limited to 64 MiB",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: -4,
-  flags: ["write", "denyoom"],
+  flags: ["denyoom"],
   categories: ["fast"],
   keySpecs: GROWN_KEY,
   arguments: [
@@ -39,16 +38,10 @@ export const bfReserve: WriteCommand = write("bf.reserve", "probabilistic", {
   run(context) {
     const { argv, reply } = context;
     const settings = readSettings(argv);
-    if (typeof settings === "string") {
-      reply.error(settings);
-      return;
-    }
+    if (typeof settings === "string") return reply.error(settings);
     const ref = findOfType(context, 1, ValueType.Bloom);
     if (ref === OTHER_TYPE) return;
-    if (ref !== 0) {
-      reply.error("ERR item exists");
-      return;
-    }
+    if (ref !== 0) return reply.error("ERR item exists");
     if (makeFilter(context, settings) === null) return;
     context.changed(1, KeyEvent.Module, "bf.reserve");
     reply.ok();
@@ -61,7 +54,7 @@ function readSettings(argv: Argv): BloomSettings | string {
   const errorRate = readNumber(argv, 2);
   if (Number.isNaN(errorRate)) return "ERR bad error rate";
   if (errorRate <= 0 || errorRate >= 1) return "ERR (0 < error rate range < 1) ";
-  const capacity = readInteger(argv, 3);
+  const capacity = integerAt(argv, 3);
   if (Number.isNaN(capacity)) return "ERR bad capacity";
   if (capacity <= 0) return "ERR (capacity should be larger than 0)";
   const isFixed = placeOf(argv, "NONSCALING", OPTIONS_AT) > 0;
@@ -69,7 +62,7 @@ function readSettings(argv: Argv): BloomSettings | string {
   if (expansionAt < 0) return { ...DEFAULTS, capacity, errorRate, isFixed };
   if (expansionAt + 1 === argv.count) return "ERR no expansion";
   if (isFixed) return "Nonscaling filters cannot expand";
-  const expansion = readInteger(argv, expansionAt + 1);
+  const expansion = integerAt(argv, expansionAt + 1);
   if (!(expansion >= 0 && expansion <= EXPANSION_MAX)) return "ERR bad expansion";
   return { capacity, errorRate, expansion, isFixed: expansion === 0 };
 }
@@ -77,11 +70,8 @@ function readSettings(argv: Argv): BloomSettings | string {
 /** BF.CARD key */
 export const bfCard: ReadCommand = read("bf.card", "probabilistic", {
   summary: "Returns the number of unique items added to a Bloom filter",
-  complexity: "O(1)",
   since: "2.4.4",
-  arity: 2,
-  flags: ["readonly", "fast"],
-  keySpecs: READ_KEY,
+  flags: ["fast"],
   arguments: [KEY],
   cost: bloomCost,
   run(context) {
@@ -94,11 +84,8 @@ export const bfCard: ReadCommand = read("bf.card", "probabilistic", {
 /** BF.INFO key [CAPACITY | SIZE | FILTERS | ITEMS | EXPANSION] */
 export const bfInfo: ReadCommand = read("bf.info", "probabilistic", {
   summary: "Returns information about a Bloom filter",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: -2,
-  flags: ["readonly", "fast"],
-  keySpecs: READ_KEY,
+  flags: ["fast"],
   arguments: [
     KEY,
     optional(
@@ -115,10 +102,7 @@ export const bfInfo: ReadCommand = read("bf.info", "probabilistic", {
   cost: bloomCost,
   run(context) {
     const { argv, reply } = context;
-    if (argv.count > 3) {
-      reply.error(wrongArityText(bfInfo));
-      return;
-    }
+    if (argv.count > 3) return reply.error(wrongArityText(bfInfo));
     const filter = requireFilter(context);
     if (filter === null) return;
     if (argv.count === 2) {
@@ -184,9 +168,7 @@ export const bfDebug: ReadCommand = read("bf.debug", "probabilistic", {
   summary: "Returns information about each part of a Bloom filter",
   complexity: "O(N) where N is the number of parts",
   since: "1.0.0",
-  arity: 2,
-  flags: ["readonly", "fast"],
-  keySpecs: READ_KEY,
+  flags: ["fast"],
   arguments: [KEY],
   cost: bloomCost,
   run(context) {

@@ -4,6 +4,7 @@ import type { KeyContext, WriteContext } from "../command.ts";
 import { findKeyToRead, findOfType, findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { TOO_LARGE } from "../sketch/sketch-value.ts";
 import { BloomFilter, type BloomSettings } from "./bloom-filter.ts";
+import { refused } from "../error-texts.ts";
 
 export const NOT_FOUND = "ERR not found";
 
@@ -40,10 +41,7 @@ export function filterToFill(
   const ref = findOfType(context, 1, ValueType.Bloom);
   if (ref === OTHER_TYPE) return null;
   if (ref !== 0) return BloomFilter.at(context.keyspace, ref);
-  if (settings === null) {
-    context.reply.error(NOT_FOUND);
-    return null;
-  }
+  if (settings === null) return refused(context.reply, NOT_FOUND);
   return makeFilter(context, settings);
 }
 

@@ -1,19 +1,12 @@
 /** The Bloom filter commands. */
+import { commandsIn } from "../builders.ts";
 import type { CommandSpec } from "../command.ts";
-import { bfAdd, bfExists, bfInsert, bfMadd, bfMexists } from "./item-commands.ts";
-import { bfCard, bfDebug, bfInfo, bfReserve } from "./filter-commands.ts";
-import { bfLoadchunk, bfScandump } from "./chunk-commands.ts";
+import * as itemCommands from "./item-commands.ts";
+import * as filterCommands from "./filter-commands.ts";
+import * as chunkCommands from "./chunk-commands.ts";
 
-export const bloomCommands: readonly CommandSpec[] = [
-  bfAdd,
-  bfCard,
-  bfDebug,
-  bfExists,
-  bfInfo,
-  bfInsert,
-  bfLoadchunk,
-  bfMadd,
-  bfMexists,
-  bfReserve,
-  bfScandump,
-];
+export const bloomCommands: readonly CommandSpec[] = commandsIn(
+  itemCommands,
+  filterCommands,
+  chunkCommands,
+);

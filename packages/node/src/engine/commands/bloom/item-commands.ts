@@ -1,15 +1,16 @@
 /** The commands that add items to a Bloom filter and test for them. */
 import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { arg, KEY, multiple, optional, read, word, write } from "../builders.ts";
+import { arg, KEY, multiple, optional, read, word, write, type SharedFacts } from "../builders.ts";
 import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { wrongArityText } from "../registry/refusal.ts";
-import { GROWN_KEY, READ_KEY } from "../sketch/key-specs.ts";
-import { readInteger, readNumber } from "../sketch/options.ts";
+import { GROWN_KEY } from "../sketch/key-specs.ts";
+import { readNumber } from "../sketch/options.ts";
 import type { BloomFilter, BloomOutcome, BloomSettings } from "./bloom-filter.ts";
 import { bloomCost, bloomInsertCost } from "./costs.ts";
 import { DEFAULTS, EXPANSION_MAX, filterToFill, findFilter } from "./found-filter.ts";
+import { integerAt } from "../arguments/integer.ts";
 
 /** Adds the arguments from `first` on and replies with each outcome. Stops at the first item that does not fit. */
 function addItems(context: WriteContext, filter: BloomFilter, first: number, event: string): void {
@@ -30,17 +31,20 @@ function replyOutcome(reply: Reply, outcome: BloomOutcome): void {
   else reply.boolean(outcome);
 }
 
-/** BF.ADD key item */
-export const bfAdd: WriteCommand = write("bf.add", "probabilistic", {
-  summary: "Adds an item to a Bloom filter, creating the filter if needed",
-  complexity: "O(K) for K hashes",
+const ADDITION = {
+  group: "probabilistic",
   since: "1.0.0",
-  arity: 3,
-  flags: ["write", "denyoom"],
+  flags: ["denyoom"],
   categories: ["fast"],
   keySpecs: GROWN_KEY,
-  arguments: [KEY, arg("item", "string")],
   cost: bloomCost,
+} satisfies SharedFacts;
+
+/** BF.ADD key item */
+export const bfAdd: WriteCommand = write("bf.add", ADDITION, {
+  summary: "Adds an item to a Bloom filter, creating the filter if needed",
+  complexity: "O(K) for K hashes",
+  arguments: [KEY, arg("item", "string")],
   run(context) {
     const { argv, reply } = context;
     const filter = filterToFill(context, DEFAULTS);
@@ -52,16 +56,10 @@ export const bfAdd: WriteCommand = write("bf.add", "probabilistic", {
 });
 
 /** BF.MADD key item [item ...] */
-export const bfMadd: WriteCommand = write("bf.madd", "probabilistic", {
+export const bfMadd: WriteCommand = write("bf.madd", ADDITION, {
   summary: "Adds items to a Bloom filter, creating the filter if needed",
   complexity: "O(K*N) for K hashes, N items",
-  since: "1.0.0",
-  arity: -3,
-  flags: ["write", "denyoom"],
-  categories: ["fast"],
-  keySpecs: GROWN_KEY,
   arguments: [KEY, multiple(arg("item", "string"))],
-  cost: bloomCost,
   run(context) {
     const filter = filterToFill(context, DEFAULTS);
     if (filter !== null) addItems(context, filter, 2, "bf.madd");
@@ -73,8 +71,7 @@ export const bfInsert: WriteCommand = write("bf.insert", "probabilistic", {
   summary: "Adds items to a Bloom filter, creating it with the given options if needed",
   complexity: "O(K*N) for K hashes, N items",
   since: "1.0.0",
-  arity: -4,
-  flags: ["write", "denyoom"],
+  flags: ["denyoom"],
   keySpecs: GROWN_KEY,
   arguments: [
     KEY,
@@ -91,10 +88,7 @@ export const bfInsert: WriteCommand = write("bf.insert", "probabilistic", {
   run(context) {
     const { argv, reply } = context;
     const options = readOptions(argv);
-    if (typeof options === "string") {
-      reply.error(options);
-      return;
-    }
+    if (typeof options === "string") return reply.error(options);
     const filter = filterToFill(context, options.mayCreate ? options : null);
     if (filter !== null) addItems(context, filter, options.itemsAt, "bf.insert");
   },
@@ -137,7 +131,7 @@ function readValue(
     return "Unknown argument received";
   }
   if (index + 1 === argv.count) return wrongArityText(bfInsert);
-  const value = isError ? readNumber(argv, index + 1) : readInteger(argv, index + 1);
+  const value = isError ? readNumber(argv, index + 1) : integerAt(argv, index + 1);
   const name = isCapacity ? "capacity" : isError ? "errorRate" : "expansion";
   options[name] = value;
   if (!Number.isNaN(value)) return null;
@@ -149,9 +143,7 @@ export const bfExists: ReadCommand = read("bf.exists", "probabilistic", {
   summary: "Checks whether an item may have been added to a Bloom filter",
   complexity: "O(K) for K hashes",
   since: "1.0.0",
-  arity: 3,
-  flags: ["readonly", "fast"],
-  keySpecs: READ_KEY,
+  flags: ["fast"],
   arguments: [KEY, arg("item", "string")],
   cost: bloomCost,
   run(context) {
@@ -166,9 +158,7 @@ export const bfMexists: ReadCommand = read("bf.mexists", "probabilistic", {
   summary: "Checks whether each item may have been added to a Bloom filter",
   complexity: "O(K*N) for K hashes, N items",
   since: "1.0.0",
-  arity: -3,
-  flags: ["readonly", "fast"],
-  keySpecs: READ_KEY,
+  flags: ["fast"],
   arguments: [KEY, multiple(arg("item", "string"))],
   cost: bloomCost,
   run(context) {

@@ -1,26 +1,31 @@
 /** The commands on count-min sketches. */
 import { log10 } from "../../lua/numbers/elementary.ts";
 import type { Argv } from "../../resp/argv.ts";
-import { parseInteger } from "../arguments/integer.ts";
-import { arg, block, KEY, multiple, optional, read, write } from "../builders.ts";
-import type {
-  ReadCommand,
-  WriteCommand,
-  WriteContext,
-  KeyContext,
-  CommandSpec,
-} from "../command.ts";
-import { basicCost, endOfKeys, integerAt } from "../costs.ts";
+import { parseInteger, integerAt } from "../arguments/integer.ts";
+import {
+  arg,
+  block,
+  KEY,
+  keyArg,
+  multiple,
+  optional,
+  read,
+  write,
+  type SharedFacts,
+} from "../builders.ts";
+import type { ReadCommand, WriteCommand, WriteContext, KeyContext } from "../command.ts";
+import { endOfKeys } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
 import { wrongArityText } from "../registry/refusal.ts";
-import { CHANGED_KEY, GROWN_KEY, MERGED_KEYS, READ_KEY } from "../sketch/key-specs.ts";
-import { placeOf, readInteger, readNumber } from "../sketch/options.ts";
+import { GROWN_KEY, MERGED_KEYS } from "../sketch/key-specs.ts";
+import { placeOf, readNumber, replyCounts } from "../sketch/options.ts";
 import { CELL_MAX, type WeightedSketch, CountMinSketch } from "./count-min-sketch.ts";
 import { ValueType } from "@ferrite/storage";
 import { addHashing, creationCost } from "../sketch/costs.ts";
 import type { Cost } from "../views/budget-view.ts";
 import { findOfType, findOfTypeToRead, OTHER_TYPE, findKey } from "../lookup.ts";
 import { TOO_LARGE } from "../sketch/sketch-value.ts";
+import { refused } from "../error-texts.ts";
 
 const countMinCost: Cost = (estimate) => {
   const ref = estimate.find(1, ValueType.CountMin);
@@ -38,42 +43,36 @@ const probabilityCost: Cost = creationCost((argv) => {
   return (2 / readNumber(argv, 2)) * depth * 4;
 });
 
-/** CMS.INITBYDIM key width depth */
-export const cmsInitbydim: WriteCommand = write("cms.initbydim", "probabilistic", {
-  summary: "Creates a count-min sketch with the given width and depth",
+const CREATION = {
+  group: "probabilistic",
   differs: "a sketch is limited to 64 MiB",
-  complexity: "O(1)",
   since: "2.0.0",
-  arity: 4,
-  flags: ["write", "denyoom"],
+  flags: ["denyoom"],
   categories: ["fast"],
   keySpecs: GROWN_KEY,
-  arguments: [KEY, arg("width", "integer"), arg("depth", "integer")],
   grows: "anyhow",
+} satisfies SharedFacts;
+
+/** CMS.INITBYDIM key width depth */
+export const cmsInitbydim: WriteCommand = write("cms.initbydim", CREATION, {
+  summary: "Creates a count-min sketch with the given width and depth",
+  arguments: [KEY, arg("width", "integer"), arg("depth", "integer")],
   cost: dimensionsCost,
   run(context) {
     const { argv } = context;
     makeCountMinSketch(context, "cms.initbydim", () => {
-      const width = readInteger(argv, 2);
+      const width = integerAt(argv, 2);
       if (!(width >= 1)) return "CMS: invalid width";
-      const depth = readInteger(argv, 3);
+      const depth = integerAt(argv, 3);
       return depth >= 1 ? [width, depth] : "CMS: invalid depth";
     });
   },
 });
 
 /** CMS.INITBYPROB key error probability */
-export const cmsInitbyprob: WriteCommand = write("cms.initbyprob", "probabilistic", {
+export const cmsInitbyprob: WriteCommand = write("cms.initbyprob", CREATION, {
   summary: "Creates a count-min sketch for the given error tolerance",
-  differs: "a sketch is limited to 64 MiB",
-  complexity: "O(1)",
-  since: "2.0.0",
-  arity: 4,
-  flags: ["write", "denyoom"],
-  categories: ["fast"],
-  keySpecs: GROWN_KEY,
   arguments: [KEY, arg("error", "double"), arg("probability", "double")],
-  grows: "anyhow",
   cost: probabilityCost,
   run(context) {
     const { argv } = context;
@@ -98,25 +97,17 @@ export const cmsIncrby: WriteCommand = write("cms.incrby", "probabilistic", {
   summary: "Increments the counts of items",
   complexity: "O(N*D) for N items, D rows",
   since: "2.0.0",
-  arity: -4,
-  flags: ["write", "denyoom"],
+  flags: ["denyoom"],
   categories: ["fast"],
-  keySpecs: CHANGED_KEY,
   arguments: [KEY, multiple(block("items", arg("item", "string"), arg("increment", "integer")))],
   cost: countMinCost,
   run(context) {
     const { argv, reply } = context;
-    if (argv.count % 2 === 1) {
-      reply.error(wrongArityText(cmsIncrby));
-      return;
-    }
+    if (argv.count % 2 === 1) return reply.error(wrongArityText(cmsIncrby));
     const sketch = requireSketchToChange(context);
     if (sketch === null) return;
     const increments = readIncrements(argv);
-    if (typeof increments === "string") {
-      reply.error(increments);
-      return;
-    }
+    if (typeof increments === "string") return reply.error(increments);
     reply.array(increments.length);
     for (const [place, increment] of increments.entries()) {
       const index = 2 + 2 * place;
@@ -145,9 +136,7 @@ export const cmsQuery: ReadCommand = read("cms.query", "probabilistic", {
   summary: "Returns the estimated counts of items, which are never below the true counts",
   complexity: "O(N*D) for N items, D rows",
   since: "2.0.0",
-  arity: -3,
-  flags: ["readonly", "fast"],
-  keySpecs: READ_KEY,
+  flags: ["fast"],
   arguments: [KEY, multiple(arg("item", "string"))],
   cost: countMinCost,
   run(context) {
@@ -164,24 +153,14 @@ export const cmsQuery: ReadCommand = read("cms.query", "probabilistic", {
 /** CMS.INFO key */
 export const cmsInfo: ReadCommand = read("cms.info", "probabilistic", {
   summary: "Returns information about a count-min sketch",
-  complexity: "O(1)",
   since: "2.0.0",
-  arity: 2,
-  flags: ["readonly", "fast"],
-  keySpecs: READ_KEY,
+  flags: ["fast"],
   arguments: [KEY],
-  cost: basicCost,
   run(context) {
     const { reply } = context;
     const sketch = requireSketch(context, 1);
     if (sketch === null) return;
-    reply.map(3);
-    reply.simple("width");
-    reply.integer(sketch.width);
-    reply.simple("depth");
-    reply.integer(sketch.depth);
-    reply.simple("count");
-    reply.integer(sketch.count);
+    replyCounts(reply, { width: sketch.width, depth: sketch.depth, count: sketch.count });
   },
 });
 
@@ -190,34 +169,27 @@ export const cmsMerge: WriteCommand = write("cms.merge", "probabilistic", {
   summary: "Merges count-min sketches of equal dimensions into a weighted sum",
   complexity: "O(N*M) for N sketches of M cells",
   since: "2.0.0",
-  arity: -4,
-  flags: ["write", "denyoom", "movablekeys"],
+  flags: ["denyoom", "movablekeys"],
   keySpecs: MERGED_KEYS,
   arguments: [
-    { name: "destination", type: "key", keySpecIndex: 0 },
+    keyArg("destination", 0),
     arg("numkeys", "integer"),
-    { name: "source", type: "key", keySpecIndex: 1, flags: ["multiple"] },
+    multiple(keyArg("source", 1)),
     optional(multiple(arg("weight", "integer", "WEIGHTS"))),
   ],
   cost: countMinMergeCost,
   run(context) {
     const { argv, reply } = context;
     // The arguments are validated before any key is read, because the ACL check cannot find the keys if their count is wrong.
-    const count = readInteger(argv, 2);
+    const count = integerAt(argv, 2);
     const weightsAt = placeOf(argv, "WEIGHTS", SOURCES_AT);
     const refusal = refuse(argv.count, count, weightsAt);
-    if (refusal !== null) {
-      reply.error(refusal);
-      return;
-    }
+    if (refusal !== null) return reply.error(refusal);
     const destination = requireSketchToChange(context);
     if (destination === null) return;
     const parts = readParts(context, destination, count, weightsAt);
     if (parts === null) return;
-    if (!destination.become(parts)) {
-      reply.error("CMS: MERGE overflow");
-      return;
-    }
+    if (!destination.become(parts)) return reply.error("CMS: MERGE overflow");
     context.changed(1, KeyEvent.Module, "cms.merge");
     reply.ok();
   },
@@ -246,16 +218,11 @@ function readParts(
   for (let place = 0; place < count; place++) {
     const at = weightsAt + 1 + place;
     const weight = weightsAt < 0 ? 1 : parseInteger(argv.buffer, argv.starts[at], argv.ends[at]);
-    if (weight === null) {
-      reply.error("CMS: invalid weight value");
-      return null;
-    }
+    if (weight === null) return refused(reply, "CMS: invalid weight value");
     const sketch = requireSketch(context, SOURCES_AT + place);
     if (sketch === null) return null;
-    if (sketch.width !== width || sketch.depth !== depth) {
-      reply.error("CMS: width/depth is not equal");
-      return null;
-    }
+    if (sketch.width !== width || sketch.depth !== depth)
+      return refused(reply, "CMS: width/depth is not equal");
     parts.push({ sketch, weight });
   }
   return parts;
@@ -283,10 +250,7 @@ function makeCountMinSketch(
   read: () => readonly [width: number, depth: number] | string,
 ): void {
   const { reply } = context;
-  if (findKey(context, 1) !== 0) {
-    reply.error("CMS: key already exists");
-    return;
-  }
+  if (findKey(context, 1) !== 0) return reply.error("CMS: key already exists");
   const size = read();
   if (typeof size === "string") {
     reply.error(size);
@@ -297,12 +261,3 @@ function makeCountMinSketch(
     reply.error(`CMS: invalid init arguments: ${TOO_LARGE}`);
   }
 }
-
-export const countMinCommands: readonly CommandSpec[] = [
-  cmsIncrby,
-  cmsInfo,
-  cmsInitbydim,
-  cmsInitbyprob,
-  cmsMerge,
-  cmsQuery,
-];

@@ -2,14 +2,13 @@
 import { ValueType } from "@ferrite/storage";
 import { arg, KEY, read, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
-import { basicCost } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { loadChunkCost } from "../sketch/costs.ts";
-import { GROWN_KEY, READ_KEY } from "../sketch/key-specs.ts";
-import { readInteger } from "../sketch/options.ts";
+import { GROWN_KEY } from "../sketch/key-specs.ts";
 import { CuckooFilter, PARTS_MAX, roundUp } from "./cuckoo-filter.ts";
 import { NOT_FOUND, requireFilter } from "./found-filter.ts";
+import { integerAt } from "../arguments/integer.ts";
 
 /**
  * The filter header of CF.SCANDUMP, in RedisBloom's packed format:
@@ -58,20 +57,14 @@ export const cfScandump: ReadCommand = read("cf.scandump", "probabilistic", {
   summary: "Serializes a cuckoo filter in chunks for CF.LOADCHUNK",
   complexity: "O(N) for N bytes in the chunk",
   since: "1.0.0",
-  arity: 3,
-  flags: ["readonly", "fast"],
+  flags: ["fast"],
   categories: ["slow"],
-  keySpecs: READ_KEY,
   arguments: [KEY, arg("iterator", "integer")],
-  cost: basicCost,
   /** The iterator is 0 for the header, and after that one more than the number of slots returned so far. */
   run(context) {
     const { argv, reply } = context;
-    const iterator = readInteger(argv, 2);
-    if (Number.isNaN(iterator)) {
-      reply.error("Invalid position");
-      return;
-    }
+    const iterator = integerAt(argv, 2);
+    if (Number.isNaN(iterator)) return reply.error("Invalid position");
     const filter = requireFilter(context);
     if (filter === null) return;
     reply.array(2);
@@ -99,25 +92,18 @@ export const cfLoadchunk: WriteCommand = write("cf.loadchunk", "probabilistic", 
   summary: "Restores a cuckoo filter chunk returned by CF.SCANDUMP",
   complexity: "O(N) for N bytes in the chunk",
   since: "1.0.0",
-  arity: 4,
-  flags: ["write", "denyoom"],
+  flags: ["denyoom"],
   keySpecs: GROWN_KEY,
   arguments: [KEY, arg("iterator", "integer"), arg("data", "string")],
   cost: loadChunkCost,
   run(context) {
     const { argv, reply } = context;
-    const iterator = readInteger(argv, 2);
-    if (Number.isNaN(iterator) || iterator === 0) {
-      reply.error("Invalid position");
-      return;
-    }
+    const iterator = integerAt(argv, 2);
+    if (Number.isNaN(iterator) || iterator === 0) return reply.error("Invalid position");
     const ref = findOfType(context, 1, ValueType.Cuckoo);
     if (ref === OTHER_TYPE) return;
     const refusal = iterator === 1 ? loadFirst(context, ref) : loadPiece(context, ref, iterator);
-    if (refusal !== null) {
-      reply.error(refusal);
-      return;
-    }
+    if (refusal !== null) return reply.error(refusal);
     context.changed(1, KeyEvent.Module, "cf.loadchunk");
     reply.ok();
   },

@@ -1,5 +1,6 @@
 import { ValueType } from "@ferrite/storage";
-import { integerAt, largestOption } from "../costs.ts";
+import { largestOption } from "../costs.ts";
+import { integerAt } from "../arguments/integer.ts";
 import { creationCost } from "../sketch/costs.ts";
 import type { Cost, Estimate } from "../views/budget-view.ts";
 import { CuckooFilter, PARTS_MAX } from "./cuckoo-filter.ts";

@@ -3,25 +3,23 @@ import { ValueType } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
 import { arg, KEY, optional, read, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand } from "../command.ts";
-import { basicCost } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { wrongArityText } from "../registry/refusal.ts";
-import { GROWN_KEY, READ_KEY } from "../sketch/key-specs.ts";
-import { placeOf, readInteger } from "../sketch/options.ts";
+import { GROWN_KEY } from "../sketch/key-specs.ts";
+import { placeOf, replyCounts } from "../sketch/options.ts";
 import { TOO_LARGE } from "../sketch/sketch-value.ts";
 import { cuckooReserveCost } from "./costs.ts";
 import { CuckooFilter, type CuckooSettings } from "./cuckoo-filter.ts";
 import { DEFAULTS, settingsFor, requireFilter } from "./found-filter.ts";
+import { integerAt } from "../arguments/integer.ts";
 
 /** CF.RESERVE key capacity [BUCKETSIZE bucketsize] [MAXITERATIONS maxiterations] [EXPANSION expansion] */
 export const cfReserve: WriteCommand = write("cf.reserve", "probabilistic", {
   summary: "Creates an empty cuckoo filter",
   differs: "a filter is limited to 64 MiB",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: -3,
-  flags: ["write", "denyoom"],
+  flags: ["denyoom"],
   categories: ["fast"],
   keySpecs: GROWN_KEY,
   arguments: [
@@ -36,10 +34,7 @@ export const cfReserve: WriteCommand = write("cf.reserve", "probabilistic", {
   run(context) {
     const { argv, reply } = context;
     const settings = readSettings(argv);
-    if (typeof settings === "string") {
-      reply.error(settings);
-      return;
-    }
+    if (typeof settings === "string") return reply.error(settings);
     const ref = findOfType(context, 1, ValueType.Cuckoo);
     if (ref === OTHER_TYPE) return;
     if (ref !== 0) {
@@ -72,7 +67,7 @@ const EXPANSION: Option = { word: "EXPANSION", absent: DEFAULTS.expansion, min: 
 /** Returns the settings, or an error text. */
 function readSettings(argv: Argv): CuckooSettings | string {
   if (argv.count % 2 === 0) return wrongArityText(cfReserve);
-  const capacity = readInteger(argv, 2);
+  const capacity = integerAt(argv, 2);
   if (Number.isNaN(capacity)) return "Bad capacity";
   const iterations = readOption(argv, ITERATIONS);
   if (typeof iterations === "string") return iterations;
@@ -87,7 +82,7 @@ function readSettings(argv: Argv): CuckooSettings | string {
 function readOption(argv: Argv, { word, absent, min, max }: Option): number | string {
   const at = placeOf(argv, word, 3);
   if (at < 0) return absent;
-  const value = readInteger(argv, at + 1);
+  const value = integerAt(argv, at + 1);
   if (Number.isNaN(value)) return `Couldn't parse ${word}`;
   if (value < min) {
     return `${word} parameter needs to be a ${min === 0 ? "non-negative" : "positive"} integer`;
@@ -98,33 +93,23 @@ function readOption(argv: Argv, { word, absent, min, max }: Option): number | st
 /** CF.INFO key */
 export const cfInfo: ReadCommand = read("cf.info", "probabilistic", {
   summary: "Returns information about a cuckoo filter",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: 2,
-  flags: ["readonly", "fast"],
-  keySpecs: READ_KEY,
+  flags: ["fast"],
   arguments: [KEY],
-  cost: basicCost,
   run(context) {
-    const { reply } = context;
     const filter = requireFilter(context);
     if (filter === null) return;
     const { settings, partCount, items, deleted } = filter;
-    const facts: readonly (readonly [string, number])[] = [
-      ["Size", FILTER_BYTES + PART_BYTES * partCount + filter.slotBytes],
-      ["Number of buckets", settings.buckets],
-      ["Number of filters", partCount],
-      ["Number of items inserted", items],
-      ["Number of items deleted", deleted],
-      ["Bucket size", settings.bucketSize],
-      ["Expansion rate", settings.expansion],
-      ["Max iterations", settings.iterations],
-    ];
-    reply.map(facts.length);
-    for (const [name, value] of facts) {
-      reply.simple(name);
-      reply.integer(value);
-    }
+    replyCounts(context.reply, {
+      Size: FILTER_BYTES + PART_BYTES * partCount + filter.slotBytes,
+      "Number of buckets": settings.buckets,
+      "Number of filters": partCount,
+      "Number of items inserted": items,
+      "Number of items deleted": deleted,
+      "Bucket size": settings.bucketSize,
+      "Expansion rate": settings.expansion,
+      "Max iterations": settings.iterations,
+    });
   },
 });
 
@@ -135,13 +120,9 @@ const PART_BYTES = 16;
 /** CF.DEBUG key: CF.INFO in one line, for tests. */
 export const cfDebug: ReadCommand = read("cf.debug", "probabilistic", {
   summary: "Returns information about a cuckoo filter in one line",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: 2,
-  flags: ["readonly", "fast"],
-  keySpecs: READ_KEY,
+  flags: ["fast"],
   arguments: [KEY],
-  cost: basicCost,
   run(context) {
     const filter = requireFilter(context);
     if (filter === null) return;

@@ -4,6 +4,7 @@ import type { KeyContext, WriteContext } from "../command.ts";
 import { findKeyToRead, findOfTypeToRead, OTHER_TYPE, findOfType } from "../lookup.ts";
 import { CuckooFilter, PARTS_MAX, roundUp, type CuckooSettings } from "./cuckoo-filter.ts";
 import { TOO_LARGE } from "../sketch/sketch-value.ts";
+import { refused } from "../error-texts.ts";
 
 export const NOT_FOUND = "ERR not found";
 
@@ -40,16 +41,11 @@ export function filterToFill(context: WriteContext, capacity: number | null): Cu
   const { keyspace, reply } = context;
   const ref = findOfType(context, 1, ValueType.Cuckoo);
   if (ref === OTHER_TYPE) return null;
-  if (ref === 0) return capacity === null ? refuse(context) : makeFilter(context, capacity);
+  if (ref === 0)
+    return capacity === null ? refused(reply, NOT_FOUND) : makeFilter(context, capacity);
   const filter = CuckooFilter.at(keyspace, ref);
   if (filter.partCount < PARTS_MAX) return filter;
-  reply.error("Maximum expansions reached");
-  return null;
-}
-
-function refuse({ reply }: WriteContext): null {
-  reply.error(NOT_FOUND);
-  return null;
+  return refused(reply, "Maximum expansions reached");
 }
 
 function makeFilter(context: WriteContext, capacity: number): CuckooFilter | null {

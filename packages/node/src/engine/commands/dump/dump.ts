@@ -3,7 +3,7 @@ import { LEVEL_0_4 } from "../../feature-level.ts";
 import { payloadFooter } from "../../rdb/payload.ts";
 import { ANY_REDIS } from "../../rdb/target.ts";
 import { ValueOutput } from "../../rdb/value-output.ts";
-import { KEY, keyAt, read } from "../builders.ts";
+import { KEY, read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findKeyToRead } from "../lookup.ts";
 import { VALUE_TYPES } from "../value-types.ts";
@@ -19,25 +19,15 @@ export const dump: ReadCommand = read("dump", "generic", {
   summary: "Serializes the value of a key for RESTORE",
   complexity: "O(1) to find the key and O(N*M) to pack it: N elements of M bytes on average",
   since: "2.6.0",
-  arity: 2,
-  flags: ["readonly"],
-  categories: ["keyspace"],
-  keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY],
   tips: ["nondeterministic_output"],
   cost: dumpCost,
   run(context) {
     const { keyspace, nowMs, reply } = context;
     const ref = findKeyToRead(context, 1);
-    if (ref === 0 || hasNoFieldLeft(context, ref)) {
-      reply.nullBulk();
-      return;
-    }
+    if (ref === 0 || hasNoFieldLeft(context, ref)) return reply.nullBulk();
     const { name, rdb } = VALUE_TYPES[keyspace.type(ref)];
-    if (rdb === null) {
-      reply.error(`ERR DUMP can not pack a value of the type ${name}`);
-      return;
-    }
+    if (rdb === null) return reply.error(`ERR DUMP can not pack a value of the type ${name}`);
     const output = new ValueOutput();
     // In a script, the reply must be that of the members of the previous release.
     const idempotentIdsAtMs = (context.featureLevel ?? LEVEL_0_4) >= LEVEL_0_4 ? nowMs : null;

@@ -24,8 +24,7 @@ export const restore: WriteCommand = write("restore", "generic", {
   complexity:
     "O(1) to make the key and O(N*M) to unpack N elements of M bytes on average; O(N*M*log(N)) for a sorted set",
   since: "2.6.0",
-  arity: -4,
-  flags: ["write", "denyoom"],
+  flags: ["denyoom"],
   categories: ["keyspace", "dangerous"],
   keySpecs: [keyAt(1, "OW", "update")],
   arguments: [
@@ -61,32 +60,18 @@ interface Options {
 function runRestore(context: WriteContext): void {
   const { argv, keyspace, nowMs, reply } = context;
   const options = parseOptions(argv);
-  if (typeof options === "string") {
-    reply.error(options);
-    return;
-  }
+  if (typeof options === "string") return reply.error(options);
   const old = findKey(context, 1);
-  if (old !== 0 && !options.replace) {
-    reply.error("BUSYKEY Target key name already exists.");
-    return;
-  }
+  if (old !== 0 && !options.replace) return reply.error("BUSYKEY Target key name already exists.");
   const expireAtMs = expiryOf(argv, options, nowMs);
-  if (typeof expireAtMs === "string") {
-    reply.error(expireAtMs);
-    return;
-  }
+  if (typeof expireAtMs === "string") return reply.error(expireAtMs);
   const content = payloadContent(argv.bytes(3), checksFooterAsRelease03(context));
-  if (content === null) {
-    reply.error("ERR DUMP payload version or checksum are wrong");
-    return;
-  }
+  if (content === null) return reply.error("ERR DUMP payload version or checksum are wrong");
   const key = { buffer: argv.buffer, start: argv.starts[1], end: argv.ends[1] };
   // Remove an expired entry first, because `exchange` expects the key to be absent.
   if (old === 0) keyspace.remove(key.buffer, key.start, key.end, nowMs);
-  if (!keyspace.exchange(old, key, () => build(context, key, content))) {
-    reply.error("ERR Bad data format");
-    return;
-  }
+  if (!keyspace.exchange(old, key, () => build(context, key, content)))
+    return reply.error("ERR Bad data format");
   if (expireAtMs !== 0 && expireAtMs <= nowMs) {
     keyspace.remove(key.buffer, key.start, key.end, nowMs);
     if (old !== 0) context.changed(1, KeyEvent.Generic, "del");

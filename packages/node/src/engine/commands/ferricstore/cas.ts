@@ -1,10 +1,9 @@
-import { arg, KEY, optional, write, keyAt } from "../builders.ts";
+import { arg, KEY, optional, write } from "../builders.ts";
 import type { WriteCommand } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findString, NOT_A_STRING, storeArgument } from "../string/value.ts";
 import { isArgument, NOT_A_COUNT, positiveArgument } from "./own-key.ts";
-import { basicCost } from "../costs.ts";
 
 const KEEP_EXPIRY = -1;
 
@@ -15,17 +14,14 @@ export const cas: WriteCommand = write("cas", "ferrite", {
     "does not exist",
   complexity: "O(N) in its bytes",
   since: "1.0.0",
-  arity: -4,
-  flags: ["write", "denyoom", "fast"],
+  flags: ["denyoom", "fast"],
   categories: ["string"],
-  keySpecs: [keyAt(1, "RW", "access", "update")],
   arguments: [
     KEY,
     arg("expected", "string"),
     arg("new", "string"),
     optional(arg("seconds", "integer", "EX")),
   ],
-  cost: basicCost,
   run(context) {
     const { argv, reply, nowMs } = context;
     let expireAtMs = KEEP_EXPIRY;

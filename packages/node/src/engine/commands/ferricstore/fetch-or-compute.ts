@@ -2,10 +2,9 @@
 import type { EntryRef } from "@ferrite/storage";
 import { nameIn } from "../arguments/database.ts";
 import { parseSmallInteger } from "../arguments/integer.ts";
-import { arg, KEY, optional, write, keyAt } from "../builders.ts";
+import { arg, KEY, keyAt, optional, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { COMPUTE_MS } from "../computations.ts";
-import { basicCost } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
 import { valueCost } from "../string/costs.ts";
 import { findString, NOT_A_STRING, replyValue, storeArgument } from "../string/value.ts";
@@ -22,10 +21,8 @@ export const fetchOrCompute: WriteCommand = write("fetch_or_compute", "ferrite",
   summary:
     "Returns `hit` and the value. On a miss, returns `compute` and the hint to one client in " +
     "the cluster and blocks the others",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: -3,
-  flags: ["write", "noscript", "blocking"],
+  flags: ["noscript", "blocking"],
   categories: ["string"],
   keySpecs: [keyAt(1, "RW", "access", "insert")],
   arguments: [KEY, arg("milliseconds", "integer"), optional(arg("hint", "string"))],
@@ -90,12 +87,10 @@ export const fetchOrComputeResult: WriteCommand = write("fetch_or_compute_result
     "clients",
   complexity: "O(N) where N is the number of blocked clients",
   since: "1.0.0",
-  arity: 4,
-  flags: ["write", "denyoom"],
+  flags: ["denyoom"],
   categories: ["string"],
   keySpecs: [keyAt(1, "OW", "update")],
   arguments: [KEY, arg("value", "string"), arg("milliseconds", "integer")],
-  cost: basicCost,
   run(context) {
     const { argv, computations, keyspace, nowMs, reply } = context;
     const milliseconds = parseSmallInteger(argv.buffer, argv.starts[3], argv.ends[3]);
@@ -116,12 +111,9 @@ export const fetchOrComputeError: WriteCommand = write("fetch_or_compute_error",
   summary: "Reports a failed computation to all clients waiting for the value",
   complexity: "O(N) where N is the number of blocked clients",
   since: "1.0.0",
-  arity: 3,
-  flags: ["write"],
   categories: ["string"],
   keySpecs: [keyAt(1, "OW", "update")],
   arguments: [KEY, arg("message", "string")],
-  cost: basicCost,
   run(context) {
     const { argv, computations, keyspace, nowMs, reply } = context;
     // A RESP error is a single line.

@@ -1,9 +1,8 @@
 /** The lock commands of FerricStore. A lock is an expiring string whose value is its owner. */
 import type { EntryRef } from "@ferrite/storage";
-import { arg, KEY, optional, word, write, keyAt } from "../builders.ts";
+import { arg, KEY, keyAt, optional, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
-import { basicCost } from "../costs.ts";
-import { SYNTAX_ERROR } from "../error-texts.ts";
+import { refused, SYNTAX_ERROR } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findString, NOT_A_STRING, storeArgument } from "../string/value.ts";
 import { isArgument, NOT_A_COUNT, positiveArgument } from "./own-key.ts";
@@ -16,8 +15,7 @@ function ownLock(context: WriteContext): EntryRef | null {
   const ref = findString(context, 1);
   if (ref === NOT_A_STRING) return null;
   if (ref === 0 || isArgument(context, ref, 2)) return ref;
-  context.reply.error(NOT_THE_OWNER);
-  return null;
+  return refused(context.reply, NOT_THE_OWNER);
 }
 
 /** Returns the expiry for the duration in ms at argument `index`, or null if that is not a positive integer. */
@@ -30,19 +28,15 @@ function lockEndMs(context: WriteContext, index: number): number | null {
 export const lock: WriteCommand = write("lock", "ferrite", {
   summary:
     "Acquires or extends a lock with a TTL. With `FENCING`, returns an increasing fencing token",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: -4,
-  flags: ["write", "denyoom", "fast"],
+  flags: ["denyoom", "fast"],
   categories: ["string"],
-  keySpecs: [keyAt(1, "RW", "access", "update")],
   arguments: [
     KEY,
     arg("owner", "string"),
     arg("milliseconds", "integer"),
     optional(word("FENCING")),
   ],
-  cost: basicCost,
   run(context) {
     const { argv, reply } = context;
     const isFenced = argv.count === 5 && argv.isWord(4, "FENCING");
@@ -67,14 +61,11 @@ export const unlock: WriteCommand = write("unlock", "ferrite", {
   summary:
     "Releases a lock. Returns 1, even if the lock is not held, or an error if another owner " +
     "holds it",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: 3,
-  flags: ["write", "fast"],
+  flags: ["fast"],
   categories: ["string"],
   keySpecs: [keyAt(1, "RW", "access", "delete")],
   arguments: [KEY, arg("owner", "string")],
-  cost: basicCost,
   run(context) {
     const { argv, keyspace, nowMs, reply } = context;
     const ref = ownLock(context);
@@ -92,14 +83,10 @@ const NOT_HELD = "DISTLOCK lock does not exist or has expired";
 /** EXTEND key owner milliseconds */
 export const extend: WriteCommand = write("extend", "ferrite", {
   summary: "Sets a new time to live on a lock that the caller holds",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: 4,
-  flags: ["write", "fast"],
+  flags: ["fast"],
   categories: ["string"],
-  keySpecs: [keyAt(1, "RW", "access", "update")],
   arguments: [KEY, arg("owner", "string"), arg("milliseconds", "integer")],
-  cost: basicCost,
   run(context) {
     const { keyspace, reply } = context;
     const endMs = lockEndMs(context, 3);

@@ -5,12 +5,12 @@
  *   |<---- before ---->|<---- present ---->|
  *               |<--- sliding window -->| now
  */
-import { arg, KEY, optional, write, keyAt } from "../builders.ts";
+import { arg, KEY, optional, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findString, NOT_A_STRING } from "../string/value.ts";
 import { NOT_A_COUNT, positiveArgument } from "./own-key.ts";
-import { basicCost } from "../costs.ts";
+import { refused } from "../error-texts.ts";
 
 const NO_LIMIT = "WRONGTYPE the key holds a string that RATELIMIT.ADD has not written";
 
@@ -25,19 +25,15 @@ export const ratelimitAdd: WriteCommand = write("ratelimit.add", "ferrite", {
   summary:
     "Applies a sliding-window rate limit. Returns `allowed` or `denied`, the current count, the " +
     "remaining count and the milliseconds until the next window",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: -4,
-  flags: ["write", "denyoom", "fast"],
+  flags: ["denyoom", "fast"],
   categories: ["string"],
-  keySpecs: [keyAt(1, "RW", "access", "update")],
   arguments: [
     KEY,
     arg("window-milliseconds", "integer"),
     arg("max", "integer"),
     optional(arg("count", "integer")),
   ],
-  cost: basicCost,
   run(context) {
     const { argv, reply, nowMs } = context;
     const windowMs = positiveArgument(context, 2);
@@ -82,10 +78,7 @@ function readWindows(context: WriteContext): Windows | null {
   const length = Math.min(keyspace.valueLength(ref), WINDOWS_BYTES_MAX + 1);
   const bytes = keyspace.valueBuffer(ref).subarray(start, start + length);
   const numbers = /^(\d{1,15}) (\d{1,15}) (\d{1,15})$/.exec(Buffer.from(bytes).toString("latin1"));
-  if (numbers === null) {
-    reply.error(NO_LIMIT);
-    return null;
-  }
+  if (numbers === null) return refused(reply, NO_LIMIT);
   const [, startMs, present, before] = numbers;
   return { startMs: Number(startMs), present: Number(present), before: Number(before) };
 }

@@ -2,9 +2,9 @@
 import { ALL_DATABASES } from "@ferrite/acl";
 import { LEVEL_0_4 } from "../../feature-level.ts";
 import { databaseBit, readDatabase, usableDatabase } from "../arguments/database.ts";
-import { arg, oneOf, optional, read, word, write } from "../builders.ts";
+import { arg, oneOf, optional, read, word, write, type SharedFacts } from "../builders.ts";
 import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
-import { basicCost, flushCost } from "../costs.ts";
+import { flushCost } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { flushesLazily } from "../../replay/level-rules.ts";
 
@@ -16,10 +16,7 @@ function flushKeyspace(context: WriteContext, database: number | null): void {
   const { argv, reply, keyspace } = context;
   const isAsync = argv.count === 2 && argv.isWord(1, "ASYNC");
   const isOption = isAsync || (argv.count === 2 && argv.isWord(1, "SYNC"));
-  if (argv.count > 1 && !isOption) {
-    reply.error(SYNTAX_ERROR);
-    return;
-  }
+  if (argv.count > 1 && !isOption) return reply.error(SYNTAX_ERROR);
   if (database === null) keyspace.clear();
   else if (isAsync && flushesLazily(context.featureLevel ?? 0)) keyspace.clearDatabaseLazily();
   else keyspace.clearDatabase();
@@ -36,25 +33,20 @@ function flushKeyspace(context: WriteContext, database: number | null): void {
 /** DBSIZE: counts expired keys until they are removed, as in Redis. */
 export const dbsize: ReadCommand = read("dbsize", "server", {
   summary: "Returns the number of keys of the database",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: 1,
   flags: ["readonly", "fast"],
   categories: ["keyspace"],
   tips: ["request_policy:all_shards", "response_policy:agg_sum"],
-  cost: basicCost,
   run: ({ reply, keyspace, slots }) =>
     reply.integer(
       Math.max(keyspace.sizeOf(keyspace.database) - (slots?.record?.hiddenKeys ?? 0), 0),
     ),
 });
 
-/** FLUSHDB [ASYNC | SYNC] */
-export const flushdb: WriteCommand = write("flushdb", "server", {
-  summary: "Deletes all keys of the database",
+const FLUSH = {
+  group: "server",
   complexity: "O(N) where N is the number of keys",
   since: "1.0.0",
-  arity: -1,
   flags: ["write"],
   categories: ["keyspace", "dangerous"],
   arguments: [
@@ -72,42 +64,25 @@ export const flushdb: WriteCommand = write("flushdb", "server", {
   ],
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   cost: flushCost,
+} satisfies SharedFacts;
+
+/** FLUSHDB [ASYNC | SYNC] */
+export const flushdb: WriteCommand = write("flushdb", FLUSH, {
+  summary: "Deletes all keys of the database",
   run: (context) => flushKeyspace(context, context.keyspace.database),
 });
 
 /** FLUSHALL [ASYNC | SYNC] */
-export const flushall: WriteCommand = write("flushall", "server", {
+export const flushall: WriteCommand = write("flushall", FLUSH, {
   summary: "Deletes all keys",
-  complexity: "O(N) where N is the number of keys",
-  since: "1.0.0",
-  arity: -1,
-  flags: ["write"],
-  categories: ["keyspace", "dangerous"],
   databasesOf: () => ALL_DATABASES,
-  arguments: [
-    optional(
-      oneOf(
-        "flush-type",
-        { ...word("ASYNC"), since: "4.0.0" },
-        { ...word("SYNC"), since: "6.2.0" },
-      ),
-    ),
-  ],
-  history: [
-    ["4.0.0", "Added the `ASYNC` option."],
-    ["6.2.0", "Added the `SYNC` option."],
-  ],
-  tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
-  cost: flushCost,
   run: (context) => flushKeyspace(context, null),
 });
 
 /** SWAPDB index1 index2 */
 export const swapdb: WriteCommand = write("swapdb", "server", {
   summary: "Swaps two databases",
-  complexity: "O(1)",
   since: "4.0.0",
-  arity: 3,
   flags: ["write", "fast"],
   categories: ["keyspace", "dangerous"],
   databasesOf: (argv) => databaseBit(argv, 1) | databaseBit(argv, 2),

@@ -1,119 +1,138 @@
 /** The commands that set, remove and report the expiry of a key. */
-import { arg, KEY, keyAt, oneOf, optional, read, word, write } from "../builders.ts";
-import type { ReadCommand, WriteCommand, KeyContext } from "../command.ts";
-import { basicCost } from "../costs.ts";
+import {
+  arg,
+  KEY,
+  keyAt,
+  oneOf,
+  optional,
+  read,
+  word,
+  write,
+  type SharedFacts,
+} from "../builders.ts";
+import type { ReadCommand, WriteCommand, KeyContext, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findKey, findKeyUntouched } from "../lookup.ts";
-import { setExpiry } from "./set-expiry.ts";
-import type { ExpiryForm } from "../arguments/expire-time.ts";
+import { anyExpiry, type ExpiryForm } from "../arguments/expire-time.ts";
+import type { Argv } from "../../resp/argv.ts";
+import { invalidExpireTime, NOT_AN_INTEGER } from "../error-texts.ts";
+import { parseInteger } from "../arguments/integer.ts";
+import { quotedArgument } from "../registry/refusal.ts";
+
+interface Conditions {
+  /** Only when the key has no expiry. */
+  nx: boolean;
+  /** Only when the key has an expiry. */
+  xx: boolean;
+  /** Only when the new expiry is later. No expiry counts as infinitely late. */
+  gt: boolean;
+  /** Only when the new expiry is earlier. */
+  lt: boolean;
+}
+
+/** Sets the expiry of the key at argument 1 from argument 2. A time in the past deletes the key. */
+function setExpiry(context: WriteContext, form: ExpiryForm, commandName: string): void {
+  const { argv, keyspace, nowMs, reply } = context;
+  const conditions = parseConditions(argv);
+  if (typeof conditions === "string") return reply.error(conditions);
+  const value = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
+  if (value === null) return reply.error(NOT_AN_INTEGER);
+  const expireAtMs = anyExpiry(value, form, nowMs);
+  if (expireAtMs === null) return reply.error(invalidExpireTime(commandName));
+  const ref = findKey(context, 1);
+  if (ref === 0 || !allows(conditions, keyspace.expireAtMs(ref), expireAtMs))
+    return reply.integer(0);
+  if (expireAtMs > nowMs) {
+    keyspace.setExpireAt(ref, expireAtMs);
+    context.changed(1, KeyEvent.Generic, "expire");
+  } else {
+    keyspace.remove(argv.buffer, argv.starts[1], argv.ends[1], nowMs);
+    context.changed(1, KeyEvent.Generic, "del");
+  }
+  reply.integer(1);
+}
+
+/** Returns the conditions, or an error text. */
+function parseConditions(argv: Argv): Conditions | string {
+  if (argv.count === 3) return NO_CONDITIONS;
+  const conditions: Conditions = { nx: false, xx: false, gt: false, lt: false };
+  for (let index = 3; index < argv.count; index++) {
+    if (argv.isWord(index, "NX")) conditions.nx = true;
+    else if (argv.isWord(index, "XX")) conditions.xx = true;
+    else if (argv.isWord(index, "GT")) conditions.gt = true;
+    else if (argv.isWord(index, "LT")) conditions.lt = true;
+    else return `ERR Unsupported option ${quotedArgument(argv, index)}`;
+  }
+  const { nx, xx, gt, lt } = conditions;
+  if (nx && (xx || gt || lt)) {
+    return "ERR NX and XX, GT or LT options at the same time are not compatible";
+  }
+  if (gt && lt) return "ERR GT and LT options at the same time are not compatible";
+  return conditions;
+}
+
+const NO_CONDITIONS: Conditions = { nx: false, xx: false, gt: false, lt: false };
+
+/** `oldMs` is 0 for a key that does not expire. */
+function allows(conditions: Conditions, oldMs: number, newMs: number): boolean {
+  const expires = oldMs !== 0;
+  if (conditions.nx && expires) return false;
+  if (conditions.xx && !expires) return false;
+  if (conditions.gt && (!expires || newMs <= oldMs)) return false;
+  return !(conditions.lt && expires && newMs >= oldMs);
+}
+
+const CONDITION = {
+  ...optional(oneOf("condition", word("NX"), word("XX"), word("GT"), word("LT"))),
+  since: "7.0.0",
+};
+
+const EXPIRE = {
+  group: "generic",
+  flags: ["fast"],
+  keySpecs: [keyAt(1, "RW", "update")],
+  history: [["7.0.0", "Added the `NX`, `XX`, `GT` and `LT` options."]],
+} satisfies SharedFacts;
 
 /** EXPIRE key seconds [NX | XX | GT | LT] */
-export const expire: WriteCommand = write("expire", "generic", {
+export const expire: WriteCommand = write("expire", EXPIRE, {
   summary: "Sets the time to live of a key in seconds",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: -3,
-  flags: ["write", "fast"],
-  categories: ["keyspace"],
-  keySpecs: [keyAt(1, "RW", "update")],
-  arguments: [
-    KEY,
-    arg("seconds", "integer"),
-    {
-      ...optional(oneOf("condition", word("NX"), word("XX"), word("GT"), word("LT"))),
-      since: "7.0.0",
-    },
-  ],
-  history: [["7.0.0", "Added the `NX`, `XX`, `GT` and `LT` options."]],
-  cost: basicCost,
-  run(context) {
-    setExpiry(context, { unit: "seconds", origin: "now" }, "expire");
-  },
+  arguments: [KEY, arg("seconds", "integer"), CONDITION],
+  run: (context) => setExpiry(context, { unit: "seconds", origin: "now" }, "expire"),
 });
 
 /** PEXPIRE key milliseconds [NX | XX | GT | LT] */
-export const pexpire: WriteCommand = write("pexpire", "generic", {
+export const pexpire: WriteCommand = write("pexpire", EXPIRE, {
   summary: "Sets the time to live of a key in milliseconds",
-  complexity: "O(1)",
   since: "2.6.0",
-  arity: -3,
-  flags: ["write", "fast"],
-  categories: ["keyspace"],
-  keySpecs: [keyAt(1, "RW", "update")],
-  arguments: [
-    KEY,
-    arg("milliseconds", "integer"),
-    {
-      ...optional(oneOf("condition", word("NX"), word("XX"), word("GT"), word("LT"))),
-      since: "7.0.0",
-    },
-  ],
-  history: [["7.0.0", "Added the `NX`, `XX`, `GT` and `LT` options."]],
-  cost: basicCost,
-  run(context) {
-    setExpiry(context, { unit: "milliseconds", origin: "now" }, "pexpire");
-  },
+  arguments: [KEY, arg("milliseconds", "integer"), CONDITION],
+  run: (context) => setExpiry(context, { unit: "milliseconds", origin: "now" }, "pexpire"),
 });
 
 /** EXPIREAT key unix-time-seconds [NX | XX | GT | LT] */
-export const expireat: WriteCommand = write("expireat", "generic", {
+export const expireat: WriteCommand = write("expireat", EXPIRE, {
   summary: "Sets the expiration time of a key to a Unix time in seconds",
-  complexity: "O(1)",
   since: "1.2.0",
-  arity: -3,
-  flags: ["write", "fast"],
-  categories: ["keyspace"],
-  keySpecs: [keyAt(1, "RW", "update")],
-  arguments: [
-    KEY,
-    arg("unix-time-seconds", "unix-time"),
-    {
-      ...optional(oneOf("condition", word("NX"), word("XX"), word("GT"), word("LT"))),
-      since: "7.0.0",
-    },
-  ],
-  history: [["7.0.0", "Added the `NX`, `XX`, `GT` and `LT` options."]],
-  cost: basicCost,
-  run(context) {
-    setExpiry(context, { unit: "seconds", origin: "epoch" }, "expireat");
-  },
+  arguments: [KEY, arg("unix-time-seconds", "unix-time"), CONDITION],
+  run: (context) => setExpiry(context, { unit: "seconds", origin: "epoch" }, "expireat"),
 });
 
 /** PEXPIREAT key unix-time-milliseconds [NX | XX | GT | LT] */
-export const pexpireat: WriteCommand = write("pexpireat", "generic", {
+export const pexpireat: WriteCommand = write("pexpireat", EXPIRE, {
   summary: "Sets the expiration time of a key to a Unix time in milliseconds",
-  complexity: "O(1)",
   since: "2.6.0",
-  arity: -3,
-  flags: ["write", "fast"],
-  categories: ["keyspace"],
-  keySpecs: [keyAt(1, "RW", "update")],
-  arguments: [
-    KEY,
-    arg("unix-time-milliseconds", "unix-time"),
-    {
-      ...optional(oneOf("condition", word("NX"), word("XX"), word("GT"), word("LT"))),
-      since: "7.0.0",
-    },
-  ],
-  history: [["7.0.0", "Added the `NX`, `XX`, `GT` and `LT` options."]],
-  cost: basicCost,
-  run(context) {
-    setExpiry(context, { unit: "milliseconds", origin: "epoch" }, "pexpireat");
-  },
+  arguments: [KEY, arg("unix-time-milliseconds", "unix-time"), CONDITION],
+  run: (context) => setExpiry(context, { unit: "milliseconds", origin: "epoch" }, "pexpireat"),
 });
 
 /** PERSIST key */
 export const persist: WriteCommand = write("persist", "generic", {
   summary: "Removes the expiration time of a key",
-  complexity: "O(1)",
   since: "2.2.0",
-  arity: 2,
-  flags: ["write", "fast"],
-  categories: ["keyspace"],
+  flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "update")],
   arguments: [KEY],
-  cost: basicCost,
   run(context) {
     const { keyspace, reply } = context;
     const ref = findKey(context, 1);
@@ -129,69 +148,41 @@ export const persist: WriteCommand = write("persist", "generic", {
 /** TTL key */
 export const ttl: ReadCommand = read("ttl", "generic", {
   summary: "Returns the time to live of a key in seconds",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: 2,
-  flags: ["readonly", "fast"],
-  categories: ["keyspace"],
-  keySpecs: [keyAt(1, "RO", "access")],
+  flags: ["fast"],
   arguments: [KEY],
   history: [["2.8.0", "Returns -2 if the key does not exist."]],
   tips: ["nondeterministic_output"],
-  cost: basicCost,
-  run(context) {
-    replyExpiry(context, { unit: "seconds", origin: "now" });
-  },
+  run: (context) => replyExpiry(context, { unit: "seconds", origin: "now" }),
 });
 
 /** PTTL key */
 export const pttl: ReadCommand = read("pttl", "generic", {
   summary: "Returns the time to live of a key in milliseconds",
-  complexity: "O(1)",
   since: "2.6.0",
-  arity: 2,
-  flags: ["readonly", "fast"],
-  categories: ["keyspace"],
-  keySpecs: [keyAt(1, "RO", "access")],
+  flags: ["fast"],
   arguments: [KEY],
   history: [["2.8.0", "Returns -2 if the key does not exist."]],
   tips: ["nondeterministic_output"],
-  cost: basicCost,
-  run(context) {
-    replyExpiry(context, { unit: "milliseconds", origin: "now" });
-  },
+  run: (context) => replyExpiry(context, { unit: "milliseconds", origin: "now" }),
 });
 
 /** EXPIRETIME key */
 export const expiretime: ReadCommand = read("expiretime", "generic", {
   summary: "Returns the expiration time of a key as a Unix time in seconds",
-  complexity: "O(1)",
   since: "7.0.0",
-  arity: 2,
-  flags: ["readonly", "fast"],
-  categories: ["keyspace"],
-  keySpecs: [keyAt(1, "RO", "access")],
+  flags: ["fast"],
   arguments: [KEY],
-  cost: basicCost,
-  run(context) {
-    replyExpiry(context, { unit: "seconds", origin: "epoch" });
-  },
+  run: (context) => replyExpiry(context, { unit: "seconds", origin: "epoch" }),
 });
 
 /** PEXPIRETIME key */
 export const pexpiretime: ReadCommand = read("pexpiretime", "generic", {
   summary: "Returns the expiration time of a key as a Unix time in milliseconds",
-  complexity: "O(1)",
   since: "7.0.0",
-  arity: 2,
-  flags: ["readonly", "fast"],
-  categories: ["keyspace"],
-  keySpecs: [keyAt(1, "RO", "access")],
+  flags: ["fast"],
   arguments: [KEY],
-  cost: basicCost,
-  run(context) {
-    replyExpiry(context, { unit: "milliseconds", origin: "epoch" });
-  },
+  run: (context) => replyExpiry(context, { unit: "milliseconds", origin: "epoch" }),
 });
 
 /** The special replies of TTL, PTTL, EXPIRETIME and PEXPIRETIME. */
@@ -202,15 +193,9 @@ const NO_EXPIRY = -1;
 function replyExpiry(context: KeyContext, form: ExpiryForm): void {
   const { keyspace, nowMs, reply } = context;
   const ref = findKeyUntouched(context, 1);
-  if (ref === 0) {
-    reply.integer(NO_KEY);
-    return;
-  }
+  if (ref === 0) return reply.integer(NO_KEY);
   const expireAtMs = keyspace.expireAtMs(ref);
-  if (expireAtMs === 0) {
-    reply.integer(NO_EXPIRY);
-    return;
-  }
+  if (expireAtMs === 0) return reply.integer(NO_EXPIRY);
   const timeMs = form.origin === "epoch" ? expireAtMs : Math.max(0, expireAtMs - nowMs);
   reply.integer(form.unit === "milliseconds" ? timeMs : Math.floor((timeMs + 500) / 1000));
 }

@@ -1,7 +1,6 @@
 /** The commands that test for keys of any type and delete them. */
-import { KEY, keyAt, keyRange, multiple, read, write } from "../builders.ts";
+import { KEY, keyAt, keyRange, multiple, read, write, type SharedFacts } from "../builders.ts";
 import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
-import { basicCost } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findKeyUntouched } from "../lookup.ts";
 import { typeName } from "../value-types.ts";
@@ -18,19 +17,20 @@ function removeKeys(context: WriteContext): void {
   context.reply.integer(removed);
 }
 
-/** EXISTS key [key ...] */
-export const exists: ReadCommand = read("exists", "generic", {
-  summary: "Returns how many of the given keys exist",
+const KEY_COUNT = {
+  group: "generic",
   complexity: "O(N) where N is the number of keys given",
-  since: "1.0.0",
-  arity: -2,
-  flags: ["readonly", "fast"],
-  categories: ["keyspace"],
+  flags: ["fast"],
   keySpecs: [keyRange(1, -1, "RO")],
   arguments: [multiple(KEY)],
-  history: [["3.0.3", "Accepts multiple keys."]],
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
-  cost: basicCost,
+} satisfies SharedFacts;
+
+/** EXISTS key [key ...] */
+export const exists: ReadCommand = read("exists", KEY_COUNT, {
+  summary: "Returns how many of the given keys exist",
+  since: "1.0.0",
+  history: [["3.0.3", "Accepts multiple keys."]],
   /** A key named twice counts twice. */
   run(context) {
     let count = 0;
@@ -44,14 +44,10 @@ export const exists: ReadCommand = read("exists", "generic", {
 /** TYPE key */
 export const type: ReadCommand = read("type", "generic", {
   summary: "Returns the type of the value stored at a key",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: 2,
-  flags: ["readonly", "fast"],
-  categories: ["keyspace"],
+  flags: ["fast"],
   keySpecs: [keyAt(1, "RO")],
   arguments: [KEY],
-  cost: basicCost,
   run(context) {
     const ref = findKeyUntouched(context, 1);
     context.reply.simple(ref === 0 ? "none" : typeName(context.keyspace.type(ref)));
@@ -59,17 +55,9 @@ export const type: ReadCommand = read("type", "generic", {
 });
 
 /** TOUCH key [key ...] */
-export const touch: ReadCommand = read("touch", "generic", {
+export const touch: ReadCommand = read("touch", KEY_COUNT, {
   summary: "Updates the last access time of keys and returns how many exist",
-  complexity: "O(N) where N is the number of keys given",
   since: "3.2.1",
-  arity: -2,
-  flags: ["readonly", "fast"],
-  categories: ["keyspace"],
-  keySpecs: [keyRange(1, -1, "RO")],
-  arguments: [multiple(KEY)],
-  tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
-  cost: basicCost,
   /** Access times are local, so this updates only the client's node. It ignores CLIENT NO-TOUCH. */
   run(context) {
     const { keyspace, nowMs } = context;
@@ -89,13 +77,9 @@ export const del: WriteCommand = write("del", "generic", {
   summary: "Deletes keys",
   complexity: "O(N) where N is the number of keys, and O(M) more for each collection of M elements",
   since: "1.0.0",
-  arity: -2,
-  flags: ["write"],
-  categories: ["keyspace"],
   keySpecs: [keyRange(1, -1, "RM", "delete")],
   arguments: [multiple(KEY)],
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
-  cost: basicCost,
   run: removeKeys,
 });
 
@@ -104,12 +88,9 @@ export const unlink: WriteCommand = write("unlink", "generic", {
   summary: "Deletes keys and reclaims their memory incrementally",
   complexity: "O(1) for each key, plus O(N) to reclaim its memory",
   since: "4.0.0",
-  arity: -2,
-  flags: ["write", "fast"],
-  categories: ["keyspace"],
+  flags: ["fast"],
   keySpecs: [keyRange(1, -1, "RM", "delete")],
   arguments: [multiple(KEY)],
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
-  cost: basicCost,
   run: removeKeys,
 });

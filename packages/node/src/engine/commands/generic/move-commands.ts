@@ -1,6 +1,6 @@
 /** The commands that rename, copy and move a key. */
 import { databaseBit, usableDatabase, withDatabase } from "../arguments/database.ts";
-import { arg, KEY, keyAt, optional, word, write } from "../builders.ts";
+import { arg, KEY, keyArg, keyAt, optional, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { addCopyEffort } from "../effort.ts";
 import { NO_SUCH_KEY, SYNTAX_ERROR } from "../error-texts.ts";
@@ -35,13 +35,9 @@ function moveKey(
 /** RENAME key newkey */
 export const rename: WriteCommand = write("rename", "generic", {
   summary: "Renames a key, overwriting the destination",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: 3,
-  flags: ["write"],
-  categories: ["keyspace"],
   keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "OW", "update")],
-  arguments: [KEY, { name: "newkey", type: "key", keySpecIndex: 1 }],
+  arguments: [KEY, keyArg("newkey", 1)],
   cost: moveCost,
   run(context) {
     if (moveKey(context, { replace: true }) !== "missing") context.reply.ok();
@@ -51,13 +47,10 @@ export const rename: WriteCommand = write("rename", "generic", {
 /** RENAMENX key newkey */
 export const renamenx: WriteCommand = write("renamenx", "generic", {
   summary: "Renames a key if the new name does not exist",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: 3,
-  flags: ["write", "fast"],
-  categories: ["keyspace"],
+  flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "OW", "insert")],
-  arguments: [KEY, { name: "newkey", type: "key", keySpecIndex: 1 }],
+  arguments: [KEY, keyArg("newkey", 1)],
   history: [["3.2.0", "Renaming a key to its own name is no longer an error."]],
   cost: moveCost,
   run(context) {
@@ -71,9 +64,7 @@ export const copy: WriteCommand = write("copy", "generic", {
   summary: "Copies the value of a key to another key",
   complexity: "O(1) for a string, O(N) for a collection of N elements",
   since: "6.2.0",
-  arity: -3,
-  flags: ["write", "denyoom"],
-  categories: ["keyspace"],
+  flags: ["denyoom"],
   databasesOf: (argv, selected) => {
     let used = selected;
     for (let index = 4; index < argv.count; index++) used |= databaseBit(argv, index);
@@ -81,8 +72,8 @@ export const copy: WriteCommand = write("copy", "generic", {
   },
   keySpecs: [keyAt(1, "RO", "access"), keyAt(2, "OW", "update")],
   arguments: [
-    { name: "source", type: "key", keySpecIndex: 0 },
-    { name: "destination", type: "key", keySpecIndex: 1 },
+    keyArg("source", 0),
+    keyArg("destination", 1),
     optional(arg("destination-db", "integer", "DB")),
     optional(word("REPLACE")),
   ],
@@ -91,14 +82,9 @@ export const copy: WriteCommand = write("copy", "generic", {
   run(context) {
     const { argv, keyspace, nowMs, reply } = context;
     const options = parseOptions(context);
-    if (typeof options === "string") {
-      reply.error(options);
-      return;
-    }
-    if (options.database === keyspace.database && sameArguments(argv, 1, 2)) {
-      reply.error("ERR source and destination objects are the same");
-      return;
-    }
+    if (typeof options === "string") return reply.error(options);
+    if (options.database === keyspace.database && sameArguments(argv, 1, 2))
+      return reply.error("ERR source and destination objects are the same");
     const source = findKeyToRead(context, 1);
     const isCopied = withDatabase(keyspace, options.database, () => {
       if (source === 0 || (!options.replace && findKey(context, 2) !== 0)) return false;
@@ -138,13 +124,9 @@ function parseOptions({ argv, keyspace, featureLevel }: WriteContext): CopyOptio
 /** MOVE key database */
 export const move: WriteCommand = write("move", "generic", {
   summary: "Moves a key to another database",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: 3,
-  flags: ["write", "fast"],
-  categories: ["keyspace"],
+  flags: ["fast"],
   databasesOf: (argv, selected) => selected | databaseBit(argv, 2),
-  keySpecs: [keyAt(1, "RW", "access", "update")],
   arguments: [KEY, arg("db", "integer")],
   cost: moveCost,
   run(context) {

@@ -1,24 +1,22 @@
 /** OBJECT and its subcommands. */
-import { container, KEY, keyAt, read } from "../builders.ts";
+import { container, KEY, keyAt, read, type SharedFacts } from "../builders.ts";
 import type { ContainerCommand, ReadCommand } from "../command.ts";
-import { basicCost } from "../costs.ts";
 import { findKeyUntouched } from "../lookup.ts";
 import { replyHelp } from "../registry/help.ts";
 import { VALUE_TYPES } from "../value-types.ts";
 
-/** OBJECT ENCODING key */
-const objectEncoding: ReadCommand = read("object|encoding", "generic", {
-  summary: "Returns the internal encoding of a value",
-  differs: "the name can differ, because values are laid out differently",
-  complexity: "O(1)",
-  since: "2.2.3",
-  arity: 3,
-  flags: ["readonly"],
-  categories: ["keyspace"],
+const INSPECTION = {
+  group: "generic",
   keySpecs: [keyAt(2, "RO")],
   arguments: [KEY],
   tips: ["nondeterministic_output"],
-  cost: basicCost,
+} satisfies SharedFacts;
+
+/** OBJECT ENCODING key */
+const objectEncoding: ReadCommand = read("object|encoding", INSPECTION, {
+  summary: "Returns the internal encoding of a value",
+  differs: "the name can differ, because values are laid out differently",
+  since: "2.2.3",
   run(context) {
     const { keyspace, reply } = context;
     const ref = findKeyUntouched(context, 2);
@@ -32,21 +30,13 @@ const AFTER_A_CHANGE: string =
   "Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.";
 
 /** OBJECT IDLETIME key */
-const objectIdletime: ReadCommand = read("object|idletime", "generic", {
+const objectIdletime: ReadCommand = read("object|idletime", INSPECTION, {
   summary: "Returns the number of seconds since a key was last accessed",
   differs:
     "each node counts only the accesses that it has seen, so the command is not allowed in " +
     "scripts",
-  complexity: "O(1)",
   since: "2.2.3",
-  arity: 3,
-  flags: ["readonly"],
-  categories: ["keyspace"],
-  keySpecs: [keyAt(2, "RO")],
-  arguments: [KEY],
-  tips: ["nondeterministic_output"],
   isNodeSpecific: true,
-  cost: basicCost,
   run(context) {
     const { keyspace, nowMs, reply } = context;
     const ref = findKeyUntouched(context, 2);
@@ -61,21 +51,13 @@ const objectIdletime: ReadCommand = read("object|idletime", "generic", {
 });
 
 /** OBJECT FREQ key */
-const objectFreq: ReadCommand = read("object|freq", "generic", {
+const objectFreq: ReadCommand = read("object|freq", INSPECTION, {
   summary: "Returns the logarithmic access frequency counter of a key",
   differs:
     "each node counts only the accesses that it has seen, so the command is not allowed in " +
     "scripts",
-  complexity: "O(1)",
   since: "4.0.0",
-  arity: 3,
-  flags: ["readonly"],
-  categories: ["keyspace"],
-  keySpecs: [keyAt(2, "RO")],
-  arguments: [KEY],
-  tips: ["nondeterministic_output"],
   isNodeSpecific: true,
-  cost: basicCost,
   run(context) {
     const { keyspace, nowMs, reply } = context;
     const ref = findKeyUntouched(context, 2);
@@ -90,17 +72,9 @@ const objectFreq: ReadCommand = read("object|freq", "generic", {
 });
 
 /** OBJECT REFCOUNT key */
-const objectRefcount: ReadCommand = read("object|refcount", "generic", {
+const objectRefcount: ReadCommand = read("object|refcount", INSPECTION, {
   summary: "Returns the reference count of a value",
-  complexity: "O(1)",
   since: "2.2.3",
-  arity: 3,
-  flags: ["readonly"],
-  categories: ["keyspace"],
-  keySpecs: [keyAt(2, "RO")],
-  arguments: [KEY],
-  tips: ["nondeterministic_output"],
-  cost: basicCost,
   run(context) {
     if (findKeyUntouched(context, 2) === 0) context.reply.nullBulk();
     else context.reply.integer(1);
@@ -110,12 +84,8 @@ const objectRefcount: ReadCommand = read("object|refcount", "generic", {
 /** OBJECT HELP */
 const objectHelp: ReadCommand = read("object|help", "generic", {
   summary: "Returns help text for the subcommands",
-  complexity: "O(1)",
   since: "6.2.0",
-  arity: 2,
   flags: ["loading", "stale"],
-  categories: ["keyspace"],
-  cost: basicCost,
   run(context) {
     replyHelp(context, "OBJECT", [
       "ENCODING <key>",
@@ -137,8 +107,6 @@ const objectHelp: ReadCommand = read("object|help", "generic", {
 /** OBJECT ENCODING | FREQ | HELP | IDLETIME | REFCOUNT */
 export const object: ContainerCommand = container("object", "generic", {
   summary: "A container for object introspection commands",
-  complexity: "Depends on the subcommand",
   since: "2.2.3",
-  arity: -2,
   subcommands: [objectEncoding, objectFreq, objectHelp, objectIdletime, objectRefcount],
 });

@@ -1,7 +1,13 @@
 /** The commands that list keys. */
 import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
 import type { EntryRef } from "@ferrite/storage";
-import { INVALID_CURSOR, parseCursor, parseScanOptions } from "../arguments/scan-options.ts";
+import {
+  INVALID_CURSOR,
+  parseCursor,
+  parseScanOptions,
+  LONG_PATTERNS,
+  SCAN_ARGUMENTS,
+} from "../arguments/scan-options.ts";
 import { arg, optional, read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { WALK_NS } from "../costs.ts";
@@ -41,14 +47,11 @@ function isHidden({ keyspace, slots }: KeyContext, ref: EntryRef): boolean {
 /** KEYS pattern */
 export const keys: ReadCommand = read("keys", "generic", {
   summary: "Lists the keys that match a pattern",
-  differs:
-    "patterns longer than 4,096 bytes are rejected, because matching time grows with pattern " +
-    "length",
+  differs: LONG_PATTERNS,
   complexity:
     "O(N) where N is the number of keys of the database, for names and patterns of bounded " +
     "length",
   since: "1.0.0",
-  arity: 2,
   flags: ["readonly"],
   categories: ["keyspace", "dangerous"],
   arguments: [arg("pattern", "pattern")],
@@ -56,10 +59,7 @@ export const keys: ReadCommand = read("keys", "generic", {
   cost: keysCost,
   run(context) {
     const { argv, keyspace, nowMs, reply } = context;
-    if (argv.length(1) > GLOB_BYTES_MAX) {
-      reply.error(PATTERN_TOO_LONG);
-      return;
-    }
+    if (argv.length(1) > GLOB_BYTES_MAX) return reply.error(PATTERN_TOO_LONG);
     const glob = new Glob(argv.bytes(1));
     const found: EntryRef[] = [];
     keyspace.forEach(nowMs, (ref) => {
@@ -78,35 +78,20 @@ const FOUND_BYTES = 16;
 /** SCAN cursor [MATCH pattern] [COUNT count] [TYPE type] */
 export const scan: ReadCommand = read("scan", "generic", {
   summary: "Iterates over keys with a cursor",
-  differs:
-    "patterns longer than 4,096 bytes are rejected, because matching time grows with pattern " +
-    "length",
+  differs: LONG_PATTERNS,
   complexity: "O(1) per call, O(N) for all keys",
   since: "2.8.0",
-  arity: -2,
   flags: ["readonly"],
-  categories: ["keyspace"],
-  arguments: [
-    arg("cursor", "integer"),
-    optional(arg("pattern", "pattern", "MATCH")),
-    optional(arg("count", "integer", "COUNT")),
-    { ...optional(arg("type", "string", "TYPE")), since: "6.0.0" },
-  ],
+  arguments: [...SCAN_ARGUMENTS, { ...optional(arg("type", "string", "TYPE")), since: "6.0.0" }],
   history: [["6.0.0", "Added the `TYPE` option."]],
   tips: ["nondeterministic_output", "request_policy:special", "response_policy:special"],
   cost: scanCost,
   run(context) {
     const { argv, keyspace, nowMs, reply } = context;
     const cursor = parseCursor(context, 1);
-    if (cursor === null) {
-      reply.error(INVALID_CURSOR);
-      return;
-    }
+    if (cursor === null) return reply.error(INVALID_CURSOR);
     const options = parseScanOptions(argv, 2, "type");
-    if (typeof options === "string") {
-      reply.error(options);
-      return;
-    }
+    if (typeof options === "string") return reply.error(options);
     const { count, glob, type } = options;
     const found: EntryRef[] = [];
     const next = keyspace.scan(cursor, count, nowMs, (ref) => {
@@ -124,11 +109,8 @@ export const scan: ReadCommand = read("scan", "generic", {
 /** RANDOMKEY */
 export const randomkey: ReadCommand = read("randomkey", "generic", {
   summary: "Returns a random key",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: 1,
   flags: ["readonly"],
-  categories: ["keyspace"],
   tips: ["request_policy:all_shards", "response_policy:special", "nondeterministic_output"],
   cost: randomKeyCost,
   run(context) {

@@ -1,18 +1,7 @@
 /** The geo commands, which store positions in sorted sets. */
+import { commandsIn } from "../builders.ts";
 import type { CommandSpec } from "../command.ts";
-import { geoadd, geodist, geohash, geopos } from "./member-commands.ts";
-import { georadius, georadiusbymember, georadiusbymemberRo, georadiusRo } from "./georadius.ts";
-import { geosearch, geosearchstore } from "./geosearch.ts";
+import * as memberCommands from "./member-commands.ts";
+import * as searchCommands from "./search-commands.ts";
 
-export const geoCommands: readonly CommandSpec[] = [
-  geoadd,
-  geodist,
-  geohash,
-  geopos,
-  georadius,
-  georadiusRo,
-  georadiusbymember,
-  georadiusbymemberRo,
-  geosearch,
-  geosearchstore,
-];
+export const geoCommands: readonly CommandSpec[] = commandsIn(memberCommands, searchCommands);

@@ -20,8 +20,7 @@ import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { putMembers, readOptions } from "../sorted-set/add-members.ts";
 import { cellAt, FINEST_STEP, numberOf, positionOf, scoreAt, type Position } from "./cells.ts";
 import { DISTANCE_DIGITS, distanceMeters } from "./distance.ts";
-import { readPosition, metersIn, UNKNOWN_UNIT } from "./position-arguments.ts";
-import { replyPosition } from "./position-reply.ts";
+import { readPosition, metersIn, UNKNOWN_UNIT, replyPosition } from "./positions.ts";
 
 /** Writes an array header, then calls `reply` with the position of each named member, or null for a missing one. */
 function forEachPosition(context: KeyContext, reply: (position: Position | null) => void): void {
@@ -43,8 +42,7 @@ export const geoadd: WriteCommand = write("geoadd", "geo", {
   summary: "Adds or updates members of a geospatial index",
   complexity: "O(log(N)) for each member in an index of N",
   since: "3.2.0",
-  arity: -5,
-  flags: ["write", "denyoom"],
+  flags: ["denyoom"],
   keySpecs: [keyAt(1, "RW", "update")],
   arguments: [
     KEY,
@@ -60,17 +58,12 @@ export const geoadd: WriteCommand = write("geoadd", "geo", {
     const { argv, reply } = context;
     const options = readOptions(argv, ["NX", "XX", "CH"]);
     const count = (argv.count - options.end) / 3;
-    if (!Number.isInteger(count) || count === 0 || (options.onlyNew && options.onlyThere)) {
-      reply.error(SYNTAX_ERROR);
-      return;
-    }
+    if (!Number.isInteger(count) || count === 0 || (options.onlyNew && options.onlyThere))
+      return reply.error(SYNTAX_ERROR);
     const scores: number[] = [];
     for (let index = options.end; index < argv.count; index += 3) {
       const position = readPosition(argv, index);
-      if (typeof position === "string") {
-        reply.error(position);
-        return;
-      }
+      if (typeof position === "string") return reply.error(position);
       scores.push(scoreAt(position));
     }
     putMembers(context, options, { scores, first: options.end + 2, step: 3 });
@@ -82,9 +75,6 @@ export const geopos: ReadCommand = read("geopos", "geo", {
   summary: "Returns the longitude and latitude of members",
   complexity: "O(N) where N is the number of members given",
   since: "3.2.0",
-  arity: -2,
-  flags: ["readonly"],
-  keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY, optional(multiple(arg("member", "string")))],
   cost: costPerArgument(3 * SEEK_NS),
   run(context) {
@@ -101,9 +91,6 @@ export const geodist: ReadCommand = read("geodist", "geo", {
   summary: "Returns the distance between two members",
   complexity: "O(log(N))",
   since: "3.2.0",
-  arity: -4,
-  flags: ["readonly"],
-  keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
     KEY,
     arg("member1", "string"),
@@ -115,19 +102,14 @@ export const geodist: ReadCommand = read("geodist", "geo", {
     const { argv, keyspace, reply } = context;
     const { sortedSets } = keyspace;
     const unitMeters = argv.count === 4 ? 1 : metersIn(argv, 4);
-    if (argv.count > 5 || Number.isNaN(unitMeters)) {
-      reply.error(argv.count > 5 ? SYNTAX_ERROR : UNKNOWN_UNIT);
-      return;
-    }
+    if (argv.count > 5 || Number.isNaN(unitMeters))
+      return reply.error(argv.count > 5 ? SYNTAX_ERROR : UNKNOWN_UNIT);
     const ref = findOfTypeToRead(context, 1, ValueType.SortedSet);
     if (ref === OTHER_TYPE) return;
     const [from = NaN, to = NaN] = [2, 3].map((index) =>
       ref === 0 ? NaN : sortedSets.find(ref, argv.buffer, argv.starts[index], argv.ends[index]),
     );
-    if (Number.isNaN(from) || Number.isNaN(to)) {
-      reply.nullBulk();
-      return;
-    }
+    if (Number.isNaN(from) || Number.isNaN(to)) return reply.nullBulk();
     const meters = distanceMeters(positionOf(from), positionOf(to));
     reply.bulkText(formatFixed(meters / unitMeters, DISTANCE_DIGITS));
   },
@@ -138,9 +120,6 @@ export const geohash: ReadCommand = read("geohash", "geo", {
   summary: "Returns the geohash strings of members",
   complexity: "O(log(N)) for each member",
   since: "3.2.0",
-  arity: -2,
-  flags: ["readonly"],
-  keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY, optional(multiple(arg("member", "string")))],
   cost: costPerArgument(SEEK_NS),
   run(context) {

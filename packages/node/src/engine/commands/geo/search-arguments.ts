@@ -8,7 +8,7 @@ import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { quotedArgument } from "../registry/refusal.ts";
 import { positionOf, type Position } from "./cells.ts";
-import { readPosition, metersIn, UNKNOWN_UNIT } from "./position-arguments.ts";
+import { readPosition, metersIn, UNKNOWN_UNIT } from "./positions.ts";
 import {
   emptyRequest,
   isOption,

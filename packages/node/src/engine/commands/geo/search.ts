@@ -7,7 +7,7 @@ import { positionOf } from "./cells.ts";
 import { costOfRanges, isChargedWhileRunning } from "./costs.ts";
 import { DISTANCE_DIGITS } from "./distance.ts";
 import { candidateRanges, findGeoMatches, type GeoMatch } from "./matches.ts";
-import { replyPosition } from "./position-reply.ts";
+import { replyPosition } from "./positions.ts";
 import { SearchArguments } from "./search-arguments.ts";
 import { shapeOf, type SearchForm, type SearchRequest } from "./search-request.ts";
 
@@ -21,10 +21,7 @@ export function runGeoSearch(
   const ref = findOfTypeToRead(context, form.kind === "searchstore" ? 2 : 1, ValueType.SortedSet);
   if (ref === OTHER_TYPE) return;
   const request = new SearchArguments(context, ref, form).read();
-  if (typeof request === "string") {
-    reply.error(request);
-    return;
-  }
+  if (typeof request === "string") return reply.error(request);
   const { center, size, target } = request;
   let found: readonly GeoMatch[] = [];
   if (ref !== 0 && center !== null && size !== null) {

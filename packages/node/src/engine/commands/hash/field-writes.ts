@@ -1,28 +1,31 @@
 /** The commands that set, increment and delete fields of a hash. */
 import { ArgumentRange, integerRange, textRange } from "../arguments/argument-range.ts";
 import { INT64_MAX, INT64_MIN, parseInteger } from "../arguments/integer.ts";
-import { arg, block, KEY, keyAt, multiple, write } from "../builders.ts";
+import { arg, block, KEY, keyAt, multiple, write, type SharedFacts } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { costPerArgument, SEEK_NS, seekCost } from "../costs.ts";
-import { NOT_A_FLOAT, NOT_AN_INTEGER } from "../error-texts.ts";
+import { NOT_A_FLOAT, NOT_AN_INTEGER, refused } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
 import { reportElementRemoval } from "../removal-events.ts";
 import { EXTENDED_ZERO, readExtended } from "../string/extended-float-text.ts";
 import { addExtended, formatHuman, isInfinite } from "../string/extended-float.ts";
-import { readNamedFields } from "./named-fields.ts";
+import { FIELDS, readNamedFields } from "./named-fields.ts";
 import { openHashToWrite, replyValueOf } from "./open-hash.ts";
 
+const FIELD_WRITE = {
+  group: "hash",
+  since: "2.0.0",
+  flags: ["denyoom", "fast"],
+  cost: seekCost,
+} satisfies SharedFacts;
+
 /** HSET key field value [field value ...] */
-export const hset: WriteCommand = write("hset", "hash", {
+export const hset: WriteCommand = write("hset", FIELD_WRITE, {
   summary: "Sets fields of a hash and returns how many are new",
   complexity: "O(1) for each field",
-  since: "2.0.0",
-  arity: -4,
-  flags: ["write", "denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "update")],
   arguments: [KEY, multiple(block("data", arg("field", "string"), arg("value", "string")))],
   history: [["4.0.0", "Accepts multiple fields with their values."]],
-  cost: seekCost,
   run(context) {
     const added = setFields(context, "hset");
     if (added !== null) context.reply.integer(added);
@@ -30,41 +33,28 @@ export const hset: WriteCommand = write("hset", "hash", {
 });
 
 /** HMSET key field value [field value ...] */
-export const hmset: WriteCommand = write("hmset", "hash", {
+export const hmset: WriteCommand = write("hmset", FIELD_WRITE, {
   summary: "Sets several fields of a hash and returns OK",
   complexity: "O(N) where N is the number of fields given",
-  since: "2.0.0",
-  arity: -4,
-  flags: ["write", "denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "update")],
   arguments: [KEY, multiple(block("data", arg("field", "string"), arg("value", "string")))],
-  docFlags: ["deprecated"],
   deprecatedSince: "4.0.0",
   replacedBy: "`HSET` with multiple field-value pairs",
-  cost: seekCost,
   run(context) {
     if (setFields(context, "hmset") !== null) context.reply.ok();
   },
 });
 
 /** HSETNX key field value */
-export const hsetnx: WriteCommand = write("hsetnx", "hash", {
+export const hsetnx: WriteCommand = write("hsetnx", FIELD_WRITE, {
   summary: "Sets a field of a hash unless it exists",
-  complexity: "O(1)",
-  since: "2.0.0",
-  arity: 4,
-  flags: ["write", "denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "insert")],
   arguments: [KEY, arg("field", "string"), arg("value", "string")],
-  cost: seekCost,
   run(context) {
     if (!openHashToWrite(context)) return;
     const { argv, keyspace, reply } = context;
     const { hashes } = keyspace;
-    if (hashes.find(argv.buffer, argv.starts[2], argv.ends[2])) {
-      reply.integer(0);
-      return;
-    }
+    if (hashes.find(argv.buffer, argv.starts[2], argv.ends[2])) return reply.integer(0);
     hashes.put(field.set(argv, 2), value.set(argv, 3));
     context.changed(1, KeyEvent.Hash, "hset");
     reply.integer(1);
@@ -79,8 +69,7 @@ export const hdel: WriteCommand = write("hdel", "hash", {
   summary: "Removes fields from a hash",
   complexity: "O(N) where N is the number of fields given",
   since: "2.0.0",
-  arity: -3,
-  flags: ["write", "fast"],
+  flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "delete")],
   arguments: [KEY, multiple(arg("field", "string"))],
   history: [["2.4.0", "Accepts multiple fields."]],
@@ -103,16 +92,9 @@ export const hgetdel: WriteCommand = write("hgetdel", "hash", {
   summary: "Returns and deletes fields of a hash",
   complexity: "O(N) where N is the number of fields given",
   since: "8.0.0",
-  arity: -5,
-  flags: ["write", "fast"],
+  flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete")],
-  arguments: [
-    KEY,
-    {
-      ...block("fields", arg("numfields", "integer"), multiple(arg("field", "string"))),
-      token: "FIELDS",
-    },
-  ],
+  arguments: [KEY, FIELDS],
   cost: costPerArgument(2 * SEEK_NS),
   run(context) {
     if (!openHashToWrite(context)) return;
@@ -131,36 +113,21 @@ export const hgetdel: WriteCommand = write("hgetdel", "hash", {
 });
 
 /** HINCRBY key field increment */
-export const hincrby: WriteCommand = write("hincrby", "hash", {
+export const hincrby: WriteCommand = write("hincrby", FIELD_WRITE, {
   summary: "Increments a hash field by a given integer",
-  complexity: "O(1)",
-  since: "2.0.0",
-  arity: 4,
-  flags: ["write", "denyoom", "fast"],
-  keySpecs: [keyAt(1, "RW", "access", "update")],
   arguments: [KEY, arg("field", "string"), arg("increment", "integer")],
-  cost: seekCost,
   run(context) {
     const { argv, keyspace, reply } = context;
     const by = parseInteger(argv.buffer, argv.starts[3], argv.ends[3]);
-    if (by === null) {
-      reply.error(NOT_AN_INTEGER);
-      return;
-    }
+    if (by === null) return reply.error(NOT_AN_INTEGER);
     if (!openHashToWrite(context)) return;
     const { hashes } = keyspace;
     const old = hashes.find(argv.buffer, argv.starts[2], argv.ends[2])
       ? parseInteger(hashes.buffer, hashes.valueStart, hashes.valueEnd)
       : 0;
-    if (old === null) {
-      reply.error("ERR hash value is not an integer");
-      return;
-    }
+    if (old === null) return reply.error("ERR hash value is not an integer");
     const sum = add(old, by);
-    if (sum === null) {
-      reply.error("ERR increment or decrement would overflow");
-      return;
-    }
+    if (sum === null) return reply.error("ERR increment or decrement would overflow");
     hashes.put(field.set(argv, 2), integerRange(sum), true);
     context.changed(1, KeyEvent.Hash, "hincrby");
     reply.integer(sum);
@@ -177,34 +144,24 @@ function add(left: number | bigint, right: number | bigint): number | bigint | n
 /** HINCRBYFLOAT key field increment */
 export const hincrbyfloat: WriteCommand = write("hincrbyfloat", "hash", {
   summary: "Increments a hash field by a given decimal number",
-  complexity: "O(1)",
   since: "2.6.0",
-  arity: 4,
-  flags: ["write", "denyoom", "fast"],
-  keySpecs: [keyAt(1, "RW", "access", "update")],
+  flags: ["denyoom", "fast"],
   arguments: [KEY, arg("field", "string"), arg("increment", "double")],
   cost: costPerArgument(3 * SEEK_NS),
   run(context) {
     const { argv, keyspace, reply } = context;
     const by = readExtended(argv.buffer, argv.starts[3], argv.ends[3]);
-    if (by === null || isInfinite(by)) {
-      reply.error(by === null ? NOT_A_FLOAT : "ERR value is NaN or Infinity");
-      return;
-    }
+    if (by === null || isInfinite(by))
+      return reply.error(by === null ? NOT_A_FLOAT : "ERR value is NaN or Infinity");
     if (!openHashToWrite(context)) return;
     const { hashes } = keyspace;
     const old = hashes.find(argv.buffer, argv.starts[2], argv.ends[2])
       ? readExtended(hashes.buffer, hashes.valueStart, hashes.valueEnd)
       : EXTENDED_ZERO;
-    if (old === null) {
-      reply.error("ERR hash value is not a float");
-      return;
-    }
+    if (old === null) return reply.error("ERR hash value is not a float");
     const sum = addExtended(old, by);
-    if (sum === null || isInfinite(sum)) {
-      reply.error("ERR increment would produce NaN or Infinity");
-      return;
-    }
+    if (sum === null || isInfinite(sum))
+      return reply.error("ERR increment would produce NaN or Infinity");
     const text = formatHuman(sum);
     hashes.put(field.set(argv, 2), textRange(text), true);
     context.changed(1, KeyEvent.Hash, "hincrbyfloat");
@@ -215,10 +172,8 @@ export const hincrbyfloat: WriteCommand = write("hincrbyfloat", "hash", {
 /** Sets the field-value pairs from argument 2 on. Returns the number of new fields, or null after an error reply. */
 function setFields(context: WriteContext, commandName: string): number | null {
   const { argv, keyspace, reply } = context;
-  if (argv.count % 2 === 1) {
-    reply.error(`ERR wrong number of arguments for '${commandName}' command`);
-    return null;
-  }
+  if (argv.count % 2 === 1)
+    return refused(reply, `ERR wrong number of arguments for '${commandName}' command`);
   if (!openHashToWrite(context)) return null;
   let added = keyspace.hashes.isMissing ? keyspace.hashes.putFirst(argv, 2, argv.count) : 0;
   for (let index = 2 + 2 * added; index < argv.count; index += 2) {

@@ -1,6 +1,16 @@
 /** Parses `FIELDS numfields field [field ...]`, and replies for each field. */
-import type { KeyContext } from "../command.ts";
+import type { KeyContext, CommandArgument } from "../command.ts";
 import { parseInteger } from "../arguments/integer.ts";
+import { arg, block, multiple } from "../builders.ts";
+import { refused } from "../error-texts.ts";
+
+/** The latest deadline of a field, in Unix ms: as in Redis, in the year 4199. */
+export const DEADLINE_MS_MAX: number = 2 ** 46 - 1;
+
+export const FIELDS: CommandArgument = {
+  ...block("fields", arg("numfields", "integer"), multiple(arg("field", "string"))),
+  token: "FIELDS",
+};
 
 const NO_FIELD = -2;
 /** The reply for a field without expiry. */
@@ -33,10 +43,8 @@ export function forEachNamedField(
 
 /** Parses the fields after the key. Returns null after an error reply. */
 export function readNamedFields({ argv, reply }: KeyContext): NamedFields | null {
-  if (!argv.isWord(2, "FIELDS")) {
-    reply.error("ERR Mandatory argument FIELDS is missing or not at the right position");
-    return null;
-  }
+  if (!argv.isWord(2, "FIELDS"))
+    return refused(reply, "ERR Mandatory argument FIELDS is missing or not at the right position");
   const count = parseInteger(argv.buffer, argv.starts[3], argv.ends[3]);
   if (count === null || count < 1) reply.error(WRONG_COUNT);
   else if (Number(count) !== argv.count - 4) {

@@ -1,5 +1,5 @@
 /** PFADD, PFCOUNT and PFMERGE. */
-import { arg, KEY, keyAt, keyRange, multiple, optional, read, write } from "../builders.ts";
+import { arg, KEY, keyArg, keyAt, keyRange, multiple, optional, read, write } from "../builders.ts";
 import type { KeyContext, ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { costPerArgument, registersCost, SEEK_NS } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -24,8 +24,7 @@ export const pfadd: WriteCommand = write("pfadd", "hyperloglog", {
   summary: "Adds elements to a HyperLogLog",
   complexity: "O(1) for each element",
   since: "2.8.9",
-  arity: -2,
-  flags: ["write", "denyoom", "fast"],
+  flags: ["denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "insert")],
   arguments: [KEY, optional(multiple(arg("element", "string")))],
   cost: costPerArgument(SEEK_NS),
@@ -96,8 +95,6 @@ export const pfcount: ReadCommand = read("pfcount", "hyperloglog", {
   differs: "does not cache the estimate in the value, because reads never modify data",
   complexity: "O(1) for one key; O(N) for N keys, with a much larger constant",
   since: "2.8.9",
-  arity: -2,
-  flags: ["readonly"],
   mayReplicate: true,
   keySpecs: [
     {
@@ -123,15 +120,9 @@ function countOne(context: KeyContext): void {
   const { reply } = context;
   const ref = requireHyperLogLog(context, findStringToRead(context, 1));
   if (ref === NOT_A_HYPERLOGLOG) return;
-  if (ref === 0) {
-    reply.integer(0);
-    return;
-  }
+  if (ref === 0) return reply.integer(0);
   const kept = cachedEstimate(context, ref);
-  if (kept !== null) {
-    reply.integer(kept);
-    return;
-  }
+  if (kept !== null) return reply.integer(kept);
   const histogram = new Int32Array(REGISTER_VALUES);
   if (countRegisters(context, ref, histogram)) reply.integer(estimateFrom(histogram));
   else reply.error(CORRUPTED);
@@ -143,10 +134,7 @@ function countUnion(context: KeyContext): void {
   for (let index = 1; index < argv.count; index++) {
     const ref = requireHyperLogLog(context, findStringToRead(context, index));
     if (ref === NOT_A_HYPERLOGLOG) return;
-    if (ref !== 0 && !mergeRegisters(context, ref, union)) {
-      reply.error(CORRUPTED);
-      return;
-    }
+    if (ref !== 0 && !mergeRegisters(context, ref, union)) return reply.error(CORRUPTED);
   }
   const histogram = new Int32Array(REGISTER_VALUES);
   union.count(histogram);
@@ -158,11 +146,10 @@ export const pfmerge: WriteCommand = write("pfmerge", "hyperloglog", {
   summary: "Merges HyperLogLogs into one",
   complexity: "O(N) where N is the number of keys merged, with a large constant",
   since: "2.8.9",
-  arity: -2,
-  flags: ["write", "denyoom"],
+  flags: ["denyoom"],
   keySpecs: [keyAt(1, "RW", "access", "insert"), keyRange(2, -1, "RO", "access")],
   arguments: [
-    { name: "destkey", type: "key", keySpecIndex: 0 },
+    keyArg("destkey", 0),
     { name: "sourcekey", type: "key", keySpecIndex: 1, flags: ["optional", "multiple"] },
   ],
   cost: registersCost,
@@ -178,10 +165,7 @@ export const pfmerge: WriteCommand = write("pfmerge", "hyperloglog", {
       if (index === 1) target = ref;
       if (ref === 0) continue;
       becomesDense ||= isDense(context, ref);
-      if (!mergeRegisters(context, ref, union)) {
-        reply.error(CORRUPTED);
-        return;
-      }
+      if (!mergeRegisters(context, ref, union)) return reply.error(CORRUPTED);
     }
     const draft = takeDraft(context, target)!;
     if (becomesDense) draft.makeDense();

@@ -1,13 +1,7 @@
 /** The HyperLogLog commands. */
+import { commandsIn } from "../builders.ts";
 import type { CommandSpec } from "../command.ts";
-import { pfadd, pfcount, pfmerge } from "./commands.ts";
-import { pfdebug } from "./pfdebug.ts";
-import { pfselftest } from "./pfselftest.ts";
+import * as mainCommands from "./commands.ts";
+import * as debugCommands from "./debug-commands.ts";
 
-export const hyperLogLogCommands: readonly CommandSpec[] = [
-  pfadd,
-  pfcount,
-  pfdebug,
-  pfmerge,
-  pfselftest,
-];
+export const hyperLogLogCommands: readonly CommandSpec[] = commandsIn(mainCommands, debugCommands);

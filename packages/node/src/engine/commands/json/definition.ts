@@ -10,9 +10,9 @@ import { INT64_MAX } from "../arguments/integer.ts";
 import { arg } from "../builders.ts";
 import type { CommandArgument, CommandFacts, ReadCommand, WriteCommand } from "../command.ts";
 import { basicCost } from "../costs.ts";
-import { CHANGED_KEY, READ_KEY } from "../sketch/key-specs.ts";
 import type { Cost, Estimate } from "../views/budget-view.ts";
 import { DECLARED_BYTE_NS, JsonRequest, JsonWrite, refusalText } from "./request.ts";
+import { CHANGED_KEY, READ_KEY } from "../sketch/key-specs.ts";
 
 /** A `string` is a byte string and is sent as a bulk string. */
 export type Result =

@@ -10,11 +10,11 @@ import { basicCost } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { findKeyToRead } from "../lookup.ts";
 import { replyHelp } from "../registry/help.ts";
-import { READ_KEY } from "../sketch/key-specs.ts";
 import { JSON_FACTS, jsonRead, OPTIONAL_PATH, PATH, type Result } from "./definition.ts";
 import { readEach, readValues, REPLY_STEPS, type Kind } from "./matches.ts";
 import { missingPath, Refusal, type JsonRequest } from "./request.ts";
 import { storedText } from "./stored-document.ts";
+import { READ_KEY } from "../sketch/key-specs.ts";
 
 const LAYOUT_OPTIONS = ["indent", "newline", "space"] as const;
 const OPEN = Buffer.from("[");

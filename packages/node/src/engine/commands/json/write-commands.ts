@@ -4,7 +4,6 @@ import { numberOf, type JsonPath, type JsonValue } from "../../json/index.ts";
 import { block, KEY, multiple, oneOf, optional, word } from "../builders.ts";
 import type { CommandSpec } from "../command.ts";
 import { wrongArityText } from "../registry/refusal.ts";
-import { CHANGED_KEY } from "../sketch/key-specs.ts";
 import type { Estimate } from "../views/budget-view.ts";
 import {
   addEditCost,
@@ -17,6 +16,7 @@ import {
   type Result,
 } from "./definition.ts";
 import { Refusal, type JsonWrite } from "./request.ts";
+import { CHANGED_KEY } from "../sketch/key-specs.ts";
 
 type Mode = "always" | "NX" | "XX" | "merge";
 

@@ -1,4 +1,5 @@
-import { integerAt, WALK_NS } from "../costs.ts";
+import { WALK_NS } from "../costs.ts";
+import { integerAt } from "../arguments/integer.ts";
 import type { Cost, Estimate } from "../views/budget-view.ts";
 import { spanOf } from "./ranks.ts";
 

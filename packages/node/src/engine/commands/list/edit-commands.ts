@@ -1,6 +1,6 @@
 /** The commands that change the inside of a list. */
 import { ValueType, type EntryRef } from "@ferrite/storage";
-import { INT64_MIN, NOT_NEGATABLE } from "../arguments/integer.ts";
+import { INT64_MIN, NOT_NEGATABLE, integerAt } from "../arguments/integer.ts";
 import { arg, KEY, keyAt, oneOf, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { seekCost } from "../costs.ts";
@@ -9,15 +9,14 @@ import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { reportElementRemoval } from "../removal-events.ts";
 import { listSearchCost, listTrimCost } from "./costs.ts";
-import { integerArgument, rankOf, spanOf } from "./ranks.ts";
+import { rankOf, spanOf } from "./ranks.ts";
 
 /** LSET key index element */
 export const lset: WriteCommand = write("lset", "list", {
   summary: "Replaces the element at an index of a list",
   complexity: "O(N) where N is the length of the list; O(1) at both ends",
   since: "1.0.0",
-  arity: 4,
-  flags: ["write", "denyoom"],
+  flags: ["denyoom"],
   keySpecs: [keyAt(1, "RW", "update")],
   arguments: [KEY, arg("index", "integer"), arg("element", "string")],
   cost: seekCost,
@@ -26,21 +25,12 @@ export const lset: WriteCommand = write("lset", "list", {
     const { lists } = keyspace;
     const ref = findOfType(context, 1, ValueType.List);
     if (ref === OTHER_TYPE) return;
-    if (ref === 0) {
-      reply.error(NO_SUCH_KEY);
-      return;
-    }
-    const position = integerArgument(argv, 2);
-    if (Number.isNaN(position)) {
-      reply.error(NOT_AN_INTEGER);
-      return;
-    }
+    if (ref === 0) return reply.error(NO_SUCH_KEY);
+    const position = integerAt(argv, 2);
+    if (Number.isNaN(position)) return reply.error(NOT_AN_INTEGER);
     const length = lists.length(ref);
     const rank = rankOf(position, length);
-    if (rank < 0 || rank >= length) {
-      reply.error("ERR index out of range");
-      return;
-    }
+    if (rank < 0 || rank >= length) return reply.error("ERR index out of range");
     lists.replace(ref, rank, { buffer: argv.buffer, start: argv.starts[3], end: argv.ends[3] });
     context.changed(1, KeyEvent.List, "lset");
     reply.ok();
@@ -52,8 +42,7 @@ export const linsert: WriteCommand = write("linsert", "list", {
   summary: "Inserts an element before or after another element of a list",
   complexity: "O(N) where N is the number of elements before the pivot",
   since: "2.2.0",
-  arity: 5,
-  flags: ["write", "denyoom"],
+  flags: ["denyoom"],
   keySpecs: [keyAt(1, "RW", "insert")],
   arguments: [
     KEY,
@@ -65,21 +54,12 @@ export const linsert: WriteCommand = write("linsert", "list", {
   run(context) {
     const { argv, keyspace, reply } = context;
     const isBehind = argv.isWord(2, "AFTER");
-    if (!isBehind && !argv.isWord(2, "BEFORE")) {
-      reply.error(SYNTAX_ERROR);
-      return;
-    }
+    if (!isBehind && !argv.isWord(2, "BEFORE")) return reply.error(SYNTAX_ERROR);
     const ref = findOfType(context, 1, ValueType.List);
     if (ref === OTHER_TYPE) return;
-    if (ref === 0) {
-      reply.integer(0);
-      return;
-    }
+    if (ref === 0) return reply.integer(0);
     const pivot = rankOfPivot(context, ref);
-    if (pivot === -1) {
-      reply.integer(-1);
-      return;
-    }
+    if (pivot === -1) return reply.integer(-1);
     const element = { buffer: argv.buffer, start: argv.starts[4], end: argv.ends[4] };
     const list = keyspace.lists.insert(ref, isBehind ? pivot + 1 : pivot, element);
     context.changed(1, KeyEvent.List, "linsert");
@@ -106,27 +86,19 @@ export const lrem: WriteCommand = write("lrem", "list", {
   summary: "Removes elements of a list that equal a value",
   complexity: "O(N+M) for a list of N from which M are removed",
   since: "1.0.0",
-  arity: 4,
-  flags: ["write"],
   keySpecs: [keyAt(1, "RW", "delete")],
   arguments: [KEY, arg("count", "integer"), arg("element", "string")],
   cost: listSearchCost(3),
   run(context) {
     const { argv, keyspace, reply } = context;
-    const count = integerArgument(argv, 2);
-    if (Number.isNaN(count)) {
-      reply.error(NOT_AN_INTEGER);
-      return;
-    }
+    const count = integerAt(argv, 2);
+    if (Number.isNaN(count)) return reply.error(NOT_AN_INTEGER);
     if (argv.isWord(2, INT64_MIN_TEXT) && !context.olderRedis?.hasOlderParsers) {
       return reply.error(NOT_NEGATABLE);
     }
     const ref = findOfType(context, 1, ValueType.List);
     if (ref === OTHER_TYPE) return;
-    if (ref === 0) {
-      reply.integer(0);
-      return;
-    }
+    if (ref === 0) return reply.integer(0);
     const element = { buffer: argv.buffer, start: argv.starts[3], end: argv.ends[3] };
     const limit = count === 0 ? Infinity : Math.abs(count);
     const length = keyspace.lists.length(ref);
@@ -141,20 +113,15 @@ export const ltrim: WriteCommand = write("ltrim", "list", {
   summary: "Keeps the elements between two indexes of a list and removes the rest",
   complexity: "O(N) where N is the number of elements removed",
   since: "1.0.0",
-  arity: 4,
-  flags: ["write"],
   keySpecs: [keyAt(1, "RW", "delete")],
   arguments: [KEY, arg("start", "integer"), arg("stop", "integer")],
   cost: listTrimCost,
   run(context) {
     const { argv, keyspace, reply } = context;
     const { lists } = keyspace;
-    const start = integerArgument(argv, 2);
-    const stop = integerArgument(argv, 3);
-    if (Number.isNaN(start + stop)) {
-      reply.error(NOT_AN_INTEGER);
-      return;
-    }
+    const start = integerAt(argv, 2);
+    const stop = integerAt(argv, 3);
+    if (Number.isNaN(start + stop)) return reply.error(NOT_AN_INTEGER);
     const ref = findOfType(context, 1, ValueType.List);
     if (ref === OTHER_TYPE) return;
     if (ref !== 0) {

@@ -1,32 +1,16 @@
 /** The list commands. */
+import { commandsIn } from "../builders.ts";
 import type { CommandSpec } from "../command.ts";
-import { blmove, brpoplpush, lmove, rpoplpush } from "./move-commands.ts";
-import { blmpop, blpop, brpop, lmpop, lpop, rpop } from "./pop-commands.ts";
-import { lindex, llen, lpos, lrange } from "./read-commands.ts";
-import { linsert, lrem, lset, ltrim } from "./edit-commands.ts";
-import { lpush, lpushx, rpush, rpushx } from "./push-commands.ts";
+import * as moveCommands from "./move-commands.ts";
+import * as popCommands from "./pop-commands.ts";
+import * as readCommands from "./read-commands.ts";
+import * as editCommands from "./edit-commands.ts";
+import * as pushCommands from "./push-commands.ts";
 
-export const listCommands: readonly CommandSpec[] = [
-  blmove,
-  blmpop,
-  blpop,
-  brpop,
-  brpoplpush,
-  lindex,
-  linsert,
-  llen,
-  lmove,
-  lmpop,
-  lpop,
-  lpos,
-  lpush,
-  lpushx,
-  lrange,
-  lrem,
-  lset,
-  ltrim,
-  rpop,
-  rpoplpush,
-  rpush,
-  rpushx,
-];
+export const listCommands: readonly CommandSpec[] = commandsIn(
+  moveCommands,
+  popCommands,
+  readCommands,
+  editCommands,
+  pushCommands,
+);

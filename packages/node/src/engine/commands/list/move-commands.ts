@@ -1,15 +1,66 @@
 /** The commands that move an element between lists, with their blocking forms. */
-import { ValueType, type ListSide } from "@ferrite/storage";
-import { arg, keyAt, oneOf, word, write } from "../builders.ts";
+import { ValueType, copyBytes, type ListSide, type EntryRef } from "@ferrite/storage";
+import { arg, keyArg, keyAt, oneOf, word, write, type SharedFacts } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { seekCost } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { secondsArgument } from "../timeout.ts";
 import { LIST_QUEUE } from "../wait-queues.ts";
-import { moveElement } from "./move-element.ts";
-import { sideOf } from "./ranks.ts";
+import { sideOf, popEvent, pushEvent } from "./ranks.ts";
 import { waitsForElements } from "./waits-for-elements.ts";
+import { KeyEvent } from "../key-event.ts";
+import { reportElementRemoval } from "../removal-events.ts";
+
+/** Holds an element that is moved, unless it is longer. */
+const SHORT_ELEMENT = Buffer.alloc(1024);
+const moved = {
+  bytes: SHORT_ELEMENT,
+  length: 0,
+  bulkRange(buffer: Buffer, start: number, end: number): void {
+    this.length = end - start;
+    if (this.length > this.bytes.length) this.bytes = Buffer.allocUnsafe(this.length);
+    copyBytes(buffer, start, end, this.bytes, 0);
+  },
+};
+
+/** Pops an element from the list at argument 1, and pushes it to the list at argument 2. */
+function moveElement(context: WriteContext, from: ListSide, to: ListSide): void {
+  const { keyspace, reply } = context;
+  const { lists } = keyspace;
+  const source = findOfType(context, 1, ValueType.List);
+  if (source === OTHER_TYPE) return;
+  if (source === 0) return reply.nullBulk();
+  const destination = findOfType(context, 2, ValueType.List);
+  if (destination === OTHER_TYPE) return;
+  const length = lists.length(source);
+  // Rotating a list of one element must keep the key and its expiry.
+  const staysAsItIs = source === destination && (from === to || length === 1);
+  if (staysAsItIs) lists.read(source, from === "start" ? 0 : length - 1, 1, reply);
+  else move(context, source, from, to);
+  context.changed(2, KeyEvent.List, pushEvent(to));
+  reportElementRemoval(
+    context,
+    1,
+    KeyEvent.List,
+    popEvent(from),
+    length === 1 && source !== destination,
+  );
+}
+
+function move(context: WriteContext, source: EntryRef, from: ListSide, to: ListSide): void {
+  const { argv, keyspace, nowMs, reply } = context;
+  const { lists } = keyspace;
+  lists.take(source, from, 1, moved);
+  reply.bulkRange(moved.bytes, 0, moved.length);
+  const key = { buffer: argv.buffer, start: argv.starts[2], end: argv.ends[2] };
+  const ref = keyspace.find(key.buffer, key.start, key.end, nowMs);
+  if (ref === 0) lists.writer.beginNew(key, to, nowMs);
+  else lists.writer.begin(ref, to);
+  lists.writer.bulkRange(moved.bytes, 0, moved.length);
+  lists.writer.end();
+  moved.bytes = SHORT_ELEMENT;
+}
 
 /**
  * Moves an element from the list at argument 1 to the one at argument 2, or blocks. Argument `timeoutAt` is the
@@ -18,10 +69,7 @@ import { waitsForElements } from "./waits-for-elements.ts";
 function moveOrWait(context: WriteContext, from: ListSide, to: ListSide, timeoutAt: number): void {
   const { argv, line, reply } = context;
   const timeout = secondsArgument(argv, timeoutAt);
-  if (typeof timeout === "string") {
-    reply.error(timeout);
-    return;
-  }
+  if (typeof timeout === "string") return reply.error(timeout);
   const source = findOfType(context, 1, ValueType.List);
   if (source === OTHER_TYPE) return;
   if (source !== 0 && line?.isTaken(1, LIST_QUEUE) !== true) moveElement(context, from, to);
@@ -29,21 +77,23 @@ function moveOrWait(context: WriteContext, from: ListSide, to: ListSide, timeout
   else line.join({ first: 1, count: 1, queue: LIST_QUEUE });
 }
 
-/** LMOVE source destination <LEFT | RIGHT> <LEFT | RIGHT> */
-export const lmove: WriteCommand = write("lmove", "list", {
-  summary: "Moves an element from an end of one list to an end of another",
-  complexity: "O(1)",
-  since: "6.2.0",
-  arity: 5,
-  flags: ["write", "denyoom"],
+const MOVE = {
+  group: "list",
   keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "RW", "insert")],
+  cost: seekCost,
+} satisfies SharedFacts;
+
+/** LMOVE source destination <LEFT | RIGHT> <LEFT | RIGHT> */
+export const lmove: WriteCommand = write("lmove", MOVE, {
+  summary: "Moves an element from an end of one list to an end of another",
+  since: "6.2.0",
+  flags: ["denyoom"],
   arguments: [
-    { name: "source", type: "key", keySpecIndex: 0 },
-    { name: "destination", type: "key", keySpecIndex: 1 },
+    keyArg("source", 0),
+    keyArg("destination", 1),
     oneOf("wherefrom", word("LEFT"), word("RIGHT")),
     oneOf("whereto", word("LEFT"), word("RIGHT")),
   ],
-  cost: seekCost,
   run(context) {
     const from = sideOf(context.argv, 3);
     const to = sideOf(context.argv, 4);
@@ -53,42 +103,30 @@ export const lmove: WriteCommand = write("lmove", "list", {
 });
 
 /** RPOPLPUSH source destination */
-export const rpoplpush: WriteCommand = write("rpoplpush", "list", {
+export const rpoplpush: WriteCommand = write("rpoplpush", MOVE, {
   summary: "Moves the last element of a list to the head of another",
-  complexity: "O(1)",
   since: "1.2.0",
-  arity: 3,
-  flags: ["write", "denyoom"],
-  keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "RW", "insert")],
-  arguments: [
-    { name: "source", type: "key", keySpecIndex: 0 },
-    { name: "destination", type: "key", keySpecIndex: 1 },
-  ],
-  docFlags: ["deprecated"],
+  flags: ["denyoom"],
+  arguments: [keyArg("source", 0), keyArg("destination", 1)],
   deprecatedSince: "6.2.0",
   replacedBy: "`LMOVE` with the `RIGHT` and `LEFT` arguments",
-  cost: seekCost,
   run: (context) => moveElement(context, "end", "start"),
 });
 
 /** BLMOVE source destination <LEFT | RIGHT> <LEFT | RIGHT> timeout */
-export const blmove: WriteCommand = write("blmove", "list", {
+export const blmove: WriteCommand = write("blmove", MOVE, {
   summary:
     "Moves an element from an end of one list to an end of another, blocking until one is " +
     "available",
-  complexity: "O(1)",
   since: "6.2.0",
-  arity: 6,
-  flags: ["write", "denyoom", "blocking"],
-  keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "RW", "insert")],
+  flags: ["denyoom", "blocking"],
   arguments: [
-    { name: "source", type: "key", keySpecIndex: 0 },
-    { name: "destination", type: "key", keySpecIndex: 1 },
+    keyArg("source", 0),
+    keyArg("destination", 1),
     oneOf("wherefrom", word("LEFT"), word("RIGHT")),
     oneOf("whereto", word("LEFT"), word("RIGHT")),
     arg("timeout", "double"),
   ],
-  cost: seekCost,
   run(context) {
     const from = sideOf(context.argv, 3);
     const to = sideOf(context.argv, 4);
@@ -105,24 +143,15 @@ export const blmove: WriteCommand = write("blmove", "list", {
 const TIMEOUT_AT = 5;
 
 /** BRPOPLPUSH source destination timeout */
-export const brpoplpush: WriteCommand = write("brpoplpush", "list", {
+export const brpoplpush: WriteCommand = write("brpoplpush", MOVE, {
   summary:
     "Moves the last element of a list to the head of another, blocking until one is available",
-  complexity: "O(1)",
   since: "2.2.0",
-  arity: 4,
-  flags: ["write", "denyoom", "blocking"],
-  keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "RW", "insert")],
-  arguments: [
-    { name: "source", type: "key", keySpecIndex: 0 },
-    { name: "destination", type: "key", keySpecIndex: 1 },
-    arg("timeout", "double"),
-  ],
+  flags: ["denyoom", "blocking"],
+  arguments: [keyArg("source", 0), keyArg("destination", 1), arg("timeout", "double")],
   history: [["6.0.0", "The timeout can be fractional."]],
-  docFlags: ["deprecated"],
   deprecatedSince: "6.2.0",
   replacedBy: "`BLMOVE` with the `RIGHT` and `LEFT` arguments",
-  cost: seekCost,
   run: (context) => moveOrWait(context, "end", "start", 3),
   waits: waitsForElements(
     () => 3,

@@ -1,8 +1,7 @@
 /** The commands that add elements at an end of a list. */
 import { ValueType, type ListSide } from "@ferrite/storage";
-import { arg, KEY, keyAt, multiple, write } from "../builders.ts";
+import { arg, KEY, keyAt, multiple, write, type SharedFacts } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
-import { basicCost } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { pushEvent } from "./ranks.ts";
@@ -13,10 +12,7 @@ function pushElements(context: WriteContext, side: ListSide, mayMake: boolean): 
   const { lists } = keyspace;
   const ref = findOfType(context, 1, ValueType.List);
   if (ref === OTHER_TYPE) return;
-  if (ref === 0 && !mayMake) {
-    reply.integer(0);
-    return;
-  }
+  if (ref === 0 && !mayMake) return reply.integer(0);
   const { buffer, starts, ends } = argv;
   if (ref === 0) lists.writer.beginNew({ buffer, start: starts[1], end: ends[1] }, side, nowMs);
   else lists.writer.begin(ref, side);
@@ -28,58 +24,42 @@ function pushElements(context: WriteContext, side: ListSide, mayMake: boolean): 
   reply.integer(lists.length(list));
 }
 
-/** LPUSH key element [element ...] */
-export const lpush: WriteCommand = write("lpush", "list", {
-  summary: "Adds elements at the head of a list",
+const PUSH = {
+  group: "list",
   complexity: "O(1) for each element",
-  since: "1.0.0",
-  arity: -3,
-  flags: ["write", "denyoom", "fast"],
+  flags: ["denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "insert")],
   arguments: [KEY, multiple(arg("element", "string"))],
+} satisfies SharedFacts;
+
+/** LPUSH key element [element ...] */
+export const lpush: WriteCommand = write("lpush", PUSH, {
+  summary: "Adds elements at the head of a list",
+  since: "1.0.0",
   history: [["2.4.0", "Accepts multiple elements."]],
-  cost: basicCost,
   run: (context) => pushElements(context, "start", true),
 });
 
 /** RPUSH key element [element ...] */
-export const rpush: WriteCommand = write("rpush", "list", {
+export const rpush: WriteCommand = write("rpush", PUSH, {
   summary: "Adds elements at the tail of a list",
-  complexity: "O(1) for each element",
   since: "1.0.0",
-  arity: -3,
-  flags: ["write", "denyoom", "fast"],
-  keySpecs: [keyAt(1, "RW", "insert")],
-  arguments: [KEY, multiple(arg("element", "string"))],
   history: [["2.4.0", "Accepts multiple elements."]],
-  cost: basicCost,
   run: (context) => pushElements(context, "end", true),
 });
 
 /** LPUSHX key element [element ...] */
-export const lpushx: WriteCommand = write("lpushx", "list", {
+export const lpushx: WriteCommand = write("lpushx", PUSH, {
   summary: "Adds elements at the head of a list only if it exists",
-  complexity: "O(1) for each element",
   since: "2.2.0",
-  arity: -3,
-  flags: ["write", "denyoom", "fast"],
-  keySpecs: [keyAt(1, "RW", "insert")],
-  arguments: [KEY, multiple(arg("element", "string"))],
   history: [["4.0.0", "Accepts multiple elements."]],
-  cost: basicCost,
   run: (context) => pushElements(context, "start", false),
 });
 
 /** RPUSHX key element [element ...] */
-export const rpushx: WriteCommand = write("rpushx", "list", {
+export const rpushx: WriteCommand = write("rpushx", PUSH, {
   summary: "Adds elements at the tail of a list only if it exists",
-  complexity: "O(1) for each element",
   since: "2.2.0",
-  arity: -3,
-  flags: ["write", "denyoom", "fast"],
-  keySpecs: [keyAt(1, "RW", "insert")],
-  arguments: [KEY, multiple(arg("element", "string"))],
   history: [["4.0.0", "Accepts multiple elements."]],
-  cost: basicCost,
   run: (context) => pushElements(context, "end", false),
 });

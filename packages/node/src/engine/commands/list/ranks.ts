@@ -1,15 +1,6 @@
 /** Parses list indexes and sides. A negative index counts from the end. */
 import type { Argv } from "../../resp/argv.ts";
-import { parseInteger } from "../arguments/integer.ts";
 import type { ListSide } from "@ferrite/storage";
-
-/**
- * Returns the 64-bit integer at argument `index`, or NaN. Rounding above 2^53 is harmless, because no list is that
- * long.
- */
-export function integerArgument(argv: Argv, index: number): number {
-  return Number(parseInteger(argv.buffer, argv.starts[index], argv.ends[index]) ?? NaN);
-}
 
 /** Converts an index to a rank, which may be out of range. */
 export function rankOf(position: number, length: number): number {

@@ -1,24 +1,21 @@
 /** The commands that read a list. */
 import { ValueType } from "@ferrite/storage";
-import { INT64_MIN, NOT_NEGATABLE } from "../arguments/integer.ts";
+import { INT64_MIN, NOT_NEGATABLE, integerAt } from "../arguments/integer.ts";
 import { arg, KEY, keyAt, optional, read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
-import { basicCost, seekCost } from "../costs.ts";
+import { seekCost } from "../costs.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { listRangeCost, listSearchCost } from "./costs.ts";
-import { integerArgument, rankOf, spanOf } from "./ranks.ts";
+import { rankOf, spanOf } from "./ranks.ts";
 
 /** LLEN key */
 export const llen: ReadCommand = read("llen", "list", {
   summary: "Returns the number of elements of a list",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: 2,
-  flags: ["readonly", "fast"],
+  flags: ["fast"],
   keySpecs: [keyAt(1, "RO")],
   arguments: [KEY],
-  cost: basicCost,
   run(context) {
     const { keyspace, reply } = context;
     const ref = findOfTypeToRead(context, 1, ValueType.List);
@@ -32,9 +29,6 @@ export const lindex: ReadCommand = read("lindex", "list", {
   complexity:
     "O(N) where N is the number of elements between it and the nearer end; O(1) at both ends",
   since: "1.0.0",
-  arity: 3,
-  flags: ["readonly"],
-  keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY, arg("index", "integer")],
   cost: seekCost,
   run(context) {
@@ -42,15 +36,9 @@ export const lindex: ReadCommand = read("lindex", "list", {
     const { lists } = keyspace;
     const ref = findOfTypeToRead(context, 1, ValueType.List);
     if (ref === OTHER_TYPE) return;
-    if (ref === 0) {
-      reply.nullBulk();
-      return;
-    }
-    const position = integerArgument(argv, 2);
-    if (Number.isNaN(position)) {
-      reply.error(NOT_AN_INTEGER);
-      return;
-    }
+    if (ref === 0) return reply.nullBulk();
+    const position = integerAt(argv, 2);
+    if (Number.isNaN(position)) return reply.error(NOT_AN_INTEGER);
     const length = lists.length(ref);
     const rank = rankOf(position, length);
     if (rank < 0 || rank >= length) reply.nullBulk();
@@ -63,25 +51,16 @@ export const lrange: ReadCommand = read("lrange", "list", {
   summary: "Returns the elements between two indexes of a list",
   complexity: "O(S+N) for N elements that begin S away from the nearer end",
   since: "1.0.0",
-  arity: 4,
-  flags: ["readonly"],
-  keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY, arg("start", "integer"), arg("stop", "integer")],
   cost: listRangeCost,
   run(context) {
     const { argv, keyspace, reply } = context;
-    const start = integerArgument(argv, 2);
-    const stop = integerArgument(argv, 3);
-    if (Number.isNaN(start + stop)) {
-      reply.error(NOT_AN_INTEGER);
-      return;
-    }
+    const start = integerAt(argv, 2);
+    const stop = integerAt(argv, 3);
+    if (Number.isNaN(start + stop)) return reply.error(NOT_AN_INTEGER);
     const ref = findOfTypeToRead(context, 1, ValueType.List);
     if (ref === OTHER_TYPE) return;
-    if (ref === 0) {
-      reply.array(0);
-      return;
-    }
+    if (ref === 0) return reply.array(0);
     const { first, count } = spanOf(start, stop, keyspace.lists.length(ref));
     reply.array(count);
     keyspace.lists.read(ref, first, count, reply);
@@ -93,9 +72,6 @@ export const lpos: ReadCommand = read("lpos", "list", {
   summary: "Finds the indexes of equal elements in a list",
   complexity: "O(N) where N is the number of elements compared, which `MAXLEN` limits",
   since: "6.0.6",
-  arity: -3,
-  flags: ["readonly"],
-  keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
     KEY,
     arg("element", "string"),
@@ -107,10 +83,7 @@ export const lpos: ReadCommand = read("lpos", "list", {
   run(context) {
     const { argv, keyspace, reply } = context;
     const options = parseOptions(context);
-    if (typeof options === "string") {
-      reply.error(options);
-      return;
-    }
+    if (typeof options === "string") return reply.error(options);
     const ref = findOfTypeToRead(context, 1, ValueType.List);
     if (ref === OTHER_TYPE) return;
     const { count, rank } = options;
@@ -154,7 +127,7 @@ function parseOptions({ argv, olderRedis }: KeyContext): LposOptions | string {
   let compared = 0;
   for (let index = 3; index < argv.count; index += 2) {
     if (index + 1 === argv.count) return SYNTAX_ERROR;
-    const value = integerArgument(argv, index + 1);
+    const value = integerAt(argv, index + 1);
     if (argv.isWord(index, "RANK")) {
       if (Number.isNaN(value)) return NOT_AN_INTEGER;
       if (value === 0) return RANK_IS_ZERO;

@@ -1,8 +1,7 @@
 import { ValueType, type ListSide } from "@ferrite/storage";
 import type { WaitingWrite } from "../command.ts";
 import type { Argv } from "../../resp/argv.ts";
-import { secondsArgument } from "../timeout.ts";
-import { collectionAt, type Pop } from "../blocking-pops.ts";
+import { collectionAt, timeoutMsAt, type Pop } from "../blocking-pops.ts";
 
 /**
  * Builds the blocking hooks of a list command. `timeoutAt` locates the timeout argument. `takenFrom` returns the end at
@@ -20,10 +19,7 @@ export function waitsForElements(
   ];
   return {
     ...(takenFrom === undefined ? {} : { giveBack }),
-    timeoutMsOf: (argv) => {
-      const timeout = secondsArgument(argv, timeoutAt(argv));
-      return typeof timeout === "string" ? null : timeout;
-    },
+    timeoutMsOf: (argv) => timeoutMsAt(argv, timeoutAt(argv)),
     stock: (context, index) => {
       const ref = collectionAt(context, index, ValueType.List);
       return ref === 0 ? 0 : context.keyspace.lists.length(ref);

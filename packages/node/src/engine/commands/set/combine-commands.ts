@@ -1,5 +1,12 @@
 /** The union, intersection and difference of sets. */
-import type { ByteRange, MemberList, SetReader } from "@ferrite/storage";
+import {
+  ValueType,
+  type ByteRange,
+  type MemberList,
+  type SetReader,
+  type EntryRef,
+  type KeyspaceApi,
+} from "@ferrite/storage";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { BulkRow } from "../bulk-row.ts";
@@ -8,17 +15,112 @@ import {
   arg,
   countedKeys,
   KEY,
+  keyArg,
   keyAt,
   keyRange,
   multiple,
   optional,
   read,
   write,
+  type SharedFacts,
 } from "../builders.ts";
 import type { KeyContext, ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
-import { intersect, subtract, unite, walkAll } from "./set-operations.ts";
+import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
+import { FIRST_OWN_READER, OWN_READERS_MAX, setHas, ITERATION_READER } from "../set-readers.ts";
+
+// Intersection, difference and union of sets. Each function calls `take` with a reader positioned on each member of the
+// result, and returns false after a WRONGTYPE reply.
+
+/** The sets at the key arguments `[first, behind)`, with 0 for a missing key. Returns null after a WRONGTYPE reply. */
+function findSets(context: KeyContext, first: number, behind: number): EntryRef[] | null {
+  const refs: EntryRef[] = [];
+  for (let index = first; index < behind; index++) {
+    const ref = findOfTypeToRead(context, index, ValueType.Set);
+    if (ref === OTHER_TYPE) return null;
+    refs.push(ref);
+  }
+  return refs;
+}
+
+/** The sets that are probed for each member of the iterated set. */
+class OtherSets {
+  readonly readers: readonly SetReader[];
+  readonly #keyspace: KeyspaceApi;
+  readonly #rest: readonly EntryRef[];
+
+  constructor(keyspace: KeyspaceApi, refs: readonly EntryRef[]) {
+    this.#keyspace = keyspace;
+    this.readers = refs
+      .slice(0, OWN_READERS_MAX)
+      .map((ref, at) => keyspace.sets.open(ref, FIRST_OWN_READER + at));
+    this.#rest = refs.slice(OWN_READERS_MAX);
+  }
+
+  /** Whether any of the sets contains (`has`) or lacks (`!has`) the current member of `asked`. */
+  anyMatches(has: boolean, asked: SetReader): boolean {
+    for (const set of this.readers) if (set.hasThatOf(asked) === has) return true;
+    for (const ref of this.#rest) if (setHas(this.#keyspace, ref, asked) === has) return true;
+    return false;
+  }
+}
+
+/** Stops early when `take` returns false. */
+function intersect(
+  context: KeyContext,
+  first: number,
+  behind: number,
+  take: (set: SetReader) => boolean | void,
+): boolean {
+  const refs = findSets(context, first, behind);
+  if (refs === null) return false;
+  const { keyspace } = context;
+  const [shortest, ...longer] = refs
+    .map((ref) => ({ ref, length: keyspace.sets.open(ref).length }))
+    .toSorted((a, b) => a.length - b.length)
+    .map(({ ref }) => ref);
+  const smallest = keyspace.sets.open(shortest, ITERATION_READER);
+  const others = new OtherSets(keyspace, longer);
+  if (longer.length === 1 && smallest.share(others.readers[0])) {
+    while (smallest.nextShared() && take(smallest) !== false);
+    return true;
+  }
+  while (smallest.next()) {
+    if (!others.anyMatches(false, smallest) && take(smallest) === false) break;
+  }
+  return true;
+}
+
+function subtract(context: KeyContext, first: number, take: (set: SetReader) => void): boolean {
+  const refs = findSets(context, first, context.argv.count);
+  if (refs === null) return false;
+  const minuend = context.keyspace.sets.open(refs[0], ITERATION_READER);
+  const others = new OtherSets(context.keyspace, refs.slice(1));
+  while (minuend.next()) {
+    if (!others.anyMatches(true, minuend)) take(minuend);
+  }
+  return true;
+}
+
+function unite(context: KeyContext, first: number, take: (set: SetReader) => void): boolean {
+  if (context.argv.count - first === 1) return walkAll(context, first, take);
+  const taken = context.keyspace.sets.memberList();
+  return walkAll(context, first, (set) => {
+    if (taken.add(set)) take(set);
+  });
+}
+
+/** Visits a member once for each set that contains it. */
+function walkAll(context: KeyContext, first: number, take: (set: SetReader) => void): boolean {
+  const refs = findSets(context, first, context.argv.count);
+  if (refs === null) return false;
+  for (const ref of refs) {
+    const set = context.keyspace.sets.open(ref, ITERATION_READER);
+    while (set.next()) take(set);
+  }
+  return true;
+}
 
 const row = new BulkRow();
 
@@ -69,51 +171,43 @@ function addEach({ keyspace, nowMs }: WriteContext, key: ByteRange, members: Mem
   }
 }
 
-/** SUNION key [key ...] */
-export const sunion: ReadCommand = read("sunion", "set", {
-  summary: "Returns the union of sets",
-  complexity: "O(N) where N is the number of members of all sets",
+const COMBINATION = {
+  group: "set",
   since: "1.0.0",
-  arity: -2,
-  flags: ["readonly"],
   keySpecs: [keyRange(1, -1, "RO", "access")],
   arguments: [multiple(KEY)],
   tips: ["nondeterministic_output_order"],
+} satisfies SharedFacts;
+
+/** SUNION key [key ...] */
+export const sunion: ReadCommand = read("sunion", COMBINATION, {
+  summary: "Returns the union of sets",
+  complexity: "O(N) where N is the number of members of all sets",
   cost: combinationCost("union", "set"),
-  run(context) {
-    replyFound(context, (take) => unite(context, 1, take));
-  },
+  run: (context) => replyFound(context, (take) => unite(context, 1, take)),
 });
 
+const STORED_COMBINATION = {
+  group: "set",
+  since: "1.0.0",
+  flags: ["denyoom"],
+  arguments: [keyArg("destination", 0), multiple(keyArg("key", 1))],
+  grows: "byCopies",
+} satisfies SharedFacts;
+
 /** SUNIONSTORE destination key [key ...] */
-export const sunionstore: WriteCommand = write("sunionstore", "set", {
+export const sunionstore: WriteCommand = write("sunionstore", STORED_COMBINATION, {
   summary: "Stores the union of sets",
   complexity: "O(N) where N is the number of members of all sets",
-  since: "1.0.0",
-  arity: -3,
-  flags: ["write", "denyoom"],
   keySpecs: [keyAt(1, "OW", "update"), keyRange(2, -1, "RO", "access")],
-  arguments: [
-    { name: "destination", type: "key", keySpecIndex: 0 },
-    { name: "key", type: "key", keySpecIndex: 1, flags: ["multiple"] },
-  ],
-  grows: "byCopies",
   cost: combinationCost("union", "storedSet"),
-  run(context) {
-    storeMembers(context, "sunionstore", (take) => walkAll(context, 2, take));
-  },
+  run: (context) => storeMembers(context, "sunionstore", (take) => walkAll(context, 2, take)),
 });
 
 /** SINTER key [key ...] */
-export const sinter: ReadCommand = read("sinter", "set", {
+export const sinter: ReadCommand = read("sinter", COMBINATION, {
   summary: "Returns the intersection of sets",
   complexity: "O(N*M) in the worst case, for M sets of which the smallest has N members",
-  since: "1.0.0",
-  arity: -2,
-  flags: ["readonly"],
-  keySpecs: [keyRange(1, -1, "RO", "access")],
-  arguments: [multiple(KEY)],
-  tips: ["nondeterministic_output_order"],
   cost: combinationCost("intersection", "set"),
   run(context) {
     replyFound(context, (take) => intersect(context, 1, context.argv.count, take));
@@ -121,18 +215,10 @@ export const sinter: ReadCommand = read("sinter", "set", {
 });
 
 /** SINTERSTORE destination key [key ...] */
-export const sinterstore: WriteCommand = write("sinterstore", "set", {
+export const sinterstore: WriteCommand = write("sinterstore", STORED_COMBINATION, {
   summary: "Stores the intersection of sets",
   complexity: "O(N*M) in the worst case, for M sets of which the smallest has N members",
-  since: "1.0.0",
-  arity: -3,
-  flags: ["write", "denyoom"],
   keySpecs: [keyAt(1, "RW", "update"), keyRange(2, -1, "RO", "access")],
-  arguments: [
-    { name: "destination", type: "key", keySpecIndex: 0 },
-    { name: "key", type: "key", keySpecIndex: 1, flags: ["multiple"] },
-  ],
-  grows: "byCopies",
   cost: combinationCost("intersection", "storedSet"),
   run(context) {
     storeMembers(context, "sinterstore", (take) => intersect(context, 2, context.argv.count, take));
@@ -144,28 +230,19 @@ export const sintercard: ReadCommand = read("sintercard", "set", {
   summary: "Returns the size of the intersection of sets, up to a limit",
   complexity: "O(N*M) in the worst case, for M sets of which the smallest has N members",
   since: "7.0.0",
-  arity: -3,
-  flags: ["readonly", "movablekeys"],
+  flags: ["movablekeys"],
   keySpecs: [countedKeys(1, "RO", "access")],
   arguments: [arg("numkeys", "integer"), multiple(KEY), optional(arg("limit", "integer", "LIMIT"))],
   cost: combinationCost("intersection", "count"),
   run(context) {
     const { argv, reply } = context;
     const keys = parseInteger(argv.buffer, argv.starts[1], argv.ends[1]);
-    if (keys === null || keys < 1) {
-      reply.error("ERR numkeys should be greater than 0");
-      return;
-    }
-    if (keys > argv.count - 2) {
-      reply.error("ERR Number of keys can't be greater than number of args");
-      return;
-    }
+    if (keys === null || keys < 1) return reply.error("ERR numkeys should be greater than 0");
+    if (keys > argv.count - 2)
+      return reply.error("ERR Number of keys can't be greater than number of args");
     const behind = 2 + Number(keys);
     const limit = readLimit(context, behind);
-    if (typeof limit === "string") {
-      reply.error(limit);
-      return;
-    }
+    if (typeof limit === "string") return reply.error(limit);
     let count = 0;
     const isDone = intersect(context, 2, behind, () => {
       count++;
@@ -189,36 +266,18 @@ function readLimit({ argv }: KeyContext, first: number): number | string {
 }
 
 /** SDIFF key [key ...] */
-export const sdiff: ReadCommand = read("sdiff", "set", {
+export const sdiff: ReadCommand = read("sdiff", COMBINATION, {
   summary: "Returns the difference of sets",
   complexity: "O(N) where N is the number of members of all sets",
-  since: "1.0.0",
-  arity: -2,
-  flags: ["readonly"],
-  keySpecs: [keyRange(1, -1, "RO", "access")],
-  arguments: [multiple(KEY)],
-  tips: ["nondeterministic_output_order"],
   cost: combinationCost("difference", "set"),
-  run(context) {
-    replyFound(context, (take) => subtract(context, 1, take));
-  },
+  run: (context) => replyFound(context, (take) => subtract(context, 1, take)),
 });
 
 /** SDIFFSTORE destination key [key ...] */
-export const sdiffstore: WriteCommand = write("sdiffstore", "set", {
+export const sdiffstore: WriteCommand = write("sdiffstore", STORED_COMBINATION, {
   summary: "Stores the difference of sets",
   complexity: "O(N) where N is the number of members of all sets",
-  since: "1.0.0",
-  arity: -3,
-  flags: ["write", "denyoom"],
   keySpecs: [keyAt(1, "OW", "update"), keyRange(2, -1, "RO", "access")],
-  arguments: [
-    { name: "destination", type: "key", keySpecIndex: 0 },
-    { name: "key", type: "key", keySpecIndex: 1, flags: ["multiple"] },
-  ],
-  grows: "byCopies",
   cost: combinationCost("difference", "storedSet"),
-  run(context) {
-    storeMembers(context, "sdiffstore", (take) => subtract(context, 2, take));
-  },
+  run: (context) => storeMembers(context, "sdiffstore", (take) => subtract(context, 2, take)),
 });

@@ -1,16 +1,9 @@
 /** The commands that read one set. */
 import { ValueType } from "@ferrite/storage";
-import { scanCollection } from "../collection-scan.ts";
+import { scanCollection, COLLECTION_SCAN } from "../collection-scan.ts";
 import { arg, KEY, keyAt, multiple, optional, read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
-import {
-  basicCost,
-  collectionScanCost,
-  costPerElement,
-  drawCost,
-  seekCost,
-  WALK_NS,
-} from "../costs.ts";
+import { costPerElement, drawCost, seekCost, WALK_NS } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { drawRanks, randomRank, readRandomCount } from "../random-ranks.ts";
 import { openSetToRead, replyMembers } from "./open-set.ts";
@@ -18,13 +11,10 @@ import { openSetToRead, replyMembers } from "./open-set.ts";
 /** SCARD key */
 export const scard: ReadCommand = read("scard", "set", {
   summary: "Returns the number of members of a set",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: 2,
-  flags: ["readonly", "fast"],
+  flags: ["fast"],
   keySpecs: [keyAt(1, "RO")],
   arguments: [KEY],
-  cost: basicCost,
   run(context) {
     const set = openSetToRead(context, 1);
     if (set !== null) context.reply.integer(set.length);
@@ -34,10 +24,8 @@ export const scard: ReadCommand = read("scard", "set", {
 /** SISMEMBER key member */
 export const sismember: ReadCommand = read("sismember", "set", {
   summary: "Checks whether a set has a member",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: 3,
-  flags: ["readonly", "fast"],
+  flags: ["fast"],
   keySpecs: [keyAt(1, "RO")],
   arguments: [KEY, arg("member", "string")],
   cost: seekCost,
@@ -53,9 +41,7 @@ export const smismember: ReadCommand = read("smismember", "set", {
   summary: "Checks whether each of several members belongs to a set",
   complexity: "O(N) where N is the number of members given",
   since: "6.2.0",
-  arity: -3,
-  flags: ["readonly", "fast"],
-  keySpecs: [keyAt(1, "RO", "access")],
+  flags: ["fast"],
   arguments: [KEY, multiple(arg("member", "string"))],
   cost: seekCost,
   run(context) {
@@ -74,9 +60,6 @@ export const smembers: ReadCommand = read("smembers", "set", {
   summary: "Lists the members of a set",
   complexity: "O(N) where N is the number of members of the set",
   since: "1.0.0",
-  arity: 2,
-  flags: ["readonly"],
-  keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY],
   tips: ["nondeterministic_output_order"],
   cost: costPerElement(WALK_NS),
@@ -89,22 +72,8 @@ export const smembers: ReadCommand = read("smembers", "set", {
 /** SSCAN key cursor [MATCH pattern] [COUNT count] */
 export const sscan: ReadCommand = read("sscan", "set", {
   summary: "Iterates over the members of a set with a cursor",
-  differs:
-    "patterns longer than 4,096 bytes are rejected, because matching time grows with pattern " +
-    "length",
+  ...COLLECTION_SCAN,
   complexity: "O(1) per call, O(N) for the whole set",
-  since: "2.8.0",
-  arity: -3,
-  flags: ["readonly"],
-  keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [
-    KEY,
-    arg("cursor", "integer"),
-    optional(arg("pattern", "pattern", "MATCH")),
-    optional(arg("count", "integer", "COUNT")),
-  ],
-  tips: ["nondeterministic_output"],
-  cost: collectionScanCost,
   run(context) {
     scanCollection(context, ValueType.Set, (ref, { cursor, count }, add) => {
       const set = context.keyspace.sets.open(ref);
@@ -119,19 +88,13 @@ export const srandmember: ReadCommand = read("srandmember", "set", {
   differs: "a count below -1,048,576 is rejected to limit the size of the reply",
   complexity: "O(1) without `count`; otherwise O(N) for N members returned",
   since: "1.0.0",
-  arity: -2,
-  flags: ["readonly"],
-  keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY, { ...optional(arg("count", "integer")), since: "2.6.0" }],
   history: [["2.6.0", "Added the `count` argument."]],
   tips: ["nondeterministic_output"],
   cost: drawCost,
   run(context) {
     const { argv, reply } = context;
-    if (argv.count > 2) {
-      replyRandomMembers(context);
-      return;
-    }
+    if (argv.count > 2) return replyRandomMembers(context);
     const set = openSetToRead(context, 1);
     if (set === null) return;
     if (set.length === 0) reply.nullBulk();
@@ -145,10 +108,7 @@ export const srandmember: ReadCommand = read("srandmember", "set", {
 /** A positive count returns distinct members. A negative one returns `-count` members, with repetitions. */
 function replyRandomMembers(context: KeyContext): void {
   const { argv, reply } = context;
-  if (argv.count > 3) {
-    reply.error(SYNTAX_ERROR);
-    return;
-  }
+  if (argv.count > 3) return reply.error(SYNTAX_ERROR);
   const wanted = readRandomCount(context, 2);
   const set = wanted === null ? null : openSetToRead(context, 1);
   if (set === null) return;

@@ -2,7 +2,7 @@
 import { ValueType } from "@ferrite/storage";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import { parseInteger } from "../arguments/integer.ts";
-import { arg, KEY, keyAt, multiple, optional, write } from "../builders.ts";
+import { arg, KEY, keyArg, keyAt, multiple, optional, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { popCost, SEEK_NS, seekCost } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
@@ -18,8 +18,7 @@ export const sadd: WriteCommand = write("sadd", "set", {
   summary: "Adds members to a set",
   complexity: "O(1) for each member",
   since: "1.0.0",
-  arity: -3,
-  flags: ["write", "denyoom", "fast"],
+  flags: ["denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "insert")],
   arguments: [KEY, multiple(arg("member", "string"))],
   history: [["2.4.0", "Accepts multiple members."]],
@@ -47,8 +46,7 @@ export const srem: WriteCommand = write("srem", "set", {
   summary: "Removes members from a set",
   complexity: "O(N) where N is the number of members given",
   since: "1.0.0",
-  arity: -3,
-  flags: ["write", "fast"],
+  flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "delete")],
   arguments: [KEY, multiple(arg("member", "string"))],
   history: [["2.4.0", "Accepts multiple members."]],
@@ -71,8 +69,7 @@ export const spop: WriteCommand = write("spop", "set", {
   summary: "Removes and returns random members of a set",
   complexity: "O(1) without `count`; otherwise O(N) for N members returned",
   since: "1.0.0",
-  arity: -2,
-  flags: ["write", "fast"],
+  flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete")],
   arguments: [KEY, { ...optional(arg("count", "integer")), since: "3.2.0" }],
   history: [["3.2.0", "Added the `count` argument."]],
@@ -80,17 +77,11 @@ export const spop: WriteCommand = write("spop", "set", {
   cost: popCost(SEEK_NS),
   run(context) {
     const { argv, reply } = context;
-    if (argv.count > 2) {
-      popSeveral(context);
-      return;
-    }
+    if (argv.count > 2) return popSeveral(context);
     const set = openSetToWrite(context, 1);
     if (set === null) return;
     const { length } = set;
-    if (length === 0) {
-      reply.nullBulk();
-      return;
-    }
+    if (length === 0) return reply.nullBulk();
     popRanks(context, (pop) => pop(randomRank(context, length)));
     reportElementRemoval(context, 1, KeyEvent.Set, "spop", context.keyspace.sets.isMissing);
   },
@@ -114,15 +105,10 @@ function popRanks(
 
 function popSeveral(context: WriteContext): void {
   const { argv, keyspace, reply } = context;
-  if (argv.count > 3) {
-    reply.error(SYNTAX_ERROR);
-    return;
-  }
+  if (argv.count > 3) return reply.error(SYNTAX_ERROR);
   const wanted = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
-  if (wanted === null || wanted < 0) {
-    reply.error("ERR value is out of range, must be positive");
-    return;
-  }
+  if (wanted === null || wanted < 0)
+    return reply.error("ERR value is out of range, must be positive");
   const set = openSetToWrite(context, 1);
   if (set === null) return;
   const { length } = set;
@@ -147,16 +133,10 @@ function popSeveral(context: WriteContext): void {
 /** SMOVE source destination member */
 export const smove: WriteCommand = write("smove", "set", {
   summary: "Moves a member from one set to another",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: 4,
-  flags: ["write", "fast"],
+  flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "RW", "insert")],
-  arguments: [
-    { name: "source", type: "key", keySpecIndex: 0 },
-    { name: "destination", type: "key", keySpecIndex: 1 },
-    arg("member", "string"),
-  ],
+  arguments: [keyArg("source", 0), keyArg("destination", 1), arg("member", "string")],
   cost: seekCost,
   run(context) {
     const { argv, keyspace, nowMs, reply } = context;
@@ -166,15 +146,10 @@ export const smove: WriteCommand = write("smove", "set", {
     if (from === 0 || from === OTHER_TYPE) return;
     const to = findOfType(context, 2, ValueType.Set);
     if (to === OTHER_TYPE) return;
-    if (from === to) {
-      reply.integer(sets.open(from).has(argv.buffer, argv.starts[3], argv.ends[3]) ? 1 : 0);
-      return;
-    }
+    if (from === to)
+      return reply.integer(sets.open(from).has(argv.buffer, argv.starts[3], argv.ends[3]) ? 1 : 0);
     sets.edit(source.set(argv, 1), from, nowMs);
-    if (!sets.delete(argv.buffer, argv.starts[3], argv.ends[3])) {
-      reply.integer(0);
-      return;
-    }
+    if (!sets.delete(argv.buffer, argv.starts[3], argv.ends[3])) return reply.integer(0);
     reportElementRemoval(context, 1, KeyEvent.Set, "srem", sets.isMissing);
     // The removal may have moved the destination's entry, so look it up again.
     const { buffer, start, end } = destination.set(argv, 2);

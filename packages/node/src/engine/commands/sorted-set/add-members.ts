@@ -36,17 +36,11 @@ export function addMembers(context: WriteContext, isIncrement: boolean): void {
   const options = readOptions(argv, ALL_OPTIONS);
   if (isIncrement) options.isIncrement = true;
   const refusal = refuseOptions(options, argv.count - options.end);
-  if (refusal !== null) {
-    reply.error(refusal);
-    return;
-  }
+  if (refusal !== null) return reply.error(refusal);
   const scores: number[] = [];
   for (let index = options.end; index < argv.count; index += 2) {
     const score = parseDouble(argv.buffer, argv.starts[index], argv.ends[index]);
-    if (Number.isNaN(score)) {
-      reply.error(NOT_A_FLOAT);
-      return;
-    }
+    if (Number.isNaN(score)) return reply.error(NOT_A_FLOAT);
     scores.push(score);
   }
   putMembers(context, options, { scores, first: options.end + 1, step: 2 });
@@ -87,10 +81,7 @@ export function putMembers(
     const old = sortedSets.find(ref, argv.buffer, argv.starts[member], argv.ends[member]);
     const score = scoreAfter(options, old, scores[at]);
     if (score === null) continue;
-    if (Number.isNaN(score)) {
-      reply.error("ERR resulting score is not a number (NaN)");
-      return;
-    }
+    if (Number.isNaN(score)) return reply.error("ERR resulting score is not a number (NaN)");
     result = score;
     if (score === old) continue;
     ref = sortedSets.put(ref, score);

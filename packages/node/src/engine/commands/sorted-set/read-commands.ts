@@ -3,10 +3,20 @@ import { ValueType, type EntryRef } from "@ferrite/storage";
 import { integerRange, textRange } from "../arguments/argument-range.ts";
 import { formatDouble, formatScore } from "../../resp/double.ts";
 import { INT64_MAX } from "../arguments/integer.ts";
-import { scanCollection } from "../collection-scan.ts";
-import { arg, block, KEY, keyAt, multiple, optional, read, word } from "../builders.ts";
+import { scanCollection, COLLECTION_SCAN } from "../collection-scan.ts";
+import {
+  arg,
+  block,
+  KEY,
+  keyAt,
+  multiple,
+  optional,
+  read,
+  word,
+  type SharedFacts,
+} from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
-import { basicCost, collectionScanCost, drawCost, seekCost } from "../costs.ts";
+import { drawCost, seekCost } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { drawRanks, randomRank, readRandomCount } from "../random-ranks.ts";
@@ -43,13 +53,10 @@ function replyScore({ argv, keyspace, reply }: KeyContext, ref: EntryRef, index:
 /** ZCARD key */
 export const zcard: ReadCommand = read("zcard", "sorted-set", {
   summary: "Returns the number of members of a sorted set",
-  complexity: "O(1)",
   since: "1.2.0",
-  arity: 2,
-  flags: ["readonly", "fast"],
+  flags: ["fast"],
   keySpecs: [keyAt(1, "RO")],
   arguments: [KEY],
-  cost: basicCost,
   run(context) {
     const { keyspace, reply } = context;
     const ref = findOfTypeToRead(context, 1, ValueType.SortedSet);
@@ -60,11 +67,8 @@ export const zcard: ReadCommand = read("zcard", "sorted-set", {
 /** ZSCORE key member */
 export const zscore: ReadCommand = read("zscore", "sorted-set", {
   summary: "Returns the score of a member",
-  complexity: "O(1)",
   since: "1.2.0",
-  arity: 3,
-  flags: ["readonly", "fast"],
-  keySpecs: [keyAt(1, "RO", "access")],
+  flags: ["fast"],
   arguments: [KEY, arg("member", "string")],
   cost: seekCost,
   run(context) {
@@ -78,9 +82,7 @@ export const zmscore: ReadCommand = read("zmscore", "sorted-set", {
   summary: "Returns the scores of several members",
   complexity: "O(N) where N is the number of members given",
   since: "6.2.0",
-  arity: -3,
-  flags: ["readonly", "fast"],
-  keySpecs: [keyAt(1, "RO", "access")],
+  flags: ["fast"],
   arguments: [KEY, multiple(arg("member", "string"))],
   cost: seekCost,
   run(context) {
@@ -92,53 +94,33 @@ export const zmscore: ReadCommand = read("zmscore", "sorted-set", {
   },
 });
 
-/** ZRANK key member [WITHSCORE] */
-export const zrank: ReadCommand = read("zrank", "sorted-set", {
-  summary: "Returns the rank of a member, by ascending score",
+const RANK = {
+  group: "sorted-set",
   complexity: "O(log(N))",
   since: "2.0.0",
-  arity: -3,
-  flags: ["readonly", "fast"],
-  keySpecs: [keyAt(1, "RO", "access")],
+  flags: ["fast"],
   arguments: [KEY, arg("member", "string"), optional(word("WITHSCORE"))],
   history: [["7.2.0", "`WITHSCORE`."]],
   cost: seekCost,
+} satisfies SharedFacts;
+
+/** ZRANK key member [WITHSCORE] */
+export const zrank: ReadCommand = read("zrank", RANK, {
+  summary: "Returns the rank of a member, by ascending score",
   run: (context) => replyRank(context, zrank),
 });
 
 /** ZREVRANK key member [WITHSCORE] */
-export const zrevrank: ReadCommand = read("zrevrank", "sorted-set", {
+export const zrevrank: ReadCommand = read("zrevrank", RANK, {
   summary: "Returns the rank of a member, by descending score",
-  complexity: "O(log(N))",
-  since: "2.0.0",
-  arity: -3,
-  flags: ["readonly", "fast"],
-  keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [KEY, arg("member", "string"), optional(word("WITHSCORE"))],
-  history: [["7.2.0", "`WITHSCORE`."]],
-  cost: seekCost,
   run: (context) => replyRank(context, zrevrank),
 });
 
 /** ZSCAN key cursor [MATCH pattern] [COUNT count] */
 export const zscan: ReadCommand = read("zscan", "sorted-set", {
   summary: "Iterates over the members and scores of a sorted set with a cursor",
-  differs:
-    "patterns longer than 4,096 bytes are rejected, because matching time grows with pattern " +
-    "length",
+  ...COLLECTION_SCAN,
   complexity: "O(1) per call, O(N) for the whole sorted set",
-  since: "2.8.0",
-  arity: -3,
-  flags: ["readonly"],
-  keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [
-    KEY,
-    arg("cursor", "integer"),
-    optional(arg("pattern", "pattern", "MATCH")),
-    optional(arg("count", "integer", "COUNT")),
-  ],
-  tips: ["nondeterministic_output"],
-  cost: collectionScanCost,
   run(context) {
     const { sortedSets } = context.keyspace;
     scanCollection(context, ValueType.SortedSet, (ref, { cursor, count }, add) => {
@@ -168,9 +150,6 @@ export const zrandmember: ReadCommand = read("zrandmember", "sorted-set", {
   differs: "a count below -1,048,576 is rejected to limit the size of the reply",
   complexity: "O(N) where N is the number of members returned",
   since: "6.2.0",
-  arity: -2,
-  flags: ["readonly"],
-  keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
     KEY,
     optional(block("options", arg("count", "integer"), optional(word("WITHSCORES")))),
@@ -180,16 +159,10 @@ export const zrandmember: ReadCommand = read("zrandmember", "sorted-set", {
   run(context) {
     const { argv, keyspace, reply } = context;
     const { sortedSets } = keyspace;
-    if (argv.count > 2) {
-      replyRandomMembers(context);
-      return;
-    }
+    if (argv.count > 2) return replyRandomMembers(context);
     const ref = findOfTypeToRead(context, 1, ValueType.SortedSet);
     if (ref === OTHER_TYPE) return;
-    if (ref === 0) {
-      reply.nullBulk();
-      return;
-    }
+    if (ref === 0) return reply.nullBulk();
     const rank = randomRank(context, sortedSets.length(ref));
     replyMember(reply, sortedSets.walk(ref, rank, 1, false), "alone");
   },
@@ -200,14 +173,9 @@ function replyRandomMembers(context: KeyContext): void {
   const count = readRandomCount(context, 2);
   if (count === null) return;
   const withScores = argv.count === 4 && argv.isWord(3, "WITHSCORES");
-  if (argv.count > 3 && !withScores) {
-    reply.error(SYNTAX_ERROR);
-    return;
-  }
-  if (withScores && (count > INT64_MAX / 2n || count < -INT64_MAX / 2n)) {
-    reply.error("ERR value is out of range");
-    return;
-  }
+  if (argv.count > 3 && !withScores) return reply.error(SYNTAX_ERROR);
+  if (withScores && (count > INT64_MAX / 2n || count < -INT64_MAX / 2n))
+    return reply.error("ERR value is out of range");
   const ref = findOfTypeToRead(context, 1, ValueType.SortedSet);
   if (ref === OTHER_TYPE) return;
   if (ref === 0 || count === 0) reply.array(0);

@@ -1,6 +1,7 @@
 import { StreamId, ValueType, type StreamTrim } from "@ferrite/storage";
 import { ArgumentRange } from "../arguments/argument-range.ts";
-import { READ_NS, integerAt, largestOption, SEEK_NS, WALK_NS } from "../costs.ts";
+import { READ_NS, largestOption, SEEK_NS, WALK_NS } from "../costs.ts";
+import { integerAt } from "../arguments/integer.ts";
 import type { Cost, Estimate } from "../views/budget-view.ts";
 import { readEdge, readId } from "./parse-stream-id.ts";
 import { parseReadOptions } from "./read-options.ts";

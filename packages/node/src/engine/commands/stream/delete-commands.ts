@@ -1,25 +1,108 @@
 /** The commands that acknowledge, delete and trim the entries of a stream. */
 import { StreamId } from "@ferrite/storage";
 import { LEVEL_0_2 } from "../../feature-level.ts";
-import { arg, block, KEY, keyAt, multiple, oneOf, optional, word, write } from "../builders.ts";
-import type { WriteCommand } from "../command.ts";
+import { arg, block, KEY, keyAt, multiple, write, type SharedFacts } from "../builders.ts";
+import type { WriteCommand, WriteContext } from "../command.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { deletionCost, namedEntriesCost, trimCost } from "./costs.ts";
-import { deleteEntries, IDS_ARGUMENT } from "./entry-deletion.ts";
+import {
+  IDS_ARGUMENT,
+  POLICY_ARGUMENT,
+  trimStream,
+  isReferenced,
+  policyAt,
+  removeReferences,
+  type ReferencePolicy,
+} from "./references.ts";
 import { closeGroup, openGroup, openStream, openStreamToRead } from "./open-stream.ts";
-import { parseId } from "./parse-stream-id.ts";
-import { POLICY_ARGUMENT, trimStream } from "./references.ts";
-import { TrimOptions } from "./trim-options.ts";
+import { parseId, areIds } from "./parse-stream-id.ts";
+import { TrimOptions, TRIM_ARGUMENTS } from "./trim-options.ts";
+import type { Argv } from "../../resp/argv.ts";
+import { integerAt } from "../arguments/integer.ts";
+import { SYNTAX_ERROR } from "../error-texts.ts";
+
+const NOT_FOUND = -1;
+const DELETED = 1;
+const STILL_REFERENCED = 2;
+
+interface Options {
+  policy: ReferencePolicy | null;
+  first: number;
+  count: number;
+}
+
+const id = new StreamId();
+
+/** With `acknowledges`, argument 2 is a group, and only entries that are pending in it are deleted. */
+function deleteEntries(context: WriteContext, acknowledges: boolean): void {
+  const { argv, keyspace, reply } = context;
+  const { streams } = keyspace;
+  const ref = openStream(context, 1);
+  if (ref === OTHER_TYPE) return;
+  const options = readOptions(argv, acknowledges ? 3 : 2);
+  if (typeof options === "string") return reply.error(options);
+  const { policy, first, count } = options;
+  if (acknowledges ? !openGroup(context, ref, 2) : ref === 0) {
+    reply.array(count);
+    for (let left = count; left > 0; left -= 1) reply.integer(NOT_FOUND);
+    return;
+  }
+  if (!areIds(context, first, first + count, id)) return;
+  const lengthBefore = streams.head.length;
+  reply.array(count);
+  for (let index = first; index < first + count; index += 1) {
+    parseId(context, index, id);
+    reply.integer(deleteEntry(context, policy, acknowledges));
+  }
+  streams.close();
+  context.effects?.addRequest();
+  if (streams.head.length < lengthBefore) context.changed(1, KeyEvent.Stream, "xdel");
+}
+
+function deleteEntry(
+  context: WriteContext,
+  policy: ReferencePolicy | null,
+  acknowledges: boolean,
+): number {
+  const { streams } = context.keyspace;
+  if (acknowledges) {
+    // The previous entry may have left another group open.
+    openGroup(context, streams.head.ref, 2);
+    if (!streams.group.acknowledge(id)) return NOT_FOUND;
+    closeGroup(context, 2);
+  }
+  if (policy === "ACKED" && isReferenced(streams, id)) return STILL_REFERENCED;
+  if (policy === "DELREF") removeReferences(streams, id);
+  return streams.rows.delete(id) || acknowledges ? DELETED : NOT_FOUND;
+}
+
+function readOptions(argv: Argv, from: number): Options | string {
+  const options: Options = { policy: null, first: 0, count: 0 };
+  for (let index = from; index < argv.count; index += 1) {
+    if (argv.isWord(index, "IDS") && index + 1 < argv.count) {
+      options.first = index + 2;
+      options.count = integerAt(argv, index + 1);
+      if (!(options.count > 0)) return "ERR Number of IDs must be a positive integer";
+      index += 1 + options.count;
+      if (index >= argv.count)
+        return "ERR The `numids` parameter must match the number of arguments";
+    } else {
+      if (options.policy !== null) return SYNTAX_ERROR;
+      options.policy = policyAt(argv, index);
+      if (options.policy === null) return SYNTAX_ERROR;
+    }
+  }
+  return options;
+}
 
 /** XACK key group id [id ...] */
 export const xack: WriteCommand = write("xack", "stream", {
   summary: "Acknowledges entries, removing them from the pending list of a consumer group",
   complexity: "O(1) for each ID",
   since: "5.0.0",
-  arity: -4,
-  flags: ["write", "fast"],
+  flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "update")],
   arguments: [KEY, arg("group", "string"), multiple(arg("id", "string"))],
   cost: costPerArgument(SEEK_NS),
@@ -27,14 +110,8 @@ export const xack: WriteCommand = write("xack", "stream", {
     const { argv, keyspace, reply } = context;
     const ref = openStreamToRead(context, 1);
     if (ref === OTHER_TYPE) return;
-    if (!openGroup(context, ref, 2)) {
-      reply.integer(0);
-      return;
-    }
-    // Validate all IDs first, so that an invalid one changes nothing.
-    for (let index = 3; index < argv.count; index += 1) {
-      if (!parseId(context, index, id)) return;
-    }
+    if (!openGroup(context, ref, 2)) return reply.integer(0);
+    if (!areIds(context, 3, argv.count, id)) return;
     let acknowledged = 0;
     for (let index = 3; index < argv.count; index += 1) {
       if (argv.count > 4) parseId(context, index, id);
@@ -48,19 +125,20 @@ export const xack: WriteCommand = write("xack", "stream", {
   },
 });
 
-const id = new StreamId();
-
-/** XACKDEL key group [KEEPREF | DELREF | ACKED] IDS numids id [id ...] */
-export const xackdel: WriteCommand = write("xackdel", "stream", {
-  summary: "Acknowledges entries for a consumer group and deletes them from the stream",
+const DELETION = {
+  group: "stream",
   complexity: "O(1) for each ID, or O(G) for G consumer groups with `DELREF` or `ACKED`",
   since: "8.2.0",
-  arity: -6,
   needsLevel: LEVEL_0_2,
-  flags: ["write", "fast"],
+  flags: ["fast"],
+  cost: deletionCost,
+} satisfies SharedFacts;
+
+/** XACKDEL key group [KEEPREF | DELREF | ACKED] IDS numids id [id ...] */
+export const xackdel: WriteCommand = write("xackdel", DELETION, {
+  summary: "Acknowledges entries for a consumer group and deletes them from the stream",
   keySpecs: [keyAt(1, "RW", "update", "delete")],
   arguments: [KEY, arg("group", "string"), POLICY_ARGUMENT, IDS_ARGUMENT],
-  cost: deletionCost,
   run: (context) => deleteEntries(context, true),
 });
 
@@ -69,8 +147,7 @@ export const xdel: WriteCommand = write("xdel", "stream", {
   summary: "Deletes entries from a stream by ID and returns the number deleted",
   complexity: "O(1) for each ID",
   since: "5.0.0",
-  arity: -3,
-  flags: ["write", "fast"],
+  flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "delete")],
   arguments: [KEY, multiple(arg("id", "string"))],
   cost: namedEntriesCost(2, false),
@@ -78,14 +155,8 @@ export const xdel: WriteCommand = write("xdel", "stream", {
     const { argv, keyspace, reply } = context;
     const ref = openStream(context, 1);
     if (ref === OTHER_TYPE) return;
-    if (ref === 0) {
-      reply.integer(0);
-      return;
-    }
-    // Validate all IDs first, so that an invalid one changes nothing.
-    for (let index = 2; index < argv.count; index += 1) {
-      if (!parseId(context, index, id)) return;
-    }
+    if (ref === 0) return reply.integer(0);
+    if (!areIds(context, 2, argv.count, id)) return;
     let deleted = 0;
     for (let index = 2; index < argv.count; index += 1) {
       parseId(context, index, id);
@@ -100,16 +171,10 @@ export const xdel: WriteCommand = write("xdel", "stream", {
 });
 
 /** XDELEX key [KEEPREF | DELREF | ACKED] IDS numids id [id ...] */
-export const xdelex: WriteCommand = write("xdelex", "stream", {
+export const xdelex: WriteCommand = write("xdelex", DELETION, {
   summary: "Deletes stream entries, with a choice of how to treat references from consumer groups",
-  complexity: "O(1) for each ID, or O(G) for G consumer groups with `DELREF` or `ACKED`",
-  since: "8.2.0",
-  arity: -5,
-  needsLevel: LEVEL_0_2,
-  flags: ["write", "fast"],
   keySpecs: [keyAt(1, "RW", "delete")],
   arguments: [KEY, POLICY_ARGUMENT, IDS_ARGUMENT],
-  cost: deletionCost,
   run: (context) => deleteEntries(context, false),
 });
 
@@ -118,20 +183,8 @@ export const xtrim: WriteCommand = write("xtrim", "stream", {
   summary: "Removes the oldest entries of a stream",
   complexity: "O(N) where N is the number of entries removed, with a small constant",
   since: "5.0.0",
-  arity: -4,
-  flags: ["write"],
   keySpecs: [keyAt(1, "RW", "delete")],
-  arguments: [
-    KEY,
-    block(
-      "trim",
-      oneOf("strategy", word("MAXLEN"), { ...word("MINID"), since: "6.2.0" }),
-      optional(oneOf("operator", word("=", "equal"), word("~", "approximately"))),
-      arg("threshold", "string"),
-      { ...optional(arg("count", "integer", "LIMIT")), since: "6.2.0" },
-      POLICY_ARGUMENT,
-    ),
-  ],
+  arguments: [KEY, block("trim", ...TRIM_ARGUMENTS, POLICY_ARGUMENT)],
   history: [
     ["6.2.0", "Added the `MINID` and `LIMIT` options."],
     ["8.2.0", "Added the `KEEPREF`, `DELREF` and `ACKED` options."],

@@ -2,11 +2,42 @@
  * The changes to the open consumer group that depend on the time or on blocked clients. Each is also sent to Redis replicas in an explicit
  * form. `key` and `group` are argument indexes, and the consumer follows the group.
  */
-import type { Counter, StreamId } from "@ferrite/storage";
+import { addCounters, type Counter, type StreamId } from "@ferrite/storage";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import type { WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { idText } from "./stream-id-text.ts";
+import { LEVEL_0_4 } from "../../feature-level.ts";
+import { INT64_MAX } from "../arguments/integer.ts";
+
+interface Claim {
+  /** The index of the consumer argument. */
+  readonly consumer: number;
+  readonly deliveredAtMs: number;
+  /** The new delivery count. Null increments the old one, unless `keepsCount` is set. */
+  readonly deliveries: Counter | null;
+  readonly keepsCount: boolean;
+}
+
+// Assigns a new or existing pending entry to a consumer. Argument 1 of the command is the stream.
+
+/** `before` is the entry's previous delivery count. */
+export function claimEntry(
+  context: WriteContext,
+  claim: Claim,
+  id: StreamId,
+  before: Counter,
+): void {
+  touchConsumer(context, 1, claim.consumer);
+  const deliveries =
+    claim.deliveries ?? (claim.keepsCount ? before : oneMoreDelivery(context, before));
+  deliver(context, { key: 1, group: claim.consumer - 1 }, id, claim.deliveredAtMs, deliveries);
+}
+
+/** The highest count marks an entry that XNACK has declared fatal, so it does not wrap around. */
+export function oneMoreDelivery({ featureLevel }: WriteContext, count: Counter): Counter {
+  return count === INT64_MAX && featureLevel >= LEVEL_0_4 ? count : addCounters(count, 1);
+}
 
 /** Finds or creates the consumer of argument `index`, and updates its times. As in Redis, this does not count as a change of the key. */
 export function touchConsumer(

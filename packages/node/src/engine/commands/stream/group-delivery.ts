@@ -4,11 +4,10 @@
  */
 import { StreamId, type EntryPlace, type Counter } from "@ferrite/storage";
 import type { WriteContext } from "../command.ts";
-import { oneMoreDelivery } from "./claim.ts";
+import { oneMoreDelivery, deliver, noteProgress, touchConsumer } from "./group-changes.ts";
 import { IdList } from "./id-list.ts";
 import { closeGroup } from "./open-stream.ts";
 import type { ReadOptions } from "./read-options.ts";
-import { deliver, noteProgress, touchConsumer } from "./group-changes.ts";
 import { countRead } from "./stream-lag.ts";
 import { replyDelivered, replyEntry, replyForwards } from "./reply-entry.ts";
 

@@ -125,3 +125,9 @@ function readHalf(buffer: Buffer, start: number, end: number, id: StreamId, at: 
   id.buffer.writeBigUInt64BE(BigInt.asUintN(64, value), at);
   return true;
 }
+
+/** Validates the IDs in the arguments `[first, end)`, so that an invalid one changes nothing. Leaves the last one in `id`. */
+export function areIds(context: KeyContext, first: number, end: number, id: StreamId): boolean {
+  for (let index = first; index < end; index++) if (!parseId(context, index, id)) return false;
+  return true;
+}

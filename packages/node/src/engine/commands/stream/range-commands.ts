@@ -1,7 +1,6 @@
 /** XLEN, XRANGE and XREVRANGE. */
 import { arg, KEY, keyAt, optional, read } from "../builders.ts";
 import type { ReadCommand, KeyContext } from "../command.ts";
-import { basicCost } from "../costs.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { streamRangeCost } from "./costs.ts";
 import { openStreamToRead } from "./open-stream.ts";
@@ -14,13 +13,10 @@ import { replyBackwards, replyForwards } from "./reply-entry.ts";
 /** XLEN key */
 export const xlen: ReadCommand = read("xlen", "stream", {
   summary: "Returns the number of entries of a stream",
-  complexity: "O(1)",
   since: "5.0.0",
-  arity: 2,
-  flags: ["readonly", "fast"],
+  flags: ["fast"],
   keySpecs: [keyAt(1, "RO")],
   arguments: [KEY],
-  cost: basicCost,
   run(context) {
     const ref = openStreamToRead(context, 1);
     if (ref === OTHER_TYPE) return;
@@ -33,9 +29,6 @@ export const xrange: ReadCommand = read("xrange", "stream", {
   summary: "Returns the entries between two IDs",
   complexity: "O(N) where N is the number of entries returned",
   since: "5.0.0",
-  arity: -4,
-  flags: ["readonly"],
-  keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
     KEY,
     arg("start", "string"),
@@ -44,9 +37,7 @@ export const xrange: ReadCommand = read("xrange", "stream", {
   ],
   history: [["6.2.0", "Added exclusive ranges with `(`."]],
   cost: streamRangeCost(2, 3),
-  run(context) {
-    runRange(context, false);
-  },
+  run: (context) => runRange(context, false),
 });
 
 /** XREVRANGE key end start [COUNT count] */
@@ -54,9 +45,6 @@ export const xrevrange: ReadCommand = read("xrevrange", "stream", {
   summary: "Returns the entries between two IDs, the latest first",
   complexity: "O(N) where N is the number of entries returned",
   since: "5.0.0",
-  arity: -4,
-  flags: ["readonly"],
-  keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
     KEY,
     arg("end", "string"),
@@ -65,9 +53,7 @@ export const xrevrange: ReadCommand = read("xrevrange", "stream", {
   ],
   history: [["6.2.0", "Added exclusive ranges with `(`."]],
   cost: streamRangeCost(3, 2),
-  run(context) {
-    runRange(context, true);
-  },
+  run: (context) => runRange(context, true),
 });
 
 const from = new StreamId();
@@ -78,10 +64,7 @@ function runRange(context: KeyContext, isBackwards: boolean): void {
   if (!parseRangeStart(context, isBackwards ? 3 : 2, from)) return;
   if (!parseRangeEnd(context, isBackwards ? 2 : 3, to)) return;
   const most = readCount(context);
-  if (typeof most === "string") {
-    reply.error(most);
-    return;
-  }
+  if (typeof most === "string") return reply.error(most);
   const ref = openStreamToRead(context, 1);
   if (ref === OTHER_TYPE) return;
   if (ref === 0) reply.array(0);

@@ -1,7 +1,7 @@
 /** Parses the options of XREAD and XREADGROUP. */
 import type { Argv } from "../../resp/argv.ts";
 import type { KeyContext } from "../command.ts";
-import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
+import { NOT_AN_INTEGER, refused, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { millisecondsArgument } from "../timeout.ts";
 import { FEATURE_LEVEL_MAX } from "../../feature-level.ts";
@@ -26,8 +26,7 @@ export interface ReadOptions {
 export function readOptions(context: KeyContext, isGroup: boolean): ReadOptions | null {
   const options = parseReadOptions(context.argv, isGroup, context.featureLevel);
   if (typeof options !== "string") return options;
-  context.reply.error(options);
-  return null;
+  return refused(context.reply, options);
 }
 
 function unbalancedText(isGroup: boolean): string {
@@ -56,7 +55,7 @@ export function parseReadOptions(
   isGroup: boolean,
   featureLevel: number = FEATURE_LEVEL_MAX,
 ): ReadOptions | string {
-  const options: Options = {
+  const options: { -readonly [Name in keyof ReadOptions]: ReadOptions[Name] } = {
     keysFrom: 0,
     streams: 0,
     most: Infinity,
@@ -65,17 +64,7 @@ export function parseReadOptions(
     blockMs: null,
     claimIdleMs: null,
   };
-  return readAll(argv, isGroup, featureLevel, options) ?? options;
-}
 
-type Options = { -readonly [Name in keyof ReadOptions]: ReadOptions[Name] };
-
-function readAll(
-  argv: Argv,
-  isGroup: boolean,
-  featureLevel: number,
-  options: Options,
-): string | null {
   for (let index = 1; index < argv.count && options.keysFrom === 0; index += 1) {
     const left = argv.count - index - 1;
     if (left > 0 && argv.isWord(index, "BLOCK")) {
@@ -111,7 +100,7 @@ function readAll(
     }
   }
   if (options.keysFrom === 0) return SYNTAX_ERROR;
-  return isGroup && options.group === 0 ? "ERR Missing GROUP option for XREADGROUP" : null;
+  return isGroup && options.group === 0 ? "ERR Missing GROUP option for XREADGROUP" : options;
 }
 
 function onlyInGroups(option: string): string {

@@ -1,7 +1,7 @@
 /** KEEPREF, DELREF and ACKED: how the removal of an entry of the open stream treats the consumer groups that refer to it. */
 import { StreamId, type Streams, type StreamTrim } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
-import { oneOf, optional, word } from "../builders.ts";
+import { arg, block, multiple, oneOf, optional, word } from "../builders.ts";
 import type { CommandArgument } from "../command.ts";
 import { IdList } from "./id-list.ts";
 
@@ -73,3 +73,8 @@ export function trimStream(
     removeReferences(streams, removed.at(index));
   return removed.count;
 }
+
+export const IDS_ARGUMENT: CommandArgument = {
+  ...block("ids", arg("numids", "integer"), multiple(arg("id", "string"))),
+  token: "IDS",
+};

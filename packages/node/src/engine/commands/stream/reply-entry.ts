@@ -3,6 +3,24 @@ import type { EntryPlace, KeyspaceApi, RowReader, StreamId } from "@ferrite/stor
 import type { Reply } from "../../resp/reply.ts";
 import { replyId } from "./stream-id-text.ts";
 import { SilentReply } from "../../resp/silent-reply.ts";
+import type { KeyContext } from "../command.ts";
+
+/** Writes the outer reply of XREAD and XREADGROUP: each stream's key with its entries. */
+export function replyKeys<Found extends { readonly keyIndex: number }>(
+  { argv, reply }: KeyContext,
+  found: readonly Found[],
+  replyFound: (found: Found) => void,
+): void {
+  if (found.length === 0) return reply.nullArray();
+  const isMap = reply.protocol === 3;
+  if (isMap) reply.map(found.length);
+  else reply.array(found.length);
+  for (const each of found) {
+    if (!isMap) reply.array(2);
+    reply.bulkRange(argv.buffer, argv.starts[each.keyIndex], argv.ends[each.keyIndex]);
+    replyFound(each);
+  }
+}
 
 /** The caller adds `extraItems` after the fields. */
 export function replyEntry(reply: Reply, entry: RowReader, extraItems = 0): void {
@@ -53,10 +71,7 @@ export function replyBackwards(
 
 /** Replies with an entry of the open stream. A deleted entry has null in place of its fields. */
 export function replyDelivered(reply: Reply, { streams }: KeyspaceApi, id: StreamId): void {
-  if (streams.has(id)) {
-    replyEntry(reply, streams.range.entry);
-    return;
-  }
+  if (streams.has(id)) return replyEntry(reply, streams.range.entry);
   reply.array(2);
   replyId(reply, id);
   reply.nullArray();

@@ -1,5 +1,16 @@
 import { STREAM_ENTRY_BYTES_MAX } from "@ferrite/storage";
-import { arg, block, KEY, multiple, oneOf, optional, word, write } from "../builders.ts";
+import {
+  after,
+  arg,
+  block,
+  KEY,
+  keyAt,
+  multiple,
+  oneOf,
+  optional,
+  word,
+  write,
+} from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
@@ -7,7 +18,7 @@ import { OTHER_TYPE } from "../lookup.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { openStream } from "./open-stream.ts";
 import { replyId } from "./stream-id-text.ts";
-import { TrimOptions } from "./trim-options.ts";
+import { TrimOptions, TRIM_ARGUMENTS } from "./trim-options.ts";
 import { trimCost } from "./costs.ts";
 import { POLICY_ARGUMENT, trimStream } from "./references.ts";
 import type { Argv } from "../../resp/argv.ts";
@@ -19,15 +30,9 @@ export const xadd: WriteCommand = write("xadd", "stream", {
   differs: "an entry is limited to 400 MiB, and a producer ID or idempotent ID to 1,024 bytes",
   complexity: "O(1) to append, O(N) to trim N entries",
   since: "5.0.0",
-  arity: -5,
-  flags: ["write", "denyoom", "fast"],
+  flags: ["denyoom", "fast"],
   keySpecs: [
-    {
-      flags: ["RW", "update"],
-      notes: "Trimming removes entries, so it counts as an update",
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-    },
+    { notes: "Trimming removes entries, so it counts as an update", ...keyAt(1, "RW", "update") },
   ],
   arguments: [
     KEY,
@@ -35,22 +40,15 @@ export const xadd: WriteCommand = write("xadd", "stream", {
     POLICY_ARGUMENT,
     {
       ...optional(
-        oneOf("idmp", arg("pid", "string", "IDMPAUTO"), {
-          ...block("idmp", arg("pid", "string"), arg("iid", "string")),
-          token: "IDMP",
-        }),
+        oneOf(
+          "idmp",
+          arg("pid", "string", "IDMPAUTO"),
+          after("IDMP", block("idmp", arg("pid", "string"), arg("iid", "string"))),
+        ),
       ),
       since: "8.6.0",
     },
-    optional(
-      block(
-        "trim",
-        oneOf("strategy", word("MAXLEN"), { ...word("MINID"), since: "6.2.0" }),
-        optional(oneOf("operator", word("=", "equal"), word("~", "approximately"))),
-        arg("threshold", "string"),
-        { ...optional(arg("count", "integer", "LIMIT")), since: "6.2.0" },
-      ),
-    ),
+    optional(block("trim", ...TRIM_ARGUMENTS)),
     oneOf("id-selector", word("*", "auto-id"), arg("id", "string")),
     multiple(block("data", arg("field", "string"), arg("value", "string"))),
   ],
@@ -73,16 +71,10 @@ function runXadd(context: WriteContext): void {
   const { argv, keyspace, nowMs, reply } = context;
   const options = new TrimOptions(context, true);
   const problem = options.read() ?? checkEntry(context, options);
-  if (problem !== null) {
-    reply.error(problem);
-    return;
-  }
+  if (problem !== null) return reply.error(problem);
   const ref = openStream(context, 1);
   if (ref === OTHER_TYPE) return;
-  if (ref === 0 && !options.makesStream) {
-    reply.nullBulk();
-    return;
-  }
+  if (ref === 0 && !options.makesStream) return reply.nullBulk();
   const { streams } = keyspace;
   if (ref === 0) streams.make(new ArgumentRange().set(argv, 1), nowMs);
   const message = options.producer === 0 ? null : idempotentIdOf(argv, options);
@@ -95,15 +87,9 @@ function runXadd(context: WriteContext): void {
     replyId(reply, options.id);
     return;
   }
-  if (streams.head.lastId.isLast) {
-    reply.error(EXHAUSTED);
-    return;
-  }
+  if (streams.head.lastId.isLast) return reply.error(EXHAUSTED);
   const refusal = chooseId(context, options);
-  if (refusal !== null) {
-    reply.error(refusal);
-    return;
-  }
+  if (refusal !== null) return reply.error(refusal);
   streams.rows.append(options.id, argv, options.index + 1, argv.count);
   if (message !== null)
     streams.idempotentIds.remember(message.producer, message.id, nowMs, options.id);

@@ -1,7 +1,7 @@
 import { LEVEL_0_2 } from "../../feature-level.ts";
 import { arg, KEY, keyAt, optional, write } from "../builders.ts";
 import type { WriteCommand } from "../command.ts";
-import { integerAt } from "../costs.ts";
+import { integerAt } from "../arguments/integer.ts";
 import { NO_SUCH_KEY, NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { idempotencyResetCost } from "./costs.ts";
@@ -12,9 +12,8 @@ export const xcfgset: WriteCommand = write("xcfgset", "stream", {
   summary: "Sets how many idempotent IDs a stream remembers, and for how long",
   complexity: "O(N) for the N idempotent IDs that a change discards",
   since: "8.6.0",
-  arity: -2,
   needsLevel: LEVEL_0_2,
-  flags: ["write", "fast"],
+  flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "update")],
   arguments: [
     KEY,

@@ -1,31 +1,85 @@
 /** XGROUP and its subcommands. */
-import { StreamId } from "@ferrite/storage";
+import { StreamId, UNKNOWN_READ, type EntryRef, type Counter } from "@ferrite/storage";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import { arg, container, KEY, keyAt, oneOf, optional, read, word, write } from "../builders.ts";
-import type { ContainerCommand, ReadCommand, WriteCommand } from "../command.ts";
-import { basicCost, costPerArgument, SEEK_NS } from "../costs.ts";
+import type {
+  ContainerCommand,
+  ReadCommand,
+  WriteCommand,
+  KeyContext,
+  WriteContext,
+} from "../command.ts";
+import { costPerArgument, SEEK_NS } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { replyHelp } from "../registry/help.ts";
 import { subcommandSyntaxText } from "../registry/refusal.ts";
 import { consumerRemovalCost } from "./costs.ts";
-import {
-  entriesReadOf,
-  openExistingGroup,
-  openStreamOfGroup,
-  readGroupOptions,
-} from "./group-arguments.ts";
-import { closeGroup, openGroup } from "./open-stream.ts";
+import { closeGroup, openGroup, noGroupOfKey, openStream } from "./open-stream.ts";
 import { parseId, readEdge } from "./parse-stream-id.ts";
 import { touchConsumer } from "./group-changes.ts";
+import { NOT_AN_INTEGER, refused } from "../error-texts.ts";
+import { parseInteger } from "../arguments/integer.ts";
+
+const NO_KEY =
+  "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use the MKSTREAM option to create an empty stream automatically.";
+const FIRST_OPTION = 5;
+
+interface GroupOptions {
+  makesStream: boolean;
+  entriesRead: Counter;
+}
+
+/** Returns null after an error reply. */
+function readGroupOptions(context: KeyContext, takesMakeStream: boolean): GroupOptions | null {
+  const { argv, reply } = context;
+  const options: GroupOptions = { makesStream: false, entriesRead: UNKNOWN_READ };
+  for (let index = FIRST_OPTION; index < argv.count; index += 1) {
+    if (takesMakeStream && argv.isWord(index, "MKSTREAM")) {
+      options.makesStream = true;
+    } else if (argv.isWord(index, "ENTRIESREAD") && index + 1 < argv.count) {
+      index += 1;
+      const count = parseInteger(argv.buffer, argv.starts[index], argv.ends[index]);
+      if (count === null) return refused(reply, NOT_AN_INTEGER);
+      if (count < UNKNOWN_READ)
+        return refused(reply, "ERR value for ENTRIESREAD must be positive or -1");
+      options.entriesRead = count;
+    } else return refused(reply, subcommandSyntaxText(argv, "XGROUP"));
+  }
+  return options;
+}
+
+/** Opens the stream, which must exist unless `makesStream` is set. Returns OTHER_TYPE after an error reply. */
+function openStreamOfGroup(context: KeyContext, makesStream: boolean): EntryRef {
+  const ref = openStream(context, 2);
+  if (ref !== 0 || makesStream) return ref;
+  context.reply.error(NO_KEY);
+  return OTHER_TYPE;
+}
+
+/** Opens the stream and the group, which must exist. Returns false after an error reply. */
+function openExistingGroup(context: KeyContext): boolean {
+  const ref = openStreamOfGroup(context, false);
+  if (ref === OTHER_TYPE) return false;
+  if (openGroup(context, ref, 3)) return true;
+  context.reply.error(noGroupOfKey(context, 2, 3));
+  return false;
+}
+
+/** A group cannot have read more entries than the open stream ever had. */
+function entriesReadOf(
+  { keyspace, olderRedis }: WriteContext,
+  { entriesRead }: GroupOptions,
+): Counter {
+  const { added } = keyspace.streams.head;
+  return !olderRedis?.acceptsAnyEntriesRead && entriesRead > added ? added : entriesRead;
+}
 
 /** XGROUP CREATE key groupname <id | $> [MKSTREAM] [ENTRIESREAD entries_read] */
 const xgroupCreate: WriteCommand = write("xgroup|create", "stream", {
   summary: "Creates a consumer group",
-  complexity: "O(1)",
   since: "5.0.0",
-  arity: -5,
-  flags: ["write", "denyoom"],
+  flags: ["denyoom"],
   keySpecs: [keyAt(2, "RW", "insert")],
   arguments: [
     KEY,
@@ -42,10 +96,8 @@ const xgroupCreate: WriteCommand = write("xgroup|create", "stream", {
     if (options === null) return;
     const ref = openStreamOfGroup(context, options.makesStream);
     if (ref === OTHER_TYPE) return;
-    if (argv.count > ARGUMENTS_MAX) {
-      reply.error(subcommandSyntaxText(context.argv, "XGROUP"));
-      return;
-    }
+    if (argv.count > ARGUMENTS_MAX)
+      return reply.error(subcommandSyntaxText(context.argv, "XGROUP"));
     const { streams } = keyspace;
     if (!argv.isWord(4, "$")) {
       if (!parseId(context, 4, id)) return;
@@ -53,10 +105,8 @@ const xgroupCreate: WriteCommand = write("xgroup|create", "stream", {
     else id.copyOf(streams.head.lastId);
 
     if (ref === 0) streams.make(new ArgumentRange().set(argv, 2), nowMs);
-    if (openGroup(context, streams.head.ref, 3)) {
-      reply.error("BUSYGROUP Consumer Group name already exists");
-      return;
-    }
+    if (openGroup(context, streams.head.ref, 3))
+      return reply.error("BUSYGROUP Consumer Group name already exists");
     const { record } = streams.group;
     record.clear();
     record.lastId.copyOf(id);
@@ -75,10 +125,7 @@ const id = new StreamId();
 /** XGROUP SETID key groupname <id | $> [ENTRIESREAD entries_read] */
 const xgroupSetid: WriteCommand = write("xgroup|setid", "stream", {
   summary: "Sets the last-delivered ID of a consumer group",
-  complexity: "O(1)",
   since: "5.0.0",
-  arity: -5,
-  flags: ["write"],
   keySpecs: [keyAt(2, "RW", "update")],
   arguments: [
     KEY,
@@ -92,10 +139,8 @@ const xgroupSetid: WriteCommand = write("xgroup|setid", "stream", {
     const { argv, keyspace, reply } = context;
     const options = readGroupOptions(context, false);
     if (options === null || !openExistingGroup(context)) return;
-    if (argv.count !== 5 && argv.count !== 7) {
-      reply.error(subcommandSyntaxText(context.argv, "XGROUP"));
-      return;
-    }
+    if (argv.count !== 5 && argv.count !== 7)
+      return reply.error(subcommandSyntaxText(context.argv, "XGROUP"));
     const { head, group } = keyspace.streams;
     if (argv.isWord(4, "$")) id.copyOf(head.lastId);
     else if (!readEdge(argv.buffer, argv.starts[4], argv.ends[4], id) && !parseId(context, 4, id)) {
@@ -114,8 +159,6 @@ const xgroupDestroy: WriteCommand = write("xgroup|destroy", "stream", {
   summary: "Removes a consumer group",
   complexity: "O(N) where N is the number of pending entries of the group",
   since: "5.0.0",
-  arity: 4,
-  flags: ["write"],
   keySpecs: [keyAt(2, "RW", "delete")],
   arguments: [KEY, arg("group", "string")],
   cost: costPerArgument(SEEK_NS),
@@ -136,10 +179,8 @@ const xgroupDestroy: WriteCommand = write("xgroup|destroy", "stream", {
 /** XGROUP CREATECONSUMER key groupname consumername */
 const xgroupCreateconsumer: WriteCommand = write("xgroup|createconsumer", "stream", {
   summary: "Creates a consumer in a group",
-  complexity: "O(1)",
   since: "6.2.0",
-  arity: 5,
-  flags: ["write", "denyoom"],
+  flags: ["denyoom"],
   keySpecs: [keyAt(2, "RW", "insert")],
   arguments: [KEY, arg("group", "string"), arg("consumer", "string")],
   cost: costPerArgument(SEEK_NS),
@@ -160,10 +201,7 @@ const xgroupCreateconsumer: WriteCommand = write("xgroup|createconsumer", "strea
 /** XGROUP DELCONSUMER key groupname consumername */
 const xgroupDelconsumer: WriteCommand = write("xgroup|delconsumer", "stream", {
   summary: "Removes a consumer with its pending entries",
-  complexity: "O(1)",
   since: "5.0.0",
-  arity: 5,
-  flags: ["write"],
   keySpecs: [keyAt(2, "RW", "delete")],
   arguments: [KEY, arg("group", "string"), arg("consumer", "string")],
   cost: consumerRemovalCost,
@@ -186,11 +224,8 @@ const xgroupDelconsumer: WriteCommand = write("xgroup|delconsumer", "stream", {
 /** XGROUP HELP */
 const xgroupHelp: ReadCommand = read("xgroup|help", "stream", {
   summary: "Returns help text for the subcommands",
-  complexity: "O(1)",
   since: "5.0.0",
-  arity: 2,
   flags: ["loading", "stale"],
-  cost: basicCost,
   run(context) {
     replyHelp(context, "XGROUP", [
       "CREATE <key> <groupname> <id|$> [option]",
@@ -214,9 +249,7 @@ const xgroupHelp: ReadCommand = read("xgroup|help", "stream", {
 /** XGROUP CREATE | CREATECONSUMER | DELCONSUMER | DESTROY | HELP | SETID */
 export const xgroup: ContainerCommand = container("xgroup", "stream", {
   summary: "A container for commands that manage consumer groups",
-  complexity: "Depends on the subcommand",
   since: "5.0.0",
-  arity: -2,
   subcommands: [
     xgroupCreate,
     xgroupCreateconsumer,

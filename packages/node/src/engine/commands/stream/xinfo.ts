@@ -1,28 +1,128 @@
 /** XINFO and its subcommands. */
-import { StreamId, UNKNOWN_READ } from "@ferrite/storage";
+import {
+  StreamId,
+  UNKNOWN_READ,
+  type Counter,
+  type GroupRecord,
+  type StreamHead,
+} from "@ferrite/storage";
 import { parseInteger } from "../arguments/integer.ts";
 import { arg, block, container, KEY, keyAt, optional, read, word } from "../builders.ts";
 import type { ContainerCommand, KeyContext, ReadCommand } from "../command.ts";
-import { basicCost } from "../costs.ts";
 import { addEffort } from "../effort.ts";
-import { NOT_AN_INTEGER } from "../error-texts.ts";
+import { NOT_AN_INTEGER, NO_SUCH_KEY } from "../error-texts.ts";
 import { replyHelp } from "../registry/help.ts";
 import { subcommandSyntaxText } from "../registry/refusal.ts";
 import { consumersInfoCost, groupsInfoCost, streamInfoCost } from "./costs.ts";
-import { openStreamOfInfo, replyIfKnown } from "./info-stream.ts";
-import { noGroupOfKey, openGroup } from "./open-stream.ts";
+import { noGroupOfKey, openGroup, openStreamToRead } from "./open-stream.ts";
 import { replyEntry, replyForwards } from "./reply-entry.ts";
-import { replyGroupInFull } from "./reply-group.ts";
 import { replyId } from "./stream-id-text.ts";
 import { lagOf } from "./stream-lag.ts";
+import type { Reply } from "../../resp/reply.ts";
+import { OTHER_TYPE } from "../lookup.ts";
+
+/** Opens the stream, which must exist. Returns false after an error reply. */
+function openStreamOfInfo(context: KeyContext): boolean {
+  const ref = openStreamToRead(context, 2);
+  if (ref === 0) context.reply.error(NO_SUCH_KEY);
+  return ref !== 0 && ref !== OTHER_TYPE;
+}
+
+function replyIfKnown(reply: Reply, value: Counter | null): void {
+  if (value === null) reply.nullBulk();
+  else reply.integer(value);
+}
+
+const FIRST_ID = new StreamId();
+
+/** Replies with the group at `rank`. Each pending list is limited to `most` entries. */
+function replyGroupInFull(context: KeyContext, rank: number, most: number): void {
+  const { keyspace, reply } = context;
+  const { head, group } = keyspace.streams;
+  const name = group.openAt(rank);
+  const { record } = group;
+  const showsReleased = !context.olderRedis?.hidesReleasedCount;
+  reply.map(showsReleased ? 8 : 7);
+  reply.bulkText("name");
+  reply.bulkRange(name.buffer, name.start, name.end);
+  replyProgress(reply, head, record);
+  reply.bulkText("pel-count");
+  reply.integer(record.pending.count);
+  if (showsReleased) {
+    reply.bulkText("nacked-count");
+    reply.integer(group.releasedCount);
+  }
+  reply.bulkText("pending");
+  replyPending(context, Math.min(record.pending.count, most));
+  reply.bulkText("consumers");
+  reply.array(record.consumers.count);
+  for (let place = 0; place < record.consumers.count; place += 1) {
+    replyConsumer(context, place, most);
+  }
+}
+
+function replyPending({ keyspace, reply }: KeyContext, count: number): void {
+  const { group } = keyspace.streams;
+  reply.array(count);
+  group.seekPending(FIRST_ID);
+  for (let left = count; left > 0; left -= 1) {
+    const owner = group.nameOf(group.pending.consumer);
+    reply.array(4);
+    replyId(reply, group.pendingId);
+    reply.bulkRange(owner.buffer, owner.start, owner.end);
+    reply.integer(group.pending.reportedAtMs);
+    reply.integer(group.pending.deliveries);
+    group.nextPending();
+  }
+}
+
+function replyConsumer(
+  { keyspace, reply, olderRedis }: KeyContext,
+  rank: number,
+  most: number,
+): void {
+  const { group } = keyspace.streams;
+  const name = group.consumerAt(rank);
+  const { number, seenAtMs, activeAtMs } = group.consumer;
+  const owned = group.ownedCount(number);
+  const hasActiveTime = !olderRedis?.lacksActiveTime;
+  reply.map(hasActiveTime ? 5 : 4);
+  reply.bulkText("name");
+  reply.bulkRange(name.buffer, name.start, name.end);
+  reply.bulkText("seen-time");
+  reply.integer(seenAtMs);
+  if (hasActiveTime) {
+    reply.bulkText("active-time");
+    reply.integer(activeAtMs);
+  }
+  reply.bulkText("pel-count");
+  reply.integer(owned);
+  reply.bulkText("pending");
+  const count = Math.min(owned, most);
+  reply.array(count);
+  group.seekOwned(number, FIRST_ID);
+  for (let left = count; left > 0; left -= 1) {
+    reply.array(3);
+    replyId(reply, group.pendingId);
+    reply.integer(group.pending.deliveredAtMs);
+    reply.integer(group.pending.deliveries);
+    group.nextOwned(number);
+  }
+}
+
+function replyProgress(reply: Reply, head: StreamHead, record: GroupRecord): void {
+  reply.bulkText("last-delivered-id");
+  replyId(reply, record.lastId);
+  reply.bulkText("entries-read");
+  replyIfKnown(reply, record.entriesRead === UNKNOWN_READ ? null : record.entriesRead);
+  reply.bulkText("lag");
+  replyIfKnown(reply, lagOf(head, record));
+}
 
 /** XINFO STREAM key [FULL [COUNT count]] */
 const xinfoStream: ReadCommand = read("xinfo|stream", "stream", {
   summary: "Returns information about a stream",
-  complexity: "O(1)",
   since: "5.0.0",
-  arity: -3,
-  flags: ["readonly"],
   keySpecs: [keyAt(2, "RO", "access")],
   arguments: [
     KEY,
@@ -49,18 +149,13 @@ const xinfoStream: ReadCommand = read("xinfo|stream", "stream", {
       return;
     }
     const most = readCount(context);
-    if (typeof most === "string") {
-      reply.error(most);
-      return;
-    }
+    if (typeof most === "string") return reply.error(most);
     replyHead(context, 9);
     replyAll(context, most);
   },
 });
 
 const COUNT_DEFAULT = 10;
-
-const first = new StreamId();
 
 /** The effort of counting one node of the radix tree that Redis would have. */
 const NODE_STEPS = 12;
@@ -130,28 +225,24 @@ function replyEdges({ keyspace, reply }: KeyContext): void {
   reply.bulkText("groups");
   reply.integer(head.groups.count);
   reply.bulkText("first-entry");
-  if (head.length === 0) {
-    reply.nullBulk();
-  } else {
-    range.openForwards(first);
+  if (head.length === 0) reply.nullBulk();
+  else {
+    range.openForwards(FIRST_ID);
     range.next();
     replyEntry(reply, range.entry);
   }
   reply.bulkText("last-entry");
-  if (head.length === 0) {
-    reply.nullBulk();
-  } else {
-    range.openBackwards(head.lastId);
-    range.previous();
-    replyEntry(reply, range.entry);
-  }
+  if (head.length === 0) return reply.nullBulk();
+  range.openBackwards(head.lastId);
+  range.previous();
+  replyEntry(reply, range.entry);
 }
 
 function replyAll(context: KeyContext, most: number): void {
   const { keyspace, reply } = context;
   const { head } = keyspace.streams;
   reply.bulkText("entries");
-  replyForwards(reply, keyspace, first, Math.min(head.length, most));
+  replyForwards(reply, keyspace, FIRST_ID, Math.min(head.length, most));
   reply.bulkText("groups");
   reply.array(head.groups.count);
   for (let rank = 0; rank < head.groups.count; rank += 1) replyGroupInFull(context, rank, most);
@@ -160,10 +251,7 @@ function replyAll(context: KeyContext, most: number): void {
 /** XINFO GROUPS key */
 const xinfoGroups: ReadCommand = read("xinfo|groups", "stream", {
   summary: "Returns information about the consumer groups of a stream",
-  complexity: "O(1)",
   since: "5.0.0",
-  arity: 3,
-  flags: ["readonly"],
   keySpecs: [keyAt(2, "RO", "access")],
   arguments: [KEY],
   history: [["7.0.0", "Added the `entries-read` and `lag` fields."]],
@@ -183,12 +271,7 @@ const xinfoGroups: ReadCommand = read("xinfo|groups", "stream", {
       reply.integer(record.consumers.count);
       reply.bulkText("pending");
       reply.integer(record.pending.count);
-      reply.bulkText("last-delivered-id");
-      replyId(reply, record.lastId);
-      reply.bulkText("entries-read");
-      replyIfKnown(reply, record.entriesRead === UNKNOWN_READ ? null : record.entriesRead);
-      reply.bulkText("lag");
-      replyIfKnown(reply, lagOf(head, record));
+      replyProgress(reply, head, record);
     }
   },
 });
@@ -196,11 +279,8 @@ const xinfoGroups: ReadCommand = read("xinfo|groups", "stream", {
 /** XINFO CONSUMERS key groupname */
 const xinfoConsumers: ReadCommand = read("xinfo|consumers", "stream", {
   summary: "Returns information about the consumers of a group",
-  complexity: "O(1)",
   since: "5.0.0",
-  arity: 4,
   history: [["7.2.0", "Added the `inactive` field."]],
-  flags: ["readonly"],
   keySpecs: [keyAt(2, "RO", "access")],
   arguments: [KEY, arg("group", "string")],
   tips: ["nondeterministic_output"],
@@ -209,10 +289,7 @@ const xinfoConsumers: ReadCommand = read("xinfo|consumers", "stream", {
     const { keyspace, nowMs, reply } = context;
     if (!openStreamOfInfo(context)) return;
     const { group, head } = keyspace.streams;
-    if (!openGroup(context, head.ref, 3)) {
-      reply.error(noGroupOfKey(context, 2, 3));
-      return;
-    }
+    if (!openGroup(context, head.ref, 3)) return reply.error(noGroupOfKey(context, 2, 3));
     const { consumers } = group.record;
     const hasInactive = !context.olderRedis?.lacksActiveTime;
     reply.array(consumers.count);
@@ -236,11 +313,8 @@ const xinfoConsumers: ReadCommand = read("xinfo|consumers", "stream", {
 /** XINFO HELP */
 const xinfoHelp: ReadCommand = read("xinfo|help", "stream", {
   summary: "Returns help text for the subcommands",
-  complexity: "O(1)",
   since: "5.0.0",
-  arity: 2,
   flags: ["loading", "stale"],
-  cost: basicCost,
   run(context) {
     replyHelp(context, "XINFO", [
       "CONSUMERS <key> <groupname>",
@@ -256,8 +330,6 @@ const xinfoHelp: ReadCommand = read("xinfo|help", "stream", {
 /** XINFO CONSUMERS | GROUPS | HELP | STREAM */
 export const xinfo: ContainerCommand = container("xinfo", "stream", {
   summary: "A container for commands that describe streams",
-  complexity: "Depends on the subcommand",
   since: "5.0.0",
-  arity: -2,
   subcommands: [xinfoConsumers, xinfoGroups, xinfoHelp, xinfoStream],
 });

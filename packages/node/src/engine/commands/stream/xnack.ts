@@ -1,27 +1,25 @@
 import { StreamId, subtractCounters, type Counter } from "@ferrite/storage";
 import { LEVEL_0_4 } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
-import { INT64_MAX, parseInteger } from "../arguments/integer.ts";
+import { INT64_MAX, parseInteger, integerAt } from "../arguments/integer.ts";
 import { arg, KEY, keyAt, oneOf, optional, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
-import { integerAt } from "../costs.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { ENTRIES_RELEASED, KeyEvent } from "../key-event.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { quotedArgument } from "../registry/refusal.ts";
 import { releaseCost } from "./costs.ts";
-import { IDS_ARGUMENT } from "./entry-deletion.ts";
+import { IDS_ARGUMENT } from "./references.ts";
 import { closeGroup, noGroup, openGroup, openStream } from "./open-stream.ts";
-import { parseId } from "./parse-stream-id.ts";
+import { parseId, areIds } from "./parse-stream-id.ts";
 
 /** XNACK key group <SILENT | FAIL | FATAL> IDS numids id [id ...] [RETRYCOUNT count] [FORCE] */
 export const xnack: WriteCommand = write("xnack", "stream", {
   summary: "Releases pending entries, so that any consumer can claim them at once",
   complexity: "O(1) for each ID",
   since: "8.8.0",
-  arity: -7,
   needsLevel: LEVEL_0_4,
-  flags: ["write", "fast"],
+  flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "update")],
   arguments: [
     KEY,
@@ -60,7 +58,7 @@ function runXnack(context: WriteContext): void {
   const options = readOptions(argv);
   if (typeof options === "string") return reply.error(options);
   const { first, end, isForced, countAfter } = options;
-  for (let index = first; index < end; index++) if (!parseId(context, index, id)) return;
+  if (!areIds(context, first, end, id)) return;
   const { streams } = keyspace;
   let released = 0;
   for (let index = first; index < end; index++) {

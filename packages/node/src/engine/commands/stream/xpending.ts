@@ -1,16 +1,16 @@
 import { StreamId } from "@ferrite/storage";
-import { arg, block, KEY, keyAt, optional, read } from "../builders.ts";
+import { arg, block, KEY, optional, read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import { addEffort } from "../effort.ts";
-import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
-import { parseInteger } from "../arguments/integer.ts";
+import { NOT_AN_INTEGER, refused, SYNTAX_ERROR } from "../error-texts.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { IdList } from "./id-list.ts";
 import { noGroup, openGroup, openStreamToRead } from "./open-stream.ts";
 import { parseRangeEnd, parseRangeStart } from "./parse-stream-id.ts";
 import { replyId } from "./stream-id-text.ts";
 import { pendingCost } from "./costs.ts";
+import { integerAt } from "../arguments/integer.ts";
 
 /** XPENDING key group [[IDLE min-idle-time] start end count [consumer]] */
 export const xpending: ReadCommand = read("xpending", "stream", {
@@ -19,9 +19,6 @@ export const xpending: ReadCommand = read("xpending", "stream", {
     "O(N) in the entries returned and, for the summary, the consumers; O(M) for M entries " +
     "scanned with `IDLE`",
   since: "5.0.0",
-  arity: -3,
-  flags: ["readonly"],
-  keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
     KEY,
     arg("group", "string"),
@@ -42,10 +39,7 @@ export const xpending: ReadCommand = read("xpending", "stream", {
   run(context) {
     const { argv, reply } = context;
     const isSummary = argv.count === 3;
-    if (!isSummary && (argv.count < 6 || argv.count > 9)) {
-      reply.error(SYNTAX_ERROR);
-      return;
-    }
+    if (!isSummary && (argv.count < 6 || argv.count > 9)) return reply.error(SYNTAX_ERROR);
     const filter = isSummary ? null : readFilter(context);
     if (!isSummary && filter === null) return;
     const ref = openStreamToRead(context, 1);
@@ -76,22 +70,14 @@ function readFilter(context: KeyContext): Filter | null {
   const { argv, reply } = context;
   const hasIdle = argv.isWord(3, "IDLE");
   const start = hasIdle ? 5 : 3;
-  const minIdleMs = hasIdle ? parseInteger(argv.buffer, argv.starts[4], argv.ends[4]) : 0;
-  if (minIdleMs !== null && hasIdle && argv.count < 8) {
-    reply.error(SYNTAX_ERROR);
-    return null;
-  }
-  const count =
-    minIdleMs === null
-      ? null
-      : parseInteger(argv.buffer, argv.starts[start + 2], argv.ends[start + 2]);
-  if (minIdleMs === null || count === null) {
-    reply.error(NOT_AN_INTEGER);
-    return null;
-  }
+  const minIdleMs = hasIdle ? integerAt(argv, 4) : 0;
+  if (Number.isNaN(minIdleMs)) return refused(reply, NOT_AN_INTEGER);
+  if (hasIdle && argv.count < 8) return refused(reply, SYNTAX_ERROR);
+  const count = integerAt(argv, start + 2);
+  if (Number.isNaN(count)) return refused(reply, NOT_AN_INTEGER);
   if (!parseRangeStart(context, start, from) || !parseRangeEnd(context, start + 1, to)) return null;
   const consumer = start + 3 < argv.count ? start + 3 : 0;
-  return { minIdleMs: Number(minIdleMs), most: Math.max(Number(count), 0), consumer };
+  return { minIdleMs, most: Math.max(count, 0), consumer };
 }
 
 function replySummary({ keyspace, reply }: KeyContext): void {

@@ -1,21 +1,65 @@
-import { StreamId } from "@ferrite/storage";
+import { StreamId, ValueType, type KeyspaceApi } from "@ferrite/storage";
 import { arg, block, KEY, multiple, optional, read } from "../builders.ts";
 import type { AwaitedRead, KeyContext, ReadCommand } from "../command.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { STREAM_QUEUE } from "../wait-queues.ts";
 import { openStream, openStreamToRead } from "./open-stream.ts";
 import { parseId } from "./parse-stream-id.ts";
-import {
-  awaitedStream,
-  LAST_ENTRY,
-  serveBlockedRead,
-  readBeforeLastEntry,
-} from "./blocked-read.ts";
 import { readOptions, readTimeoutMsOf, type ReadOptions } from "./read-options.ts";
-import { replyForwards } from "./reply-entry.ts";
-import { replyKeys } from "./reply-streams.ts";
+import { replyForwards, replyKeys } from "./reply-entry.ts";
 import { streamReadCost } from "./costs.ts";
 import { hasRedis8Options } from "../../replay/level-rules.ts";
+import { encodeRequest } from "../../resp/multibulk.ts";
+import { collectionAt } from "../blocking-pops.ts";
+import { idText } from "./stream-id-text.ts";
+
+/** The special ID for the stream's last entry, resolved when the read is served. */
+const LAST_ENTRY = "+";
+
+const from = new StreamId();
+const last = new StreamId().toLast();
+
+// Serves a blocked XREAD. The reply contains only the stream that has grown.
+
+/** The request that reads the stream `key` after `id`. */
+function awaitedStream(key: Buffer, id: StreamId | typeof LAST_ENTRY, most: number): AwaitedRead {
+  const count = most === Infinity ? [] : ["COUNT", String(most)];
+  const text = id === LAST_ENTRY ? id : idText(id);
+  const request = encodeRequest(["XREAD", ...count, "STREAMS", key, text]);
+  return { key: key.toString("latin1"), request };
+}
+
+/**
+ * Replies to a request from `awaitedStream` once the stream has a later entry, or for `+` any entry.
+ * Returns whether it replied.
+ */
+function serveBlockedRead(context: KeyContext): boolean {
+  const { keyspace, reply } = context;
+  const options = readOptions(context, false)!;
+  const keyIndex = options.keysFrom;
+  if (collectionAt(context, keyIndex, ValueType.Stream) === 0) return false;
+  openStream(context, keyIndex);
+  if (context.argv.isWord(keyIndex + 1, LAST_ENTRY)) {
+    if (!readBeforeLastEntry(keyspace, from)) return false;
+  } else {
+    parseId(context, keyIndex + 1, from);
+    if (keyspace.streams.head.lastId.compare(from) <= 0) return false;
+  }
+  from.increment();
+  const count = keyspace.streams.range.count(from, last, options.most);
+  if (count === 0) return false;
+  replyKeys(context, [{ keyIndex }], () => replyForwards(reply, keyspace, from, count));
+  return true;
+}
+
+/** Sets `id` to the ID just before the last entry of the open stream. Returns false if the stream is empty. */
+function readBeforeLastEntry({ streams }: KeyspaceApi, id: StreamId): boolean {
+  if (streams.head.length === 0) return false;
+  streams.range.openBackwards(last);
+  streams.range.previous();
+  id.copyOf(streams.range.entry.id);
+  return id.decrement();
+}
 
 /** XREAD [COUNT count] [BLOCK milliseconds] STREAMS key [key ...] id [id ...] */
 export const xread: ReadCommand = read("xread", "stream", {
@@ -23,8 +67,7 @@ export const xread: ReadCommand = read("xread", "stream", {
     "Returns the stream entries after the given IDs, optionally blocking until there are some",
   complexity: "",
   since: "5.0.0",
-  arity: -4,
-  flags: ["readonly", "blocking", "movablekeys"],
+  flags: ["blocking", "movablekeys"],
   keySpecs: [
     {
       flags: ["RO", "access"],
@@ -73,9 +116,6 @@ export const xread: ReadCommand = read("xread", "stream", {
 
 const ONLY_IN_GROUPS =
   "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.";
-
-const from = new StreamId();
-const last = new StreamId().toLast();
 
 interface Found {
   readonly keyIndex: number;

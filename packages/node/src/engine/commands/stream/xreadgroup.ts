@@ -1,16 +1,79 @@
-import { StreamId } from "@ferrite/storage";
-import { arg, block, KEY, multiple, optional, word, write } from "../builders.ts";
+import { StreamId, ValueType } from "@ferrite/storage";
+import { after, arg, block, KEY, multiple, optional, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { groupQueue } from "../wait-queues.ts";
-import { deliverAgain, deliverAvailable, type Delivery, replyDelivery } from "./group-delivery.ts";
+import {
+  deliverAgain,
+  deliverAvailable,
+  replyDelivery,
+  deliverNew,
+  type Delivery,
+} from "./group-delivery.ts";
 import { noGroup, openGroup, openStream, openStreamToRead, closeGroup } from "./open-stream.ts";
 import { parseId } from "./parse-stream-id.ts";
 import { portionOf, readOptions, readTimeoutMsOf, type ReadOptions } from "./read-options.ts";
-import { replyKeys } from "./reply-streams.ts";
-import { newEntriesFor, serveConsumer } from "./waiting-consumer.ts";
+import { replyKeys } from "./reply-entry.ts";
 import { groupReadCost } from "./costs.ts";
-import { noteAttempt } from "./group-changes.ts";
+import { noteAttempt, touchConsumer } from "./group-changes.ts";
+import { collectionAt } from "../blocking-pops.ts";
+
+/** The most entries that are counted to decide how many consumers to wake. The others are woken after these are served. */
+const COUNTED_ENTRIES_MAX = 1000;
+
+const start = new StreamId();
+const last = new StreamId().toLast();
+
+// Serves a blocked XREADGROUP with the new or released entries of one stream.
+
+/** Implements `WaitingWrite.stock`. */
+function newEntriesFor(context: WriteContext, index: number, enough: number): number {
+  const { head, group, range } = context.keyspace.streams;
+  const options = readOptions(context, true)!;
+  if (collectionAt(context, index, ValueType.Stream) === 0) return Infinity;
+  if (!openGroup(context, openStream(context, index), options.group)) return Infinity;
+  const released = options.claimIdleMs === null ? 0 : countReleased(context, enough);
+  start.copyOf(group.record.lastId);
+  if (head.lastId.compare(start) <= 0) return released;
+  start.increment();
+  return released + range.count(start, last, Math.min(enough, COUNTED_ENTRIES_MAX));
+}
+
+/** Counts the released entries of the open group that have not been deleted, up to `enough`. */
+function countReleased({ keyspace: { streams } }: WriteContext, enough: number): number {
+  const { head, group } = streams;
+  let count = 0;
+  start.copyOf(head.firstId);
+  for (let left = COUNTED_ENTRIES_MAX; left > 0 && count < enough; left--) {
+    if (!group.seekReleased(start)) break;
+    if (streams.has(start.copyOf(group.pendingId))) count++;
+    if (!start.increment()) break;
+  }
+  return count;
+}
+
+function serveConsumer(context: WriteContext, index: number): void {
+  const { reply } = context;
+  const options = readOptions(context, true)!;
+  const isStream = collectionAt(context, index, ValueType.Stream) !== 0;
+  if (!isStream || !openGroup(context, openStream(context, index), options.group)) {
+    // The errors are those of a new request.
+    if (openStream(context, index) === OTHER_TYPE) return;
+    return reply.error(`${noGroup(context, index, options.group)} in XREADGROUP with GROUP option`);
+  }
+  const delivery =
+    options.claimIdleMs !== null && countReleased(context, 1) > 0
+      ? deliverAvailable(context, options, index, true).delivery
+      : deliverNew(context, options, index);
+  if (delivery === null) {
+    touchConsumer(context, index, options.group + 1);
+    closeGroup(context, options.group);
+  }
+  replyKeys(context, [{ keyIndex: index }], () => {
+    if (delivery === null) reply.array(0);
+    else replyDelivery(context, options, delivery);
+  });
+}
 
 /** XREADGROUP GROUP group consumer [COUNT count] [BLOCK milliseconds] [CLAIM min-idle-time] [NOACK] STREAMS key [key ...] id [id ...] */
 export const xreadgroup: WriteCommand = write("xreadgroup", "stream", {
@@ -18,8 +81,7 @@ export const xreadgroup: WriteCommand = write("xreadgroup", "stream", {
   differs: "`CLAIM` scans all pending entries of the group",
   complexity: "O(M) for M entries returned; XADD costs O(N) for N clients blocked on the stream",
   since: "5.0.0",
-  arity: -7,
-  flags: ["write", "blocking", "movablekeys"],
+  flags: ["blocking", "movablekeys"],
   keySpecs: [
     {
       flags: ["RO", "access"],
@@ -28,10 +90,7 @@ export const xreadgroup: WriteCommand = write("xreadgroup", "stream", {
     },
   ],
   arguments: [
-    {
-      ...block("group-block", arg("group", "string"), arg("consumer", "string")),
-      token: "GROUP",
-    },
+    after("GROUP", block("group-block", arg("group", "string"), arg("consumer", "string"))),
     optional(arg("count", "integer", "COUNT")),
     optional(arg("milliseconds", "integer", "BLOCK")),
     optional(arg("min-idle-time", "integer", "CLAIM")),

@@ -12,10 +12,8 @@ import { costPerArgument, SEEK_NS } from "../costs.ts";
 /** XSETID key last-id [ENTRIESADDED entries_added] [MAXDELETEDID max_deleted_entry_id] */
 export const xsetid: WriteCommand = write("xsetid", "stream", {
   summary: "Sets the last ID of a stream, for replication",
-  complexity: "O(1)",
   since: "5.0.0",
-  arity: -3,
-  flags: ["write", "denyoom", "fast"],
+  flags: ["denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "update")],
   arguments: [
     KEY,
@@ -29,17 +27,11 @@ export const xsetid: WriteCommand = write("xsetid", "stream", {
     const { keyspace, reply } = context;
     if (!parseId(context, 2, id)) return;
     const added = readOptions(context);
-    if (typeof added === "string") {
-      reply.error(added);
-      return;
-    }
+    if (typeof added === "string") return reply.error(added);
     const ref = openStream(context, 1);
     if (ref === OTHER_TYPE) return;
     const problem = ref === 0 ? NO_SUCH_KEY : checkStream(context, added);
-    if (problem !== null) {
-      reply.error(problem);
-      return;
-    }
+    if (problem !== null) return reply.error(problem);
     const { head } = keyspace.streams;
     head.lastId.copyOf(id);
     if (added !== null) head.added = added;

@@ -6,6 +6,7 @@ import { arg } from "../builders.ts";
 import type { CommandArgument, KeyContext } from "../command.ts";
 import type { Cost } from "../views/budget-view.ts";
 import { valueCost } from "./costs.ts";
+import { refused } from "../error-texts.ts";
 
 const COMPARISONS = ["IFEQ", "IFNE", "IFDEQ", "IFDNE"] as const;
 export type Comparison = (typeof COMPARISONS)[number];
@@ -53,8 +54,7 @@ export function meets(
     return valueOf(keyspace, ref).equals(argv.bytes(index)) === wantsEqual;
   if (argv.length(index) === DIGEST_DIGITS)
     return (digestOf(keyspace, ref) === argv.latin1(index).toLowerCase()) === wantsEqual;
-  reply.error(`ERR must be exactly ${DIGEST_DIGITS} hexadecimal characters`);
-  return null;
+  return refused(reply, `ERR must be exactly ${DIGEST_DIGITS} hexadecimal characters`);
 }
 
 function valueOf(keyspace: KeyspaceApi, ref: EntryRef): Buffer {

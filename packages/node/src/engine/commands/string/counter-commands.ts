@@ -1,55 +1,83 @@
 /** The commands that treat a string as a number. */
-import { INT64_MIN, parseInteger } from "../arguments/integer.ts";
-import { arg, KEY, keyAt, write } from "../builders.ts";
-import type { WriteCommand } from "../command.ts";
-import { basicCost, costPerArgument, SEEK_NS } from "../costs.ts";
+import {
+  INT64_MIN,
+  parseInteger,
+  INT64_MAX,
+  parseInt64,
+  parseSmallInteger,
+} from "../arguments/integer.ts";
+import { arg, KEY, write, type SharedFacts } from "../builders.ts";
+import type { WriteCommand, WriteContext } from "../command.ts";
+import { costPerArgument, SEEK_NS } from "../costs.ts";
 import { NOT_A_FLOAT, NOT_AN_INTEGER } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
 import { EXTENDED_ZERO, readExtended } from "./extended-float-text.ts";
 import { addExtended, formatHuman, isInfinite, type ExtendedFloat } from "./extended-float.ts";
-import { increment } from "./increment.ts";
-import { findString, NOT_A_STRING, storeText } from "./value.ts";
+import { findString, NOT_A_STRING, storeText, storeInteger } from "./value.ts";
+
+/** Adds `by` to the value at the key of argument 1, and replies with the sum. A missing key counts as 0. */
+function increment(context: WriteContext, by: number | bigint): void {
+  const { keyspace, reply } = context;
+  const ref = findString(context, 1);
+  if (ref === NOT_A_STRING) return;
+  let old = 0;
+  if (ref !== 0) {
+    const start = keyspace.valueStart(ref);
+    old = parseSmallInteger(keyspace.valueBuffer(ref), start, start + keyspace.valueLength(ref));
+  }
+  if (typeof by === "number") {
+    const sum = old + by;
+    // False for NaN too, so any value that is not a small integer takes the BigInt path.
+    if (Number.isSafeInteger(sum)) {
+      storeInteger(context, 1, ref, sum);
+      context.changed(1, KeyEvent.String, "incrby");
+      reply.integer(sum);
+      return;
+    }
+  }
+  incrementExactly(context, ref, BigInt(by));
+}
+
+function incrementExactly(context: WriteContext, ref: number, by: bigint): void {
+  const { keyspace, reply } = context;
+  let old: bigint | null = 0n;
+  if (ref !== 0) {
+    const start = keyspace.valueStart(ref);
+    old = parseInt64(keyspace.valueBuffer(ref), start, start + keyspace.valueLength(ref));
+  }
+  if (old === null) return reply.error(NOT_AN_INTEGER);
+  const sum = old + by;
+  if (sum > INT64_MAX || sum < INT64_MIN)
+    return reply.error("ERR increment or decrement would overflow");
+  storeText(context, 1, ref, sum.toString());
+  context.changed(1, KeyEvent.String, "incrby");
+  reply.integer(sum);
+}
+
+const COUNTER = {
+  group: "string",
+  since: "1.0.0",
+  flags: ["denyoom", "fast"],
+} satisfies SharedFacts;
 
 /** INCR key */
-export const incr: WriteCommand = write("incr", "string", {
+export const incr: WriteCommand = write("incr", COUNTER, {
   summary: "Increments an integer by one",
-  complexity: "O(1)",
-  since: "1.0.0",
-  arity: 2,
-  flags: ["write", "denyoom", "fast"],
-  keySpecs: [keyAt(1, "RW", "access", "update")],
   arguments: [KEY],
-  cost: basicCost,
-  run(context) {
-    increment(context, 1);
-  },
+  run: (context) => increment(context, 1),
 });
 
 /** DECR key */
-export const decr: WriteCommand = write("decr", "string", {
+export const decr: WriteCommand = write("decr", COUNTER, {
   summary: "Decrements an integer by one",
-  complexity: "O(1)",
-  since: "1.0.0",
-  arity: 2,
-  flags: ["write", "denyoom", "fast"],
-  keySpecs: [keyAt(1, "RW", "access", "update")],
   arguments: [KEY],
-  cost: basicCost,
-  run(context) {
-    increment(context, -1);
-  },
+  run: (context) => increment(context, -1),
 });
 
 /** INCRBY key increment */
-export const incrby: WriteCommand = write("incrby", "string", {
+export const incrby: WriteCommand = write("incrby", COUNTER, {
   summary: "Increments an integer by a given amount",
-  complexity: "O(1)",
-  since: "1.0.0",
-  arity: 3,
-  flags: ["write", "denyoom", "fast"],
-  keySpecs: [keyAt(1, "RW", "access", "update")],
   arguments: [KEY, arg("increment", "integer")],
-  cost: basicCost,
   run(context) {
     const { argv } = context;
     const by = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
@@ -59,15 +87,9 @@ export const incrby: WriteCommand = write("incrby", "string", {
 });
 
 /** DECRBY key decrement */
-export const decrby: WriteCommand = write("decrby", "string", {
+export const decrby: WriteCommand = write("decrby", COUNTER, {
   summary: "Decrements an integer by a given amount",
-  complexity: "O(1)",
-  since: "1.0.0",
-  arity: 3,
-  flags: ["write", "denyoom", "fast"],
-  keySpecs: [keyAt(1, "RW", "access", "update")],
   arguments: [KEY, arg("decrement", "integer")],
-  cost: basicCost,
   run(context) {
     const { argv, reply } = context;
     const by = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
@@ -81,11 +103,8 @@ export const decrby: WriteCommand = write("decrby", "string", {
 /** INCRBYFLOAT key increment */
 export const incrbyfloat: WriteCommand = write("incrbyfloat", "string", {
   summary: "Increments a floating-point number by a given amount",
-  complexity: "O(1)",
   since: "2.6.0",
-  arity: 3,
-  flags: ["write", "denyoom", "fast"],
-  keySpecs: [keyAt(1, "RW", "access", "update")],
+  flags: ["denyoom", "fast"],
   arguments: [KEY, arg("increment", "double")],
   cost: costPerArgument(3 * SEEK_NS),
   run(context) {
@@ -98,15 +117,10 @@ export const incrbyfloat: WriteCommand = write("incrbyfloat", "string", {
       old = readExtended(keyspace.valueBuffer(ref), start, start + keyspace.valueLength(ref));
     }
     const by = old === null ? null : readExtended(argv.buffer, argv.starts[2], argv.ends[2]);
-    if (old === null || by === null) {
-      reply.error(NOT_A_FLOAT);
-      return;
-    }
+    if (old === null || by === null) return reply.error(NOT_A_FLOAT);
     const sum = addExtended(old, by);
-    if (sum === null || isInfinite(sum)) {
-      reply.error("ERR increment would produce NaN or Infinity");
-      return;
-    }
+    if (sum === null || isInfinite(sum))
+      return reply.error("ERR increment would produce NaN or Infinity");
     const text = formatHuman(sum);
     storeText(context, 1, ref, text);
     context.changed(1, KeyEvent.String, "incrbyfloat");

@@ -3,7 +3,6 @@ import { ValueType } from "@ferrite/storage";
 import { LEVEL_0_2 } from "../../feature-level.ts";
 import { arg, KEY, keyAt, oneOf, optional, read, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
-import { basicCost } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findKey } from "../lookup.ts";
 import { wrongArityText } from "../registry/refusal.ts";
@@ -22,10 +21,8 @@ export const digest: ReadCommand = read("digest", "string", {
   summary: "Returns the XXH3 hash of a string, for `IFDEQ` and `IFDNE`",
   complexity: "O(N) where N is the length of the value",
   since: "8.4.0",
-  arity: 2,
   needsLevel: LEVEL_0_2,
-  flags: ["readonly", "fast"],
-  keySpecs: [keyAt(1, "RO", "access")],
+  flags: ["fast"],
   arguments: [KEY],
   cost: digestCost,
   run: (context) => {
@@ -40,9 +37,8 @@ export const delex: WriteCommand = write("delex", "string", {
   summary: "Deletes a key if its value meets a condition",
   complexity: "O(N) where N is the length of the value",
   since: "8.4.0",
-  arity: -2,
   needsLevel: LEVEL_0_2,
-  flags: ["write", "fast"],
+  flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "delete", "variable_flags")],
   arguments: [KEY, optional(oneOf("condition", ...COMPARISON_ARGUMENTS))],
   keyFlagsOf: (argv) => [argv.count > 2 ? "RW" : "RM", "delete"],
@@ -77,12 +73,10 @@ export const delifeq: WriteCommand = write("delifeq", "string", {
   summary: "Deletes a key if it has the given value, as in Valkey",
   complexity: "O(N) where N is the length of the value",
   since: "9.0.0",
-  arity: 3,
   needsLevel: LEVEL_0_2,
-  flags: ["write", "fast"],
+  flags: ["fast"],
   keySpecs: [keyAt(1, "RM", "delete")],
   arguments: [KEY, arg("value", "string")],
-  cost: basicCost,
   run: (context) => {
     const ref = findString(context, 1);
     if (ref !== NOT_A_STRING) deleteIf(context, meets(context, ref, "IFEQ", 2));

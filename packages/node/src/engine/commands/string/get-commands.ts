@@ -1,20 +1,8 @@
 /** The commands that return whole strings. */
 import { ValueType } from "@ferrite/storage";
 import { INVALID_EXPIRY } from "../arguments/expire-time.ts";
-import {
-  arg,
-  KEY,
-  keyAt,
-  keyRange,
-  multiple,
-  oneOf,
-  optional,
-  read,
-  word,
-  write,
-} from "../builders.ts";
+import { arg, expirationOption, KEY, keyAt, keyRange, multiple, read, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand } from "../command.ts";
-import { basicCost } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findKeyToRead } from "../lookup.ts";
@@ -25,13 +13,9 @@ import { findStringToRead, NOT_A_STRING, replyValue, storeArgument } from "./val
 /** GET key */
 export const get: ReadCommand = read("get", "string", {
   summary: "Returns the string value of a key",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: 2,
-  flags: ["readonly", "fast"],
-  keySpecs: [keyAt(1, "RO", "access")],
+  flags: ["fast"],
   arguments: [KEY],
-  cost: basicCost,
   run(context) {
     const ref = findStringToRead(context, 1);
     if (ref !== NOT_A_STRING) replyValue(context, ref);
@@ -43,12 +27,10 @@ export const mget: ReadCommand = read("mget", "string", {
   summary: "Returns several strings",
   complexity: "O(N) where N is the number of keys given",
   since: "1.0.0",
-  arity: -2,
-  flags: ["readonly", "fast"],
+  flags: ["fast"],
   keySpecs: [keyRange(1, -1, "RO", "access")],
   arguments: [multiple(KEY)],
   tips: ["request_policy:multi_shard"],
-  cost: basicCost,
   /** Keys of other types count as missing: MGET never fails. */
   run(context) {
     const { argv, keyspace, reply } = context;
@@ -63,10 +45,8 @@ export const mget: ReadCommand = read("mget", "string", {
 /** GETDEL key */
 export const getdel: WriteCommand = write("getdel", "string", {
   summary: "Returns a string and deletes its key",
-  complexity: "O(1)",
   since: "6.2.0",
-  arity: 2,
-  flags: ["write", "fast"],
+  flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete")],
   arguments: [KEY],
   cost: valueCost,
@@ -84,43 +64,23 @@ export const getdel: WriteCommand = write("getdel", "string", {
 /** GETEX key [EX s | PX ms | EXAT s | PXAT ms | PERSIST] */
 export const getex: WriteCommand = write("getex", "string", {
   summary: "Returns a string and optionally changes its expiration time",
-  complexity: "O(1)",
   since: "6.2.0",
-  arity: -2,
-  flags: ["write", "fast"],
+  flags: ["fast"],
   keySpecs: [
     {
       notes: "Changes the expiry, so it counts as an update",
       ...keyAt(1, "RW", "access", "update"),
     },
   ],
-  arguments: [
-    KEY,
-    optional(
-      oneOf(
-        "expiration",
-        arg("seconds", "integer", "EX"),
-        arg("milliseconds", "integer", "PX"),
-        arg("unix-time-seconds", "unix-time", "EXAT"),
-        arg("unix-time-milliseconds", "unix-time", "PXAT"),
-        word("PERSIST"),
-      ),
-    ),
-  ],
+  arguments: [KEY, expirationOption("PERSIST")],
   cost: valueCost,
   run(context) {
     const { argv, keyspace, nowMs, reply } = context;
     const options = parseSetOptions(argv, 2, "getex");
-    if (options === null) {
-      reply.error(SYNTAX_ERROR);
-      return;
-    }
+    if (options === null) return reply.error(SYNTAX_ERROR);
     const ref = findStringToRead(context, 1);
     if (ref === NOT_A_STRING) return;
-    if (ref === 0) {
-      reply.nullBulk();
-      return;
-    }
+    if (ref === 0) return reply.nullBulk();
     let expireAtMs = 0;
     if (options.expiryForm !== null) {
       const { expiryIndex: index, expiryForm: form } = options;
@@ -145,13 +105,9 @@ export const getex: WriteCommand = write("getex", "string", {
 /** GETSET key value */
 export const getset: WriteCommand = write("getset", "string", {
   summary: "Sets a string and returns its previous value",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: 3,
-  flags: ["write", "denyoom", "fast"],
-  keySpecs: [keyAt(1, "RW", "access", "update")],
+  flags: ["denyoom", "fast"],
   arguments: [KEY, arg("value", "string")],
-  docFlags: ["deprecated"],
   deprecatedSince: "6.2.0",
   replacedBy: "`SET` with the `!GET` argument",
   cost: valueCost,

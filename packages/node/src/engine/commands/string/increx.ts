@@ -3,7 +3,7 @@ import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { INVALID_EXPIRY, type ExpiryForm } from "../arguments/expire-time.ts";
 import { INT64_MAX, INT64_MIN, parseInt64 } from "../arguments/integer.ts";
-import { arg, KEY, keyAt, oneOf, optional, word, write } from "../builders.ts";
+import { arg, expirationOption, KEY, oneOf, optional, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
@@ -24,12 +24,9 @@ import { findString, NOT_A_STRING, storeText } from "./value.ts";
 /** INCREX key [BYFLOAT n | BYINT n] [SATURATE] [LBOUND n] [UBOUND n] [EX s | PX ms | EXAT s | PXAT ms | PERSIST] [ENX] */
 export const increx: WriteCommand = write("increx", "string", {
   summary: "Increments a number within bounds and optionally sets its expiration time",
-  complexity: "O(1)",
   since: "8.8.0",
-  arity: -2,
   needsLevel: LEVEL_0_4,
-  flags: ["write", "denyoom", "fast"],
-  keySpecs: [keyAt(1, "RW", "access", "update")],
+  flags: ["denyoom", "fast"],
   arguments: [
     KEY,
     optional(
@@ -41,16 +38,7 @@ export const increx: WriteCommand = write("increx", "string", {
     },
     { ...optional(arg("lowerbound", "string", "LBOUND")), summary: "The lowest allowed result" },
     { ...optional(arg("upperbound", "string", "UBOUND")), summary: "The highest allowed result" },
-    optional(
-      oneOf(
-        "expiration",
-        arg("seconds", "integer", "EX"),
-        arg("milliseconds", "integer", "PX"),
-        arg("unix-time-seconds", "unix-time", "EXAT"),
-        arg("unix-time-milliseconds", "unix-time", "PXAT"),
-        word("PERSIST"),
-      ),
-    ),
+    expirationOption("PERSIST"),
     { ...optional(word("ENX")), summary: "Sets the expiry only if the key has none" },
   ],
   cost: costPerArgument(3 * SEEK_NS),

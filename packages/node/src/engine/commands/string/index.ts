@@ -1,39 +1,17 @@
+import { commandsIn } from "../builders.ts";
 import type { CommandSpec } from "../command.ts";
-import { append, getrange, setrange, strlen, substr } from "./range-commands.ts";
-import { decr, decrby, incr, incrby, incrbyfloat } from "./counter-commands.ts";
-import { get, getdel, getex, getset, mget } from "./get-commands.ts";
+import * as rangeCommands from "./range-commands.ts";
+import * as counterCommands from "./counter-commands.ts";
+import * as getCommands from "./get-commands.ts";
 import { increx } from "./increx.ts";
 import { lcs } from "./lcs.ts";
-import { mset, msetex, msetnx, psetex, setex, setnx } from "./set-variants.ts";
+import * as setVariants from "./set-variants.ts";
 import { set } from "./set.ts";
-import { delex, delifeq, digest } from "./digest-commands.ts";
+import * as digestCommands from "./digest-commands.ts";
 
 export const stringCommands: readonly CommandSpec[] = [
-  append,
-  decr,
-  decrby,
-  delex,
-  delifeq,
-  digest,
-  get,
-  getdel,
-  getex,
-  getrange,
-  getset,
-  incr,
-  incrby,
-  incrbyfloat,
+  ...commandsIn(rangeCommands, counterCommands, getCommands, setVariants, digestCommands),
   increx,
   lcs,
-  mget,
-  mset,
-  msetex,
-  msetnx,
-  psetex,
   set,
-  setex,
-  setnx,
-  setrange,
-  strlen,
-  substr,
 ];

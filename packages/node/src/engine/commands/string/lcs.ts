@@ -1,13 +1,126 @@
 import { ValueType } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
-import { arg, keyRange, optional, read, word } from "../builders.ts";
+import { arg, keyArg, keyRange, optional, read, word } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { findKeyToRead } from "../lookup.ts";
-import { LongestCommonSubsequence, type MatchRange } from "./longest-common-subsequence.ts";
 import { STRING_BYTES_MAX } from "./value.ts";
 import { lcsCost } from "./costs.ts";
+
+// The longest common subsequence of two byte strings, by dynamic programming:
+//
+//   L(i, j) = 0                              i = 0 or j = 0
+//           = L(i-1, j-1) + 1                a[i-1] = b[j-1]
+//           = max(L(i-1, j), L(i, j-1))      else
+//
+// Backtracking must find the same subsequence as Redis, which steps back in b on a tie. It only needs to know which
+// neighbour was greater, so one bit per cell and two rows of lengths suffice: about a thirtieth of the full table.
+
+interface MatchRange {
+  /** Where the run of equal bytes starts in the first and in the second string. */
+  readonly firstStart: number;
+  readonly secondStart: number;
+  readonly length: number;
+}
+
+class LongestCommonSubsequence {
+  readonly #a: Uint8Array;
+  readonly #b: Uint8Array;
+  readonly #columns: number;
+  #length = -1;
+  /** Bit (i, j) says that L(i-1, j) > L(i, j-1). */
+  #goesUp: Uint32Array | null = null;
+
+  constructor(a: Uint8Array, b: Uint8Array) {
+    this.#a = a;
+    this.#b = b;
+    this.#columns = b.length + 1;
+  }
+
+  length(): number {
+    if (this.#length < 0) this.#fill(null);
+    return this.#length;
+  }
+
+  bytes(): Uint8Array {
+    const bits = this.#table();
+    const out = new Uint8Array(this.#length);
+    let at = this.#length;
+    let i = this.#a.length;
+    let j = this.#b.length;
+    while (i > 0 && j > 0) {
+      if (this.#a[i - 1] === this.#b[j - 1]) {
+        out[--at] = this.#a[i - 1]!;
+        i--;
+        j--;
+      } else if (isSet(bits, i * this.#columns + j)) i--;
+      else j--;
+    }
+    return out;
+  }
+
+  /** The runs that are contiguous in both strings, from last to first. */
+  ranges(): MatchRange[] {
+    const bits = this.#table();
+    const ranges: MatchRange[] = [];
+    let run = 0;
+    let i = this.#a.length;
+    let j = this.#b.length;
+    while (i > 0 && j > 0) {
+      const isEqual = this.#a[i - 1] === this.#b[j - 1];
+      if (isEqual) {
+        run++;
+        i--;
+        j--;
+      }
+      const isOver = !isEqual || i === 0 || j === 0;
+      if (isOver && run > 0) {
+        ranges.push({ firstStart: i, secondStart: j, length: run });
+        run = 0;
+      }
+      if (isEqual) continue;
+      if (isSet(bits, i * this.#columns + j)) i--;
+      else j--;
+    }
+    return ranges;
+  }
+
+  #table(): Uint32Array {
+    if (this.#goesUp === null) {
+      this.#goesUp = new Uint32Array(((this.#a.length + 1) * this.#columns + 31) >>> 5);
+      this.#fill(this.#goesUp);
+    }
+    return this.#goesUp;
+  }
+
+  #fill(bits: Uint32Array | null): void {
+    const a = this.#a;
+    const b = this.#b;
+    let above = new Uint32Array(this.#columns);
+    let row = new Uint32Array(this.#columns);
+    for (let i = 1; i <= a.length; i++) {
+      const byte = a[i - 1];
+      const rowBits = i * this.#columns;
+      for (let j = 1; j <= b.length; j++) {
+        if (byte === b[j - 1]) {
+          row[j] = above[j - 1] + 1;
+          continue;
+        }
+        const up = above[j];
+        const left = row[j - 1];
+        row[j] = up > left ? up : left;
+        if (bits !== null && up > left) bits[(rowBits + j) >>> 5] |= 1 << ((rowBits + j) & 31);
+      }
+      [above, row] = [row, above];
+    }
+    this.#length = above[b.length]!;
+  }
+}
+
+function isSet(bits: Uint32Array, at: number): boolean {
+  return (bits[at >>> 5] & (1 << (at & 31))) !== 0;
+}
 
 /** The size of a cell in Redis's table. Inputs that Redis rejects as too large get the same error here. */
 const CELL_BYTES = 4;
@@ -17,12 +130,10 @@ export const lcs: ReadCommand = read("lcs", "string", {
   summary: "Finds the longest common subsequence of two strings",
   complexity: "O(N*M) for strings of N and M bytes",
   since: "7.0.0",
-  arity: -3,
-  flags: ["readonly"],
   keySpecs: [keyRange(1, 1, "RO", "access")],
   arguments: [
-    { name: "key1", type: "key", keySpecIndex: 0 },
-    { name: "key2", type: "key", keySpecIndex: 0 },
+    keyArg("key1", 0),
+    keyArg("key2", 0),
     optional(word("LEN")),
     optional(word("IDX")),
     optional(arg("min-match-len", "integer", "MINMATCHLEN")),
@@ -33,19 +144,14 @@ export const lcs: ReadCommand = read("lcs", "string", {
     const { reply } = context;
     const first = stringOrEmpty(context, 1);
     const second = first === null ? null : stringOrEmpty(context, 2);
-    if (first === null || second === null) {
-      reply.error("ERR The specified keys must contain string values");
-      return;
-    }
+    if (first === null || second === null)
+      return reply.error("ERR The specified keys must contain string values");
     const options = parseOptions(context.argv);
-    if (typeof options === "string") {
-      reply.error(options);
-      return;
-    }
-    if ((first.length + 1) * (second.length + 1) * CELL_BYTES > STRING_BYTES_MAX) {
-      reply.error("ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len");
-      return;
-    }
+    if (typeof options === "string") return reply.error(options);
+    if ((first.length + 1) * (second.length + 1) * CELL_BYTES > STRING_BYTES_MAX)
+      return reply.error(
+        "ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len",
+      );
     const subsequence = new LongestCommonSubsequence(first, second);
     if (options.idx) replyRanges(context, subsequence, options);
     else if (options.len) reply.integer(subsequence.length());

@@ -1,8 +1,7 @@
 /** The commands on the length and the parts of a string. */
-import { parseInteger, parseSmallInteger } from "../arguments/integer.ts";
+import { parseInteger, parseSmallInteger, integerAt } from "../arguments/integer.ts";
 import { arg, KEY, keyAt, read, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand, KeyContext } from "../command.ts";
-import { basicCost, integerAt } from "../costs.ts";
 import { NOT_AN_INTEGER, STRING_TOO_LONG } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
 import { appendCost, growthCost } from "./costs.ts";
@@ -13,18 +12,16 @@ import {
   openRange,
   storeArgument,
   STRING_BYTES_MAX,
+  FIXED_STRING_LIMIT,
 } from "./value.ts";
 
 /** STRLEN key */
 export const strlen: ReadCommand = read("strlen", "string", {
   summary: "Returns the length of a string in bytes",
-  complexity: "O(1)",
   since: "2.2.0",
-  arity: 2,
-  flags: ["readonly", "fast"],
+  flags: ["fast"],
   keySpecs: [keyAt(1, "RO")],
   arguments: [KEY],
-  cost: basicCost,
   run(context) {
     const ref = findStringToRead(context, 1);
     if (ref === NOT_A_STRING) return;
@@ -37,11 +34,7 @@ export const getrange: ReadCommand = read("getrange", "string", {
   summary: "Returns a part of a string",
   complexity: "O(N) where N is the number of bytes returned",
   since: "2.4.0",
-  arity: 4,
-  flags: ["readonly"],
-  keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY, arg("start", "integer"), arg("end", "integer")],
-  cost: basicCost,
   run: getRange,
 });
 
@@ -50,27 +43,19 @@ export const substr: ReadCommand = read("substr", "string", {
   summary: "Returns a part of a string",
   complexity: "O(N) where N is the number of bytes returned",
   since: "1.0.0",
-  arity: 4,
-  flags: ["readonly"],
-  keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY, arg("start", "integer"), arg("end", "integer")],
-  docFlags: ["deprecated"],
   deprecatedSince: "2.0.0",
   replacedBy: "`GETRANGE`",
-  cost: basicCost,
   run: getRange,
 });
 
 /** SETRANGE key offset value */
 export const setrange: WriteCommand = write("setrange", "string", {
   summary: "Overwrites a part of a string",
-  differs:
-    "accepts strings up to 512 MiB regardless of `proto-max-bulk-len`, so that a write has the " +
-    "same result on every node",
+  differs: FIXED_STRING_LIMIT,
   complexity: "O(M) where M is the number of bytes given",
   since: "2.2.0",
-  arity: 4,
-  flags: ["write", "denyoom"],
+  flags: ["denyoom"],
   keySpecs: [keyAt(1, "RW", "update")],
   arguments: [KEY, arg("offset", "integer"), arg("value", "string")],
   grows: { lengthOf: (argv) => parseSmallInteger(argv.buffer, argv.starts[2], argv.ends[2]) },
@@ -78,27 +63,15 @@ export const setrange: WriteCommand = write("setrange", "string", {
   run(context) {
     const { argv, keyspace, reply } = context;
     const parsed = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
-    if (parsed === null) {
-      reply.error(NOT_AN_INTEGER);
-      return;
-    }
-    if (parsed < 0) {
-      reply.error("ERR offset is out of range");
-      return;
-    }
+    if (parsed === null) return reply.error(NOT_AN_INTEGER);
+    if (parsed < 0) return reply.error("ERR offset is out of range");
     const ref = findString(context, 1);
     if (ref === NOT_A_STRING) return;
     const oldLength = ref === 0 ? 0 : keyspace.valueLength(ref);
     const added = argv.length(3);
-    if (added === 0) {
-      reply.integer(oldLength);
-      return;
-    }
+    if (added === 0) return reply.integer(oldLength);
     const offset = Number(parsed);
-    if (offset + added > STRING_BYTES_MAX) {
-      reply.error(STRING_TOO_LONG);
-      return;
-    }
+    if (offset + added > STRING_BYTES_MAX) return reply.error(STRING_TOO_LONG);
     const length = Math.max(oldLength, offset + added);
     const entry = openRange(context, ref, offset, offset + added);
     const at = keyspace.valueStart(entry) + offset;
@@ -111,13 +84,10 @@ export const setrange: WriteCommand = write("setrange", "string", {
 /** APPEND key value */
 export const append: WriteCommand = write("append", "string", {
   summary: "Appends bytes to a string",
-  differs:
-    "accepts strings up to 512 MiB regardless of `proto-max-bulk-len`, so that a write has the " +
-    "same result on every node",
+  differs: FIXED_STRING_LIMIT,
   complexity: "O(1) amortized",
   since: "2.0.0",
-  arity: 3,
-  flags: ["write", "denyoom", "fast"],
+  flags: ["denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "insert")],
   arguments: [KEY, arg("value", "string")],
   cost: appendCost,
@@ -134,10 +104,7 @@ export const append: WriteCommand = write("append", "string", {
     }
     const oldLength = keyspace.valueLength(ref);
     const length = oldLength + added;
-    if (length > STRING_BYTES_MAX) {
-      reply.error(STRING_TOO_LONG);
-      return;
-    }
+    if (length > STRING_BYTES_MAX) return reply.error(STRING_TOO_LONG);
     if (added > 0) {
       const entry = openRange(context, ref, oldLength, length);
       keyspace.valueBuffer(entry).set(argv.bytes(2), keyspace.valueStart(entry) + oldLength);
@@ -152,16 +119,10 @@ function getRange(context: KeyContext): void {
   const { argv, keyspace, reply } = context;
   const first = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
   const last = first === null ? null : parseInteger(argv.buffer, argv.starts[3], argv.ends[3]);
-  if (first === null || last === null) {
-    reply.error(NOT_AN_INTEGER);
-    return;
-  }
+  if (first === null || last === null) return reply.error(NOT_AN_INTEGER);
   const ref = findStringToRead(context, 1);
   if (ref === NOT_A_STRING) return;
-  if (ref === 0) {
-    reply.bulkText("");
-    return;
-  }
+  if (ref === 0) return reply.bulkText("");
   const length = keyspace.valueLength(ref);
   const { from, to } = clampRange(first, last, length);
   const start = keyspace.valueStart(ref);

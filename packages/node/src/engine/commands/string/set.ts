@@ -17,10 +17,8 @@ const KEY_AND_VALUE = { key: 1, value: 2 } as const;
 /** SET key value [NX | XX | IFEQ v | IFNE v | IFDEQ digest | IFDNE digest] [GET] [EX s | PX ms | EXAT s | PXAT ms | KEEPTTL] */
 export const set: WriteCommand = write("set", "string", {
   summary: "Sets the string value of a key, with optional conditions and expiration",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: -3,
-  flags: ["write", "denyoom"],
+  flags: ["denyoom"],
   keySpecs: [
     {
       notes: "With GET it reads the key too",

@@ -11,6 +11,11 @@ import { findOfType, findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
  */
 export const STRING_BYTES_MAX: number = 512 * 1024 * 1024;
 
+/** How the commands that grow a string differ from Redis. */
+export const FIXED_STRING_LIMIT: string =
+  "accepts strings up to 512 MiB regardless of `proto-max-bulk-len`, so that a write has the " +
+  "same result on every node";
+
 /** The key holds another type, and WRONGTYPE has been sent. */
 export const NOT_A_STRING: number = OTHER_TYPE;
 
@@ -26,10 +31,7 @@ export function findStringToRead(context: KeyContext, index: number): EntryRef {
 
 /** Replies with the value of `ref`, or with null if `ref` is 0. */
 export function replyValue(context: KeyContext, ref: EntryRef): void {
-  if (ref === 0) {
-    context.reply.nullBulk();
-    return;
-  }
+  if (ref === 0) return context.reply.nullBulk();
   const { keyspace, reply } = context;
   const length = keyspace.valueLength(ref);
   if (length <= WORD_COPY_BYTES_MAX && reply.bulkRoom !== undefined) {

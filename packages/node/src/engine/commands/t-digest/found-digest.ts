@@ -3,9 +3,9 @@ import { ValueType } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
 import type { KeyContext, WriteContext } from "../command.ts";
 import { findOfType, findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
-import { readInteger } from "../sketch/options.ts";
 import { makeSketch } from "../sketch/sketch-value.ts";
 import { Digest } from "./digest.ts";
+import { integerAt } from "../arguments/integer.ts";
 
 export const OVERFLOW = "ERR T-Digest: overflow detected";
 
@@ -31,7 +31,7 @@ export function storeDigest(context: WriteContext, bytes: Uint8Array): void {
 
 /** Returns an error text for an invalid compression. */
 export function readCompression(argv: Argv, index: number): number | string {
-  const compression = readInteger(argv, index);
+  const compression = integerAt(argv, index);
   if (Number.isNaN(compression)) return "ERR T-Digest: error parsing compression parameter";
   if (compression > 0) return compression;
   return "ERR T-Digest: compression parameter needs to be a positive integer";

@@ -1,45 +1,95 @@
 /** The commands that query a t-digest. */
-import { arg, KEY, multiple, read } from "../builders.ts";
-import type { ReadCommand } from "../command.ts";
-import { basicCost } from "../costs.ts";
-import { READ_KEY } from "../sketch/key-specs.ts";
-import { readNumber } from "../sketch/options.ts";
+import { arg, KEY, multiple, read, type SharedFacts } from "../builders.ts";
+import type { ReadCommand, KeyContext } from "../command.ts";
+import { readNumber, replyCounts } from "../sketch/options.ts";
 import { digestQueryCost } from "./costs.ts";
 import { quantile, shareBelow, trimmedMean } from "./estimates.ts";
 import { readArguments, requireDigest } from "./found-digest.ts";
-import { replyRanked, replyRanks } from "./ranks.ts";
+import { integerAt } from "../arguments/integer.ts";
+
+const OF_NOTHING = -2;
+
+/**
+ * Replies with the number of values below each argument, or above it in reverse. The rank is -1 before the first value,
+ * and -2 in an empty digest.
+ */
+function replyRanks(context: KeyContext, isReverse: boolean): void {
+  const { argv, reply } = context;
+  const digest = requireDigest(context);
+  if (digest === null) return;
+  const values = readArguments(argv, readNumber, (value) =>
+    Number.isNaN(value) ? "ERR T-Digest: error parsing value" : null,
+  );
+  if (typeof values === "string") return reply.error(values);
+  const centroids = digest.centroids();
+  const { weight: totalWeight, min, max } = digest;
+  reply.array(values.length);
+  for (const value of values) {
+    if (totalWeight === 0) reply.integer(OF_NOTHING);
+    else if (value < min) reply.integer(isReverse ? totalWeight : -1);
+    else if (value > max) reply.integer(isReverse ? -1 : totalWeight);
+    else {
+      const below = shareBelow(centroids, value) * totalWeight;
+      reply.integer(isReverse ? Math.round(totalWeight - Math.round(below)) : halfDown(below));
+    }
+  }
+}
+
+/** Rounds to the nearest integer, with ties rounded down. */
+function halfDown(value: number): number {
+  const whole = Math.floor(value);
+  return value - whole > 0.5 ? whole + 1 : whole;
+}
+
+/** Replies with the value at each given rank. */
+function replyRanked(context: KeyContext, isReverse: boolean): void {
+  const { argv, reply } = context;
+  const digest = requireDigest(context);
+  if (digest === null) return;
+  const ranks = readArguments(argv, integerAt, (rank) => {
+    if (Number.isNaN(rank)) return "ERR T-Digest: error parsing rank";
+    return rank < 0 ? "ERR T-Digest: rank needs to be non negative" : null;
+  });
+  if (typeof ranks === "string") return reply.error(ranks);
+  const centroids = digest.centroids();
+  const { weight: totalWeight, min, max } = digest;
+  reply.array(ranks.length);
+  for (const rank of ranks) {
+    if (totalWeight === 0) reply.double(NaN);
+    else if (rank === 0) reply.double(isReverse ? max : min);
+    else if (rank >= totalWeight) reply.double(isReverse ? -Infinity : Infinity);
+    else {
+      const fromBelow = isReverse ? totalWeight - rank - 1 : rank;
+      reply.double(quantile(centroids, fromBelow / totalWeight));
+    }
+  }
+}
+
+const SUMMARY = {
+  group: "probabilistic",
+  since: "2.4.0",
+  flags: ["fast"],
+  arguments: [KEY],
+} satisfies SharedFacts;
 
 /** TDIGEST.INFO key */
-export const tdigestInfo: ReadCommand = read("tdigest.info", "probabilistic", {
+export const tdigestInfo: ReadCommand = read("tdigest.info", SUMMARY, {
   summary: "Returns information about a t-digest",
   differs: "reads do not merge nodes, because reads never modify data",
-  complexity: "O(1)",
-  since: "2.4.0",
-  arity: 2,
-  flags: ["readonly", "fast"],
-  keySpecs: READ_KEY,
-  arguments: [KEY],
-  cost: basicCost,
   run(context) {
-    const { reply } = context;
     const digest = requireDigest(context);
     if (digest === null) return;
-    const facts: readonly (readonly [string, number])[] = [
-      ["Compression", digest.compression],
-      ["Capacity", digest.capacity],
-      ["Merged nodes", digest.joined],
-      ["Unmerged nodes", digest.others],
-      ["Merged weight", digest.mergedWeight],
-      ["Unmerged weight", digest.unmergedWeight],
-      ["Observations", digest.weight],
-      ["Total compressions", digest.compressions],
-      ["Memory usage", DIGEST_BYTES + NODE_BYTES * digest.capacity],
-    ];
-    reply.map(facts.length);
-    for (const [name, value] of facts) {
-      reply.simple(name);
-      reply.integer(value);
-    }
+    replyCounts(context.reply, {
+      Compression: digest.compression,
+      Capacity: digest.capacity,
+      "Merged nodes": digest.joined,
+      "Unmerged nodes": digest.others,
+      "Merged weight": digest.mergedWeight,
+      "Unmerged weight": digest.unmergedWeight,
+      Observations: digest.weight,
+      "Total compressions": digest.compressions,
+      "Memory usage": DIGEST_BYTES + NODE_BYTES * digest.capacity,
+    });
   },
 });
 
@@ -48,15 +98,8 @@ const DIGEST_BYTES = 80;
 const NODE_BYTES = 16;
 
 /** TDIGEST.MIN key */
-export const tdigestMin: ReadCommand = read("tdigest.min", "probabilistic", {
+export const tdigestMin: ReadCommand = read("tdigest.min", SUMMARY, {
   summary: "Returns the smallest value of a t-digest",
-  complexity: "O(1)",
-  since: "2.4.0",
-  arity: 2,
-  flags: ["readonly", "fast"],
-  keySpecs: READ_KEY,
-  arguments: [KEY],
-  cost: basicCost,
   run(context) {
     const digest = requireDigest(context);
     if (digest !== null) context.reply.double(digest.weight === 0 ? NaN : digest.min);
@@ -64,31 +107,25 @@ export const tdigestMin: ReadCommand = read("tdigest.min", "probabilistic", {
 });
 
 /** TDIGEST.MAX key */
-export const tdigestMax: ReadCommand = read("tdigest.max", "probabilistic", {
+export const tdigestMax: ReadCommand = read("tdigest.max", SUMMARY, {
   summary: "Returns the largest value of a t-digest",
-  complexity: "O(1)",
-  since: "2.4.0",
-  arity: 2,
-  flags: ["readonly", "fast"],
-  keySpecs: READ_KEY,
-  arguments: [KEY],
-  cost: basicCost,
   run(context) {
     const digest = requireDigest(context);
     if (digest !== null) context.reply.double(digest.weight === 0 ? NaN : digest.max);
   },
 });
 
+const QUERY = {
+  group: "probabilistic",
+  since: "2.4.0",
+  cost: digestQueryCost,
+} satisfies SharedFacts;
+
 /** TDIGEST.QUANTILE key quantile [quantile ...] */
-export const tdigestQuantile: ReadCommand = read("tdigest.quantile", "probabilistic", {
+export const tdigestQuantile: ReadCommand = read("tdigest.quantile", QUERY, {
   summary: "Estimates the values at the given quantiles",
   complexity: "O(N*M) for N quantiles, M centroids",
-  since: "2.4.0",
-  arity: -3,
-  flags: ["readonly"],
-  keySpecs: READ_KEY,
   arguments: [KEY, multiple(arg("quantile", "double"))],
-  cost: digestQueryCost,
   run(context) {
     const { argv, reply } = context;
     const digest = requireDigest(context);
@@ -97,10 +134,7 @@ export const tdigestQuantile: ReadCommand = read("tdigest.quantile", "probabilis
       if (Number.isNaN(share)) return "ERR T-Digest: error parsing quantile";
       return share >= 0 && share <= 1 ? null : "ERR T-Digest: quantile should be in [0,1]";
     });
-    if (typeof shares === "string") {
-      reply.error(shares);
-      return;
-    }
+    if (typeof shares === "string") return reply.error(shares);
     const centroids = digest.centroids();
     reply.array(shares.length);
     for (const share of shares) reply.double(quantile(centroids, share));
@@ -108,15 +142,10 @@ export const tdigestQuantile: ReadCommand = read("tdigest.quantile", "probabilis
 });
 
 /** TDIGEST.CDF key value [value ...] */
-export const tdigestCdf: ReadCommand = read("tdigest.cdf", "probabilistic", {
+export const tdigestCdf: ReadCommand = read("tdigest.cdf", QUERY, {
   summary: "Estimates the fraction of observations below each given value",
   complexity: "O(N*M) for N values, M centroids",
-  since: "2.4.0",
-  arity: -3,
-  flags: ["readonly"],
-  keySpecs: READ_KEY,
   arguments: [KEY, multiple(arg("value", "double"))],
-  cost: digestQueryCost,
   run(context) {
     const { argv, reply } = context;
     const digest = requireDigest(context);
@@ -124,10 +153,7 @@ export const tdigestCdf: ReadCommand = read("tdigest.cdf", "probabilistic", {
     const values = readArguments(argv, readNumber, (value) =>
       Number.isNaN(value) ? "ERR T-Digest: error parsing cdf" : null,
     );
-    if (typeof values === "string") {
-      reply.error(values);
-      return;
-    }
+    if (typeof values === "string") return reply.error(values);
     const centroids = digest.centroids();
     reply.array(values.length);
     for (const value of values) reply.double(shareBelow(centroids, value));
@@ -135,67 +161,42 @@ export const tdigestCdf: ReadCommand = read("tdigest.cdf", "probabilistic", {
 });
 
 /** TDIGEST.RANK key value [value ...] */
-export const tdigestRank: ReadCommand = read("tdigest.rank", "probabilistic", {
+export const tdigestRank: ReadCommand = read("tdigest.rank", QUERY, {
   summary: "Estimates the rank of each given value",
   complexity: "O(N*M) for N arguments, M centroids",
-  since: "2.4.0",
-  arity: -3,
-  flags: ["readonly"],
-  keySpecs: READ_KEY,
   arguments: [KEY, multiple(arg("value", "double"))],
-  cost: digestQueryCost,
   run: (context) => replyRanks(context, false),
 });
 
 /** TDIGEST.REVRANK key value [value ...] */
-export const tdigestRevrank: ReadCommand = read("tdigest.revrank", "probabilistic", {
+export const tdigestRevrank: ReadCommand = read("tdigest.revrank", QUERY, {
   summary: "Estimates the reverse rank of each given value",
   complexity: "O(N*M) for N arguments, M centroids",
-  since: "2.4.0",
-  arity: -3,
-  flags: ["readonly"],
-  keySpecs: READ_KEY,
   arguments: [KEY, multiple(arg("value", "double"))],
-  cost: digestQueryCost,
   run: (context) => replyRanks(context, true),
 });
 
 /** TDIGEST.BYRANK key rank [rank ...] */
-export const tdigestByrank: ReadCommand = read("tdigest.byrank", "probabilistic", {
+export const tdigestByrank: ReadCommand = read("tdigest.byrank", QUERY, {
   summary: "Estimates the values at the given ranks, in ascending order",
   complexity: "O(N*M) for N arguments, M centroids",
-  since: "2.4.0",
-  arity: -3,
-  flags: ["readonly"],
-  keySpecs: READ_KEY,
   arguments: [KEY, multiple(arg("rank", "integer"))],
-  cost: digestQueryCost,
   run: (context) => replyRanked(context, false),
 });
 
 /** TDIGEST.BYREVRANK key reverse_rank [reverse_rank ...] */
-export const tdigestByrevrank: ReadCommand = read("tdigest.byrevrank", "probabilistic", {
+export const tdigestByrevrank: ReadCommand = read("tdigest.byrevrank", QUERY, {
   summary: "Estimates the values at the given ranks, in descending order",
   complexity: "O(N*M) for N arguments, M centroids",
-  since: "2.4.0",
-  arity: -3,
-  flags: ["readonly"],
-  keySpecs: READ_KEY,
   arguments: [KEY, multiple(arg("reverse_rank", "integer"))],
-  cost: digestQueryCost,
   run: (context) => replyRanked(context, true),
 });
 
 /** TDIGEST.TRIMMED_MEAN key low_cut_quantile high_cut_quantile */
-export const tdigestTrimmedMean: ReadCommand = read("tdigest.trimmed_mean", "probabilistic", {
+export const tdigestTrimmedMean: ReadCommand = read("tdigest.trimmed_mean", QUERY, {
   summary: "Estimates the mean of the values between two quantiles",
   complexity: "O(N) for N centroids",
-  since: "2.4.0",
-  arity: 4,
-  flags: ["readonly"],
-  keySpecs: READ_KEY,
   arguments: [KEY, arg("low_cut_quantile", "double"), arg("high_cut_quantile", "double")],
-  cost: digestQueryCost,
   run(context) {
     const { argv, reply } = context;
     const digest = requireDigest(context);

@@ -1,14 +1,13 @@
 /** The commands that create and change a t-digest. */
 import { ValueType } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
-import { arg, KEY, multiple, optional, word, write } from "../builders.ts";
+import { arg, KEY, keyArg, multiple, optional, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
-import { basicCost } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { GROWN_KEY, MERGED_KEYS, REDUCED_KEY } from "../sketch/key-specs.ts";
-import { placeOf, readInteger, readNumber } from "../sketch/options.ts";
+import { placeOf, readNumber } from "../sketch/options.ts";
 import { TOO_LARGE } from "../sketch/sketch-value.ts";
 import { digestAddCost, digestCreateCost, digestMergeCost } from "./costs.ts";
 import { DEFAULT_COMPRESSION, Digest } from "./digest.ts";
@@ -20,15 +19,14 @@ import {
   requireDigestToChange,
   storeDigest,
 } from "./found-digest.ts";
+import { integerAt } from "../arguments/integer.ts";
 
 /** TDIGEST.CREATE key [COMPRESSION compression] */
 export const tdigestCreate: WriteCommand = write("tdigest.create", "probabilistic", {
   summary: "Creates an empty t-digest",
   differs: "a digest is limited to 64 MiB",
-  complexity: "O(1)",
   since: "2.4.0",
-  arity: -2,
-  flags: ["write", "denyoom"],
+  flags: ["denyoom"],
   categories: ["fast"],
   keySpecs: GROWN_KEY,
   arguments: [KEY, optional(arg("compression", "integer", "COMPRESSION"))],
@@ -36,26 +34,14 @@ export const tdigestCreate: WriteCommand = write("tdigest.create", "probabilisti
   cost: digestCreateCost,
   run(context) {
     const { argv, reply } = context;
-    if (argv.count !== 2 && argv.count !== 4) {
-      reply.error(wrongArityText(tdigestCreate));
-      return;
-    }
+    if (argv.count !== 2 && argv.count !== 4) return reply.error(wrongArityText(tdigestCreate));
     const ref = findOfType(context, 1, ValueType.TDigest);
     if (ref === OTHER_TYPE) return;
-    if (ref !== 0) {
-      reply.error("ERR T-Digest: key already exists");
-      return;
-    }
+    if (ref !== 0) return reply.error("ERR T-Digest: key already exists");
     const compression = compressionOf(argv);
-    if (typeof compression === "string") {
-      reply.error(compression);
-      return;
-    }
+    if (typeof compression === "string") return reply.error(compression);
     const draft = Digest.draft(compression);
-    if (draft === null) {
-      reply.error(`ERR T-Digest: allocation failed: ${TOO_LARGE}`);
-      return;
-    }
+    if (draft === null) return reply.error(`ERR T-Digest: allocation failed: ${TOO_LARGE}`);
     storeDigest(context, draft.bytes);
     context.changed(1, KeyEvent.Module, "tdigest.create");
     reply.ok();
@@ -73,8 +59,7 @@ export const tdigestAdd: WriteCommand = write("tdigest.add", "probabilistic", {
   summary: "Adds values to a t-digest",
   complexity: "O(N) for N values",
   since: "2.4.0",
-  arity: -3,
-  flags: ["write", "denyoom"],
+  flags: ["denyoom"],
   categories: ["fast"],
   keySpecs: GROWN_KEY,
   arguments: [KEY, multiple(arg("value", "double"))],
@@ -89,10 +74,7 @@ export const tdigestAdd: WriteCommand = write("tdigest.add", "probabilistic", {
         ? null
         : "ERR T-Digest: val parameter needs to be a finite number";
     });
-    if (typeof values === "string") {
-      reply.error(values);
-      return;
-    }
+    if (typeof values === "string") return reply.error(values);
     const isWhole = values.every((value) => digest.add(value));
     context.changed(1, KeyEvent.Module, "tdigest.add");
     if (isWhole) reply.ok();
@@ -103,14 +85,10 @@ export const tdigestAdd: WriteCommand = write("tdigest.add", "probabilistic", {
 /** TDIGEST.RESET key */
 export const tdigestReset: WriteCommand = write("tdigest.reset", "probabilistic", {
   summary: "Empties a t-digest",
-  complexity: "O(1)",
   since: "2.4.0",
-  arity: 2,
-  flags: ["write"],
   categories: ["fast"],
   keySpecs: REDUCED_KEY,
   arguments: [KEY],
-  cost: basicCost,
   run(context) {
     const digest = requireDigestToChange(context);
     if (digest === null) return;
@@ -126,13 +104,12 @@ export const tdigestMerge: WriteCommand = write("tdigest.merge", "probabilistic"
   differs: "a digest is limited to 64 MiB",
   complexity: "O(N*M) for N digests of M centroids",
   since: "2.4.0",
-  arity: -4,
-  flags: ["write", "denyoom", "movablekeys"],
+  flags: ["denyoom", "movablekeys"],
   keySpecs: MERGED_KEYS,
   arguments: [
-    { name: "destination", type: "key", keySpecIndex: 0 },
+    keyArg("destination", 0),
     arg("numkeys", "integer"),
-    { name: "source", type: "key", keySpecIndex: 1, flags: ["multiple"] },
+    multiple(keyArg("source", 1)),
     optional(arg("compression", "integer", "COMPRESSION")),
     optional(word("OVERRIDE")),
   ],
@@ -153,10 +130,7 @@ function runMerge(context: WriteContext): void {
   const { argv, reply } = context;
   // The arguments are validated before any key is read, because the ACL check cannot find the keys if their count is wrong.
   const options = readOptions(argv);
-  if (typeof options === "string") {
-    reply.error(options);
-    return;
-  }
+  if (typeof options === "string") return reply.error(options);
   const ref = findOfType(context, 1, ValueType.TDigest);
   if (ref === OTHER_TYPE) return;
   const sources: Digest[] = [];
@@ -171,15 +145,10 @@ function runMerge(context: WriteContext): void {
     kept?.compression ??
     sources.reduce((most, source) => Math.max(most, source.compression), 0);
   const draft = Digest.draft(compression);
-  if (draft === null) {
-    reply.error(`ERR T-Digest: allocation of destination digest failed: ${TOO_LARGE}`);
-    return;
-  }
+  if (draft === null)
+    return reply.error(`ERR T-Digest: allocation of destination digest failed: ${TOO_LARGE}`);
   const all = kept === null ? sources : [kept, ...sources];
-  if (!all.every((source) => draft.digest.merge(source.centroids()))) {
-    reply.error(OVERFLOW);
-    return;
-  }
+  if (!all.every((source) => draft.digest.merge(source.centroids()))) return reply.error(OVERFLOW);
   storeDigest(context, draft.bytes);
   context.changed(1, KeyEvent.Module, "tdigest.merge");
   reply.ok();
@@ -187,7 +156,7 @@ function runMerge(context: WriteContext): void {
 
 /** Returns an error text for invalid options. */
 function readOptions(argv: Argv): Options | string {
-  const count = readInteger(argv, 2);
+  const count = integerAt(argv, 2);
   if (Number.isNaN(count)) return "ERR T-Digest: error parsing numkeys";
   if (count <= 0) return "ERR T-Digest: numkeys needs to be a positive integer";
   const first = SOURCES_AT + count;

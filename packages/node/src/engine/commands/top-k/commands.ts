@@ -1,19 +1,13 @@
 /** The commands on top-k sketches. */
 import type { Argv } from "../../resp/argv.ts";
 import { arg, block, KEY, multiple, optional, read, word, write } from "../builders.ts";
-import type {
-  ReadCommand,
-  WriteCommand,
-  KeyContext,
-  WriteContext,
-  CommandSpec,
-} from "../command.ts";
-import { basicCost, integerAt } from "../costs.ts";
+import type { ReadCommand, WriteCommand, KeyContext, WriteContext } from "../command.ts";
+import { integerAt } from "../arguments/integer.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findKey, findOfType, findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { wrongArityText } from "../registry/refusal.ts";
-import { CHANGED_KEY, GROWN_KEY, READ_KEY } from "../sketch/key-specs.ts";
-import { readInteger, readNumber } from "../sketch/options.ts";
+import { GROWN_KEY } from "../sketch/key-specs.ts";
+import { readNumber } from "../sketch/options.ts";
 import { TOO_LARGE } from "../sketch/sketch-value.ts";
 import { TopK, type TopKSettings } from "./top-k.ts";
 import { ValueType } from "@ferrite/storage";
@@ -63,10 +57,8 @@ const topKReserveCost: Cost = creationCost(
 export const topkReserve: WriteCommand = write("topk.reserve", "probabilistic", {
   summary: "Creates an empty top-k list",
   differs: "a top-k list is limited to 64 MiB, including its items",
-  complexity: "O(1)",
   since: "2.0.0",
-  arity: -3,
-  flags: ["write", "denyoom"],
+  flags: ["denyoom"],
   categories: ["fast"],
   keySpecs: GROWN_KEY,
   arguments: [
@@ -80,14 +72,8 @@ export const topkReserve: WriteCommand = write("topk.reserve", "probabilistic", 
   cost: topKReserveCost,
   run(context) {
     const { argv, reply } = context;
-    if (argv.count !== 3 && argv.count !== 6) {
-      reply.error(wrongArityText(topkReserve));
-      return;
-    }
-    if (findKey(context, 1) !== 0) {
-      reply.error("TopK: key already exists");
-      return;
-    }
+    if (argv.count !== 3 && argv.count !== 6) return reply.error(wrongArityText(topkReserve));
+    if (findKey(context, 1) !== 0) return reply.error("TopK: key already exists");
     const settings = readSettings(argv);
     if (typeof settings === "string") {
       reply.error(settings);
@@ -105,12 +91,12 @@ const DEFAULTS = { width: 8, depth: 7, decay: 0.9 } as const;
 
 /** Returns an error text for invalid arguments. */
 function readSettings(argv: Argv): TopKSettings | string {
-  const k = readInteger(argv, 2);
+  const k = integerAt(argv, 2);
   if (!isCount(k)) return "TopK: invalid k";
   if (argv.count === 3) return { k, ...DEFAULTS };
-  const width = readInteger(argv, 3);
+  const width = integerAt(argv, 3);
   if (!isCount(width)) return "TopK: invalid width";
-  const depth = readInteger(argv, 4);
+  const depth = integerAt(argv, 4);
   if (!isCount(depth)) return "TopK: invalid depth";
   const decay = readNumber(argv, 5);
   if (decay > 0 && decay <= 1) return { k, width, depth, decay };
@@ -126,9 +112,7 @@ export const topkAdd: WriteCommand = write("topk.add", "probabilistic", {
   summary: "Adds items to a top-k list and returns the items that were expelled",
   complexity: "O(N*(D+K)) for N items, D rows, K items that are kept",
   since: "2.0.0",
-  arity: -3,
-  flags: ["write", "denyoom"],
-  keySpecs: CHANGED_KEY,
+  flags: ["denyoom"],
   arguments: [KEY, multiple(arg("item", "string"))],
   cost: topKCost,
   run(context) {
@@ -146,22 +130,17 @@ export const topkIncrby: WriteCommand = write("topk.incrby", "probabilistic", {
   summary: "Increments the counts of items in a top-k list",
   complexity: "O(N*(D*I+K)) for N items, D rows, increments of I, K items that are kept",
   since: "2.0.0",
-  arity: -4,
-  flags: ["write", "denyoom"],
-  keySpecs: CHANGED_KEY,
+  flags: ["denyoom"],
   arguments: [KEY, multiple(block("items", arg("item", "string"), arg("increment", "integer")))],
   cost: topKIncrementCost,
   run(context) {
     const { argv, reply } = context;
-    if (argv.count % 2 === 1) {
-      reply.error(wrongArityText(topkIncrby));
-      return;
-    }
+    if (argv.count % 2 === 1) return reply.error(wrongArityText(topkIncrby));
     const topK = requireTopKToChange(context);
     if (topK === null) return;
     const increments: number[] = [];
     for (let index = 3; index < argv.count; index += 2) {
-      const increment = readInteger(argv, index);
+      const increment = integerAt(argv, index);
       if (!(increment >= 0 && increment <= INCREMENT_MAX)) break;
       increments.push(increment);
     }
@@ -185,9 +164,7 @@ export const topkQuery: ReadCommand = read("topk.query", "probabilistic", {
   summary: "Checks whether each item is in a top-k list",
   complexity: "O(N*K) for N items, K items that are kept",
   since: "2.0.0",
-  arity: -3,
-  flags: ["readonly", "fast"],
-  keySpecs: READ_KEY,
+  flags: ["fast"],
   arguments: [KEY, multiple(arg("item", "string"))],
   cost: topKCost,
   run(context) {
@@ -204,9 +181,7 @@ export const topkCount: ReadCommand = read("topk.count", "probabilistic", {
   summary: "Returns the estimated counts of items",
   complexity: "O(N*(D+K)) for N items, D rows, K items that are kept",
   since: "2.0.0",
-  arity: -3,
-  flags: ["readonly", "fast"],
-  keySpecs: READ_KEY,
+  flags: ["fast"],
   arguments: [KEY, multiple(arg("item", "string"))],
   cost: topKCost,
   run(context) {
@@ -223,22 +198,13 @@ export const topkList: ReadCommand = read("topk.list", "probabilistic", {
   summary: "Lists the items in a top-k list",
   complexity: "O(K*log(K)) for K items that are kept",
   since: "2.0.0",
-  arity: -2,
-  flags: ["readonly"],
-  keySpecs: READ_KEY,
   arguments: [KEY, optional(word("WITHCOUNT"))],
   cost: topKListCost,
   run(context) {
     const { argv, reply } = context;
-    if (argv.count > 3) {
-      reply.error(wrongArityText(topkList));
-      return;
-    }
+    if (argv.count > 3) return reply.error(wrongArityText(topkList));
     const hasCounts = argv.count === 3;
-    if (hasCounts && !argv.isWord(2, "WITHCOUNT")) {
-      reply.error("WITHCOUNT keyword expected");
-      return;
-    }
+    if (hasCounts && !argv.isWord(2, "WITHCOUNT")) return reply.error("WITHCOUNT keyword expected");
     const topK = requireTopK(context);
     if (topK === null) return;
     const items = topK.list();
@@ -253,13 +219,9 @@ export const topkList: ReadCommand = read("topk.list", "probabilistic", {
 /** TOPK.INFO key */
 export const topkInfo: ReadCommand = read("topk.info", "probabilistic", {
   summary: "Returns information about a top-k list",
-  complexity: "O(1)",
   since: "2.0.0",
-  arity: 2,
-  flags: ["readonly", "fast"],
-  keySpecs: READ_KEY,
+  flags: ["fast"],
   arguments: [KEY],
-  cost: basicCost,
   run(context) {
     const { reply } = context;
     const topK = requireTopK(context);
@@ -291,21 +253,9 @@ function requireTopKToChange(context: KeyContext): TopK | null {
 /** Counts the item in argument `index`, and replies with the item that it expelled, if any. */
 function countItem(context: WriteContext, topK: TopK, index: number, increment: number): void {
   const { argv, reply } = context;
-  if (!topK.hasRoomFor(argv.length(index))) {
-    reply.error(`TopK: the item is too long: ${TOO_LARGE}`);
-    return;
-  }
+  if (!topK.hasRoomFor(argv.length(index)))
+    return reply.error(`TopK: the item is too long: ${TOO_LARGE}`);
   const expelled = topK.add(argv.bytes(index), increment, context);
   if (expelled === null) reply.nullBulk();
   else reply.bulk(expelled);
 }
-
-export const topKCommands: readonly CommandSpec[] = [
-  topkAdd,
-  topkCount,
-  topkIncrby,
-  topkInfo,
-  topkList,
-  topkQuery,
-  topkReserve,
-];

@@ -8,7 +8,7 @@ import type { KeyContext, ReadCommand, WriteCommand } from "../command.ts";
 import { costPerArgument, SEEK_NS, seekCost } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
 import { reportElementRemoval } from "../removal-events.ts";
-import { CHANGED_KEY, READ_KEY, REDUCED_KEY } from "../sketch/key-specs.ts";
+import { REDUCED_KEY } from "../sketch/key-specs.ts";
 import {
   findElement,
   openSetToRead,
@@ -24,9 +24,6 @@ export const vismember: ReadCommand = read("vismember", "vector-set", {
   summary: "Checks whether an element is in a vector set",
   complexity: "O(log(N)) for N elements",
   since: "8.2.0",
-  arity: 3,
-  flags: ["readonly"],
-  keySpecs: READ_KEY,
   arguments: [KEY, arg("element", "string")],
   cost: seekCost,
   run(context) {
@@ -40,9 +37,7 @@ export const vemb: ReadCommand = read("vemb", "vector-set", {
   summary: "Returns the vector of an element at its stored precision",
   complexity: "O(log(N) + D): N elements of D numbers",
   since: "8.0.0",
-  arity: -3,
-  flags: ["readonly", "fast"],
-  keySpecs: READ_KEY,
+  flags: ["fast"],
   arguments: [KEY, arg("element", "string"), optional(word("RAW"))],
   cost: vectorCost,
   run(context) {
@@ -82,9 +77,7 @@ export const vgetattr: ReadCommand = read("vgetattr", "vector-set", {
   summary: "Returns the attribute of an element",
   complexity: "O(log(N)) for N elements",
   since: "8.0.0",
-  arity: 3,
-  flags: ["readonly", "fast"],
-  keySpecs: READ_KEY,
+  flags: ["fast"],
   arguments: [KEY, arg("element", "string")],
   cost: seekCost,
   run(context) {
@@ -101,9 +94,7 @@ export const vsetattr: WriteCommand = write("vsetattr", "vector-set", {
   differs: "an attribute is limited to 1 MiB",
   complexity: "O(log(N)) for N elements",
   since: "8.0.0",
-  arity: 4,
-  flags: ["write", "fast"],
-  keySpecs: CHANGED_KEY,
+  flags: ["fast"],
   arguments: [KEY, arg("element", "string"), arg("json", "string")],
   cost: costPerArgument(SEEK_NS),
   run(context) {
@@ -111,10 +102,7 @@ export const vsetattr: WriteCommand = write("vsetattr", "vector-set", {
     const found = openSetToWrite(context);
     if (found === "refused") return;
     const problem = attributeProblem(argv, 3);
-    if (problem !== null) {
-      reply.error(problem);
-      return;
-    }
+    if (problem !== null) return reply.error(problem);
     const isThere = found === "open" && findElement(context, 2);
     if (isThere) {
       keyspace.vectorSets.setAttribute(attribute.set(argv, 3));
@@ -131,8 +119,6 @@ export const vrem: WriteCommand = write("vrem", "vector-set", {
   summary: "Removes an element from a vector set",
   complexity: "O(log(N)) for N elements",
   since: "8.0.0",
-  arity: 3,
-  flags: ["write"],
   keySpecs: REDUCED_KEY,
   arguments: [KEY, arg("element", "string")],
   cost: costPerArgument(SEEK_NS),

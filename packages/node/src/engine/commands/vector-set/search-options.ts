@@ -1,9 +1,9 @@
 /** The options of VSIM. */
 import type { Argv } from "../../resp/argv.ts";
 import { parseDouble } from "../arguments/double.ts";
-import { parseInteger } from "../arguments/integer.ts";
 import { compileFilter, type AttributeFilter } from "./filter.ts";
 import { COUNT_DEFAULT, EXPLORED_MAX } from "./limits.ts";
+import { integerAt } from "../arguments/integer.ts";
 
 export interface SearchOptions {
   withScores: boolean;
@@ -49,7 +49,7 @@ function readValue(options: SearchOptions, argv: Argv, index: number): string | 
   if (index + 1 === argv.count) return SYNTAX;
   const value = index + 1;
   if (argv.isWord(index, "COUNT")) {
-    options.count = readPositive(argv, value);
+    options.count = integerAt(argv, value);
     return options.count > 0 ? null : "ERR invalid COUNT";
   }
   if (argv.isWord(index, "EPSILON")) {
@@ -57,12 +57,12 @@ function readValue(options: SearchOptions, argv: Argv, index: number): string | 
     return options.epsilon > 0 ? null : "ERR invalid EPSILON";
   }
   if (argv.isWord(index, "EF")) {
-    options.explored = readPositive(argv, value);
+    options.explored = integerAt(argv, value);
     const isGood = options.explored > 0 && options.explored <= EXPLORED_MAX;
     return isGood ? null : "ERR invalid EF";
   }
   if (argv.isWord(index, "FILTER-EF")) {
-    return readPositive(argv, value) > 0 ? null : "ERR invalid FILTER-EF";
+    return integerAt(argv, value) > 0 ? null : "ERR invalid FILTER-EF";
   }
   if (!argv.isWord(index, "FILTER")) return SYNTAX;
   const filter = compileFilter(argv.bytes(value));
@@ -72,8 +72,3 @@ function readValue(options: SearchOptions, argv: Argv, index: number): string | 
 }
 
 const SYNTAX = "ERR syntax error in VSIM command";
-
-/** Returns 0 if the argument is not an integer. */
-function readPositive(argv: Argv, index: number): number {
-  return Number(parseInteger(argv.buffer, argv.starts[index], argv.ends[index]) ?? 0);
-}

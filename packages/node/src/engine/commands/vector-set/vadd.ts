@@ -30,8 +30,7 @@ export const vadd: WriteCommand = write("vadd", "vector-set", {
     "attribute means no attribute. `CAS` and `EF` have no effect",
   complexity: "O(log(N) + D): N elements of D numbers; O(D*log(D)) with `REDUCE`",
   since: "8.0.0",
-  arity: -5,
-  flags: ["write", "denyoom"],
+  flags: ["denyoom"],
   keySpecs: GROWN_KEY,
   arguments: [
     KEY,
@@ -59,30 +58,22 @@ const code = new VectorCode();
 function runVadd(context: WriteContext): void {
   const { argv, keyspace, nowMs, reply } = context;
   const reducedTo = readReduction(argv);
-  if (reducedTo === null || !vector.read(argv, reducedTo === 0 ? FIRST : FIRST + 2)) {
-    reply.error(INVALID_VECTOR);
-    return;
-  }
+  if (reducedTo === null || !vector.read(argv, reducedTo === 0 ? FIRST : FIRST + 2))
+    return reply.error(INVALID_VECTOR);
   if (reducedTo > vector.numbers.length && !context.olderRedis?.hasOlderParsers) {
     return reply.error(INVALID_VECTOR);
   }
   const element = vector.next;
   const options = element < argv.count ? readAddOptions(argv, element + 1) : wrongArityText(vadd);
   const problem = typeof options === "string" ? options : sizeProblem(argv, element, options);
-  if (problem !== null || typeof options === "string") {
-    reply.error(problem ?? "");
-    return;
-  }
+  if (problem !== null || typeof options === "string") return reply.error(problem ?? "");
   const found = openSetToWrite(context);
   if (found === "refused") return;
   const { vectorSets } = keyspace;
   const sent = vector.numbers.length;
   if (found === "open") {
     const mismatch = mismatchOf(vectorSets, options, sent, reducedTo);
-    if (mismatch !== null) {
-      reply.error(mismatch);
-      return;
-    }
+    if (mismatch !== null) return reply.error(mismatch);
   }
   if (reducedTo > 0) project(vector, reducedTo);
   const form: VectorForm = {
@@ -91,10 +82,7 @@ function runVadd(context: WriteContext): void {
     inputDimensions: reducedTo > 0 ? sent : 0,
   };
   // If the norm overflows a float, normalization loses the direction.
-  if (code.encode(vector.numbers, form).norm === Infinity) {
-    reply.error(INVALID_VECTOR);
-    return;
-  }
+  if (code.encode(vector.numbers, form).norm === Infinity) return reply.error(INVALID_VECTOR);
   if (found === "absent") vectorSets.make(key.set(argv, 1), form, nowMs);
   const given = options.attribute === 0 ? null : attribute.set(argv, options.attribute);
   const isNew = vectorSets.put(name.set(argv, element), code, given);

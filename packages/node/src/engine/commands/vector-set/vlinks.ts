@@ -2,10 +2,8 @@ import { readStoredVector } from "../../rdb/stored-vector.ts";
 import { arg, KEY, optional, read, word } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { wrongArityText } from "../registry/refusal.ts";
-import { READ_KEY } from "../sketch/key-specs.ts";
 import { findElement, openSetToRead } from "./found-set.ts";
-import { nearestOf, nearestOfAll } from "./nearest-elements.ts";
-import { pickCandidates } from "./picked-candidates.ts";
+import { nearestOf, pickCandidates } from "./nearest-elements.ts";
 import { shortDecimal } from "../../resp/short-decimal.ts";
 import { VectorCode } from "./vector-code.ts";
 import { VectorDistance } from "./vector-distance.ts";
@@ -22,9 +20,6 @@ export const vlinks: ReadCommand = read("vlinks", "vector-set", {
     "number that Redis would link",
   complexity: "O(N*D) for N elements of D numbers",
   since: "8.0.0",
-  arity: -3,
-  flags: ["readonly"],
-  keySpecs: READ_KEY,
   arguments: [KEY, arg("element", "string"), optional(word("WITHSCORES"))],
   cost: vectorSearchCost,
   run: runVlinks,
@@ -37,16 +32,11 @@ const direction = new VectorCode();
 function runVlinks(context: KeyContext): void {
   const { argv, keyspace, reply } = context;
   const withScores = argv.count > 3;
-  if (argv.count > 4 || (withScores && !argv.isWord(3, "WITHSCORES"))) {
-    reply.error(wrongArityText(vlinks));
-    return;
-  }
+  if (argv.count > 4 || (withScores && !argv.isWord(3, "WITHSCORES")))
+    return reply.error(wrongArityText(vlinks));
   const found = openSetToRead(context);
   if (found === "refused") return;
-  if (found === "absent" || !findElement(context, 2)) {
-    reply.nullBulk();
-    return;
-  }
+  if (found === "absent" || !findElement(context, 2)) return reply.nullBulk();
   const sets = keyspace.vectorSets;
   const { id } = sets;
   const distance = new VectorDistance(
@@ -60,10 +50,7 @@ function runVlinks(context: KeyContext): void {
   const wanted = { count: 2 * sets.links + 1, distanceMax: Infinity, filter: null };
   const picked = pickCandidates(context, { ...wanted, ...AS_VSIM }, { vector, distance });
   if (picked === "none") return;
-  const best =
-    picked === "all"
-      ? nearestOfAll(sets, distance, wanted)
-      : nearestOf(sets, picked, distance, wanted);
+  const best = nearestOf(sets, picked, distance, wanted);
   const others = Array.from(best.ids.subarray(0, best.size), (other, place) => ({ other, place }))
     .filter(({ other }) => other !== id)
     .slice(0, 2 * sets.links);

@@ -1,11 +1,9 @@
 import { readStoredVector } from "../../rdb/stored-vector.ts";
 import { arg, KEY, oneOf, optional, read, word } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
-import { READ_KEY } from "../sketch/key-specs.ts";
 import type { BestElements } from "./best-elements.ts";
 import { findElement, openSetToRead, replyAttribute } from "./found-set.ts";
-import { nearestOf, nearestOfAll } from "./nearest-elements.ts";
-import { pickCandidates } from "./picked-candidates.ts";
+import { nearestOf, pickCandidates } from "./nearest-elements.ts";
 import { project } from "./projection.ts";
 import { readSearchOptions, type SearchOptions } from "./search-options.ts";
 import { INVALID_VECTOR, RequestVector } from "./request-vector.ts";
@@ -27,9 +25,6 @@ export const vsim: ReadCommand = read("vsim", "vector-set", {
     "and `NOTHREAD` have no effect; transactions and scripts scan the whole set",
   complexity: "O(N*D) for N elements of D numbers",
   since: "8.0.0",
-  arity: -4,
-  flags: ["readonly"],
-  keySpecs: READ_KEY,
   arguments: [
     KEY,
     oneOf("format", word("ELE"), word("FP32"), word("VALUES")),
@@ -51,20 +46,14 @@ export const vsim: ReadCommand = read("vsim", "vector-set", {
     if (found === "absent") reply.array(0);
     if (found !== "open") return;
     const options = readVector(context) ?? readSearchOptions(argv, vector.next);
-    if (typeof options === "string") {
-      reply.error(options);
-      return;
-    }
+    if (typeof options === "string") return reply.error(options);
     const { vectorSets } = keyspace;
     const distance = new VectorDistance(vectorSets, code.encode(vector.numbers, vectorSets));
     const picked = pickCandidates(context, options, { vector: vector.numbers, distance });
     if (picked === "none") return;
     const { count, epsilon, filter } = options;
     const wanted = { count, distanceMax: 2 * Math.fround(epsilon), filter };
-    const best =
-      picked === "all"
-        ? nearestOfAll(vectorSets, distance, wanted)
-        : nearestOf(vectorSets, picked, distance, wanted);
+    const best = nearestOf(vectorSets, picked, distance, wanted);
     replyElements(context, best, options);
   },
   searches: true,

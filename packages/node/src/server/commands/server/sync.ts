@@ -3,7 +3,7 @@ import { Verdict } from "@ferrite/acl";
 import { LEVEL_0_2, LEVEL_0_4 } from "../../../engine/feature-level.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import type { EdgeContext, LaterContext } from "../edge-command.ts";
-import { integerAt } from "../../../engine/commands/costs.ts";
+import { integerAt } from "../../../engine/commands/arguments/integer.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../../engine/commands/error-texts.ts";
 import { quotedArgument } from "../../../engine/commands/registry/refusal.ts";
 import type { ClientView } from "../../../engine/commands/views/client-view.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { KeyContext } from "../../../../src/engine/commands/command.ts";
-import { pickCandidates } from "../../../../src/engine/commands/vector-set/picked-candidates.ts";
+import { pickCandidates } from "../../../../src/engine/commands/vector-set/nearest-elements.ts";
 import { COST_MAX, scanCost } from "../../../../src/engine/commands/vector-set/scan-cost.ts";
 import type { VectorDistance } from "../../../../src/engine/commands/vector-set/vector-distance.ts";
 

@@ -1,14 +1,13 @@
 /** numkeys key [key ...] [WEIGHTS weight ...] [AGGREGATE SUM | MIN | MAX | COUNT] [WITHSCORES], and the LIMIT of ZINTERCARD. */
 import { LEVEL_0_4 } from "../../../feature-level.ts";
-import type { Argv } from "../../../resp/argv.ts";
 import type { KeyContext } from "../../command.ts";
-import { parseDouble } from "../../arguments/double.ts";
-import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../error-texts.ts";
+import { NOT_AN_INTEGER, refused, SYNTAX_ERROR } from "../../error-texts.ts";
 import { parseInteger } from "../../arguments/integer.ts";
 import { openSources, type ScoredSource } from "./scored-source.ts";
+import { readNumber } from "../../sketch/options.ts";
 
 /** Combines a member's scores from two sources. */
-export type Aggregate = (left: number, right: number) => number;
+type Aggregate = (left: number, right: number) => number;
 
 export interface WeightedSource {
   readonly source: ScoredSource;
@@ -26,7 +25,7 @@ export interface CombinationRequest {
 }
 
 /** The options that a command accepts. */
-export interface CombinationForm {
+interface CombinationForm {
   readonly hasWeights: boolean;
   readonly hasScores: boolean;
   readonly hasLimit: boolean;
@@ -57,17 +56,13 @@ export function readCombination(
   const { argv, reply } = context;
   const count = parseInteger(argv.buffer, argv.starts[index], argv.ends[index]);
   const refusal = refuseCount(count, argv.count - index - 1, commandName);
-  if (count === null || refusal !== null) {
-    reply.error(refusal ?? NOT_AN_INTEGER);
-    return null;
-  }
+  if (count === null || refusal !== null) return refused(reply, refusal ?? NOT_AN_INTEGER);
   const behind = index + 1 + Number(count);
   const sources = openSources(context, index + 1, behind);
   if (sources === null) return null;
   const request = readOptions(context, behind, sources, form);
   if (typeof request !== "string") return request;
-  reply.error(request);
-  return null;
+  return refused(reply, request);
 }
 
 function refuseCount(count: number | bigint | null, keysMax: number, name: string): string | null {
@@ -90,7 +85,7 @@ function readOptions(
   for (let index = first; index < argv.count; index++) {
     const left = argv.count - index - 1;
     if (form.hasWeights && left >= sources.length && argv.isWord(index, "WEIGHTS")) {
-      weights = sources.map((_, at) => doubleAt(argv, index + 1 + at));
+      weights = sources.map((_, at) => readNumber(argv, index + 1 + at));
       if (weights.some(Number.isNaN)) return "ERR weight value is not a float";
       index += sources.length;
     } else if (form.hasWeights && left >= 1 && argv.isWord(index, "AGGREGATE")) {
@@ -109,8 +104,4 @@ function readOptions(
   }
   const weighted = sources.map((source, at) => ({ source, weight: weights[at] }));
   return { sources: weighted, aggregate, ignoresScores, withScores, limit };
-}
-
-function doubleAt(argv: Argv, index: number): number {
-  return parseDouble(argv.buffer, argv.starts[index], argv.ends[index]);
 }

@@ -4,6 +4,7 @@ import {
   arg,
   countedKeys,
   KEY,
+  keyArg,
   keyAt,
   multiple,
   oneOf,
@@ -11,11 +12,112 @@ import {
   read,
   word,
   write,
+  type SharedFacts,
 } from "../../builders.ts";
-import type { CommandArgument, ReadCommand, WriteCommand } from "../../command.ts";
-import { replyCombination, storeCombination } from "./combination-reply.ts";
-import { readCombination } from "./combination-request.ts";
-import { intersect, subtract, unite } from "./combinations.ts";
+import type {
+  CommandArgument,
+  ReadCommand,
+  WriteCommand,
+  KeyContext,
+  WriteContext,
+} from "../../command.ts";
+import {
+  readCombination,
+  zeroForNaN,
+  type CombinationRequest,
+  type WeightedSource,
+} from "./combination-request.ts";
+import type { ByteRange, MemberList } from "@ferrite/storage";
+import { memberForm } from "../member-reply.ts";
+import { storeMembers } from "../store-members.ts";
+
+// Union, intersection and difference of sorted sets. Floating-point sums depend on their order, so scores are added
+// from the smallest source to the largest, as in Redis.
+
+/** Receives members with their scores, in no particular order. */
+type Take = (member: ByteRange, score: number) => void;
+/** May pass a member once per source. The receiver aggregates its scores in that order. */
+type Combine = (request: CombinationRequest, take: Take) => void;
+
+function unite({ sources, ignoresScores }: CombinationRequest, take: Take): void {
+  for (const { source, weight } of bySize(sources)) {
+    while (source.next())
+      take(source.member, ignoresScores ? weight : zeroForNaN(source.score * weight));
+  }
+}
+
+function intersect(request: CombinationRequest, take: Take): void {
+  const { sources, aggregate, ignoresScores, limit } = request;
+  const [{ source: smallest, weight }, ...others] = bySize(sources);
+  let left = limit > 0 ? limit : Infinity;
+  while (left > 0 && smallest.next()) {
+    let score = ignoresScores ? weight : zeroForNaN(smallest.score * weight);
+    const isCommon = others.every((other) => {
+      const there = other.source.scoreOfThat(smallest);
+      if (Number.isNaN(there)) return false;
+      score = aggregate(score, ignoresScores ? other.weight : there * other.weight);
+      return true;
+    });
+    if (!isCommon) continue;
+    take(smallest.member, score);
+    left -= 1;
+  }
+}
+
+function subtract({ sources }: CombinationRequest, take: Take): void {
+  const [{ source: first }, ...others] = sources;
+  while (first.next()) {
+    const isAlone = others.every(({ source }) => Number.isNaN(source.scoreOfThat(first)));
+    if (isAlone) take(first.member, first.score);
+  }
+}
+
+function bySize(sources: readonly WeightedSource[]): readonly WeightedSource[] {
+  return sources.toSorted((left, right) => left.source.length - right.source.length);
+}
+
+/** ZUNION, ZINTER and ZDIFF. */
+function replyCombination(
+  context: KeyContext,
+  name: "zunion" | "zinter" | "zdiff",
+  combine: Combine,
+): void {
+  const { reply } = context;
+  const form = { hasWeights: name !== "zdiff", hasScores: true, hasLimit: false };
+  const request = readCombination(context, 1, name, form);
+  if (request === null) return;
+  const members = inOrder(context, request, combine);
+  const memberShape = memberForm(reply, request.withScores);
+  reply.array(memberShape === "flat" ? members.count * 2 : members.count);
+  for (let place = 0; place < members.count; place++) {
+    const { buffer, start, end, score } = members.seek(place);
+    if (memberShape === "pairs") reply.array(2);
+    reply.bulkRange(buffer, start, end);
+    if (memberShape !== "alone") reply.double(score);
+  }
+}
+
+/** ZUNIONSTORE, ZINTERSTORE and ZDIFFSTORE. */
+function storeCombination(
+  context: WriteContext,
+  name: "zunionstore" | "zinterstore" | "zdiffstore",
+  combine: Combine,
+): void {
+  const form = { hasWeights: name !== "zdiffstore", hasScores: false, hasLimit: false };
+  const request = readCombination(context, 2, name, form);
+  if (request === null) return;
+  storeMembers(context, 1, name, inOrder(context, request, combine));
+}
+
+function inOrder(context: KeyContext, request: CombinationRequest, combine: Combine): MemberList {
+  const { sources } = request;
+  const expected =
+    combine === unite ? sources.reduce((most, { source }) => Math.max(most, source.length), 0) : 0;
+  const members = context.keyspace.sets.memberList(expected);
+  combine(request, (member, score) => members.add(member, score, request.aggregate));
+  members.sortByScore();
+  return members;
+}
 
 const HISTORY = [["8.8.0", "Added the `COUNT` aggregate."]] as const;
 
@@ -26,13 +128,10 @@ const AGGREGATE: CommandArgument = {
   token: "AGGREGATE",
 };
 
-/** ZUNION numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX | COUNT>] [WITHSCORES] */
-export const zunion: ReadCommand = read("zunion", "sorted-set", {
-  summary: "Returns the union of sorted sets",
-  complexity: "O(N)+O(M*log(M)) for N members in all sorted sets, M in the result",
+const WEIGHTED = {
+  group: "sorted-set",
   since: "6.2.0",
-  arity: -3,
-  flags: ["readonly", "movablekeys"],
+  flags: ["movablekeys"],
   keySpecs: [countedKeys(1, "RO", "access")],
   arguments: [
     arg("numkeys", "integer"),
@@ -42,72 +141,56 @@ export const zunion: ReadCommand = read("zunion", "sorted-set", {
     optional(word("WITHSCORES")),
   ],
   history: HISTORY,
+} satisfies SharedFacts;
+
+/** ZUNION numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX | COUNT>] [WITHSCORES] */
+export const zunion: ReadCommand = read("zunion", WEIGHTED, {
+  summary: "Returns the union of sorted sets",
+  complexity: "O(N)+O(M*log(M)) for N members in all sorted sets, M in the result",
   cost: combinationCost("union", "sorted"),
   run: (context) => replyCombination(context, "zunion", unite),
 });
 
-/** ZUNIONSTORE destination numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX | COUNT>] */
-export const zunionstore: WriteCommand = write("zunionstore", "sorted-set", {
-  summary: "Stores the union of sorted sets",
-  complexity: "O(N)+O(M log(M)): N members in all sorted sets, M in the result",
+const STORED_WEIGHTED = {
+  group: "sorted-set",
   since: "2.0.0",
-  arity: -4,
-  flags: ["write", "denyoom", "movablekeys"],
+  flags: ["denyoom", "movablekeys"],
   keySpecs: [keyAt(1, "OW", "update"), countedKeys(2, "RO", "access")],
   arguments: [
-    { name: "destination", type: "key", keySpecIndex: 0 },
+    keyArg("destination", 0),
     arg("numkeys", "integer"),
-    { name: "key", type: "key", keySpecIndex: 1, flags: ["multiple"] },
+    multiple(keyArg("key", 1)),
     optional(multiple(arg("weight", "integer", "WEIGHTS"))),
     AGGREGATE,
   ],
   history: HISTORY,
   grows: "byCopies",
+} satisfies SharedFacts;
+
+/** ZUNIONSTORE destination numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX | COUNT>] */
+export const zunionstore: WriteCommand = write("zunionstore", STORED_WEIGHTED, {
+  summary: "Stores the union of sorted sets",
+  complexity: "O(N)+O(M log(M)): N members in all sorted sets, M in the result",
   cost: combinationCost("union", "storedSorted"),
   run: (context) => storeCombination(context, "zunionstore", unite),
 });
 
 /** ZINTER numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX | COUNT>] [WITHSCORES] */
-export const zinter: ReadCommand = read("zinter", "sorted-set", {
+export const zinter: ReadCommand = read("zinter", WEIGHTED, {
   summary: "Returns the intersection of sorted sets",
   complexity:
     "O(N*K)+O(M*log(M)) in the worst case: K sorted sets, the smallest with N members, and M in " +
     "the result",
-  since: "6.2.0",
-  arity: -3,
-  flags: ["readonly", "movablekeys"],
-  keySpecs: [countedKeys(1, "RO", "access")],
-  arguments: [
-    arg("numkeys", "integer"),
-    multiple(KEY),
-    optional(multiple(arg("weight", "integer", "WEIGHTS"))),
-    AGGREGATE,
-    optional(word("WITHSCORES")),
-  ],
-  history: HISTORY,
   cost: combinationCost("intersection", "sorted"),
   run: (context) => replyCombination(context, "zinter", intersect),
 });
 
 /** ZINTERSTORE destination numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX | COUNT>] */
-export const zinterstore: WriteCommand = write("zinterstore", "sorted-set", {
+export const zinterstore: WriteCommand = write("zinterstore", STORED_WEIGHTED, {
   summary: "Stores the intersection of sorted sets",
   complexity:
     "O(N*K)+O(M*log(M)) in the worst case: K sorted sets, the smallest with N members, and M in " +
     "the result",
-  since: "2.0.0",
-  arity: -4,
-  flags: ["write", "denyoom", "movablekeys"],
-  keySpecs: [keyAt(1, "OW", "update"), countedKeys(2, "RO", "access")],
-  arguments: [
-    { name: "destination", type: "key", keySpecIndex: 0 },
-    arg("numkeys", "integer"),
-    { name: "key", type: "key", keySpecIndex: 1, flags: ["multiple"] },
-    optional(multiple(arg("weight", "integer", "WEIGHTS"))),
-    AGGREGATE,
-  ],
-  history: HISTORY,
-  grows: "byCopies",
   cost: combinationCost("intersection", "storedSorted"),
   run: (context) => storeCombination(context, "zinterstore", intersect),
 });
@@ -117,8 +200,7 @@ export const zintercard: ReadCommand = read("zintercard", "sorted-set", {
   summary: "Returns the size of the intersection of sorted sets, up to a limit",
   complexity: "O(N*K) in the worst case: K sorted sets, the smallest with N members",
   since: "7.0.0",
-  arity: -3,
-  flags: ["readonly", "movablekeys"],
+  flags: ["movablekeys"],
   keySpecs: [countedKeys(1, "RO", "access")],
   arguments: [arg("numkeys", "integer"), multiple(KEY), optional(arg("limit", "integer", "LIMIT"))],
   cost: combinationCost("intersection", "count"),
@@ -139,8 +221,7 @@ export const zdiff: ReadCommand = read("zdiff", "sorted-set", {
     "O(L + (N-K)log(N)) in the worst case: L members in all sorted sets, N in the first, K in " +
     "the result",
   since: "6.2.0",
-  arity: -3,
-  flags: ["readonly", "movablekeys"],
+  flags: ["movablekeys"],
   keySpecs: [countedKeys(1, "RO", "access")],
   arguments: [arg("numkeys", "integer"), multiple(KEY), optional(word("WITHSCORES"))],
   cost: combinationCost("difference", "sorted"),
@@ -154,14 +235,9 @@ export const zdiffstore: WriteCommand = write("zdiffstore", "sorted-set", {
     "O(L + (N-K)log(N)) in the worst case: L members in all sorted sets, N in the first, K in " +
     "the result",
   since: "6.2.0",
-  arity: -4,
-  flags: ["write", "denyoom", "movablekeys"],
+  flags: ["denyoom", "movablekeys"],
   keySpecs: [keyAt(1, "OW", "update"), countedKeys(2, "RO", "access")],
-  arguments: [
-    { name: "destination", type: "key", keySpecIndex: 0 },
-    arg("numkeys", "integer"),
-    { name: "key", type: "key", keySpecIndex: 1, flags: ["multiple"] },
-  ],
+  arguments: [keyArg("destination", 0), arg("numkeys", "integer"), multiple(keyArg("key", 1))],
   grows: "byCopies",
   cost: combinationCost("difference", "storedSorted"),
   run: (context) => storeCombination(context, "zdiffstore", subtract),

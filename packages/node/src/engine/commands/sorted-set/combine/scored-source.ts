@@ -10,7 +10,7 @@ import {
   type SortedSetWalk,
 } from "@ferrite/storage";
 import type { KeyContext } from "../../command.ts";
-import { WRONG_TYPE } from "../../error-texts.ts";
+import { refused, WRONG_TYPE } from "../../error-texts.ts";
 import { findKeyToRead } from "../../lookup.ts";
 import { FIRST_OWN_READER, OWN_READERS_MAX, setHas, ITERATION_READER } from "../../set-readers.ts";
 
@@ -39,10 +39,7 @@ export function openSources(
   for (let index = first; index < behind; index++) {
     const ref = findKeyToRead(context, index);
     const type = ref === 0 ? ValueType.Set : keyspace.type(ref);
-    if (type !== ValueType.Set && type !== ValueType.SortedSet) {
-      reply.error(WRONG_TYPE);
-      return null;
-    }
+    if (type !== ValueType.Set && type !== ValueType.SortedSet) return refused(reply, WRONG_TYPE);
     const at = sources.length;
     if (at >= OWN_READERS_MAX) sources.push(new LazySource(keyspace, ref, type === ValueType.Set));
     else if (type === ValueType.SortedSet) sources.push(new SortedSetSource(keyspace, ref));

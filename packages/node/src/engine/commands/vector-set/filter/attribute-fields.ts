@@ -3,9 +3,7 @@
  * skipped without validation.
  */
 import { isSpace } from "./characters.ts";
-import { arrayEnd } from "./json-array.ts";
-import { readScalar } from "./json-scalar.ts";
-import { skipSpaces, skipText, skipValue } from "./json-skip.ts";
+import { arrayEnd, readScalar, skipSpaces, skipText, skipValue } from "./json-values.ts";
 import { Operand } from "./operand.ts";
 
 const QUOTE = 0x22;

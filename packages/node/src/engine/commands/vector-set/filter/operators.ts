@@ -1,4 +1,4 @@
-import { hasElement } from "./json-array.ts";
+import { hasElement } from "./json-values.ts";
 import { areEqual, toBoolean, toNumber, type Operand } from "./operand.ts";
 import { power } from "./power.ts";
 

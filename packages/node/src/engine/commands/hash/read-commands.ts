@@ -1,41 +1,107 @@
-/** The commands that count, list and sample the fields of a hash. */
+/** The commands that read a hash. */
+import {
+  arg,
+  KEY,
+  keyAt,
+  multiple,
+  read,
+  block,
+  optional,
+  word,
+  type SharedFacts,
+} from "../builders.ts";
+import type { ReadCommand, KeyContext } from "../command.ts";
+import { seekCost, costPerElement, drawCost, WALK_NS } from "../costs.ts";
+import { openHashToRead, replyValueOf } from "./open-hash.ts";
 import { ValueType } from "@ferrite/storage";
 import { INT64_MAX } from "../arguments/integer.ts";
 import { BulkRow } from "../bulk-row.ts";
-import { scanCollection } from "../collection-scan.ts";
-import { arg, block, KEY, keyAt, optional, read, word } from "../builders.ts";
-import type { KeyContext, ReadCommand } from "../command.ts";
-import { basicCost, collectionScanCost, costPerElement, drawCost, WALK_NS } from "../costs.ts";
+import { scanCollection, COLLECTION_SCAN } from "../collection-scan.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { drawRanks, randomRank, readRandomCount } from "../random-ranks.ts";
-import { openHashToRead } from "./open-hash.ts";
+
+const FIELD_READ = {
+  group: "hash",
+  flags: ["fast"],
+  cost: seekCost,
+} satisfies SharedFacts;
+
+/** HGET key field */
+export const hget: ReadCommand = read("hget", FIELD_READ, {
+  summary: "Returns a field of a hash",
+  since: "2.0.0",
+  arguments: [KEY, arg("field", "string")],
+  run(context) {
+    if (openHashToRead(context)) replyValueOf(context, 2);
+  },
+});
+
+/** HMGET key field [field ...] */
+export const hmget: ReadCommand = read("hmget", FIELD_READ, {
+  summary: "Returns several fields of a hash",
+  complexity: "O(N) where N is the number of fields given",
+  since: "2.0.0",
+  arguments: [KEY, multiple(arg("field", "string"))],
+  run(context) {
+    if (!openHashToRead(context)) return;
+    const { argv, reply } = context;
+    reply.array(argv.count - 2);
+    for (let index = 2; index < argv.count; index++) replyValueOf(context, index);
+  },
+});
+
+/** HEXISTS key field */
+export const hexists: ReadCommand = read("hexists", FIELD_READ, {
+  summary: "Checks whether a hash has a field",
+  since: "2.0.0",
+  keySpecs: [keyAt(1, "RO")],
+  arguments: [KEY, arg("field", "string")],
+  run(context) {
+    if (!openHashToRead(context)) return;
+    const { argv, keyspace, reply } = context;
+    reply.integer(keyspace.hashes.find(argv.buffer, argv.starts[2], argv.ends[2]) ? 1 : 0);
+  },
+});
+
+/** HSTRLEN key field */
+export const hstrlen: ReadCommand = read("hstrlen", FIELD_READ, {
+  summary: "Returns the length of a field's value in bytes",
+  since: "3.2.0",
+  keySpecs: [keyAt(1, "RO")],
+  arguments: [KEY, arg("field", "string")],
+  run(context) {
+    if (!openHashToRead(context)) return;
+    const { argv, keyspace, reply } = context;
+    const { hashes } = keyspace;
+    const isThere = hashes.find(argv.buffer, argv.starts[2], argv.ends[2]);
+    reply.integer(isThere ? hashes.valueEnd - hashes.valueStart : 0);
+  },
+});
 
 /** HLEN key */
 export const hlen: ReadCommand = read("hlen", "hash", {
   summary: "Returns the number of fields of a hash",
-  complexity: "O(1)",
   since: "2.0.0",
-  arity: 2,
-  flags: ["readonly", "fast"],
+  flags: ["fast"],
   keySpecs: [keyAt(1, "RO")],
   arguments: [KEY],
-  cost: basicCost,
   run(context) {
     if (openHashToRead(context)) context.reply.integer(context.keyspace.hashes.length);
   },
 });
 
-/** HGETALL key */
-export const hgetall: ReadCommand = read("hgetall", "hash", {
-  summary: "Returns all fields of a hash with their values",
+const LISTING = {
+  group: "hash",
   complexity: "O(N) where N is the size of the hash",
   since: "2.0.0",
-  arity: 2,
-  flags: ["readonly"],
-  keySpecs: [keyAt(1, "RO", "access")],
   arguments: [KEY],
   tips: ["nondeterministic_output_order"],
   cost: costPerElement(WALK_NS),
+} satisfies SharedFacts;
+
+/** HGETALL key */
+export const hgetall: ReadCommand = read("hgetall", LISTING, {
+  summary: "Returns all fields of a hash with their values",
   run(context) {
     if (!openHashToRead(context)) return;
     const { keyspace, reply } = context;
@@ -55,16 +121,8 @@ export const hgetall: ReadCommand = read("hgetall", "hash", {
 const row = new BulkRow();
 
 /** HKEYS key */
-export const hkeys: ReadCommand = read("hkeys", "hash", {
+export const hkeys: ReadCommand = read("hkeys", LISTING, {
   summary: "Lists the fields of a hash",
-  complexity: "O(N) where N is the size of the hash",
-  since: "2.0.0",
-  arity: 2,
-  flags: ["readonly"],
-  keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [KEY],
-  tips: ["nondeterministic_output_order"],
-  cost: costPerElement(WALK_NS),
   run(context) {
     if (!openHashToRead(context)) return;
     const { keyspace, reply } = context;
@@ -77,16 +135,8 @@ export const hkeys: ReadCommand = read("hkeys", "hash", {
 });
 
 /** HVALS key */
-export const hvals: ReadCommand = read("hvals", "hash", {
+export const hvals: ReadCommand = read("hvals", LISTING, {
   summary: "Lists the values of a hash",
-  complexity: "O(N) where N is the size of the hash",
-  since: "2.0.0",
-  arity: 2,
-  flags: ["readonly"],
-  keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [KEY],
-  tips: ["nondeterministic_output_order"],
-  cost: costPerElement(WALK_NS),
   run(context) {
     if (!openHashToRead(context)) return;
     const { keyspace, reply } = context;
@@ -101,23 +151,9 @@ export const hvals: ReadCommand = read("hvals", "hash", {
 /** HSCAN key cursor [MATCH pattern] [COUNT count] [NOVALUES] */
 export const hscan: ReadCommand = read("hscan", "hash", {
   summary: "Iterates over the fields of a hash with a cursor",
-  differs:
-    "patterns longer than 4,096 bytes are rejected, because matching time grows with pattern " +
-    "length",
+  ...COLLECTION_SCAN,
   complexity: "O(1) per call, O(N) for the whole hash",
-  since: "2.8.0",
-  arity: -3,
-  flags: ["readonly"],
-  keySpecs: [keyAt(1, "RO", "access")],
-  arguments: [
-    KEY,
-    arg("cursor", "integer"),
-    optional(arg("pattern", "pattern", "MATCH")),
-    optional(arg("count", "integer", "COUNT")),
-    optional(word("NOVALUES")),
-  ],
-  tips: ["nondeterministic_output"],
-  cost: collectionScanCost,
+  arguments: [...COLLECTION_SCAN.arguments, optional(word("NOVALUES"))],
   run(context) {
     const { hashes } = context.keyspace;
     scanCollection(context, ValueType.Hash, (ref, range, add) => {
@@ -139,9 +175,6 @@ export const hrandfield: ReadCommand = read("hrandfield", "hash", {
   differs: "a count below -1,048,576 is rejected to limit the size of the reply",
   complexity: "O(N) where N is the number of fields returned",
   since: "6.2.0",
-  arity: -2,
-  flags: ["readonly"],
-  keySpecs: [keyAt(1, "RO", "access")],
   arguments: [
     KEY,
     optional(block("options", arg("count", "integer"), optional(word("WITHVALUES")))),
@@ -163,14 +196,10 @@ export const hrandfield: ReadCommand = read("hrandfield", "hash", {
     const withValues = argv.count > 3;
     const count = readRandomCount(context, 2);
     if (count === null) return;
-    if (argv.count > 4 || (withValues && !argv.isWord(3, "WITHVALUES"))) {
-      reply.error(SYNTAX_ERROR);
-      return;
-    }
-    if (withValues && (count > PAIRS_MAX || count < -PAIRS_MAX)) {
-      reply.error("ERR value is out of range");
-      return;
-    }
+    if (argv.count > 4 || (withValues && !argv.isWord(3, "WITHVALUES")))
+      return reply.error(SYNTAX_ERROR);
+    if (withValues && (count > PAIRS_MAX || count < -PAIRS_MAX))
+      return reply.error("ERR value is out of range");
     if (openHashToRead(context)) replyRandomFields(context, Number(count), withValues);
   },
 });

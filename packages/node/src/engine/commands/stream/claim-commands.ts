@@ -1,32 +1,37 @@
+/** XCLAIM and XAUTOCLAIM. */
 import { StreamId, type Counter } from "@ferrite/storage";
 import { arg, KEY, keyAt, multiple, optional, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { quotedArgument } from "../registry/refusal.ts";
-import { claimEntry } from "./claim.ts";
+import { claimEntry, dropDeleted, noteAttempt, noteProgress } from "./group-changes.ts";
 import { IdList } from "./id-list.ts";
 import { closeGroup, noGroup, openGroup, openStreamToRead } from "./open-stream.ts";
-import { INVALID_ID, readId } from "./parse-stream-id.ts";
+import { INVALID_ID, readId, parseRangeStart } from "./parse-stream-id.ts";
 import { replyDelivered } from "./reply-entry.ts";
 import { countRead } from "./stream-lag.ts";
 import { replyId } from "./stream-id-text.ts";
-import { namedEntriesCost } from "./costs.ts";
-import { dropDeleted, noteAttempt, noteProgress } from "./group-changes.ts";
+import { namedEntriesCost, autoClaimCost } from "./costs.ts";
+import { addEffort } from "../effort.ts";
+import { SYNTAX_ERROR } from "../error-texts.ts";
+
+const CLAIM_ARGUMENTS = [
+  KEY,
+  arg("group", "string"),
+  arg("consumer", "string"),
+  arg("min-idle-time", "string"),
+];
 
 /** XCLAIM key group consumer min-idle-time id [id ...] [IDLE ms] [TIME unix-time-milliseconds] [RETRYCOUNT count] [FORCE] [JUSTID] [LASTID id] */
 export const xclaim: WriteCommand = write("xclaim", "stream", {
   summary: "Transfers pending entries to a consumer",
   complexity: "O(log N) where N is the number of pending entries of the group",
   since: "5.0.0",
-  arity: -6,
-  flags: ["write", "fast"],
+  flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "update")],
   arguments: [
-    KEY,
-    arg("group", "string"),
-    arg("consumer", "string"),
-    arg("min-idle-time", "string"),
+    ...CLAIM_ARGUMENTS,
     multiple(arg("id", "string")),
     optional(arg("ms", "integer", "IDLE")),
     optional(arg("unix-time-milliseconds", "unix-time", "TIME")),
@@ -58,20 +63,11 @@ function runXclaim(context: WriteContext): void {
   const { argv, keyspace, reply } = context;
   const ref = openStreamToRead(context, 1);
   if (ref === OTHER_TYPE) return;
-  if (!openGroup(context, ref, 2)) {
-    reply.error(noGroup(context, 1, 2));
-    return;
-  }
+  if (!openGroup(context, ref, 2)) return reply.error(noGroup(context, 1, 2));
   const minIdle = parseInteger(argv.buffer, argv.starts[4], argv.ends[4]);
-  if (minIdle === null) {
-    reply.error("ERR Invalid min-idle-time argument for XCLAIM");
-    return;
-  }
+  if (minIdle === null) return reply.error("ERR Invalid min-idle-time argument for XCLAIM");
   const options = readOptions(context);
-  if (typeof options === "string") {
-    reply.error(options);
-    return;
-  }
+  if (typeof options === "string") return reply.error(options);
   const { head, group } = keyspace.streams;
   if (options.lastId.compare(group.record.lastId) > 0) {
     // Redis 7.0 replicates each entry of an XREADGROUP in this way, and does not send the count of entries read.
@@ -86,11 +82,7 @@ function runXclaim(context: WriteContext): void {
     if (claim(context, options, Number(minIdle))) claimed.add(id);
   }
   closeGroup(context, 2);
-  reply.array(claimed.count);
-  for (let place = 0; place < claimed.count; place += 1) {
-    if (options.isJustId) replyId(reply, claimed.at(place));
-    else replyDelivered(reply, keyspace, claimed.at(place));
-  }
+  replyClaimed(context, claimed, options.isJustId);
 }
 
 /** Claims the entry `id`. Returns false if it was deleted or is not eligible. */
@@ -161,4 +153,120 @@ function readValue(
   const timeMs = option === "IDLE" ? nowMs - Number(value) : Number(value);
   options.deliveredAtMs = timeMs < 0 || timeMs > nowMs ? nowMs : timeMs;
   return null;
+}
+
+/** XAUTOCLAIM key group consumer min-idle-time start [COUNT count] [JUSTID] */
+export const xautoclaim: WriteCommand = write("xautoclaim", "stream", {
+  summary: "Transfers idle pending entries to a consumer",
+  complexity: "O(1) if COUNT is small",
+  since: "6.2.0",
+  flags: ["fast"],
+  keySpecs: [keyAt(1, "RW", "delete")],
+  arguments: [
+    ...CLAIM_ARGUMENTS,
+    arg("start", "string"),
+    optional(arg("count", "integer", "COUNT")),
+    optional(word("JUSTID")),
+  ],
+  history: [["7.0.0", "Also returns the pending IDs that were deleted from the stream."]],
+  tips: ["nondeterministic_output"],
+  cost: autoClaimCost,
+  run(context) {
+    const { argv, reply } = context;
+    const minIdle = parseInteger(argv.buffer, argv.starts[4], argv.ends[4]);
+    if (minIdle === null) return reply.error("ERR Invalid min-idle-time argument for XAUTOCLAIM");
+    if (!parseRangeStart(context, 5, from)) return;
+    const options = readAutoClaimOptions(context);
+    if (typeof options === "string") return reply.error(options);
+    const ref = openStreamToRead(context, 1);
+    if (ref === OTHER_TYPE) return;
+    if (!openGroup(context, ref, 2)) reply.error(noGroup(context, 1, 2));
+    else if (options.count > COUNT_MAX) reply.error(TOO_MANY);
+    else claimIdle(context, { ...options, minIdleMs: Number(minIdle) });
+  },
+});
+
+const COUNT_DEFAULT = 100;
+/** The largest COUNT that Redis parses: 2^63 - 1 divided by the size of an ID. */
+const COUNT_READ_MAX = 576_460_752_303_423_487n;
+/** Redis allocates memory for COUNT IDs up front, and returns an error if that fails. */
+const COUNT_MAX = 2 ** 40;
+/** The number of pending entries examined per unit of COUNT. */
+const ATTEMPTS_FACTOR = 10;
+const ATTEMPT_STEPS = 512;
+
+const from = new StreamId();
+
+const TOO_MANY = "ERR Insufficient memory, failed allocating transient memory, COUNT too high.";
+
+interface AutoClaimOptions {
+  readonly count: number;
+  readonly isJustId: boolean;
+}
+
+/** Returns an error text for invalid options. */
+function readAutoClaimOptions({ argv }: WriteContext): AutoClaimOptions | string {
+  let count = COUNT_DEFAULT;
+  let isJustId = false;
+  for (let index = 6; index < argv.count; index += 1) {
+    if (argv.isWord(index, "JUSTID")) {
+      isJustId = true;
+    } else if (argv.isWord(index, "COUNT") && index + 1 < argv.count) {
+      index += 1;
+      const read = parseInteger(argv.buffer, argv.starts[index], argv.ends[index]);
+      if (read === null || read < 1 || read > COUNT_READ_MAX) return "ERR COUNT must be > 0";
+      count = Number(read);
+    } else {
+      return SYNTAX_ERROR;
+    }
+  }
+  return { count, isJustId };
+}
+
+function claimIdle(
+  context: WriteContext,
+  options: AutoClaimOptions & { readonly minIdleMs: number },
+): void {
+  const { keyspace, nowMs, reply } = context;
+  const { streams } = keyspace;
+  const { group } = streams;
+  noteAttempt(context, 1, 3);
+  const claimed = new IdList();
+  const deleted = new IdList();
+  const claim = {
+    consumer: 3,
+    deliveredAtMs: nowMs,
+    deliveries: null,
+    keepsCount: options.isJustId,
+  };
+  let isMore = true;
+  for (let attempts = options.count * ATTEMPTS_FACTOR; attempts > 0 && isMore; attempts -= 1) {
+    if (claimed.count + deleted.count === options.count) break;
+    isMore = group.seekPending(from);
+    if (!isMore) break;
+    addEffort(ATTEMPT_STEPS);
+    from.copyOf(group.pendingId);
+    if (!streams.has(from)) {
+      dropDeleted(context, from);
+      deleted.add(from);
+    } else if (group.pending.idleMs(nowMs) >= options.minIdleMs || options.minIdleMs <= 0) {
+      claimEntry(context, claim, from, group.pending.deliveries);
+      claimed.add(from);
+    }
+    isMore = from.increment();
+  }
+  const next = isMore && group.seekPending(from) ? group.pendingId : from.toFirst();
+  reply.array(3);
+  replyId(reply, next);
+  closeGroup(context, 2);
+  replyClaimed(context, claimed, options.isJustId);
+  replyClaimed(context, deleted, true);
+}
+
+function replyClaimed({ keyspace, reply }: WriteContext, ids: IdList, isJustId: boolean): void {
+  reply.array(ids.count);
+  for (let place = 0; place < ids.count; place += 1) {
+    if (isJustId) replyId(reply, ids.at(place));
+    else replyDelivered(reply, keyspace, ids.at(place));
+  }
 }
