@@ -1,21 +1,29 @@
 /** The shared implementation of HSCAN, SSCAN and ZSCAN. */
 import { ValueType, type ByteRange, type EntryRef } from "@ferrite/storage";
 import { ByteStrings } from "./algorithms/byte-strings.ts";
-import type { KeyContext, ReadCommand } from "./command.ts";
+import type { KeyContext, ReadCommand, CommandArgument } from "./command.ts";
 import { matchesWithEffort } from "./effort.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "./lookup.ts";
 import {
   INVALID_CURSOR,
   parseCursor,
   parseScanOptions,
-  LONG_PATTERNS,
-  SCAN_ARGUMENTS,
   type ScanExtra,
 } from "./arguments/scan-options.ts";
 import { COPY_NS, collectionScanCost } from "./costs.ts";
 import { FEATURE_LEVEL_MAX } from "../feature-level.ts";
 import { hasRedis8Options } from "../replay/level-rules.ts";
-import { KEY } from "./builders.ts";
+import { arg, KEY, optional } from "./builders.ts";
+
+export const SCAN_ARGUMENTS: readonly CommandArgument[] = [
+  arg("cursor", "integer"),
+  optional(arg("pattern", "pattern", "MATCH")),
+  optional(arg("count", "integer", "COUNT")),
+];
+
+/** How the commands that take a pattern differ from Redis. */
+export const LONG_PATTERNS =
+  "patterns longer than 4,096 bytes are rejected, because matching time grows with pattern length";
 
 /** Enough for a scan with the default count. */
 const EXPECTED_STRINGS = 32;

@@ -13,7 +13,6 @@ import type {
   WriteCommand,
   WriteContext,
 } from "./command.ts";
-import { basicCost } from "./costs.ts";
 import { scan } from "./generic/scan-commands.ts";
 import { addScan } from "./costs.ts";
 import { replyHelp } from "./registry/help.ts";
@@ -25,24 +24,21 @@ export const BEFORE_EXPIRY_MS = 1;
 const FIRST_COMMAND = 5;
 
 const ID = arg("id", "string");
+const IMPORT = { group: "ferrite", since: "0.4.0", needsLevel: LEVEL_0_4 } as const;
 const SHARED = {
-  complexity: "O(1)",
-  since: "0.4.0",
-  needsLevel: LEVEL_0_4,
   flags: ["write", "noscript"],
-  cost: basicCost,
   // Apply handles the command itself, unless it is part of a transaction.
   run: ({ reply }: WriteContext): void =>
     reply.error("ERR FERRITE.IMPORT is not allowed in a transaction"),
 } as const;
 
-const begin: WriteCommand = write("ferrite.import|begin", "ferrite", {
+const begin: WriteCommand = write("ferrite.import|begin", IMPORT, {
   ...SHARED,
   summary: "Begins an import, during which expired keys are hidden but not removed",
   arguments: [ID],
 });
 
-const apply: WriteCommand = write("ferrite.import|apply", "ferrite", {
+const apply: WriteCommand = write("ferrite.import|apply", IMPORT, {
   ...SHARED,
   summary: "Runs the writes of another server at most once, and either all of them or none",
   complexity: "Depends on the commands",
@@ -56,17 +52,15 @@ const apply: WriteCommand = write("ferrite.import|apply", "ferrite", {
   ],
 });
 
-const end: WriteCommand = write("ferrite.import|end", "ferrite", {
+const end: WriteCommand = write("ferrite.import|end", IMPORT, {
   ...SHARED,
   summary: "Ends an import, and returns the number of keys that were evicted during it",
   arguments: [ID],
 });
 
-const scanAll: ReadCommand = read("ferrite.import|scan", "ferrite", {
+const scanAll: ReadCommand = read("ferrite.import|scan", IMPORT, {
   summary: "Iterates over keys like SCAN, including the expired keys that are not yet removed",
   complexity: scan.complexity,
-  since: "0.4.0",
-  needsLevel: LEVEL_0_4,
   flags: ["readonly", "noscript"],
   authorizedAs: "scan",
   arguments: scan.arguments,
@@ -84,22 +78,14 @@ const scanAll: ReadCommand = read("ferrite.import|scan", "ferrite", {
   },
 });
 
-export const ferriteImport: ContainerCommand = container("ferrite.import", "ferrite", {
+export const ferriteImport: ContainerCommand = container("ferrite.import", IMPORT, {
   summary: "A container for the commands that `ferrite import` uses",
-  complexity: "Depends on the subcommand",
-  since: "0.4.0",
-  needsLevel: LEVEL_0_4,
-  arity: -2,
   subcommands: [
     apply,
     begin,
     end,
-    stateless("ferrite.import|help", "ferrite", {
+    stateless("ferrite.import|help", IMPORT, {
       summary: "Returns help text for the subcommands",
-      complexity: "O(1)",
-      since: "0.4.0",
-      needsLevel: LEVEL_0_4,
-      arity: 2,
       flags: ["loading", "stale"],
       run: (context) =>
         replyHelp(context, "FERRITE.IMPORT", [

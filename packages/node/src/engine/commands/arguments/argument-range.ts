@@ -32,3 +32,7 @@ export function integerRange(value: number | bigint): ByteRange {
   writeDecimal(digits.buffer, 0, digits.end, value);
   return digits;
 }
+
+export function wholeOf(buffer: Buffer): ByteRange {
+  return { buffer, start: 0, end: buffer.length };
+}

@@ -4,8 +4,6 @@ import type { Argv } from "../../resp/argv.ts";
 import type { OlderRedis } from "../../replay/older-redis.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "./integer.ts";
-import { arg, optional } from "../builders.ts";
-import type { CommandArgument } from "../command.ts";
 
 export const INVALID_CURSOR = "ERR invalid cursor";
 const COUNT_DEFAULT = 10;
@@ -82,13 +80,3 @@ export function parseCursor(
   if (value >= CURSOR_LIMIT) return null;
   return negative ? (CURSOR_LIMIT - value) % CURSOR_LIMIT : value;
 }
-
-export const SCAN_ARGUMENTS: readonly CommandArgument[] = [
-  arg("cursor", "integer"),
-  optional(arg("pattern", "pattern", "MATCH")),
-  optional(arg("count", "integer", "COUNT")),
-];
-
-/** How the commands that take a pattern differ from Redis. */
-export const LONG_PATTERNS =
-  "patterns longer than 4,096 bytes are rejected, because matching time grows with pattern length";

@@ -40,12 +40,10 @@ function runBitop(context: WriteContext): void {
   if (operation === null) return reply.error(SYNTAX_ERROR);
   if (operation === "not" && argv.count !== 4)
     return reply.error("ERR BITOP NOT must be called with a single source key.");
-  if (AGAINST_OTHERS.has(operation) && argv.count === 4) {
-    reply.error(
+  if (AGAINST_OTHERS.has(operation) && argv.count === 4)
+    return reply.error(
       `ERR BITOP ${operation.toUpperCase()} must be called with at least two source keys.`,
     );
-    return;
-  }
   const sources: number[] = [];
   let length = 0;
   for (let index = 3; index < argv.count; index++) {

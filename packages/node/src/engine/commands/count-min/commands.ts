@@ -92,11 +92,12 @@ function depthFor(probability: number): number {
   return Math.ceil(Math.fround(wanted / half));
 }
 
+const COUNT_MIN = { group: "probabilistic", since: "2.0.0" } as const;
+
 /** CMS.INCRBY key item increment [item increment ...] */
-export const cmsIncrby: WriteCommand = write("cms.incrby", "probabilistic", {
+export const cmsIncrby: WriteCommand = write("cms.incrby", COUNT_MIN, {
   summary: "Increments the counts of items",
   complexity: "O(N*D) for N items, D rows",
-  since: "2.0.0",
   flags: ["denyoom"],
   categories: ["fast"],
   arguments: [KEY, multiple(block("items", arg("item", "string"), arg("increment", "integer")))],
@@ -132,10 +133,9 @@ function readIncrements(argv: Argv): readonly (number | bigint)[] | string {
 }
 
 /** CMS.QUERY key item [item ...] */
-export const cmsQuery: ReadCommand = read("cms.query", "probabilistic", {
+export const cmsQuery: ReadCommand = read("cms.query", COUNT_MIN, {
   summary: "Returns the estimated counts of items, which are never below the true counts",
   complexity: "O(N*D) for N items, D rows",
-  since: "2.0.0",
   flags: ["fast"],
   arguments: [KEY, multiple(arg("item", "string"))],
   cost: countMinCost,
@@ -151,9 +151,8 @@ export const cmsQuery: ReadCommand = read("cms.query", "probabilistic", {
 });
 
 /** CMS.INFO key */
-export const cmsInfo: ReadCommand = read("cms.info", "probabilistic", {
+export const cmsInfo: ReadCommand = read("cms.info", COUNT_MIN, {
   summary: "Returns information about a count-min sketch",
-  since: "2.0.0",
   flags: ["fast"],
   arguments: [KEY],
   run(context) {
@@ -165,10 +164,9 @@ export const cmsInfo: ReadCommand = read("cms.info", "probabilistic", {
 });
 
 /** CMS.MERGE destination numkeys source [source ...] [WEIGHTS weight [weight ...]] */
-export const cmsMerge: WriteCommand = write("cms.merge", "probabilistic", {
+export const cmsMerge: WriteCommand = write("cms.merge", COUNT_MIN, {
   summary: "Merges count-min sketches of equal dimensions into a weighted sum",
   complexity: "O(N*M) for N sketches of M cells",
-  since: "2.0.0",
   flags: ["denyoom", "movablekeys"],
   keySpecs: MERGED_KEYS,
   arguments: [

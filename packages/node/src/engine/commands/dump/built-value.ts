@@ -3,7 +3,8 @@
  * page at a time.
  */
 import type { MemberList } from "@ferrite/storage";
-import { checkDeadline, checkNew, RestoredValue, wholeOf } from "./restored-value.ts";
+import { checkDeadline, checkNew, RestoredValue } from "./restored-value.ts";
+import { wholeOf } from "../arguments/argument-range.ts";
 import { SEEK_NS } from "../costs.ts";
 import { MEMBER_BYTES } from "../combination-costs.ts";
 

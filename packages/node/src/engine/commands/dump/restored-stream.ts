@@ -11,6 +11,7 @@ import type {
   StreamGroup,
   StreamPending,
 } from "../../rdb/value-visitor.ts";
+import { wholeOf } from "../arguments/argument-range.ts";
 
 const ID_BYTES = 16;
 const CLAIMED = -1n;
@@ -224,10 +225,6 @@ export class RestoredStream {
     if (this.#group !== null) this.#streams.group.close(this.#group);
     this.#group = null;
   }
-}
-
-function wholeOf(buffer: Buffer): ByteRange {
-  return { buffer, start: 0, end: buffer.length };
 }
 
 function counterOf(value: bigint): number | bigint {

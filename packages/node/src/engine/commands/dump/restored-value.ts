@@ -20,6 +20,7 @@ import { RestoredStream } from "./restored-stream.ts";
 import { RestoredVectorSet } from "../vector-set/restored-vector-set.ts";
 import type { BudgetView } from "../views/budget-view.ts";
 import { READ_NS, SEEK_NS, WALK_NS } from "../costs.ts";
+import { wholeOf } from "../arguments/argument-range.ts";
 
 /** The exclusive upper limit for a hash field's expiry. */
 const DEADLINE_END_MS = 2 ** 48;
@@ -241,8 +242,4 @@ export function checkNew(isNew: boolean): void {
 
 export function checkDeadline(expireAtMs: number): void {
   if (expireAtMs >= DEADLINE_END_MS) throw new RdbValueError("a field expires too late");
-}
-
-export function wholeOf(buffer: Buffer): ByteRange {
-  return { buffer, start: 0, end: buffer.length };
 }

@@ -1,9 +1,9 @@
 import { arg, KEY, optional, write } from "../builders.ts";
 import type { WriteCommand } from "../command.ts";
-import { SYNTAX_ERROR } from "../error-texts.ts";
+import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findString, NOT_A_STRING, storeArgument } from "../string/value.ts";
-import { isArgument, NOT_A_COUNT, positiveArgument } from "./own-key.ts";
+import { isArgument, positiveArgument } from "./own-key.ts";
 
 const KEEP_EXPIRY = -1;
 
@@ -29,7 +29,7 @@ export const cas: WriteCommand = write("cas", "ferrite", {
       if (argv.count !== 6 || !argv.isWord(4, "EX")) return reply.error(SYNTAX_ERROR);
       const seconds = positiveArgument(context, 5);
       if (seconds === null || seconds > Number.MAX_SAFE_INTEGER / 1000 - nowMs) {
-        return reply.error(NOT_A_COUNT);
+        return reply.error(NOT_AN_INTEGER);
       }
       expireAtMs = nowMs + seconds * 1000;
     }

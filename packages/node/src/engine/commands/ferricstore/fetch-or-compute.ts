@@ -8,28 +8,29 @@ import { COMPUTE_MS } from "../computations.ts";
 import { KeyEvent } from "../key-event.ts";
 import { valueCost } from "../string/costs.ts";
 import { findString, NOT_A_STRING, replyValue, storeArgument } from "../string/value.ts";
-import { NOT_A_COUNT, positiveArgument } from "./own-key.ts";
+import { positiveArgument } from "./own-key.ts";
+import { NOT_AN_INTEGER } from "../error-texts.ts";
 
 /** The wait queue of clients whose value another client is computing. */
 const COMPUTED_QUEUE = "computed";
+
+const FERRICSTORE = { group: "ferrite", since: "1.0.0", categories: ["string"] } as const;
 
 /**
  * FETCH_OR_COMPUTE key milliseconds [hint]
  * A nil reply means that the client has waited for `COMPUTE_MS`, and should retry.
  */
-export const fetchOrCompute: WriteCommand = write("fetch_or_compute", "ferrite", {
+export const fetchOrCompute: WriteCommand = write("fetch_or_compute", FERRICSTORE, {
   summary:
     "Returns `hit` and the value. On a miss, returns `compute` and the hint to one client in " +
     "the cluster and blocks the others",
-  since: "1.0.0",
   flags: ["noscript", "blocking"],
-  categories: ["string"],
   keySpecs: [keyAt(1, "RW", "access", "insert")],
   arguments: [KEY, arg("milliseconds", "integer"), optional(arg("hint", "string"))],
   cost: valueCost,
   run(context) {
     const { argv, computations, keyspace, line, nowMs, reply } = context;
-    if (positiveArgument(context, 2) === null || argv.count > 4) return reply.error(NOT_A_COUNT);
+    if (positiveArgument(context, 2) === null || argv.count > 4) return reply.error(NOT_AN_INTEGER);
     const ref = findString(context, 1);
     if (ref === NOT_A_STRING) return;
     if (ref !== 0) replyHit(context, ref);
@@ -81,20 +82,18 @@ function replyCompute({ argv, reply }: WriteContext): void {
 }
 
 /** FETCH_OR_COMPUTE_RESULT key value milliseconds */
-export const fetchOrComputeResult: WriteCommand = write("fetch_or_compute_result", "ferrite", {
+export const fetchOrComputeResult: WriteCommand = write("fetch_or_compute_result", FERRICSTORE, {
   summary:
     "Stores a computed value with a TTL in milliseconds (0 for none) and unblocks the waiting " +
     "clients",
   complexity: "O(N) where N is the number of blocked clients",
-  since: "1.0.0",
   flags: ["denyoom"],
-  categories: ["string"],
   keySpecs: [keyAt(1, "OW", "update")],
   arguments: [KEY, arg("value", "string"), arg("milliseconds", "integer")],
   run(context) {
     const { argv, computations, keyspace, nowMs, reply } = context;
     const milliseconds = parseSmallInteger(argv.buffer, argv.starts[3], argv.ends[3]);
-    if (!(milliseconds >= 0)) return reply.error(NOT_A_COUNT);
+    if (!(milliseconds >= 0)) return reply.error(NOT_AN_INTEGER);
     storeArgument(context, { key: 1, value: 2 }, milliseconds === 0 ? 0 : nowMs + milliseconds);
     computations.end(nameIn(keyspace.database, argv.latin1(1)));
     context.changed(1, KeyEvent.String, "set");
@@ -107,11 +106,9 @@ export const fetchOrComputeResult: WriteCommand = write("fetch_or_compute_result
 const ERROR_BYTES_MAX = 1024;
 
 /** FETCH_OR_COMPUTE_ERROR key message */
-export const fetchOrComputeError: WriteCommand = write("fetch_or_compute_error", "ferrite", {
+export const fetchOrComputeError: WriteCommand = write("fetch_or_compute_error", FERRICSTORE, {
   summary: "Reports a failed computation to all clients waiting for the value",
   complexity: "O(N) where N is the number of blocked clients",
-  since: "1.0.0",
-  categories: ["string"],
   keySpecs: [keyAt(1, "OW", "update")],
   arguments: [KEY, arg("message", "string")],
   run(context) {

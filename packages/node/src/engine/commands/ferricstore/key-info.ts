@@ -10,10 +10,8 @@ import { measuringCost } from "../generic/costs.ts";
 function keyInfoCalled(name: string): ReadCommand {
   return read(name, "ferrite", {
     summary: "Returns the type, value size in bytes and TTL in milliseconds of a key",
-    complexity: "O(1)",
     since: "1.0.0",
-    arity: 2,
-    flags: ["readonly", "fast"],
+    flags: ["fast"],
     categories: ["keyspace"],
     keySpecs: [keyAt(1, "RO")],
     arguments: [KEY],

@@ -2,10 +2,10 @@
 import type { EntryRef } from "@ferrite/storage";
 import { arg, KEY, keyAt, optional, word, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
-import { refused, SYNTAX_ERROR } from "../error-texts.ts";
+import { NOT_AN_INTEGER, refused, SYNTAX_ERROR } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findString, NOT_A_STRING, storeArgument } from "../string/value.ts";
-import { isArgument, NOT_A_COUNT, positiveArgument } from "./own-key.ts";
+import { isArgument, positiveArgument } from "./own-key.ts";
 
 const HELD_BY_ANOTHER = "DISTLOCK lock is held by another owner";
 const NOT_THE_OWNER = "DISTLOCK caller is not the lock owner";
@@ -24,13 +24,13 @@ function lockEndMs(context: WriteContext, index: number): number | null {
   return milliseconds === null ? null : context.nowMs + milliseconds;
 }
 
+const FERRICSTORE = { group: "ferrite", since: "1.0.0", categories: ["string"] } as const;
+
 /** LOCK key owner milliseconds [FENCING] */
-export const lock: WriteCommand = write("lock", "ferrite", {
+export const lock: WriteCommand = write("lock", FERRICSTORE, {
   summary:
     "Acquires or extends a lock with a TTL. With `FENCING`, returns an increasing fencing token",
-  since: "1.0.0",
   flags: ["denyoom", "fast"],
-  categories: ["string"],
   arguments: [
     KEY,
     arg("owner", "string"),
@@ -42,7 +42,7 @@ export const lock: WriteCommand = write("lock", "ferrite", {
     const isFenced = argv.count === 5 && argv.isWord(4, "FENCING");
     if (argv.count > 4 && !isFenced) return reply.error(SYNTAX_ERROR);
     const endMs = lockEndMs(context, 3);
-    if (endMs === null) return reply.error(NOT_A_COUNT);
+    if (endMs === null) return reply.error(NOT_AN_INTEGER);
     const ref = findString(context, 1);
     if (ref === NOT_A_STRING) return;
     if (ref !== 0 && !isArgument(context, ref, 2)) return reply.error(HELD_BY_ANOTHER);
@@ -57,13 +57,11 @@ export const lock: WriteCommand = write("lock", "ferrite", {
 });
 
 /** UNLOCK key owner */
-export const unlock: WriteCommand = write("unlock", "ferrite", {
+export const unlock: WriteCommand = write("unlock", FERRICSTORE, {
   summary:
     "Releases a lock. Returns 1, even if the lock is not held, or an error if another owner " +
     "holds it",
-  since: "1.0.0",
   flags: ["fast"],
-  categories: ["string"],
   keySpecs: [keyAt(1, "RW", "access", "delete")],
   arguments: [KEY, arg("owner", "string")],
   run(context) {
@@ -81,16 +79,14 @@ export const unlock: WriteCommand = write("unlock", "ferrite", {
 const NOT_HELD = "DISTLOCK lock does not exist or has expired";
 
 /** EXTEND key owner milliseconds */
-export const extend: WriteCommand = write("extend", "ferrite", {
+export const extend: WriteCommand = write("extend", FERRICSTORE, {
   summary: "Sets a new time to live on a lock that the caller holds",
-  since: "1.0.0",
   flags: ["fast"],
-  categories: ["string"],
   arguments: [KEY, arg("owner", "string"), arg("milliseconds", "integer")],
   run(context) {
     const { keyspace, reply } = context;
     const endMs = lockEndMs(context, 3);
-    if (endMs === null) return reply.error(NOT_A_COUNT);
+    if (endMs === null) return reply.error(NOT_AN_INTEGER);
     const ref = ownLock(context);
     if (ref === null) return;
     if (ref === 0) return reply.error(NOT_HELD);

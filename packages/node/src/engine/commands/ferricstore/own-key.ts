@@ -3,8 +3,6 @@ import type { EntryRef } from "@ferrite/storage";
 import type { KeyContext } from "../command.ts";
 import { parseSmallInteger } from "../arguments/integer.ts";
 
-export const NOT_A_COUNT = "ERR value is not an integer or out of range";
-
 /** Returns argument `index` if it is a positive integer, otherwise null. */
 export function positiveArgument({ argv }: KeyContext, index: number): number | null {
   const value = parseSmallInteger(argv.buffer, argv.starts[index], argv.ends[index]);

@@ -9,8 +9,8 @@ import { arg, KEY, optional, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findString, NOT_A_STRING } from "../string/value.ts";
-import { NOT_A_COUNT, positiveArgument } from "./own-key.ts";
-import { refused } from "../error-texts.ts";
+import { positiveArgument } from "./own-key.ts";
+import { NOT_AN_INTEGER, refused } from "../error-texts.ts";
 
 const NO_LIMIT = "WRONGTYPE the key holds a string that RATELIMIT.ADD has not written";
 
@@ -40,7 +40,7 @@ export const ratelimitAdd: WriteCommand = write("ratelimit.add", "ferrite", {
     const max = positiveArgument(context, 3);
     const count = argv.count > 4 ? positiveArgument(context, 4) : 1;
     if (windowMs === null || max === null || count === null || argv.count > 5) {
-      return reply.error(NOT_A_COUNT);
+      return reply.error(NOT_AN_INTEGER);
     }
     const stored = readWindows(context);
     if (stored === null) return;

@@ -1,13 +1,8 @@
 /** The commands that list keys. */
 import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
 import type { EntryRef } from "@ferrite/storage";
-import {
-  INVALID_CURSOR,
-  parseCursor,
-  parseScanOptions,
-  LONG_PATTERNS,
-  SCAN_ARGUMENTS,
-} from "../arguments/scan-options.ts";
+import { INVALID_CURSOR, parseCursor, parseScanOptions } from "../arguments/scan-options.ts";
+import { LONG_PATTERNS, SCAN_ARGUMENTS } from "../collection-scan.ts";
 import { arg, optional, read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { WALK_NS } from "../costs.ts";

@@ -1,7 +1,7 @@
 /** [BY pattern] [LIMIT offset count] [GET pattern [GET pattern ...]] [ASC | DESC] [ALPHA] [STORE destination] */
 import type { Argv } from "../../resp/argv.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
-import { parseInteger } from "../arguments/integer.ts";
+import { integerAt } from "../arguments/integer.ts";
 import { SortPattern } from "./sort-pattern.ts";
 import type { KeyReference } from "../command.ts";
 
@@ -105,8 +105,4 @@ export function parseSortOptions(argv: Argv, mayStore: boolean): SortOptions | s
     else return SYNTAX_ERROR;
   }
   return isComplete ? options : SYNTAX_ERROR;
-}
-
-function integerAt(argv: Argv, index: number): number {
-  return Number(parseInteger(argv.buffer, argv.starts[index], argv.ends[index]) ?? NaN);
 }

@@ -37,11 +37,12 @@ function forEachPosition(context: KeyContext, reply: (position: Position | null)
   }
 }
 
+const GEO = { group: "geo", since: "3.2.0" } as const;
+
 /** GEOADD key [NX | XX] [CH] longitude latitude member [longitude latitude member ...] */
-export const geoadd: WriteCommand = write("geoadd", "geo", {
+export const geoadd: WriteCommand = write("geoadd", GEO, {
   summary: "Adds or updates members of a geospatial index",
   complexity: "O(log(N)) for each member in an index of N",
-  since: "3.2.0",
   flags: ["denyoom"],
   keySpecs: [keyAt(1, "RW", "update")],
   arguments: [
@@ -71,10 +72,9 @@ export const geoadd: WriteCommand = write("geoadd", "geo", {
 });
 
 /** GEOPOS key member [member ...] */
-export const geopos: ReadCommand = read("geopos", "geo", {
+export const geopos: ReadCommand = read("geopos", GEO, {
   summary: "Returns the longitude and latitude of members",
   complexity: "O(N) where N is the number of members given",
-  since: "3.2.0",
   arguments: [KEY, optional(multiple(arg("member", "string")))],
   cost: costPerArgument(3 * SEEK_NS),
   run(context) {
@@ -87,10 +87,9 @@ export const geopos: ReadCommand = read("geopos", "geo", {
 });
 
 /** GEODIST key member1 member2 [M | KM | FT | MI] */
-export const geodist: ReadCommand = read("geodist", "geo", {
+export const geodist: ReadCommand = read("geodist", GEO, {
   summary: "Returns the distance between two members",
   complexity: "O(log(N))",
-  since: "3.2.0",
   arguments: [
     KEY,
     arg("member1", "string"),
@@ -116,10 +115,9 @@ export const geodist: ReadCommand = read("geodist", "geo", {
 });
 
 /** GEOHASH key member [member ...] */
-export const geohash: ReadCommand = read("geohash", "geo", {
+export const geohash: ReadCommand = read("geohash", GEO, {
   summary: "Returns the geohash strings of members",
   complexity: "O(log(N)) for each member",
-  since: "3.2.0",
   arguments: [KEY, optional(multiple(arg("member", "string")))],
   cost: costPerArgument(SEEK_NS),
   run(context) {

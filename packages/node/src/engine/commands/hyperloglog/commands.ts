@@ -98,10 +98,8 @@ export const pfcount: ReadCommand = read("pfcount", "hyperloglog", {
   mayReplicate: true,
   keySpecs: [
     {
-      flags: ["RW", "access"],
+      ...keyRange(1, -1, "RW", "access"),
       notes: "Reads, and may write: the estimate is kept inside the value",
-      beginSearch: { kind: "index", index: 1 },
-      findKeys: { kind: "range", lastKey: -1, keyStep: 1, limit: 0 },
     },
   ],
   arguments: [multiple(KEY)],

@@ -50,36 +50,24 @@ function insert(request: JsonWrite, first: number, index: number | null): Result
   });
 }
 
-const arrappend = jsonWrite(
-  {
-    name: "json.arrappend",
-    summary: "Appends values to the arrays at a path",
-    arity: -4,
-    arguments: [KEY, PATH, VALUES],
-  },
-  (request) => insert(request, 3, null),
-);
+const arrappend = jsonWrite("json.arrappend", {
+  summary: "Appends values to the arrays at a path",
+  arguments: [KEY, PATH, VALUES],
+  run: (request) => insert(request, 3, null),
+});
 
-const arrinsert = jsonWrite(
-  {
-    name: "json.arrinsert",
-    summary: "Inserts values before an index in the arrays at a path",
-    arity: -5,
-    arguments: [KEY, PATH, INDEX, VALUES],
-  },
-  (request) => insert(request, 4, request.integer(3)),
-);
+const arrinsert = jsonWrite("json.arrinsert", {
+  summary: "Inserts values before an index in the arrays at a path",
+  arguments: [KEY, PATH, INDEX, VALUES],
+  run: (request) => insert(request, 4, request.integer(3)),
+});
 
-const arrpop = jsonWrite(
-  {
-    name: "json.arrpop",
-    summary: "Removes and returns one element of each array at a path",
-    differs: "the FORMAT option is refused",
-    arity: -2,
-    flags: ["write"],
-    arguments: [KEY, optional(block("position", PATH, { ...INDEX, flags: ["optional"] }))],
-  },
-  (request) => {
+const arrpop = jsonWrite("json.arrpop", {
+  summary: "Removes and returns one element of each array at a path",
+  differs: "the FORMAT option is refused",
+  flags: [],
+  arguments: [KEY, optional(block("position", PATH, { ...INDEX, flags: ["optional"] }))],
+  run(request) {
     if (request.argv.count > 3) request.refuseUnsupported(2);
     request.expectEnd(4);
     const index = request.integer(3, -1);
@@ -89,17 +77,13 @@ const arrpop = jsonWrite(
       return printJson(removed, request.charge);
     });
   },
-);
+});
 
-const arrtrim = jsonWrite(
-  {
-    name: "json.arrtrim",
-    summary: "Keeps only a range of the elements of the arrays at a path",
-    arity: 5,
-    flags: ["write"],
-    arguments: [KEY, PATH, START, STOP],
-  },
-  (request) => {
+const arrtrim = jsonWrite("json.arrtrim", {
+  summary: "Keeps only a range of the elements of the arrays at a path",
+  flags: [],
+  arguments: [KEY, PATH, START, STOP],
+  run(request) {
     const [start, stop] = [request.integer(3), request.integer(4)];
     return editArrays(request, (elements) => {
       const { length } = elements;
@@ -108,34 +92,26 @@ const arrtrim = jsonWrite(
       return elements.length;
     });
   },
-);
+});
 
-const arrlen = jsonRead(
-  {
-    name: "json.arrlen",
-    summary: "Returns the lengths of the arrays at a path",
-    arity: -2,
-    arguments: [KEY, OPTIONAL_PATH],
-  },
-  (request) => {
+const arrlen = jsonRead("json.arrlen", {
+  summary: "Returns the lengths of the arrays at a path",
+  arguments: [KEY, OPTIONAL_PATH],
+  run(request) {
     request.expectEnd(3);
     return readEach(request, request.path(2), ARRAY, (elements) => elements.length);
   },
-);
+});
 
-const arrindex = jsonRead(
-  {
-    name: "json.arrindex",
-    summary: "Returns the first index of a value in the arrays at a path",
-    arity: -4,
-    arguments: [
-      KEY,
-      PATH,
-      JSON_VALUE,
-      optional(block("range", START, { ...STOP, flags: ["optional"] })),
-    ],
-  },
-  (request) => {
+const arrindex = jsonRead("json.arrindex", {
+  summary: "Returns the first index of a value in the arrays at a path",
+  arguments: [
+    KEY,
+    PATH,
+    JSON_VALUE,
+    optional(block("range", START, { ...STOP, flags: ["optional"] })),
+  ],
+  run(request) {
     request.expectEnd(6);
     const path = request.path(2);
     const wanted = request.json(3);
@@ -150,7 +126,7 @@ const arrindex = jsonRead(
     if (result === null) throw missingPath(path);
     return result;
   },
-);
+});
 
 export const arrayCommands: readonly CommandSpec[] = [
   arrappend,

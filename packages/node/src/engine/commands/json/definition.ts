@@ -7,12 +7,10 @@ import { isInteger, numberOf, type JsonNumber } from "../../json/value.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { INT64_MAX } from "../arguments/integer.ts";
-import { arg } from "../builders.ts";
+import { arg, read, write, type SharedFacts } from "../builders.ts";
 import type { CommandArgument, CommandFacts, ReadCommand, WriteCommand } from "../command.ts";
-import { basicCost } from "../costs.ts";
-import type { Cost, Estimate } from "../views/budget-view.ts";
+import type { Estimate } from "../views/budget-view.ts";
 import { DECLARED_BYTE_NS, JsonRequest, JsonWrite, refusalText } from "./request.ts";
-import { CHANGED_KEY, READ_KEY } from "../sketch/key-specs.ts";
 
 /** A `string` is a byte string and is sent as a bulk string. */
 export type Result =
@@ -29,7 +27,10 @@ export const PATH: CommandArgument = arg("path", "string");
 export const OPTIONAL_PATH: CommandArgument = { ...PATH, flags: ["optional"] };
 export const JSON_VALUE: CommandArgument = arg("json_value", "string");
 
-type Facts = Pick<CommandFacts, "name" | "summary" | "arity" | "arguments"> & Partial<CommandFacts>;
+interface Facts<Request> extends Partial<SharedFacts> {
+  readonly summary: string;
+  readonly run: (request: Request) => Result;
+}
 
 export const JSON_FACTS: Pick<CommandFacts, "complexity" | "since" | "group" | "needsLevel"> = {
   complexity: "O(N) for a document of N bytes, plus the values that the path visits",
@@ -38,34 +39,23 @@ export const JSON_FACTS: Pick<CommandFacts, "complexity" | "since" | "group" | "
   needsLevel: LEVEL_0_2,
 };
 
-export function jsonRead(facts: Facts, run: (request: JsonRequest) => Result): ReadCommand {
-  return {
-    kind: "read",
-    ...JSON_FACTS,
-    flags: ["readonly"],
-    categories: ["read", "slow", "json"],
-    keySpecs: READ_KEY,
+export function jsonRead(name: string, { run, ...facts }: Facts<JsonRequest>): ReadCommand {
+  return read(name, JSON_FACTS, {
     ...facts,
-    cost: basicCost,
     run: (context) => execute(new JsonRequest(context), run),
-  };
+  });
 }
 
 export function jsonWrite(
-  facts: Facts & { readonly cost?: Cost; readonly event?: string },
-  run: (request: JsonWrite) => Result,
+  name: string,
+  { run, event = name, ...facts }: Facts<JsonWrite> & { readonly event?: string },
 ): WriteCommand {
-  const { event = facts.name, ...rest } = facts;
-  return {
-    kind: "write",
-    ...JSON_FACTS,
-    flags: ["write", "denyoom"],
-    categories: ["write", "slow", "json"],
-    keySpecs: CHANGED_KEY,
+  return write(name, JSON_FACTS, {
+    flags: ["denyoom"],
     cost: (estimate) => addEditCost(estimate, 1, estimate.argv.count, estimate.valueBytes(1)),
-    ...rest,
+    ...facts,
     run: (context) => execute(new JsonWrite(context, event), run),
-  };
+  });
 }
 
 /** Adds the cost of applying the arguments after the key at `index`, up to `end`, to a document of `keptBytes`. */

@@ -4,9 +4,8 @@ import { printJson, selectValues, type JsonPath, type JsonValue } from "../../js
 import { BYTES_PER_STEP, type Charge } from "../../json/limits.ts";
 import { COMPACT, printReply, type Layout } from "../../json/printer.ts";
 import { isNumber, typeNameOf, type JsonObject } from "../../json/value.ts";
-import { arg, KEY, optional } from "../builders.ts";
-import type { CommandArgument, CommandSpec, ContainerCommand } from "../command.ts";
-import { basicCost } from "../costs.ts";
+import { arg, container, KEY, keyAt, keyRange, optional, read } from "../builders.ts";
+import type { CommandSpec } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { findKeyToRead } from "../lookup.ts";
 import { replyHelp } from "../registry/help.ts";
@@ -14,7 +13,6 @@ import { JSON_FACTS, jsonRead, OPTIONAL_PATH, PATH, type Result } from "./defini
 import { readEach, readValues, REPLY_STEPS, type Kind } from "./matches.ts";
 import { missingPath, Refusal, type JsonRequest } from "./request.ts";
 import { storedText } from "./stored-document.ts";
-import { READ_KEY } from "../sketch/key-specs.ts";
 
 const LAYOUT_OPTIONS = ["indent", "newline", "space"] as const;
 const OPEN = Buffer.from("[");
@@ -24,21 +22,15 @@ const OBJECT_MARK: Result = { simple: "{" };
 
 const OBJECT: Kind<JsonObject> = { name: "object", includes: (value) => value instanceof Map };
 
-const get = jsonRead(
-  {
-    name: "json.get",
-    summary: "Returns the values at one or more paths as JSON text",
-    differs: "the FORMAT option is refused",
-    arity: -2,
-    arguments: [
-      KEY,
-      ...LAYOUT_OPTIONS.map((name): CommandArgument => {
-        return optional(arg(name, "string", name.toUpperCase()));
-      }),
-      { ...PATH, flags: ["optional", "multiple"] },
-    ],
-  },
-  (request) => {
+const get = jsonRead("json.get", {
+  summary: "Returns the values at one or more paths as JSON text",
+  differs: "the FORMAT option is refused",
+  arguments: [
+    KEY,
+    ...LAYOUT_OPTIONS.map((name) => optional(arg(name, "string", name.toUpperCase()))),
+    { ...PATH, flags: ["optional", "multiple"] },
+  ],
+  run(request) {
     const { layout, paths } = getOptions(request);
     const text = request.text(1);
     if (text === null) return null;
@@ -58,7 +50,7 @@ const get = jsonRead(
     }
     return printReply(results, layout, request.charge);
   },
-);
+});
 
 function getOptions(request: JsonRequest): { layout: Layout; paths: [string, JsonPath][] } {
   const { argv } = request;
@@ -94,15 +86,11 @@ function textAt(request: JsonRequest, text: Buffer, path: JsonPath, layout: Layo
   return values.length === 0 ? null : printReply(values[0], layout, charge);
 }
 
-const mget = jsonRead(
-  {
-    name: "json.mget",
-    summary: "Returns the values at one path in several keys",
-    arity: -3,
-    keySpecs: [{ ...READ_KEY[0], findKeys: { kind: "range", lastKey: -2, keyStep: 1, limit: 0 } }],
-    arguments: [{ ...KEY, flags: ["multiple"] }, PATH],
-  },
-  (request) => {
+const mget = jsonRead("json.mget", {
+  summary: "Returns the values at one path in several keys",
+  keySpecs: [keyRange(1, -2, "RO", "access")],
+  arguments: [{ ...KEY, flags: ["multiple"] }, PATH],
+  run(request) {
     const { argv, keyspace } = request.context;
     const path = request.path(argv.count - 1);
     return Array.from({ length: argv.count - 2 }, (_, at) => {
@@ -111,7 +99,7 @@ const mget = jsonRead(
       return textAt(request, storedText(keyspace, ref), path, COMPACT);
     });
   },
-);
+});
 
 /** Returns the path of a command with the syntax `key [path]`. */
 function onlyPath(request: JsonRequest, keyIndex = 1): JsonPath {
@@ -133,23 +121,23 @@ function describeEach(
   return describe(values[0]);
 }
 
-const KEY_AND_PATH = { arity: -2, arguments: [KEY, OPTIONAL_PATH] };
-
-const type = jsonRead(
-  { name: "json.type", summary: "Returns the JSON types of the values at a path", ...KEY_AND_PATH },
-  (request) => {
+const type = jsonRead("json.type", {
+  summary: "Returns the JSON types of the values at a path",
+  arguments: [KEY, OPTIONAL_PATH],
+  run(request) {
     const path = onlyPath(request);
     const names = readValues(request, path)?.map(typeNameOf);
     const result = (path.isLegacy ? names?.[0] : names) ?? null;
     return request.context.reply.protocol === 3 ? [result] : result;
   },
-);
+});
 
-const resp = jsonRead(
-  { name: "json.resp", summary: "Returns the values at a path as RESP types", ...KEY_AND_PATH },
-  (request) =>
+const resp = jsonRead("json.resp", {
+  summary: "Returns the values at a path as RESP types",
+  arguments: [KEY, OPTIONAL_PATH],
+  run: (request) =>
     describeEach(request, onlyPath(request), 1, (value) => respOf(value, request.charge)),
-);
+});
 
 function respOf(value: JsonValue, charge: Charge): Result {
   charge(2 * REPLY_STEPS, 64);
@@ -162,37 +150,27 @@ function respOf(value: JsonValue, charge: Charge): Result {
   return results;
 }
 
-const objkeys = jsonRead(
-  {
-    name: "json.objkeys",
-    summary: "Returns the member names of the objects at a path",
-    ...KEY_AND_PATH,
-  },
-  (request) =>
+const objkeys = jsonRead("json.objkeys", {
+  summary: "Returns the member names of the objects at a path",
+  arguments: [KEY, OPTIONAL_PATH],
+  run: (request) =>
     readEach(request, onlyPath(request), OBJECT, (members) =>
       Array.from(members.keys(), (name) => respOf(name, request.charge)),
     ),
-);
+});
 
-const objlen = jsonRead(
-  {
-    name: "json.objlen",
-    summary: "Returns the number of members of the objects at a path",
-    ...KEY_AND_PATH,
-  },
-  (request) => readEach(request, onlyPath(request), OBJECT, (members) => members.size),
-);
+const objlen = jsonRead("json.objlen", {
+  summary: "Returns the number of members of the objects at a path",
+  arguments: [KEY, OPTIONAL_PATH],
+  run: (request) => readEach(request, onlyPath(request), OBJECT, (members) => members.size),
+});
 
-const debugMemory = jsonRead(
-  {
-    name: "json.debug|memory",
-    summary: "Returns the size in bytes of the values at a path",
-    differs: "the size is that of the compact text, which is how Ferrite stores a document",
-    arity: -3,
-    keySpecs: [{ ...READ_KEY[0], beginSearch: { kind: "index", index: 2 } }],
-    arguments: [KEY, OPTIONAL_PATH],
-  },
-  (request) => {
+const debugMemory = jsonRead("json.debug|memory", {
+  summary: "Returns the size in bytes of the values at a path",
+  differs: "the size is that of the compact text, which is how Ferrite stores a document",
+  keySpecs: [keyAt(2, "RO", "access")],
+  arguments: [KEY, OPTIONAL_PATH],
+  run(request) {
     const path = onlyPath(request, 2);
     const sizes = describeEach(
       request,
@@ -202,40 +180,23 @@ const debugMemory = jsonRead(
     );
     return sizes ?? (path.isLegacy ? 0 : []);
   },
-);
+});
 
-const debug: ContainerCommand = {
-  kind: "container",
-  name: "json.debug",
+const debugHelp = read("json.debug|help", JSON_FACTS, {
+  summary: "Returns help text for the subcommands",
+  complexity: "O(1)",
+  flags: ["loading", "stale"],
+  run: (context) =>
+    replyHelp(context, "JSON.DEBUG", [
+      "MEMORY <key> [<path>]",
+      "    Return the size in bytes of the values at <path>.",
+    ]),
+});
+
+const debug = container("json.debug", JSON_FACTS, {
   summary: "A container for JSON introspection commands",
-  ...JSON_FACTS,
   complexity: "Depends on the subcommand",
-  arity: -2,
-  flags: [],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
-  subcommands: [
-    {
-      kind: "read",
-      name: "json.debug|help",
-      summary: "Returns help text for the subcommands",
-      ...JSON_FACTS,
-      complexity: "O(1)",
-      arity: 2,
-      flags: ["loading", "stale"],
-      categories: ["slow", "json"],
-      keySpecs: [],
-      arguments: [],
-      cost: basicCost,
-      run: (context) =>
-        replyHelp(context, "JSON.DEBUG", [
-          "MEMORY <key> [<path>]",
-          "    Return the size in bytes of the values at <path>.",
-        ]),
-    },
-    debugMemory,
-  ],
-};
+  subcommands: [debugHelp, debugMemory],
+});
 
 export const readCommands: readonly CommandSpec[] = [get, mget, type, resp, objkeys, objlen, debug];

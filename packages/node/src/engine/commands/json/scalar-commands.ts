@@ -53,29 +53,24 @@ function runArithmetic(request: JsonWrite, operation: Operation): Result {
   return request.context.reply.protocol === 3 ? numbers : text;
 }
 
-const ARITHMETIC = {
-  arity: 4,
-  arguments: [KEY, PATH, arg("number", "double")],
-} as const;
+const ARITHMETIC = [KEY, PATH, arg("number", "double")];
 
-const numincrby = jsonWrite(
-  { name: "json.numincrby", summary: "Adds to the numbers at a path", ...ARITHMETIC },
-  (request) => runArithmetic(request, "add"),
-);
+const numincrby = jsonWrite("json.numincrby", {
+  summary: "Adds to the numbers at a path",
+  arguments: ARITHMETIC,
+  run: (request) => runArithmetic(request, "add"),
+});
 
-const nummultby = jsonWrite(
-  { name: "json.nummultby", summary: "Multiplies the numbers at a path", ...ARITHMETIC },
-  (request) => runArithmetic(request, "multiply"),
-);
+const nummultby = jsonWrite("json.nummultby", {
+  summary: "Multiplies the numbers at a path",
+  arguments: ARITHMETIC,
+  run: (request) => runArithmetic(request, "multiply"),
+});
 
-const strappend = jsonWrite(
-  {
-    name: "json.strappend",
-    summary: "Appends a JSON string to the strings at a path",
-    arity: -3,
-    arguments: [KEY, OPTIONAL_PATH, JSON_VALUE],
-  },
-  (request) => {
+const strappend = jsonWrite("json.strappend", {
+  summary: "Appends a JSON string to the strings at a path",
+  arguments: [KEY, OPTIONAL_PATH, JSON_VALUE],
+  run(request) {
     request.expectEnd(4);
     const { count } = request.argv;
     const path = request.path(count === 4 ? 2 : count);
@@ -90,29 +85,21 @@ const strappend = jsonWrite(
     });
     return editResult(path, STRING, lengths);
   },
-);
+});
 
-const strlen = jsonRead(
-  {
-    name: "json.strlen",
-    summary: "Returns the lengths in bytes of the strings at a path",
-    arity: -2,
-    arguments: [KEY, OPTIONAL_PATH],
-  },
-  (request) => {
+const strlen = jsonRead("json.strlen", {
+  summary: "Returns the lengths in bytes of the strings at a path",
+  arguments: [KEY, OPTIONAL_PATH],
+  run(request) {
     request.expectEnd(3);
     return readEach(request, request.path(2), STRING, (value) => value.length);
   },
-);
+});
 
-const toggle = jsonWrite(
-  {
-    name: "json.toggle",
-    summary: "Negates the booleans at a path",
-    arity: 3,
-    arguments: [KEY, PATH],
-  },
-  (request) => {
+const toggle = jsonWrite("json.toggle", {
+  summary: "Negates the booleans at a path",
+  arguments: [KEY, PATH],
+  run(request) {
     const path = request.path(2);
     const results = editEach(request, path, BOOLEAN, (value, editor, match) => {
       editor.replace(match, !value);
@@ -120,7 +107,7 @@ const toggle = jsonWrite(
     });
     return editResult(path, BOOLEAN, results);
   },
-);
+});
 
 export const scalarCommands: readonly CommandSpec[] = [
   numincrby,

@@ -1,7 +1,7 @@
 /** The commands that set, merge, delete and clear values of any type. */
 import type { Editor } from "../../json/edits.ts";
 import { numberOf, type JsonPath, type JsonValue } from "../../json/index.ts";
-import { block, KEY, multiple, oneOf, optional, word } from "../builders.ts";
+import { block, KEY, keyAt, multiple, oneOf, optional, word } from "../builders.ts";
 import type { CommandSpec } from "../command.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import type { Estimate } from "../views/budget-view.ts";
@@ -16,7 +16,6 @@ import {
   type Result,
 } from "./definition.ts";
 import { Refusal, type JsonWrite } from "./request.ts";
-import { CHANGED_KEY } from "../sketch/key-specs.ts";
 
 type Mode = "always" | "NX" | "XX" | "merge";
 
@@ -58,16 +57,12 @@ function addReplacementCost(estimate: Estimate, index: number): void {
   addEditCost(estimate, index, Math.min(index + 3, argv.count), keptBytes);
 }
 
-const set = jsonWrite(
-  {
-    name: "json.set",
-    summary: "Sets the values at a path, or creates a document",
-    differs: "the FORMAT and FPHA options are refused",
-    arity: -4,
-    arguments: [KEY, PATH, JSON_VALUE, optional(oneOf("condition", word("NX"), word("XX")))],
-    cost: (estimate) => addReplacementCost(estimate, 1),
-  },
-  (request) => {
+const set = jsonWrite("json.set", {
+  summary: "Sets the values at a path, or creates a document",
+  differs: "the FORMAT and FPHA options are refused",
+  arguments: [KEY, PATH, JSON_VALUE, optional(oneOf("condition", word("NX"), word("XX")))],
+  cost: (estimate) => addReplacementCost(estimate, 1),
+  run(request) {
     const { argv } = request;
     const condition = (["NX", "XX"] as const).find(
       (word) => argv.count > 4 && argv.isWord(4, word),
@@ -75,41 +70,37 @@ const set = jsonWrite(
     request.expectEnd(condition === undefined ? 4 : 5);
     return write(request, 1, condition ?? "always") ? OK : null;
   },
-);
+});
 
-const mset: CommandSpec = jsonWrite(
-  {
-    name: "json.mset",
-    summary: "Sets values in one or more documents, all or none",
-    arity: -4,
-    keySpecs: [
-      { ...CHANGED_KEY[0], findKeys: { kind: "range", lastKey: -1, keyStep: 3, limit: 0 } },
-    ],
-    arguments: [multiple(block("triplet", KEY, PATH, JSON_VALUE))],
-    cost: (estimate) => {
-      for (let at = 1; at < estimate.argv.count; at += 3) addReplacementCost(estimate, at);
+const mset: CommandSpec = jsonWrite("json.mset", {
+  summary: "Sets values in one or more documents, all or none",
+  keySpecs: [
+    {
+      ...keyAt(1, "RW", "access", "update"),
+      findKeys: { kind: "range", lastKey: -1, keyStep: 3, limit: 0 },
     },
+  ],
+  arguments: [multiple(block("triplet", KEY, PATH, JSON_VALUE))],
+  cost: (estimate) => {
+    for (let at = 1; at < estimate.argv.count; at += 3) addReplacementCost(estimate, at);
   },
-  (request) => {
+  run(request) {
     const { count } = request.argv;
     if (count % 3 !== 1) throw new Refusal(wrongArityText(mset));
     for (let index = 1; index < count; index += 3) write(request, index, "always");
     return OK;
   },
-);
+});
 
-const merge = jsonWrite(
-  {
-    name: "json.merge",
-    summary: "Applies a merge patch to the values at a path",
-    arity: -4,
-    arguments: [KEY, PATH, JSON_VALUE],
-  },
-  (request) => {
+const merge = jsonWrite("json.merge", {
+  summary: "Applies a merge patch to the values at a path",
+  arity: -4,
+  arguments: [KEY, PATH, JSON_VALUE],
+  run(request) {
     request.expectEnd(4);
     return write(request, 1, "merge") ? OK : null;
   },
-);
+});
 
 function runDelete(request: JsonWrite): Result {
   request.expectEnd(3);
@@ -125,22 +116,20 @@ function runDelete(request: JsonWrite): Result {
   return count;
 }
 
-const REMOVAL = { arity: -2, flags: ["write"], arguments: [KEY, OPTIONAL_PATH] } as const;
+const REMOVAL = { flags: [], arguments: [KEY, OPTIONAL_PATH] } as const;
 
-const deletions = [
-  { name: "json.del", summary: "Deletes the values at a path" },
-  { name: "json.forget", summary: "Deletes the values at a path, like JSON.DEL" },
-].map((facts) =>
-  jsonWrite(
-    {
-      ...facts,
-      ...REMOVAL,
-      event: "json.del",
-      cost: (estimate) => addReplacementCost(estimate, 1),
-    },
-    runDelete,
-  ),
-);
+const DELETION = {
+  ...REMOVAL,
+  event: "json.del",
+  cost: (estimate: Estimate) => addReplacementCost(estimate, 1),
+  run: runDelete,
+};
+
+const del = jsonWrite("json.del", { ...DELETION, summary: "Deletes the values at a path" });
+const forget = jsonWrite("json.forget", {
+  ...DELETION,
+  summary: "Deletes the values at a path, like JSON.DEL",
+});
 
 /** 0 for a value that is not an array or object. */
 function sizeOf(value: JsonValue): number {
@@ -148,13 +137,10 @@ function sizeOf(value: JsonValue): number {
   return value instanceof Map ? value.size : 0;
 }
 
-const clear = jsonWrite(
-  {
-    name: "json.clear",
-    summary: "Empties the arrays and objects at a path, and sets the numbers to 0",
-    ...REMOVAL,
-  },
-  (request) => {
+const clear = jsonWrite("json.clear", {
+  summary: "Empties the arrays and objects at a path, and sets the numbers to 0",
+  ...REMOVAL,
+  run(request) {
     request.expectEnd(3);
     const path = request.path(2);
     const empty = (editor: Editor): number => {
@@ -170,6 +156,6 @@ const clear = jsonWrite(
     };
     return request.edit(1, path, empty, true);
   },
-);
+});
 
-export const writeCommands: readonly CommandSpec[] = [set, mset, merge, ...deletions, clear];
+export const writeCommands: readonly CommandSpec[] = [set, mset, merge, del, forget, clear];

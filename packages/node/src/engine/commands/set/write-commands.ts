@@ -13,11 +13,12 @@ import { drawRanks, randomRank } from "../random-ranks.ts";
 import { reportElementRemoval } from "../removal-events.ts";
 import { openSetToWrite, replyMembers } from "./open-set.ts";
 
+const SET = { group: "set", since: "1.0.0" } as const;
+
 /** SADD key member [member ...] */
-export const sadd: WriteCommand = write("sadd", "set", {
+export const sadd: WriteCommand = write("sadd", SET, {
   summary: "Adds members to a set",
   complexity: "O(1) for each member",
-  since: "1.0.0",
   flags: ["denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "insert")],
   arguments: [KEY, multiple(arg("member", "string"))],
@@ -42,10 +43,9 @@ export const sadd: WriteCommand = write("sadd", "set", {
 const member = new ArgumentRange();
 
 /** SREM key member [member ...] */
-export const srem: WriteCommand = write("srem", "set", {
+export const srem: WriteCommand = write("srem", SET, {
   summary: "Removes members from a set",
   complexity: "O(N) where N is the number of members given",
-  since: "1.0.0",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "delete")],
   arguments: [KEY, multiple(arg("member", "string"))],
@@ -65,10 +65,9 @@ export const srem: WriteCommand = write("srem", "set", {
 });
 
 /** SPOP key [count] */
-export const spop: WriteCommand = write("spop", "set", {
+export const spop: WriteCommand = write("spop", SET, {
   summary: "Removes and returns random members of a set",
   complexity: "O(1) without `count`; otherwise O(N) for N members returned",
-  since: "1.0.0",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete")],
   arguments: [KEY, { ...optional(arg("count", "integer")), since: "3.2.0" }],
@@ -131,9 +130,8 @@ function popSeveral(context: WriteContext): void {
 }
 
 /** SMOVE source destination member */
-export const smove: WriteCommand = write("smove", "set", {
+export const smove: WriteCommand = write("smove", SET, {
   summary: "Moves a member from one set to another",
-  since: "1.0.0",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "RW", "insert")],
   arguments: [keyArg("source", 0), keyArg("destination", 1), arg("member", "string")],

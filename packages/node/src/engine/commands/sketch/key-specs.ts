@@ -2,10 +2,6 @@
 import type { KeySpec } from "../command.ts";
 import { countedKeys, keyAt } from "../builders.ts";
 
-export const READ_KEY: readonly KeySpec[] = [keyAt(1, "RO", "access")];
-/** The command changes the key, and its reply reveals the contents. */
-export const CHANGED_KEY: readonly KeySpec[] = [keyAt(1, "RW", "access", "update")];
-
 /** The command creates the key or adds to it. */
 export const GROWN_KEY: readonly KeySpec[] = [keyAt(1, "RW", "insert")];
 export const REDUCED_KEY: readonly KeySpec[] = [keyAt(1, "RW", "delete")];

@@ -119,10 +119,11 @@ function replyProgress(reply: Reply, head: StreamHead, record: GroupRecord): voi
   replyIfKnown(reply, lagOf(head, record));
 }
 
+const STREAM = { group: "stream", since: "5.0.0" } as const;
+
 /** XINFO STREAM key [FULL [COUNT count]] */
-const xinfoStream: ReadCommand = read("xinfo|stream", "stream", {
+const xinfoStream: ReadCommand = read("xinfo|stream", STREAM, {
   summary: "Returns information about a stream",
-  since: "5.0.0",
   keySpecs: [keyAt(2, "RO", "access")],
   arguments: [
     KEY,
@@ -249,9 +250,8 @@ function replyAll(context: KeyContext, most: number): void {
 }
 
 /** XINFO GROUPS key */
-const xinfoGroups: ReadCommand = read("xinfo|groups", "stream", {
+const xinfoGroups: ReadCommand = read("xinfo|groups", STREAM, {
   summary: "Returns information about the consumer groups of a stream",
-  since: "5.0.0",
   keySpecs: [keyAt(2, "RO", "access")],
   arguments: [KEY],
   history: [["7.0.0", "Added the `entries-read` and `lag` fields."]],
@@ -277,9 +277,8 @@ const xinfoGroups: ReadCommand = read("xinfo|groups", "stream", {
 });
 
 /** XINFO CONSUMERS key groupname */
-const xinfoConsumers: ReadCommand = read("xinfo|consumers", "stream", {
+const xinfoConsumers: ReadCommand = read("xinfo|consumers", STREAM, {
   summary: "Returns information about the consumers of a group",
-  since: "5.0.0",
   history: [["7.2.0", "Added the `inactive` field."]],
   keySpecs: [keyAt(2, "RO", "access")],
   arguments: [KEY, arg("group", "string")],
@@ -311,9 +310,8 @@ const xinfoConsumers: ReadCommand = read("xinfo|consumers", "stream", {
 });
 
 /** XINFO HELP */
-const xinfoHelp: ReadCommand = read("xinfo|help", "stream", {
+const xinfoHelp: ReadCommand = read("xinfo|help", STREAM, {
   summary: "Returns help text for the subcommands",
-  since: "5.0.0",
   flags: ["loading", "stale"],
   run(context) {
     replyHelp(context, "XINFO", [

@@ -113,13 +113,8 @@ function replySummary({ keyspace, reply }: KeyContext): void {
 function replyPending(context: KeyContext, filter: Filter): void {
   const { argv, keyspace, nowMs, reply } = context;
   const { group } = keyspace.streams;
-  if (
-    filter.consumer !== 0 &&
-    !group.findConsumer(new ArgumentRange().set(argv, filter.consumer))
-  ) {
-    reply.array(0);
-    return;
-  }
+  if (filter.consumer !== 0 && !group.findConsumer(new ArgumentRange().set(argv, filter.consumer)))
+    return reply.array(0);
   const ids = collect(context, filter);
   reply.array(ids.count);
   for (let place = 0; place < ids.count; place += 1) {

@@ -21,11 +21,12 @@ import {
 } from "./found-digest.ts";
 import { integerAt } from "../arguments/integer.ts";
 
+const T_DIGEST = { group: "probabilistic", since: "2.4.0" } as const;
+
 /** TDIGEST.CREATE key [COMPRESSION compression] */
-export const tdigestCreate: WriteCommand = write("tdigest.create", "probabilistic", {
+export const tdigestCreate: WriteCommand = write("tdigest.create", T_DIGEST, {
   summary: "Creates an empty t-digest",
   differs: "a digest is limited to 64 MiB",
-  since: "2.4.0",
   flags: ["denyoom"],
   categories: ["fast"],
   keySpecs: GROWN_KEY,
@@ -55,10 +56,9 @@ function compressionOf(argv: Argv): number | string {
 }
 
 /** TDIGEST.ADD key value [value ...] */
-export const tdigestAdd: WriteCommand = write("tdigest.add", "probabilistic", {
+export const tdigestAdd: WriteCommand = write("tdigest.add", T_DIGEST, {
   summary: "Adds values to a t-digest",
   complexity: "O(N) for N values",
-  since: "2.4.0",
   flags: ["denyoom"],
   categories: ["fast"],
   keySpecs: GROWN_KEY,
@@ -83,9 +83,8 @@ export const tdigestAdd: WriteCommand = write("tdigest.add", "probabilistic", {
 });
 
 /** TDIGEST.RESET key */
-export const tdigestReset: WriteCommand = write("tdigest.reset", "probabilistic", {
+export const tdigestReset: WriteCommand = write("tdigest.reset", T_DIGEST, {
   summary: "Empties a t-digest",
-  since: "2.4.0",
   categories: ["fast"],
   keySpecs: REDUCED_KEY,
   arguments: [KEY],
@@ -99,11 +98,10 @@ export const tdigestReset: WriteCommand = write("tdigest.reset", "probabilistic"
 });
 
 /** TDIGEST.MERGE destination numkeys source [source ...] [COMPRESSION compression] [OVERRIDE] */
-export const tdigestMerge: WriteCommand = write("tdigest.merge", "probabilistic", {
+export const tdigestMerge: WriteCommand = write("tdigest.merge", T_DIGEST, {
   summary: "Merges t-digests into a new or existing t-digest",
   differs: "a digest is limited to 64 MiB",
   complexity: "O(N*M) for N digests of M centroids",
-  since: "2.4.0",
   flags: ["denyoom", "movablekeys"],
   keySpecs: MERGED_KEYS,
   arguments: [

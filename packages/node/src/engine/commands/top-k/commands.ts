@@ -53,11 +53,12 @@ const topKReserveCost: Cost = creationCost(
   (argv) => integerAt(argv, 2) * 16 + (integerAt(argv, 3) * integerAt(argv, 4) * 8 || 0),
 );
 
+const TOP_K = { group: "probabilistic", since: "2.0.0" } as const;
+
 /** TOPK.RESERVE key topk [width depth decay] */
-export const topkReserve: WriteCommand = write("topk.reserve", "probabilistic", {
+export const topkReserve: WriteCommand = write("topk.reserve", TOP_K, {
   summary: "Creates an empty top-k list",
   differs: "a top-k list is limited to 64 MiB, including its items",
-  since: "2.0.0",
   flags: ["denyoom"],
   categories: ["fast"],
   keySpecs: GROWN_KEY,
@@ -108,10 +109,9 @@ function isCount(value: number): boolean {
 }
 
 /** TOPK.ADD key item [item ...] */
-export const topkAdd: WriteCommand = write("topk.add", "probabilistic", {
+export const topkAdd: WriteCommand = write("topk.add", TOP_K, {
   summary: "Adds items to a top-k list and returns the items that were expelled",
   complexity: "O(N*(D+K)) for N items, D rows, K items that are kept",
-  since: "2.0.0",
   flags: ["denyoom"],
   arguments: [KEY, multiple(arg("item", "string"))],
   cost: topKCost,
@@ -126,10 +126,9 @@ export const topkAdd: WriteCommand = write("topk.add", "probabilistic", {
 });
 
 /** TOPK.INCRBY key item increment [item increment ...] */
-export const topkIncrby: WriteCommand = write("topk.incrby", "probabilistic", {
+export const topkIncrby: WriteCommand = write("topk.incrby", TOP_K, {
   summary: "Increments the counts of items in a top-k list",
   complexity: "O(N*(D*I+K)) for N items, D rows, increments of I, K items that are kept",
-  since: "2.0.0",
   flags: ["denyoom"],
   arguments: [KEY, multiple(block("items", arg("item", "string"), arg("increment", "integer")))],
   cost: topKIncrementCost,
@@ -160,10 +159,9 @@ const INCREMENT_MAX = 100_000;
 const WRONG_INCREMENT = `TopK: increment must be an integer greater or equal to 0${" ".repeat(28)}and smaller or equal to 100,000`;
 
 /** TOPK.QUERY key item [item ...] */
-export const topkQuery: ReadCommand = read("topk.query", "probabilistic", {
+export const topkQuery: ReadCommand = read("topk.query", TOP_K, {
   summary: "Checks whether each item is in a top-k list",
   complexity: "O(N*K) for N items, K items that are kept",
-  since: "2.0.0",
   flags: ["fast"],
   arguments: [KEY, multiple(arg("item", "string"))],
   cost: topKCost,
@@ -177,10 +175,9 @@ export const topkQuery: ReadCommand = read("topk.query", "probabilistic", {
 });
 
 /** TOPK.COUNT key item [item ...] */
-export const topkCount: ReadCommand = read("topk.count", "probabilistic", {
+export const topkCount: ReadCommand = read("topk.count", TOP_K, {
   summary: "Returns the estimated counts of items",
   complexity: "O(N*(D+K)) for N items, D rows, K items that are kept",
-  since: "2.0.0",
   flags: ["fast"],
   arguments: [KEY, multiple(arg("item", "string"))],
   cost: topKCost,
@@ -194,10 +191,9 @@ export const topkCount: ReadCommand = read("topk.count", "probabilistic", {
 });
 
 /** TOPK.LIST key [WITHCOUNT] */
-export const topkList: ReadCommand = read("topk.list", "probabilistic", {
+export const topkList: ReadCommand = read("topk.list", TOP_K, {
   summary: "Lists the items in a top-k list",
   complexity: "O(K*log(K)) for K items that are kept",
-  since: "2.0.0",
   arguments: [KEY, optional(word("WITHCOUNT"))],
   cost: topKListCost,
   run(context) {
@@ -217,9 +213,8 @@ export const topkList: ReadCommand = read("topk.list", "probabilistic", {
 });
 
 /** TOPK.INFO key */
-export const topkInfo: ReadCommand = read("topk.info", "probabilistic", {
+export const topkInfo: ReadCommand = read("topk.info", TOP_K, {
   summary: "Returns information about a top-k list",
-  since: "2.0.0",
   flags: ["fast"],
   arguments: [KEY],
   run(context) {

@@ -16,6 +16,7 @@ import {
   NAME_BYTES_MAX,
 } from "./limits.ts";
 import { isProjection } from "./projection.ts";
+import { wholeOf } from "../arguments/argument-range.ts";
 
 export class RestoredVectorSet {
   readonly #sets: VectorSets;
@@ -55,8 +56,4 @@ function formOf({
   }
   // Older payloads do not record M.
   return { quantization: known, links: links || LINKS_DEFAULT, dimensions, inputDimensions };
-}
-
-function wholeOf(buffer: Buffer): ByteRange {
-  return { buffer, start: 0, end: buffer.length };
 }

@@ -17,7 +17,7 @@ import {
 } from "@ferrite/storage";
 import { isReadableAt } from "../../commands/dump/payload-version.ts";
 import { BuiltValue } from "../../commands/dump/built-value.ts";
-import { wholeOf } from "../../commands/dump/restored-value.ts";
+import { wholeOf } from "../../commands/arguments/argument-range.ts";
 import { VALUE_TYPES } from "../../commands/value-types.ts";
 import { Crc64 } from "../../rdb/crc64.ts";
 import { RdbValueError } from "../../rdb/errors.ts";
